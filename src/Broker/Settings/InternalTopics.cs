@@ -7,8 +7,7 @@ public static class InternalTopics
     /// <summary>The topic that stores the members and the committed offsets of consumer groups.</summary>
     public const string ConsumerOffsets = "__consumer_offsets";
 
-    /// <summary>The topic in which Kafka stores transactions. This implementation never creates the topic, because it
-    /// doesn't support transactions.</summary>
+    /// <summary>The topic that stores the producer and the latest transaction of each transactional id.</summary>
     public const string TransactionState = "__transaction_state";
 
     /// <summary>Only clients with this client id can write to internal topics, as in Kafka.</summary>

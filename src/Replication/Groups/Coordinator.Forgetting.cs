@@ -39,13 +39,17 @@ public partial class Coordinator
 
     private Step Forget(CoordinatorState s, string name, ImmutableArray<TopicPartition> partitions)
     {
-        var next = s;
-        foreach (var (number, pending) in s.Appends)
-            if (pending is StoreOffsets p && p.Group == name)
-                next = next with
+        var next = Supersede(s, name, partitions);
+        foreach (var (number, pending) in s.Appends.Where(append => append.Value.Group == name))
+            next = next with
+            {
+                Appends = next.Appends.SetItem(number, pending switch
                 {
-                    Appends = next.Appends.SetItem(number, p with { Offsets = p.Offsets.RemoveRange(partitions) }),
-                };
+                    StoreOffsets p => p with { Offsets = p.Offsets.RemoveRange(partitions) },
+                    StorePendingOffsets p => p with { Offsets = p.Offsets.RemoveRange(partitions) },
+                    _ => pending,
+                }),
+            };
         var group = s.Groups.GetValueOrDefault(name);
         if (group is not null) next = next.With(group = group with { Offsets = group.Offsets.RemoveRange(partitions) });
         if (group is { Deleting: true }) return new(next, []);

@@ -198,7 +198,10 @@ public partial class Coordinator
         ImmutableArray<JoinedMember> members = member.Id == group.Leader
             ? [.. group.Members.Values.Select(m => new JoinedMember(m.Id, m.Instance, m.MetadataFor(group.Protocol)))]
             : [];
-        var body = new JoinAnswer(GroupError.None, group.Generation, group.Protocol, group.Leader, member.Id, members);
+        var body = new JoinAnswer(GroupError.None, group.Generation, group.Protocol, group.Leader, member.Id, members)
+        {
+            SkipsAssignment = member.Id == group.Leader && group.Phase == GroupPhase.Stable,
+        };
         return new(s.With(group.With(member with { JoinToken = null })), [new Answer(token, body)]);
     }
 }

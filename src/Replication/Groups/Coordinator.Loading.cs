@@ -27,7 +27,15 @@ public partial class Coordinator
         return new(i.Records.Aggregate(s, ApplyRecord), []);
     }
 
-    private static CoordinatorState ApplyRecord(CoordinatorState s, GroupRecord record)
+    private CoordinatorState ApplyRecord(CoordinatorState s, GroupRecord record) => record switch
+    {
+        PendingOffsetRecord r => WithPending(s, new(r.Group, r.Partition, r.Value, r.ProducerId)),
+        MarkerRecord r => EndTransaction(s, r.ProducerId, r.Commit, 0),
+        OffsetRecord r => ApplyToGroup(Supersede(s, r.Group, [r.Partition]), r),
+        _ => ApplyToGroup(s, record),
+    };
+
+    private static CoordinatorState ApplyToGroup(CoordinatorState s, GroupRecord record)
     {
         var group = s.Groups.GetValueOrDefault(record.Group) ?? Group.New(record.Group, 0);
         var folded = record switch
@@ -95,6 +103,9 @@ public partial class Coordinator
         foreach (var pending in s.Appends.Values)
         {
             if (pending is StoreOffsets offsets) answers.Add(new Answer(offsets.Token, new(GroupError.NotCoordinator)));
+            if (pending is StorePendingOffsets undecided)
+                answers.Add(new Answer(undecided.Token, new(GroupError.NotCoordinator)));
+            if (pending is StoreMarker marker) answers.Add(new Answer(marker.Token, new(GroupError.NotCoordinator)));
             if (pending is StoreReplacement replacement)
                 answers.Add(new Answer(
                     replacement.Join.Token, JoinAnswer.Refused(GroupError.NotCoordinator, replacement.Join.Member)));

@@ -41,12 +41,15 @@ public partial class Coordinator
         new(s.With(group with { Offsets = group.Offsets.SetItems(p.Offsets) }),
             [new Answer(p.Token, new(GroupError.None))]);
 
-    private static Step OnOffsetsRequested(CoordinatorState s, OffsetsRequested i)
+    private Step OnOffsetsRequested(CoordinatorState s, OffsetsRequested i)
     {
         var offsets = s.Groups.GetValueOrDefault(i.Group)?.Offsets
             ?? ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty;
         ImmutableArray<TopicPartition> asked = i.Partitions ?? [.. offsets.Keys];
-        var answer = new OffsetsAnswer(GroupError.None, [.. asked.Select(p => (p, offsets.GetValueOrDefault(p)))]);
+        var answer = new OffsetsAnswer(GroupError.None, [.. asked.Select(p => (p, offsets.GetValueOrDefault(p)))])
+        {
+            Unstable = i.RequiresStable ? [.. asked.Intersect(Unstable(s, i.Group))] : [],
+        };
         return new(s, [new Answer(i.Token, answer)]);
     }
 
@@ -59,7 +62,8 @@ public partial class Coordinator
 
         var step = new Step(s, []);
         var unused = s.Groups.Values
-            .Where(g => g.Phase == GroupPhase.Empty && g.Pending.IsEmpty && !g.Deleting && !s.IsAppending(g.Name));
+            .Where(g => g.Phase == GroupPhase.Empty && g.Pending.IsEmpty && !g.Deleting && !s.IsAppending(g.Name))
+            .Where(g => !s.PendingOffsets.Any(p => p.Group == g.Name));
         foreach (var group in unused)
         {
             ImmutableArray<TopicPartition> old =
@@ -101,8 +105,11 @@ public partial class Coordinator
         if (group.Phase != GroupPhase.Empty || !group.Pending.IsEmpty) return Refuse(s, i, GroupError.NonEmptyGroup);
 
         var inFlight = s.Appends.Values.OfType<StoreOffsets>().Where(p => p.Group == group.Name);
-        var partitions = group.Offsets.Keys.Concat(inFlight.SelectMany(p => p.Offsets.Keys)).Distinct().Order();
-        return Append(s.With(group with { Deleting = true }), new StoreDeletion(group.Name, i.Token),
+        var undecided = s.UndecidedOffsets().Where(o => o.Group == group.Name).Select(o => o.Partition);
+        ImmutableArray<TopicPartition> partitions =
+            [.. group.Offsets.Keys.Union(inFlight.SelectMany(p => p.Offsets.Keys)).Union(undecided).Order()];
+        var deletion = new StoreDeletion(group.Name, i.Token) { Offsets = partitions };
+        return Append(s.With(group with { Deleting = true }), deletion,
             [.. TombstonesOf(group.Name, partitions), new GenerationRecord(group.Name, null)]);
     }
 
@@ -118,5 +125,8 @@ public partial class Coordinator
     protected virtual Step OnListRequested(CoordinatorState s, ListRequested i) =>
         new(s, [new Answer(i.Token, s.Phase == CoordinatorPhase.Loading
             ? new ListAnswer(GroupError.LoadInProgress, [])
-            : new ListAnswer(GroupError.None, [.. s.Groups.Values.Select(g => (g.Name, g.ProtocolType ?? ""))]))]);
+            : new ListAnswer(GroupError.None, [.. s.Groups.Values.Select(g => (g.Name, g.ProtocolType ?? ""))])
+            {
+                Phases = [.. s.Groups.Values.Select(g => g.Phase)],
+            })]);
 }

@@ -26,6 +26,7 @@ public partial class Coordinator(GroupSettings settings)
         GroupRequest i =>
             Refusal(s, i) is { } error ? new(s, [new Answer(i.Token, Refused(i, error))]) : OnRequest(s, i),
         ListRequested i => OnListRequested(s, i),
+        MarkerRequested i => OnMarkerRequested(s, i),
         _ => throw new ArgumentException($"A coordinator can't handle the input {input}.", nameof(input)),
     };
 
@@ -36,6 +37,7 @@ public partial class Coordinator(GroupSettings settings)
         HeartbeatReceived i => OnHeartbeatReceived(s, i),
         LeaveRequested i => OnLeaveRequested(s, i),
         CommitRequested i => OnCommitRequested(s, i),
+        TransactionalCommitRequested i => OnTransactionalCommitRequested(s, i),
         OffsetsRequested i => OnOffsetsRequested(s, i),
         DescribeRequested i => OnDescribeRequested(s, i),
         DeleteRequested i => OnDeleteRequested(s, i),
@@ -75,10 +77,12 @@ public partial class Coordinator(GroupSettings settings)
     [Rule("GROUP-APPEND-1")]
     protected virtual Step Append(CoordinatorState s, PendingAppend purpose, ImmutableArray<GroupRecord> records)
     {
-        var number = s.LastAppend + 1;
-        return new(s with { LastAppend = number, Appends = s.Appends.Add(number, purpose) },
-            [new Append(number, records)]);
+        var next = Awaiting(s, purpose);
+        return new(next, [new Append(next.LastAppend, records)]);
     }
+
+    private static CoordinatorState Awaiting(CoordinatorState s, PendingAppend purpose) =>
+        s with { LastAppend = s.LastAppend + 1, Appends = s.Appends.Add(s.LastAppend + 1, purpose) };
 
     /// <summary>Called when a write to the coordinator's log has been committed. The coordinator updates its state, and
     /// responds to the waiting client.</summary>
@@ -86,10 +90,13 @@ public partial class Coordinator(GroupSettings settings)
     protected virtual Step OnAppended(CoordinatorState s, Appended i)
     {
         if (!s.Appends.TryGetValue(i.Append, out var pending)) return new(s, [], Ignored: "from an earlier term");
-        var next = s with { Appends = s.Appends.Remove(i.Append) };
+        var next =
+            Supersede(s with { Appends = s.Appends.Remove(i.Append) }, pending.Group, PartitionsChangedBy(pending));
         var group = next.Groups.GetValueOrDefault(pending.Group);
         return pending switch
         {
+            StorePendingOffsets p => OnPendingOffsetsStored(next, p),
+            StoreMarker p => OnMarkerStored(next, p, i.NowMs),
             StoreOffsets p => OnOffsetsStored(next, group ?? Group.New(p.Group, i.NowMs), p),
             StoreOffsetDeletion p => OnOffsetDeletionStored(next, group, p),
             StoreReplacement p => OnReplacementStored(next, group, p, i.NowMs),
@@ -115,6 +122,8 @@ public partial class Coordinator(GroupSettings settings)
         return pending switch
         {
             StoreOffsets p => new(next, [new Answer(p.Token, new(i.Error))]),
+            StorePendingOffsets p => new(next, [new Answer(p.Token, new(i.Error))]),
+            StoreMarker p => new(next, [new Answer(p.Token, new(i.Error))]),
             StoreOffsetDeletion p => new(next, [new Answer(p.Token, new(i.Error))]),
             StoreReplacement p => Refuse(next, p.Join, i.Error),
             StoreDeletion p => new(

@@ -1,3 +1,5 @@
+using Reference.Replication.Transactions;
+
 namespace Reference.Replication.Groups;
 
 /// <summary>An action that a coordinator requests, such as an append to its log. The broker carries out these actions
@@ -11,6 +13,14 @@ public sealed record Load(int Epoch) : GroupEffect;
 /// <summary>The coordinator appends records to its log as one batch with acks=all. The result arrives as the input
 /// <see cref="Appended"/> or <see cref="AppendFailed"/>.</summary>
 public sealed record Append(long Number, ImmutableArray<GroupRecord> Records) : GroupEffect;
+
+/// <summary>Like <see cref="Append"/>, but the batch belongs to a producer's transaction. The partition verifies that
+/// first, so later appends may overtake this one.</summary>
+public sealed record AppendInTransaction(long Number, string TransactionalId, ProducerIdentity Producer,
+    ImmutableArray<GroupRecord> Records) : GroupEffect;
+
+/// <summary>Like <see cref="Append"/>, for the marker that ends a transaction.</summary>
+public sealed record AppendMarker(long Number, TransactionMarker Marker) : GroupEffect;
 
 /// <summary>The coordinator responds to a client. The token identifies the client's request.</summary>
 public sealed record Answer(long Token, GroupAnswer Body) : GroupEffect;
@@ -31,6 +41,9 @@ public record GroupAnswer(GroupError Error);
 public sealed record JoinAnswer(GroupError Error, int Generation, string? Protocol, string? Leader, string Member,
     ImmutableArray<JoinedMember> Members) : GroupAnswer(Error)
 {
+    /// <summary>Whether the leader has returned to a generation that has its assignment (KIP-814).</summary>
+    public bool SkipsAssignment { get; init; }
+
     /// <summary>Returns a response that refuses a JoinGroup request with an error.</summary>
     public static JoinAnswer Refused(GroupError error, string member) => new(error, -1, null, null, member, []);
 }
@@ -49,7 +62,12 @@ public sealed record LeaveAnswer(GroupError Error, ImmutableArray<GroupError> Me
 /// <summary>The response to an OffsetFetch request. An offset is null if the group hasn't committed any offset for the
 /// partition.</summary>
 public sealed record OffsetsAnswer(GroupError Error,
-    ImmutableArray<(TopicPartition Partition, CommittedOffset? Offset)> Offsets) : GroupAnswer(Error);
+    ImmutableArray<(TopicPartition Partition, CommittedOffset? Offset)> Offsets) : GroupAnswer(Error)
+{
+    /// <summary>The partitions that the client must ask for again, because a transaction may change their
+    /// offsets.</summary>
+    public ImmutableArray<TopicPartition> Unstable { get; init; } = [];
+}
 
 /// <summary>The response to an OffsetDelete request that isn't refused as a whole. The offsets of the topics in use
 /// were kept.</summary>
@@ -60,4 +78,8 @@ public sealed record DescribeAnswer(GroupError Error, Group? Group) : GroupAnswe
 
 /// <summary>The response to a ListGroups request.</summary>
 public sealed record ListAnswer(GroupError Error, ImmutableArray<(string Group, string ProtocolType)> Groups)
-    : GroupAnswer(Error);
+    : GroupAnswer(Error)
+{
+    /// <summary>The phase of each group, in the same order.</summary>
+    public ImmutableArray<GroupPhase> Phases { get; init; } = [];
+}

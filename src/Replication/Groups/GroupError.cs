@@ -18,4 +18,8 @@ public enum GroupError : short
     MemberIdRequired = 79,
     FencedInstanceId = 82,
     GroupMaxSizeReached = 81,
+    InvalidProducerEpoch = 47,
+    InvalidTxnState = 48,
+    InvalidProducerIdMapping = 49,
+    CoordinatorFenced = 52,
 }

@@ -30,3 +30,10 @@ public sealed record StoredGeneration(string? ProtocolType, int Generation, stri
 /// strategy.</summary>
 public sealed record StoredMember(string Id, string? Instance, string ClientId, string ClientHost, int SessionTimeoutMs,
     int RebalanceTimeoutMs, Opaque Subscription, Opaque Assignment);
+
+/// <summary>An offset in a batch of a producer's transaction.</summary>
+public sealed record PendingOffsetRecord(string Group, TopicPartition Partition, CommittedOffset Value, long ProducerId)
+    : GroupRecord(Group);
+
+/// <summary>The marker that ends a producer's transaction, for all groups in the log.</summary>
+public sealed record MarkerRecord(long ProducerId, bool Commit) : GroupRecord("");

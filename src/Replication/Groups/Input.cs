@@ -1,3 +1,5 @@
+using Reference.Replication.Transactions;
+
 namespace Reference.Replication.Groups;
 
 /// <summary>An event for a coordinator, such as a request that has arrived.</summary>
@@ -18,7 +20,7 @@ public sealed record RecordsRead(int Epoch, ImmutableArray<GroupRecord> Records)
 public sealed record LogRead(int Epoch, long NowMs) : GroupInput;
 
 /// <summary>Tells the coordinator that the records of an <see cref="Append"/> are committed in its log. The coordinator
-/// gets the results of its appends in the order in which it started them.</summary>
+/// gets these inputs in the order of the records in the log.</summary>
 public sealed record Appended(long Append, long NowMs) : GroupInput;
 
 /// <summary>Tells the group coordinator that a write to its log has failed, or that the outcome of the write is
@@ -62,7 +64,14 @@ public sealed partial record JoinRequested(
 /// <summary>A member has sent a SyncGroup request to get its partitions. The request of the group leader also contains
 /// the partitions of all members.</summary>
 public sealed record SyncRequested(long Token, string Group, int Generation, string Member, string? Instance,
-    ImmutableSortedDictionary<string, Opaque> Assignments, long NowMs) : GroupRequest(Token, Group, NowMs);
+    ImmutableSortedDictionary<string, Opaque> Assignments, long NowMs) : GroupRequest(Token, Group, NowMs)
+{
+    /// <summary>The protocol type that the member believes its group to have, or null if it doesn't say.</summary>
+    public string? ProtocolType { get; init; }
+
+    /// <summary>The protocol that the member believes its generation to use, or null if it doesn't say.</summary>
+    public string? Protocol { get; init; }
+}
 
 public sealed record HeartbeatReceived(long Token, string Group, int Generation, string Member, string? Instance,
     long NowMs) : GroupRequest(Token, Group, NowMs);
@@ -80,7 +89,11 @@ public sealed record CommitRequested(long Token, string Group, int Generation, s
 /// <summary>A client has sent an OffsetFetch request. If <c>Partitions</c> is null, the client wants all offsets that
 /// the group has committed.</summary>
 public sealed record OffsetsRequested(long Token, string Group, ImmutableArray<TopicPartition>? Partitions, long NowMs)
-    : GroupRequest(Token, Group, NowMs);
+    : GroupRequest(Token, Group, NowMs)
+{
+    /// <summary>Whether the client refuses offsets that an open transaction may still change.</summary>
+    public bool RequiresStable { get; init; }
+}
 
 /// <summary>A client has sent a DescribeGroups request, which asks for the current state of a group.</summary>
 public sealed record DescribeRequested(long Token, string Group, long NowMs) : GroupRequest(Token, Group, NowMs);
@@ -94,3 +107,13 @@ public sealed record OffsetDeletionRequested(long Token, string Group, Immutable
 
 /// <summary>A client has sent a ListGroups request, which asks for a list of all groups of this coordinator.</summary>
 public sealed record ListRequested(long Token) : GroupInput;
+
+/// <summary>A producer has sent a TxnOffsetCommit request. Generation, member and instance are those of its consumer,
+/// or −1, empty and null if it names none.</summary>
+public sealed record TransactionalCommitRequested(long Token, string Group, int Generation, string Member,
+    string? Instance, string TransactionalId, ProducerIdentity Producer,
+    ImmutableSortedDictionary<TopicPartition, CommittedOffset> Offsets, long NowMs) : GroupRequest(Token, Group, NowMs);
+
+/// <summary>A transaction coordinator has sent a marker for this coordinator's log. It gets one
+/// <see cref="Answer"/>.</summary>
+public sealed record MarkerRequested(long Token, TransactionMarker Marker) : GroupInput;

@@ -103,7 +103,11 @@ public sealed partial record StoreOffsets(
 
 /// <summary>A pending write that records a group's deletion in the coordinator's log. A client is waiting for the
 /// result.</summary>
-public sealed partial record StoreDeletion(string Group, long Token) : PendingAppend(Group);
+public sealed partial record StoreDeletion(string Group, long Token) : PendingAppend(Group)
+{
+    /// <summary>The partitions whose offsets are deleted with the group.</summary>
+    public ImmutableArray<TopicPartition> Offsets { get; init; } = [];
+}
 
 /// <summary>A pending write that deletes offsets for an administrator, who is waiting for the result.</summary>
 public sealed partial record StoreOffsetDeletion(string Group, long Token, ImmutableArray<TopicPartition> Offsets,
@@ -149,10 +153,20 @@ public sealed partial record CoordinatorState(
     public ImmutableSortedSet<string> DeletedTopics { get; init; } =
         ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
-    /// <summary>Returns the offsets of all groups, followed by the offsets that are still being written.</summary>
+    /// <summary>The offsets of open transactions, in the order of the log.</summary>
+    public ImmutableArray<PendingOffset> PendingOffsets { get; init; } = [];
+
+    /// <summary>Returns the offsets of open transactions, including those that are still being written.</summary>
+    public IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> UndecidedOffsets() =>
+        PendingOffsets.Select(p => (p.Group, p.Partition, p.Offset)).Concat(Appends.Values.OfType<StorePendingOffsets>()
+            .SelectMany(p => p.Offsets, (p, o) => (p.Group, o.Key, o.Value)));
+
+    /// <summary>Returns the offsets of all groups, followed by those that are still being written or belong to open
+    /// transactions.</summary>
     public IEnumerable<(string Group, TopicPartition Partition, CommittedOffset Offset)> AllOffsets() =>
         Groups.Values.SelectMany(g => g.Offsets, (g, o) => (g.Name, o.Key, o.Value)).Concat(
-            Appends.Values.OfType<StoreOffsets>().SelectMany(p => p.Offsets, (p, o) => (p.Group, o.Key, o.Value)));
+            Appends.Values.OfType<StoreOffsets>().SelectMany(p => p.Offsets, (p, o) => (p.Group, o.Key, o.Value)))
+            .Concat(UndecidedOffsets());
 
     /// <summary>Adds a group, or replaces the group with the same name. Returns the coordinator's changed
     /// state.</summary>

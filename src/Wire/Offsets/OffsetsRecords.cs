@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.InteropServices;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
+using Reference.Replication.Replicas;
 using Reference.Wire.Batches;
 using Reference.Wire.Protocol;
 
@@ -66,8 +67,8 @@ public static class OffsetsRecords
         _ => null,
     };
 
-    /// <summary>Decodes record batches from the topic <c>__consumer_offsets</c>. Skips a batch if it belongs to a Kafka
-    /// transaction or can't be decoded. Also skips records of unknown types.</summary>
+    /// <summary>Decodes record batches from the topic <c>__consumer_offsets</c>. Skips batches that can't be
+    /// decoded, and records of unknown types.</summary>
     /// <param name="batches">One or several whole batches.</param>
     /// <param name="onSkipped">Receives the offset of each skipped record or batch, and the reason.</param>
     /// <exception cref="DamagedRecordException">A record has a known type, but its bytes are malformed.</exception>
@@ -79,9 +80,10 @@ public static class OffsetsRecords
         {
             var batch = new RecordBatch(batches);
             batches = batches[batch.Size..];
-            if (batch.IsControl) onSkipped(batch.BaseOffset, "the end of a transaction");
-            else if (batch.IsTransactional) onSkipped(batch.BaseOffset, "commits of a transaction");
-            else Read(batch, records, onSkipped);
+            if (!batch.IsControl) Read(batch, records, onSkipped);
+            else if (ControlBatch.MarkerOf(batch) is { } marker)
+                records.Add(new MarkerRecord(marker.ProducerId, marker.Kind == BatchKind.Commit));
+            else onSkipped(batch.BaseOffset, "a control batch that is no marker");
         }
         return records.ToImmutable();
     }
@@ -136,7 +138,7 @@ public static class OffsetsRecords
                 var key = reader.HasKey ? reader.Key.ToArray() : null;
                 var value = reader.HasValue ? reader.Value.ToArray() : null;
                 if (WhyUnknown(key, value) is { } type) onSkipped(at, type);
-                else to.Add(WithTopicId(Of(key!, value), reader.Headers()));
+                else to.Add(InTransactionOf(batch, WithTopicId(Of(key!, value), reader.Headers())));
             }
         }
         catch (UnreadableRecordsException e)
@@ -149,6 +151,11 @@ public static class OffsetsRecords
             throw new DamagedRecordException(at, e.Message);
         }
     }
+
+    private static GroupRecord InTransactionOf(RecordBatch batch, GroupRecord record) =>
+        batch.IsTransactional && record is OffsetRecord { Value: { } offset } r
+            ? new PendingOffsetRecord(r.Group, r.Partition, offset, batch.ProducerId)
+            : record;
 
     private static RecordHeader HeaderOf(TopicId id)
     {

@@ -1,0 +1,107 @@
+using Step =
+    Reference.Kernel.Step<Reference.Replication.Groups.CoordinatorState, Reference.Replication.Groups.GroupEffect>;
+
+namespace Reference.Replication.Groups;
+
+/// <summary>The rules for offsets that a producer commits as part of a transaction (KIP-447).</summary>
+public partial class Coordinator
+{
+    /// <summary>A producer that names its consumer must name a member of the current generation. Otherwise a consumer
+    /// that has lost its partitions could commit what their new owner processes again.</summary>
+    [Rule("TXN-OFFSETS-1")]
+    protected virtual GroupError? TransactionalCommitError(Group? group, TransactionalCommitRequested i)
+    {
+        if (i is { Generation: < 0, Member.Length: 0, Instance: null }) return null;
+        if (group is null or { Phase: GroupPhase.Empty } && i.Generation < 0) return null;
+        if (group is null) return GroupError.IllegalGeneration;
+        return FenceGeneration(group, i.Member, i.Instance, i.Generation);
+    }
+
+    [Rule("TXN-OFFSETS-1")]
+    protected virtual Step OnTransactionalCommitRequested(CoordinatorState s, TransactionalCommitRequested i)
+    {
+        if (TransactionalCommitError(s.Groups.GetValueOrDefault(i.Group), i) is { } error) return Refuse(s, i, error);
+        if (i.Offsets.IsEmpty) return Refuse(s, i, GroupError.None);
+
+        var next = Awaiting(s, new StorePendingOffsets(i.Group, i.Token, i.Producer.Id, i.Offsets));
+        return new(next,
+        [
+            new AppendInTransaction(next.LastAppend, i.TransactionalId, i.Producer,
+                [.. i.Offsets.Select(o => new OffsetRecord(i.Group, o.Key, o.Value))]),
+        ]);
+    }
+
+    private static Step OnPendingOffsetsStored(CoordinatorState s, StorePendingOffsets p) => new(
+        p.Offsets.Aggregate(s, (at, o) => WithPending(at, new(p.Group, o.Key, o.Value, p.ProducerId))),
+        [new Answer(p.Token, new(GroupError.None))]);
+
+    private static CoordinatorState WithPending(CoordinatorState s, PendingOffset offset) => s with
+    {
+        PendingOffsets = s.PendingOffsets
+            .RemoveAll(p => p.ProducerId == offset.ProducerId && p.Group == offset.Group
+                && p.Partition == offset.Partition)
+            .Add(offset),
+    };
+
+    /// <summary>Markers pass through the coordinator, so that it sees them in their order among the offsets.</summary>
+    [Rule("TXN-OFFSETS-2")]
+    protected virtual Step OnMarkerRequested(CoordinatorState s, MarkerRequested i)
+    {
+        if (s.Phase != CoordinatorPhase.Active) return new(s, [new Answer(i.Token, new(GroupError.NotCoordinator))]);
+
+        var next = Awaiting(s, new StoreMarker(i.Token, i.Marker.Producer.Id, i.Marker.Commit));
+        return new(next, [new AppendMarker(next.LastAppend, i.Marker)]);
+    }
+
+    /// <summary>Confirms a marker only together with its result, because the producer's next transaction may begin at
+    /// once.</summary>
+    [Rule("TXN-OFFSETS-2")]
+    protected virtual Step OnMarkerStored(CoordinatorState s, StoreMarker p, long nowMs) =>
+        new(EndTransaction(s, p.ProducerId, p.Commit, nowMs), [new Answer(p.Token, new(GroupError.None))]);
+
+    private CoordinatorState EndTransaction(CoordinatorState s, long producerId, bool commit, long nowMs)
+    {
+        var before = s.PendingOffsets;
+        s = s with { PendingOffsets = [] };
+        foreach (var offset in before)
+        {
+            if (offset.ProducerId != producerId) s = s with { PendingOffsets = s.PendingOffsets.Add(offset) };
+            else if (commit)
+            {
+                var group = s.Groups.GetValueOrDefault(offset.Group) ?? Group.New(offset.Group, nowMs);
+                s = Supersede(s, offset.Group, [offset.Partition])
+                    .With(group with { Offsets = group.Offsets.SetItem(offset.Partition, offset.Offset) });
+            }
+        }
+        return s;
+    }
+
+    /// <summary>An offset that takes effect, or is deleted, voids the pending ones before it in the log. The later
+    /// record wins, because compaction keeps only that one.</summary>
+    [Rule("TXN-OFFSETS-3")]
+    protected virtual CoordinatorState Supersede(
+        CoordinatorState s, string group, IEnumerable<TopicPartition> partitions)
+    {
+        if (s.PendingOffsets.IsEmpty) return s;
+        var changed = partitions.ToImmutableSortedSet();
+        return s with
+        {
+            PendingOffsets = s.PendingOffsets.RemoveAll(p => p.Group == group && changed.Contains(p.Partition)),
+        };
+    }
+
+    /// <summary>Returns the partitions whose offsets a transaction may still change. A consumer that asks for stable
+    /// offsets must wait for these, or it would process the transaction's input again.</summary>
+    [Rule("TXN-OFFSETS-4")]
+    protected virtual IEnumerable<TopicPartition> Unstable(CoordinatorState s, string group) =>
+        s.UndecidedOffsets().Where(o => o.Group == group).Select(o => o.Partition);
+
+    private static IEnumerable<TopicPartition> PartitionsChangedBy(PendingAppend pending) => pending switch
+    {
+        StoreOffsets p => p.Offsets.Keys,
+        StoreOffsetDeletion p => p.Offsets,
+        StoreExpiry p => p.Offsets,
+        StoreDeletion p => p.Offsets,
+        _ => [],
+    };
+}

@@ -1,0 +1,12 @@
+namespace Reference.Replication.Groups;
+
+/// <summary>An offset that is in the coordinator's log, and counts if its producer's transaction commits.</summary>
+public sealed partial record PendingOffset(string Group, TopicPartition Partition, CommittedOffset Offset,
+    long ProducerId) : IFingerprinted;
+
+/// <summary>A pending write of offsets that belong to a producer's transaction.</summary>
+public sealed partial record StorePendingOffsets(string Group, long Token, long ProducerId,
+    ImmutableSortedDictionary<TopicPartition, CommittedOffset> Offsets) : PendingAppend(Group);
+
+/// <summary>A pending write of a marker, which ends a transaction for all groups of the coordinator.</summary>
+public sealed partial record StoreMarker(long Token, long ProducerId, bool Commit) : PendingAppend("");

@@ -1,0 +1,36 @@
+namespace Reference.Replication.Transactions;
+
+/// <summary>An action that a transaction coordinator requests. The broker carries them out in order.</summary>
+public abstract partial record TransactionEffect : IFingerprinted;
+
+/// <summary>Read the whole log. Report its records with <see cref="TransactionsRead"/>, and its end with
+/// <see cref="LoadFinished"/>.</summary>
+public sealed partial record LoadTransactions(int Epoch) : TransactionEffect;
+
+/// <summary>Append a record to the log with acks=all, unless the term has ended. If <paramref name="IsAwaited"/>,
+/// report <see cref="RecordStored"/> or <see cref="StoreFailed"/>.</summary>
+public sealed partial record Store(int Epoch, TransactionRecord Record, bool IsAwaited = true) : TransactionEffect;
+
+/// <summary>Send a marker to the leaders of these partitions, once. Report exactly one <see cref="MarkerAnswered"/> for
+/// each partition.</summary>
+public sealed partial record WriteMarkers(string Id, TransactionMarker Marker,
+    ImmutableSortedSet<PartitionId> Partitions) : TransactionEffect;
+
+/// <summary>The record that ends a producer's transaction in a partition.</summary>
+/// <param name="Producer">The producer, with the epoch that the partition must demand from now on.</param>
+/// <param name="Commit">True for a commit, false for an abort.</param>
+/// <param name="CoordinatorEpoch">The epoch of the coordinator that sends the marker.</param>
+/// <param name="EndsEarlierEpoch">Whether the producer goes on in the marker's epoch, so that a transaction of that
+/// epoch is the next one.</param>
+public readonly partial record struct TransactionMarker(ProducerIdentity Producer, bool Commit, int CoordinatorEpoch,
+    bool EndsEarlierEpoch = false) : IFingerprinted;
+
+/// <summary>Respond to a request. Without an error, <paramref name="Producer"/> is the identity to go on
+/// with.</summary>
+public sealed partial record Reply(long Token, TransactionError Error, ProducerIdentity Producer) : TransactionEffect;
+
+/// <summary>Report <see cref="RetryDue"/> after a pause. The timer replaces the id's earlier one.</summary>
+public sealed partial record SetRetryAlarm(string Id, int AfterMs) : TransactionEffect;
+
+/// <summary>Report <see cref="HoldDue"/> at the given time. The timer replaces the id's earlier one.</summary>
+public sealed partial record SetHoldAlarm(string Id, long AtMs) : TransactionEffect;

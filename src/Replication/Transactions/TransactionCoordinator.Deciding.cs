@@ -1,0 +1,100 @@
+using Step = Reference.Kernel.Step<
+    Reference.Replication.Transactions.TransactionsState, Reference.Replication.Transactions.TransactionEffect>;
+
+namespace Reference.Replication.Transactions;
+
+/// <summary>The rules for an open transaction, from its first partition to its decision.</summary>
+public partial class TransactionCoordinator
+{
+    /// <summary>Logs partitions before the producer writes to them, so that every later coordinator knows where markers
+    /// must go. The first partition starts the transaction and its clock.</summary>
+    [Rule("TXN-ADD-1")]
+    protected virtual Step OnAddRequested(TransactionsState s, AddRequested i)
+    {
+        if (s.Of(i.Id).Stored is not { } t) return Refuse(s, i, TransactionError.InvalidProducerIdMapping);
+        if (Fence(t, i.Producer) is { } error) return Refuse(s, i, error);
+        if (t.IsPrepared) return Hold(s, i);
+        if (i.Partitions.IsSubsetOf(t.Partitions)) return Accept(s, i, t);
+
+        var opened = t with
+        {
+            Phase = TransactionPhases.After(t.Phase, TransactionTrigger.PartitionsAdded),
+            Partitions = t.Partitions.Union(i.Partitions),
+            StartedMs = t.Phase == TransactionPhase.Ongoing ? t.StartedMs : i.NowMs,
+            UpdatedMs = i.NowMs,
+            Former = null,
+        };
+        return Write(s, i.Id, opened, i.Token);
+    }
+
+    /// <summary>Confirms a partition to its leader only if a marker is still to come there.</summary>
+    [Rule("TXN-VERIFY-1")]
+    protected virtual Step OnVerifyRequested(TransactionsState s, VerifyRequested i)
+    {
+        if (s.Of(i.Id).Stored is not { } t) return Refuse(s, i, TransactionError.InvalidProducerIdMapping);
+        if (Fence(t, i.Producer) is { } error) return Refuse(s, i, error);
+
+        return t.Phase == TransactionPhase.Ongoing && t.Partitions.Contains(i.Partition)
+            ? Accept(s, i, t)
+            : Refuse(s, i, TransactionError.InvalidTxnState);
+    }
+
+    /// <summary>Logs the producer's decision. A repeated request succeeds if it asks for the same one.</summary>
+    [Rule("TXN-END-1")]
+    protected virtual Step OnEndRequested(TransactionsState s, EndRequested i)
+    {
+        if (s.Of(i.Id).Stored is not { } t) return Refuse(s, i, TransactionError.InvalidProducerIdMapping);
+        if (i.RaisesEpoch) return EndAndRaiseEpoch(s, i, t);
+        if (Fence(t, i.Producer) is { } error) return Refuse(s, i, error);
+        if (t.Phase == TransactionPhase.Ongoing) return Write(s, i.Id, Decided(t, i.Commit, i.NowMs), i.Token);
+
+        return t.Commits == i.Commit ? Accept(s, i, t) : Refuse(s, i, TransactionError.InvalidTxnState);
+    }
+
+    /// <summary>Gives every transaction an epoch of its own, so that no late request or batch fits the next one. An
+    /// abort raises the epoch even if nothing is open, because a request that would open it may be late.</summary>
+    [Rule("TXN-END-2")]
+    protected virtual Step EndAndRaiseEpoch(TransactionsState s, EndRequested i, Transaction t)
+    {
+        if (i.Producer == t.Former) return OnEndRepeated(s, i, t);
+        if (Fence(t, i.Producer) is { } error) return Refuse(s, i, error);
+        if (t.IsPrepared) return Hold(s, i);
+        if (i.Commit && t.Phase != TransactionPhase.Ongoing) return Refuse(s, i, TransactionError.InvalidTxnState);
+
+        var decided = Raised(Decided(t, i.Commit, i.NowMs), i.Producer);
+        return IsUsable(decided.Producer)
+            ? Write(s, i.Id, decided, i.Token)
+            : Write(s, i.Id, decided).Then(after => Hold(after, i));
+    }
+
+    /// <summary>Responds with the raised epoch. If that is the last one, a new producer id follows the
+    /// markers.</summary>
+    private Step OnEndRepeated(TransactionsState s, EndRequested i, Transaction t)
+    {
+        if (t.Commits != i.Commit) return Refuse(s, i, TransactionError.InvalidTxnState);
+        if (IsUsable(t.Producer)) return Accept(s, i, t);
+
+        return t.IsPrepared ? Hold(s, i) : Write(s, i.Id, t with { Producer = new(i.SpareId, 0) }, i.Token);
+    }
+
+    [Rule("TXN-TIMEOUT-1")]
+    protected virtual Step OnTimeoutsDue(TransactionsState s, TimeoutsDue i)
+    {
+        if (s.Phase != TermPhase.Active) return Ignore(s, "the coordinator is not active");
+
+        return ForEach(s, t => t.Phase == TransactionPhase.Ongoing && i.NowMs - t.StartedMs > t.TimeoutMs,
+            (at, id, t) => Write(at, id, TimedOut(t, i.NowMs)));
+    }
+
+    /// <summary>Aborts a transaction and fences its producer, which would otherwise go on and commit the
+    /// rest.</summary>
+    [Rule("TXN-TIMEOUT-1")]
+    protected virtual Transaction TimedOut(Transaction t, long nowMs) =>
+        Raised(Decided(t, commit: false, nowMs), heir: null);
+
+    private static Transaction Decided(Transaction t, bool commit, long nowMs) => t with
+    {
+        Phase = TransactionPhases.After(t.Phase, commit ? TransactionTrigger.Committed : TransactionTrigger.Aborted),
+        UpdatedMs = nowMs,
+    };
+}

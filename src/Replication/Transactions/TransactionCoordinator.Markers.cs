@@ -1,0 +1,51 @@
+using Step = Reference.Kernel.Step<
+    Reference.Replication.Transactions.TransactionsState, Reference.Replication.Transactions.TransactionEffect>;
+
+namespace Reference.Replication.Transactions;
+
+/// <summary>The rules that carry a decision to the partitions.</summary>
+public partial class TransactionCoordinator
+{
+    /// <summary>Sends a marker to every partition of a transaction whose decision is in the log.</summary>
+    [Rule("TXN-MARK-1")]
+    protected virtual Step SendMarkers(TransactionsState s, string id)
+    {
+        var entry = s.Of(id);
+        var partitions = entry.Stored!.Partitions;
+        return partitions.IsEmpty
+            ? Complete(s, id)
+            : new(s.With(id, entry with { Unmarked = partitions }), [MarkersFor(s, id, partitions)]);
+    }
+
+    /// <summary>Repeats a marker until its partition has it, or can never take it.</summary>
+    [Rule("TXN-MARK-1")]
+    protected virtual Step OnMarkerAnswered(TransactionsState s, MarkerAnswered i)
+    {
+        var entry = s.Of(i.Id);
+        if (i.Epoch != s.Epoch || !entry.Unmarked.Contains(i.Partition)) return Ignore(s, "from an earlier term");
+        if (i.Result == MarkerResult.Failed)
+            return new(s.With(i.Id, entry with { Refused = entry.Refused.Add(i.Partition) }),
+                entry.Refused.IsEmpty ? [new SetRetryAlarm(i.Id, settings.RetryMs)] : []);
+
+        var next = s.With(i.Id, entry with { Unmarked = entry.Unmarked.Remove(i.Partition) });
+        return entry.Unmarked.Count > 1 ? new(next, []) : Complete(next, i.Id).Then(after => Release(after, i.Id));
+    }
+
+    /// <summary>Frees the id without waiting for the record that says so. Any later record of the id replaces it,
+    /// and if none reaches the log, the next coordinator merely repeats the markers.</summary>
+    [Rule("TXN-MARK-2")]
+    protected virtual Step Complete(TransactionsState s, string id)
+    {
+        var entry = s.Of(id);
+        var phase = TransactionPhases.After(entry.Stored!.Phase, TransactionTrigger.MarkersWritten);
+        var complete = entry.Stored with { Phase = phase, Partitions = [] };
+        return new(s.With(id, entry with { Stored = complete }),
+            [new Store(s.Epoch, new(id, complete), IsAwaited: false)]);
+    }
+
+    private static WriteMarkers MarkersFor(TransactionsState s, string id, ImmutableSortedSet<PartitionId> partitions)
+    {
+        var t = s.Of(id).Stored!;
+        return new(id, new(t.Producer, t.Commits == true, s.Epoch, EndsEarlierEpoch: t.Former is not null), partitions);
+    }
+}

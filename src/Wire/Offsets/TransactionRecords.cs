@@ -1,0 +1,151 @@
+using System.Buffers.Binary;
+using Reference.Replication;
+using Reference.Replication.Transactions;
+using Reference.Wire.Batches;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+using static Reference.Wire.Protocol.FieldTypes;
+
+namespace Reference.Wire.Offsets;
+
+/// <summary>Reads and writes the records of the topic <c>__transaction_state</c>, in Kafka's schema.</summary>
+/// <remarks>A key is the version 0 (int16) and the transactional id. A value is its version (int16) and the fields of
+/// <see cref="Value"/>. We write version 0, and also read the flexible version 1. Kafka keeps
+/// <see cref="Transaction.Former"/> only in memory. We put it into the header <c>former-producer</c> (id int64, epoch
+/// int16), which other readers pass over.</remarks>
+internal static class TransactionRecords
+{
+    private const short KeyVersion = 0, ValueVersion = 0, FlexibleValueVersion = 1;
+    private const string FormerHeader = "former-producer";
+    private const int FormerBytes = sizeof(long) + sizeof(short), MaxBatchBytes = 100 * 1024 * 1024;
+
+    public static void Add(BatchBuilder batch, TransactionRecord record, long nowMs)
+    {
+        RecordHeader[] headers = record.Value?.Former is { } former ? [HeaderOf(former)] : [];
+        batch.Add(KeyOf(record.Id), record.Value is { } t ? ValueOf(t) : null, headers, nowMs);
+    }
+
+    public static byte[] KeyOf(string id)
+    {
+        using var writer = new WireWriter();
+        writer.Int16(KeyVersion);
+        writer.String(id, compact: false);
+        return writer.ToArray();
+    }
+
+    public static byte[] ValueOf(Transaction t)
+    {
+        using var writer = new WireWriter();
+        writer.Int16(ValueVersion);
+        Value.Layout.For(ValueVersion, flexible: false).Write(writer, new()
+        {
+            ProducerId = t.Producer.Id,
+            ProducerEpoch = t.Producer.Epoch,
+            TimeoutMs = t.TimeoutMs,
+            Status = (sbyte)t.Phase,
+            Topics = t.Phase == TransactionPhase.Empty ? null : ByTopic(t.Partitions),
+            UpdatedMs = t.UpdatedMs,
+            StartedMs = t.StartedMs,
+        });
+        return writer.ToArray();
+    }
+
+    /// <summary>Decodes whole batches. Like Kafka, it skips records whose key has an unknown type.</summary>
+    /// <exception cref="DamagedRecordException">A record can't be read.</exception>
+    public static ImmutableArray<TransactionRecord> Read(ReadOnlySpan<byte> batches, Action<long> onSkipped)
+    {
+        var records = ImmutableArray.CreateBuilder<TransactionRecord>();
+        while (batches.Length > 0)
+        {
+            var batch = new RecordBatch(batches);
+            batches = batches[batch.Size..];
+            var at = batch.BaseOffset;
+            try
+            {
+                var reader = new RecordReader(batch, Decompression.All(batch, MaxBatchBytes));
+                while (reader.MoveNext())
+                {
+                    at = reader.Offset;
+                    if (batch.IsControl || reader.Key is not [0, (byte)KeyVersion, ..]) onSkipped(at);
+                    else records.Add(new(IdOf(reader.Key.ToArray()),
+                        reader.HasValue ? TransactionOf(reader.Value.ToArray(), reader.Headers()) : null));
+                }
+            }
+            catch (Exception e) when (e is MalformedRequestException or UnreadableRecordsException)
+            {
+                throw new DamagedRecordException(at, e.Message);
+            }
+        }
+        return records.ToImmutable();
+    }
+
+    public static TopicPartitions[] ByTopic(IEnumerable<PartitionId> partitions) =>
+    [
+        .. partitions.GroupBy(p => p.Topic, p => p.Partition)
+            .Select(topic => new TopicPartitions { Name = topic.Key, Partitions = [.. topic] }),
+    ];
+
+    public static ImmutableSortedSet<PartitionId> PartitionsOf(IEnumerable<TopicPartitions> topics) =>
+        [.. topics.SelectMany(topic => topic.Partitions, (topic, index) => new PartitionId(topic.Name, index))];
+
+    private static string IdOf(byte[] key)
+    {
+        var reader = new WireReader(key);
+        reader.Int16();
+        var id = reader.String(compact: false) ?? throw new MalformedRequestException("a key without an id");
+        reader.ExpectEnd();
+        return id;
+    }
+
+    private static Transaction TransactionOf(byte[] bytes, IReadOnlyList<RecordHeader> headers)
+    {
+        var reader = new WireReader(bytes);
+        var version = reader.Int16();
+        if (version is not (ValueVersion or FlexibleValueVersion))
+            throw new MalformedRequestException($"a value of version {version}; 0 and 1 are known");
+        var value = Value.Layout.For(version, flexible: version == FlexibleValueVersion).Read(ref reader);
+        reader.ExpectEnd();
+        var phase = (TransactionPhase)value.Status;
+        if (phase is < TransactionPhase.Empty or > TransactionPhase.CompleteAbort)
+            throw new MalformedRequestException($"a transaction in state {value.Status}; 0 to 5 are known");
+        var isUnderWay = phase is >= TransactionPhase.Ongoing and <= TransactionPhase.PrepareAbort;
+        return new(new(value.ProducerId, value.ProducerEpoch), phase, value.TimeoutMs,
+            PartitionsOf(isUnderWay ? value.Topics ?? [] : []), value.StartedMs, value.UpdatedMs)
+        {
+            Former = headers is [{ Name: FormerHeader, Value: { Length: FormerBytes } former }, ..]
+                ? new(BinaryPrimitives.ReadInt64BigEndian(former),
+                    BinaryPrimitives.ReadInt16BigEndian(former.AsSpan(sizeof(long))))
+                : null,
+        };
+    }
+
+    private static RecordHeader HeaderOf(ProducerIdentity former)
+    {
+        var bytes = new byte[FormerBytes];
+        BinaryPrimitives.WriteInt64BigEndian(bytes, former.Id);
+        BinaryPrimitives.WriteInt16BigEndian(bytes.AsSpan(sizeof(long)), former.Epoch);
+        return new(FormerHeader, bytes);
+    }
+
+    private sealed class Value
+    {
+        public long ProducerId;
+        public short ProducerEpoch;
+        public int TimeoutMs;
+        public sbyte Status;
+        public TopicPartitions[]? Topics;
+        public long UpdatedMs;
+        public long StartedMs;
+
+        public static Layout<Value> Layout { get; } = new()
+        {
+            { Long, m => ref m.ProducerId },
+            { Short, m => ref m.ProducerEpoch },
+            { Int, m => ref m.TimeoutMs },
+            { SignedByte, m => ref m.Status },
+            { NullableArray(TopicPartitions.Layout), m => ref m.Topics },
+            { Long, m => ref m.UpdatedMs },
+            { Long, m => ref m.StartedMs },
+        };
+    }
+}
