@@ -48,6 +48,8 @@ internal static class CommandList
             new("replay", "Repeat a saved run, or the trace of a real process.", ReplayCommand.Make),
             new("mutate", "Count how many small wrong changes the checks notice.",
                 () => RuntimeFeature.IsDynamicCodeSupported ? MutateCommand.Make() : NeedsCompiler("mutate")),
+            new("pin", "Show where a change has altered what the protocols do.",
+                () => RuntimeFeature.IsDynamicCodeSupported ? PinCommand.Make() : NeedsCompiler("pin")),
             new("compare", "Check that the explorer's reductions hide no bug.",
                 () => RuntimeFeature.IsDynamicCodeSupported ? CompareCommand.Make() : NeedsCompiler("compare")),
             new("calibrate", "Check the explorer against known state counts.", CalibrateCommand.Make),
