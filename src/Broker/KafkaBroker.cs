@@ -12,6 +12,7 @@ using Reference.Hosting;
 using Reference.Hosting.Monitoring;
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Reference.Replication.Transactions;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -32,6 +33,11 @@ public sealed record BrokerObservers
     public ReplicaObservers Replicas { get; init; } = (_, _) => [];
 
     public GroupObservers Groups { get; init; } = (_, _) => [];
+
+    /// <summary>Creates the observers of the transaction coordinator for one partition of its log.</summary>
+    internal Func<int, TransactionSettings,
+        IReadOnlyList<IStepObserver<TransactionsState, TransactionInput, TransactionEffect>>> Transactions
+    { get; init; } = (_, _) => [];
 
     /// <summary>Runs after each batch of work on the event loop of the broker's partitions, for example to flush the
     /// trace file.</summary>

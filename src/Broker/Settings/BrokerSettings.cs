@@ -227,6 +227,41 @@ public sealed record BrokerSettings
 
     public int OffsetsTopicSegmentBytes { get; init; } = 100 * 1024 * 1024;
 
+    /// <summary>The partitions of <c>__transaction_state</c>, or null for those of the offsets topic.</summary>
+    public int? TransactionLogPartitions { get; init; }
+
+    /// <summary>The replicas of <c>__transaction_state</c>, or null for those of the offsets topic.</summary>
+    public int? TransactionLogReplicationFactor { get; init; }
+
+    /// <summary>The <c>min.insync.replicas</c> of <c>__transaction_state</c>. Null means 2, or 1 if the topic has fewer
+    /// than three replicas.</summary>
+    public int? TransactionLogMinIsr { get; init; }
+
+    public int TransactionLogSegmentBytes { get; init; } = 100 * 1024 * 1024;
+
+    public int TransactionMaxTimeoutMs { get; init; } = 900_000;
+
+    /// <summary>How often the broker looks for transactions that have been open too long.</summary>
+    public int TransactionTimeoutCheckIntervalMs { get; init; } = 10_000;
+
+    public long TransactionalIdExpirationMs { get; init; } = 7L * 24 * 3600 * 1000;
+
+    public int TransactionalIdExpirationCheckIntervalMs { get; init; } = 3_600_000;
+
+    /// <summary>Whether a leader asks the coordinator before it appends a transaction's first batch.</summary>
+    public bool TransactionPartitionVerificationEnable { get; init; } = true;
+
+    /// <summary>The shape with which <c>__transaction_state</c> is created.</summary>
+    internal (int Partitions, int Replicas, int MinIsr) TransactionLog
+    {
+        get
+        {
+            var replicas = TransactionLogReplicationFactor ?? OffsetsTopicReplicationFactor;
+            return (TransactionLogPartitions ?? OffsetsTopicNumPartitions, replicas,
+                TransactionLogMinIsr ?? (replicas < 3 ? 1 : 2));
+        }
+    }
+
     /// <summary>How long the broker keeps the offsets of a consumer group without members
     /// (<c>offsets.retention.minutes</c>, here in milliseconds).</summary>
     public long OffsetsRetentionMs { get; init; } = 7L * 24 * 3600 * 1000;

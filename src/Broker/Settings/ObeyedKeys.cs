@@ -26,6 +26,7 @@ internal static class ObeyedKeys
     public static readonly ImmutableArray<BrokerKey> All =
     [
         .. Identity().Concat(Network()).Concat(Topics()).Concat(Replication()).Concat(Logs()).Concat(Groups())
+            .Concat(Transactions())
             .Select(key => key.Row.Default is null && key.Of?.Invoke(Defaults) is { Length: > 0 } otherwise
                 ? key with { Row = key.Row with { Default = otherwise } }
                 : key),
@@ -219,6 +220,35 @@ internal static class ObeyedKeys
         Number("offset.metadata.max.bytes", Int(0), s => s.OffsetMetadataMaxBytes,
             (s, n) => s with { OffsetMetadataMaxBytes = (int)n },
             "The size of the longest note on a committed offset."),
+    ];
+
+    private static BrokerKey[] Transactions() =>
+    [
+        Number("transaction.state.log.num.partitions", Int(1), s => s.TransactionLog.Partitions,
+            (s, n) => s with { TransactionLogPartitions = (int)n },
+            "The partitions of `__transaction_state`. If missing, those of `__consumer_offsets`."),
+        Number("transaction.state.log.replication.factor", Int(1, short.MaxValue), s => s.TransactionLog.Replicas,
+            (s, n) => s with { TransactionLogReplicationFactor = (int)n },
+            "The replicas of `__transaction_state`. If missing, those of `__consumer_offsets`."),
+        Number("transaction.state.log.min.isr", Int(1), s => s.TransactionLog.MinIsr,
+            (s, n) => s with { TransactionLogMinIsr = (int)n },
+            "The `min.insync.replicas` of `__transaction_state`. If missing, 1 with fewer than three replicas."),
+        Number("transaction.state.log.segment.bytes", Int(14), s => s.TransactionLogSegmentBytes,
+            (s, n) => s with { TransactionLogSegmentBytes = (int)n }, "The `segment.bytes` of `__transaction_state`."),
+        Number("transaction.max.timeout.ms", Int(1), s => s.TransactionMaxTimeoutMs,
+            (s, n) => s with { TransactionMaxTimeoutMs = (int)n }, "The longest timeout that a producer may ask for."),
+        Number("transaction.abort.timed.out.transaction.cleanup.interval.ms", Int(1),
+            s => s.TransactionTimeoutCheckIntervalMs, (s, n) => s with { TransactionTimeoutCheckIntervalMs = (int)n },
+            "How often the broker aborts transactions that have been open too long."),
+        Number("transactional.id.expiration.ms", Int(1), s => s.TransactionalIdExpirationMs,
+            (s, n) => s with { TransactionalIdExpirationMs = n }, "How long an unused transactional id is kept."),
+        Number("transaction.remove.expired.transaction.cleanup.interval.ms", Int(1),
+            s => s.TransactionalIdExpirationCheckIntervalMs,
+            (s, n) => s with { TransactionalIdExpirationCheckIntervalMs = (int)n },
+            "How often the broker looks for such ids."),
+        Switch("transaction.partition.verification.enable", s => s.TransactionPartitionVerificationEnable,
+            (s, on) => s with { TransactionPartitionVerificationEnable = on },
+            "Whether a leader asks the coordinator before it appends a transaction's first batch."),
     ];
 
     private static BrokerKey Number(string name, SettingForm form, Func<BrokerSettings, long> of,
