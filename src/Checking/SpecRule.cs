@@ -22,8 +22,9 @@ public sealed partial record SpecRule(string Id, string File, int Line, string T
             for (; at + 1 < lines.Count && IsContinued(lines[at + 1]); at++)
             {
                 var line = lines[at + 1][1..].Trim();
-                if (line.Length > 0)
-                    (why.Count > 0 || line.StartsWith("*Why*", StringComparison.Ordinal) ? why : text).Add(line);
+                if (line.Length == 0) continue;
+                if (why.Count > 0 || Note().IsMatch(line)) why.Add(line);
+                else text.Add(line.StartsWith("- ", StringComparison.Ordinal) ? line[2..] : line);
             }
             yield return new(match.Groups[1].Value, file, number, string.Join(' ', text), string.Join(' ', why));
         }
@@ -48,4 +49,7 @@ public sealed partial record SpecRule(string Id, string File, int Line, string T
 
     [GeneratedRegex(@"^> \*\*([A-Z][A-Z0-9]*(?:-[A-Z0-9]+)*-[0-9]+)\*\*(.*)$")]
     private static partial Regex Definition();
+
+    [GeneratedRegex(@"^\*(Why|Source|Departs|Checked by)\*")]
+    private static partial Regex Note();
 }
