@@ -6,6 +6,7 @@ using Reference.Replication.Controllers;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
 using Reference.Replication.Replicas;
+using Reference.Replication.Transactions;
 using Reference.Wire.Peers;
 using ReplicaLeadership = Reference.Replication.Replicas.Leadership;
 
@@ -24,6 +25,7 @@ namespace Reference.Wire.Traces;
     typeof(Replication.Controllers.Input), typeof(ControllerSettings),
     typeof(RegistrarSettings), typeof(RegistrarState),
     typeof(GroupInput), typeof(GroupSettings), typeof(GroupEffect),
+    typeof(TransactionInput), typeof(TransactionSettings),
     typeof(ConsumerInput), typeof(ConsumerGroupSettings), typeof(ConsumerEffect))]
 [AddedInFormat(4, typeof(CommittedOffset), nameof(CommittedOffset.TopicId))]
 [AddedInFormat(4, typeof(GroupSettings), nameof(GroupSettings.MaxSize))]

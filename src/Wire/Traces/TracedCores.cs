@@ -4,6 +4,7 @@ using Reference.Replication.Controllers;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
 using Reference.Replication.Replicas;
+using Reference.Replication.Transactions;
 using Reference.Zab;
 
 namespace Reference.Wire.Traces;
@@ -77,8 +78,22 @@ public static class TracedCores
         header => (ConsumerState.Start, new GroupConsumer((ConsumerGroupSettings)header[0]).Take),
         [], []);
 
+    /// <summary>Describes how to trace and replay the state machine of a transaction coordinator. A trace stores its
+    /// <see cref="TransactionSettings"/>.</summary>
+    public static readonly TracedCore<TransactionsState, TransactionInput, TransactionEffect> Transactions =
+        new("transactions",
+            header => (TransactionsState.Start, new TransactionCoordinator((TransactionSettings)header[0]).Take),
+            TransactionsState.Invariants, TransactionsState.StepInvariants)
+        {
+            QuickHash = s => Fingerprint.Of(s with { Entries = s.Entries.Clear() }, (ulong)s.Entries.Count),
+            CountItems = s => s.Entries.Count,
+        };
+
     public static readonly IReadOnlyList<ITracedCore> All =
-        [Broadcast, Service, PartitionReplica, ClusterController, Registration, GroupCoordinator, GroupMember];
+    [
+        Broadcast, Service, PartitionReplica, ClusterController, Registration, GroupCoordinator, GroupMember,
+        Transactions,
+    ];
 
     private static ulong QuickHash(NodeState s)
     {
