@@ -9,6 +9,11 @@ public readonly record struct AlarmTimes(int TickTime, int InitLimit, int SyncLi
 {
     private const int MaxElectionMs = 200;
 
+    /// <summary>The value of <see cref="PeerSettings.MaxUnansweredVotes"/> with which a server waits
+    /// <c>syncLimit</c> for a silent candidate.</summary>
+    public int MaxUnansweredVotes =>
+        (int)Math.Min(int.MaxValue, (Of(Alarm.LeaderSilent) - 1) / Of(Alarm.ElectionResend) + 1);
+
     /// <summary>Returns the time from setting an alarm until it fires, in milliseconds.</summary>
     public long Of(Alarm alarm) => alarm switch
     {

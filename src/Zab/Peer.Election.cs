@@ -85,7 +85,7 @@ public partial class Peer
     /// server.</summary>
     protected virtual Step StartRound(NodeState s, int round)
     {
-        var looking = s with { Round = round, Vote = OwnVote(s), Settling = false };
+        var looking = s with { Round = round, Vote = OwnVote(s), Settling = false, UnansweredVotes = 0 };
         return new Step(looking, [.. NotifyAll(looking), new SetAlarm(Alarm.ElectionResend)]).Then(Decide);
     }
 
@@ -97,7 +97,8 @@ public partial class Peer
         if (s.Leading is not null) return OnNotificationAsLeader(s, from, m);
         if (s.Following is not null) return OnNotificationAsFollower(s, from, m);
 
-        var updated = s with { Ballots = s.Ballots.SetItem(from, m) };
+        var unanswered = from == s.Vote.Candidate ? 0 : s.UnansweredVotes;
+        var updated = s with { Ballots = s.Ballots.SetItem(from, m), UnansweredVotes = unanswered };
         if (OverratesThisServer(s, m)) return StartRound(updated, m.Round + 1);
         if (HasCandidateLostData(updated)) return StartRound(updated, s.Round + 1);
         if (m.Standing != Standing.Looking || !HasVote(s)) return Decide(updated);
@@ -154,7 +155,7 @@ public partial class Peer
 
     private Step Adopt(NodeState s, int round, Vote vote)
     {
-        var adopted = s with { Round = round, Vote = vote, Settling = false };
+        var adopted = s with { Round = round, Vote = vote, Settling = false, UnansweredVotes = 0 };
         return new Step(adopted, NotifyAll(adopted)).Then(Decide);
     }
 
@@ -194,10 +195,27 @@ public partial class Peer
 
     /// <summary>During an election, a server regularly repeats its vote, in case an earlier message was lost.</summary>
     [Rule("ZAB-ELECT-4")]
-    protected virtual Step OnElectionResend(NodeState s) =>
-        s.Phase == Phase.Election
-            ? new(s, [.. NotifyAll(s), new SetAlarm(Alarm.ElectionResend)])
-            : Ignore(s, "this server has a leader");
+    protected virtual Step OnElectionResend(NodeState s)
+    {
+        if (s.Phase != Phase.Election) return Ignore(s, "this server has a leader");
+        if (IsCandidateSilent(s)) return DropCandidate(s);
+
+        var counted = WatchesCandidate(s) ? s with { UnansweredVotes = s.UnansweredVotes + 1 } : s;
+        return new(counted, [.. NotifyAll(s), new SetAlarm(Alarm.ElectionResend)]);
+    }
+
+    /// <summary>Returns whether this server's candidate has stopped responding. A live candidate repeats its own vote,
+    /// or answers ours. A frozen one does neither, although its operating system keeps the link open.</summary>
+    /// <remarks>The rule counts alarms instead of time, so a server that was paused blames nobody else.</remarks>
+    [Rule("ZAB-ELECT-7")]
+    protected virtual bool IsCandidateSilent(NodeState s) =>
+        WatchesCandidate(s) && s.UnansweredVotes >= settings.MaxUnansweredVotes;
+
+    private bool WatchesCandidate(NodeState s) => settings.MaxUnansweredVotes > 0 && s.Vote.Candidate != Self;
+
+    private Step DropCandidate(NodeState s) =>
+        new Step(s, [new Disconnect(s.Vote.Candidate, "the candidate has been silent for longer than syncLimit")])
+            .Then(n => OnDisconnected(n, s.Vote.Candidate));
 
     /// <summary>This server has won the election. The server begins to lead, and tells every connected
     /// server.</summary>

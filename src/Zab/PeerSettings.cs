@@ -12,4 +12,8 @@ public sealed record PeerSettings(NodeId Self, ImmutableSortedSet<NodeId> Member
     /// <summary>The number of transactions that a server keeps in memory after saving them in a snapshot. A leader can
     /// send these transactions to a slow follower instead of a whole snapshot.</summary>
     public int RetainedTransactions { get; init; }
+
+    /// <summary>How often a server repeats its vote for a candidate that sends nothing, before it gives up on that
+    /// candidate. With 0, it waits until the link breaks. See <see cref="AlarmTimes.MaxUnansweredVotes"/>.</summary>
+    public int MaxUnansweredVotes { get; init; }
 }

@@ -58,6 +58,9 @@ public sealed partial record NodeState : IFingerprinted
     /// <summary>Data that this server needs only while it leads. Null if this server doesn't lead.</summary>
     public Leading? Leading { get; init; }
 
+    /// <summary>How often this server has repeated its vote since it last heard from its candidate.</summary>
+    public int UnansweredVotes { get; init; }
+
     /// <summary>The zxid of the last transaction in this server's history.</summary>
     public Zxid LastZxid => Durable.History.Last;
 

@@ -26,7 +26,6 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
     private readonly Core<NodeState, Input, Effect> _broadcast;
     private readonly Alarms<object> _alarms;
     private readonly Dictionary<NodeId, PeerLink> _links = [];
-    private readonly CandidateWatch _candidate;
     private readonly Queue<Payload> _proposals = [];
     private readonly TaskCompletionSource _fault = new();
 
@@ -37,10 +36,10 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         (_service, _settings, _clock, _trace, _logger) = (service, settings, clock, trace, logger);
         _loop = new($"ensemble server {settings.MyId}", Capacity, Handle, Flush);
         _alarms = new(clock, PostAlarm);
-        _candidate = new(settings.Alarms);
         var peerSettings = new PeerSettings(new(settings.MyId), [.. settings.Servers.Keys.Select(id => new NodeId(id))])
         {
             RetainedTransactions = RetainedTransactions,
+            MaxUnansweredVotes = settings.Alarms.MaxUnansweredVotes,
         };
         _broadcast =
             new(Peer.Recover(durable), new Peer(peerSettings).Take, ObserversOf(peerSettings, durable, observer));
@@ -132,12 +131,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         switch (item.Event)
         {
             case Message message when IsCurrent(item.Link):
-                _candidate.OnReceived(item.Link!.Peer);
-                Take(new Received(item.Link.Peer, message));
-                break;
-            case AlarmFired { Alarm: Alarm.ElectionResend } resend:
-                Take(resend);
-                CloseLinkToSilentCandidate();
+                Take(new Received(item.Link!.Peer, message));
                 break;
             case Input input:
                 Take(input);
@@ -183,15 +177,6 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         _links[link.Peer] = link;
         _logger.LogInformation("connected to server {Peer}, protocol version {Version}", link.Peer, link.Version);
         Take(new Connected(link.Peer));
-    }
-
-    private void CloseLinkToSilentCandidate()
-    {
-        const string Why = "the candidate has been silent for longer than syncLimit";
-        if (_candidate.OnVoteRepeated(_broadcast.State) is not { } silent) return;
-        if (!_links.TryGetValue(silent, out var link)) return;
-        link.Close(Why);
-        Forget(link, Why);
     }
 
     private void Forget(PeerLink link, string why)

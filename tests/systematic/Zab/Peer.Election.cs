@@ -177,4 +177,34 @@ public class PeerElectionTests
         var step = Server(3).After(alone, Two.Votes(Two, 4));
         Assert.Equal((Phase.Election, 4, Three), (step.State.Phase, step.State.Round, step.State.Vote.Candidate));
     }
+
+    [Fact, Trait("Rule", "ZAB-ELECT-7")]
+    public void A_server_gives_up_on_a_candidate_that_is_silent_for_syncLimit()
+    {
+        var waited = Watchful.After(Looking(Watchful), Three.Votes(Three), Resend, Two.Votes(Three), Resend).State;
+        Assert.Equal(Three, waited.Vote.Candidate);
+
+        var step = Watchful.After(waited, Resend);
+
+        Assert.Equal(Three, Assert.IsType<Disconnect>(step.Effects[0]).Peer);
+        Assert.Equal((One, 2), (step.State.Vote.Candidate, step.State.Round));
+    }
+
+    [Theory, InlineData(3, 1), InlineData(2, 2), Trait("Rule", "ZAB-ELECT-7")]
+    public void The_wait_for_a_candidate_begins_again_with_its_message_or_a_new_round(int sender, int round)
+    {
+        var waited = Watchful.After(Looking(Watchful), Three.Votes(Three), Resend, Resend).State;
+
+        var step = Watchful.After(waited, new NodeId(sender).Votes(Three, round), Resend, Resend);
+
+        Assert.Equal(Three, step.State.Vote.Candidate);
+    }
+
+    private static Input Resend => new AlarmFired(Alarm.ElectionResend);
+
+    /// <summary>Server 1, whose <c>syncLimit</c> of 300 ms ends during the second repetition of its vote.</summary>
+    private static Peer Watchful => new(Server(1).Settings with
+    {
+        MaxUnansweredVotes = new AlarmTimes(TickTime: 300, InitLimit: 10, SyncLimit: 1).MaxUnansweredVotes,
+    });
 }
