@@ -31,6 +31,12 @@ public sealed class FetchedPartition(PartitionId id)
     /// reported.</summary>
     public long SentLogStart { get; set; } = -1;
 
+    /// <summary>The last stable offset that the broker last reported to the client, or −1.</summary>
+    internal long SentLastStable { get; set; } = -1;
+
+    /// <summary>How far the current request may read, if it is read_committed.</summary>
+    internal StableRead? Stable { get; set; }
+
     public void Update(FetchPartition wanted) =>
         (LeaderEpoch, Offset, LogStart, MaxBytes) =
             (new(wanted.CurrentLeaderEpoch), wanted.FetchOffset, wanted.LogStartOffset, wanted.MaxBytes);
@@ -79,6 +85,7 @@ public sealed class FetchSession(int id, bool isFollower, long nowMs)
                 (Partitions[at].SentHighWatermark, Partitions[at].SentLogStart) = result.Error == ErrorCode.None
                     ? (result.HighWatermark, result.LogStartOffset)
                     : (-1, -1);
+                Partitions[at].SentLastStable = result.LastStableOffset;
                 if (result.Records.Length > 0) _first = at + 1;
             }
         }

@@ -55,7 +55,6 @@ public readonly record struct FetchedBatches(PartitionFetch Request, FetchAnswer
             var batch = new RecordBatch(bytes[length..]);
             if (batch.Size > bytes.Length - length) break;      // max_bytes cut this batch short
             if (BatchFraming.Check(bytes[length..]) is var fault && fault != BatchFault.None) return ([], 0, fault);
-            if (batch.IsTransactional || batch.IsControl) return ([], 0, BatchFault.InvalidRecord);
             batches.Add(new(new(batch.LeaderEpoch), batch.BaseOffset, batch.LastOffset));
             length += batch.Size;
         }

@@ -30,7 +30,8 @@ public sealed partial class HostedPartition
         if (log.RollIfOld(host.Clock.WallMs)) _segments = log.SegmentCount;
         // Compaction takes only flushed segments, and in an idle log no append asks for the flush.
         if (log.HasUnflushedSegments) RequestFlush();
-        return log.BeginCompaction(State.HighWatermark, host.Clock.WallMs);
+        var upTo = host.Replica.CompactableUpTo(State, log.Transactions);
+        return log.BeginCompaction(upTo, host.Clock.WallMs, host.Replica);
     }
 
     /// <summary>Finishes a compaction by replacing old segments of the log with their compacted copies. If the

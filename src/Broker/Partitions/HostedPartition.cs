@@ -80,18 +80,29 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
 
     /// <inheritdoc cref="Produce(long, ReadOnlyMemory{byte}, Acks)"/>
     /// <param name="justRefused">The connection's previous batch for this partition, if it was refused.</param>
-    internal string? Produce(long token, ReadOnlyMemory<byte> batch, Acks acks, ProducerBatch? justRefused)
+    /// <param name="transactionalId">The id under which a transactional batch is verified.</param>
+    /// <param name="isInternal">Whether a coordinator of this broker has made the batch.</param>
+    internal string? Produce(long token, ReadOnlyMemory<byte> batch, Acks acks, ProducerBatch? justRefused,
+        string? transactionalId = null, bool isInternal = false)
     {
         var header = new RecordBatch(batch.Span);
         ProducerBatch? producer = header.ProducerId >= 0 ? header.Producer : null;
-        LastAppendTimeMs = -1;
-        _bytes = batch;
-        var refused = Take(new ProduceReceived(token, header.Count, acks, producer)
+        // A request with acks=0 gives up its bytes at once.
+        if (header.IsTransactional) _held[token] = (acks == Acks.None ? batch.ToArray() : batch, transactionalId ?? "");
+        return Produce(batch, new(token, header.Count, acks, producer)
         {
             FollowsRefusal = producer?.Follows(justRefused),
+            IsInternal = isInternal,
         });
+    }
+
+    internal string? Produce(ReadOnlyMemory<byte> batch, ProduceReceived request)
+    {
+        LastAppendTimeMs = -1;
+        _bytes = batch;
+        var refused = Take(request);
         _bytes = default;
-        if (refused is not null && producer is not null && State.Lead is not null)
+        if (refused is not null && request.Idempotent is { } producer && State.Lead is not null)
             host.LogInfo($"{id}: a batch of {producer} was {refused}");
         return refused;
     }
@@ -134,9 +145,9 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         var before = core.State.Partition;
         var step = core.Take(input);
         if (step.State.Lead is not null) host.CountIsrChange(before, step.State.Partition!);
-        if (step.Effects is [ReadProducers read])
-            return Take(new ProducersRead(host.Replica.ProducersIn(log.IdempotentBatches()), read.Waiting));
+        if (step.Effects is [ReadProducers read]) return Take(new ProducersRead(log.Producers.Known, read.Waiting));
         foreach (var effect in step.Effects) Run(effect);
+        if (_held.Count > 0) ReleaseHeld();
         if (log.IsIncomplete != State.IsIncomplete) MarkComplete();
         if ((Term == LeaderEpoch.None) != (State.Lead is null)) ChangeTerm();
         if (WaitingDeletes.Count > 0) host.MarkChanged(this);
@@ -147,7 +158,9 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     /// acknowledges new records.</summary>
     public void UpdateLedger()
     {
-        if (!IsDeleted) log.UpdateLedger();
+        if (IsDeleted) return;
+        log.UpdateLedger();
+        log.NoteHighWatermark(core.State.HighWatermark);
     }
 
     public PartitionReport Snapshot() => new(id, State, log.Size, log.SegmentCount, _traffic,
@@ -224,6 +237,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
             case RefuseOrder e: RunRefuse(e); break;
             case SetAlarm e: host.SetAlarm(this, e.Alarm); break;
             case DeleteLog: RunDelete(); break;
+            case VerifyTransaction e: host.Verify(this, e, _held[e.Token].TransactionalId); break;
             default: throw new InvalidOperationException($"{id}: no host runs the effect {effect}");
         }
     }
@@ -231,7 +245,8 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     private void RunAppend(Append e)
     {
         // Nobody else uses the bytes of the request before the response, so this method may change them.
-        var batch = MemoryMarshal.AsMemory(_bytes).Span;
+        var bytes = _held.Count > 0 && _held.Remove(e.Token, out var held) ? held.Bytes : _bytes;
+        var batch = MemoryMarshal.AsMemory(bytes).Span;
         RecordBatch.SetOffsetAndEpoch(batch, e.Batch.BaseOffset, e.Batch.Epoch.Value);
         LastAppendTimeMs = log.Settings.LogAppendTime ? host.Clock.WallMs : -1;
         if (log.Settings.LogAppendTime) RecordBatch.StampAppendTime(batch, LastAppendTimeMs);

@@ -18,6 +18,9 @@ public sealed partial class HostedPartitions
     /// Consumers send −1, and debugging tools send −2.</summary>
     internal const int Consumer = -1, DebuggingConsumer = -2;
 
+    /// <summary>The isolation level at which a consumer reads below the last stable offset.</summary>
+    internal const sbyte ReadCommitted = 1;
+
     private const short FirstVersionWithOffsetNotAvailable = 5;
 
     /// <inheritdoc/>
@@ -45,7 +48,7 @@ public sealed partial class HostedPartitions
             {
                 Name = topic.Name,
                 Partitions = [.. topic.Partitions.Select(partition =>
-                    OffsetOf(new(topic.Name, partition.Index), partition, request.ReplicaId, caller.Version))],
+                    OffsetOf(new(topic.Name, partition.Index), partition, request, caller.Version))],
             })],
         });
 
@@ -215,8 +218,10 @@ public sealed partial class HostedPartitions
         return ErrorCode.None;
     }
 
-    private ListOffsetsPartitionResult OffsetOf(PartitionId id, ListOffsetsPartition asked, int replica, short version)
+    private ListOffsetsPartitionResult OffsetOf(PartitionId id, ListOffsetsPartition asked, ListOffsetsRequest request,
+        short version)
     {
+        var replica = request.ReplicaId;
         if (Find(id) is not { } partition)
             return new() { Index = id.Partition, Error = ErrorCode.UnknownTopicOrPartition };
         var (state, epoch) = (partition.State, new LeaderEpoch(asked.CurrentLeaderEpoch));
@@ -232,6 +237,8 @@ public sealed partial class HostedPartitions
         if (latest.Error == ReplicaError.OffsetNotAvailable && version < FirstVersionWithOffsetNotAvailable)
             return new() { Index = id.Partition, Error = ErrorCode.LeaderNotAvailable };
         if (latest.Error != ReplicaError.None) return new() { Index = id.Partition, Error = (ErrorCode)latest.Error };
+        if (replica == Consumer && request.IsolationLevel == ReadCommitted)
+            latest = latest with { Offset = partition.LastStableOffset };
         if (asked.Timestamp == Latest) return Found(latest.Offset, -1);
         return partition.Log.FindByTimestamp(asked.Timestamp, latest.Offset) is var (offset, timestamp)
             ? Found(offset, timestamp)

@@ -23,6 +23,13 @@ public sealed class InternalAppend(HostedPartitions host, PartitionId id, Leader
     /// <inheritdoc/>
     public bool IsCompleted { get; private set; }
 
+    /// <summary>The id under which a transactional batch is verified. While it waits for that, later batches of other
+    /// producers can overtake it.</summary>
+    internal string? TransactionalId { get; init; }
+
+    /// <summary>The offset of the batch's first record, once it is committed.</summary>
+    internal long BaseOffset { get; private set; } = -1;
+
     /// <inheritdoc/>
     public override void Run()
     {
@@ -36,7 +43,11 @@ public sealed class InternalAppend(HostedPartitions host, PartitionId id, Leader
     public override void Cancel() => Finish(ErrorCode.NotLeaderOrFollower);
 
     /// <inheritdoc/>
-    public void Answer(long token, ReplicaError error, long baseOffset) => Finish((ErrorCode)error);
+    public void Answer(long token, ReplicaError error, long baseOffset)
+    {
+        BaseOffset = baseOffset;
+        Finish((ErrorCode)error);
+    }
 
     /// <inheritdoc/>
     public void Expire() => _partition!.Take(new ProduceExpired(_token));
@@ -45,7 +56,7 @@ public sealed class InternalAppend(HostedPartitions host, PartitionId id, Leader
     {
         _token = host.NextToken();
         host.ExpectAppendResult(_token, this);
-        partition.Produce(_token, batch, Acks.All);
+        partition.Produce(_token, batch, Acks.All, justRefused: null, TransactionalId, isInternal: true);
         if (!IsCompleted) host.StartTimeout(this, timeoutMs);
     }
 

@@ -29,6 +29,8 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
 
     private bool IsFollower => request.ReplicaId >= 0;
 
+    private bool IsReadCommitted => !IsFollower && request.IsolationLevel == HostedPartitions.ReadCommitted;
+
     /// <inheritdoc/>
     public override void Run()
     {
@@ -140,7 +142,8 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
             hasError |= fetchable.Error != ReplicaError.None;
             if (fetchable.Error is ReplicaError.None or ReplicaError.OffsetOutOfRange)
                 (result.HighWatermark, result.LastStableOffset, result.LogStartOffset) =
-                    (fetchable.HighWatermark, fetchable.HighWatermark, fetchable.LogStart);
+                    (fetchable.HighWatermark, partition!.LastStableOffset, fetchable.LogStart);
+            if (fetchable.Error == ReplicaError.None && IsReadCommitted) result.AbortedTransactions = [];
             if (fetchable.Error == ReplicaError.None && LacksZstdSupport(partition!))
             {
                 result.Error = ErrorCode.UnsupportedCompressionType;
@@ -155,6 +158,7 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
                     slices.Add(partition, slice);
                     bytes += slice.Length;
                     result.Records = new(slice.Memory);
+                    if (IsReadCommitted) result.AbortedTransactions = partition.AbortedIn(wanted.Stable!.Value, slice);
                 }
             }
             if (!_isFullFetch && !HasChanges(wanted, result)) continue;
@@ -170,7 +174,7 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
     [Rule("FETCH-SESSION-2")]
     private static bool HasChanges(FetchedPartition wanted, FetchPartitionResult result) =>
         result.Records.Length > 0 || result.Error != ErrorCode.None || result.HighWatermark != wanted.SentHighWatermark
-            || result.LogStartOffset != wanted.SentLogStart;
+            || result.LogStartOffset != wanted.SentLogStart || result.LastStableOffset != wanted.SentLastStable;
 
     private (HostedPartition? Partition, Fetchable Fetchable) FetchableOf(FetchedPartition wanted)
     {
@@ -183,9 +187,14 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
             if (fetchable.Error == ReplicaError.None) fetchable = fetchable with { Error = wanted.Refusal };
             return (partition, fetchable);
         }
-        return (partition, request.ReplicaId == HostedPartitions.DebuggingConsumer
+        var readable = request.ReplicaId == HostedPartitions.DebuggingConsumer
             ? replica.Inspectable(state, wanted.LeaderEpoch, wanted.Offset)
-            : replica.Readable(state, wanted.LeaderEpoch, wanted.Offset));
+            : replica.Readable(state, wanted.LeaderEpoch, wanted.Offset);
+        if (!IsReadCommitted) return (partition, readable);
+        wanted.Stable = _watched.Count > 0 && wanted.Stable is { } waiting && waiting.From == wanted.Offset
+            ? replica.ResumeRead(state, partition.Log.Transactions, waiting)
+            : replica.BeginRead(state, partition.Log.Transactions, wanted.Offset);
+        return (partition, readable with { UpTo = wanted.Stable.Value.UpTo });
     }
 
     /// <summary>Returns true if the topic uses zstd compression, but the version of the client's request doesn't

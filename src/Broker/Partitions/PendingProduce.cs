@@ -85,12 +85,15 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
         {
             var (partition, itsToken, result, batch) = _waiting[at];
             if (itsToken != token) continue;
-            result.Error = (ErrorCode)error;
+            var header = new RecordBatch(batch.Memory.Span);
             if (error == ReplicaError.None)
+            {
                 (result.BaseOffset, result.LogStartOffset) = (baseOffset, partition.Log.StartOffset);
+                if (header.IsLogAppendTime) result.LogAppendTimeMs = header.MaxTimestamp;
+            }
             else
             {
-                result.LogAppendTimeMs = -1;
+                (result.Error, result.ErrorMessage) = ProduceErrors.Of((ErrorCode)error, header, caller.Version);
                 NoteRefusal(partition.Id, batch);
             }
             _waiting.RemoveAt(at);
@@ -122,11 +125,10 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
             host.ExpectAppendResult(token, this);
         }
         _appending = true;
-        var ignored =
-            partition.Produce(token, records.Memory, acks, host.Refusals.Take(caller.Connection, partition.Id));
+        var justRefused = host.Refusals.Take(caller.Connection, partition.Id);
+        var ignored = partition.Produce(token, records.Memory, acks, justRefused, request.TransactionalId);
         _appending = false;
-        if (ignored is null) result.LogAppendTimeMs = partition.LastAppendTimeMs;
-        else if (acks == Acks.None) result.Error = ErrorCode.NotLeaderOrFollower;
+        if (ignored is not null && acks == Acks.None) result.Error = ErrorCode.NotLeaderOrFollower;
     }
 
     private void NoteRefusal(PartitionId id, Records batch) => host.Refusals.Note(caller, id, batch.Memory.Span);
@@ -140,6 +142,8 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
         if (asked.Records.IsNull) return Result(ErrorCode.CorruptMessage, "the request has no records");
 
         var verdict = BatchCheck.Validate(asked.Records.Memory, settings, host.Clock.WallMs);
+        if (verdict.Fault == BatchFault.None && LacksTransactionalId(asked))
+            return Result(ErrorCode.TransactionalIdAuthorizationFailed, "the request lacks the transactional id");
         if (verdict.Fault == BatchFault.None) verdict = Prepare(asked, settings, verdict);
         var result = Result((ErrorCode)verdict.Fault, verdict.Why);
         if (verdict.Record >= 0) result.RecordErrors = [new() { BatchIndex = verdict.Record, Message = verdict.Why }];
@@ -148,6 +152,9 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
         ProducePartitionResult Result(ErrorCode error, string? why = null) =>
             new() { Index = asked.Index, Error = error, ErrorMessage = why };
     }
+
+    private bool LacksTransactionalId(ProducePartition asked) =>
+        request.TransactionalId is null && new RecordBatch(asked.Records.Memory.Span).IsTransactional;
 
     private bool MayWriteTo(string topic) =>
         !InternalTopics.Contains(topic) || caller.ClientId == InternalTopics.AdminClientId;

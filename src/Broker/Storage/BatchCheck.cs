@@ -29,7 +29,7 @@ public static class BatchCheck
         if (b.Count < 1) return Invalid($"a batch can't have {b.Count} records");
         if (b.LastOffsetDelta != b.Count - 1) return Invalid($"{b.Count} records can't end at {b.LastOffsetDelta}");
         if (b.IsControl) return Invalid("only brokers may write control records");
-        if (b.IsTransactional) return Invalid("transactions aren't supported");
+        if (b.IsTransactional && b.ProducerId < 0) return Invalid("a transactional batch needs a producer id");
         if (b.IsLogAppendTime) return BatchVerdict.Bad(BatchFault.InvalidTimestamp, "only brokers set LogAppendTime");
         if (b.ProducerId >= 0 && b.ProducerEpoch < 0) return Invalid($"producer epoch {b.ProducerEpoch} is negative");
         if (b.ProducerId >= 0 && b.BaseSequence < 0) return Invalid($"sequence {b.BaseSequence} is negative");

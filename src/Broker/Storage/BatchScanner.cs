@@ -28,6 +28,7 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
     public int LeaderEpoch { get; private set; }
     public long MaxTimestamp { get; private set; }
     public ProducerBatch Producer { get; private set; }
+    internal bool IsControl { get; private set; }
 
     /// <summary>Describes the damage that the scanner has found in the file, or null if it has found none.</summary>
     public string? Fault { get; private set; }
@@ -42,7 +43,6 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
     /// <summary>Moves to the next batch. Returns false at the end of the file or if the next batch is
     /// damaged.</summary>
     /// <param name="verify">Whether to verify the checksum of the batch.</param>
-    /// <exception cref="UserError">A verified batch belongs to a transaction.</exception>
     public bool MoveNext(bool verify)
     {
         Position += Size;
@@ -50,6 +50,18 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
         if (Position == _end) return false;
         Fault = ReadAt(Position, verify);
         return Fault is null;
+    }
+
+    /// <summary>Returns the current batch's producer or marker, or null if it has neither.</summary>
+    /// <exception cref="CorruptFileException">A marker is damaged.</exception>
+    internal ProducerBatch? ReadProducer()
+    {
+        if (Producer.ProducerId < 0) return null;
+        if (!IsControl) return Producer;
+        var bytes = BytesAt(Position, Math.Min(Size, WindowSize));
+        return BatchFraming.Check(bytes) == BatchFault.None
+            ? ControlBatch.MarkerOf(new(bytes))
+            : throw SegmentRecovery.Corrupt(segment, Position, "the marker has a wrong checksum");
     }
 
     /// <summary>Returns whether the rest of the file contains an undamaged batch whose base offset is at least
@@ -89,12 +101,11 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
             return $"the batch can't have the offsets {batch.BaseOffset} to {batch.LastOffset}";
         (Size, BaseOffset, LastOffset, LeaderEpoch, MaxTimestamp) =
             ((int)size, batch.BaseOffset, batch.LastOffset, batch.LeaderEpoch, batch.MaxTimestamp);
-        Producer = batch.Producer;
-        if (!verify) return null;
-        var (crc, isOfTransaction) = (batch.Crc, batch.IsTransactional || batch.IsControl);
-        if (crc != CrcOf(position + RecordBatch.AttributesAt, position + (int)size))
-            return "the batch has a wrong checksum";
-        return isOfTransaction ? throw KafkaLogs.TransactionAt(segment.FullPath, BaseOffset) : null;
+        (Producer, IsControl) = (batch.Producer, batch.IsControl);
+        var crc = batch.Crc;
+        return verify && crc != CrcOf(position + RecordBatch.AttributesAt, position + (int)size)
+            ? "the batch has a wrong checksum"
+            : null;
     }
 
     private uint CrcOf(int from, int to)

@@ -17,7 +17,7 @@ internal static class KafkaLogs
     /// <summary>Looks at a partition's folder without changing it.</summary>
     /// <param name="names">The names in the folder.</param>
     /// <param name="ownUntilMs">The last time at which this broker is known to have written the log. In files that have
-    /// changed since, every batch header is read, because only this finds open and committed transactions.</param>
+    /// changed since, every batch header is read, because only this finds messages of the old formats.</param>
     /// <exception cref="UserError">The broker can't serve the log.</exception>
     [Rule("LOG-DIR-5")]
     public static void RefuseUnsupported(IDisk disk, string folder, IReadOnlyList<string> names, long ownUntilMs)
@@ -25,24 +25,15 @@ internal static class KafkaLogs
         foreach (var name in names)
         {
             var suffix = LogFiles.OfSegment(name)?.Suffix;
-            if (suffix is not (Segment.LogSuffix or ".txnindex" or ".log.swap")) continue;
+            if (suffix is not (Segment.LogSuffix or ".log.swap")) continue;
             using var file = disk.Open($"{folder}/{name}", create: false);
             var path = Path.Combine(disk.Root, folder, name);
             if (suffix is Segment.LogSuffix && file.ModifiedMs > ownUntilMs) ReadHeaders(file, path);
             if (suffix is ".log.swap")
                 throw new UserError($"{path}: Kafka stopped in the middle of a compaction, so the other files may "
                     + "lack records. Start Kafka on this folder once, and stop it cleanly");
-            if (suffix is ".txnindex" && file.Length > 0) throw Transactions($"{path} lists aborted transactions");
         }
     }
-
-    /// <summary>Creates the error for a batch that is part of a transaction, or ends one.</summary>
-    public static UserError TransactionAt(string path, long offset) =>
-        Transactions($"{path} has a batch of a transaction at offset {offset}");
-
-    private static UserError Transactions(string found) =>
-        new($"{found}. This broker doesn't support transactions, and would give aborted records to read_committed "
-            + $"consumers. {Remedy}");
 
     /// <summary>Stops at the first damage, which recovery reports.</summary>
     private static void ReadHeaders(IFile file, string path)
@@ -56,9 +47,6 @@ internal static class KafkaLogs
                 throw new UserError($"{path} has messages of format {batch.Magic}, which Kafka wrote before version "
                     + $"0.11. This broker reads only format 2. {Remedy}");
             if (batch.Magic != RecordBatch.CurrentMagic || batch.Size < RecordBatch.HeaderSize) return;
-            var isOfTransaction = batch.IsTransactional || batch.IsControl;
-            if (isOfTransaction && BatchFraming.Check(Read(file, at, batch.Size)) == BatchFault.None)
-                throw TransactionAt(path, batch.BaseOffset);
             at += batch.Size;
         }
     }

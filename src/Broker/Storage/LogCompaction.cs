@@ -34,9 +34,13 @@ public sealed class LogCompaction(
     private readonly Sha256Digest _sha = new();
     private readonly Dictionary<UInt128, long> _latest = [];
     private readonly Dictionary<long, Queue<long>> _lastOfProducers = [];
+    private readonly Dictionary<long, long> _lastMarkers = [];
 
     /// <summary>The offset of the first tombstone that <see cref="Run"/> has kept, or the largest number.</summary>
     internal long FirstTombstone { get; private set; } = long.MaxValue;
+
+    /// <summary>Decides about the batches of transactions, and knows the producers that haven't expired.</summary>
+    internal TransactionCleaning Transactions { get; init; } = TransactionCleaning.None;
 
     /// <summary>Compacts segments and writes the remaining records to new files.</summary>
     /// <param name="segments">The segments to compact, starting with the first segment of the log.</param>
@@ -84,6 +88,11 @@ public sealed class LogCompaction(
         using var scanner = new BatchScanner(segment, 0);
         while (scanner.MoveNext(verify: false))
         {
+            if (scanner.IsControl)
+            {
+                _lastMarkers[scanner.Producer.ProducerId] = scanner.BaseOffset;
+                continue;
+            }
             if (scanner.Producer.ProducerId >= 0)
             {
                 if (!_lastOfProducers.TryGetValue(scanner.Producer.ProducerId, out var last))
@@ -91,10 +100,9 @@ public sealed class LogCompaction(
                 if (last.Count == ProducerState.BatchesKept) last.Dequeue();
                 last.Enqueue(scanner.BaseOffset);
             }
-            if (scanner.LastOffset < dirtyFrom) continue;
+            if (scanner.LastOffset < dirtyFrom || Transactions.Index.IsAborted(scanner.Producer)) continue;
             using var bytes = new Bytes(segment, scanner.Position, scanner.Size);
             var batch = new RecordBatch(bytes.Span);
-            if (batch.IsControl) continue;
             if (TryDecompress(bytes.Memory, out var why) is not { } records)
             {
                 report(segment, scanner.Position, scanner.BaseOffset, why!);
@@ -109,7 +117,7 @@ public sealed class LogCompaction(
     /// <summary>Compacts one segment by copying the records that must be kept to <c>output</c>. Returns whether any
     /// record or empty batch was dropped.</summary>
     /// <remarks>The segment's last batch stays even without records, because it shows where the segment ends. Each
-    /// idempotent producer's last batches stay too, so that the leader still recognizes retries.</remarks>
+    /// producer's last batches and last marker stay too, so that a new replica learns its numbers and epochs.</remarks>
     [Rule("LOG-COMPACT-4")]
     private bool Rewrite(Segment segment, Output output, long tombstonesBelow)
     {
@@ -119,9 +127,16 @@ public sealed class LogCompaction(
         {
             using var bytes = new Bytes(segment, scanner.Position, scanner.Size);
             var batch = new RecordBatch(bytes.Span);
+            var mustStay = scanner.LastOffset == segment.NextOffset - 1 || IsLastOfProducer(batch);
+            if (batch.IsControl)
+            {
+                var marker = Transactions.Clean(batch, mustStay);
+                if (!marker.IsEmpty) output.Add(new(marker), marker);
+                changed |= marker != batch.Bytes;
+                continue;
+            }
+            Transactions.Note(batch);
             var kept = KeptRecords(bytes.Memory, tombstonesBelow, out var count);
-            var mustStay = scanner.LastOffset == segment.NextOffset - 1
-                || (batch.ProducerId >= 0 && _lastOfProducers[batch.ProducerId].Contains(batch.BaseOffset));
             if (kept is null && (count > 0 || mustStay)) output.Add(batch, bytes.Span);
             else if (count > 0 || mustStay) Write(batch, kept!, count, output);
             changed |= kept is not null || (count == 0 && !mustStay);
@@ -129,12 +144,19 @@ public sealed class LogCompaction(
         return scanner.Fault is { } fault ? throw SegmentRecovery.Corrupt(segment, scanner.Position, fault) : changed;
     }
 
+    private bool IsLastOfProducer(RecordBatch batch) => batch.ProducerId >= 0 && Transactions.Knows(batch.ProducerId)
+        && (batch.IsControl
+            ? _lastMarkers[batch.ProducerId] == batch.BaseOffset
+            : _lastOfProducers[batch.ProducerId].Contains(batch.BaseOffset));
+
     /// <summary>Returns the records that remain in a batch after compaction, or null if no record is removed.</summary>
     private ArrayBufferWriter<byte>? KeptRecords(ReadOnlyMemory<byte> bytes, long tombstonesBelow, out int count)
     {
         var batch = new RecordBatch(bytes.Span);
-        count = batch.Count;
-        if (batch.IsControl || TryDecompress(bytes, out _) is not { } records) return null;
+        var isAborted = Transactions.Index.IsAborted(batch.Producer);
+        count = isAborted ? 0 : batch.Count;
+        if (isAborted) return batch.Count == 0 ? null : new();
+        if (TryDecompress(bytes, out _) is not { } records) return null;
         count = 0;
         var kept = new ArrayBufferWriter<byte>(Math.Max(records.Length, 1));
         var record = new RecordReader(batch, records);

@@ -17,7 +17,7 @@ public sealed record LogDumpOptions(bool Records, bool Contents, bool Offsets);
 
 /// <summary>Prints the contents of segment files in the same format as Kafka 2.4's tool DumpLogSegments. Also reports
 /// damaged data.</summary>
-public sealed class LogDump(TextWriter to, LogDumpOptions options)
+public sealed partial class LogDump(TextWriter to, LogDumpOptions options)
 {
     private const int MaxBatchBytes = 100 * 1024 * 1024;
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false);
@@ -25,13 +25,13 @@ public sealed class LogDump(TextWriter to, LogDumpOptions options)
     /// <summary>True as long as no damage has been found in the files passed to <c>Dump</c>.</summary>
     public bool IsIntact { get; private set; } = true;
 
-    /// <summary>Prints the contents of a file whose name ends with <c>.log</c>, <c>.index</c> or
-    /// <c>.timeindex</c>.</summary>
+    /// <summary>Prints the contents of a file whose name ends with <c>.log</c>, <c>.index</c>, <c>.timeindex</c>,
+    /// <c>.txnindex</c> or <c>.snapshot</c>.</summary>
     /// <exception cref="IOException">The file can't be read.</exception>
     public void Dump(string path)
     {
         var kind = Path.GetExtension(path);
-        if (kind is not (Segment.LogSuffix or Segment.IndexSuffix or Segment.TimeIndexSuffix)
+        if (!LogFiles.IsKind(kind)
             || !long.TryParse(Path.GetFileNameWithoutExtension(path),
                 NumberStyles.None, CultureInfo.InvariantCulture, out var baseOffset))
         {
@@ -42,6 +42,8 @@ public sealed class LogDump(TextWriter to, LogDumpOptions options)
         to.WriteLine($"Dumping {path}");
         if (kind == Segment.LogSuffix) DumpLog(Path.GetFileName(path), bytes, baseOffset);
         else if (kind == Segment.IndexSuffix) DumpIndex(path, bytes, baseOffset);
+        else if (kind == AbortedIndex.Suffix) DumpAborted(path, bytes, baseOffset);
+        else if (kind == ProducerSnapshot.Suffix) DumpSnapshot(path, bytes);
         else DumpTimeIndex(path, bytes, baseOffset);
     }
 
@@ -89,7 +91,8 @@ public sealed class LogDump(TextWriter to, LogDumpOptions options)
                     + $"keysize: {key} valuesize: {value} "
                     + $"sequence: {Sequence(batch, record.Offset - batch.BaseOffset)} "
                     + $"headerKeys: [{string.Join(',', record.HeaderKeys())}]"));
-                if (options.Contents && !batch.IsControl) WriteContents(record);
+                if (batch.IsControl) WriteMarker(batch);
+                else if (options.Contents) WriteContents(record);
                 to.WriteLine();
             }
         }

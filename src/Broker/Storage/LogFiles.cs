@@ -79,6 +79,8 @@ internal static class LogFiles
     /// <summary>Makes a name that somebody else chose safe for a terminal.</summary>
     public static string Shown(IDisk disk, string name) => Path.Combine(disk.Root, Properties.Shown(name));
 
-    private static bool IsKind(string suffix) =>
-        suffix is Segment.LogSuffix or Segment.IndexSuffix or Segment.TimeIndexSuffix or ".txnindex" or ".snapshot";
+    /// <summary>Returns whether one of a segment's files has this suffix.</summary>
+    public static bool IsKind(string suffix) =>
+        suffix is Segment.LogSuffix or Segment.IndexSuffix or Segment.TimeIndexSuffix or AbortedIndex.Suffix
+            or ProducerSnapshot.Suffix;
 }

@@ -80,7 +80,8 @@ public sealed partial class LogFolder
             _logs[partition] = PartitionLog.Open(
                 _disk, _clock, partition.ToString(), settingsOf(partition.Topic), StoppedCleanly,
                 _recoveryPointFile.HighestOf(partition), _logStartFile.HighestOf(partition), _log,
-                lostPower: !TailKept, _ledger.Entries.GetValueOrDefault(partition));
+                lostPower: !TailKept, _ledger.Entries.GetValueOrDefault(partition),
+                _highWatermarkFile.HighestOf(partition));
         }
         FindLost();
         RecoverCheckpoints();

@@ -17,9 +17,10 @@ public sealed partial class PartitionLog
     /// <summary>Starts to compact the log on another thread. Returns null instead of a task if no compaction is needed.
     /// When the task has finished, the caller must install the compacted segments by calling
     /// <see cref="Replace(CompactionResult, long)"/>.</summary>
-    /// <param name="upTo">The high watermark. Records at or above it stay unchanged.</param>
+    /// <param name="upTo">The last stable offset. Records at or above it stay unchanged.</param>
     /// <param name="nowMs">The current time.</param>
-    internal Task<CompactionResult?>? BeginCompaction(long upTo, long nowMs)
+    /// <param name="rules">Decides which markers go. Without it, all stay.</param>
+    internal Task<CompactionResult?>? BeginCompaction(long upTo, long nowMs, Replica? rules = null)
     {
         var below = Compaction.TombstonesBelow(_passes, Settings.Compaction.TombstonesKeptMs, nowMs);
         var count = CountCleanable(Math.Min(upTo, RecoveryPoint), below, nowMs);
@@ -27,7 +28,10 @@ public sealed partial class PartitionLog
         var segments = _segments[..count].ToImmutableArray();
         var dirtyFrom = DirtyFrom;
         var truncations = _truncations;
-        var compaction = new LogCompaction(_disk, Folder, Settings, ReportUnreadable);
+        var compaction = new LogCompaction(_disk, Folder, Settings, ReportUnreadable)
+        {
+            Transactions = new(rules, Transactions, Producers.Known, nowMs, Settings.Compaction.TombstonesKeptMs),
+        };
         return Task.Run(() =>
         {
             try
@@ -36,6 +40,7 @@ public sealed partial class PartitionLog
                 return (CompactionResult?)new CompactionResult(compacted, segments[^1].NextOffset, truncations)
                 {
                     FirstTombstone = compaction.FirstTombstone,
+                    RemovedAborts = compaction.Transactions.RemovedAborts,
                 };
             }
             catch (Exception e) when (
@@ -78,6 +83,7 @@ public sealed partial class PartitionLog
         if (result.Fault is { } fault && result.Truncations == _truncations) throw fault;
         var before = Size;
         LowerLedger(EndOffset);
+        if (result.Truncations == _truncations && !result.Segments.IsEmpty) ForgetRemovedMarkers(result);
         foreach (var compacted in result.Segments)
         {
             var at = _segments.IndexOf(compacted.Sources[0]);
@@ -85,10 +91,24 @@ public sealed partial class PartitionLog
             else Replace(at, compacted);
         }
         if (result.Truncations != _truncations) return 0;
+        if (!result.Segments.IsEmpty) _producerFiles.StoreAborted(_segments, Transactions);
         var below = Compaction.TombstonesBelow(_passes, Settings.Compaction.TombstonesKeptMs, nowMs);
         _passes = [.. _passes.Where(pass => pass.UpTo >= below), new(result.UpTo, nowMs)];
         _firstTombstone = result.FirstTombstone;
         return before - Size;
+    }
+
+    /// <summary>Removes what relies on the markers that are about to go. A consumer that is told of an aborted
+    /// transaction drops the producer's batches until it finds the marker, and a snapshot that has a transaction open
+    /// would keep it open for ever.</summary>
+    [Rule("LOG-TXN-2")]
+    private void ForgetRemovedMarkers(CompactionResult result)
+    {
+        _producerFiles.DeleteSnapshots(offset => offset < result.UpTo);
+        if (result.RemovedAborts.Count == 0) return;
+        var kept = Transactions.Aborted.Where(aborted => !result.RemovedAborts.Contains(aborted.LastOffset));
+        Producers.Transactions = Transactions with { Aborted = [.. kept] };
+        _producerFiles.StoreAborted(_segments, Transactions);
     }
 
     /// <summary>Replaces the files of old segments with a compacted file. After a crash at any moment, the broker can
@@ -135,4 +155,7 @@ public sealed record CompactionResult(ImmutableArray<CompactedSegment> Segments,
 
     /// <inheritdoc cref="LogCompaction.FirstTombstone"/>
     internal long FirstTombstone { get; init; } = long.MaxValue;
+
+    /// <inheritdoc cref="TransactionCleaning.RemovedAborts"/>
+    internal IReadOnlySet<long> RemovedAborts { get; init; } = ImmutableHashSet<long>.Empty;
 }

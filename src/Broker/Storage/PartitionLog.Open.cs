@@ -14,12 +14,22 @@ public sealed partial class PartitionLog
     /// <param name="entry">The log's line in the file <c>log-ledger</c>, which says how many segments to
     /// expect.</param>
     /// <exception cref="CorruptFileException">A file has a fault that no interrupted write explains.</exception>
-    [Rule("LOG-RECOVER-3")]
     public static PartitionLog Open(IDisk disk, IClock clock, string folder, LogSettings settings, bool stoppedCleanly,
-        long recoveryPoint, long startOffset, ILogger log, bool lostPower = false, LedgerEntry? entry = null)
+        long recoveryPoint, long startOffset, ILogger log, bool lostPower = false, LedgerEntry? entry = null) =>
+        Open(disk, clock, folder, settings, stoppedCleanly, recoveryPoint, startOffset, log, lostPower, entry,
+            highWatermark: long.MaxValue);
+
+    [Rule("LOG-RECOVER-3")]
+    internal static PartitionLog Open(IDisk disk, IClock clock, string folder, LogSettings settings,
+        bool stoppedCleanly, long recoveryPoint, long startOffset, ILogger log, bool lostPower, LedgerEntry? entry,
+        long highWatermark)
     {
         disk.CreateFolder(folder);
-        var bases = BaseOffsets(disk, folder);
+        var names = disk.List(folder);
+        var bases = BaseOffsets(disk, folder, names);
+        // Whoever has deleted a segment's indexes may have deleted its aborted transactions too.
+        var indexedUpTo = bases.FirstOrDefault(
+            baseOffset => !disk.Exists(Segment.PathOf(folder, baseOffset, Segment.IndexSuffix)), long.MaxValue);
         // A broker that crashed while it emptied a log on purpose may have left no segment at all.
         var lacksSegments = Math.Max(bases.Count, 1) < entry?.Segments;
         var epochs = LeaderEpochFile.Open(disk, folder);
@@ -60,7 +70,10 @@ public sealed partial class PartitionLog
         {
             HasLostData = hasLostData,
             LacksSegments = lacksSegments,
+            _producerFiles = new(disk, folder, names, log),
         };
+        opened._highWatermark = Math.Clamp(highWatermark, opened.StartOffset, opened.EndOffset);
+        opened.LoadProducers(Math.Min(opened._highWatermark, indexedUpTo));
         foreach (var (epoch, offset) in found)
             if (epoch > epochs.LastBefore(opened.EndOffset)) epochs.Assign(epoch, offset);
         return opened;
@@ -81,10 +94,9 @@ public sealed partial class PartitionLog
     /// <summary>Returns the base offsets of a folder's segments in order, and deletes the files that interrupted work
     /// has left behind.</summary>
     [Rule("LOG-DIR-3")]
-    private static List<long> BaseOffsets(IDisk disk, string folder)
+    private static List<long> BaseOffsets(IDisk disk, string folder, IReadOnlyList<string> names)
     {
         var bases = new List<long>();
-        var names = disk.List(folder);
         foreach (var name in names)
             if (LogFiles.OfSegment(name) is (var baseOffset, Segment.LogSuffix)) bases.Add(baseOffset);
         bases.Sort();

@@ -1,11 +1,31 @@
 using Reference.Replication.Replicas;
+using Reference.Wire.Batches;
 
 namespace Reference.Broker.Storage;
 
+/// <summary>Keeps track of the producers and transactions in the log.</summary>
 public sealed partial class PartitionLog
 {
-    /// <summary>Reads the headers of all batches, and returns the batches of idempotent producers in the order of the
-    /// log.</summary>
+    private ProducerFiles _producerFiles = null!;
+    private long _highWatermark;        // the latest that this log was told
+
+    internal LogProducers Producers { get; private set; } = new();
+
+    internal TransactionIndex Transactions => Producers.Transactions;
+
+    /// <summary>Lets the log forget the transactions whose markers are committed.</summary>
+    internal void NoteHighWatermark(long offset)
+    {
+        _highWatermark = offset;
+        Producers.Transactions = Transactions.Trim(_segments[0].BaseOffset, offset);
+    }
+
+    /// <summary>Returns an offset below which all batches were written before the given time.</summary>
+    internal long WrittenBefore(long ms) =>
+        _segments.TakeWhile(segment => segment.Log.ModifiedMs < ms).LastOrDefault()?.NextOffset ?? 0;
+
+    /// <summary>Reads the headers of all batches, and returns the batches of idempotent producers and the markers, in
+    /// the order of the log.</summary>
     /// <exception cref="Hosting.CorruptFileException">A batch in the log can't be read.</exception>
     [Rule("REPL-IDEM-6")]
     public IEnumerable<ProducerBatch> IdempotentBatches()
@@ -14,9 +34,68 @@ public sealed partial class PartitionLog
         {
             using var scanner = new BatchScanner(segment, 0);
             while (scanner.MoveNext(verify: false))
-                if (scanner.LastOffset >= StartOffset && scanner.Producer.ProducerId >= 0)
-                    yield return scanner.Producer;
+                if (scanner.LastOffset >= StartOffset && scanner.ReadProducer() is { } batch) yield return batch;
             if (scanner.Fault is { } fault) throw SegmentRecovery.Corrupt(segment, scanner.Position, fault);
         }
+    }
+
+    /// <summary>Takes note of batches that have just been appended.</summary>
+    private void NoteProducers(ReadOnlySpan<byte> batches)
+    {
+        for (RecordBatch batch; !batches.IsEmpty; batches = batches[batch.Size..])
+        {
+            batch = new(batches);
+            if (batch.ProducerId < 0) continue;
+            if (!batch.IsControl) Producers.Add(batch.Producer, batch.MaxTimestamp);
+            else if (ControlBatch.MarkerOf(batch) is { } marker) NoteMarker(marker, batch.MaxTimestamp);
+        }
+    }
+
+    private void NoteMarker(ProducerBatch marker, long timestampMs)
+    {
+        var before = Transactions.Aborted.Count;
+        Producers.Add(marker, timestampMs);
+        if (Transactions.Aborted.Count > before)
+            _producerFiles.AppendAborted(Active.BaseOffset, Transactions.Aborted[^1]);
+    }
+
+    /// <summary>Computes the producers and transactions from a snapshot and the batches after it.</summary>
+    /// <param name="upTo">The latest offset that the snapshot may have. It must not be above the high watermark,
+    /// because a snapshot doesn't list the transactions whose markers are still uncommitted.</param>
+    [Rule("LOG-TXN-1")]
+    private void LoadProducers(long upTo)
+    {
+        _producerFiles.DeleteSnapshots(offset => offset > EndOffset);
+        (Producers, var from) = _producerFiles.Load(_segments[0].BaseOffset, Math.Min(upTo, EndOffset));
+        foreach (var segment in _segments.Where(segment => segment.NextOffset > from))
+        {
+            if (segment == Active && segment.BaseOffset > from && !_producerFiles.HasSnapshot(segment.BaseOffset))
+            {
+                _producerFiles.StoreAborted(_segments, Transactions);
+                _producerFiles.WriteSnapshot(segment.BaseOffset, Producers);
+            }
+            ReadProducers(segment, from);
+        }
+        _producerFiles.StoreAborted(_segments, Transactions);
+    }
+
+    private void ReadProducers(Segment segment, long from)
+    {
+        using var scanner = new BatchScanner(segment, segment.OffsetIndex.PositionBefore(from));
+        while (scanner.MoveNext(verify: false) && scanner.Position < segment.Size)
+            if (scanner.LastOffset >= from && scanner.ReadProducer() is { } batch)
+                Producers.Add(batch, scanner.MaxTimestamp);
+        if (scanner.Position < segment.Size) throw SegmentRecovery.Corrupt(segment, scanner.Position, scanner.Fault!);
+    }
+
+    /// <summary>Saves the producers as of the log's end. Of the earlier snapshots, those at the start of a segment
+    /// stay, since a truncation goes back to them.</summary>
+    [Rule("LOG-TXN-1")]
+    private void SnapshotProducers(long offset)
+    {
+        if (offset == 0) return;
+        _producerFiles.WriteSnapshot(offset, Producers);
+        var needed = _segments.Select(segment => segment.BaseOffset).Append(offset).ToHashSet();
+        _producerFiles.DropSnapshots(other => !needed.Contains(other));
     }
 }

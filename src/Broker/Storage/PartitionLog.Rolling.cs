@@ -67,6 +67,7 @@ public sealed partial class PartitionLog
         if (Settings.Preallocate) Active.Log.Flush();
         Active.OffsetIndex.Flush();
         Active.TimeIndex.Flush();
+        SnapshotProducers(baseOffset);
         _segments.Add(Segment.Create(_disk, Folder, baseOffset));
         _jitter = null;
         _disk.FlushFolder(Folder);

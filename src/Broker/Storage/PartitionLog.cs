@@ -114,6 +114,7 @@ public sealed partial class PartitionLog : IDisposable
         if (Active.Size == 0) _activeSinceMs = _clock.WallMs;
         PreallocateIfAsked();
         Active.Append(batches, Settings.IndexIntervalBytes);
+        NoteProducers(batches);
     }
 
     /// <summary>Reads complete batches from one segment, starting with the first batch that ends at or after the given
@@ -126,7 +127,6 @@ public sealed partial class PartitionLog : IDisposable
     /// end of the log for a follower.</param>
     /// <exception cref="CorruptFileException">A batch from before the broker's last start has a wrong
     /// checksum.</exception>
-    /// <exception cref="UserError">Such a batch belongs to a transaction.</exception>
     [Rule("LOG-READ-1"), Rule("LOG-READ-2")]
     public RecordSlice Read(long offset, int maxBytes, bool minOneBatch, long below)
     {
@@ -162,12 +162,16 @@ public sealed partial class PartitionLog : IDisposable
         _truncations++;
         _passes = [];
         _cursors.Clear();
+        _producerFiles.DropSnapshots(other => other > offset);
+        _disk.FlushFolder(Folder);      // Not even a snapshot that was dropped earlier may come back.
         while (_segments.Count > 1 && Active.BaseOffset >= offset) DeleteLast();
         if (offset <= StartOffset) ReplaceAll(offset);
         else Active.Truncate(offset);
         Active.Log.Flush();
         RecoveryPoint = Math.Min(RecoveryPoint, EndOffset);
         StartOffset = Math.Min(StartOffset, EndOffset);
+        _highWatermark = Math.Min(_highWatermark, EndOffset);
+        if (Producers.LastOffset >= EndOffset) LoadProducers(_highWatermark);
     }
 
     /// <summary>Deletes all records of the log. The next appended record gets the given offset.</summary>
@@ -178,8 +182,11 @@ public sealed partial class PartitionLog : IDisposable
         _truncations++;
         _passes = [];
         _cursors.Clear();
+        _producerFiles.DropSnapshots(_ => true);
+        _disk.FlushFolder(Folder);
         ReplaceAll(offset);
-        (StartOffset, RecoveryPoint) = (offset, offset);
+        _producerFiles.DeleteAborted(_ => true);
+        (StartOffset, RecoveryPoint, _highWatermark, Producers) = (offset, offset, offset, new());
         Epochs.Clear();
     }
 
@@ -205,6 +212,8 @@ public sealed partial class PartitionLog : IDisposable
             _segments[0].Delete();
             _segments.RemoveAt(0);
         }
+        _producerFiles.DropSnapshots(other => other < _segments[0].BaseOffset);
+        _producerFiles.DeleteAborted(other => other < _segments[0].BaseOffset);
         Epochs.TruncateFromStart(StartOffset);
         return kept;
     }
@@ -235,8 +244,12 @@ public sealed partial class PartitionLog : IDisposable
         RecoveryPoint = EndOffset;
     }
 
-    /// <summary>Completes the indexes of the last segment before a clean shutdown.</summary>
-    public void Seal() => Active.Seal();
+    /// <summary>Completes the indexes of the last segment before a clean shutdown, and saves the producers.</summary>
+    public void Seal()
+    {
+        Active.Seal();
+        SnapshotProducers(EndOffset);
+    }
 
     /// <summary>Closes the log's files and renames the log's folder. Returns the folder's new name.</summary>
     /// <remarks><see cref="LogFolder"/> then deletes the folder.</remarks>
@@ -290,8 +303,6 @@ public sealed partial class PartitionLog : IDisposable
                     ArrayPool<byte>.Shared.Return(buffer);
                     throw SegmentRecovery.Corrupt(segment, position + whole, "the batch has a wrong checksum");
                 }
-                if (batch.IsTransactional || batch.IsControl)
-                    throw KafkaLogs.TransactionAt(segment.FullPath, batch.BaseOffset);
             }
             if (batch.Size > bytes.Length - whole) break;
             whole += batch.Size;
@@ -300,7 +311,7 @@ public sealed partial class PartitionLog : IDisposable
         if (whole > 0)
         {
             _cursors.Remember(segment, next, position + whole);
-            return new(buffer, whole);
+            return new(buffer, whole) { NextOffset = next };
         }
         ArrayPool<byte>.Shared.Return(buffer);
         return RecordSlice.Empty;

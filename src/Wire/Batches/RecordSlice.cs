@@ -16,6 +16,9 @@ public readonly struct RecordSlice
     /// <summary>The size of the batches in bytes.</summary>
     public int Length { get; }
 
+    /// <summary>The offset after the last record, if the batches come from a log.</summary>
+    public long NextOffset { get; init; }
+
     /// <summary>The size of the buffer in bytes. The buffer is often larger than the batches in it.</summary>
     public int Capacity => _buffer?.Length ?? 0;
 

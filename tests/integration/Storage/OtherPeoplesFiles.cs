@@ -10,7 +10,6 @@ namespace Reference.Integration.Storage;
 public sealed class OtherPeoplesFiles : LogOnDisk
 {
     private const string FirstLog = "t-0/00000000000000000000.log";
-    private const byte Transactional = 0x10, Control = 0x20;
     private static readonly PartitionId T = new("t", 0);
 
     private LogFolder OpenFolder(IDisk? disk = null) => LogFolder.Open(disk ?? Disk, Clock, _ => Small, "one", Logged);
@@ -23,17 +22,16 @@ public sealed class OtherPeoplesFiles : LogOnDisk
         File.WriteAllBytes(FullPath(path), bytes);
     }
 
-    private async Task WriteLogAsync(int batches = 1, int transactionAt = -1)
+    private async Task WriteLogAsync()
     {
         var folder = OpenFolder();
         var log = folder.Create(T, Small);
         log.Epochs.Assign(0, 0);
-        for (var i = 0; i < batches; i++) log.Append(Batch(i, i == transactionAt ? Transactional : default));
+        log.Append(OneBatch);
         await folder.CloseAsync();
     }
 
-    private static byte[] Batch(long offset, byte attributes) =>
-        Batches.With(Batches.Of(offset, 0, 1, "a value"), batch => batch[22] |= attributes);
+    private static byte[] OneBatch => Batches.Of(0, 0, 1, "a value");
 
     private string AssertRefusedUntouched()
     {
@@ -122,37 +120,12 @@ public sealed class OtherPeoplesFiles : LogOnDisk
         folder.Abandon();
     }
 
-    [Theory, Trait("Rule", "LOG-DIR-5")]
-    [InlineData(Transactional, false), InlineData(Transactional | Control, false), InlineData(Transactional, true)]
-    public async Task A_transaction_is_found_even_where_recovery_does_not_look(byte attributes, bool wasOurs)
-    {
-        await WriteLogAsync(batches: 100);
-        if (wasOurs) File.SetLastWriteTimeUtc(FullPath("log-ledger"), DateTime.UtcNow.AddHours(-1));
-        else File.Delete(FullPath("log-ledger"));
-        using (var file = Disk.Open(FirstLog, create: false)) file.Write(Batch(0, 0).Length, Batch(1, attributes));
-        Assert.Contains($"{FullPath(FirstLog)} has a batch of a transaction at offset 1", AssertRefusedUntouched(),
-            StringComparison.Ordinal);
-    }
-
-    [Theory, Trait("Rule", "LOG-DIR-5")]
-    [InlineData(".txnindex", "aborted transactions")]
-    [InlineData(".log.swap", "in the middle of a compaction")]
-    public async Task Kafkas_own_files_show_what_a_known_log_holds(string suffix, string cause)
+    [Fact, Trait("Rule", "LOG-DIR-5")]
+    public async Task An_unfinished_compaction_of_Kafkas_is_refused()
     {
         await WriteLogAsync();
-        Put(Segment.PathOf("t-0", 0, suffix), new byte[34]);
-        Assert.Contains(cause, AssertRefusedUntouched(), StringComparison.Ordinal);
-    }
-
-    [Fact, Trait("Rule", "LOG-DIR-5")]
-    public async Task A_transaction_in_a_known_log_is_never_served()
-    {
-        await WriteLogAsync(batches: 100, transactionAt: 1);
-        File.SetLastWriteTimeUtc(FullPath(FirstLog), DateTime.UtcNow.AddHours(-1));
-        var folder = OpenFolder();
-        Assert.Contains("transaction at offset 1", Assert.Throws<UserError>(() => ReadAll(folder.Logs[T], 0)).Message,
-            StringComparison.Ordinal);
-        folder.Abandon();
+        Put(Segment.PathOf("t-0", 0, ".log.swap"), new byte[34]);
+        Assert.Contains("in the middle of a compaction", AssertRefusedUntouched(), StringComparison.Ordinal);
     }
 
     [Fact, Trait("Rule", "LOG-DIR-5")]
@@ -166,13 +139,13 @@ public sealed class OtherPeoplesFiles : LogOnDisk
     }
 
     [Fact, Trait("Rule", "LOG-DIR-5")]
-    public async Task A_log_of_Kafkas_without_transactions_opens()
+    public async Task A_log_of_Kafkas_opens()
     {
-        Put(FirstLog, Batch(0, 0));
+        Put(FirstLog, OneBatch);
         Put("t-0/partition.metadata", "version: 0\n");
         Put("t-0/00000000000000000000.txnindex", "");
         var folder = OpenFolder();
-        Assert.Equal(Batch(0, 0), ReadAll(folder.Logs[T], 0));
+        Assert.Equal(OneBatch, ReadAll(folder.Logs[T], 0));
         folder.Delete(T);
         await folder.CloseAsync();
         Assert.Empty(Directory.GetDirectories(Disk.Root));

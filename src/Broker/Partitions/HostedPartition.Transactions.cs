@@ -1,0 +1,62 @@
+using Reference.Replication.Replicas;
+using Reference.Wire.Batches;
+using Reference.Wire.Messages;
+using AbortedTransaction = Reference.Wire.Messages.AbortedTransaction;
+
+namespace Reference.Broker.Partitions;
+
+/// <summary>The producers and transactions of a partition.</summary>
+public sealed partial class HostedPartition
+{
+    // The transactional batches that may wait for their verification, by token.
+    private readonly Dictionary<long, (ReadOnlyMemory<byte> Bytes, string TransactionalId)> _held = [];
+    // Where the log ended at earlier checks for idle producers, oldest first.
+    private readonly List<(long AtMs, long End)> _ends = [];
+
+    internal long LastStableOffset => host.Replica.LastStableOffset(State, log.Transactions);
+
+    /// <summary>Returns the aborted transactions for a response that holds these batches.</summary>
+    internal AbortedTransaction[] AbortedIn(StableRead read, RecordSlice sent) =>
+        host.Replica.AbortedIn(log.Transactions, read with { UpTo = sent.NextOffset }) is { IsEmpty: false } aborted
+            ? [.. aborted.Select(ToWire)]
+            : [];
+
+    internal ActiveProducer[] DescribeProducers() =>
+    [
+        .. log.Producers.Known.States.Select(one => new ActiveProducer
+        {
+            ProducerId = one.Key,
+            ProducerEpoch = one.Value.Epoch,
+            LastSequence = one.Value.LastSequence,
+            LastTimestamp = log.Producers.TimestampOf(one.Key),
+            CoordinatorEpoch = one.Value.CoordinatorEpoch,
+            CurrentTxnStartOffset = one.Value.TransactionStart,
+        }),
+    ];
+
+    /// <summary>Forgets the producers that have been idle for too long. Their age comes from the broker's clock,
+    /// because a producer may give its records any time.</summary>
+    [Rule("REPL-IDEM-9")]
+    internal void ExpireProducers(long idempotentMs, long transactionalMs)
+    {
+        if (log.Producers.IsEmpty) return;
+        var nowMs = host.Clock.WallMs;
+        _ends.RemoveAll(earlier => earlier.End > log.EndOffset);
+        if (_ends is [] || _ends[^1].End < log.EndOffset) _ends.Add((nowMs, log.EndOffset));
+        var idle = new ProducersIdle(EndBefore(nowMs - idempotentMs), EndBefore(nowMs - transactionalMs));
+        _ends.RemoveAll(earlier => earlier.End < Math.Min(idle.IdempotentBelow, idle.TransactionalBelow));
+        log.Producers.Known = host.Replica.WithoutIdle(log.Producers.Known, idle);
+        Take(idle);
+
+        long EndBefore(long ms) => Math.Max(log.WrittenBefore(ms), _ends.FindLast(earlier => earlier.AtMs < ms).End);
+    }
+
+    private static AbortedTransaction ToWire(Replication.Replicas.AbortedTransaction aborted) =>
+        new() { ProducerId = aborted.ProducerId, FirstOffset = aborted.FirstOffset };
+
+    private void ReleaseHeld()
+    {
+        var waiting = core.State.Lead?.Verifications ?? [];
+        foreach (var token in _held.Keys) if (!waiting.Any(one => one.Holds(token))) _held.Remove(token);
+    }
+}

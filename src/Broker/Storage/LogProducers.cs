@@ -1,0 +1,102 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using Reference.Replication.Replicas;
+
+namespace Reference.Broker.Storage;
+
+/// <summary>What the batches of one log say about producers and transactions. Leaders and followers keep it up to date,
+/// so a new leader needn't read its log.</summary>
+/// <remarks>A batch outside a transaction only goes into a small buffer, without any allocation. That loses nothing,
+/// because <see cref="Producers"/> keeps no more batches than the buffer does.</remarks>
+internal sealed class LogProducers
+{
+    private readonly Dictionary<long, Recent> _recent = [];
+    private Producers _known = Producers.None;
+
+    public TransactionIndex Transactions { get; set; } = TransactionIndex.Empty;
+
+    /// <summary>No batch after this offset has a producer id.</summary>
+    public long LastOffset { get; private set; } = -1;
+
+    public bool IsEmpty => _recent.Count == 0;
+
+    public Producers Known
+    {
+        get
+        {
+            foreach (var recent in _recent.Values) Empty(recent);
+            return _known;
+        }
+        set
+        {
+            _known = value;
+            foreach (var id in _recent.Keys) if (!value.States.ContainsKey(id)) _recent.Remove(id);
+        }
+    }
+
+    /// <summary>Restores the state of a log that ended at <paramref name="offset"/>.</summary>
+    public static LogProducers Of(IReadOnlyList<SnapshotEntry> snapshot, long offset,
+        IEnumerable<AbortedTransaction> aborted)
+    {
+        var restored = new LogProducers { LastOffset = offset - 1 };
+        var states = Producers.None.States.ToBuilder();
+        foreach (var entries in snapshot.GroupBy(entry => entry.ProducerId))
+        {
+            var last = entries.Last();
+            var batches = entries.Select(entry => entry.Batch).OfType<ProducerBatch>();
+            states[entries.Key] = new(last.Epoch, [.. batches.TakeLast(ProducerState.BatchesKept)])
+            {
+                TransactionStart = last.TransactionStart,
+                CoordinatorEpoch = last.CoordinatorEpoch,
+                // The file lacks the marker's offset, of which only the age matters.
+                MarkerOffset = last.CoordinatorEpoch < 0 ? -1 : last.Batch?.LastOffset ?? offset - 1,
+            };
+            restored._recent[entries.Key] = new() { TimestampMs = last.TimestampMs };
+        }
+        var open = from one in states
+                   where one.Value.IsInTransaction
+                   orderby one.Value.TransactionStart
+                   select new OpenTransaction(one.Key, one.Value.TransactionStart);
+        (restored._known, restored.Transactions) = (new(states.ToImmutable()), new([.. open], [], [.. aborted]));
+        return restored;
+    }
+
+    /// <summary>Returns the timestamp of a known producer's last batch or marker.</summary>
+    public long TimestampOf(long producerId) => _recent[producerId].TimestampMs;
+
+    /// <summary>Takes the log's next batch that has a producer id.</summary>
+    public void Add(ProducerBatch batch, long timestampMs)
+    {
+        var recent = CollectionsMarshal.GetValueRefOrAddDefault(_recent, batch.ProducerId, out _) ??= new();
+        (recent.TimestampMs, LastOffset) = (timestampMs, batch.LastOffset);
+        if (batch.Kind == BatchKind.Idempotent)
+        {
+            recent.Batches[(int)(recent.Count++ % ProducerState.BatchesKept)] = batch;
+            return;
+        }
+        Empty(recent);
+        (_known, Transactions) = (_known.With(batch), Transactions.With(batch));
+    }
+
+    public IEnumerable<SnapshotEntry> Snapshot() =>
+        Known.States.SelectMany(one => SnapshotEntry.Of(one.Key, one.Value, TimestampOf(one.Key)));
+
+    private void Empty(Recent recent)
+    {
+        for (var at = Math.Max(0, recent.Count - ProducerState.BatchesKept); at < recent.Count; at++)
+            _known = _known.With(recent.Batches[(int)(at % ProducerState.BatchesKept)]);
+        recent.Count = 0;
+    }
+
+    private sealed class Recent
+    {
+        public Ring Batches;
+        public long Count, TimestampMs;
+    }
+
+    [InlineArray(ProducerState.BatchesKept)]
+    private struct Ring
+    {
+        private ProducerBatch _first;
+    }
+}

@@ -1,0 +1,209 @@
+using System.Buffers.Binary;
+using System.Text;
+using CsCheck;
+using Reference.Broker.Storage;
+using Reference.Hosting;
+using Reference.Replication.Replicas;
+using Reference.Wire.Batches;
+
+namespace Reference.Integration.Storage;
+
+/// <summary>Tests what a log on a real disk knows about transactions.</summary>
+public class TransactionLogTests : LogOnDisk
+{
+    private static readonly LogSettings Tiny =
+        new() { SegmentBytes = 400, IndexIntervalBytes = 100, Compacts = true, Compaction = new(0, 0, 100) };
+
+    private static readonly Replica Rules = new(new(1), 1000);
+
+    internal static byte[] Records(long producer, int sequence, string key, short epoch = 0, bool inTransaction = true)
+    {
+        using var builder = new BatchBuilder(100);
+        builder.Add(hasKey: true, Encoding.UTF8.GetBytes(key), hasValue: true, "v"u8, 1000);
+        BatchSequence numbers = new(producer, epoch, sequence);
+        return (inTransaction ? builder.SealTransactional(default, numbers) : builder.Seal(default, numbers)).ToArray();
+    }
+
+    private static byte[] Marker(long producer, bool commits) =>
+        ControlBatch.Of(ProducerBatch.Marker(producer, 0, commits, coordinatorEpoch: 5), 1000);
+
+    private static void Append(PartitionLog log, params byte[][] batches)
+    {
+        foreach (var batch in batches)
+        {
+            RecordBatch.SetOffsetAndEpoch(batch, log.EndOffset, 0);
+            log.Append(batch);
+        }
+    }
+
+    private PartitionLog Reopen(PartitionLog log, bool cleanly, long highWatermark = long.MaxValue)
+    {
+        if (cleanly) log.Seal();
+        log.Dispose();
+        return PartitionLog.Open(Disk, Clock, log.Folder, Tiny, cleanly, 0, 0, Logged, false, null, highWatermark);
+    }
+
+    private static async Task Compact(PartitionLog log, long nowMs)
+    {
+        for (var i = 0; i < 7; i++) Append(log, LogCompactionTests.Keyed(0, default, ("filler", "x")));
+        log.Flush();
+        var upTo = Math.Min(log.EndOffset, log.Transactions.FirstUnstable(log.EndOffset));
+        if (log.BeginCompaction(upTo, nowMs, Rules) is { } compaction) log.Replace((await compaction)!, nowMs);
+    }
+
+    /// <summary>Reads as a read_committed consumer does, and returns each record as <c>key@offset</c>.</summary>
+    private static List<string> ReadCommitted(PartitionLog log)
+    {
+        var upTo = Math.Min(log.EndOffset, log.Transactions.FirstUnstable(log.EndOffset));
+        var announced = new Queue<AbortedTransaction>(log.Transactions.AbortedIn(0, upTo).OrderBy(a => a.FirstOffset));
+        var (dropped, found) = (new HashSet<long>(), new List<string>());
+        for (var rest = ReadAll(log, 0, upTo).AsSpan(); !rest.IsEmpty; rest = rest[new RecordBatch(rest).Size..])
+        {
+            var batch = new RecordBatch(rest);
+            while (announced.TryPeek(out var next) && next.FirstOffset <= batch.LastOffset)
+                dropped.Add(announced.Dequeue().ProducerId);
+            if (ControlBatch.MarkerOf(batch) is { Kind: BatchKind.Abort }) dropped.Remove(batch.ProducerId);
+            if (batch.IsControl || dropped.Contains(batch.ProducerId)) continue;
+            for (var record = new RecordReader(batch, batch.Records); record.MoveNext();)
+                if (!record.Key.SequenceEqual("filler"u8))
+                    found.Add($"{Encoding.UTF8.GetString(record.Key)}@{record.Offset}");
+        }
+        return found;
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-1")]
+    public void A_truncated_marker_reopens_its_transaction()
+    {
+        using var log = Open(Tiny);
+        Append(log, [.. Enumerable.Range(0, 12).Select(n => Records(7, n, "k")), Marker(7, commits: false)]);
+        log.NoteHighWatermark(13);
+        Assert.Equal([new(7, 0, 12, 13)], log.Transactions.Aborted.ToArray());
+        Assert.Single(Directory.GetFiles(FullPath("t-0"), "*.txnindex"));
+
+        log.TruncateTo(12);
+        Assert.Equal([new(7, 0)], log.Transactions.Open.ToArray());
+        Assert.Empty(log.Transactions.Aborted);
+        Assert.Empty(Directory.GetFiles(FullPath("t-0"), "*.txnindex"));
+    }
+
+    [Fact, Trait("Rule", "LOG-TXN-1")]
+    public void A_restarted_log_knows_which_markers_are_uncommitted()
+    {
+        var log = Open(Tiny);
+        Append(log, [.. Enumerable.Range(0, 12).Select(n => Records(7, n, "k")), Marker(7, commits: true)]);
+        using var again = Reopen(log, cleanly: true, highWatermark: 12);
+        Assert.Equal(0, again.Transactions.FirstUnstable(12));
+        Assert.Equal(long.MaxValue, again.Transactions.FirstUnstable(13));
+    }
+
+    [Fact, Trait("Rule", "LOG-TXN-1")]
+    public void What_a_log_knows_equals_a_replay_of_its_batches()
+    {
+        var runs = 0;
+        Gen.Select(Gen.Int[0, 19], Gen.Int[1, 3]).Array[60].Sample(steps =>
+        {
+            var log = Open(Tiny, folder: $"t-{runs++}");
+            foreach (var (step, producer) in steps)
+            {
+                if (step < 9) Append(log, Records(producer, (int)log.EndOffset, "k"));
+                else if (step < 12) Append(log, Records(10 + producer % 2, (int)log.EndOffset, "k", 0, false));
+                else if (step < 17) Append(log, Marker(producer, commits: step == 12));
+                else if (step == 17) log.TruncateTo(Math.Max(0, log.EndOffset - 2 * producer));
+                else log = Reopen(Spoil(log, step == 18 ? producer : 0), cleanly: step == 19);
+                log.NoteHighWatermark(log.EndOffset);
+                var replayed = TransactionIndex.Of(log.IdempotentBatches());
+                Assert.Equal(replayed.Open.ToArray(), log.Transactions.Open.ToArray());
+                Assert.Equal(replayed.Aborted, log.Transactions.Aborted);
+                Assert.Equal(Text(ProducerRules.Standard.Of(log.IdempotentBatches())), Text(log.Producers.Known));
+            }
+            log.Dispose();
+        }, iter: 12, threads: 1);
+
+        static IEnumerable<string> Text(Producers known) => known.States.Select(one =>
+            $"{one.Key} {one.Value.TransactionStart} {one.Value.CoordinatorEpoch} "
+            + string.Join(' ', one.Value.Batches.Select(batch => (batch.FirstSequence, batch.BaseOffset))));
+    }
+
+    /// <summary>Cuts a byte off the log's first <c>.txnindex</c> (1) or last <c>.snapshot</c> (2).</summary>
+    private PartitionLog Spoil(PartitionLog log, int how)
+    {
+        var files = Directory.GetFiles(FullPath(log.Folder), how == 1 ? "*.txnindex" : "*.snapshot").Order().ToList();
+        if (how is 1 or 2 && files.Count > 0 && files[how == 1 ? 0 : ^1] is var path)
+            File.WriteAllBytes(path, File.ReadAllBytes(path)[..^1]);
+        return log;
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-8")]
+    public async Task Aborted_and_open_records_replace_no_others()
+    {
+        using var log = Open(Tiny);
+        Append(log, Records(7, 0, "a"), Records(7, 1, "b"), Marker(7, true), Records(7, 2, "a"), Marker(7, false));
+        await Compact(log, 0);
+        Append(log, Records(7, 3, "b"));
+        await Compact(log, 0);
+        Assert.Equal(["a@0", "b@1"], ReadCommitted(log));
+        Assert.Equal(0, new RecordBatch(ReadAll(log, 3)).Count);
+
+        Append(log, Marker(7, true));
+        await Compact(log, 0);
+        Assert.Equal(["a@0", "b@12"], ReadCommitted(log));
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-8"), Trait("Rule", "LOG-TXN-2")]
+    public async Task A_marker_outlives_its_batches()
+    {
+        var log = Open(Tiny);
+        Append(log, [.. Enumerable.Range(0, 6).Select(n => Records(7, n, "gone")), Marker(7, commits: false)]);
+        Append(log, [.. Enumerable.Range(6, 5).Select(n => Records(7, n, $"k{n}")), Marker(7, commits: true)]);
+        string[] committed = ["k6@7", "k7@8", "k8@9", "k9@10", "k10@11"];
+        var (withBatches, withMarker) = (0, 0);
+        for (var nowMs = 0; nowMs < 400; nowMs += 40)
+        {
+            await Compact(log, nowMs);
+            log = Reopen(log, cleanly: false, highWatermark: 5);
+            Assert.Equal(committed, ReadCommitted(log));
+            Assert.Empty(log.Transactions.Open);
+            if (log.IdempotentBatches().Any(batch => batch.BaseOffset < 6)) withBatches = nowMs;
+            if (log.IdempotentBatches().Any(batch => batch.Kind == BatchKind.Abort)) withMarker = nowMs;
+        }
+        Assert.InRange(withMarker, withBatches + 100, 320);
+        Assert.Empty(Directory.GetFiles(FullPath("t-0"), "*.txnindex"));
+        log.Dispose();
+    }
+
+    [Fact, Trait("Rule", "LOG-TXN-1")]
+    public void A_folder_in_Kafkas_format_opens_with_its_transactions()
+    {
+        // Retention has deleted offsets 0 to 9. The snapshot has a transaction of producer 7 open since offset 4.
+        var record = Hex("20 00 00 00 08 00000000 0c 000000000009 00");
+        var abort = Batches.With(Batches.Of(10, 0, 1, 1, 1, default, record), batch =>
+        {
+            batch[22] = 0x30;
+            Hex("0000000000000007 0000").CopyTo(batch, 43);
+        });
+        var entries = Hex("00000001 0000000000000007 0000 00000005 0000000000000009 00000005 0000000000000001 "
+            + "ffffffff 0000000000000004");
+        byte[] snapshot = [0, 1, 0, 0, 0, 0, .. entries];
+        BinaryPrimitives.WriteUInt32BigEndian(snapshot.AsSpan(2), Crc32C.Of(entries));
+        Directory.CreateDirectory(FullPath("t-0"));
+        File.WriteAllBytes(FullPath(Segment.PathOf("t-0", 10, ".log")), abort);
+        File.WriteAllBytes(FullPath(Segment.PathOf("t-0", 10, ".snapshot")), snapshot);
+
+        using var log = Open();
+        Assert.Equal(9, log.Producers.Known.States[7].CoordinatorEpoch);
+        Assert.Equal([new ProducerBatch(7, 0, 0, 6, 4)], log.Producers.Known.States[7].Batches.ToArray());
+        var index = FullPath(Segment.PathOf("t-0", 10, ".txnindex"));
+        Assert.Equal(Hex("0000 0000000000000007 0000000000000004 000000000000000a 000000000000000b"),
+            File.ReadAllBytes(index));
+        Assert.Equal(abort[61..], ControlBatch.Of(ProducerBatch.Marker(7, 0, commits: false, 9), 1)[61..]);
+
+        var to = new StringWriter();
+        foreach (var path in Directory.GetFiles(FullPath("t-0"))) new LogDump(to, new(true, false, false)).Dump(path);
+        Assert.Contains("endTxnMarker: ABORT coordinatorEpoch: 9", to.ToString(), StringComparison.Ordinal);
+        Assert.Contains("firstOffset: 4 lastOffset: 10 lastStableOffset: 11", to.ToString(), StringComparison.Ordinal);
+        Assert.Contains("currentTxnFirstOffset: OptionalLong[4]", to.ToString(), StringComparison.Ordinal);
+    }
+
+    private static byte[] Hex(string digits) =>
+        Convert.FromHexString(digits.Replace(" ", "", StringComparison.Ordinal));
+}
