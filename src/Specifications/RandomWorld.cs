@@ -100,6 +100,30 @@ public abstract class RandomWorld<TSelf> : INarrator<TSelf>, IHasPinnedSteps
     /// <summary>Ends the run with a failure, unless the argument is null. Only the first failure is kept.</summary>
     protected void Report(Broken? broken) => Broken ??= broken;
 
+    /// <summary>Ends the run unless a property holds. Without other facts, the failure quotes the last note.</summary>
+    private protected void Require(string rule, string claim, bool holds, Func<string>? facts = null)
+    {
+        if (!holds) Report(new(rule, claim, facts?.Invoke() ?? $"after: {_lines.FirstOrDefault().Text?.Invoke()}"));
+    }
+
+    private protected void RequireAll<T>(ImmutableArray<Invariant<T>> invariants, T value)
+    {
+        foreach (var invariant in invariants)
+            if (!invariant.Holds(value)) Report(new(invariant.Rule, invariant.Claim, $"{value}"));
+    }
+
+    /// <summary>Requires a truthful response. It may name any error that applies, and success (the value 0) only if
+    /// none does.</summary>
+    private protected void RequireReason<T>(string rule, T error, params ReadOnlySpan<(T Error, bool Applies)> reasons)
+        where T : struct, Enum
+    {
+        List<T> allowed = [];
+        foreach (var reason in reasons) if (reason.Applies) allowed.Add(reason.Error);
+        if (allowed.Count == 0) allowed.Add(default);
+        Require(rule, "a request fails if and only if there is a reason, and the error names a true one",
+            allowed.Contains(error), () => $"the error is {error}, but must be {string.Join(" or ", allowed)}");
+    }
+
     private bool CanHappen(Move move)
     {
         if (!_hasStarted) return move.Kind == 0;
