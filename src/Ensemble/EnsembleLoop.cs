@@ -42,7 +42,10 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
         var service = recovered.Snapshot is { } snapshot ? SnapshotCodec.Read(snapshot) : Service.ServiceState.Initial;
         var server = new Service.Server(serverSettings);
         Broadcast = new(this, settings, recovered.Durable, clock, trace, observer, logger);
-        _service = new(server.InitialState(service), server.Take, ObserversOf(serverSettings, service));
+        var observers = ObserversOf(serverSettings, service);
+        // A test's observer of ZAB may follow the service, too.
+        if (observer is IStepObserver<Service.ServerState, Service.Input, Service.Effect> both) observers.Add(both);
+        _service = new(server.InitialState(service), server.Take, observers);
         _published = new(Broadcast.State, _service.State, 0, 0);
     }
 

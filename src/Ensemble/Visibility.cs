@@ -2,3 +2,5 @@ using System.Runtime.CompilerServices;
 
 // The test cluster lists the keys of zoo.cfg when a test names a wrong one.
 [assembly: InternalsVisibleTo("Reference.Testing")]
+// The simulator observes the steps of the servers.
+[assembly: InternalsVisibleTo("Reference.Deterministic")]
