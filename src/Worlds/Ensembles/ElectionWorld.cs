@@ -52,11 +52,18 @@ public sealed partial record ElectionWorld(
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail => [];
 
-    public static ElectionWorld Start(Func<PeerSettings, Peer> rules, int crashes)
+    public static ElectionWorld Start(Func<PeerSettings, Peer> rules, int crashes) =>
+        Start(new ZabSetup(Size, crashes, 0, 0, 0, rules));
+
+    /// <summary>Starts an election in which server 3 may freeze. Its links stay open, so only its silence shows
+    /// it.</summary>
+    internal static ElectionWorld StartFreezing(Func<PeerSettings, Peer> rules) =>
+        Start(new ZabSetup(Size, 1, 0, 0, 0, rules) { MaxUnansweredVotes = 2 }) with { FailsSilently = true };
+
+    private static ElectionWorld Start(ZabSetup setup)
     {
         var server = ZabServer.With(EnsembleWorlds.Disk(epoch: 1, transactions: 0));
-        var world =
-            new ElectionWorld(new(Size, crashes, 0, 0, 0, rules), [server, server, server], Links.None(Size), 0);
+        var world = new ElectionWorld(setup, [server, server, server], Links.None(Size), 0);
         for (var i = 0; i < Size; i++) world = world.Do(i, LocalMove.Start);
         return world.AfterConnect(0, 1).AfterConnect(1, 2);
     }
@@ -128,9 +135,11 @@ public sealed partial record ElectionWorld(
         Connect => i < other && Servers[other].State is not null && Links.CanConnect(i, other),
         Settle => IsSet(i, Alarm.ElectionSettles),
         Repeat => i == 0 && Links.All.All(link => link.To0.IsEmpty && link.To1.IsEmpty),
-        Vanish => FailsSilently && i == BestCandidate && other != i && VotesForBest(other),
+        Vanish => FailsSilently && i == BestCandidate && (Freezes ? other == i : other != i && VotesForBest(other)),
         _ => !FailsSilently && Crashes < Setup.Crashes && (Crashes == 0 ? i == BestCandidate : kind == Restart),
     };
+
+    private bool Freezes => Setup.MaxUnansweredVotes > 0;
 
     private bool VotesForBest(int i) => Servers[i].State?.Vote.Candidate == new NodeId(BestCandidate + 1);
 
@@ -145,12 +154,13 @@ public sealed partial record ElectionWorld(
         (this with { Links = Links.Crash(i, keep: false), Crashes = Crashes + 1 }).Do(i, how);
 
     /// <summary>Crashes server 3. Of the two remaining servers, only the one with the index <c>witness</c> notices the
-    /// broken connection.</summary>
+    /// broken connection. If that index is server 3's own, neither does.</summary>
     private ElectionWorld AfterSilentCrash(int witness)
     {
         var crashed = AfterCrash(BestCandidate, LocalMove.Crash);
-        var unaware = 1 - witness;
-        return crashed with { Links = crashed.Links.With(BestCandidate, unaware, Link.None) };
+        var links = Enumerable.Range(0, BestCandidate).Where(i => i != witness)
+            .Aggregate(crashed.Links, (links, unaware) => links.With(BestCandidate, unaware, Link.None));
+        return crashed with { Links = links };
     }
 
     private ElectionWorld AfterDelivery(int to, int from)

@@ -82,6 +82,9 @@ public sealed record ZabSetup(
     /// an epoch runs out of zxids.</summary>
     public uint LastCounter { get; init; } = uint.MaxValue;
 
+    /// <summary>See <see cref="PeerSettings.MaxUnansweredVotes"/>.</summary>
+    internal int MaxUnansweredVotes { get; init; }
+
     /// <summary>Whether a server may follow an old leader that hasn't stepped down yet. If false, servers follow only
     /// the newest leader. Applies only to simulations that skip elections and pick the leaders themselves.</summary>
     public bool AnyLeader { get; init; }
@@ -102,8 +105,8 @@ public sealed record ZabSetup(
         _members ??= [.. Enumerable.Range(1, Servers).Select(i => new NodeId(i))];
 
     /// <summary>The state machine of each server.</summary>
-    public ImmutableArray<Peer> Peers => _peers ??=
-        [.. Enumerable.Range(1, Servers).Select(id => Rules(new(new(id), Members) { LastCounter = LastCounter }))];
+    public ImmutableArray<Peer> Peers => _peers ??= [.. Members.Select(id =>
+        Rules(new(id, Members) { LastCounter = LastCounter, MaxUnansweredVotes = MaxUnansweredVotes }))];
 
     private ImmutableArray<Peer>? _peers;
     private ImmutableSortedSet<NodeId>? _members;
