@@ -21,6 +21,11 @@ public sealed record ElectionCheck(string Name, string Faults, int Crashes, bool
     public static ElectionCheck SilentFailure { get; } = new("election-ends-silent",
         "the best candidate may lose power, and only one of its voters notices", Crashes: 1, FailsSilently: true);
 
+    internal static ElectionCheck Frozen { get; } =
+        new("election-ends-frozen", "the best candidate may freeze, and nobody's link breaks", 1) { Freezes = true };
+
+    private bool Freezes { get; init; }
+
     public WorldEntry World => WorldEntry.Of(Name, Areas.Zab,
         () => $"every election ends: 3 servers, no limit on rounds or timers, {Faults}",
         3, variant => Start(variant.Rules), typeof(Peer));
@@ -38,6 +43,7 @@ public sealed record ElectionCheck(string Name, string Faults, int Crashes, bool
             ElectionWorld.Ends.Of<Guarded<ElectionWorld>>(guarded => guarded.World), bounds);
     }
 
-    private ElectionWorld Start(Rules rules) =>
-        ElectionWorld.Start(settings => rules.New<Peer>(settings), Crashes) with { FailsSilently = FailsSilently };
+    private ElectionWorld Start(Rules rules) => Freezes
+        ? ElectionWorld.StartFreezing(settings => rules.New<Peer>(settings))
+        : ElectionWorld.Start(settings => rules.New<Peer>(settings), Crashes) with { FailsSilently = FailsSilently };
 }

@@ -58,6 +58,7 @@ public static class ProgressChecks
         ElectionCheck.OneCrash.With(Rules.Correct),
         ElectionCheck.TwoCrashes.With(Rules.Correct),
         ElectionCheck.SilentFailure.With(Rules.Correct),
+        ElectionCheck.Frozen.With(Rules.Correct),
     ];
 
     /// <summary>An election with a deliberate bug, which shows how the command <c>explore</c> reports a
@@ -76,6 +77,7 @@ public static class ProgressChecks
         Simulated(WorldCatalog.Find("heal")!),
         Searched(ElectionCheck.OneCrash),
         Searched(ElectionCheck.SilentFailure),
+        Searched(ElectionCheck.Frozen),
         .. Recoveries.Select(Simulated),
     ];
 
