@@ -86,11 +86,13 @@ internal sealed class Machine
         await running;
     }
 
-    public async Task RunBroker(BrokerSettings settings, ILoggerFactory logs, IDisk[] logDirs)
+    public async Task RunBroker(BrokerSettings settings, ILoggerFactory logs, IDisk[] logDirs,
+        Func<BrokerObservers, BrokerObservers>? addObservers = null)
     {
         using var watch = new BrokerDiagnostics(settings);
+        var observers = addObservers?.Invoke(watch.Observers) ?? watch.Observers;
         await using var broker =
-            new KafkaBroker(settings, Network, logDirs[0], Clock, logs, watch.Observers) { OtherDisks = logDirs[1..] };
+            new KafkaBroker(settings, Network, logDirs[0], Clock, logs, observers) { OtherDisks = logDirs[1..] };
         await await WhenAny(broker.StartAsync(), _stop.Task);
         _isServing = () => !IsStopping;
         if (!IsStopping) await await WhenAny(broker.Failed, _stop.Task);

@@ -12,7 +12,7 @@ internal static class Rewriter
 {
     /// <summary>The assemblies that start tasks or hash strings.</summary>
     private static readonly string[] Rewritten =
-        ["Coordination", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Chaos"];
+        ["Zab", "Coordination", "Replication", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Chaos"];
 
     /// <summary>The assemblies that use the rewritten ones, and so must be loaded beside them.</summary>
     private static readonly string[] Copied = ["Worlds", "Deterministic"];
@@ -25,10 +25,12 @@ internal static class Rewriter
 
     /// <summary>Loads rewritten servers and clients, and a copy of this assembly, into a context of their own.</summary>
     /// <inheritdoc cref="Rewrite(string, PlantedBug[], bool)"/>
-    public static AssemblyLoadContext Load(PlantedBug[] bugs, bool preempts = false)
+    public static AssemblyLoadContext Load(PlantedBug[] bugs, bool preempts = false,
+        Action<ModuleDefinition>? instrument = null)
     {
         var copies = new AssemblyLoadContext("simulated cluster");
-        foreach (var project in Rewritten) copies.LoadFromStream(Rewrite(PathOf(project), bugs, preempts));
+        foreach (var project in Rewritten)
+            copies.LoadFromStream(Rewrite(PathOf(project), bugs, preempts, instrument));
         foreach (var project in Copied) copies.LoadFromAssemblyPath(PathOf(project));
         return copies;
     }
@@ -40,7 +42,8 @@ internal static class Rewriter
     /// <param name="path">The file of the assembly.</param>
     /// <param name="bugs">The bugs to put into the code.</param>
     /// <param name="preempts">Whether a chooser can switch threads at locks, and at atomic and volatile accesses.</param>
-    public static MemoryStream Rewrite(string path, PlantedBug[] bugs, bool preempts = false)
+    public static MemoryStream Rewrite(string path, PlantedBug[] bugs, bool preempts = false,
+        Action<ModuleDefinition>? instrument = null)
     {
         using var resolver = new DefaultAssemblyResolver();
         resolver.AddSearchDirectory(Path.GetDirectoryName(path));
@@ -50,6 +53,7 @@ internal static class Rewriter
             foreach (var call in method.Body.Instructions.Where(IsOrdinaryCall).ToList())
                 if (!(preempts && AddSwitch(method, call, (MethodReference)call.Operand)))
                     Rewrite(method, call, (MethodReference)call.Operand);
+        instrument?.Invoke(module);
         var bytes = new MemoryStream();
         module.Write(bytes);
         bytes.Position = 0;
