@@ -34,6 +34,7 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(4, typeof(ControllerSettings), nameof(ControllerSettings.FoldersIgnoreCase))]
 [AddedInFormat(4, typeof(ProduceReceived), nameof(ProduceReceived.FollowsRefusal))]
 [AddedInFormat(4, typeof(Settings), nameof(Settings.SuperDigest), nameof(Settings.SkipsAcls))]
+[AddedInFormat(5, typeof(Zab.PeerSettings), nameof(Zab.PeerSettings.MaxUnansweredVotes))]
 [AddedInFormat(5, typeof(ProduceReceived), nameof(ProduceReceived.IsInternal), nameof(ProduceReceived.RaisesEpoch))]
 [AddedInFormat(5, typeof(ProducerBatch), nameof(ProducerBatch.Kind), nameof(ProducerBatch.CoordinatorEpoch))]
 [AddedInFormat(5, typeof(ProducerState), nameof(ProducerState.TransactionStart),
