@@ -220,6 +220,11 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         {
             ControlPlane = settings.ControlPlaneListenerName,
         };
+        _cluster.Configs.Changed += FollowDefaults;
+        FollowDefaults();
+
+        void FollowDefaults() => _controller.FollowDefaults(() =>
+            new(_cluster.Settings.MinInsyncReplicas, _cluster.Settings.UncleanLeaderElectionEnable));
     }
 
     /// <summary>Opens the broker's ports, and returns the addresses to advertise.</summary>
@@ -237,7 +242,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         _server =
             new(network, handler, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock, log)
             {
-                Limits = new(settings, clock, log),
+                Limits = new(settings, clock, log) { Current = () => _cluster!.Settings },
             };
         (Endpoints, var advertised) = BrokerPorts.Open(_server, settings.Listeners);
         return advertised;

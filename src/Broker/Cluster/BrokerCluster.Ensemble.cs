@@ -19,7 +19,14 @@ public sealed partial class BrokerCluster
     private readonly HashSet<(ConfigKind, string)> _unread = [];
 
     /// <inheritdoc/>
-    public async Task<int?> WriteIsr(PartitionId partition, WriteIsr order)
+    public Task<int?> WriteIsr(PartitionId partition, WriteIsr order) => WriteIsr(partition, order, TopicUuid.None);
+
+    /// <summary>Like <see cref="WriteIsr(PartitionId, WriteIsr)"/>, but fails if the topic no longer has the given
+    /// id.</summary>
+    /// <remarks>ZooKeeper can't make a write depend on an id. But each deletion of a topic raises the version of
+    /// <c>/brokers/topics</c>, so the write depends on the version from before the id was checked.</remarks>
+    [Rule("CTRL-ID-2")]
+    public async Task<int?> WriteIsr(PartitionId partition, WriteIsr order, TopicUuid topicId)
     {
         using var write = Writes.Begin();
         var client = _session.Client;
@@ -27,16 +34,16 @@ public sealed partial class BrokerCluster
             order.ExpectedVersion);
         try
         {
-            if (order.Joiner != BrokerId.None)
-            {
-                var joiner = await client.ExistsAsync(MetadataKey.Broker(order.Joiner).Path).ConfigureAwait(false);
-                if (joiner?.Czxid != order.JoinerEpoch.Value) return null;
-            }
-            var path = MetadataKey.Partition(partition).Path;
+            var topics = client.ExistsAsync(MetadataKey.Topics.Path);
+            var (isMine, mayJoin) = (HasId(client, partition.Topic, topicId), IsJoinerRegistered(client, order));
+            await Task.WhenAll([topics, isMine, mayJoin]).ConfigureAwait(false);
+            if (topics.Result is not { } folder || !isMine.Result || !mayJoin.Result) return null;
             var data = ZnodeDataOf(new PartitionEntry(state));
-            var stat = await client.SetDataAsync(path, data, order.ExpectedVersion).ConfigureAwait(false);
+            var results = await client.MultiAsync(new CheckOperation(MetadataKey.Topics.Path, folder.Version),
+                    new SetDataOperation(MetadataKey.Partition(partition).Path, data, order.ExpectedVersion))
+                .ConfigureAwait(false);
             Background.Run(NotifyIsrChange(partition));
-            return stat.Version;
+            return results[^1].Stat!.Value.Version;
         }
         catch (ZooKeeperException e) when (IsConnectionLost(e))
         {
@@ -56,6 +63,26 @@ public sealed partial class BrokerCluster
         }
     }
 
+    private static async Task<bool> IsJoinerRegistered(ZooKeeperClient client, WriteIsr order) =>
+        order.Joiner == BrokerId.None
+        || (await client.ExistsAsync(MetadataKey.Broker(order.Joiner).Path).ConfigureAwait(false))?.Czxid
+            == order.JoinerEpoch.Value;
+
+    /// <summary>Returns whether a topic has the given id. A broker that knows no id takes any topic for its
+    /// own.</summary>
+    private static async Task<bool> HasId(ZooKeeperClient client, string topic, TopicUuid id)
+    {
+        if (id == TopicUuid.None) return true;
+        var key = MetadataKey.Topic(topic);
+        if (await client.ExistsAsync(key.Path).ConfigureAwait(false) is not { } stat) return false;
+        if (TopicUuid.Derive(topic, stat.Czxid, stat.CtimeMs) == id) return true;
+        // The id is Kafka's, or the znode was copied from another ensemble. A znode without an id may have lost it to a
+        // controller of an older release.
+        var (data, _) = await client.GetDataAsync(key.Path).ConfigureAwait(false);
+        var stored = ZnodeJson.TopicIdIn(data.Memory);
+        return stored == id || (stored == TopicUuid.None && !id.IsDerived);
+    }
+
     /// <summary>Waits until ZooKeeper has applied or dropped all of this broker's pending changes to ISRs and
     /// settings.</summary>
     public async Task FinishWrites()
@@ -70,7 +97,12 @@ public sealed partial class BrokerCluster
     }
 
     /// <inheritdoc/>
-    public Task<PartitionState?> ReadState(PartitionId partition) => Insist("read an ISR", async client =>
+    public Task<PartitionState?> ReadState(PartitionId partition) => ReadState(partition, TopicUuid.None);
+
+    /// <summary>Like <see cref="ReadState(PartitionId)"/>, but returns null if the topic no longer has the given
+    /// id.</summary>
+    [Rule("CTRL-ID-2")]
+    public Task<PartitionState?> ReadState(PartitionId partition, TopicUuid id) => Insist("read an ISR", async client =>
     {
         // ZooKeeper completes earlier writes of this session before it responds to the sync.
         await client.SyncAsync().ConfigureAwait(false);
@@ -78,6 +110,7 @@ public sealed partial class BrokerCluster
         try
         {
             var (data, stat) = await client.GetDataAsync(key.Path).ConfigureAwait(false);
+            if (!await HasId(client, partition.Topic, id).ConfigureAwait(false)) return null;
             return ((PartitionEntry)ZnodeJson.Read(key, data.Memory, stat.Version)).State;
         }
         catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)

@@ -37,6 +37,7 @@ public sealed partial class BrokerCluster : ICluster
         Configs = new(settings, ReadConfig)
         {
             Warn = (topic, warning) => log.LogWarning("topic {Topic}: {Warning}", topic, warning),
+            WarnOfBroker = warning => log.LogWarning("{Warning}", warning),
         };
     }
 
@@ -79,6 +80,25 @@ public sealed partial class BrokerCluster : ICluster
 
     /// <inheritdoc/>
     public TopicSettings ConfigOf(string topic) => Configs.Of(topic);
+
+    /// <summary>This broker's settings, including those that an operator has changed while it runs.</summary>
+    public BrokerSettings Settings => Configs.Broker.Settings;
+
+    /// <summary>Returns the name of the topic with the given id, or null if the metadata has no such topic.</summary>
+    public string? TopicNameOf(Guid id) => View.NameOf(id);
+
+    /// <summary>Returns a live broker's rack, or null if it has none.</summary>
+    public string? RackOf(BrokerId broker) => View.Brokers.GetValueOrDefault(broker.Value).Rack;
+
+    /// <summary>Returns where the clients of a listener reach a broker, or null if they can't.</summary>
+    public (string Host, int Port, string? Rack)? EndpointOf(BrokerId broker, string? listener)
+    {
+        if (!View.Brokers.TryGetValue(broker.Value, out var view)) return null;
+        if (listener is null) return (view.Host, view.Port, view.Rack);
+        return view.Listeners is { } all && all.TryGetValue(listener, out var address)
+            ? (address.Host, address.Port, view.Rack)
+            : null;
+    }
 
     /// <summary>Updates the cluster metadata after an UpdateMetadata request. The request contains either all
     /// partitions or only the changed ones.</summary>

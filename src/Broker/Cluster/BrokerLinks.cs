@@ -117,9 +117,12 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         switch (request)
         {
             case LeaderAndIsr order:
-                var led = await connection.Send(Apis.LeaderAndIsr, ControllerMessages.Of(order)).ConfigureAwait(false);
+                // From version 5 on, the request has the topics' ids, and the response has only them.
+                var version = connection.VersionOf(Apis.LeaderAndIsr with { LastByDefault = short.MaxValue });
+                var sent = ControllerMessages.Of(order);
+                var led = await connection.Send(Apis.LeaderAndIsr, sent, version).ConfigureAwait(false);
                 return new Answered(link.Broker.Id, request.BrokerEpoch, (ControlError)led.Error,
-                    [.. led.Partitions.Select(ControllerMessages.Of)]);
+                    ControllerMessages.AnswersIn(led, sent));
             case StopReplica stop:
                 var stopped = await connection.Send(Apis.StopReplica, ControllerMessages.Of(stop))
                     .ConfigureAwait(false);

@@ -1,5 +1,6 @@
 using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
+using Reference.Replication.Admission;
 using Reference.Replication.Controllers;
 
 namespace Reference.Broker.Cluster;
@@ -13,41 +14,42 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
 {
     private const int MaxListed = 3;
 
-    /// <summary>Checks the ensemble before a broker starts. A broker without partitions has nothing to lose, and may
-    /// found its cluster anew.</summary>
+    private static readonly EnsembleCheck Rules = new();
+
+    /// <summary>Checks the ensemble before a broker starts.</summary>
     /// <exception cref="UserError">The ensemble is the wrong one.</exception>
-    [Rule("CTRL-REG-6")]
     public async Task BeforeStartAsync(ZooKeeperClient client)
     {
-        if (Topics.Count == 0 && Cluster is null) return;
+        if (Topics.Count == 0 && Cluster is null) return;       // a new broker has nothing to compare
         var served = await ReadClusterAsync(client).ConfigureAwait(false);
-        if (served is not null) RefuseOther(served);
-        if (Topics.Count == 0) return;
-        if (served is null) throw Empty();
-        var known = await Task.WhenAll([.. Topics.Select(topic => client.ExistsAsync(MetadataKey.Topic(topic).Path))])
+        var topics = await Task.WhenAll([.. Topics.Select(topic => client.ExistsAsync(MetadataKey.Topic(topic).Path))])
             .ConfigureAwait(false);
-        var listed = string.Join(", ", Topics.Take(MaxListed)) + (Topics.Count > MaxListed ? ", …" : "");
-        if (known.All(stat => stat is null))
-            throw Refusal($"{Folders} holds partitions, but the ensemble at zookeeper.connect={Connect} knows none of "
-                + $"their topics ({listed})");
+        Obey(Rules.BeforeStart(Cluster, Topics.Count, served, topics.Count(stat => stat is not null)), served);
     }
 
     /// <summary>Checks the ensemble before a running broker uses a new session.</summary>
     /// <exception cref="UserError">The ensemble has lost its data, or was replaced.</exception>
-    [Rule("CTRL-REG-6")]
-    public async Task BeforeSessionAsync(ZooKeeperClient client) =>
-        RefuseOther(await ReadClusterAsync(client).ConfigureAwait(false) ?? throw Empty());
-
-    private void RefuseOther(string served)
+    public async Task BeforeSessionAsync(ZooKeeperClient client)
     {
-        if (Cluster is not null && served != Cluster)
-            throw Refusal($"{Folders} belongs to cluster {Cluster}, but the ensemble at zookeeper.connect={Connect} "
-                + $"serves cluster {served}");
+        var served = await ReadClusterAsync(client).ConfigureAwait(false);
+        Obey(Rules.BeforeSession(Cluster, served), served);
     }
 
-    private UserError Empty() =>
-        Refusal($"{Folders} holds the data of {(Cluster is null ? "a cluster" : $"cluster {Cluster}")}, but the "
-            + $"ensemble at zookeeper.connect={Connect} is empty: it has no {MetadataKey.Cluster.Path}");
+    private void Obey(EnsembleVerdict verdict, string? served)
+    {
+        if (verdict == EnsembleVerdict.Right) return;
+        var ensemble = $"the ensemble at zookeeper.connect={Connect}";
+        var listed = string.Join(", ", Topics.Take(MaxListed)) + (Topics.Count > MaxListed ? ", …" : "");
+        throw Refusal(verdict switch
+        {
+            EnsembleVerdict.OtherCluster =>
+                $"{Folders} belongs to cluster {Cluster}, but {ensemble} serves cluster {served}",
+            EnsembleVerdict.UnknownTopics =>
+                $"{Folders} holds partitions, but {ensemble} knows none of their topics ({listed})",
+            _ => $"{Folders} holds the data of {(Cluster is null ? "a cluster" : $"cluster {Cluster}")}, but "
+                + $"{ensemble} is empty: it has no {MetadataKey.Cluster.Path}",
+        });
+    }
 
     private static UserError Refusal(string cause) =>
         new($"{cause}. Correct zookeeper.connect, with the path at its end, or restore the ensemble's data. To give up "

@@ -40,6 +40,17 @@ public sealed record ClusterView(int Controller, ImmutableSortedDictionary<int, 
         ImmutableSortedDictionary.Create<string, ImmutableSortedDictionary<int, PartitionView>>(
             StringComparer.Ordinal));
 
+    /// <summary>The id of each topic. A controller of a release without ids sends none.</summary>
+    private ImmutableDictionary<string, Guid> Ids { get; init; } = [];
+
+    private ImmutableDictionary<Guid, string> Names { get; init; } = [];
+
+    /// <summary>Returns the id of a topic, or <see cref="Guid.Empty"/> if this broker knows none.</summary>
+    public Guid IdOf(string topic) => Ids.GetValueOrDefault(topic);
+
+    /// <summary>Returns the name of the topic with the given id, or null if there is none.</summary>
+    public string? NameOf(Guid id) => Names.GetValueOrDefault(id);
+
     /// <summary>Returns the cluster metadata with the changes from an UpdateMetadata request. The request's list of
     /// live brokers replaces the old list.</summary>
     /// <remarks>If <paramref name="replacesAll"/> is true, the request's partitions replace all known partitions.
@@ -47,6 +58,7 @@ public sealed record ClusterView(int Controller, ImmutableSortedDictionary<int, 
     public ClusterView After(UpdateMetadataRequest request, bool replacesAll)
     {
         var topics = (replacesAll ? Unknown.Topics : Topics).ToBuilder();
+        var (ids, names) = replacesAll ? (Unknown.Ids, Unknown.Names) : (Ids, Names);
         foreach (var topic in request.Topics)
         {
             var known = topics.GetValueOrDefault(topic.Name) ?? ImmutableSortedDictionary<int, PartitionView>.Empty;
@@ -58,10 +70,15 @@ public sealed record ClusterView(int Controller, ImmutableSortedDictionary<int, 
             }
             if (partitions.Count == 0) topics.Remove(topic.Name);
             else topics[topic.Name] = partitions.ToImmutable();
+            var id = partitions.Count == 0 ? Guid.Empty : topic.TopicId;
+            var before = ids.GetValueOrDefault(topic.Name);
+            if (id == before) continue;
+            (ids, names) = (ids.Remove(topic.Name), names.Remove(before));
+            if (id != Guid.Empty) (ids, names) = (ids.Add(topic.Name, id), names.SetItem(id, topic.Name));
         }
         var brokers = request.LiveBrokers.Where(b => b.Endpoints.Length > 0)
             .ToImmutableSortedDictionary(b => b.Id, ViewOf);
-        return new(request.ControllerId, brokers, topics.ToImmutable());
+        return new(request.ControllerId, brokers, topics.ToImmutable()) { Ids = ids, Names = names };
     }
 
     /// <summary>Returns a copy of this cluster metadata, updated with the broker addresses in a LeaderAndIsr

@@ -17,8 +17,41 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
     {
         var topics = request.Resources.Where(r => r.Type == TopicType && cluster.View.Topics.ContainsKey(r.Name));
         await cluster.Configs.ReadUncached(topics.Select(r => r.Name)).ConfigureAwait(false);
-        return new() { Results = [.. request.Resources.Select(r => Describe(r, request.IncludeSynonyms))] };
+        DescribeConfigsResult[] results = [.. request.Resources.Select(r => Describe(r, request.IncludeSynonyms))];
+        foreach (var result in results)
+        {
+            foreach (var config in result.Configs)
+            {
+                var row = result.Type == TopicType
+                    ? KnownTopicSetting.All.FirstOrDefault(s => s.Name == config.Name)?.Row
+                    : BrokerKeys.Table.Find(config.Name);
+                config.Type = row is null ? SettingTypes.Unknown : SettingTypes.Of(config.Name, row.Form);
+                if (request.IncludeDocumentation && row is not null) config.Documentation = DocumentationOf(row);
+            }
+        }
+        return new() { Results = results };
     }
+
+    /// <summary>Adds the settings of each topic that a request has created, or would create.</summary>
+    internal CreateTopicsResponse WithSettings(CreateTopicsResponse response, CreateTopicsRequest request)
+    {
+        var asked = request.Topics.ToLookup(t => t.Name);
+        foreach (var topic in response.Topics.Where(t => t.Error == ErrorCode.None))
+        {
+            var own = asked[topic.Name].First().Configs.DistinctBy(c => c.Name)
+                .ToImmutableSortedDictionary(c => c.Name, c => c.Value!, StringComparer.Ordinal);
+            topic.Configs = [.. DescribeTopic(TopicSettings.Of(cluster.Settings, own), synonyms: false)
+                .Select(c => new CreatedTopicSetting { Name = c.Name, Value = c.Value, Source = c.Source })];
+        }
+        return response;
+    }
+
+    private static string DocumentationOf(Setting row) => row.Treatment switch
+    {
+        Treatment.Meaningless => $"It has no effect here, because {row.Note}.",
+        Treatment.Protection => $"It asks for {row.Note}, which this broker doesn't have.",
+        _ => row.Note,
+    };
 
     private DescribeConfigsResult Describe(ConfigResource resource, bool synonyms) => resource.Type switch
     {
@@ -71,7 +104,7 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
                 Value = BrokerKeys.Obeyed(name)?.Of is { } of
                     ? of(cluster.Configs.Broker.Settings)
                     : sources.FirstOrDefault()?.Value,
-                ReadOnly = !DynamicSettings.IsDynamic(name),
+                ReadOnly = DynamicSettings.FormOf(name) is null,
                 IsSensitive = isSecret,
                 Source = source,
                 IsDefault = source == FromDefault,
@@ -120,7 +153,7 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
     {
         Type = resource.Type,
         Name = resource.Name,
-        Configs = [.. configs.Where(c => resource.Keys is null || resource.Keys.Contains(c.Name))],
+        Configs = [.. configs.Where(c => resource.Keys is null or [] || resource.Keys.Contains(c.Name))],
     };
 
     private static DescribeConfigsResult Refused(ConfigResource resource, ErrorCode error, string why) =>

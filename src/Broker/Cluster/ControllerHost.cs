@@ -13,8 +13,10 @@ namespace Reference.Broker.Cluster;
 /// active controller.</summary>
 /// <remarks>A broker that isn't the active controller responds NOT_CONTROLLER to the requests that this class handles.
 /// The mutable state belongs to the controller's event loop.</remarks>
-public sealed class ControllerHost
+public sealed partial class ControllerHost
 {
+    private const string NotControllerText = "This broker isn't the controller.";
+
     private readonly MetadataCore<ControllerState> _core;
     private readonly BrokerLinks _links;
     private readonly ILogger _log;
@@ -22,8 +24,9 @@ public sealed class ControllerHost
     private readonly Dictionary<CallId, (TaskCompletionSource<Effect> Answered, Effect NotController)> _calls = [];
     private readonly Func<BrokerId, CancellationToken, Task<KafkaConnection>> _connect;
     private readonly IClock _clock;
-    private readonly BrokerId _self;
+    private readonly ControllerSettings _settings;
     private BrokerProbe? _controllerProbe;
+    private TopicDefaults _defaults;
     private int _controllerId = -1;
     private volatile string? _deadlock;
     private long _lastCall;     // the only field that other threads change
@@ -33,7 +36,8 @@ public sealed class ControllerHost
         Func<BrokerId, CancellationToken, Task<KafkaConnection>> connect, INetwork network, IClock clock, ILogger log,
         IReadOnlyList<IStepObserver<ControllerState, Input, Effect>> observers)
     {
-        (_log, _nextSpread, _connect, _clock, _self) = (log, nextSpread, connect, clock, settings.Me);
+        (_log, _nextSpread, _connect, _clock, _settings) = (log, nextSpread, connect, clock, settings);
+        _defaults = new(settings.MinInsyncReplicas, settings.UncleanLeaderElection);
         _core =
             new("controller", new(ControllerState.Initial, new Controller(settings).Take, observers), Run, clock, log);
         _links = new(_core.Scope, network, clock, $"controller-{settings.Me}", _core.Post, log);
@@ -69,13 +73,20 @@ public sealed class ControllerHost
         if (id == _controllerId) return;
         _controllerId = id;
         _controllerProbe?.Dispose();
-        _controllerProbe = id < 0 || id == _self.Value
+        _controllerProbe = id < 0 || id == _settings.Me.Value
             ? null
             : new(
                 cancellation => _connect(new(id), cancellation),
                 () => _core.Post(new ConnectionRefused(new(id), BrokerEpoch.Unknown)),
                 _clock);
         if (_controllerProbe is not null) _links.Background.Run(_controllerProbe.Completion);
+    });
+
+    /// <summary>Tells the controller code if the broker's defaults for topics have changed. They are read on the
+    /// controller's event loop, so that an older value can't overtake a newer one.</summary>
+    internal void FollowDefaults(Func<TopicDefaults> current) => _core.Do(() =>
+    {
+        if (current() is var defaults && defaults != _defaults) _core.Take(new DefaultsChanged(_defaults = defaults));
     });
 
     /// <summary>Stops the controller code. Clients that still wait for a response get the error
@@ -86,40 +97,6 @@ public sealed class ControllerHost
         _controllerProbe?.Dispose();
         foreach (var (answered, notController) in _calls.Values) answered.SetResult(notController);
     });
-
-    /// <summary>Passes a CreateTopics request to the controller's state machine, which validates it. Returns the
-    /// response for the client.</summary>
-    public async Task<CreateTopicsResponse> CreateTopicsAsync(CreateTopicsRequest request)
-    {
-        var answer = (AnswerTopics)await Call(
-            call => new CreateTopics(
-                call, [.. request.Topics.Select(NewTopic)], request.TimeoutMs, request.ValidateOnly),
-            call => new AnswerTopics(call, NotController(request.Topics.Select(t => t.Name)))).ConfigureAwait(false);
-        var results = answer.Topics.Select(t =>
-            new CreatableTopicResult { Name = t.Topic, Error = (WireError)t.Error, ErrorMessage = t.Message });
-        return new() { Topics = [.. results] };
-    }
-
-    public async Task<DeleteTopicsResponse> DeleteTopicsAsync(DeleteTopicsRequest request)
-    {
-        var answer = (AnswerTopics)await Call(
-            call => new DeleteTopics(call, [.. request.Names], request.TimeoutMs),
-            call => new AnswerTopics(call, NotController(request.Names))).ConfigureAwait(false);
-        var results = answer.Topics.Select(t =>
-            new DeletableTopicResult { Name = t.Topic, Error = (WireError)t.Error });
-        return new() { Topics = [.. results] };
-    }
-
-    public async Task<CreatePartitionsResponse> CreatePartitionsAsync(CreatePartitionsRequest request)
-    {
-        var answer = (AnswerTopics)await Call(
-            call => new CreatePartitions(
-                call, [.. request.Topics.Select(NewPartitions)], request.TimeoutMs, request.ValidateOnly),
-            call => new AnswerTopics(call, NotController(request.Topics.Select(t => t.Name)))).ConfigureAwait(false);
-        var results = answer.Topics.Select(t =>
-            new CreatePartitionsResult { Name = t.Topic, Error = (WireError)t.Error, ErrorMessage = t.Message });
-        return new() { Results = [.. results] };
-    }
 
     /// <summary>Handles a ControlledShutdown request. A stopping broker sends this request so that other brokers become
     /// the leaders of its partitions.</summary>
@@ -132,20 +109,13 @@ public sealed class ControllerHost
         return new() { Error = (WireError)answer.Error, Remaining = [.. remaining] };
     }
 
-    private NewTopic NewTopic(CreatableTopic topic) => new(
-        topic.Name, topic.PartitionCount, topic.ReplicationFactor,
-        topic.Assignments.DistinctBy(a => a.Index).ToImmutableSortedDictionary(a => a.Index, a => Brokers(a.BrokerIds)),
-        topic.Configs.DistinctBy(c => c.Name)
-            .ToImmutableSortedDictionary(c => c.Name, c => c.Value, StringComparer.Ordinal),
-        _nextSpread());
-
-    private static NewPartitions NewPartitions(CreatePartitionsTopic topic) =>
-        new(topic.Name, topic.Count, [.. (topic.Assignments ?? []).Select(a => Brokers(a.BrokerIds))]);
-
-    private static ImmutableArray<BrokerId> Brokers(int[] ids) => [.. ids.Select(id => new BrokerId(id))];
-
-    private static ImmutableArray<TopicResult> NotController(IEnumerable<string> topics) =>
-        [.. topics.Select(t => new TopicResult(t, ControlError.NotController, "This broker isn't the controller."))];
+    /// <summary>Returns the controller's state, or null if this broker isn't the active controller.</summary>
+    private async Task<ControllerState?> ActiveStateAsync()
+    {
+        var state = new TaskCompletionSource<ControllerState>(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (!_core.Do(() => state.SetResult(_core.State))) return null;
+        return await state.Task.ConfigureAwait(false) is { Phase: ControllerPhase.Active } active ? active : null;
+    }
 
     /// <summary>Passes a request to this broker's controller code, and returns the response. If the controller code has
     /// stopped, the response is NOT_CONTROLLER.</summary>
@@ -186,6 +156,14 @@ public sealed class ControllerHost
                 break;
             case AnswerShutdown answer:
                 Answer(answer.Call, answer);
+                break;
+            case AnswerPartitions answer:
+                Answer(answer.Call, answer);
+                break;
+            case ReportRefusedMove report:
+                _log.LogWarning("{Znode} asks to move {Partition}, which the controller refuses: {Why}",
+                    MetadataKey.Reassignments.Path, Properties.Shown($"{report.Refusal.Partition}"),
+                    report.Refusal.Message);
                 break;
             case ReportNoCandidate report:
                 _log.LogError("{Partition} has no leader. Each of its replicas [{Replicas}] may lack acknowledged "

@@ -1,6 +1,7 @@
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
 using ControlError = Reference.Replication.Controllers.ErrorCode;
 
 namespace Reference.Broker.Cluster;
@@ -19,6 +20,7 @@ public static class ControllerMessages
         Topics = [.. order.Partitions.GroupBy(p => p.Partition.Topic).Select(topic => new LeaderAndIsrTopic
         {
             Name = topic.Key,
+            TopicId = topic.First().TopicId.ToGuid(),
             Partitions = [.. topic.Select(p => new LeaderAndIsrPartition
             {
                 Index = p.Partition.Partition,
@@ -49,6 +51,7 @@ public static class ControllerMessages
         Topics = [.. update.Partitions.GroupBy(p => p.Partition.Topic).Select(topic => new UpdateMetadataTopic
         {
             Name = topic.Key,
+            TopicId = (topic.FirstOrDefault(p => !p.IsDeletion) ?? topic.First()).TopicId.ToGuid(),
             Partitions = [.. topic.Select(p => new UpdateMetadataPartition
             {
                 Index = p.Partition.Partition,
@@ -108,6 +111,55 @@ public static class ControllerMessages
 
     public static PartitionAnswer Of(PartitionError answer) =>
         new(new(answer.Topic, answer.Index), (ControlError)answer.Error);
+
+    /// <summary>Returns what the broker's gate needs of a request: its header, and of each partition the topic's id and
+    /// whether it is deleted.</summary>
+    internal static LeaderAndIsr OutlineOf(LeaderAndIsrRequest request) => HeaderOf(request) with
+    {
+        Partitions = [.. request.Topics.SelectMany(t =>
+            t.Partitions.Select(p => Outline(t.Name, t.TopicId, p.Index, p.Leader)))],
+    };
+
+    /// <inheritdoc cref="OutlineOf(LeaderAndIsrRequest)"/>
+    internal static UpdateMetadata OutlineOf(UpdateMetadataRequest request) => HeaderOf(request) with
+    {
+        Partitions = [.. request.Topics.SelectMany(t =>
+            t.Partitions.Select(p => Outline(t.Name, t.TopicId, p.Index, p.Leader)))],
+    };
+
+    /// <inheritdoc cref="OutlineOf(LeaderAndIsrRequest)"/>
+    internal static StopReplica OutlineOf(StopReplicaRequest request) => HeaderOf(request) with
+    {
+        Partitions = [.. request.Topics.SelectMany(t =>
+            t.Partitions.Select(p => new StopOrder(new(t.Name, p.Index), new(p.LeaderEpoch), p.Delete)))],
+    };
+
+    /// <summary>Adds the results in the form of version 5 and later, which names topics by their ids.</summary>
+    internal static LeaderAndIsrResponse WithTopicIds(LeaderAndIsrResponse response, LeaderAndIsrRequest request)
+    {
+        var byName = response.Partitions
+            .ToLookup(p => p.Topic, p => new PartitionResult { Index = p.Index, Error = p.Error });
+        response.Topics = [.. request.Topics.Select(t =>
+            new LeaderAndIsrTopicResult { TopicId = t.TopicId, Partitions = [.. byName[t.Name]] })];
+        return response;
+    }
+
+    /// <summary>Returns the result for each partition, whichever version the response has.</summary>
+    internal static ImmutableArray<PartitionAnswer> AnswersIn(
+        LeaderAndIsrResponse response, LeaderAndIsrRequest request) =>
+    [
+        .. response.Partitions.Select(Of),
+        .. from result in response.Topics
+           join topic in request.Topics on result.TopicId equals topic.TopicId
+           from partition in result.Partitions
+           select new PartitionAnswer(new(topic.Name, partition.Index), (ControlError)partition.Error),
+    ];
+
+    private static PartitionOrder Outline(string topic, Guid id, int index, int leader) =>
+        new(new(topic, index), new(new(leader), LeaderEpoch.None, [], [], 0, 0), [], IsNew: false)
+        {
+            TopicId = id.ToTopicUuid(),
+        };
 
     private static int[] IdsOf(IEnumerable<BrokerId> brokers) => [.. brokers.Select(b => b.Value)];
 }

@@ -9,6 +9,11 @@ public static class MetadataAnswer
 {
     private const int MaxTopicName = 249;
 
+    // Brokers have no authorizer, so a client may do everything. Bit n stands for Kafka's ACL operation n.
+    internal const int AllOnTopic = 0b1101_1111_1000, AllOnCluster = 0b1_1111_1010_0000;
+
+    private const sbyte BrokerEndpoints = 1, ControllerEndpoints = 2;
+
     /// <summary>Creates a Metadata response that contains the brokers but no topics.</summary>
     public static MetadataResponse Of(ClusterView view, string clusterId) => new()
     {
@@ -18,6 +23,27 @@ public static class MetadataAnswer
         ControllerId = view.Brokers.ContainsKey(view.Controller) ? view.Controller : -1,
     };
 
+    internal static DescribeClusterResponse Of(DescribeClusterRequest request, ClusterView view, string clusterId)
+    {
+        if (request.EndpointType != BrokerEndpoints)
+            return new()
+            {
+                Error = request.EndpointType == ControllerEndpoints
+                    ? ErrorCode.MismatchedEndpointType
+                    : ErrorCode.UnsupportedEndpointType,
+                ErrorMessage = "This is a broker of a cluster with ZooKeeper, so it can describe only brokers.",
+            };
+        var metadata = Of(view, clusterId);
+        return new()
+        {
+            ClusterId = clusterId,
+            ControllerId = metadata.ControllerId,
+            Brokers = [.. metadata.Brokers.Select(b =>
+                new DescribedBroker { NodeId = b.NodeId, Host = b.Host, Port = b.Port, Rack = b.Rack })],
+            ClusterAuthorizedOperations = request.IncludeClusterAuthorizedOperations ? AllOnCluster : int.MinValue,
+        };
+    }
+
     /// <summary>Creates the part of a Metadata response that describes one topic.</summary>
     /// <remarks>If a partition's leader isn't in the list of brokers, the response says LEADER_NOT_AVAILABLE. A client
     /// couldn't reach this leader.</remarks>
@@ -25,6 +51,7 @@ public static class MetadataAnswer
         ImmutableSortedDictionary<int, PartitionView> partitions) => new()
         {
             Name = name,
+            TopicId = view.IdOf(name),
             IsInternal = InternalTopics.Contains(name),
             Partitions = [.. partitions.Values.Select(p =>
             {

@@ -49,6 +49,9 @@ public sealed class MetadataCore<TState> : ISessionListener
     /// <summary>The requests of the state machine to the ensemble.</summary>
     internal MetadataZnodes Store => _store;
 
+    /// <summary>The current state, for code on the state machine's event loop.</summary>
+    internal TState State => _core.State;
+
     /// <summary>Returns the current state of the state machine. Any thread can call this method.</summary>
     public Task<TState> StateAsync() => _loop.Ask(() => _core.State);
 

@@ -23,7 +23,8 @@ public sealed partial class MetadataZnodes
 
     /// <summary>Returns whether the controller can go on without a znode's data.</summary>
     private static bool IsDispensable(MetadataKey key) =>
-        key.Kind is MetadataKind.TopicSettings or MetadataKind.IsrChange or MetadataKind.PreferredElection;
+        key.Kind is MetadataKind.TopicSettings or MetadataKind.IsrChange or MetadataKind.PreferredElection
+            or MetadataKind.Reassignments;
 
     private async Task<Input?> WatchAll(ZooKeeperClient client, ImmutableArray<MetadataKey> keys)
     {
@@ -68,7 +69,10 @@ public sealed partial class MetadataZnodes
         {
             var (data, stat) = await client.GetDataAsync(key.Path).ConfigureAwait(false);
             if (Parse(key, data.Memory, stat.Version) is { } value)
-                return new(key, new(value, stat.Version, stat.Czxid, stat.EphemeralOwner, stat.Mzxid));
+                return new(key, new(value, stat.Version, stat.Czxid, stat.EphemeralOwner, stat.Mzxid)
+                {
+                    CreatedMs = key.Kind == MetadataKind.Topic ? stat.CtimeMs : 0,
+                });
             // The controller will try to create this znode, fail, and read it again.
             if (key.Kind == MetadataKind.Partition) await clock.Delay(InvalidPauseMs, default).ConfigureAwait(false);
             return new(key, null);
@@ -103,7 +107,8 @@ public sealed partial class MetadataZnodes
         {
             if (key.Kind == MetadataKind.Partition) Troubles.Report("elect a leader", e);
             else Troubles.Log($"{e.Message.TrimEnd('.')}. The controller goes on without this data");
-            return StandInFor(key);
+            // An invalid request counts as empty, so that the controller deletes it, and the operator can try again.
+            return key == MetadataKey.Reassignments ? new TargetList([]) : StandInFor(key);
         }
     }
 

@@ -221,6 +221,8 @@ public sealed partial class MetadataZnodes(
                     {
                         var removals = RemoveBelow(client, remove.Key.Path, [.. operations.OfType<CheckOperation>()]);
                         operations.AddRange(await removals.ConfigureAwait(false));
+                        // The new version makes leaders' writes fail that are still on their way (CTRL-ID-2).
+                        operations.Add(new SetDataOperation(MetadataKey.Topics.Path, Blob.None, -1));
                     }
                     operations.Add(new DeleteOperation(remove.Key.Path, remove.Version));
                     break;

@@ -37,6 +37,10 @@ public sealed class TopicConfigs(BrokerSettings settings,
     /// <summary>Receives a topic's name and each warning about its settings, once for each change of them.</summary>
     internal Action<string, string>? Warn { get; init; }
 
+    /// <summary>Receives a warning for each dynamic setting of this broker that has no effect, once for each of its
+    /// values.</summary>
+    internal Action<string>? WarnOfBroker { get; init; }
+
     /// <summary>Returns the current settings of a topic. While the broker doesn't know them, the result has the default
     /// settings, except that it keeps all records.</summary>
     [Rule("CTRL-CONFIG-4")]
@@ -73,6 +77,8 @@ public sealed class TopicConfigs(BrokerSettings settings,
             var now = new BrokerConfigLayers(DynamicSettings.Merge(settings, all, own), all, own);
             if (before.OfAll.SequenceEqual(now.OfAll) && before.Own.SequenceEqual(now.Own)) return false;
             Volatile.Write(ref _layers, now);
+            foreach (var (name, value) in all.Except(before.OfAll).Union(own.Except(before.Own)))
+                if (DynamicSettings.Warning(name, value) is { } warning) WarnOfBroker?.Invoke(warning);
             Volatile.Write(ref _unknown, TopicSettings.Of(now.Settings, KeepTopic));
             Volatile.Write(ref _cached,
                 _cached.ToImmutableDictionary(t => t.Key, t => TopicSettings.Of(now.Settings, t.Value.Overrides)));

@@ -16,6 +16,7 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
 {
     private const int ResponseWaitMs = 500;
     private const short FirstVersionWithAutoCreateFlag = 4, FirstVersionWithListenerError = 6;
+    private const short FirstVersionThatAsksById = 12;
     private const int CreationTimeoutMs = 5000;
 
     private readonly ConcurrentDictionary<string, Task<ErrorCode>> _inFlight = [];
@@ -33,6 +34,10 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
         var all = cluster.View;
         var seen = listener is null ? all : all.On(listener);
         var response = await Answer(seen, request, version).ConfigureAwait(false);
+        if (request.IncludeClusterAuthorizedOperations)
+            response.ClusterAuthorizedOperations = MetadataAnswer.AllOnCluster;
+        if (request.IncludeTopicAuthorizedOperations)
+            foreach (var topic in response.Topics) topic.TopicAuthorizedOperations = MetadataAnswer.AllOnTopic;
         if (seen.Brokers.Count == all.Brokers.Count || version < FirstVersionWithListenerError) return response;
         foreach (var topic in response.Topics)
             foreach (var partition in topic.Partitions)
@@ -52,11 +57,18 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
 
         var create = settings.AutoCreateTopicsEnable
             && (version < FirstVersionWithAutoCreateFlag || request.AllowAutoTopicCreation);
-        var topics = request.Topics.Select(t => t.Name).Distinct().ToArray();
-        response.Topics = await Task.WhenAll([.. topics.Select(name => Topic(view, name, create))])
-            .ConfigureAwait(false);
+        var byId = request.Topics.ToLookup(t => t.TopicId != Guid.Empty || t.Name is null);
+        if (byId[true].Any() && version < FirstVersionThatAsksById)
+            throw new MalformedRequestException($"Metadata {version} can't ask for a topic by its id. Use version 12");
+        var names = byId[false].Select(t => t.Name).Distinct();
+        var named = await Task.WhenAll([.. names.Select(name => Topic(view, name, create))]).ConfigureAwait(false);
+        response.Topics = [.. named, .. byId[true].Select(t => t.TopicId).Distinct().Select(id => Topic(view, id))];
         return response;
     }
+
+    private static MetadataTopic Topic(ClusterView view, Guid id) => view.NameOf(id) is { } name
+        ? MetadataAnswer.Topic(view, name, view.Topics[name])
+        : new() { Name = null!, TopicId = id, Error = ErrorCode.UnknownTopicId };
 
     private async Task<MetadataTopic> Topic(ClusterView view, string name, bool create)
     {

@@ -8,10 +8,11 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Broker.Cluster;
 
-/// <summary>Converts the data of znodes to and from the JSON format of Kafka 2.x.</summary>
-/// <remarks>The keys <c>elr</c>, <c>last_known_elr</c>, <c>tail_kept</c>, <c>directory</c>, <c>lost</c> and
-/// <c>cleared_for</c> don't exist in Kafka. They are left out if they have their default values.</remarks>
-public static class ZnodeJson
+/// <summary>Converts the data of znodes to and from the JSON format of Kafka.</summary>
+/// <remarks>The keys <c>elr</c>, <c>last_known_elr</c>, <c>tail_kept</c>, <c>directory</c>, <c>lost</c>,
+/// <c>cleared_for</c>, <c>original_replicas</c> and <c>leftover_replicas</c> don't exist in Kafka. They are left out if
+/// they have their default values.</remarks>
+public static partial class ZnodeJson
 {
     private static readonly JsonWriterOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
@@ -33,17 +34,8 @@ public static class ZnodeJson
             w.WriteString("id", cluster.Id);
         }),
         BrokerRegistration registration => Json(w => WriteRegistration(w, registration)),
-        TopicAssignment topic => Json(w =>
-        {
-            w.WriteNumber("version", 2);
-            w.WriteStartObject("partitions");
-            for (var i = 0; i < topic.Partitions.Length; i++) WriteBrokers(w, Text(i), topic.Partitions[i]);
-            w.WriteEndObject();
-            w.WriteStartObject("adding_replicas");
-            w.WriteEndObject();
-            w.WriteStartObject("removing_replicas");
-            w.WriteEndObject();
-        }),
+        TopicAssignment topic => Json(w => WriteAssignment(w, topic)),
+        TargetList list => Json(w => WriteTargets(w, list)),
         TopicOverrides settings => Json(w =>
         {
             w.WriteNumber("version", 1);
@@ -101,7 +93,8 @@ public static class ZnodeJson
         MetadataKind.Cluster =>
             new ClusterIdZnode(json.GetProperty("id").GetString() ?? throw new FormatException("the id is null")),
         MetadataKind.Broker => ReadRegistration(json),
-        MetadataKind.Topic => ReadAssignment(json.GetProperty("partitions")),
+        MetadataKind.Topic => ReadAssignment(json),
+        MetadataKind.Reassignments => ReadTargets(json),
         MetadataKind.TopicSettings => new TopicOverrides(
             json.GetProperty("config").EnumerateObject()
                 .ToImmutableSortedDictionary(p => p.Name, p => p.Value.GetString() ?? "", StringComparer.Ordinal)),
@@ -199,16 +192,6 @@ public static class ZnodeJson
             : listener;
         return new(listener, protocol, text[(scheme + 3)..colon].Trim('[', ']'),
             ushort.Parse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture));
-    }
-
-    private static TopicAssignment ReadAssignment(JsonElement partitions)
-    {
-        var byNumber = partitions.EnumerateObject().ToImmutableSortedDictionary(
-            p => int.Parse(p.Name, NumberStyles.None, CultureInfo.InvariantCulture),
-            p => Brokers(p.Value).ToImmutableArray());
-        if (!byNumber.IsEmpty && byNumber.Last().Key != byNumber.Count - 1)
-            throw new FormatException("a partition number is missing");
-        return new([.. byNumber.Values]);
     }
 
     private static void WriteState(Utf8JsonWriter w, PartitionState state)

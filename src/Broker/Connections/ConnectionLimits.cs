@@ -26,15 +26,18 @@ internal sealed class ConnectionLimits
             _overrides[BrokerPorts.AddressOf(host, "max.connections.per.ip.overrides")] = limit;
     }
 
+    /// <summary>Returns the settings with the changes that an operator has made while the broker runs.</summary>
+    public Func<BrokerSettings>? Current { get; init; }
+
     /// <summary>Counts a new connection, unless it is beyond a limit. Returns whether it may stay.</summary>
     public bool TryAdd(IPAddress client, string? listener)
     {
         lock (_open)
         {
-            var count = _open.GetValueOrDefault(client);
-            if (count >= _overrides.GetValueOrDefault(client, _settings.MaxConnectionsPerIp))
+            var (count, limits) = (_open.GetValueOrDefault(client), Current?.Invoke() ?? _settings);
+            if (count >= _overrides.GetValueOrDefault(client, limits.MaxConnectionsPerIp))
                 return Refuse(client, "max.connections.per.ip");
-            if (_all >= _settings.MaxConnections && !IsOnlyForBrokers(listener))
+            if (_all >= limits.MaxConnections && !IsOnlyForBrokers(listener))
                 return Refuse(client, "max.connections");
             (_open[client], _all) = (count + 1, _all + 1);
             return true;

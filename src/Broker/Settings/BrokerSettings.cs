@@ -211,6 +211,25 @@ public sealed record BrokerSettings
 
     public long LogMessageTimestampAfterMaxMs { get; init; } = long.MaxValue;
 
+    public bool LogMessageDownConversion { get; init; } = true;
+
+    /// <summary>The most bytes a second that this broker sends to throttled replicas
+    /// (<c>leader.replication.throttled.rate</c>).</summary>
+    public long LeaderThrottledRate { get; init; } = long.MaxValue;
+
+    /// <summary>The most bytes a second that this broker fetches for its throttled replicas
+    /// (<c>follower.replication.throttled.rate</c>).</summary>
+    public long FollowerThrottledRate { get; init; } = long.MaxValue;
+
+    /// <summary>The most bytes a second that this broker copies between its log directories
+    /// (<c>replica.alter.log.dirs.io.max.bytes.per.second</c>).</summary>
+    public long AlterLogDirsRate { get; init; } = long.MaxValue;
+
+    /// <summary>Whether a leader sends consumers to a replica in their rack (<c>replica.selector.class</c>).</summary>
+    public bool RackAwareFetch { get; init; }
+
+    public int ProducerIdExpirationMs { get; init; } = 86_400_000;
+
     public int GroupMinSessionTimeoutMs { get; init; } = 6000;
 
     public int GroupMaxSessionTimeoutMs { get; init; } = 1_800_000;

@@ -3,12 +3,21 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Broker.Settings;
 
-/// <summary>Manages the broker settings that can change without a restart. Topics use these settings as their
-/// defaults.</summary>
+/// <summary>Manages the broker settings that can change without a restart. Most of them are the defaults of
+/// topics.</summary>
 /// <remarks>ZooKeeper stores the settings under /config/brokers, for one broker or for all brokers. The broker's file
 /// applies where ZooKeeper has no value.</remarks>
 public static class DynamicSettings
 {
+    /// <summary>Keys without an effect here that operators tune while Kafka runs. Their scripts should work, so brokers
+    /// store these keys, and warn.</summary>
+    private static readonly string[] Tolerated =
+    [
+        "background.threads", "log.cleaner.dedupe.buffer.size", "log.cleaner.io.buffer.load.factor",
+        "log.cleaner.io.buffer.size", "log.cleaner.io.max.bytes.per.second", "log.cleaner.threads", "num.io.threads",
+        "num.network.threads", "num.recovery.threads.per.data.dir", "num.replica.fetchers",
+    ];
+
     /// <summary>Returns whether a setting can change while the broker runs.</summary>
     public static bool IsDynamic(string name) => BrokerKeys.Obeyed(name) is { IsDynamic: true };
 
@@ -16,7 +25,7 @@ public static class DynamicSettings
     /// allowed.</summary>
     public static string? Refuse(string name, string? value)
     {
-        if (BrokerKeys.Obeyed(name) is not { IsDynamic: true, Row.Form: { } form })
+        if (FormOf(name) is not { } form)
             return $"Cannot update {TopicConfigs.Cut(name)} dynamically. {WhyNot(name)}";
         return value is null ? $"Null value not supported for {name}." : TopicConfigs.Refuse(name, value, form);
     }
@@ -29,14 +38,26 @@ public static class DynamicSettings
     {
         foreach (var layer in layers)
             foreach (var (name, value) in layer)
-                if (Read(name, value) is { } plain) file = BrokerKeys.Obeyed(name)!.With!(file, plain);
+                if (Read(name, value) is { } plain && IsDynamic(name))
+                    file = BrokerKeys.Obeyed(name)!.With!(file, plain);
         return file;
     }
 
     /// <summary>Returns the plain spelling of a value, or null if the setting can't get this value while the broker
     /// runs.</summary>
-    internal static string? Read(string name, string value) =>
-        BrokerKeys.Obeyed(name) is { IsDynamic: true, Row.Form: { } form } ? form.Read(value) : null;
+    internal static string? Read(string name, string value) => FormOf(name)?.Read(value);
+
+    /// <summary>Returns the values that a running broker accepts for a setting, or null if it accepts none.</summary>
+    internal static SettingForm? FormOf(string name) =>
+        IsDynamic(name) || Tolerated.Contains(name) ? BrokerKeys.Table.Find(name)!.Form : null;
+
+    /// <summary>Returns why a value from ZooKeeper has no effect, or null if it has one.</summary>
+    internal static string? Warning(string name, string value)
+    {
+        if (IsDynamic(name) && Read(name, value) is not null) return null;
+        var why = IsDynamic(name) ? $"Its value must be {FormOf(name)!.Allowed}." : WhyNot(name);
+        return $"the broker ignores the dynamic setting {Properties.Shown(name)}. {why}";
+    }
 
     /// <summary>Returns the settings in the spelling that brokers of older releases read too.</summary>
     internal static ImmutableSortedDictionary<string, string> Plain(ImmutableSortedDictionary<string, string> layer) =>

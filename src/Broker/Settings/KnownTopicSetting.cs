@@ -13,8 +13,6 @@ namespace Reference.Broker.Settings;
 public sealed record KnownTopicSetting(string Name, Func<string, bool> IsAllowed, string BrokerName,
     Func<TopicSettings, string> Of)
 {
-    internal const string NoThrottle = "replication has no throttle";
-    internal const string NoConversion = "brokers never convert records for consumers older than Kafka 0.11";
     internal const string OneFormat = "logs always have record format 2, as in Kafka 3";
     private const string OnlyWithTiers = "it applies only with tiered storage, as in Kafka";
 
@@ -38,17 +36,20 @@ public sealed record KnownTopicSetting(string Name, Func<string, bool> IsAllowed
         Obeyed("flush.messages", "log.flush.interval.messages", s => Spell(s.FlushMessages),
             "After how many records a replica flushes. With 0 or 1, it acknowledges only what is on its disk."),
         Obeyed("flush.ms", "log.flush.interval.ms", s => Spell(s.FlushMs), "How long a record may stay unflushed."),
-        Meaningless("follower.replication.throttled.replicas", "", "", NoThrottle),
+        Obeyed("follower.replication.throttled.replicas", "", s => s.FollowerThrottledReplicas,
+            "Pairs `partition:broker`, or `*`: the followers that `follower.replication.throttled.rate` slows."),
         Obeyed("index.interval.bytes", "log.index.interval.bytes", s => Spell(s.IndexIntervalBytes),
             "How many bytes of the log lie between two entries of its index."),
-        Meaningless("leader.replication.throttled.replicas", "", "", NoThrottle),
+        Obeyed("leader.replication.throttled.replicas", "", s => s.LeaderThrottledReplicas,
+            "Pairs `partition:broker`, or `*`: the leaders that `leader.replication.throttled.rate` slows."),
         Meaningless("local.retention.bytes", "log.local.retention.bytes", "-2", OnlyWithTiers),
         Meaningless("local.retention.ms", "log.local.retention.ms", "-2", OnlyWithTiers),
         Obeyed("max.compaction.lag.ms", "log.cleaner.max.compaction.lag.ms", s => Spell(s.MaxCompactionLagMs),
             "How old a record may get before it is compacted, however clean the log is."),
         Obeyed("max.message.bytes", "message.max.bytes", s => Spell(s.MaxMessageBytes),
             "The size of the largest batch that a producer may write."),
-        Meaningless("message.downconversion.enable", "log.message.downconversion.enable", "true", NoConversion),
+        Obeyed("message.downconversion.enable", "log.message.downconversion.enable", s => Spell(s.DownConversion),
+            "Whether brokers convert records for consumers older than Kafka 0.11."),
         Meaningless("message.format.version", "log.message.format.version", "3.0-IV1", OneFormat),
         Obeyed("message.timestamp.after.max.ms", "log.message.timestamp.after.max.ms",
             s => Spell(s.TimestampAfterMaxMs), "How far a producer's timestamp may lie after the leader's clock."),

@@ -10,6 +10,7 @@ internal static class ObeyedKeys
 {
     private const long Minute = 60_000, Hour = 60 * Minute;
     private const int MaxNameLength = 1000;
+    private const string RackSelector = "org.apache.kafka.common.replica.RackAwareReplicaSelector";
 
     /// <summary>The settings of a broker whose file says nothing.</summary>
     public static readonly BrokerSettings Defaults = new()
@@ -69,9 +70,10 @@ internal static class ObeyedKeys
         Joint("inter.broker.listener.name", s => s.InterBrokerListenerName, "The listener that other brokers use."),
         Joint("control.plane.listener.name", s => s.ControlPlaneListenerName, "The listener that the controller uses."),
         Number("max.connections", Int(0), s => s.MaxConnections, (s, n) => s with { MaxConnections = (int)n },
-            "The most connections that the broker has open."),
+            "The most connections that the broker has open.") with { IsDynamic = true },
         Number("max.connections.per.ip", Int(0), s => s.MaxConnectionsPerIp,
-            (s, n) => s with { MaxConnectionsPerIp = (int)n }, "The most connections from one address."),
+            (s, n) => s with { MaxConnectionsPerIp = (int)n },
+            "The most connections from one address.") with { IsDynamic = true },
         Joint("max.connections.per.ip.overrides",
             s => string.Join(',', s.MaxConnectionsPerIpOverrides.Select(o => $"{o.Key}:{Spell(o.Value)}")),
             "Pairs `host:number` for hosts with a limit of their own."),
@@ -106,10 +108,21 @@ internal static class ObeyedKeys
 
     private static BrokerKey[] Replication() =>
     [
-        OfTopics("min.insync.replicas", (s, v) => s with { MinInsyncReplicas = (int)Parse(v) })
-            with { IsDynamic = false },
-        OfTopics("unclean.leader.election.enable", (s, v) => s with { UncleanLeaderElectionEnable = v == "true" })
-            with { IsDynamic = false },
+        OfTopics("min.insync.replicas", (s, v) => s with { MinInsyncReplicas = (int)Parse(v) }),
+        OfTopics("unclean.leader.election.enable", (s, v) => s with { UncleanLeaderElectionEnable = v == "true" }),
+        Rate("leader.replication.throttled.rate", s => s.LeaderThrottledRate,
+            (s, n) => s with { LeaderThrottledRate = n }, "that the broker sends to throttled replicas"),
+        Rate("follower.replication.throttled.rate", s => s.FollowerThrottledRate,
+            (s, n) => s with { FollowerThrottledRate = n }, "that the broker fetches for its throttled replicas"),
+        Rate("replica.alter.log.dirs.io.max.bytes.per.second", s => s.AlterLogDirsRate,
+            (s, n) => s with { AlterLogDirsRate = n }, "that the broker copies between its folders"),
+        new(Setting.Obeyed("replica.selector.class", null,
+                    $"With `{RackSelector}`, consumers read from a replica in their rack.")
+                with { Form = OneOf("", RackSelector), MayBeEmpty = true },
+            s => s.RackAwareFetch ? RackSelector : null, (s, v) => s with { RackAwareFetch = v == RackSelector }),
+        Number("producer.id.expiration.ms", Int(1), s => s.ProducerIdExpirationMs,
+            (s, n) => s with { ProducerIdExpirationMs = (int)n },
+            "After how long a partition forgets a producer that writes nothing."),
         Switch("auto.leader.rebalance.enable", s => s.AutoLeaderRebalanceEnable,
             (s, on) => s with { AutoLeaderRebalanceEnable = on },
             "Whether preferred leaders get their partitions back."),
@@ -169,6 +182,7 @@ internal static class ObeyedKeys
         OfTopics("index.interval.bytes", (s, v) => s with { LogIndexIntervalBytes = (int)Parse(v) }),
         OfTopics("max.compaction.lag.ms", (s, v) => s with { LogCleanerMaxCompactionLagMs = Parse(v) }),
         OfTopics("max.message.bytes", (s, v) => s with { MessageMaxBytes = (int)Parse(v) }),
+        OfTopics("message.downconversion.enable", (s, v) => s with { LogMessageDownConversion = v == "true" }),
         OfTopics("message.timestamp.after.max.ms", (s, v) => s with { LogMessageTimestampAfterMaxMs = Parse(v) }),
         OfTopics("message.timestamp.before.max.ms", (s, v) => s with { LogMessageTimestampBeforeMaxMs = Parse(v) }),
         OfTopics("message.timestamp.difference.max.ms",
@@ -254,6 +268,10 @@ internal static class ObeyedKeys
     private static BrokerKey Number(string name, SettingForm form, Func<BrokerSettings, long> of,
         Func<BrokerSettings, long, BrokerSettings> with, string meaning) =>
         new(Setting.Obeyed(name, null, meaning) with { Form = form }, s => Spell(of(s)), (s, v) => with(s, Parse(v)));
+
+    private static BrokerKey Rate(string name, Func<BrokerSettings, long> of,
+        Func<BrokerSettings, long, BrokerSettings> with, string which) =>
+        Number(name, Long(0), of, with, $"The most bytes a second {which}.") with { IsDynamic = true };
 
     private static BrokerKey Switch(string name, Func<BrokerSettings, bool> of,
         Func<BrokerSettings, bool, BrokerSettings> with, string meaning) =>

@@ -102,6 +102,15 @@ public sealed record TopicSettings
 
     public int ZstdLevel { get; init; } = 3;
 
+    /// <summary>Whether old consumers get records in their format (<c>message.downconversion.enable</c>).</summary>
+    public bool DownConversion { get; init; } = true;
+
+    /// <summary>Pairs <c>partition:broker</c> with commas between them, or <c>*</c>.</summary>
+    public string LeaderThrottledReplicas { get; init; } = "";
+
+    /// <inheritdoc cref="LeaderThrottledReplicas"/>
+    public string FollowerThrottledReplicas { get; init; } = "";
+
     /// <summary>The settings that were configured for this topic itself, by name. All other settings come from the
     /// broker.</summary>
     public required ImmutableSortedDictionary<string, string> Overrides { get; init; }
@@ -109,6 +118,27 @@ public sealed record TopicSettings
     /// <summary>How the settings contradict each other, or null if they don't.</summary>
     internal string? Conflict =>
         TopicConfigs.RefuseTogether(name => KnownTopicSetting.All.First(s => s.Name == name).Of(this));
+
+    /// <summary>Returns whether a broker's throttle applies when it leads the partition.</summary>
+    internal bool ThrottlesLeader(int partition, int broker) => Lists(LeaderThrottledReplicas, partition, broker);
+
+    /// <summary>Returns whether a broker's throttle applies when it follows the partition.</summary>
+    internal bool ThrottlesFollower(int partition, int broker) => Lists(FollowerThrottledReplicas, partition, broker);
+
+    private static bool Lists(string replicas, int partition, int broker)
+    {
+        if (replicas is "" or "*") return replicas == "*";
+        foreach (var range in replicas.AsSpan().Split(','))
+        {
+            var pair = replicas.AsSpan(range);
+            var colon = pair.IndexOf(':');
+            if (colon > 0 && Is(pair[..colon], partition) && Is(pair[(colon + 1)..], broker)) return true;
+        }
+        return false;
+
+        static bool Is(ReadOnlySpan<char> digits, int number) =>
+            int.TryParse(digits, CultureInfo.InvariantCulture, out var read) && read == number;
+    }
 
     /// <summary>Returns a warning for each of the topic's own settings that has no effect.</summary>
     internal IEnumerable<string> Warnings()
@@ -168,6 +198,9 @@ public sealed record TopicSettings
             GzipLevel = (int)Number("compression.gzip.level", broker.CompressionGzipLevel),
             Lz4Level = (int)Number("compression.lz4.level", broker.CompressionLz4Level),
             ZstdLevel = (int)Number("compression.zstd.level", broker.CompressionZstdLevel),
+            DownConversion = Flag("message.downconversion.enable", broker.LogMessageDownConversion),
+            LeaderThrottledReplicas = Text("leader.replication.throttled.replicas", ""),
+            FollowerThrottledReplicas = Text("follower.replication.throttled.replicas", ""),
             Overrides = overrides,
         };
 

@@ -44,3 +44,34 @@ public sealed partial record TopicsCall(
 
 /// <summary>A broker's ControlledShutdown request, which still waits for the controller's response.</summary>
 public sealed partial record ShutdownCall(BrokerId Broker) : Call;
+
+/// <summary>A request to add partitions, which waits until the controller has finished its write to the znode of one
+/// of the topics.</summary>
+public sealed partial record DeferredCall(CreatePartitions Request) : Call;
+
+/// <summary>What an operator's request does with partitions.</summary>
+public enum PartitionsAction
+{
+    Move,
+    ElectPreferred,
+    ElectUnclean,
+}
+
+/// <summary>An operator's request about partitions, which still waits for the controller's response.</summary>
+/// <param name="Action">What the request does.</param>
+/// <param name="Done">The results of the partitions that are finished.</param>
+/// <param name="Waiting">The partitions that aren't finished.</param>
+public sealed partial record PartitionsCall(
+    PartitionsAction Action, Sequence<PartitionOutcome> Done, ImmutableSortedSet<PartitionId> Waiting) : Call
+{
+    public PartitionsCall WithResult(PartitionOutcome result) =>
+        this with { Done = Done.Add(result), Waiting = Waiting.Remove(result.Partition) };
+
+    public PartitionsCall Await(PartitionId partition) => this with { Waiting = Waiting.Add(partition) };
+
+    /// <summary>Returns the response, in which all unfinished partitions have the given error.</summary>
+    internal AnswerPartitions Answer(CallId id, ErrorCode unfinished = ErrorCode.None, string? why = null) => new(
+        id,
+        unfinished == ErrorCode.NotController ? unfinished : ErrorCode.None,
+        [.. Done.Concat(Waiting.Select(p => new PartitionOutcome(p, unfinished, why))).OrderBy(o => o.Partition)]);
+}

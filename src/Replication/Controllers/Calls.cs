@@ -66,3 +66,15 @@ public sealed partial record TopicResult(string Topic, ErrorCode Error, string? 
     /// <inheritdoc/>
     public override string ToString() => Error == ErrorCode.None ? $"{Topic} ok" : $"{Topic} {Error}: {Message}";
 }
+
+/// <summary>The controller's result for one partition of an operator's request.</summary>
+/// <param name="Partition">The topic and the partition's number.</param>
+/// <param name="Error">The error code for Kafka's clients.</param>
+/// <param name="Message">An explanation for people, or null if there was no error.</param>
+public sealed partial record PartitionOutcome(PartitionId Partition, ErrorCode Error, string? Message = null)
+    : IFingerprinted
+{
+    /// <inheritdoc/>
+    public override string ToString() =>
+        Error == ErrorCode.None ? $"{Partition} ok" : $"{Partition} {Error}: {Message}";
+}

@@ -16,7 +16,7 @@ public partial class Controller
         {
             var topic = s.Topics.GetValueOrDefault(name);
             if (topic is null || !settings.DeleteTopics) step = step.Then(s => DropDeletionRequest(s, name));
-            else if (topic is { Deleting: false, Assignment: not null }
+            else if (topic is { Deleting: false, Assignment: not null } && !IsMoving(topic)
                 && PartitionsOf(s, name).All(p => p.View.IsLoaded))
                 step = step.Then(s => Done(StartDeletion(s, name)));
             else if (topic.Deleting && IsDeleted(s, name))
@@ -59,7 +59,7 @@ public partial class Controller
     private static StopOrder DeleteOrder(PartitionId id, PartitionView view) =>
         new(id, view.State?.LeaderEpoch ?? LeaderEpoch.None, Delete: true);
 
-    private static ControllerState AfterStopReplica(ControllerState s, Answered m, StopReplica request)
+    private ControllerState AfterStopReplica(ControllerState s, Answered m, StopReplica request)
     {
         var refused = m.Partitions.Where(p => p.Error is not (ErrorCode.None or ErrorCode.UnknownTopicOrPartition))
             .Select(p => p.Partition).ToImmutableSortedSet();
@@ -68,6 +68,11 @@ public partial class Controller
             if (!stop.Delete || refused.Contains(stop.Partition)) continue;
             if (!s.Partitions.TryGetValue(stop.Partition, out var view)) continue;
             var confirmed = view with { Undeleted = view.Undeleted.Remove(m.Broker) };
+            if (Dismissed(s, stop.Partition).Contains(m.Broker))
+            {
+                confirmed = confirmed with { Emptied = view.Emptied.Add(m.Broker) };
+                s = s with { Unsettled = s.Unsettled.Add(stop.Partition.Topic) };
+            }
             s = s with { Partitions = s.Partitions.SetItem(stop.Partition, confirmed) };
         }
         return s;
@@ -106,7 +111,8 @@ public partial class Controller
             if (!topic.Deleting) s = AnnounceDeletion(s, id, view);
             s = s with { Partitions = s.Partitions.Remove(id), ToCheck = s.ToCheck.Remove(id) };
         }
-        return Done(s with { Topics = s.Topics.Remove(name) });
+        s = topic.Wishes.Aggregate(s, (s, wish) => EndPartition(s, wish.Call, UnknownPartition(wish.Target.Partition)));
+        return Done(s with { Topics = s.Topics.Remove(name), Unsettled = s.Unsettled.Remove(name) });
     }
 
     private static ImmutableArray<(PartitionId Id, PartitionView View)> PartitionsOf(ControllerState s, string topic) =>

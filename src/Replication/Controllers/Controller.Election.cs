@@ -23,8 +23,10 @@ public partial class Controller
     /// Another broker may already be the controller.</summary>
     [Rule("CTRL-SEAT-4")]
     protected virtual Step OnSessionLost(ControllerState s, string why) =>
-        new(ControllerState.Initial with { Phase = ControllerPhases.After(s.Phase, ControllerTrigger.SessionLost) },
-            Resignation(s, why));
+        new(Forgetting(s, ControllerTrigger.SessionLost), Resignation(s, why));
+
+    private static ControllerState Forgetting(ControllerState s, ControllerTrigger why) =>
+        ControllerState.Initial with { Phase = ControllerPhases.After(s.Phase, why), Defaults = s.Defaults };
 
     /// <summary>Watches the znode <c>/controller</c>. Reads the controller epoch, then that znode, and then the epoch
     /// again. If the two epochs differ, an election has happened in between.</summary>
@@ -121,9 +123,8 @@ public partial class Controller
     [Rule("CTRL-SEAT-3")]
     protected virtual Step StepDown(ControllerState s, string why)
     {
-        var resigned = ControllerState.Initial with
+        var resigned = Forgetting(s, ControllerTrigger.Deposed) with
         {
-            Phase = ControllerPhases.After(s.Phase, ControllerTrigger.Deposed),
             Session = s.Session,
             StaleReads = s.StaleReads + s.PendingReads,
             Writes = s.Writes.Aggregate(Sequence<PendingWrite>.Empty, (writes, _) => writes.Add(new StaleWrite())),
@@ -137,8 +138,13 @@ public partial class Controller
         return [.. s.Calls.Select(c => NotController(c.Key, c.Value)), new Resign(why)];
     }
 
-    private static Effect NotController(CallId id, Call call) => call is TopicsCall topics
-        ? new AnswerTopics(id, [.. topics.Topics.Select(t =>
-            topics.Done.GetValueOrDefault(t) ?? new TopicResult(t, ErrorCode.NotController))])
-        : new AnswerShutdown(id, ErrorCode.NotController, []);
+    private static Effect NotController(CallId id, Call call) => call switch
+    {
+        TopicsCall topics => new AnswerTopics(id, [.. topics.Topics.Select(t =>
+            topics.Done.GetValueOrDefault(t) ?? new TopicResult(t, ErrorCode.NotController))]),
+        DeferredCall deferred =>
+            NotController(id, TopicsCall.Of(TopicsAction.Create, deferred.Request.Topics.Select(t => t.Name))),
+        PartitionsCall partitions => partitions.Answer(id, ErrorCode.NotController),
+        _ => new AnswerShutdown(id, ErrorCode.NotController, []),
+    };
 }

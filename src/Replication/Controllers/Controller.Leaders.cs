@@ -28,18 +28,22 @@ public partial class Controller
             toCheck.Remove(id);
             var decided = Decide(s, id, view);
             if (decided is not null)
-                changes.Add(new(id, decided, view.NeedsNewEpoch, view.WantsPreferred, view.Suspects, view.Lost));
+                changes.Add(new(id, decided, view.NeedsNewEpoch, view.WantsPreferred, view.Suspects, view.Lost)
+                {
+                    WantsUnclean = view.WantsUnclean,
+                });
             partitions[id] = view with
             {
                 IsWriting = decided is not null,
                 NeedsNewEpoch = false,
                 WantsPreferred = false,
+                WantsUnclean = false,
                 Suspects = BrokerSet.Empty,
                 Lost = BrokerSet.Empty,
             };
         }
 
-        var next = s with { Partitions = partitions.ToImmutable(), ToCheck = toCheck.ToImmutable() };
+        var next = RecheckMoves(s) with { Partitions = partitions.ToImmutable(), ToCheck = toCheck.ToImmutable() };
         var reports = changes
             .Where(c => HasNoCandidate(c.State))
             .Select(c => new ReportNoCandidate(c.Partition, s.Partitions[c.Partition].Replicas));
@@ -143,7 +147,7 @@ public partial class Controller
         var clean = First(staying, isr) ?? First(live, isr) ?? First(staying, elr) ?? First(live, elr)
             ?? (isr.IsEmpty && elr.IsEmpty ? First(live, lastKnown) : null);
         if (clean is { } leader) return leader;
-        if (live.IsEmpty || !AllowsUnclean(s, id.Topic)) return BrokerId.None;
+        if (live.IsEmpty || !(view.WantsUnclean || AllowsUnclean(s, id.Topic))) return BrokerId.None;
         return First(live, lastKnown) ?? (live.RemoveAll(view.Lost.Contains) is [var other, ..] ? other : live[0]);
     }
 
@@ -186,12 +190,17 @@ public partial class Controller
     private int MinInsyncReplicas(ControllerState s, string topic) =>
         SettingOf(s, topic, TopicConfigs.MinInsyncReplicas) is { } text
             ? int.Parse(text, CultureInfo.InvariantCulture)
-            : settings.MinInsyncReplicas;
+            : s.Defaults?.MinInsyncReplicas ?? settings.MinInsyncReplicas;
 
     private bool AllowsUnclean(ControllerState s, string topic) =>
         SettingOf(s, topic, TopicConfigs.UncleanLeaderElection) is { } text
             ? text == "true"
-            : settings.UncleanLeaderElection;
+            : s.Defaults?.UncleanLeaderElection ?? settings.UncleanLeaderElection;
+
+    /// <summary>New defaults can give a partition a leader, so the controller checks all partitions.</summary>
+    [Rule("CTRL-CONFIG-5")]
+    protected virtual Step OnDefaultsChanged(ControllerState s, TopicDefaults defaults) =>
+        Done(s with { Defaults = defaults, ToCheck = s.ToCheck.Union(s.Partitions.Keys) });
 
     /// <summary>Returns a topic's own value of a setting as the brokers read it, or null if it has no valid
     /// one.</summary>
@@ -224,6 +233,7 @@ public partial class Controller
                 IsLoaded = i != failedIndex,
                 NeedsNewEpoch = view.NeedsNewEpoch || change.NeedsNewEpoch || ReplacesLeader(change, view),
                 WantsPreferred = view.WantsPreferred || change.WantsPreferred,
+                WantsUnclean = view.WantsUnclean || change.WantsUnclean,
                 Suspects = view.Suspects.Union(BrokerSet.Of(change.Suspects.Where(s.Brokers.ContainsKey))),
                 Lost = view.Lost.Union(BrokerSet.Of(change.Lost.Where(s.Brokers.ContainsKey))),
             };
@@ -263,7 +273,7 @@ public partial class Controller
         };
         var read = s with { Partitions = s.Partitions.SetItem(id, loaded), ToCheck = s.ToCheck.Add(id) };
         if (s.Phase != ControllerPhase.Active || state is null || s.Topics[id.Topic].Deleting) return read;
-        return first ? Announce(read, id) : QueueMetadata(read, OrderOf(id, read.Partitions[id], isNew: false));
+        return first ? Announce(read, id) : QueueMetadata(read, OrderOf(read, id, isNew: false));
     }
 
     private Step OnElectPreferred(ControllerState s, ImmutableArray<PartitionId> partitions)

@@ -17,7 +17,8 @@ public partial class Controller
             Phase = ControllerPhases.After(s.Phase, ControllerTrigger.Loaded),
             Partitions = s.Partitions.ToImmutableSortedDictionary(p => p.Key, p => AsLoaded(s, p.Key, p.Value)),
         };
-        var step = Done(active, new Activate(s.Epoch)).Then(s => ReadWatched(s, MetadataKey.PreferredElection));
+        var step = Done(active, new Activate(s.Epoch))
+            .Then(s => ReadWatched(s, MetadataKey.PreferredElection, MetadataKey.Reassignments));
         foreach (var broker in s.Brokers.Values)
         {
             step = step.Then(s => Done(
@@ -60,11 +61,12 @@ public partial class Controller
         foreach (var (id, view) in s.Partitions)
         {
             var deleting = s.Topics[id.Topic].Deleting;
-            if (deleting && view.Undeleted.Contains(broker.Id)) outbox = outbox.WithStop(DeleteOrder(id, view));
+            if ((deleting && view.Undeleted.Contains(broker.Id)) || Dismissed(s, id).Contains(broker.Id))
+                outbox = outbox.WithStop(DeleteOrder(id, view));
             if (deleting || view.State is null) continue;
-            outbox = outbox.WithMetadata(OrderOf(id, view, isNew: false));
+            outbox = outbox.WithMetadata(OrderOf(s, id, isNew: false));
             if (view.Replicas.Contains(broker.Id) && !LeadsInEndingEpoch(broker, view))
-                outbox = outbox.WithOrder(OrderOf(id, view, isNew: false));
+                outbox = outbox.WithOrder(OrderOf(s, id, isNew: false));
         }
         return outbox;
     }
@@ -83,7 +85,7 @@ public partial class Controller
     {
         var view = s.Partitions[id];
         if (s.Phase != ControllerPhase.Active || view.State is not { } state || s.Topics[id.Topic].Deleting) return s;
-        var order = OrderOf(id, view, isNew: state.Version == 0);
+        var order = OrderOf(s, id, isNew: state.Version == 0);
         foreach (var replica in view.Replicas)
         {
             // A broker that is about to stop needs no replicas outside the ISR.
@@ -94,8 +96,8 @@ public partial class Controller
         return QueueMetadata(s, order);
     }
 
-    private static PartitionOrder OrderOf(PartitionId id, PartitionView view, bool isNew) =>
-        new(id, view.State!, view.Replicas, isNew);
+    private static PartitionOrder OrderOf(ControllerState s, PartitionId id, bool isNew) =>
+        new(id, s.Partitions[id].State!, s.Partitions[id].Replicas, isNew) { TopicId = s.Topics[id.Topic].Id };
 
     private static ControllerState QueueMetadata(ControllerState s, PartitionOrder order) =>
         s.Outboxes.Keys.Aggregate(s, (s, broker) => Post(s, broker, outbox => outbox.WithMetadata(order)));

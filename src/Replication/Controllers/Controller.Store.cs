@@ -17,7 +17,7 @@ public partial class Controller
         return key.Kind switch
         {
             MetadataKind.Brokers or MetadataKind.Topics or MetadataKind.Deletions or MetadataKind.IsrChanges
-                or MetadataKind.PreferredElection => ReadWatched(s, key),
+                or MetadataKind.PreferredElection or MetadataKind.Reassignments => ReadWatched(s, key),
             MetadataKind.Topic or MetadataKind.TopicSettings when s.Topics.ContainsKey(key.Name) => ReadWatched(s, key),
             _ => Ignore(s, "the controller no longer watches this znode"),
         };
@@ -51,7 +51,7 @@ public partial class Controller
             MetadataKind.Topic or MetadataKind.TopicSettings => OnTopicsRead(next, m.Entries),
             MetadataKind.Partition => OnStatesRead(next, m.Entries),
             MetadataKind.IsrChange => OnIsrChangesRead(next, m.Entries),
-            MetadataKind.PreferredElection => OnPreferredElectionRead(next, m.Entries[0].Node),
+            MetadataKind.PreferredElection or MetadataKind.Reassignments => OnRequestsRead(next, m.Entries),
             _ => Ignore(next, "the controller reads no such znode"),
         };
     }
@@ -70,6 +70,8 @@ public partial class Controller
     {
         BecomeController m => OnElected(s, m.Epoch, m.EpochVersion),
         RemoveController => WatchController(s),
+        ChangeLeaders { Topic: { } topic } m =>
+            OnLeadersChanged(AfterTopicChanged(s, topic), m).Then(s => Done(Dismiss(s, topic))),
         ChangeLeaders m => OnLeadersChanged(s, m),
         CreateTopic m => AddTopics(s, [m.Topic]),
         RemoveTopic m => OnRemoved(s, m.Topic),
@@ -80,6 +82,7 @@ public partial class Controller
     private Step OnWriteFailed(ControllerState s, PendingWrite pending, Wrote m) => pending switch
     {
         BecomeController or RemoveController => WatchController(s),
+        ChangeLeaders { Topic: { } topic } p => OnTopicChangeRefused(s, p, topic, m.FailedIndex - Fence(s).Length),
         ChangeLeaders p => OnLeadersRefused(s, p, m.FailedIndex - Fence(s).Length),
         CreateTopic p => OnTopicRefused(s, p, m),
         GrowTopic p => EndTopic(s, p.Call,
@@ -107,6 +110,9 @@ public partial class Controller
             CreateTopic p => Refuse(p.Call, p.Topic),
             GrowTopic p => Refuse(p.Call, p.Topic),
             RequestDeletion p => Refuse(p.Call, p.Topic),
+            ChangeLeaders { Topic: { } topic } p => OnTopicChangeDenied(next, p, topic, m.Why),
+            RemoveNotifications { From.Kind: MetadataKind.Reassignments } =>
+                Done(next with { Targets = StoredTargets.None }),
             RemoveNotifications or StaleWrite => Done(next),
             _ => GiveUp(s, m.Why),
         };
@@ -142,6 +148,12 @@ public partial class Controller
         return Read(s, partitions.Select(MetadataKey.Partition))
             .Then(s => Commit(s, new RemoveNotifications(MetadataKey.IsrChanges), removals));
     }
+
+    /// <summary>The controller has read the znodes by which an operator asks for elections and moves.</summary>
+    private Step OnRequestsRead(ControllerState s, ImmutableArray<MetadataEntry> entries) =>
+        entries.Aggregate(Done(s), (step, entry) => step.Then(s => entry.Key == MetadataKey.Reassignments
+            ? Done(AfterTargetsRead(s, entry.Node))
+            : OnPreferredElectionRead(s, entry.Node)));
 
     private Step OnPreferredElectionRead(ControllerState s, MetadataNode? request)
     {

@@ -35,9 +35,9 @@ public partial class Controller
                 ? OnTopicRead(s, entry.Key.Name, entry.Node)
                 : Done(AfterSettingsRead(s, entry.Key.Name, entry.Node)));
         }
-        var unread = step.State.Partitions
-            .Where(p => p.Value is { IsLoaded: false, IsWriting: false } && !s.Partitions.ContainsKey(p.Key))
-            .Select(p => MetadataKey.Partition(p.Key));
+        var unread = entries.Select(e => e.Key.Name).Distinct().SelectMany(name => PartitionsOf(step.State, name))
+            .Where(p => p.View is { IsLoaded: false, IsWriting: false } && !s.Partitions.ContainsKey(p.Id))
+            .Select(p => p.Id).Order().Select(MetadataKey.Partition).ToImmutableArray();
         return step.Then(s => Read(s, unread));
     }
 
@@ -55,13 +55,29 @@ public partial class Controller
             var id = new PartitionId(name, p);
             if (!partitions.ContainsKey(id)) partitions[id] = new(assignment.Partitions[p]);
         }
+        var known = topic with
+        {
+            Assignment = assignment,
+            Version = node.Version,
+            Id = IdOf(name, node),
+            IsChanging = topic.IsChanging && s.Writes.Any(w => w is ChangeLeaders { Topic: { } t } && t.Topic == name),
+        };
         var read = s with
         {
-            Topics = s.Topics.SetItem(name, topic with { Assignment = assignment, Version = node.Version }),
+            Topics = s.Topics.SetItem(name, known),
             Partitions = partitions.ToImmutable(),
+            Unsettled = known.Id == assignment.Id && !IsMoving(known) ? s.Unsettled : s.Unsettled.Add(name),
         };
         return Done(topic.Deleting ? StartDeletion(read, name) : read);
     }
+
+    /// <summary>Returns the id in a topic's znode. If there is none yet, the id follows from the znode's creation, so
+    /// it is the same for every controller and can be used before it is stored.</summary>
+    [Rule("CTRL-ID-1")]
+    protected virtual TopicUuid IdOf(string name, MetadataNode node) =>
+        ((TopicAssignment)node.Value).Id is var stored && stored != TopicUuid.None
+            ? stored
+            : TopicUuid.Derive(name, node.Czxid, node.CreatedMs);
 
     private static ControllerState AfterSettingsRead(ControllerState s, string name, MetadataNode? node)
     {
@@ -172,6 +188,7 @@ public partial class Controller
     {
         var call = TopicsCall.Of(TopicsAction.Create, m.Topics.Select(t => t.Name));
         if (s.Phase != ControllerPhase.Active) return Done(s, NotController(m.Call, call));
+        if (MustWait(s, m)) return Done(s with { Calls = s.Calls.SetItem(m.Call, new DeferredCall(m)) });
         var step = Done(s);
         var created = 0;
         var load = LoadOf(s);
@@ -180,7 +197,8 @@ public partial class Controller
             var topic = s.Topics.GetValueOrDefault(name);
             var refused = asked.Length > 1
                 ? DuplicateError(name)
-                : TopicRules.Refuse(asked[0], topic, s.Brokers.Keys, settings, created);
+                : RefuseWhileMoving(name, topic)
+                    ?? TopicRules.Refuse(asked[0], topic, s.Brokers.Keys, settings, created);
             var grown = refused is null ? Place(s, asked[0], topic!.Assignment!) : new([]);
             var added = grown.Partitions.Skip(topic?.Assignment?.Partitions.Length ?? 0).ToImmutableArray();
             var next = TopicRules.LoadAfter(load, added);
@@ -192,11 +210,23 @@ public partial class Controller
                 continue;
             }
             call = call.Await(name, grown.Partitions.Length);
+            var stored = topic!.Assignment! with { Partitions = grown.Partitions };
             step = step.Then(s =>
-                Commit(s, new GrowTopic(m.Call, name), [new SetEntry(MetadataKey.Topic(name), grown, topic!.Version)]));
+                Commit(s, new GrowTopic(m.Call, name), [new SetEntry(MetadataKey.Topic(name), stored, topic.Version)]));
         }
         return step.Then(s => Await(s, m.Call, call, m.TimeoutMs));
     }
+
+    /// <summary>The client knows nothing of the controller's own write to a topic's znode, so that write must not make
+    /// its request fail.</summary>
+    private static bool MustWait(ControllerState s, CreatePartitions m) =>
+        m.Topics.Any(t => s.Topics.GetValueOrDefault(t.Name) is { IsChanging: true });
+
+    private static TopicResult? RefuseWhileMoving(string name, TopicView? topic) =>
+        topic is { Deleting: false, Assignment: not null } && IsMoving(topic)
+            ? new(name, ErrorCode.ReassignmentInProgress,
+                $"Partitions of '{name}' are moving. Wait until they have arrived, or cancel the reassignment.")
+            : null;
 
     /// <summary>Marks the requested topics for deletion, by creating a marker znode for each. If this controller fails,
     /// its successor finds the markers and finishes the deletion.</summary>
@@ -211,6 +241,10 @@ public partial class Controller
             if (!settings.DeleteTopics)
                 call = call.WithResult(
                     new(name, ErrorCode.TopicDeletionDisabled, "delete.topic.enable is false on the controller."));
+            else if (m.Ids.TryGetValue(name, out var id) && s.Topics.GetValueOrDefault(name)?.Id != id)
+                call = call.WithResult(new(name, ErrorCode.UnknownTopicId, $"No topic has the id {id}."));
+            // A second marker could arrive after the topic is gone, and delete its successor.
+            else if (m.Ids.ContainsKey(name) && s.Topics[name].Deleting) call = call.Await(name, 0);
             else if (!s.Topics.ContainsKey(name)) call = call.WithResult(new(name, ErrorCode.UnknownTopicOrPartition));
             else
             {
@@ -238,10 +272,13 @@ public partial class Controller
     /// carry out the request.</summary>
     private static Step OnCallDue(ControllerState s, CallId id)
     {
+        const string Why = "The request timed out, but the controller continues the work.";
+        if (s.Calls.GetValueOrDefault(id) is PartitionsCall partitions)
+            return Done(s with { Calls = s.Calls.Remove(id) }, partitions.Answer(id, ErrorCode.RequestTimedOut, Why));
         if (s.Calls.GetValueOrDefault(id) is not TopicsCall call)
             return Ignore(s, "the request has been answered already");
-        var ended = call.Waiting.Keys.Aggregate(call, (call, topic) => call.WithResult(
-            new(topic, ErrorCode.RequestTimedOut, "The request timed out, but the controller continues the work.")));
+        var ended = call.Waiting.Keys.Aggregate(call, (call, topic) =>
+            call.WithResult(new(topic, ErrorCode.RequestTimedOut, Why)));
         return Done(s with { Calls = s.Calls.Remove(id) }, Answer(id, ended));
     }
 
@@ -257,6 +294,10 @@ public partial class Controller
             {
                 TopicsCall topics => AnswerIfDone(s, id, topics),
                 ShutdownCall shutdown => AnswerIfMoved(s, id, shutdown.Broker),
+                PartitionsCall partitions => AnswerIfDone(s, id, partitions),
+                DeferredCall { Request: var m } when !MustWait(s, m) =>
+                    OnCreatePartitions(s with { Calls = s.Calls.Remove(id) }, m)
+                        .Then(s => s.Calls.GetValueOrDefault(id) is TopicsCall c ? AnswerIfDone(s, id, c) : Done(s)),
                 _ => Done(s),
             });
         }
@@ -285,8 +326,11 @@ public partial class Controller
         var existing = PartitionsOf(s, topic);
         return existing.Length >= partitions
             && existing.All(p => p.View is { State: not null, IsWriting: false })
-            && !s.Outboxes.Values.Any(o => !o.IsBackingOff && o.Concerns(topic));
+            && IsAnnounced(s, topic);
     }
+
+    private static bool IsAnnounced(ControllerState s, string topic) =>
+        !s.Outboxes.Values.Any(o => !o.IsBackingOff && o.Concerns(topic));
 
     private static Step AnswerIfMoved(ControllerState s, CallId id, BrokerId broker)
     {

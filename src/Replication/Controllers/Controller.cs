@@ -33,6 +33,9 @@ public partial class Controller(ControllerSettings settings)
         DeleteTopics m => OnDeleteTopics(s, m),
         ControlledShutdown m => OnControlledShutdown(s, m),
         ElectPreferred m => OnElectPreferred(s, m.Partitions),
+        HoldElections m => OnHoldElections(s, m),
+        MovePartitions m => OnMovePartitions(s, m),
+        DefaultsChanged m => OnDefaultsChanged(s, m.Defaults),
         _ => throw new ArgumentOutOfRangeException(nameof(input), input, "unknown input"),
     });
 
@@ -42,7 +45,8 @@ public partial class Controller(ControllerSettings settings)
     {
         if (step.State.Phase == ControllerPhase.Loading && step.State.PendingReads == 0) step = step.Then(OnLoaded);
         if (step.State.Phase != ControllerPhase.Active) return step;
-        return step.Then(RunDeletions).Then(ElectLeaders).Then(ClearLossReports).Then(SendRequests).Then(AnswerCalls);
+        return step.Then(RunDeletions).Then(ElectLeaders).Then(ChangeTopics).Then(ClearLossReports)
+            .Then(SendRequests).Then(AnswerCalls);
     }
 
     private Step OnAlarm(ControllerState s, Alarm alarm) => alarm switch

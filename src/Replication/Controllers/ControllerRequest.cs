@@ -24,6 +24,9 @@ public sealed partial record PartitionOrder(
     /// that receives this id forgets the partition.</summary>
     public static readonly BrokerId DeletedLeader = new(-2);
 
+    /// <summary>The id of the partition's topic.</summary>
+    public TopicUuid TopicId { get; init; }
+
     /// <summary>Whether the partition is being deleted.</summary>
     public bool IsDeletion => State.Leader == DeletedLeader;
 

@@ -172,3 +172,22 @@ public sealed partial record MarkTailKept : Effect
     /// <inheritdoc/>
     public override string ToString() => "mark the tail as kept";
 }
+
+/// <summary>The controller responds to a request to move partitions or to elect leaders.</summary>
+/// <param name="Call">The request.</param>
+/// <param name="Error">The error for the whole request.</param>
+/// <param name="Partitions">The result for each partition, ordered by topic and number.</param>
+public sealed partial record AnswerPartitions(CallId Call, ErrorCode Error, ImmutableArray<PartitionOutcome> Partitions)
+    : Effect
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"{Call} answered: {Error} {string.Join("; ", Partitions)}";
+}
+
+/// <summary>The controller refuses a move that the znode <c>/admin/reassign_partitions</c> asks for. Nobody waits for a
+/// response, so the broker logs the reason.</summary>
+public sealed partial record ReportRefusedMove(PartitionOutcome Refusal) : Effect
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"refused to move {Refusal}";
+}

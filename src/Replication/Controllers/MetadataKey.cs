@@ -51,6 +51,9 @@ public enum MetadataKind
 
     /// <summary>The znode that lists partitions whose preferred replicas should become leaders.</summary>
     PreferredElection,
+
+    /// <summary>The znode that lists partitions to move, and their targets.</summary>
+    Reassignments,
 }
 
 /// <summary>Identifies a znode in which a Kafka cluster stores metadata.</summary>
@@ -69,6 +72,7 @@ public readonly partial record struct MetadataKey(MetadataKind Kind, string Name
     public static readonly MetadataKey Deletions = new(MetadataKind.Deletions);
     public static readonly MetadataKey IsrChanges = new(MetadataKind.IsrChanges);
     public static readonly MetadataKey PreferredElection = new(MetadataKind.PreferredElection);
+    public static readonly MetadataKey Reassignments = new(MetadataKind.Reassignments);
 
     public static MetadataKey Broker(BrokerId broker) => new(MetadataKind.Broker, "", broker.Value);
     public static MetadataKey Topic(string topic) => new(MetadataKind.Topic, topic);
@@ -99,6 +103,7 @@ public readonly partial record struct MetadataKey(MetadataKind Kind, string Name
         MetadataKind.IsrChanges => "/isr_change_notification",
         MetadataKind.IsrChange => $"/isr_change_notification/{Name}",
         MetadataKind.PreferredElection => "/admin/preferred_replica_election",
+        MetadataKind.Reassignments => "/admin/reassign_partitions",
         _ => throw new InvalidOperationException($"no path for {Kind}"),
     };
 

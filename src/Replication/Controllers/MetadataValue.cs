@@ -86,9 +86,32 @@ public sealed partial record BrokerRegistration(
 /// <param name="Partitions">The replicas of each partition. The first one is the preferred replica.</param>
 public sealed partial record TopicAssignment(ImmutableArray<ImmutableArray<BrokerId>> Partitions) : MetadataValue
 {
+    /// <summary>The topic's id, or <see cref="TopicUuid.None"/> until a controller has stored it.</summary>
+    public TopicUuid Id { get; init; }
+
+    /// <summary>The reassignments that are under way, by partition.</summary>
+    public ImmutableSortedDictionary<int, PartitionMove> Moves { get; init; } =
+        ImmutableSortedDictionary<int, PartitionMove>.Empty;
+
+    /// <summary>The brokers that a reassignment has removed from a partition, and that haven't confirmed yet that they
+    /// have deleted their log.</summary>
+    public ImmutableSortedDictionary<int, BrokerSet> Leftovers { get; init; } =
+        ImmutableSortedDictionary<int, BrokerSet>.Empty;
+
+    internal BrokerSet LeftoversOf(int partition) => Leftovers.GetValueOrDefault(partition, BrokerSet.Empty);
+
+    internal TopicAssignment With(int partition, Placement placed) => this with
+    {
+        Partitions = Partitions.SetItem(partition, placed.Replicas),
+        Moves = placed.Move is null ? Moves.Remove(partition) : Moves.SetItem(partition, placed.Move),
+        Leftovers =
+            placed.Leftovers.IsEmpty ? Leftovers.Remove(partition) : Leftovers.SetItem(partition, placed.Leftovers),
+    };
+
     /// <inheritdoc/>
-    public override string ToString() =>
-        string.Join(' ', Partitions.Select((replicas, p) => $"{p}:[{string.Join(',', replicas)}]"));
+    public override string ToString() => string.Join(' ', Partitions.Select((replicas, p) =>
+        $"{p}:[{string.Join(',', replicas)}]{(Moves.TryGetValue(p, out var move) ? $" moving {move}" : "")}"
+        + (Leftovers.TryGetValue(p, out var brokers) ? $" left on {brokers}" : "")));
 }
 
 /// <summary>The content of the znode <c>/config/topics/T</c>, which stores the settings of topic T that differ from the
@@ -136,6 +159,9 @@ public sealed partial record EmptyEntry : MetadataValue
 public sealed partial record MetadataNode(MetadataValue Value, int Version, long Czxid, long Owner, long Mzxid = 0)
     : IFingerprinted
 {
+    /// <summary>When a topic's znode was created, in milliseconds since 1970. It is 0 for other znodes.</summary>
+    public long CreatedMs { get; init; }
+
     /// <summary>Returns whether this znode holds a broker's old registration instead of its current one. The controller
     /// rewrites a registration to clear a report of data loss. If the broker registers again while that write is in
     /// flight, the old data can end up in the new znode.</summary>

@@ -15,11 +15,19 @@ public sealed partial record RemoveController : PendingWrite;
 /// ZooKeeper. The four parameters after <c>State</c> are the reasons for the change. If the write fails, the controller
 /// needs these reasons to decide again.</summary>
 public readonly partial record struct PartitionChange(PartitionId Partition, PartitionState State, bool NeedsNewEpoch,
-    bool WantsPreferred, BrokerSet Suspects, BrokerSet Lost) : IFingerprinted;
+    bool WantsPreferred, BrokerSet Suspects, BrokerSet Lost) : IFingerprinted
+{
+    /// <inheritdoc cref="PartitionView.WantsUnclean"/>
+    public bool WantsUnclean { get; init; }
+}
 
 /// <summary>A write to ZooKeeper that changes the leaders and the ISRs of partitions.</summary>
 /// <param name="Changes">The changes, in the order of the write's operations.</param>
-public sealed partial record ChangeLeaders(ImmutableArray<PartitionChange> Changes) : PendingWrite;
+public sealed partial record ChangeLeaders(ImmutableArray<PartitionChange> Changes) : PendingWrite
+{
+    /// <summary>The change of a topic's znode that follows these changes in the same write, or null.</summary>
+    public AssignmentChange? Topic { get; init; }
+}
 
 public sealed partial record CreateTopic(CallId Call, string Topic, TopicAssignment Assignment, TopicOverrides Settings)
     : PendingWrite;

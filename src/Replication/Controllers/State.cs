@@ -8,7 +8,26 @@ namespace Reference.Replication.Controllers;
 /// <param name="Settings">The settings that differ from the brokers' defaults.</param>
 /// <param name="Deleting">Whether the topic is being deleted. Its partitions then get no more leaders.</param>
 public sealed partial record TopicView(TopicAssignment? Assignment, int Version, TopicOverrides Settings, bool Deleting)
-    : IFingerprinted;
+    : IFingerprinted
+{
+    /// <summary>The topic's id. It is valid even before the topic's znode contains it.</summary>
+    public TopicUuid Id { get; init; }
+
+    /// <summary>The requests to move partitions that the controller hasn't begun to store, oldest first.</summary>
+    public ImmutableArray<MoveWish> Wishes { get; init; } = [];
+
+    /// <summary>Whether the controller is writing the topic's znode, or reading it again after a failed
+    /// write.</summary>
+    public bool IsChanging { get; init; }
+
+    /// <summary>Whether the ensemble has denied the last write to the topic's znode. The controller tries again only
+    /// when a client asks for a move.</summary>
+    public bool IsDenied { get; init; }
+}
+
+/// <summary>The values of two settings for topics that have none of their own, if an operator has changed them while
+/// the broker runs.</summary>
+public sealed partial record TopicDefaults(int MinInsyncReplicas, bool UncleanLeaderElection) : IFingerprinted;
 
 /// <summary>The controller's knowledge about a partition.</summary>
 /// <param name="Replicas">The brokers in the assignment. The first one is the preferred replica.</param>
@@ -47,6 +66,12 @@ public sealed partial record PartitionView(ImmutableArray<BrokerId> Replicas) : 
     /// <summary>The replicas that haven't confirmed the deletion of their data yet. The set is empty unless the
     /// partition is being deleted.</summary>
     public BrokerSet Undeleted { get; init; } = BrokerSet.Empty;
+
+    /// <summary>Whether an operator allows the next decision about the leader to be an unclean election.</summary>
+    public bool WantsUnclean { get; init; }
+
+    /// <summary>The former replicas that have deleted their log, but that the topic's znode still lists.</summary>
+    public BrokerSet Emptied { get; init; } = BrokerSet.Empty;
 }
 
 /// <summary>The state of a broker's controller code. This state is only in memory, because each new controller reads
@@ -110,6 +135,19 @@ public sealed partial record ControllerState : IFingerprinted
 
     /// <summary>The clients' requests that still wait for the controller's response.</summary>
     public ImmutableSortedDictionary<CallId, Call> Calls { get; init; } = ImmutableSortedDictionary<CallId, Call>.Empty;
+
+    /// <summary>The topics that the controller must check, because their znodes may lack their id or the next step of a
+    /// move.</summary>
+    public ImmutableSortedSet<string> Unsettled { get; init; } =
+        ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
+    /// <summary>The moves that an operator asks for by znode, or null while the controller waits to read
+    /// them.</summary>
+    public StoredTargets? Targets { get; init; }
+
+    /// <summary>Overrides two of the controller's settings, unless it is null. It outlasts the broker's time as the
+    /// controller.</summary>
+    public TopicDefaults? Defaults { get; init; }
 
     /// <summary>Whether this broker believes that it is the controller.</summary>
     public bool IsController => Phase is ControllerPhase.Loading or ControllerPhase.Active;

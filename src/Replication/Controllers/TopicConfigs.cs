@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using static Reference.Kernel.SettingForm;
 
 [assembly: InternalsVisibleTo("Reference.Broker")]
+[assembly: InternalsVisibleTo("Reference.Worlds")]
 
 namespace Reference.Replication.Controllers;
 

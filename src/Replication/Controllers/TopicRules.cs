@@ -156,7 +156,7 @@ public static class TopicRules
         return RefuseReplicas(topic.Name, topic.Assignment.Values, topic.Assignment[0].Length);
     }
 
-    private static TopicResult? RefuseReplicas(
+    internal static TopicResult? RefuseReplicas(
         string topic, IEnumerable<ImmutableArray<BrokerId>> partitions, int count)
     {
         foreach (var replicas in partitions)

@@ -58,7 +58,9 @@ public ref struct WireReader
     public string? String(bool compact)
     {
         var length = compact ? CompactLength() : Int16();
-        if (length < -1) throw new MalformedRequestException($"a string at byte {_at} has the length {length}");
+        // A longer string would fit neither into a classic response nor into a coordinator's record.
+        if (length is < -1 or > short.MaxValue)
+            throw new MalformedRequestException($"a string at byte {_at} has the length {length}");
         if (length == -1) return null;
         var bytes = Take(length);
         try { return Utf8.GetString(bytes); }

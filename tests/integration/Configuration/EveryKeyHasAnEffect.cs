@@ -9,7 +9,8 @@ namespace Reference.Integration.Configuration;
 /// shows what the key changes. A key that only gives its value to another key needs the other's proof.</summary>
 public sealed class EveryKeyHasAnEffect
 {
-    private static readonly string[] Samples = ["77", "7", "0.25", "true", "compact", "gzip", "LogAppendTime"];
+    private static readonly string[] Samples =
+        ["77", "7", "0.25", "true", "compact", "gzip", "LogAppendTime", "*", "false"];
 
     private static IEnumerable<KnownTopicSetting> OfTopics =>
         KnownTopicSetting.All.Where(setting => setting.Row.Treatment == Treatment.Obeyed);
@@ -31,10 +32,11 @@ public sealed class EveryKeyHasAnEffect
     public void A_topic_takes_its_own_value_or_else_the_dynamic_one_or_else_the_one_in_the_file() =>
         Assert.All(OfTopics, setting =>
         {
-            var value = Samples.First(setting.IsAllowed);
             var plain = With();
-            Assert.NotEqual(value, setting.Of(TopicSettings.Of(plain)));
+            var value = Samples
+                .First(v => setting.IsAllowed(v) && v != setting.Of(TopicSettings.Of(plain)));
             Assert.Equal(value, setting.Of(TopicSettings.Of(plain, Layer(setting.Name, value))));
+            if (setting.BrokerName == "") return;
             Assert.Equal(value, setting.Of(TopicSettings.Of(With($"{setting.BrokerName}={value}"))));
             var changed = DynamicSettings.Merge(plain, Layer(setting.BrokerName, value));
             Assert.Equal(DynamicSettings.IsDynamic(setting.BrokerName), setting.Of(TopicSettings.Of(changed)) == value);

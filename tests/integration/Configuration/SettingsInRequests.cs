@@ -67,7 +67,7 @@ public sealed class SettingsInRequests : ConfiguredCluster
         await Create(broker, "t", [1]);
         (sbyte Type, string Key, string Value, string Reason)[] cases =
         [
-            (Broker, "num.io.threads", "4", "no effect here"),
+            (Broker, "queued.max.requests", "4", "no effect here"),
             (Broker, "ssl.key.password", "hunter2", "no listener uses TLS"),
             (Broker, "log.retension.ms", "4", "The nearest is log.retention.ms"),
             (Broker, "num.partitions", "4", "restart the broker"),

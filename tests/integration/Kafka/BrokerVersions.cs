@@ -17,7 +17,8 @@ public sealed class BrokerVersions
 {
     [Theory]
     [InlineData(0, 5, 5)]
-    [InlineData(5, 99, 6)]
+    [InlineData(5, 6, 6)]
+    [InlineData(5, 99, 8)]
     public async Task The_controller_uses_the_highest_version_that_both_support(short first, short last, short used)
     {
         var broker = new OtherRelease(first, last);
@@ -34,7 +35,7 @@ public sealed class BrokerVersions
 
         Assert.All(await SendThrice(new(98, 99), warnings), result => Assert.IsType<Unanswered>(result));
 
-        Assert.Matches("broker 2 .* UpdateMetadata 98-99, but .* 5-6.* Upgrade", await warnings.NextAsync());
+        Assert.Matches("broker 2 .* UpdateMetadata 98-99, but .* 5-8.* Upgrade", await warnings.NextAsync());
         Assert.True(warnings.IsEmpty);
     }
 

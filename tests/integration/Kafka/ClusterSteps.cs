@@ -1,10 +1,13 @@
+using Reference.Broker.Cluster;
 using Reference.Broker.Settings;
 using Reference.Clients.Kafka;
+using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
 using Reference.Integration.Operating;
 using Reference.Integration.ZooKeeper.Client;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
+using Control = Reference.Replication.Controllers;
 
 namespace Reference.Integration.Kafka;
 
@@ -31,6 +34,13 @@ internal static class ClusterSteps
 
     public static Task<ClientSession> OperatorOf(TestEnsemble ensemble) =>
         ClientSession.ConnectAsync(ensemble.Connect, s => s with { SessionTimeoutMs = 20_000 });
+
+    public static async Task<Control.TopicAssignment> AssignmentAsync(this ZooKeeperClient client, string topic)
+    {
+        var key = Control.MetadataKey.Topic(topic);
+        var (data, stat) = await client.GetDataAsync(key.Path);
+        return (Control.TopicAssignment)ZnodeJson.Read(key, data.Memory, stat.Version);
+    }
 
     public static Task<KafkaConnection> ConnectAsync(int port, string host = "127.0.0.1") =>
         KafkaConnection.ConnectAsync(TcpNetwork.Instance, host, port, "test", default);

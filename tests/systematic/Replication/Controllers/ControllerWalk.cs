@@ -19,8 +19,50 @@ public class ControllerWalkTests
     public void Simulated_runs_reach_every_goal()
     {
         var reached = new HashSet<string>();
-        for (var seed = 1; seed <= 60; seed++) reached.UnionWith(Simulate(seed).Reached);
+        for (var seed = 1; seed <= 600 && reached.Count < ControllerState.Goals.Length; seed++)
+            reached.UnionWith(Simulate(seed).Reached);
         Assert.Empty(ControllerState.Goals.Select(g => g.Name).Except(reached));
+    }
+
+    [Fact, Trait("Rule", "CTRL-MOVE-5"), Trait("Rule", "CTRL-MOVE-6")]
+    public void Moves_and_elections_end_after_faults()
+    {
+        for (var seed = 1; seed <= 100; seed++)
+        {
+            var cluster = new SmallCluster(seed: seed, settings: s => s with { MinInsyncReplicas = 2 });
+            cluster.StartAll();
+            cluster.Create(SmallCluster.Topic("t", [], 1, 2));
+            var random = new Random(seed);
+            for (var i = 0; i < 900; i++)
+            {
+                if (random.Next(15) == 0) InjectEvent(cluster, random);
+                else if (random.Next(15) == 0) Operate(cluster, random);
+                else if (!cluster.Step() && random.Next(3) == 0) cluster.FireAlarms();
+            }
+            Heal(cluster);
+            cluster.WriteIsr(Operator.T0, BrokerSet.Of(cluster.AssignmentOf("t").Partitions[0]), []);
+            cluster.Run();
+
+            cluster.AssertHealed();
+            var assignment = cluster.AssignmentOf("t");
+            Assert.True(assignment is { Moves.IsEmpty: true, Leftovers.IsEmpty: true }, $"seed {seed}: {assignment}");
+            Assert.Equal(assignment.Partitions[0].Order(),
+                cluster.Nodes.Values.Where(n => n.Replicas.ContainsKey(Operator.T0)).Select(n => n.Id));
+            Assert.Null(cluster.Store.Read(MetadataKey.Reassignments).Node);
+            Assert.Empty(cluster.Active.State.Calls);
+        }
+    }
+
+    private static void Operate(SmallCluster cluster, Random random)
+    {
+        var replicas = Operator.Ids([.. Enumerable.Range(1, 3).OrderBy(_ => random.Next()).Take(1 + random.Next(3))]);
+        var target = new PartitionTarget(Operator.T0, replicas);
+        var kind = random.Next(8);
+        if (kind == 0) cluster.Write(0, new CreateEntry(MetadataKey.Reassignments, new TargetList([target])));
+        else if (kind > 3 || cluster.Nodes.Values.All(n => n.State.Phase != ControllerPhase.Active))
+            ChangeIsr(cluster, random);
+        else if (kind == 1) cluster.Call(c => new HoldElections(c, [], All: true, Unclean: false, 0));
+        else cluster.Call(c => new MovePartitions(c, [target with { Cancels = random.Next(3) == 0 }], 0));
     }
 
     public static SmallCluster Simulate(int seed, Func<ControllerSettings, Controller>? controller = null,
@@ -109,7 +151,7 @@ public class ControllerWalkTests
         if (cluster.StateOf(id.Topic, id.Partition) is not { } state || state.LeaderEpoch != known.LeaderEpoch
             || known.Version != state.Version) return;
         var other = new BrokerId(1 + random.Next(3));
-        if (other == node.Id) return;
+        if (other == node.Id || !cluster.AssignmentOf(id.Topic).Partitions[id.Partition].Contains(other)) return;
         var isr = state.Isr;
         if (isr.Contains(other)) isr = isr.Remove(other);
         else if (cluster.Nodes[other].IsUp

@@ -14,6 +14,7 @@ public sealed class SmallCluster
     private readonly Func<BrokerId, Controller> _controllerOf;
     private readonly ControllerFence _fence = new();
     private readonly HashSet<string> _reached = [];
+    private readonly HashSet<(PartitionId, BrokerId)> _dismissed = [];
     private int _correlation;
     private long _calls;
 
@@ -79,6 +80,9 @@ public sealed class SmallCluster
         Store.Read(MetadataKey.Partition(new(topic, partition))).Node is { Value: PartitionEntry entry } node
             ? entry.State with { Version = node.Version }
             : null;
+
+    public TopicAssignment AssignmentOf(string topic) =>
+        (TopicAssignment)Store.Read(MetadataKey.Topic(topic)).Node!.Value;
 
     public void Start(BrokerId id, bool tailKept = true, LostLogs? lost = null)
     {
@@ -333,6 +337,9 @@ public sealed class SmallCluster
         foreach (var key in changed)
         {
             Log.Add($"      store: {key} = {after.Read(key).Node?.ToString() ?? "gone"}");
+            if (after.Read(key).Node?.Value is TopicAssignment topic)
+                _dismissed.UnionWith(
+                    topic.Leftovers.SelectMany(l => l.Value.Select(b => (new PartitionId(key.Name, l.Key), b))));
             // A watch on the parent fires only if a child is created or deleted.
             var folder = before.Entries.ContainsKey(key) != after.Entries.ContainsKey(key)
                 ? MetadataStore.FolderOf(key)
@@ -430,7 +437,8 @@ public sealed class SmallCluster
                     broker.Replicas.Remove(stop.Partition);
                     broker.Led.Remove(stop.Partition);
                     var wanted = Store.Entries.ContainsKey(MetadataKey.Partition(stop.Partition))
-                        && !Store.Entries.ContainsKey(MetadataKey.Deletion(stop.Partition.Topic));
+                        && !Store.Entries.ContainsKey(MetadataKey.Deletion(stop.Partition.Topic))
+                        && !HasMovedAway(stop.Partition, broker.Id);
                     Assert.False(wanted,
                         WithLog($"{broker.Id} deletes {stop.Partition}, but nobody asked for the deletion"));
                 }
@@ -448,6 +456,10 @@ public sealed class SmallCluster
         }
         return new(broker.Id, request.BrokerEpoch, ErrorCode.None, answers.ToImmutable());
     }
+
+    /// <summary>A broker that a move has removed may have been added again since, but can't be in sync yet.</summary>
+    private bool HasMovedAway(PartitionId id, BrokerId broker) => _dismissed.Contains((id, broker))
+        && StateOf(id.Topic, id.Partition) is { } state && !state.Isr.Union(state.Elr).Contains(broker);
 
     public void Take(Node node, bool? forController, Input input)
     {
@@ -498,11 +510,12 @@ public sealed class SmallCluster
             case SetAlarm alarm: node.Alarms[alarm.Alarm.ToString()!] = (forController, alarm.Alarm); break;
             case AnswerTopics answer: Answers.Add(answer.Call, answer); break;
             case AnswerShutdown answer: Answers.Add(answer.Call, answer); break;
+            case AnswerPartitions answer: Answers.Add(answer.Call, answer); break;
             case JoinCluster join: node.Cluster = join.Id; break;
             case MarkTailKept: node.HasTailMark = true; break;
             case Refuse refuse: node.Refused = refuse.Why; break;
             case ReportNoCandidate report: Abandoned.Add(report.Partition); break;
-            case Activate or CannotElect or Registered or Unregistered: break;
+            case Activate or CannotElect or Registered or Unregistered or ReportRefusedMove: break;
             default: throw new InvalidOperationException(effect.ToString());
         }
     }

@@ -1,0 +1,113 @@
+using Microsoft.Extensions.Logging;
+using Reference.Broker.Cluster;
+using Reference.Broker.Connections;
+using Reference.Broker.Partitions;
+using Reference.Replication;
+using Reference.Replication.Admission;
+using Reference.Replication.Controllers;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+using ErrorCode = Reference.Wire.Protocol.ErrorCode;
+
+namespace Reference.Broker;
+
+/// <summary>Handles LeaderAndIsr, StopReplica and UpdateMetadata, as <see cref="OrderGate"/> decides.</summary>
+internal sealed class ControllerOrders(
+    BrokerCluster cluster, IPartitions partitions, ControllerHost controller, ILogger log)
+{
+    private const short FirstMetadataWithBrokerEpochs = 6;
+
+    private readonly object _lock = new();
+    private readonly OrderGate _gate = new(new());
+    private readonly ControllerEpochCache _epochs = new(cluster.ReadControllerEpoch);
+    private readonly Dictionary<long, TaskCompletionSource<GateEffect>> _waiting = [];
+    private GateState _state = GateState.Initial;
+    private long _arrived;
+
+    public Task<LeaderAndIsrResponse> LeaderAndIsr(LeaderAndIsrRequest request, Caller caller) =>
+        Obey(ControllerMessages.OutlineOf(request), caller, error => new LeaderAndIsrResponse { Error = error },
+            async _ =>
+            {
+                cluster.UpdateView(request);
+                await cluster.Configs.ReadUncached(request.Topics.Select(t => t.Name)).ConfigureAwait(false);
+                var response = await partitions.LeaderAndIsr(request).ConfigureAwait(false);
+                return ControllerMessages.WithTopicIds(response, request);
+            });
+
+    public Task<StopReplicaResponse> StopReplica(StopReplicaRequest request, Caller caller) =>
+        Obey(ControllerMessages.OutlineOf(request), caller, error => new StopReplicaResponse { Error = error },
+            async _ => await partitions.StopReplica(request).ConfigureAwait(false));
+
+    public Task<UpdateMetadataResponse> UpdateMetadata(UpdateMetadataRequest request, Caller caller) =>
+        Obey(ControllerMessages.OutlineOf(request), caller, error => new UpdateMetadataResponse { Error = error },
+            async order =>
+            {
+                if (order.ReplacesAll && caller.Version < FirstMetadataWithBrokerEpochs)
+                    log.LogError("controller {Controller} is of a release that can't run beside this one: it sends "
+                        + "UpdateMetadata {Version}, which lacks the broker epochs, so followers can't stay in sync. "
+                        + "Stop all brokers, upgrade them, and start them again", request.ControllerId, caller.Version);
+                if (!order.Orphans.IsEmpty) await Stop(order.Orphans).ConfigureAwait(false);
+                cluster.UpdateView(request, order.ReplacesAll);
+                controller.ProbeController(cluster.View.Controller);
+                partitions.OnClusterChanged();
+                return new UpdateMetadataResponse();
+            });
+
+    private async Task Stop(ImmutableArray<PartitionId> orphans)
+    {
+        log.LogWarning("stopped {Partitions}, because the controller no longer knows their topics. If those were "
+            + "deleted, remove the folders from log.dirs while the broker is down", string.Join(", ", orphans));
+        var stop = new StopReplica(BrokerId.None, 0, BrokerEpoch.Unknown,
+            [.. orphans.Select(id => new StopOrder(id, LeaderEpoch.None, Delete: false))]);
+        await partitions.StopReplica(ControllerMessages.Of(stop)).ConfigureAwait(false);
+    }
+
+    /// <summary>Runs the effects that the gate has for one request, one after the other.</summary>
+    private async Task<T> Obey<T>(ControllerRequest request, Caller caller, Func<ErrorCode, T> refusal,
+        Func<CarryOut, Task<T>> carryOut)
+    {
+        var order = new ArrivedOrder(Interlocked.Increment(ref _arrived), request, caller.Correlation);
+        GateInput input = new OrderArrived(order);
+        Task<T>? result = null;
+        while (true)
+        {
+            switch (await Take(input).ConfigureAwait(false))
+            {
+                case ReadEpoch:
+                    await _epochs.ReadAgain().ConfigureAwait(false);
+                    input = new EpochRead(order, _epochs.Latest);
+                    break;
+                case CarryOut effect:
+                    result = carryOut(effect);
+                    await ((Task)result).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                    input = new CarriedOut(order);
+                    break;
+                case FinishWrites:
+                    await cluster.FinishWrites().ConfigureAwait(false);
+                    input = new WritesFinished(order);
+                    break;
+                case Respond { Error: var error } when result is null:
+                    log.LogInformation("refused {Request} of controller {Controller} in controller epoch {Epoch}: "
+                        + "{Error}", request.GetType().Name, request.Controller, request.ControllerEpoch, error);
+                    return refusal((ErrorCode)error);
+                default:
+                    return await result!.ConfigureAwait(false);
+            }
+        }
+    }
+
+    /// <summary>Gives the gate an input, and returns its next effect for the same request. That may come with a later
+    /// input.</summary>
+    private Task<GateEffect> Take(GateInput input)
+    {
+        var next = new TaskCompletionSource<GateEffect>(TaskCreationOptions.RunContinuationsAsynchronously);
+        lock (_lock)
+        {
+            _waiting[input.Order.Number] = next;
+            (_state, var effects, _) = _gate.Take(_state, input, cluster.SelfEpoch);
+            foreach (var effect in effects)
+                if (_waiting.Remove(effect.Order.Number, out var waiter)) waiter.SetResult(effect);
+        }
+        return next.Task;
+    }
+}

@@ -1,0 +1,44 @@
+namespace Reference.Replication.Admission;
+
+/// <summary>Whether a broker may use an ensemble, or why not.</summary>
+internal enum EnsembleVerdict
+{
+    Right,
+
+    /// <summary>The ensemble has no cluster id.</summary>
+    Empty,
+
+    OtherCluster,
+
+    /// <summary>The ensemble knows none of the topics in the broker's folders.</summary>
+    UnknownTopics,
+}
+
+/// <summary>Decides whether an ensemble is the one that knows a broker's partitions.</summary>
+internal class EnsembleCheck
+{
+    /// <summary>A broker without partitions has nothing to lose, and may found its cluster anew.</summary>
+    /// <param name="mine">The cluster to which the broker's folders belong, or null if they don't say.</param>
+    /// <param name="stored">The number of topics of which the folders hold partitions.</param>
+    /// <param name="served">The ensemble's cluster id, or null if it has none.</param>
+    /// <param name="known">How many of those topics the ensemble knows.</param>
+    [Rule("CTRL-REG-6")]
+    public virtual EnsembleVerdict BeforeStart(string? mine, int stored, string? served, int known)
+    {
+        if (IsOther(mine, served)) return EnsembleVerdict.OtherCluster;
+        if (stored == 0) return EnsembleVerdict.Right;
+        if (served is null) return EnsembleVerdict.Empty;
+        return known == 0 ? EnsembleVerdict.UnknownTopics : EnsembleVerdict.Right;
+    }
+
+    /// <summary>A running broker has seen the cluster id, so an ensemble without it has lost its data.</summary>
+    [Rule("CTRL-REG-6")]
+    public virtual EnsembleVerdict BeforeSession(string? mine, string? served)
+    {
+        if (served is null) return EnsembleVerdict.Empty;
+        return IsOther(mine, served) ? EnsembleVerdict.OtherCluster : EnsembleVerdict.Right;
+    }
+
+    private static bool IsOther(string? mine, string? served) =>
+        mine is not null && served is not null && mine != served;
+}

@@ -1,0 +1,146 @@
+using Step =
+    Reference.Kernel.Step<Reference.Replication.Controllers.ControllerState, Reference.Replication.Controllers.Effect>;
+
+namespace Reference.Replication.Controllers;
+
+/// <summary>The rules by which the controller accepts and answers an operator's requests to move partitions and to
+/// elect leaders.</summary>
+public partial class Controller
+{
+    /// <summary>Accepts or refuses each partition of a request by itself. The response waits until the accepted moves
+    /// are stored, so that the next controller continues them.</summary>
+    [Rule("CTRL-MOVE-1")]
+    protected virtual Step OnMovePartitions(ControllerState s, MovePartitions m)
+    {
+        var call = new PartitionsCall(PartitionsAction.Move, [], []);
+        var byPartition = m.Targets.GroupBy(t => t.Partition).ToImmutableArray();
+        if (s.Phase != ControllerPhase.Active)
+            return Done(s, NotController(m.Call, call with { Waiting = [.. byPartition.Select(g => g.Key)] }));
+        var load = LoadOf(s);
+        foreach (var asked in byPartition)
+        {
+            var (id, target) = (asked.Key, asked.First());
+            var refused = asked.Count() > 1
+                ? new(id, ErrorCode.InvalidRequest, "The request names the partition more than once.")
+                : RefuseMove(s, target) ?? RefuseLoad(s, target, ref load);
+            call = refused is null ? call.Await(id) : call.WithResult(refused);
+            if (refused is not null) continue;
+            s = WithTopic(s, id.Topic, t => t with { Wishes = t.Wishes.Add(new(m.Call, target)), IsDenied = false });
+        }
+        return Await(s, m.Call, call, m.TimeoutMs);
+    }
+
+    /// <summary>Returns why a partition can't move to a target, or null if it can.</summary>
+    [Rule("CTRL-MOVE-1")]
+    private PartitionOutcome? RefuseMove(ControllerState s, PartitionTarget target)
+    {
+        var (id, replicas, _) = target;
+        if (!IsAssigned(s, id) || s.Topics[id.Topic].Deleting) return UnknownPartition(id);
+        var (topic, move) = (s.Topics[id.Topic], PlacementOf(s, id).Move);
+        if (target.Cancels)
+            return move is not null || topic.IsChanging || topic.Wishes.Any(w => w.Target.Partition == id)
+                ? null
+                : new(id, ErrorCode.NoReassignmentInProgress, $"{id} isn't moving.");
+        if (move is not null && move.Target.SequenceEqual(replicas)) return null;
+        if (s.Deletions.Contains(id.Topic) && settings.DeleteTopics) return UnknownPartition(id);
+        if (TopicRules.RefuseReplicas(id.Topic, [replicas], replicas.Length) is { } wrong)
+            return new(id, wrong.Error, wrong.Message);
+        return replicas.Except(s.Partitions[id].Replicas).Where(r => !IsLive(s, r)).ToImmutableArray() is [var dead, ..]
+            ? new(id, ErrorCode.InvalidReplicaAssignment,
+                $"Broker {dead} isn't live. The live brokers are {BrokerSet.Of(s.Brokers.Keys).Except(s.Doubted)}.")
+            : null;
+    }
+
+    private PartitionOutcome? RefuseLoad(
+        ControllerState s, PartitionTarget target, ref ImmutableSortedDictionary<BrokerId, int> load)
+    {
+        var next = TopicRules.LoadAfter(load, [[.. target.Replicas.Except(s.Partitions[target.Partition].Replicas)]]);
+        if (TopicRules.RefuseLoad(target.Partition.Topic, load, next, settings) is { } full)
+            return new(target.Partition, ErrorCode.InvalidReplicaAssignment, full.Message);
+        load = next;
+        return null;
+    }
+
+    /// <summary>Marks the partitions that need the election. The controller reads their states first, because a leader
+    /// may have just added the preferred replica to the ISR.</summary>
+    [Rule("CTRL-LEAD-9")]
+    protected virtual Step OnHoldElections(ControllerState s, HoldElections m)
+    {
+        var action = m.Unclean ? PartitionsAction.ElectUnclean : PartitionsAction.ElectPreferred;
+        var call = new PartitionsCall(action, [], []);
+        if (s.Phase != ControllerPhase.Active)
+            return Done(s, NotController(m.Call, call with { Waiting = [.. m.Partitions] }));
+        foreach (var id in m.All ? s.Partitions.Keys : m.Partitions.Distinct())
+        {
+            if (RefuseElection(s, id, call.Action) is { } refused)
+            {
+                if (!m.All) call = call.WithResult(refused);
+                continue;
+            }
+            call = call.Await(id);
+            s = WithPartition(s with { ToCheck = s.ToCheck.Add(id) }, id, view => view with
+            {
+                IsLoaded = view.IsLoaded && view.IsWriting,
+                WantsPreferred = view.WantsPreferred || !m.Unclean,
+                WantsUnclean = view.WantsUnclean || m.Unclean,
+            });
+        }
+        return Read(s, call.Waiting.Where(id => !s.Partitions[id].IsLoaded).Select(MetadataKey.Partition))
+            .Then(s => Await(s, m.Call, call, m.TimeoutMs));
+    }
+
+    private PartitionOutcome? RefuseElection(ControllerState s, PartitionId id, PartitionsAction action)
+    {
+        if (!s.Partitions.TryGetValue(id, out var view)) return UnknownPartition(id);
+        if (s.Topics[id.Topic].Deleting) return new(id, ErrorCode.InvalidTopic, "The topic is being deleted.");
+        return HasWantedLeader(s, view, action)
+            ? new(id, ErrorCode.ElectionNotNeeded, $"Broker {view.State!.Leader} leads already.")
+            : null;
+    }
+
+    private bool HasWantedLeader(ControllerState s, PartitionView view, PartitionsAction action) =>
+        view.State is { Leader: var leader } && IsLive(s, leader)
+        && (action == PartitionsAction.ElectUnclean || view.Replicas.IndexOf(leader) == 0);
+
+    /// <summary>Returns the result of an election, or null until it is stored.</summary>
+    [Rule("CTRL-LEAD-9")]
+    private PartitionOutcome? OutcomeOfElection(ControllerState s, PartitionId id, PartitionsAction action)
+    {
+        if (!s.Partitions.TryGetValue(id, out var view) || s.Topics[id.Topic].Deleting) return UnknownPartition(id);
+        if (!IsAtRest(s, id)) return null;
+        if (HasWantedLeader(s, view, action)) return new(id, ErrorCode.None);
+        return action == PartitionsAction.ElectUnclean
+            ? new(id, ErrorCode.EligibleLeadersNotAvailable, "No replica is live.")
+            : new(id, ErrorCode.PreferredLeaderNotAvailable, "The preferred replica isn't live, or isn't in sync.");
+    }
+
+    private Step AnswerIfDone(ControllerState s, CallId id, PartitionsCall call)
+    {
+        if (call.Action != PartitionsAction.Move)
+        {
+            foreach (var topic in call.Waiting.GroupBy(p => p.Topic).Where(topic => IsAnnounced(s, topic.Key)))
+                foreach (var partition in topic)
+                    if (OutcomeOfElection(s, partition, call.Action) is { } outcome) call = call.WithResult(outcome);
+        }
+        return call.Waiting.IsEmpty
+            ? Done(s with { Calls = s.Calls.Remove(id) }, call.Answer(id))
+            : Done(s with { Calls = s.Calls.SetItem(id, call) });
+    }
+
+    /// <summary>A request without a positive timeout waits until it is done.</summary>
+    private static Step Await(ControllerState s, CallId id, PartitionsCall call, int timeoutMs)
+    {
+        var waiting = s with { Calls = s.Calls.SetItem(id, call) };
+        return call.Waiting.IsEmpty || timeoutMs <= 0
+            ? Done(waiting)
+            : Done(waiting, new SetAlarm(new CallDue(id), timeoutMs));
+    }
+
+    private static ControllerState EndPartition(ControllerState s, CallId id, PartitionOutcome result) =>
+        s.Calls.GetValueOrDefault(id) is PartitionsCall call && call.Waiting.Contains(result.Partition)
+            ? s with { Calls = s.Calls.SetItem(id, call.WithResult(result)) }
+            : s;
+
+    private static PartitionOutcome UnknownPartition(PartitionId id) =>
+        new(id, ErrorCode.UnknownTopicOrPartition, "The partition doesn't exist, or its topic is being deleted.");
+}

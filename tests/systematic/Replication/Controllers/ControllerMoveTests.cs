@@ -1,0 +1,191 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+using static Reference.Systematic.Replication.Controllers.Operator;
+
+namespace Reference.Systematic.Replication.Controllers;
+
+public class ControllerMoveTests
+{
+    [Fact, Trait("Rule", "CTRL-MOVE-2"), Trait("Rule", "CTRL-MOVE-3"), Trait("Rule", "CTRL-MOVE-5")]
+    public void A_partition_has_both_lists_of_replicas_until_the_target_is_in_sync()
+    {
+        var cluster = WithTopic(1, 2);
+
+        Assert.Equal(ErrorCode.None, cluster.Move(3, 2));
+        Assert.Equal("0:[3,2,1] moving from [1,2] to [3,2]", cluster.Placement());
+        Assert.StartsWith("leader 1 epoch 1 isr [1,2]", $"{cluster.StateOf("t")}");
+        Assert.Contains(T0, cluster.Nodes[new(3)].Replicas.Keys);
+
+        cluster.SetIsr(1, 2, 3);
+        Assert.Equal("0:[3,2]", cluster.Placement());
+        Assert.StartsWith("leader 3 epoch 2 isr [2,3]", $"{cluster.StateOf("t")}");
+        Assert.Empty(cluster.Nodes[new(1)].Replicas);
+        cluster.AssertHealed();
+    }
+
+    [Theory, Trait("Rule", "CTRL-MOVE-3")]
+    [InlineData("0:[2,1]", 2, 1)]
+    [InlineData("0:[2]", 2)]
+    [InlineData("0:[1,2]", 1, 2)]
+    public void A_move_that_copies_nothing_ends_at_once(string placement, params int[] target)
+    {
+        var cluster = WithTopic(1, 2);
+        Assert.Equal(ErrorCode.None, cluster.Move(target));
+        Assert.Equal(placement, cluster.Placement());
+        cluster.AssertHealed();
+    }
+
+    [Theory, Trait("Rule", "CTRL-MOVE-1")]
+    [InlineData]
+    [InlineData(1, 1)]
+    [InlineData(-1)]
+    [InlineData(1, 9)]
+    public void An_invalid_target_changes_nothing(params int[] target)
+    {
+        var cluster = WithTopic(1, 2);
+        var before = cluster.Store;
+        Assert.Equal(ErrorCode.InvalidReplicaAssignment, cluster.Move(target));
+        Assert.Same(before, cluster.Store);
+    }
+
+    [Fact, Trait("Rule", "CTRL-MOVE-1")]
+    public void Each_partition_of_a_request_has_its_own_result()
+    {
+        var cluster = WithTopic(1, 2);
+        var answer = cluster.Ask(c =>
+            new MovePartitions(c, [new(T0, Ids(3)), new(new("t", 1), Ids(3)), new(new("u", 0), [], true)], 1000));
+        Assert.Equal([ErrorCode.None, ErrorCode.UnknownTopicOrPartition, ErrorCode.UnknownTopicOrPartition],
+            answer.Partitions.Select(p => p.Error));
+    }
+
+    [Fact, Trait("Rule", "CTRL-MOVE-4")]
+    public void Cancelling_restores_the_order_of_the_origin_even_if_a_replica_of_it_is_down()
+    {
+        var cluster = WithTopic(1, 2);
+        Assert.Equal(ErrorCode.NoReassignmentInProgress, cluster.Cancel());
+        cluster.Move(2, 3);
+        cluster.Lose(2);
+
+        Assert.Equal(ErrorCode.None, cluster.Cancel());
+
+        Assert.Equal("0:[1,2]", cluster.Placement());
+        Assert.Empty(cluster.Nodes[new(3)].Replicas);
+    }
+
+    [Fact, Trait("Rule", "CTRL-MOVE-4"), Trait("Rule", "CTRL-MOVE-2")]
+    public void Cancelling_waits_while_only_an_added_replica_is_in_sync()
+    {
+        var cluster = WithTopic(2);
+        cluster.Move(3, 4);
+        cluster.SetIsr(2, 3);
+        cluster.Lose(2);
+
+        cluster.Cancel();
+        Assert.Equal("0:[2,3] moving from [2] to [2]", cluster.Placement());
+
+        cluster.Start(new(2));
+        cluster.SetIsr(2, 3);
+        Assert.Equal("0:[2]", cluster.Placement());
+        cluster.AssertHealed();
+    }
+
+    [Fact, Trait("Rule", "CTRL-MOVE-2")]
+    public void A_new_target_replaces_the_old_one()
+    {
+        var cluster = WithTopic(1);
+        cluster.Move(2);
+        cluster.Move(3);
+        Assert.Equal("0:[3,1] moving from [1] to [3]", cluster.Placement());
+        Assert.Empty(cluster.Nodes[new(2)].Replicas);
+    }
+
+    [Fact, Trait("Rule", "CTRL-MOVE-6")]
+    public void A_dead_broker_is_drained_and_deletes_its_log_when_it_returns_under_another_controller()
+    {
+        var cluster = WithTopic(2, 3);
+        cluster.Lose(2);
+        cluster.Move(3, 4);
+        cluster.SetIsr(3, 4);
+        Assert.Equal("0:[3,4] left on [2]", cluster.Placement());
+
+        cluster.Expire(cluster.Active.Id);
+        cluster.Run();
+        cluster.Start(new(2));
+        cluster.Run();
+
+        Assert.Equal("0:[3,4]", cluster.Placement());
+        Assert.Empty(cluster.Nodes[new(2)].Replicas);
+    }
+
+    [Fact, Trait("Rule", "CTRL-MOVE-6"), Trait("Rule", "CTRL-MOVE-8")]
+    public void A_deletion_waits_for_the_move_but_not_for_the_retired_broker()
+    {
+        var cluster = WithTopic(2, 3);
+        cluster.Lose(2);
+        cluster.Move(3, 4);
+        var grown = cluster.Call(c => new CreatePartitions(c, [new("t", 2, [])], 1000, false));
+        cluster.Call(c => new DeleteTopics(c, ["t"], 1000));
+        cluster.Run();
+        Assert.Equal(ErrorCode.ReassignmentInProgress, ((AnswerTopics)cluster.Answers[grown]).Topics[0].Error);
+        Assert.Contains(T0, cluster.Nodes[new(3)].Replicas.Keys);
+
+        cluster.SetIsr(3, 4);
+
+        Assert.Empty(cluster.Store.List(MetadataKey.Topics));
+    }
+
+    [Fact, Trait("Rule", "CTRL-MOVE-7")]
+    public void The_znode_loses_refused_entries_at_once_and_goes_when_its_moves_have_ended()
+    {
+        var cluster = WithTopic(1);
+        cluster.AskByZnode(new(T0, Ids(2)), new(new("unknown", 0), Ids(2)));
+        Assert.Equal("move t-0 to [2]", $"{cluster.Store.Read(MetadataKey.Reassignments).Node!.Value}");
+
+        cluster.SetIsr(1, 2);
+
+        Assert.Equal("0:[2]", cluster.Placement());
+        Assert.Null(cluster.Store.Read(MetadataKey.Reassignments).Node);
+    }
+
+    [Fact, Trait("Rule", "CTRL-MOVE-7")]
+    public void The_next_controller_does_not_repeat_a_cancelled_entry_of_the_znode()
+    {
+        var cluster = WithTopic(1);
+        cluster.AskByZnode(new PartitionTarget(T0, Ids(2)));
+        var call = cluster.Call(c => new MovePartitions(c, [new(T0, [], Cancels: true)], 1000));
+        while (!cluster.Answers.ContainsKey(call)) Assert.True(cluster.Step());
+
+        cluster.Expire(cluster.Active.Id);
+        cluster.Run();
+
+        Assert.Equal("0:[1]", cluster.Placement());
+    }
+
+    [Fact, Trait("Rule", "CTRL-MOVE-5")]
+    public void Moves_of_many_partitions_end_whatever_the_order_of_events_and_whenever_the_controller_fails()
+    {
+        for (var seed = 0; seed < 100; seed++)
+        {
+            var cluster = new SmallCluster(4, seed, settings: s => s with { PartitionsPerWrite = 2 });
+            cluster.StartAll();
+            cluster.Create(SmallCluster.Topic("t", 5, 2));
+            var partitions = Enumerable.Range(0, 5).Select(p => new PartitionId("t", p)).ToList();
+            cluster.Write(0, new CreateEntry(MetadataKey.Reassignments,
+                new TargetList([.. partitions.Select(p => new PartitionTarget(p, Ids(4, 3)))])));
+            for (var step = 0; step < 400 || cluster.Store.Entries.ContainsKey(MetadataKey.Reassignments); step++)
+            {
+                Assert.InRange(step, 0, 5000);
+                if (step == 2 * seed) cluster.Write(0, new RemoveEntry(MetadataKey.Controller));
+                var id = partitions[step % 5];
+                var replicas = BrokerSet.Of(cluster.AssignmentOf("t").Partitions[id.Partition]);
+                if (step % 7 == 0 && !cluster.StateOf("t", id.Partition)!.Isr.Equals(replicas))
+                    cluster.WriteIsr(id, replicas, []);
+                if (!cluster.Step()) cluster.Retry();
+            }
+            cluster.Run();
+            Assert.Equal("0:[4,3] 1:[4,3] 2:[4,3] 3:[4,3] 4:[4,3]", cluster.Placement());
+            Assert.Equal([0, 0, 5, 5], cluster.Nodes.Values.Select(node => node.Replicas.Count));
+            cluster.AssertHealed();
+        }
+    }
+}
