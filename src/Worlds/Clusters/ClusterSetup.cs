@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Worlds.Partitions;
 using Reference.Worlds.Services;
@@ -31,6 +32,19 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
 
     /// <summary>The maximum number of times that the disk of a stopped broker loses records in one run.</summary>
     public int DiskLosses { get; init; }
+
+    /// <summary>The maximum number of times that an operator asks to move the partition, or cancels, in one
+    /// run.</summary>
+    public int Reassignments { get; init; }
+
+    /// <summary>The replicas that an operator may ask for.</summary>
+    public ImmutableArray<ImmutableArray<BrokerId>> Targets { get; init; } = [];
+
+    /// <summary>Whether the operator may also ask by the znode <c>/admin/reassign_partitions</c>.</summary>
+    public bool ReassignsByZnode { get; init; }
+
+    /// <summary>The replicas with which the partition is created.</summary>
+    public ImmutableArray<BrokerId> FirstReplicas { get; init; } = [.. Partition.AllBrokers];
 
     /// <summary>Whether the simulation lets a controller detect a stopped broker through a refused
     /// connection.</summary>

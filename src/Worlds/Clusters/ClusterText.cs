@@ -47,6 +47,7 @@ internal static class ClusterText
         MetadataKind.Deletions or MetadataKind.Deletion => "topic deletions",
         MetadataKind.IsrChanges or MetadataKind.IsrChange => "ISR changes",
         MetadataKind.PreferredElection => "election requests",
+        MetadataKind.Reassignments => "move requests",
         _ => "the cluster's id",
     };
 }

@@ -25,7 +25,8 @@ public sealed partial record ClusterWorld
         var reached = _reached;
         if (ControllerEpochIn(after) > ControllerEpochIn(before) && ControllerEpochIn(before) > 0) reached |= Goal(0);
         if (StateOf(after)?.Leader == BrokerId.None) reached |= Goal(5);
-        return this with { _broken = broken, _reached = reached };
+        var world = this with { _broken = broken, _reached = reached };
+        return _setup.Reassignments == 0 ? world : world.CheckMove(before, after);
     }
 
     private static int ControllerEpochIn(MetadataStore store) =>
@@ -54,11 +55,12 @@ public sealed partial record ClusterWorld
         return broken is null ? this : this with { _broken = broken };
     }
 
-    /// <summary>Checks that a broker deleted its log only after the deletion of the topic was requested.</summary>
+    /// <summary>Checks that a broker deleted its log only if the topic is being deleted, or has moved away.</summary>
     private ClusterWorld CheckDeletion(int i)
     {
         var isWanted = Stored.Entries.ContainsKey(MetadataKey.Partition(Partition))
-            && !Stored.Entries.ContainsKey(MetadataKey.Deletion(Partition.Topic));
+            && !Stored.Entries.ContainsKey(MetadataKey.Deletion(Partition.Topic))
+            && (_setup.Reassignments == 0 || IsCandidate(i));
         var broken = _broken ?? Check(ClusterInvariants.LogsAreDeletedOnlyWithTheirTopic, isWanted, _ => LogDeleted(i));
         return this with { _broken = broken };
     }
@@ -95,7 +97,7 @@ public sealed partial record ClusterWorld
         };
         return world with
         {
-            _broken = _broken ?? (replicas.Breach is null ? world.CheckBrokers() : null),
+            _broken = _broken ?? (replicas.Breach is null ? world.CheckBrokers() ?? world.CheckMovesAtRest() : null),
             _reached = world.CountControllers() > 1 ? _reached | Goal(1) : _reached,
         };
     }

@@ -61,8 +61,10 @@ public sealed partial record ClusterWorld
     {
         MetadataKind.PreferredElection or MetadataKind.Cluster => true,
         MetadataKind.IsrChanges or MetadataKind.IsrChange => !_setup.NotifiesIsrChanges,
-        MetadataKind.Topics or MetadataKind.Topic or MetadataKind.TopicSettings or MetadataKind.Deletions
-            or MetadataKind.Deletion => _setup.Deletions == 0,
+        MetadataKind.Reassignments => !_setup.ReassignsByZnode,
+        MetadataKind.Topic => _setup.Deletions == 0 && _setup.Reassignments == 0,
+        MetadataKind.Topics or MetadataKind.TopicSettings or MetadataKind.Deletions or MetadataKind.Deletion =>
+            _setup.Deletions == 0,
         _ => false,
     };
 

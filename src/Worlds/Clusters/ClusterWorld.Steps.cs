@@ -140,8 +140,11 @@ public sealed partial record ClusterWorld
                 var version = Stored.Read(MetadataKey.Partition(Partition)).Node!.Version + 1;
                 var written = new IsrWritten(write.LeaderEpoch, version);
                 world = world with { _replicas = world._replicas.QueueStoreAnswer(i, written) };
-                if (!_setup.NotifiesIsrChanges || !Stored.List(MetadataKey.IsrChanges).IsEmpty) return world;
-                var notice = new CreateEntry(MetadataKey.IsrChange("isr_change_1"), new PartitionList([Partition]));
+                if (!_setup.NotifiesIsrChanges) return world;
+                // One note at a time saves states, but a move needs each of them.
+                if (_setup.Reassignments == 0 && !Stored.List(MetadataKey.IsrChanges).IsEmpty) return world;
+                var name = $"isr_change_{(_setup.Reassignments == 0 ? 1 : version)}";
+                var notice = new CreateEntry(MetadataKey.IsrChange(name), new PartitionList([Partition]));
                 return world.Transact(0, [notice]).World;
             case ReadState read:
                 return this with

@@ -19,7 +19,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
     // The kinds of moves. The numbers below 17 belong to IsrWorld.
     private const int Serve = 17, NoticeExpiry = 18, Expire = 19, ExpireOrphan = 20, Restart = 21, Arrive = 22,
         Break = 23, Retry = 24, Refuse = 25, Store = 26, Delete = 27, Create = 28, RemoveController = 29, Forge = 30,
-        DiskLoss = 31;
+        DiskLoss = 31, Reassign = 32, ReassignByZnode = 33, Cancel = 34;
 
     /// <inheritdoc/>
     public static IReadOnlyList<string> Kinds { get; } =
@@ -27,14 +27,16 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
         .. IsrWorld.Kinds,
         "store serves", "hears of its session's end", "!session expires", "session of the dead ends", "start again",
         "order arrives", "!connection breaks", "retry", "connection refused", "store takes ISR", "delete topic",
-        "create topic", "!operator clears the seat", "!forged order", "!disk forgets",
+        "create topic", "!operator clears the seat", "!forged order", "!disk forgets", "move partition",
+        "move partition by znode", "cancel move",
     ];
 
     /// <inheritdoc/>
     public static IReadOnlyList<string> Goals { get; } =
         [.. IsrWorld.Goals, "a second term", "two that believe they are controller",
             "an order of an earlier term refused", "an order for an earlier life refused", "registered again",
-            "leaderless", "deleted", "a forged order refused", "a disk forgot records"];
+            "leaderless", "deleted", "a forged order refused", "a disk forgot records", "moved",
+            "moved under a later controller", "a move cancelled"];
 
     private static readonly int FirstGoal = IsrWorld.Goals.Count;
 
@@ -52,7 +54,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
     [NotInFingerprint("after a move, _store contains the same data")]
     private MetadataStore _stored;
     private ImmutableArray<RequestInFlight> _requests = [];
-    private int _expiries, _breaks, _deletions, _removals, _forgeries, _diskLosses;
+    private int _expiries, _breaks, _deletions, _removals, _forgeries, _diskLosses, _reassignments;
     private Breach? _broken;
     private ulong _reached;
     private ImmutableArray<string> _trail = [];
@@ -74,8 +76,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
         var partition = setup.Partition with { HasControllers = true };
         var world = new ClusterWorld(
             setup with { Partition = partition }, new(partition.Seed), IsrWorld.StartWithoutPartition(partition));
-        var assignment = new TopicAssignment([[.. partition.AllBrokers]]);
-        world = world.Transact(0, [new CreateEntry(MetadataKey.Topic(Partition.Topic), assignment)]).World;
+        world = world.CreateTopic();
         for (var i = 0; i < partition.Brokers; i++) world = world.OpenSession(i);
         world = world.FinishMove(world);
         var moves = new List<Move>();
@@ -98,6 +99,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
             _removals = setup.ControllerRemovals,
             _forgeries = setup.Forgeries,
             _diskLosses = setup.DiskLosses,
+            _reassignments = setup.Reassignments,
             _reached = 0,
             _trail = [],
             _replicas = world._replicas.AsInitialState(),
@@ -150,7 +152,13 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
         if (!Stored.Entries.ContainsKey(MetadataKey.Topic(Partition.Topic))) moves.Add(new(Create, 0));
         if (_removals > 0 && Stored.Entries.ContainsKey(MetadataKey.Controller)) moves.Add(new(RemoveController, 0));
         if (_forgeries > 0) AddForgeries(moves);
+        if (_reassignments > 0) AddReassignments(moves);
     }
+
+    /// <summary>The topic has its id from the start, because this simulation's znodes have no czxids of their
+    /// own.</summary>
+    private ClusterWorld CreateTopic() => Transact(0, [new CreateEntry(
+        MetadataKey.Topic(Partition.Topic), new TopicAssignment([_setup.FirstReplicas]) { Id = new(1, 1) })]).World;
 
     private void AddForgeries(List<Move> moves)
     {
@@ -235,10 +243,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
                 && !Stored.Entries.ContainsKey(MetadataKey.Deletion(Partition.Topic)) =>
                 (world with { _deletions = _deletions - 1 })
                     .Transact(0, [new CreateEntry(MetadataKey.Deletion(Partition.Topic), EmptyEntry.Instance)]).World,
-            Create when !Stored.Entries.ContainsKey(MetadataKey.Topic(Partition.Topic)) =>
-                world.Transact(0, [new CreateEntry(
-                    MetadataKey.Topic(Partition.Topic),
-                    new TopicAssignment([[.. _setup.Partition.AllBrokers]]))]).World,
+            Create when !Stored.Entries.ContainsKey(MetadataKey.Topic(Partition.Topic)) => world.CreateTopic(),
             RemoveController when _removals > 0 && Stored.Entries.ContainsKey(MetadataKey.Controller) =>
                 (world with { _removals = _removals - 1 }).Transact(0, [new RemoveEntry(MetadataKey.Controller)]).World,
             Forge when _forgeries > 0 && IsUp(i)
@@ -246,6 +251,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
                 (world with { _forgeries = _forgeries - 1 }).SendForgery(i, move.Other, move.Detail),
             DiskLoss when _diskLosses > 0 && !IsUp(i) && move.Detail < _replicas.Broker(i).Records.Count =>
                 (world with { _diskLosses = _diskLosses - 1 }).LoseRecords(i, move.Detail),
+            Reassign or ReassignByZnode or Cancel when CanReassign(move) => world.AskForMove(move),
             _ => null,
         };
         return world?.RunImmediateEvents().DropUselessRequests().FinishMove(this);
@@ -259,7 +265,8 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
         f.Add(_store.Hash);
         foreach (var part in _brokers) f.Add(part.Hash);
         f.AddAll(_requests);
-        f.Add(_expiries | _breaks << 4 | _deletions << 8 | _removals << 12 | _forgeries << 16 | _diskLosses << 20);
+        f.Add(_expiries | _breaks << 4 | _deletions << 8 | _removals << 12 | _forgeries << 16 | _diskLosses << 20
+            | _reassignments << 24);
         return f.Value;
     }
 

@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Worlds.Partitions;
 
@@ -18,4 +19,14 @@ public static class ClusterWorlds
             brokers, minInSync, epochs: 0, records, shrinks, expands, crashes, checkedIds);
         return new(chosen, partition with { OnlyKills = onlyKills }, controllers, expiries, breaks);
     }
+
+    /// <summary>Returns the settings of a cluster in which an operator moves the partition from its first replicas to
+    /// a target. With more than one request, the operator may also cancel.</summary>
+    public static ClusterSetup Moving(this ClusterSetup cluster, int[] from, int[] to, int requests = 1) => cluster with
+    {
+        Reassignments = requests,
+        FirstReplicas = [.. from.Select(id => new BrokerId(id))],
+        Targets = [[.. to.Select(id => new BrokerId(id))]],
+        NotifiesIsrChanges = true,
+    };
 }

@@ -1,0 +1,77 @@
+using Reference.Checking;
+using Reference.Replication;
+using Reference.Replication.Admission;
+using Reference.Replication.Controllers;
+using Reference.Worlds.Clusters;
+
+namespace Reference.Systematic.Replication.Controllers;
+
+/// <summary>Explores how a broker admits the requests of controllers and an ensemble, with each rule in place and with
+/// each rule broken.</summary>
+public class AdmissionTests
+{
+    [Fact]
+    public void The_correct_rules_reach_a_fixpoint_and_every_goal()
+    {
+        Assert.All([Explore(new OrderGate(new())), Explore(new EnsembleCheck())], result =>
+        {
+            Assert.Null(result.Violation?.Broken);
+            Assert.True(result.Fixpoint);
+            Assert.All(result.Reached.Values, count => Assert.True(count > 0));
+        });
+    }
+
+    [Fact, Trait("Rule", "CTRL-FENCE-7")]
+    public void Requests_that_run_side_by_side_take_effect_in_the_wrong_order() =>
+        Assert.Equal("CTRL-INV-19", Explore(new SideBySide()).Violation?.Broken.Invariant);
+
+    [Fact, Trait("Rule", "CTRL-FENCE-6")]
+    public void A_broker_that_does_not_read_the_epoch_again_refuses_the_real_controller() =>
+        Assert.Equal("CTRL-LIVE-3", Explore(new NeverReads()).Violation?.Broken.Invariant);
+
+    [Fact, Trait("Rule", "CTRL-DELETE-4")]
+    public void A_deletion_that_is_confirmed_at_once_lets_a_write_reach_the_successor() =>
+        Assert.Equal("CTRL-INV-20", Explore(new ConfirmsAtOnce()).Violation?.Broken.Invariant);
+
+    [Fact, Trait("Rule", "CTRL-ID-3")]
+    public void A_broker_that_keeps_its_orphans_serves_a_replaced_topic() =>
+        Assert.Equal("CTRL-INV-20", Explore(new KeepsOrphans()).Violation?.Broken.Invariant);
+
+    [Fact, Trait("Rule", "CTRL-REG-6")]
+    public void Comparing_only_cluster_ids_admits_an_ensemble_that_was_founded_again() =>
+        Assert.Equal("CTRL-INV-21", Explore(new OnlyIds()).Violation?.Broken.Invariant);
+
+    private static Exploration Explore(OrderGate gate) => Explore(() => new OrderWorld(gate, faults: 2));
+
+    private static Exploration Explore(EnsembleCheck check) => Explore(() => new JoiningWorld(check, faults: 6));
+
+    private static Exploration Explore<T>(Func<T> start) where T : class, IWorld<T> =>
+        Explorer.Run(new WorldModel<T>(start, 1), new(1_000_000, Workers: 1));
+
+    private sealed class SideBySide() : OrderGate(new())
+    {
+        protected override bool MayStart(GateState s) => true;
+    }
+
+    private sealed class NeverReads() : OrderGate(new())
+    {
+        protected override Step<GateState, GateEffect> OnArrived(GateState s, ArrivedOrder order) =>
+            s.Granted == 0 ? base.OnArrived(s, order) : new(s with { Waiting = s.Waiting.Add(order) }, []);
+    }
+
+    private sealed class ConfirmsAtOnce() : OrderGate(new())
+    {
+        protected override bool ConfirmsDeletion(ControllerRequest request) => false;
+    }
+
+    private sealed class KeepsOrphans() : OrderGate(new())
+    {
+        protected override ImmutableArray<PartitionId> Orphans(GateState s, UpdateMetadata all) => [];
+    }
+
+    private sealed class OnlyIds : EnsembleCheck
+    {
+        public override EnsembleVerdict BeforeStart(string? mine, int stored, string? served, int known) =>
+            base.BeforeStart(mine, stored, served, known: stored);
+    }
+}
