@@ -23,7 +23,13 @@ public sealed partial record ElectionWorld : INarrator<ElectionWorld>
     {
         var node = move.Owner + 1;
         var (was, now) = (StatusOf(before.Servers[move.Owner].State), StatusOf(Servers[move.Owner].State));
-        var correct = before with { Setup = new(Size, Setup.Crashes, 0, 0, 0, settings => new(settings)) };
+        var correct = before with
+        {
+            Setup = new(Size, Setup.Crashes, 0, 0, 0, settings => new(settings))
+            {
+                MaxUnansweredVotes = Setup.MaxUnansweredVotes,
+            },
+        };
         var expected = StatusOf(correct.Apply(move).Servers[move.Owner].State);
 
         var cause = RunEvent.OfTrail([before.Describe(move)], node, number).Single();
@@ -48,6 +54,7 @@ public sealed partial record ElectionWorld : INarrator<ElectionWorld>
         Settle => "stops waiting for better votes",
         Repeat => "all servers time out, and repeat their votes",
         Stop => "CRASHES, and stays down",
+        Vanish when Freezes => "FREEZES, and its connections stay open",
         Vanish => $"LOSES POWER; only {move.Other + 1} will notice",
         Restart => "CRASHES, and restarts",
         _ => "CRASHES, and restarts with an empty disk",
