@@ -3,7 +3,7 @@ using Reference.Worlds.Catalog;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Lists the simulations that compare the controller with a specification.</summary>
+/// <summary>Lists the simulations that give the controller hostile inputs.</summary>
 public static class ClusterChecks
 {
     public static ImmutableArray<WorldEntry> All { get; } =

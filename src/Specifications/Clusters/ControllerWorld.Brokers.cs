@@ -3,35 +3,38 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Simulates brokers that register, fail, change ISRs and respond to the controller.</summary>
+/// <summary>Brokers that register, fail, change ISRs and respond, and the properties of what they are told.</summary>
 public sealed partial class ControllerWorld
 {
-    private static readonly Requirement ReportsArrive = new("CTRL-REBOOT-4",
-        "when the controller first accepts a registration, the broker's report of lost records is unchanged");
-
-    /// <summary>The broker registrations that the controller hasn't accepted yet, exactly as the brokers wrote them to
-    /// ZooKeeper. The test uses them to check that a broker's report of data loss reaches the controller
-    /// unchanged.</summary>
-    private ImmutableDictionary<BrokerEpoch, BrokerRegistration> _unseen =
-        ImmutableDictionary<BrokerEpoch, BrokerRegistration>.Empty;
-
     private ImmutableArray<SimulatedBroker> _brokers = [.. RandomTopics.Brokers.Select(_ => new SimulatedBroker())];
 
-    /// <summary>The ZooKeeper registration of each broker, as the broker itself remembers it. An entry is null if the
-    /// broker has never started.</summary>
-    private ImmutableArray<BrokerRegistration?> _remembered =
-        [.. new BrokerRegistration?[RandomTopics.Brokers.Length]];
+    /// <summary>What each broker would write if it registered again now.</summary>
+    private ImmutableDictionary<BrokerId, BrokerRegistration> _remembered = [];
 
+    /// <summary>The epochs of the registrations with a loss that the controller hasn't dealt with.</summary>
+    private ImmutableHashSet<long> _reports = [];
+
+    /// <summary>The broker epoch under which each leader epoch was led, by the czxid of the partition's
+    /// state.</summary>
+    private ImmutableDictionary<(PartitionId, long Czxid, LeaderEpoch), BrokerEpoch> _ledBy = [];
+
+    private ImmutableHashSet<(PartitionId Id, BrokerId Broker)> _deleted = [];
+    private ImmutableArray<RegisteredBroker> _connections = [];
+    private ImmutableArray<Send> _sent = [];
     private int _lastCorrelation;
 
-    private IEnumerable<BrokerId> Registered => RandomTopics.Brokers.Where(id => RegistrationOf(id) is not null);
+    private IEnumerable<BrokerId> Registered => RandomTopics.Brokers.Where(id => ZnodeOf(id) is not null);
 
     private BrokerId AnyBroker() => Dice.AnyIn(RandomTopics.Brokers);
 
-    private BrokerRegistration? RegistrationOf(BrokerId id) => (BrokerRegistration?)_ensemble[Znodes.Broker(id)]?.Value;
+    private MetadataNode? ZnodeOf(BrokerId id) => _ensemble[new(MetadataKind.Broker, "", id.Value)];
 
-    private BrokerEpoch EpochOf(BrokerId id) =>
-        _ensemble[Znodes.Broker(id)] is { } node ? new(node.Czxid) : BrokerEpoch.Unknown;
+    private BrokerEpoch EpochOf(BrokerId id) => new(ZnodeOf(id)?.Czxid ?? -1);
+
+    private static bool ReportsLoss(MetadataNode? node) =>
+        node?.Value is BrokerRegistration { TailKept: false } or BrokerRegistration { Lost.Partitions: not [] };
+
+    private bool CanServe(BrokerId id) => ZnodeOf(id) is { } node && !ReportsLoss(node) && !IsOverwritten(node);
 
     private void StartOrStopBrokers()
     {
@@ -42,24 +45,24 @@ public sealed partial class ControllerWorld
 
     private void StartOrStop(BrokerId id)
     {
-        if (RegistrationOf(id) is not null && Dice.OneIn(id == Me ? 6 : 2)) Unregister(id);
+        if (ZnodeOf(id) is not null && Dice.OneIn(id == Me ? 6 : 2)) Unregister(id);
         else Register(id);
     }
 
     private void Unregister(BrokerId id)
     {
-        if (CanServe(id)) _remembered = _remembered.SetItem(id.Value, _remembered[id.Value]!.WithoutLoss());
-        Remove(Znodes.Broker(id));
+        if (CanServe(id)) _remembered =
+            _remembered.SetItem(id, _remembered[id] with { TailKept = true, Lost = new([]) });
+        Remove(MetadataKey.Broker(id));
+        _isDisturbed = true;
     }
 
-    /// <summary>Registers a broker in ZooKeeper after the broker has started, restarted or lost its session. If the
-    /// broker's previous registration reported data loss, the new registration repeats the report, unless the
-    /// controller has cleared it.</summary>
+    /// <summary>A broker registers after a restart or a lost session. It repeats a report that isn't cleared.</summary>
     private void Register(BrokerId id)
     {
         Unregister(id);
-        var registration = _remembered[id.Value]
-            ?? new([new("PLAINTEXT", "PLAINTEXT", $"host{id}", 9092)], Directory: $"folder-{id}");
+        var registration = _remembered.GetValueOrDefault(id)
+            ?? new([new("PLAINTEXT", "PLAINTEXT", $"host{id}", 9092)]) { Rack = RandomTopics.RackOf(id, _racks) };
         if (_brokers[id.Value].NeedsRestart || !Dice.OneIn(4))
         {
             var lost = registration.Lost.Partitions.Union(Dice.OneIn(_lossRarity) ? Random.Partitions() : []);
@@ -67,50 +70,62 @@ public sealed partial class ControllerWorld
             registration = registration with { TailKept = tailKept, Lost = new([.. lost.Order()]) };
             _brokers = _brokers.SetItem(id.Value, new());
         }
-        Put(Znodes.Broker(id), registration, $"broker {id}");
-        _remembered = _remembered.SetItem(id.Value, registration);
-        _unseen = _unseen.Add(EpochOf(id), registration);
+        Put(MetadataKey.Broker(id), registration, $"broker {id}");
+        _remembered = _remembered.SetItem(id, registration);
+        if (ReportsLoss(ZnodeOf(id))) _reports = _reports.Add(EpochOf(id).Value);
     }
 
-    private void CheckNewRegistrations(ControllerState controller)
+    /// <summary>The leaders of some partitions store new ISRs, and notify the controller.</summary>
+    private void ChangeIsrs()
     {
-        foreach (var (_, broker) in controller.Brokers)
+        var changed = Dice.SomeOf(StoredPartitions().Where(p => p.State is { } state && CanServe(state.Leader)
+            && IsFirstToLead(p.Id, _ensemble[MetadataKey.Partition(p.Id)], state, EpochOf(state.Leader))));
+        foreach (var (id, replicas, state) in changed)
         {
-            if (!_unseen.TryGetValue(broker.Epoch, out var written)) continue;
-            var addresses = broker.Registration.Endpoints; // a tool may have changed the addresses
-            Report(ReportsArrive.Same(written with { Endpoints = addresses }, broker.Registration));
-            _unseen = _unseen.Remove(broker.Epoch);
+            BrokerSet isr = [state!.Leader, .. replicas.Where(replica => CanServe(replica) && !Dice.OneIn(4))];
+            var elr = Dice.OneIn(2) ? Candidates(state).Except(isr) : [];
+            Put(MetadataKey.Partition(id), new PartitionEntry(state with { Isr = isr, Elr = elr }), "its leader");
+        }
+        if (changed.IsEmpty) return;
+        Put(MetadataKey.IsrChange($"isr_change_{_ensemble.Store.Zxid}"),
+            new PartitionList([.. changed.Select(p => p.Id)]));
+    }
+
+    private bool IsFirstToLead(PartitionId id, MetadataNode? node, PartitionState state, BrokerEpoch epoch) =>
+        _ledBy.GetValueOrDefault((id, node?.Czxid ?? 0, state.LeaderEpoch), epoch) == epoch;
+
+    private void NoteLeading(PartitionId id, PartitionState state)
+    {
+        if (_ensemble[MetadataKey.Partition(id)] is { } node && !_everDoomed.Contains(id.Topic)
+            && !_removedByHand.Contains(id.Topic))
+            _ledBy = _ledBy.SetItem((id, node.Czxid, state.LeaderEpoch), EpochOf(state.Leader));
+    }
+
+    private void Respond(ImmutableArray<Send> sends, bool canFail)
+    {
+        foreach (var send in sends.Where(send => _sent.Contains(send)))
+        {
+            var (id, request, isLost) = (send.To, send.Request, canFail && Dice.OneIn(3));
+            var error = isLost && Dice.OneIn(2) ? ErrorCode.None : Receive(id, request);
+            _sent = _sent.Remove(send);
+            if (isLost || error != ErrorCode.None) _retrying = _retrying.Add(request.BrokerEpoch.Value);
+            if (!isLost) _unreachable = _unreachable.Remove(request.BrokerEpoch.Value);
+            Give(isLost ? new Unanswered(id, request.BrokerEpoch) : new Answered(id, request.BrokerEpoch, error,
+                [.. SimulatedBroker.CommandsIn(request).Where(_ => error == ErrorCode.None)
+                    .Select(command => new PartitionAnswer(command.Key, ResultOf(send, command.Key, canFail)))]));
         }
     }
 
-    private void SomeBrokersRespond()
+    private ErrorCode ResultOf(Send send, PartitionId id, bool canFail)
     {
-        foreach (var send in Dice.SomeOf(_sent)) Respond(send, canFail: true);
-    }
-
-    private void Respond(Send send, bool canFail)
-    {
-        if (!_sent.Contains(send)) return; // the controller has closed the connection
-        _sent = _sent.Remove(send);
-        var (id, request) = send;
-        if (canFail && Dice.OneIn(3))
-        {
-            if (Dice.OneIn(2)) Receive(id, request);
-            Give(new Unanswered(id, request.BrokerEpoch));
-            return;
-        }
-        var error = Receive(id, request);
-        var results = SimulatedBroker.CommandsIn(request).Where(_ => error == ErrorCode.None)
-            .Select(command => new PartitionAnswer(command.Key, canFail ? ResultOfCommand(send) : ErrorCode.None));
-        Give(new Answered(id, request.BrokerEpoch, error, [.. results]));
-    }
-
-    private ErrorCode ResultOfCommand(Send send)
-    {
-        if (Dice.OneIn(3)) return Dice.AnyOf(ErrorCode.None, ErrorCode.UnknownTopicOrPartition);
-        if (send.Request is StopReplica)
+        var error = !canFail || !Dice.OneIn(_errorRarity) ? ErrorCode.None : Dice.AnyOf(ErrorCode.KafkaStorageError,
+            ErrorCode.KafkaStorageError, ErrorCode.FencedLeaderEpoch, ErrorCode.UnknownTopicOrPartition);
+        if (send.Request is LeaderAndIsr && error == ErrorCode.KafkaStorageError) NoteStorageError(id, send.To);
+        if (send.Request is not StopReplica stop) return error;
+        if (error is ErrorCode.KafkaStorageError or ErrorCode.FencedLeaderEpoch)
             _brokers = _brokers.SetItem(send.To.Value, _brokers[send.To.Value] with { NeedsRestart = true });
-        return Dice.OneIn(4) ? ErrorCode.FencedLeaderEpoch : ErrorCode.KafkaStorageError;
+        else if (stop.Partitions.Any(p => p.Partition == id && p.Delete)) _deleted = _deleted.Add((id, send.To));
+        return error;
     }
 
     private ErrorCode Receive(BrokerId id, ControllerRequest request)
@@ -118,25 +133,13 @@ public sealed partial class ControllerWorld
         var broker = _brokers[id.Value];
         var (error, seen) = _fence.Check(broker.Seen, request, ++_lastCorrelation, EpochOf(id), StoredEpoch);
         if (error == ErrorCode.None) broker = broker.Obey(request, _fence);
+        if (error == ErrorCode.None && request is LeaderAndIsr roles)
+            foreach (var order in roles.Partitions.Where(p => p.State.Leader == id)) NoteLeading(order.Partition,
+                order.State);
         _brokers = _brokers.SetItem(id.Value, broker with { Seen = seen });
         return error;
     }
 
-    /// <summary>The leaders of some partitions store new ISRs, and notify the controller.</summary>
-    private void ChangeIsrs()
-    {
-        var changed = Dice.SomeOf(StoredPartitions().Where(p => p.State is { } state && CanServe(state.Leader)));
-        foreach (var (id, replicas, state) in changed)
-        {
-            BrokerSet isr = [state!.Leader, .. replicas.Where(replica => CanServe(replica) && !Dice.OneIn(4))];
-            var elr = Dice.OneIn(2) ? state.Isr.Union(state.Elr).Except(isr) : [];
-            Put(Znodes.State(id), new PartitionEntry(state with { Isr = isr, Elr = elr }), "the partition's leader");
-        }
-        if (changed.IsEmpty) return;
-        Put(Znodes.IsrChange($"isr_change_{_ensemble.Store.Zxid}"), new PartitionList([.. changed.Select(p => p.Id)]));
-    }
-
-    private bool CanServe(BrokerId id) => RegistrationOf(id)?.ReportsLoss() == false && !IsOverwritten(id);
-
-    private bool IsOverwritten(BrokerId id) => _ensemble[Znodes.Broker(id)].IsOverwritten();
+    private void Disconnect(BrokerId id, params ReadOnlySpan<RegisteredBroker> successor) => (_connections, _sent) =
+        (_connections.RemoveAll(broker => broker.Id == id).AddRange(successor), _sent.RemoveAll(send => send.To == id));
 }

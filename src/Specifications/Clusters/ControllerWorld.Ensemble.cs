@@ -1,29 +1,33 @@
-using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Simulates the ZooKeeper session of the controller under test. Also simulates rival brokers that take over
-/// as controller.</summary>
+/// <summary>The controller's session, its rivals, and the properties of who is the controller.</summary>
 public sealed partial class ControllerWorld
 {
-    private static readonly Requirement NamesDiffer = new("CTRL-TOPIC-1",
-        "the controller never creates two topics whose names differ only in '.' and '_'");
-
     private SimulatedEnsemble _ensemble = new();
 
-    /// <summary>The topics that the controller created and that still exist. Topics that an admin tool created directly
-    /// in ZooKeeper aren't listed.</summary>
-    private ImmutableArray<string> _created = [];
+    /// <summary>Whether the broker has said that it is the controller, and hasn't resigned since.</summary>
+    private bool _isActive;
 
-    private int StoredEpoch => (_ensemble[Znodes.ControllerEpoch]?.Value as ControllerEpochZnode)?.Epoch ?? 0;
+    /// <summary>The controller epoch that ZooKeeper has last given to this broker.</summary>
+    private int _wonEpoch;
+
+    private BrokerSet _suspected = [];
+
+    private int StoredEpoch => (_ensemble[MetadataKey.ControllerEpoch]?.Value as ControllerEpochZnode)?.Epoch ?? 0;
+
+    private MetadataNode? Seat => _ensemble[MetadataKey.Controller];
+
+    private bool HoldsSeat => _ensemble.IsConnected && Seat?.Owner == _ensemble.Session;
+
+    private bool IsCalm => _ensemble is { IsConnected: true, IsIdle: true };
 
     private bool IsReadingStates =>
         _ensemble.Requests.Any(request => request is Read { Keys: [{ Kind: MetadataKind.Partition }, ..] });
 
-    private bool IsWritingStates =>
-        _ensemble.Requests.Any(request => request is Write { Operations: [.., { Key.Kind: MetadataKind.Partition }] });
+    private static BrokerId? HolderOf(MetadataNode? seat) => (seat?.Value as ControllerZnode)?.Broker;
 
     private void Put(MetadataKey key, MetadataValue value, string writer = "another program")
     {
@@ -33,27 +37,26 @@ public sealed partial class ControllerWorld
 
     private void Remove(MetadataKey key)
     {
-        if (_ensemble[key] is null) return;
-        Note(() => $"{key} disappears");
+        if (_ensemble[key] is not null) Note(() => $"{key} disappears");
         _ensemble = _ensemble.Remove(key);
     }
 
-    private void Serve()
+    private void Serve(int requests)
     {
-        var before = _ensemble.Store;
-        _ensemble = _ensemble.Serve();
-        var after = _ensemble.Store;
-        if (after.Zxid == before.Zxid) return;
-
-        Check(MetadataStore.StepInvariants, (before, after));
-        var topics = after.List(Znodes.Topics);
-        _created = topics.RemoveAll(t => !_created.Contains(t) && before.Entries.ContainsKey(Znodes.Topic(t)));
-        Report(NamesDiffer.SameItems(_created.DistinctBy(TopicAdmission.MetricName), _created));
-    }
-
-    private void ServeSome()
-    {
-        for (var left = Dice.AnyOf(1, 2, 3, 8); left > 0 && !_ensemble.Requests.IsEmpty; left--) Serve();
+        for (; requests > 0 && !_ensemble.Requests.IsEmpty; requests--)
+        {
+            var (before, seat, epoch, request) = (_ensemble.Store, Seat, StoredEpoch, _ensemble.Requests.Peek());
+            _ensemble = _ensemble.Serve();
+            if (_ensemble.Store.Zxid == before.Zxid) continue;
+            RequireAll(MetadataStore.StepInvariants, (before, _ensemble.Store));
+            if (seat is null && Seat is not null) _wonEpoch = StoredEpoch;
+            else if (seat is not null && Seat is null)
+                Require("CTRL-SEAT-2",
+                    "a broker removes only the controller that it has found dead, never its successor",
+                    seat.Owner == _ensemble.Session || seat.Czxid == Heard(MetadataKey.Controller)?.Czxid);
+            else Require("CTRL-FENCE-1", "a deposed controller changes no znode", epoch == _wonEpoch,
+                () => $"{request}");
+        }
     }
 
     private void Deliver()
@@ -64,52 +67,101 @@ public sealed partial class ControllerWorld
         Give(reply);
     }
 
-    /// <summary>Runs the ensemble until it is idle, or until the given number of replies has arrived.</summary>
     private void RunEnsemble(int replies)
     {
-        for (; replies > 0 && Broken is null; replies--)
+        for (; replies > 0 && Broken is null && !_ensemble.IsIdle; replies--)
         {
-            while (_ensemble.Replies.IsEmpty && !_ensemble.Requests.IsEmpty) Serve();
+            while (_ensemble.Replies.IsEmpty && !_ensemble.Requests.IsEmpty) Serve(1);
             if (!_ensemble.IsIdle) Deliver();
         }
     }
 
+    /// <summary>An ACL forbids a request. An operator removes the notes that the controller couldn't.</summary>
+    private void Deny()
+    {
+        var request = _ensemble.Requests.Peek();
+        _ensemble = _ensemble.Deny();
+        if (request is Write write && IsDispensable(write))
+            foreach (var note in write.Operations.OfType<RemoveEntry>()) Remove(note.Key);
+    }
+
+    /// <summary>Whether a write serves one client or removes notes, so that the cluster works without it.</summary>
+    private static bool IsDispensable(Write write) => write.Operations.Skip(1).All(operation => operation.Key.Kind
+        is MetadataKind.Deletion or MetadataKind.IsrChange or MetadataKind.PreferredElection
+        || (operation is not RemoveEntry && operation.Key.Kind is MetadataKind.Topic or MetadataKind.TopicSettings));
+
+    private void StartOverLater()
+    {
+        Serve(int.MaxValue);
+        (_ensemble, _writes) = (_ensemble.Disconnect(), []);
+    }
+
     private void Connect()
     {
-        if (StoredEpoch == int.MaxValue) Put(Znodes.ControllerEpoch, new ControllerEpochZnode(1), "an operator");
+        if (StoredEpoch == int.MaxValue) Put(MetadataKey.ControllerEpoch, new ControllerEpochZnode(1), "an operator");
         _ensemble = _ensemble.Connect();
         Give(new Connected(_ensemble.Session));
     }
 
     private void BreakConnection()
     {
-        if (Dice.OneIn(3))
-        {
-            Connect();
-            return;
-        }
-        var expires = Dice.OneIn(2);
+        var expires = Dice.OneIn(3);
         _ensemble = expires ? _ensemble.Expire() : _ensemble.Disconnect();
-        Give(expires ? new Expired() : new Disconnected());
+        if (expires || Dice.OneIn(2)) Give(expires ? new Expired() : new Disconnected());
+        else Connect();
     }
 
-    /// <summary>Deletes the znode <c>/controller</c>. In about half of the calls, a simulated rival then wins the
-    /// controller election and sends metadata to some brokers.</summary>
+    /// <summary>Deletes <c>/controller</c>. Often a rival wins the election, and tells some brokers.</summary>
     private void ChangeController()
     {
-        Remove(Znodes.Controller);
+        Remove(MetadataKey.Controller);
         if (Dice.OneIn(2) || StoredEpoch == int.MaxValue) return;
-
         var winner = AnyBroker();
-        Put(Znodes.Controller, new ControllerZnode(winner), $"broker {winner}");
-        Put(Znodes.ControllerEpoch, new ControllerEpochZnode(StoredEpoch + 1), $"broker {winner}");
-        foreach (var id in Dice.SomeOf(Registered))
-            Receive(id, new UpdateMetadata(winner, StoredEpoch, EpochOf(id), [], []));
+        Put(MetadataKey.Controller, new ControllerZnode(winner), $"broker {winner}");
+        Put(MetadataKey.ControllerEpoch, new ControllerEpochZnode(StoredEpoch + 1), $"broker {winner}");
+        foreach (var id in Dice.SomeOf(Registered)) Receive(id,
+            new UpdateMetadata(winner, StoredEpoch, EpochOf(id), [], []));
     }
 
     private void SuspectController()
     {
-        var suspect = _ensemble[Znodes.Controller]?.Value is ControllerZnode znode ? znode.Broker : AnyBroker();
-        Give(new ConnectionRefused(Dice.AnyOf(suspect, AnyBroker()), BrokerEpoch.Unknown));
+        var (suspect, seat, wasCalm) = (Dice.AnyOf(HolderOf(Seat) ?? Me, AnyBroker()), Seat, IsCalm);
+        Give(new ConnectionRefused(suspect, BrokerEpoch.Unknown));
+        if (wasCalm && suspect == HolderOf(seat) && StoredEpoch > 0)
+            Owe("CTRL-SEAT-5", "a controller that refuses connections is replaced", w => w.Seat?.Czxid != seat!.Czxid);
+    }
+
+    private void CheckSeat(Input input, ImmutableArray<Effect> effects, Write? denied)
+    {
+        var (resigns, makesWay) = (effects.Any(e => e is Resign),
+            input is Denied && (denied is null || !IsDispensable(denied)));
+        var mustResign = makesWay || input is Connected or Disconnected or Expired
+            or Answered { Error: ErrorCode.StaleControllerEpoch };
+        if (_isActive)
+            Require("CTRL-SEAT-3", "a controller resigns when it can't be sure of its seat, and only then",
+                resigns ? mustResign || !HoldsSeat || input is Denied { IsWrite: true } && _doomed.Count > 0
+                    : !mustResign);
+        Require("CTRL-STORE-2", "a controller that can't work makes way, and stands again later",
+            !makesWay || !_isActive || effects is [.., Write { Operations: [.., RemoveEntry] }, StartOver]);
+        Require("CTRL-STORE-1", "the controller sets a watch before it reads the watched znode",
+            effects.LastOrDefault(e => e is Watch or Read or List) is not Watch);
+        Require("CTRL-SEAT-1", "a broker acts as the controller only in an epoch that it has won",
+            effects.OfType<Activate>().All(active => active.ControllerEpoch == _wonEpoch));
+        if (input is ConnectionRefused refused && !_isActive) (_suspected, _duties) = (_suspected.Add(refused.Broker),
+            []);
+    }
+
+    private void CheckWrite(Write write, Input input)
+    {
+        _writes = _writes.Add((write, [.. HeardBrokers.Select(HeardEpoch)]));
+        var changes = write.Operations.Where(operation => operation.Key.Kind == MetadataKind.Partition).ToList();
+        Require("CTRL-LEAD-6", "a write fits into ZooKeeper's limit", changes.Count <= Settings.PartitionsPerWrite);
+        foreach (var change in changes) CheckElection(change);
+        foreach (var operation in write.Operations)
+            if (operation is SetEntry { Value: BrokerRegistration } clearing) CheckClearing(clearing);
+            else if (operation is RemoveEntry { Key: { Kind: MetadataKind.Topic } topic }) CheckRemoval(topic.Name);
+            else if (operation is RemoveEntry { Key.Kind: MetadataKind.Controller } && input is not Denied)
+                Require("CTRL-SEAT-5", "a broker removes no controller that seems alive",
+                    HolderOf(Heard(operation.Key)) is { } holder && (holder == Me || _suspected.Contains(holder)));
     }
 }

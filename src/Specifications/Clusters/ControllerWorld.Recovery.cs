@@ -1,76 +1,107 @@
-using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Stops injecting faults, and checks that the simulated cluster eventually recovers. The checks examine the
-/// znodes and the brokers directly, without using <see cref="ControllerModel"/>.</summary>
+/// <summary>What must be true, without further traffic, whenever ZooKeeper has nothing more to tell.</summary>
 public sealed partial class ControllerWorld
 {
-    private const int RepliesPerRound = 8;
-    private const int RoundsToRecover = 200;
+    private const int RepliesPerRound = 8, RoundsToRecover = 200;
 
-    private static readonly Requirement BecomesIdle = new("CTRL-LIVE",
-        "after all faults have stopped, the controller finishes its work and stops sending requests");
+    /// <summary>What must have been true at some moment before the next calm.</summary>
+    private ImmutableArray<(string Rule, string Claim, Func<ControllerWorld, bool> IsDone)> _duties = [];
 
-    private sealed record StoredPartition(PartitionId Id, ImmutableArray<BrokerId> Replicas, PartitionState? State);
+    private bool IsIdle => _ensemble.IsIdle && _sent.IsEmpty
+        && _retrying.All(epoch => !_connections.Any(b => b.Epoch.Value == epoch));
 
-    private bool IsIdle => _ensemble.IsIdle && _sent.IsEmpty && !_timers.Any(timer => timer is RetryBroker);
+    private void Owe(string rule, string claim, Func<ControllerWorld, bool> isDone)
+    {
+        if (!isDone(this)) _duties = _duties.Add((rule, claim, isDone));
+    }
 
-    /// <summary>Lets the simulated cluster work briefly without faults: ZooKeeper replies, retry timers fire, and
-    /// brokers respond to the controller. Any broker whose registration znode was overwritten registers
-    /// again.</summary>
     private void CatchUp()
     {
         RunEnsemble(RepliesPerRound);
-        foreach (var id in Registered.Where(IsOverwritten)) Register(id);
+        foreach (var id in Registered.Where(id => IsOverwritten(ZnodeOf(id)))) Register(id);
         Fire(_timers.OfType<RetryBroker>());
-        foreach (var send in _sent) Respond(send, canFail: false);
+        Respond(_sent, canFail: false);
     }
 
     private void Recover()
     {
         Note(() => "THE FAULTS STOP. Dead brokers stay dead, except for the controller's own broker.");
-        if (StoredEpoch == int.MaxValue) Connect();
-        if (_ensemble[Znodes.Controller]?.Owner != _ensemble.Session) Remove(Znodes.Controller);
-        if (RegistrationOf(Me) is null) Register(Me);
-        foreach (var id in Registered.Where(id => _brokers[id.Value].NeedsRestart || IsOverwritten(id))) Register(id);
-        for (var round = 0; round < RoundsToRecover && !IsIdle && Broken is null; round++) CatchUp();
-        Report(BecomesIdle.Check(IsIdle, () => $"it is still busy after {RoundsToRecover} rounds"));
-        Fire(_timers.OfType<CallDue>());
-        CheckProgress();
+        RunEnsemble(RoundsToRecover);
+        if (StoredEpoch == int.MaxValue || !_ensemble.IsConnected) Connect();
+        if (!HoldsSeat) Remove(MetadataKey.Controller);
+        foreach (var id in RandomTopics.Brokers.Where(id => ZnodeOf(id) is null ? id == Me
+            : _brokers[id.Value].NeedsRestart))
+            Register(id);
+        for (var round = 0; round < RoundsToRecover && (round == 0 || !IsIdle) && Broken is null; round++) CatchUp();
+        Require("CTRL-LIVE-1", "after the faults stop, a controller is elected and finishes its work",
+            IsIdle && _isActive);
         Reach(Recovered);
     }
 
-    private void CheckProgress()
+    private void CheckCalm()
     {
-        var store = _ensemble.Store;
-        Check([ClusterInvariants.IdleControllersKnowTheStore], (_state, store));
-        Expect(ControllerProgress.AControllerIsElected, (_state, store));
-        Expect(ControllerProgress.PartitionsGetLeaders, store);
-        Expect(ControllerProgress.DeletionsEnd, store);
+        Require("CTRL-LIVE-1", "some broker holds the seat, and acts as the controller exactly while its session does",
+            _isActive == HoldsSeat && (Seat is null ? StoredEpoch == int.MaxValue : HoldsSeat || HolderOf(Seat) != Me
+                || StoredEpoch == 0));
+        foreach (var (rule, claim, _) in _duties) Require(rule, claim, false);
+        if (_isActive) CheckZnodes();
+        if (_isActive && CanServe(Me) && !Registered.Any(id => IsOverwritten(ZnodeOf(id)))) CheckBrokers();
+        (_suspected, _wanted, _shaky, _unclear, _isDisturbed) = ([], [], [], [], false);
+    }
+
+    private void CheckZnodes()
+    {
+        var (store, registered) = (_ensemble.Store, Registered.Where(id => !IsOverwritten(ZnodeOf(id))).ToList());
+        Require("CTRL-INV-9", "the controller reads every change, and is connected to each registered broker",
+            HeardPartitions().Select(Kept).SequenceEqual(StoredPartitions().Select(Kept))
+            && HeardTopics.All(t => Heard(MetadataKey.TopicSettings(t)) == _ensemble[MetadataKey.TopicSettings(t)])
+            && _connections.Select(b => b.Epoch).Order().SequenceEqual(registered.Select(EpochOf).Order()));
+        foreach (var p in HeardPartitions().Where(p => !_doomed.Contains(p.Id.Topic)))
+            Require("CTRL-LIVE-2", "the fittest live replica leads, and no dead or stopping follower holds up commits",
+                IsSettled(p), () => $"{p.Id} on [{string.Join(',', p.Replicas)}] stays at {p.State}");
+        Require("CTRL-ISR-1",
+            "the controller removes each note that it has dealt with, and keeps its timer for preferred leaders",
+            store.List(MetadataKey.IsrChanges).IsEmpty && _ensemble[MetadataKey.PreferredElection] is null
+            && _doomed.SetEquals(store.List(MetadataKey.Deletions))
+            && _timers.Contains(new RebalanceLeaders()) == Settings.AutoLeaderRebalance);
         Expect(ControllerProgress.LossReportsAreCleared, store);
-        Expect(ControllerProgress.ClientsAreAnswered, _waiting.Length);
-        foreach (var id in Registered)
+        Expect(ControllerProgress.ClientsAreAnswered, _shutdowns.Length);
+
+        (PartitionId, PartitionState?) Kept(Partition p) => (p.Id, _doomed.Contains(p.Id.Topic) ? null : p.State);
+    }
+
+    private void CheckBrokers()
+    {
+        var idle = Registered.Where(id => _sent.All(send => send.To != id) && !_brokers[id.Value].NeedsRestart
+            && !(_retrying.Contains(HeardEpoch(id)) && _timers.Contains(new RetryBroker(id)))).ToList();
+        foreach (var id in idle)
         {
             var broker = _brokers[id.Value];
-            var leftovers = broker.Cache.Keys.Where(p => _removedByHand.Contains(p.Topic) && StateOf(p) is null);
-            var known = new BrokerKnowledge(id, broker.Brokers, broker.Cache.RemoveRange(leftovers), broker.Commands);
-            Expect(ControllerProgress.BrokersLearnTheStoredState, (known, store));
+            var gone = broker.Cache.Keys.Where(p => _doomed.Contains(p.Topic)
+                || (_removedByHand.Contains(p.Topic) && HeardPartition(p)?.State is null));
+            Expect(ControllerProgress.BrokersLearnTheStoredState,
+                (new(id, broker.Brokers, broker.Cache.RemoveRange(gone), broker.Commands), _ensemble.Store));
+            Require("CTRL-DOUBT-2", "a broker that has refused a connection is asked again", IsLive(id));
+            Require("CTRL-SHUTDOWN-1", "a broker's replicas run, unless it is stopping and they are outside the ISR",
+                HeardPartitions().Where(p => p.Replicas.Contains(id) && p.State is not null
+                    && !_doomed.Contains(p.Id.Topic))
+                    .All(p => broker.Stopped.Contains(p.Id) ? IsStopping(id) && !p.State!.Isr.Contains(id)
+                        : !IsStopping(id) || p.State!.Isr.Contains(id) || IsWrittenByLeader(p)));
         }
+        if (idle.Count < Registered.Count()) return;
+        Expect(ControllerProgress.DeletionsEnd, _ensemble.Store);
+        Expect(ControllerProgress.ClientsAreAnswered,
+            _wishes.GroupBy(wish => wish.Call).Count(call => call.All(wish => wish.Partitions is null
+                || (IsFulfilled(wish) && PartitionsOf(wish.Topic, Heard).All(p => p.State is not null)))));
+
+        bool IsWrittenByLeader(Partition p) =>
+            Heard(MetadataKey.Partition(p.Id))!.Value != new PartitionEntry(p.State!);
     }
 
-    private void Expect<T>(ProgressProperty<T> property, T value)
-    {
-        if (!property.Holds(value)) Report(new(property.Rule, property.Claim, $"the run ends with {value}"));
-    }
-
-    private IEnumerable<StoredPartition> StoredPartitions() =>
-        from topic in _ensemble.Store.List(Znodes.Topics)
-        from row in AssignmentOf(topic)!.Partitions.Index()
-        let id = new PartitionId(topic, row.Index)
-        select new StoredPartition(id, row.Item, StateOf(id));
-
-    private PartitionState? StateOf(PartitionId id) => (_ensemble[Znodes.State(id)]?.Value as PartitionEntry)?.State;
+    private void Expect<T>(ProgressProperty<T> property, T value) =>
+        Require(property.Rule, property.Claim, property.Holds(value), () => $"nothing more happens with {value}");
 }

@@ -6,17 +6,12 @@ namespace Reference.Specifications.Clusters;
 /// <summary>Simulates operators and their tools, which change znodes without asking the controller.</summary>
 public sealed partial class ControllerWorld
 {
-    private const int MaxPartitionsFromTools = 3;
+    private const int MaxPartitionsFromTools = 3, EmptyPartitionRarity = 20;
 
-    /// <summary>A simulated admin tool sometimes creates a partition without replicas. The probability is 1 divided by
-    /// this number.</summary>
-    private const int EmptyPartitionRarity = 20;
-
-    /// <summary>The topics whose znodes a simulated operator has deleted directly in ZooKeeper. The simulated admin
-    /// tools never recreate these topics. Brokers may still list the topics in their metadata.</summary>
+    /// <summary>The topics whose znodes an operator has deleted. Brokers may still list them.</summary>
     private ImmutableArray<string> _removedByHand = [];
 
-    private TopicAssignment? AssignmentOf(string topic) => (TopicAssignment?)_ensemble[Znodes.Topic(topic)]?.Value;
+    private TopicAssignment? AssignmentOf(string topic) => (TopicAssignment?)_ensemble[MetadataKey.Topic(topic)]?.Value;
 
     private void RunTool()
     {
@@ -26,7 +21,7 @@ public sealed partial class ControllerWorld
             () => ChangeSettings(topic),
             () => ChangeSettings([.. RandomTopics.Names]),
             () => RequestDeletion(topic),
-            () => Put(Znodes.PreferredElection, new PartitionList(Random.Partitions())),
+            () => Put(MetadataKey.PreferredElection, new PartitionList(Random.Partitions())),
             () => ChangeAddress(AnyBroker()),
             () => RemoveByHand(topic))();
     }
@@ -35,8 +30,8 @@ public sealed partial class ControllerWorld
     /// flight.</summary>
     private void RaceWithWrite()
     {
-        var writes = _ensemble.Requests.OfType<Write>().SelectMany(write => write.Operations.Skip(1)).ToList();
-        var write = Dice.AnyIn(writes);
+        var writes = _ensemble.Requests.OfType<Write>().SelectMany(write => write.Operations);
+        var write = Dice.AnyIn(writes.Where(operation => operation is not CheckVersion).ToList());
         switch (write.Key.Kind)
         {
             case MetadataKind.Partition: ChangeIsrs(); break;
@@ -54,14 +49,14 @@ public sealed partial class ControllerWorld
     {
         foreach (var topic in topics)
         {
-            if (Dice.OneIn(3)) Remove(Znodes.Settings(topic));
-            else Put(Znodes.Settings(topic), Random.Settings());
+            if (Dice.OneIn(3)) Remove(MetadataKey.TopicSettings(topic));
+            else Put(MetadataKey.TopicSettings(topic), Random.Settings());
         }
     }
 
     private void RequestDeletion(string topic)
     {
-        if (_deletesTopics) Put(Znodes.Deletion(topic), new EmptyEntry());
+        if (_deletesTopics) Put(MetadataKey.Deletion(topic), new EmptyEntry());
     }
 
     /// <summary>Simulates an admin tool that writes directly to ZooKeeper to create a topic or add a partition. With a
@@ -72,23 +67,23 @@ public sealed partial class ControllerWorld
         if (_removedByHand.Contains(name) || old.Length >= MaxPartitionsFromTools) return;
 
         var replicas = Dice.OneIn(EmptyPartitionRarity) ? [] : Random.Replicas(Dice.AnyOf(1, 2, 3, 3, 4));
-        if (old.IsEmpty) _created = _created.Remove(name);
-        Put(Znodes.Topic(name), new TopicAssignment(old.Add(replicas)));
-        if (!Dice.OneIn(3)) Put(Znodes.State(new(name, old.Length)), new PartitionEntry(Random.State(replicas)));
+        Put(MetadataKey.Topic(name), new TopicAssignment(old.Add(replicas)));
+        if (!Dice.OneIn(3)) Put(MetadataKey.Partition(new(name, old.Length)),
+            new PartitionEntry(Random.State(replicas)));
     }
 
     private void ChangeAddress(BrokerId id)
     {
-        if (RegistrationOf(id) is not { } registration) return;
+        if (ZnodeOf(id)?.Value is not BrokerRegistration registration) return;
         var address = new Endpoint("PLAINTEXT", "PLAINTEXT", "host", Dice.Below(ushort.MaxValue));
-        Put(Znodes.Broker(id), registration with { Endpoints = [address] });
+        Put(MetadataKey.Broker(id), registration with { Endpoints = [address] });
     }
 
     private void RemoveByHand(string topic)
     {
         if (!_deletesTopics || AssignmentOf(topic) is null) return;
         _removedByHand = _removedByHand.Add(topic);
-        Remove(Znodes.Topic(topic));
-        foreach (var key in Dice.SomeOf([Znodes.Settings(topic), Znodes.Deletion(topic)])) Remove(key);
+        Remove(MetadataKey.Topic(topic));
+        foreach (var key in Dice.SomeOf([MetadataKey.TopicSettings(topic), MetadataKey.Deletion(topic)])) Remove(key);
     }
 }

@@ -1,85 +1,159 @@
 using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Reference.Specifications.Events;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Tests one broker's controller code in a simulated environment of brokers, clients, admin tools and
-/// competing controllers. Each step of the code is checked against its specification,
-/// <see cref="ControllerModel"/>.</summary>
+/// <summary>Runs one broker's controller code among brokers, clients, admin tools and competing controllers.</summary>
+/// <remarks>Each action is judged by what ZooKeeper and the brokers have told the controller so far. Whenever ZooKeeper
+/// has nothing more to tell, the znodes themselves must be in order, without any further traffic.</remarks>
 public sealed partial class ControllerWorld(Rules rules) : RandomWorld<ControllerWorld>, IWorld<ControllerWorld>
 {
-    /// <summary>Controls how often the simulation gives the controller an unusual or invalid value. 10 means about one
-    /// time in ten.</summary>
     private const int OddValueRarity = 10;
+    private const string Recovered = "the cluster recovers";
 
     private static readonly BrokerId Me = new(1);
 
     private static readonly ImmutableArray<RandomEvent<ControllerWorld>> Events =
     [
-        new("the ensemble works", w => w.ServeSome(), w => !w._ensemble.Requests.IsEmpty),
+        new("the ensemble works", w => w.Serve(w.Dice.AnyOf(1, 2, 3, 8)), w => !w._ensemble.Requests.IsEmpty),
         new("a reply arrives", w => w.Deliver(), w => !w._ensemble.Replies.IsEmpty),
-        new("several replies arrive", w => w.RunEnsemble(w.Dice.AnyOf(1, 2, 4)), w => !w._ensemble.IsIdle),
+        new("several replies arrive", w => w.RunEnsemble(w.Dice.AnyOf(2, 4, 50)), w => !w._ensemble.IsIdle),
         new("the controller catches up", w => w.CatchUp(), w => !w._ensemble.IsIdle || !w._sent.IsEmpty),
-        new("brokers respond", w => w.SomeBrokersRespond(), w => !w._sent.IsEmpty),
+        new("brokers respond", w => w.Respond(w.Dice.SomeOf(w._sent), canFail: true), w => !w._sent.IsEmpty),
         new("timers fire", w => w.Fire(w.Dice.SomeOf(w._timers)), w => !w._timers.IsEmpty),
         new("connect", w => w.Connect(), w => !w._ensemble.IsConnected || w.StoredEpoch == int.MaxValue),
-        new("another candidate acts", w => w.ChangeController(), w => !w._model.IsController),
-        new("the controller seems dead", w => w.SuspectController(), w => w._model.Phase == ControllerPhase.Standby),
-        new("brokers start or stop", w => w.StartOrStopBrokers(), w => w._model.IsController),
+        new("another candidate acts", w => w.ChangeController(), w => !w.HoldsSeat),
+        new("the controller seems dead", w => w.SuspectController(), w => !w.HoldsSeat && w._ensemble.IsConnected),
+        new("brokers start or stop", w => w.StartOrStopBrokers(), w => w.HoldsSeat),
         new("brokers change during a read", w => w.StartOrStopBrokers(), w => w.IsReadingStates),
-        new("a leader changes an ISR", w => w.ChangeIsrs(), w => w._model.IsController),
-        new("a tool writes znodes", w => w.RunTool(), w => w._model.IsController),
+        new("a leader changes an ISR", w => w.ChangeIsrs(), w => w.HoldsSeat),
+        new("a tool writes znodes", w => w.RunTool(), w => w.HoldsSeat),
         new("a write meets a conflict", w => w.RaceWithWrite(), w => w._ensemble.Requests.Any(r => r is Write)),
-        new("a client changes topics", w => w.AskAboutTopics(), w => w._model.IsActive),
-        new("leaders must move", w => w.AskToMoveLeaders(), w => w._model.IsActive),
-        new("inputs overtake the ensemble", w => w.RaceWithEnsemble(), w => w.IsReadingStates || w.IsWritingStates),
+        new("a client changes topics", w => w.AskAboutTopics(), w => w._isActive),
+        new("leaders must move", w => w.AskToMoveLeaders(), w => w._isActive),
+        new("inputs overtake the ensemble", w => w.RaceWithEnsemble(), w => w.IsReadingStates || !w._writes.IsEmpty),
         new("!an unexpected input arrives", w => w.SendUnexpectedInput()),
         new("!the connection breaks", w => w.BreakConnection(), w => w._ensemble.IsConnected),
-        new("!the controller is replaced", w => w.ChangeController(), w => w._model.IsController),
-        new("!faults stop", w => w.Recover(), w => w._model.IsActive || !w._ensemble.IsIdle),
+        new("!the controller is replaced", w => w.ChangeController(), w => w.HoldsSeat),
+        new("!faults stop", w => w.Recover(), w => w._isActive || !w._ensemble.IsIdle),
+        new("!the ensemble denies a request", w => w.Deny(), w => !w._ensemble.Requests.IsEmpty),
+    ];
+
+    private static readonly ImmutableArray<Reachable<Effect>> RareEffects =
+    [
+        new("a controller resigns", e => e is Resign),
+        new("no controller can be elected", e => e is CannotElect),
+        new("a dead controller is removed", e => Writes<RemoveEntry>(e, MetadataKind.Controller)),
+        new("a topic is created", e => Writes<CreateEntry>(e, MetadataKind.Topic)),
+        new("a topic grows", e => Writes<SetEntry>(e, MetadataKind.Topic)),
+        new("a topic is deleted", e => Writes<RemoveEntry>(e, MetadataKind.Topic)),
+        new("leftover settings are overwritten", e => Writes<SetEntry>(e, MetadataKind.TopicSettings)),
+        new("a report of lost records is cleared", e => Writes<SetEntry>(e, MetadataKind.Broker)),
+        new("no replica is allowed to lead", e => e is ReportNoCandidate),
+        new("a stopping broker still leads", e => e is AnswerShutdown { Remaining: not [] }),
+        new("a controller makes way after a denial", e => e is StartOver),
+        new("a request times out", e => e is AnswerTopics a && a.Topics.Any(t => t.Error == ErrorCode.RequestTimedOut)),
     ];
 
     private readonly ControllerFence _fence = rules.New<ControllerFence>();
     private Controller _controller = null!;
-    private ControllerModel _model = null!;
+    private ControllerState _state = ControllerState.Initial;
+    private ImmutableArray<Alarm> _timers = [];
 
-    /// <summary>Whether clients and tools delete topics in this run. Without deletions, partitions live longer and go
-    /// through more elections.</summary>
+    /// <summary>Without deletions, partitions live longer and go through more elections.</summary>
     private bool _deletesTopics;
 
-    /// <summary>Controls how often a restarting broker loses records in the current run. The higher the number, the
-    /// rarer the losses.</summary>
-    private int _lossRarity;
+    private int _lossRarity, _errorRarity, _racks;
 
-    /// <inheritdoc/>
     public static IReadOnlyList<string> Kinds { get; } = Events.Kinds();
+
+    public static IReadOnlyList<string> Goals { get; } = [Recovered, .. RareEffects.Select(goal => goal.Name)];
 
     private RandomTopics Random => new(Dice, OddValueRarity);
 
-    /// <inheritdoc/>
+    private ControllerSettings Settings => _controller.Settings;
+
     protected override void Start()
     {
-        var settings = RandomSettings.Of(Me, Dice);
-        Note(() => $"broker {Me} runs the controller's code with {settings}");
-        (_controller, _model) = (rules.New<Controller>(settings), new(settings));
-        (_deletesTopics, _lossRarity) = (Dice.OneIn(2), Dice.AnyOf(2, 16));
+        _controller = rules.New<Controller>(Random.ControllerSettings(Me));
+        Note(() => $"broker {Me} runs the controller's code with {Settings}");
+        (_deletesTopics, _lossRarity, _errorRarity) = (Dice.OneIn(2), Dice.AnyOf(2, 16), Dice.AnyOf(2, 30));
+        _racks = Dice.AnyOf(1, 1, 2, 3);
         foreach (var id in RandomTopics.Brokers) Register(id);
-        foreach (var name in Dice.SomeOf(RandomTopics.Names).Add(Dice.AnyIn(RandomTopics.Names)))
-        {
-            var restarted = AnyBroker();
-            Unregister(restarted);
-            WriteTopic(name);
-            Register(restarted);
-        }
-        if (Dice.OneIn(3)) Put(Znodes.Controller, new ControllerZnode(Dice.AnyOf(Me, AnyBroker())));
+        foreach (var name in Dice.SomeOf(RandomTopics.Names).Add(Dice.AnyIn(RandomTopics.Names))) WriteTopic(name);
+        foreach (var p in StoredPartitions().Where(p => p.State?.Leader.Value >= 0)) NoteLeading(p.Id, p.State!);
+        if (Dice.OneIn(2)) Register(AnyBroker());
+        if (Dice.OneIn(3)) Put(MetadataKey.Controller, new ControllerZnode(Dice.AnyOf(Me, AnyBroker())));
         Connect();
-        if (Dice.OneIn(2)) Put(Znodes.ControllerEpoch, new ControllerEpochZnode(Dice.AnyOf(4, 7, int.MaxValue)));
+        if (Dice.OneIn(2)) Put(MetadataKey.ControllerEpoch, new ControllerEpochZnode(Dice.AnyOf(4, 7, int.MaxValue)));
     }
 
-    /// <inheritdoc/>
     protected override void AddMoves(List<Move> moves) => Events.AddMoves(this, moves);
 
-    /// <inheritdoc/>
     protected override void Take(Move move) => Events.Take(this, move);
+
+    private static bool Writes<TOperation>(Effect effect, MetadataKind kind) =>
+        effect is Write write && write.Operations.Any(o => o is TOperation && o.Key.Kind == kind);
+
+    private void Give(Input input)
+    {
+        if (Broken is not null) return;
+        Note(() => $"the controller learns: {input}");
+        var step = _controller.Take(_state, input);
+        Pin(input, step.Effects);
+        RequireAll(ControllerState.Invariants, step.State);
+        if (step.Effects.Any(effect => effect is Write)) RequireAll(ControllerState.StepInvariants,
+            (_state, step.State));
+        _state = step.State;
+
+        var denied = input is Denied { IsWrite: true } ? _writes[0].Write : null;
+        Hear(input);
+        NoteElectionReasons(input);
+        NoteRequest(input, step.Effects, denied);
+        CheckSeat(input, step.Effects, denied);
+        foreach (var effect in step.Effects) CarryOut(effect, input, step.Effects.Any(e => e is Resign));
+        CheckAnswersAreDue(input);
+        _duties = _duties.RemoveAll(duty => duty.IsDone(this));
+        _failed = [];
+        if (IsCalm && Broken is null) CheckCalm();
+    }
+
+    private void CarryOut(Effect effect, Input input, bool resigns)
+    {
+        Note(() => $"the controller acts: {effect}");
+        foreach (var goal in RareEffects) Reach(goal.Name, goal.Reached(effect));
+        if (effect is Watch or Read or List or Write) _ensemble = _ensemble.Ask(effect);
+        switch (effect)
+        {
+            case Write write: CheckWrite(write, input); break;
+            case SetAlarm set: SetTimer(set); break;
+            case AnswerTopics answer: CheckAnswer(answer); break;
+            case AnswerShutdown answer: CheckAnswer(answer, input, resigns); break;
+            case ConnectBroker connect: Disconnect(connect.Broker.Id, connect.Broker); break;
+            case DisconnectBroker disconnect: Disconnect(disconnect.Broker); break;
+            case Send send: CheckSend(send); break;
+            case Activate: _isActive = true; break;
+            case Resign: EndTerm(); break;
+            case StartOver: StartOverLater(); break;
+        }
+    }
+
+    private void SetTimer(SetAlarm set)
+    {
+        Require("CTRL", "retries and the checks for preferred leaders wait as long as the settings say",
+            set.Alarm is CallDue
+            || set.AfterMs == (set.Alarm is RetryBroker ? Settings.RetryMs : Settings.LeaderImbalanceCheckMs));
+        _timers = _timers.Remove(set.Alarm).Add(set.Alarm);
+    }
+
+    private void Fire(IEnumerable<Alarm> timers)
+    {
+        foreach (var timer in timers)
+        {
+            _timers = _timers.Remove(timer);
+            Give(new AlarmFired(timer));
+        }
+    }
 }

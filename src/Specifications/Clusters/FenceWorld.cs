@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Reference.Specifications.Events;
 
 namespace Reference.Specifications.Clusters;
 
@@ -10,13 +11,6 @@ namespace Reference.Specifications.Clusters;
 public sealed class FenceWorld(Rules rules) : RandomWorld<FenceWorld>, IWorld<FenceWorld>
 {
     private const string Replaces = "metadata replaces the cache", Deposed = "an old controller's metadata is refused";
-
-    private static readonly Requirement Obedience = new("CTRL-FENCE",
-        "a broker obeys exactly the new requests that the latest elected controller sends to its current registration");
-    private static readonly Requirement Replacement = new("CTRL-SEND-3",
-        "only the first metadata from a controller to a registration replaces the broker's whole metadata cache");
-    private static readonly Requirement Commands = new("CTRL-FENCE-3",
-        "a replica refuses exactly the commands whose leader epoch is lower than the replica's leader epoch");
 
     private static readonly ImmutableArray<RandomEvent<FenceWorld>> Events =
     [
@@ -66,30 +60,25 @@ public sealed class FenceWorld(Rules rules) : RandomWorld<FenceWorld>, IWorld<Fe
 
         var (error, seen) = _fence.Check(_seen, request, correlation, own, _latestEpoch);
         Note(() => error == ErrorCode.None ? "the broker obeys" : $"the broker refuses with {error}");
-        Report(Obedience.Same(Verdict(request, correlation, own), error));
+        Pin(request, [error]);
+        RequireReason("CTRL-FENCE", error, (ErrorCode.NotController, epoch > _latestEpoch),
+            (ErrorCode.StaleBrokerEpoch, own == BrokerEpoch.Unknown || to != own),
+            (ErrorCode.StaleControllerEpoch,
+                _obeyed.Select(o => (o.Request.ControllerEpoch, o.Correlation)).Append((0, -1))
+                .Any(earlier => earlier.CompareTo((epoch, correlation)) >= 0)));
+        Require("CTRL-FENCE", "a refused request changes nothing", error == ErrorCode.None || seen == _seen);
         Reach(Deposed, request is UpdateMetadata && _obeyed.Any(o => o.Request.ControllerEpoch > epoch));
         if (error == ErrorCode.None && request is UpdateMetadata update) CheckReplacement(update);
         if (error == ErrorCode.None) _obeyed = _obeyed.Add((request, correlation));
         _seen = seen;
     }
 
-    private ErrorCode Verdict(ControllerRequest request, int correlation, BrokerEpoch own)
-    {
-        // Epochs and correlation ids start at 0, so a new broker treats all lower values as already seen.
-        var earlier = _obeyed.Select(o => (Epoch: o.Request.ControllerEpoch, o.Correlation)).Append((0, -1));
-        var (epoch, number) = earlier.Max();
-        if (request.ControllerEpoch < epoch) return ErrorCode.StaleControllerEpoch;
-        if (request.ControllerEpoch > _latestEpoch) return ErrorCode.NotController;
-        if (own == BrokerEpoch.Unknown || request.BrokerEpoch != own) return ErrorCode.StaleBrokerEpoch;
-        var isNew = request.ControllerEpoch > epoch || correlation > number;
-        return isNew ? ErrorCode.None : ErrorCode.StaleControllerEpoch;
-    }
-
     private void CheckReplacement(UpdateMetadata update)
     {
         var isFirst = !_obeyed.Any(o => o.Request is UpdateMetadata earlier
             && (earlier.ControllerEpoch, earlier.BrokerEpoch) == (update.ControllerEpoch, update.BrokerEpoch));
-        Report(Replacement.Same(isFirst, _fence.ReplacesAll(_seen, update)));
+        Require("CTRL-SEND-3", "only the first metadata from a controller to a registration replaces the whole cache",
+            _fence.ReplacesAll(_seen, update) == isFirst);
         Reach(Replaces, isFirst);
     }
 
@@ -97,10 +86,10 @@ public sealed class FenceWorld(Rules rules) : RandomWorld<FenceWorld>, IWorld<Fe
     {
         var (id, known, sent) = (new PartitionId("t", 0), Dice.OneIn(4) ? null : AnyState(), AnyState());
         Note(() => $"a replica with the state '{known}' gets commands with the state '{sent}'");
-        var verdict = sent.LeaderEpoch.Value < known?.LeaderEpoch.Value ? ErrorCode.FencedLeaderEpoch : ErrorCode.None;
+        var isStale = (ErrorCode.FencedLeaderEpoch, sent.LeaderEpoch.Value < known?.LeaderEpoch.Value);
         var stop = new StopOrder(id, sent.LeaderEpoch, Delete: Dice.OneIn(2));
-        Report(Commands.Same(verdict, _fence.CheckOrder(new(id, sent, [], IsNew: Dice.OneIn(2)), known)));
-        Report(Commands.Same(verdict, _fence.CheckStop(stop, known?.LeaderEpoch ?? LeaderEpoch.None)));
+        RequireReason("CTRL-FENCE-3", _fence.CheckOrder(new(id, sent, [], IsNew: Dice.OneIn(2)), known), isStale);
+        RequireReason("CTRL-FENCE-3", _fence.CheckStop(stop, known?.LeaderEpoch ?? LeaderEpoch.None), isStale);
     }
 
     private PartitionState AnyState() => new(BrokerId.None, new(Dice.Below(3)), [], [], Dice.Below(3), Dice.Below(3));

@@ -13,7 +13,26 @@ internal sealed class RandomTopics(Dice dice, int oddValueRarity)
     /// <summary>The topic names that appear in most of the randomly generated requests.</summary>
     public static readonly ImmutableArray<string> Names = ["a.b", "t", "u"];
 
-    private const int Unspecified = TopicAdmission.Unspecified;
+    private const int Unspecified = -1;
+
+    public static string? RackOf(BrokerId id, int racks) => id.Value % racks == 0 ? null : $"rack{id.Value % racks}";
+
+    /// <summary>Returns settings with limits that even a short run reaches.</summary>
+    public ControllerSettings ControllerSettings(BrokerId broker) => new(broker)
+    {
+        DefaultPartitions = dice.AnyOf(1, 2),
+        DefaultReplicationFactor = dice.AnyOf(1, 2, 3),
+        MaxPartitions = dice.AnyOf(2, 3, 4, 5),
+        MaxReplicasPerBroker = dice.AnyOf(3, 5, int.MaxValue, int.MaxValue),
+        MinInsyncReplicas = dice.AnyOf(1, 2, 3),
+        UncleanLeaderElection = dice.OneIn(3),
+        DeleteTopics = !dice.OneIn(6),
+        AutoLeaderRebalance = !dice.OneIn(4),
+        LeaderImbalancePercent = dice.AnyOf(0, 49, 50, 50, 100),
+        PartitionsPerWrite = dice.AnyOf(1, 2, 100),
+        PartitionsPerRequest = dice.AnyOf(1, 2, 100),
+        FoldersIgnoreCase = dice.OneIn(2),
+    };
 
     private bool IsOdd() => dice.OneIn(oddValueRarity);
 
@@ -23,8 +42,8 @@ internal sealed class RandomTopics(Dice dice, int oddValueRarity)
 
     private string OddName() => dice.Below(7) switch
     {
-        0 => dice.AnyOf("", ".", "..", "...", "a-b", "b.b", "a.c", "a.bc"),
-        1 => new string('x', (int)dice.Near(TopicAdmission.MaxNameLength)),
+        0 => dice.AnyOf("", ".", "..", "...", "a-b", "b.b", "a.c", "a.bc", "T", "T"),
+        1 => new string('x', (int)dice.Near(TopicTerms.MaxNameLength)),
         2 => $"a{(char)(' ' + dice.Below('é' - ' '))}b",
         3 or 4 => dice.AnyIn(Names),
         _ => "a_b",
@@ -66,8 +85,8 @@ internal sealed class RandomTopics(Dice dice, int oddValueRarity)
     {
         KeyValuePair<string, string>[] all =
         [
-            new(TopicSettingRules.MinInSync, dice.AnyOf("1", "2", "3")),
-            new(TopicSettingRules.Unclean, dice.AnyOf("true", "false")),
+            new(TopicConfigs.MinInsyncReplicas, dice.AnyOf("1", "2", "3")),
+            new(TopicConfigs.UncleanLeaderElection, dice.AnyOf("true", "false")),
         ];
         return new(dice.SomeOf(all).ToImmutableSortedDictionary(StringComparer.Ordinal));
     }

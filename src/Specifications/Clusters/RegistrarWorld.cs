@@ -1,18 +1,17 @@
 using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Reference.Specifications.Events;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Tests the code that registers a broker in ZooKeeper. The simulation disturbs this code, for example by
-/// deleting the broker's znode. After every input, it compares the code's reaction with the specification
-/// (<see cref="RegistrarModel"/>).</summary>
+/// <summary>Registers one broker while sessions end, requests are denied and other programs change its znode.</summary>
 public sealed class RegistrarWorld(Rules rules) : RandomWorld<RegistrarWorld>, IWorld<RegistrarWorld>
 {
     private const string Registers = "the broker registers", Waits = "the broker's id is taken",
         GivesUp = "the broker gives up";
 
-    private static readonly BrokerId Me = new(1);
+    private static readonly MetadataKey OwnKey = new(MetadataKind.Broker, "", 1);
 
     private static readonly ImmutableArray<RandomEvent<RegistrarWorld>> Events =
     [
@@ -20,89 +19,155 @@ public sealed class RegistrarWorld(Rules rules) : RandomWorld<RegistrarWorld>, I
         new("a reply arrives", w => w.Deliver(), w => !w._ensemble.Replies.IsEmpty),
         new("connect", w => w.Connect(), w => !w._ensemble.IsConnected),
         new("the registration changes", w => w.ChangeRegistration()),
-        new("an operator restarts the broker", w => w.Start(), w => w._model.HasGivenUp),
-        new("!the timer fires", w => w.FireTimer(), w => w._isTimerSet),
+        new("an operator restarts the broker", w => w.Start(), w => w._hasGivenUp),
+        new("!the timer fires", w => w.Give(new AlarmFired(new RegistrationDue())), w => w._isTimerSet),
         new("!the connection breaks", w => w.BreakConnection(), w => w._ensemble.Session != 0),
-        new("!the cluster id changes", w => w.ChangeClusterId()),
+        new("!the cluster id changes",
+            w => w.Change(MetadataKey.Cluster, w.Dice.OneIn(3) ? new ClusterIdZnode("x") : null)),
         new("!the broker restarts", w => w.Restart()),
+        new("!the ensemble denies a request", w => w._ensemble = w._ensemble.Deny(),
+            w => !w._ensemble.Requests.IsEmpty),
     ];
 
     private SimulatedEnsemble _ensemble = new();
     private RegistrarSettings _settings = null!;
     private Registrar _registrar = null!;
     private RegistrarState _state = null!;
-    private RegistrarModel _model = null!;
     private string? _clusterOnDisk;
-    private bool _isTimerSet;
 
-    /// <inheritdoc/>
+    /// <summary>What the broker must report, and what it may report instead once the controller has cleared
+    /// that.</summary>
+    private BrokerRegistration _report = null!, _cleared = null!;
+
+    /// <summary>The broker's znode and the cluster id, as the latest read has shown them.</summary>
+    private MetadataNode? _znode, _cluster;
+
+    /// <summary>The broker epoch that the broker has announced, or 0.</summary>
+    private long _epoch;
+
+    private bool _isTimerSet, _isWaiting, _isMarked, _hasGivenUp;
+
     public static IReadOnlyList<string> Kinds { get; } = Events.Kinds();
 
-    /// <inheritdoc/>
     public static IReadOnlyList<string> Goals { get; } = [Registers, Waits, GivesUp];
-
-    private static MetadataKey OwnKey => Znodes.Broker(Me);
 
     /// <summary>Starts the broker with a new data folder.</summary>
     protected override void Start()
     {
-        _settings = new(Me, [new("INTERNAL", "PLAINTEXT", "host", 9092)], Dice.AnyOf("", "f", "folder"),
-            NewCluster: $"cluster-{Dice.Below(10)}", IdWaitMs: Dice.AnyOf(100, 36_000), Dice.AnyOf(-1, 9999));
+        _settings = new(new(1), [new("INTERNAL", "PLAINTEXT", "host", 9092)], Dice.AnyOf("", "f", "folder"),
+            $"cluster-{Dice.Below(10)}", Dice.AnyOf(100, 36_000),
+                Dice.AnyOf(-1, 9999))
+        { Rack = Dice.AnyOf(null, "r") };
         (_registrar, _clusterOnDisk) = (rules.New<Registrar>(_settings), null);
         Restart();
     }
 
-    /// <inheritdoc/>
     protected override void AddMoves(List<Move> moves) => Events.AddMoves(this, moves);
 
-    /// <inheritdoc/>
     protected override void Take(Move move)
     {
         Events.Take(this, move);
-        if (!_ensemble.IsConnected || !_ensemble.IsIdle || _model.HasGivenUp) return;
-        var (property, znode) = (ControllerProgress.BrokersRegister, _ensemble[OwnKey]);
-        if (!property.Holds((_state, znode)))
-            Report(new(property.Rule, property.Claim, $"the broker is idle: {_state}; {_ensemble.Store.Read(OwnKey)}"));
+        if (!_ensemble.IsConnected || !_ensemble.IsIdle || _hasGivenUp) return;
+        Require("CTRL-LIVE-7",
+            "a connected broker is registered and knows its epoch, or waits a limited time for its id",
+            _ensemble[OwnKey] is { } node
+                && (IsOwn(node) ? _epoch == node.Czxid : IsForeign(node) && _epoch == 0 && _isTimerSet)
+            && _clusterOnDisk is not null && _epoch == Math.Max(0, _state.Epoch.Value),
+                () => $"{_state}; {_ensemble.Store}");
+        if (_epoch == 0 || _ensemble[OwnKey]?.Value is not BrokerRegistration { ReportsNoLoss: true }) return;
+        Require("CTRL-REBOOT-2", "a broker with nothing to report marks its data folder", _isMarked);
+        _report = _cleared;
     }
+
+    private bool IsOwn(MetadataNode node) => node.Owner == _ensemble.Session
+        && ((BrokerRegistration)node.Value).ClearedFor.Value is var epoch && (epoch < 0 || epoch == node.Czxid);
+
+    private bool IsForeign(MetadataNode? node) => node is { Value: BrokerRegistration found }
+        && node.Owner != _ensemble.Session && (found.Directory == "" || found.Directory != _settings.Directory);
 
     private void Restart()
     {
         var lost = Dice.OneIn(2) ? new LostLogs([new("t", 0)]) : null;
-        var report = new BrokerRegistration(_settings.Endpoints, Dice.OneIn(2), _settings.Directory, _settings.JmxPort)
-        {
-            Lost = lost ?? new([]),
-        };
+        var report = _report = _cleared = new(_settings.Endpoints, Dice.OneIn(2), _settings.Directory,
+            _settings.JmxPort)
+        { Lost = lost ?? new([]), Rack = _settings.Rack };
         Note(() => $"the broker starts with the data folder '{report.Directory}': {report}");
-        _state = RegistrarState.Start(_clusterOnDisk, report.TailKept, lost);
-        _model = new(_settings, _clusterOnDisk, report);
-        (_ensemble, _isTimerSet) = (_ensemble.LoseClient(), false);
-        if (Dice.OneIn(2)) Give(new Changed(Dice.AnyOf(OwnKey, Znodes.Controller)));
+        (_state, _ensemble) = (RegistrarState.Start(_clusterOnDisk, report.TailKept, lost), _ensemble.LoseClient());
+        (_epoch, _isTimerSet, _isWaiting, _isMarked, _hasGivenUp) = (0, false, false, false, false);
+        if (Dice.OneIn(2)) Give(new Changed(Dice.AnyOf(OwnKey, MetadataKey.Controller)));
     }
 
     private void Give(Input input)
     {
         Note(() => $"the broker learns: {input}");
-        var step = _registrar.Take(_state, input);
-        (_model, var broken) = _model.After(input, step);
-        Report(broken);
-        _state = step.State;
-        foreach (var effect in step.Effects)
+        var (mustGiveUp, wasRegistered) = (input is AlarmFired && _isWaiting && _ensemble.IsIdle, _epoch != 0);
+        (_state, var effects, _) = _registrar.Take(_state, input);
+        Pin(input, effects);
+        if (input is Found { Entries: [var cluster, var own] }) (_cluster, _znode) = (cluster.Node, own.Node);
+        if (input is Found && _znode is { Value: BrokerRegistration { ReportsNoLoss: true } } && IsOwn(_znode))
+            _cleared = _report with { TailKept = true, Lost = new([]) };
+        Require("CTRL-REG-4", "a broker that has given up does nothing more", !_hasGivenUp || effects.IsEmpty);
+        _isTimerSet &= input is not AlarmFired;
+        foreach (var effect in effects) CarryOut(effect, input);
+        _isWaiting &= input is Changed || (input is Found && IsForeign(_znode) && _cluster is not null);
+        Require("CTRL-REG-4", "a broker whose id stays taken gives up in time", !mustGiveUp || _hasGivenUp);
+        Require("CTRL-REG-2", "a registration ends with its session, but not with a connection", _hasGivenUp
+            || (input is Expired ? _epoch == 0 : input is Found or Wrote || wasRegistered == (_epoch != 0)));
+        Require("CTRL-STORE-2", "after a denial, a broker starts over",
+            input is not Denied || _hasGivenUp || effects is [StartOver]);
+    }
+
+    private void CarryOut(Effect effect, Input input)
+    {
+        Note(() => $"the broker acts: {effect}");
+        var (stored, written) = ((_cluster?.Value as ClusterIdZnode)?.Id, (effect as Write)?.Operations.Single());
+        var (rule, claim, holds) = (effect, written) switch
         {
-            Note(() => $"the broker acts: {effect}");
-            if (effect is Watch or Read or Write) _ensemble = _ensemble.Ask(effect);
-            if (effect is JoinCluster join) _clusterOnDisk = join.Id;
-            if (effect is SetAlarm) _isTimerSet = true;
-            Reach(Registers, effect is Registered);
-            Reach(Waits, effect is SetAlarm);
-            Reach(GivesUp, effect is Refuse);
-        }
+            (_, CreateEntry { Value: ClusterIdZnode id }) =>
+                ("CTRL-REG-1", "a broker founds the cluster of its data folder",
+                stored is null && id.Id == (_clusterOnDisk ?? _settings.NewCluster)),
+            (JoinCluster join, _) => ("CTRL-REG-1", "a data folder joins one cluster, for good",
+                _clusterOnDisk is null && join.Id == stored),
+            (_, CreateEntry create) =>
+                ("CTRL-REG-5", "a broker registers in its own cluster, for its session, with its losses",
+                create.Ephemeral && create.Key == OwnKey && stored == _clusterOnDisk && _znode is null
+                && new[] { _report,
+                    _cleared }.Any(r => Kernel.Fingerprint.Of(r) == Kernel.Fingerprint.Of(create.Value))),
+            (_, RemoveEntry remove) => ("CTRL-REG-3", "a broker deletes only an outdated registration of its own",
+                _znode is not null && !IsOwn(_znode) && !IsForeign(_znode) && remove.Version == _znode.Version),
+            (Registered registered, _) =>
+                ("CTRL-REG-2", "a broker announces each of its registrations once", _epoch == 0
+                && registered.Epoch.Value == (input is Wrote wrote ? wrote.Zxid : _znode is { } node && IsOwn(node)
+                    ? node.Czxid : 0)),
+            (Unregistered, _) => ("CTRL-REG-2", "only a registration that has ended is given up",
+                _epoch != 0 && (input is Expired || _znode?.Czxid != _epoch)),
+            (MarkTailKept, _) =>
+                ("CTRL-REBOOT-2", "a broker marks its folder once, and not while it has a power failure to report",
+                !_isMarked && _cleared.TailKept),
+            (SetAlarm set, _) => ("CTRL-REG-4", "the wait for a taken id has one deadline",
+                !(_isWaiting && _isTimerSet) && IsForeign(_znode) && set.AfterMs == _settings.IdWaitMs),
+            (Refuse, _) => ("CTRL-REG-4", "a broker gives up only in another cluster, or when its id stays taken",
+                input is AlarmFired ? IsForeign(_znode) : stored is not null && _clusterOnDisk is not null
+                    && stored != _clusterOnDisk),
+            _ => ("", "", true),
+        };
+        Require(rule, claim, holds);
+        if (effect is Watch or Read or Write) _ensemble = _ensemble.Ask(effect);
+        if (effect is StartOver) _ensemble = _ensemble.Disconnect();
+        if (effect is JoinCluster joined) _clusterOnDisk = joined.Id;
+        if (effect is Registered or Unregistered) _epoch = (effect as Registered)?.Epoch.Value ?? 0;
+        if (effect is SetAlarm) (_isTimerSet, _isWaiting) = (true, true);
+        (_isMarked, _hasGivenUp) = (_isMarked || effect is MarkTailKept, _hasGivenUp || effect is Refuse);
+        Reach(Registers, effect is Registered);
+        Reach(Waits, effect is SetAlarm);
+        Reach(GivesUp, effect is Refuse);
     }
 
     private void Deliver()
     {
         _ensemble = _ensemble.Deliver(out var reply);
         Give(reply);
-        if (Dice.OneIn(8)) Give(new Changed(Znodes.Controller)); // the controller's code uses the same session
+        if (Dice.OneIn(8)) Give(new Changed(MetadataKey.Controller));   // the controller's code uses the same session
     }
 
     private void Connect()
@@ -115,29 +180,20 @@ public sealed class RegistrarWorld(Rules rules) : RandomWorld<RegistrarWorld>, I
     {
         var expires = Dice.OneIn(3);
         _ensemble = expires ? _ensemble.Expire() : _ensemble.Disconnect();
-        if (expires) Give(new Expired());
-        else if (Dice.OneIn(2)) Give(new Disconnected());
+        if (expires || Dice.OneIn(2)) Give(expires ? new Expired() : new Disconnected());
         else Connect();
     }
 
-    private void FireTimer()
-    {
-        _isTimerSet = false;
-        Give(new AlarmFired(new RegistrationDue()));
-    }
-
-    /// <summary>Tampers with the broker's registration znode, without telling the broker. If the znode exists, it is
-    /// either deleted or rewritten without any report of data loss. If the znode doesn't exist, another broker
-    /// sometimes registers under the same id.</summary>
+    /// <summary>The znode disappears, or a controller clears its report, perhaps one of an earlier registration. If
+    /// there is no znode, another broker may take the id.</summary>
     private void ChangeRegistration()
     {
         if (_ensemble[OwnKey] is { Value: BrokerRegistration old, Czxid: var epoch })
-            Change(OwnKey, Dice.OneIn(2) ? old.ClearedIn(new(Dice.AnyOf(epoch, epoch, epoch - 1))) : null);
-        else if (Dice.OneIn(4))
-            Change(OwnKey, new BrokerRegistration(_settings.Endpoints, Directory: Dice.AnyOf("", "other")));
+            Change(OwnKey, Dice.OneIn(2) ? null
+                : old with { TailKept = true, Lost = new([]), ClearedFor = new(Dice.AnyOf(epoch, epoch, epoch - 1)) });
+        else if (Dice.OneIn(4)) Change(OwnKey,
+            new BrokerRegistration(_settings.Endpoints, Directory: Dice.AnyOf("", "other")));
     }
-
-    private void ChangeClusterId() => Change(Znodes.Cluster, Dice.OneIn(3) ? new ClusterIdZnode("other") : null);
 
     private void Change(MetadataKey key, MetadataValue? value)
     {

@@ -20,14 +20,19 @@ internal sealed record SimulatedBroker
     public ImmutableDictionary<PartitionId, LeaderEpoch> Commands { get; private init; } =
         ImmutableDictionary<PartitionId, LeaderEpoch>.Empty;
 
+    /// <summary>The replicas whose last command was to stop.</summary>
+    public ImmutableHashSet<PartitionId> Stopped { get; private init; } = [];
+
     /// <summary>Whether an operator must restart this broker, because the broker couldn't carry out a StopReplica
     /// request from the controller.</summary>
     public bool NeedsRestart { get; init; }
 
     public SimulatedBroker Obey(ControllerRequest request, ControllerFence fence)
     {
+        var ids = CommandsIn(request).Select(command => command.Key);
+        var stopped = request is StopReplica ? Stopped.Union(ids) : Stopped.Except(ids);
         if (request is not UpdateMetadata update)
-            return this with { Commands = Commands.SetItems(CommandsIn(request)) };
+            return this with { Commands = Commands.SetItems(CommandsIn(request)), Stopped = stopped };
 
         var cache = fence.ReplacesAll(Seen, update) ? Cache.Clear() : Cache;
         foreach (var order in update.Partitions)

@@ -47,6 +47,9 @@ internal sealed record SimulatedEnsemble
 
     public SimulatedEnsemble Ask(Effect request) => this with { Requests = Requests.Enqueue(request) };
 
+    public SimulatedEnsemble Deny() => (this with { Requests = Requests.Dequeue(out var request), PartlyRead = [] })
+        .Reply(new Denied(request is Write, "no permission"));
+
     public SimulatedEnsemble Deliver(out Input reply) => this with { Replies = Replies.Dequeue(out reply) };
 
     /// <summary>Carries out the client's oldest request. If the request reads several znodes, each call of this method
@@ -75,7 +78,7 @@ internal sealed record SimulatedEnsemble
 
     /// <summary>Simulates another ZooKeeper client, such as an admin tool, that deletes a znode. Does nothing if the
     /// znode doesn't exist.</summary>
-    public SimulatedEnsemble Remove(MetadataKey key) => Apply([Znodes.Remove(key)], out _);
+    public SimulatedEnsemble Remove(MetadataKey key) => Apply([new RemoveEntry(key)], out _);
 
     private SimulatedEnsemble Apply(ImmutableArray<MetadataOperation> operations, out Wrote result)
     {

@@ -2,39 +2,10 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>This part of the simulation tests configuration. It sends random requests that change the configuration of
-/// a topic or broker. It also checks the default values in <c>ControllerSettings</c>.</summary>
+/// <summary>Random requests that change the settings of a topic or a broker.</summary>
 public sealed partial class TopicRequestWorld
 {
-    private static readonly Requirement Defaults = new("CTRL", "the controller's settings have the specified defaults");
-    private static readonly Requirement Values = new("CTRL-TOPIC-6",
-        "a topic setting is accepted exactly if its name is known and its value is allowed");
-    private static readonly Requirement Changes = new("CTRL-CONFIG",
-        "a request changes exactly the settings that it should, or is refused as a whole");
-
     private TopicOverrides _overrides = TopicOverrides.None;
-
-    private void CheckDefaults()
-    {
-        var actual = new ControllerSettings(new(1));
-        var specified = actual with
-        {
-            DefaultPartitions = 1,
-            DefaultReplicationFactor = 1,
-            MinInsyncReplicas = 1,
-            UncleanLeaderElection = false,
-            DeleteTopics = true,
-            AutoLeaderRebalance = true,
-            LeaderImbalanceCheckMs = 300_000,
-            LeaderImbalancePercent = 10,
-            MaxPartitions = 10_000,
-            MaxReplicasPerBroker = int.MaxValue,
-            RetryMs = 50,
-            PartitionsPerWrite = 500,
-            PartitionsPerRequest = 1000,
-        };
-        Report(Defaults.Same(specified, actual));
-    }
 
     private void CheckSetting()
     {
@@ -42,32 +13,57 @@ public sealed partial class TopicRequestWorld
         foreach (var value in ValuesFor(name))
         {
             var refusal = TopicConfigs.Refuse(name, value);
-            var isAccepted = refusal is null;
-            Report(Values.Check(isAccepted == TopicSettingRules.Allows(name, value),
-                () => $"{name}={value} is {(isAccepted ? "accepted" : "refused")}"));
-            if (!isAccepted && value is not null && TopicSettingRules.Choices.TryGetValue(name, out var choices))
-                foreach (var choice in choices) CheckMentions(refusal, choice);
+            Require("CTRL-TOPIC-6", "a topic setting is accepted exactly if its name is known and its value is allowed",
+                refusal is null == TopicSettingRules.Allows(name, value),
+                    () => $"{name}={value}: {refusal ?? "accepted"}");
+            if (refusal is not null && value is not null && TopicSettingRules.Choices.TryGetValue(name,
+                out var choices))
+                Require("CTRL-TOPIC-6", "an error names the allowed values", choices.All(refusal.Contains),
+                    () => refusal);
         }
     }
 
     private void ChangeSettings()
     {
-        var (replacesAll, isOfBroker) = (Dice.OneIn(5), Dice.OneIn(5));
-        var changes = Random.Several(Dice.Below(3), AnyChange);
-        var defaultList = replacesAll || Dice.OneIn(2) ? null : "delete";
-        Note(() => $"{(replacesAll ? "replace" : "change")} the settings: {string.Join(", ", changes)}");
-
-        var values = (replacesAll ? _overrides.Values.Clear() : _overrides.Values).ToBuilder();
-        var error = TopicSettingRules.Change(values, changes, defaultList ?? "", isOfBroker ? BrokerAllows : null);
+        var (replacesAll, isOfBroker, changes) = (Dice.OneIn(5), Dice.OneIn(5),
+            Random.Several(Dice.Below(3), AnyChange));
+        var (old, defaultList) = (replacesAll ? TopicOverrides.None : _overrides, replacesAll || Dice.OneIn(2) ? null
+            : "delete");
         Func<string, string?, string?>? refuse = isOfBroker ? (n, v) => BrokerAllows(n, v) ? null : "forbidden" : null;
-        var outcome = replacesAll ? ConfigChanges.Replace(changes, refuse)
-            : ConfigChanges.Apply(_overrides, changes, defaultList is null ? null : _ => defaultList, refuse);
-        Report(Changes.Same(error, outcome.Error));
-        if (error != ErrorCode.None) return;
+        var (error, _, next) = replacesAll ? ConfigChanges.Replace(changes, refuse)
+            : ConfigChanges.Apply(old, changes, defaultList is null ? null : _ => defaultList, refuse);
+        Note(() => $"{old} with {string.Join(", ", changes)} gives {error}, {next}");
 
-        Report(Changes.SameItems(values, outcome.Settings.Values));
+        var wanted = old.Values.RemoveRange(changes.Select(change => change.Name)).SetItems(changes
+            .Where(c => c.Operation != ConfigOperation.Delete && c.Value is not null).Select(c =>
+                KeyValuePair.Create(c.Name, Wanted(c))));
+        var isForbidden = changes.Any(c => wanted.TryGetValue(c.Name, out var value)
+            && !(isOfBroker ? BrokerAllows(c.Name, value) : TopicSettingRules.Allows(c.Name, value)));
+        RequireReason("CTRL-CONFIG", error,
+            (isOfBroker ? ErrorCode.InvalidRequest : ErrorCode.InvalidConfig, isForbidden),
+            (ErrorCode.InvalidRequest, changes.DistinctBy(c => c.Name).Count() < changes.Length
+                || changes.Any(c => !Enum.IsDefined(c.Operation)
+                    || (c.Value is null && c.Operation != ConfigOperation.Delete))),
+            (ErrorCode.InvalidConfig, changes.Any(c => c.Operation is ConfigOperation.Append or ConfigOperation.Subtract
+                ? !TopicSettingRules.Lists.Contains(c.Name)
+                : !isOfBroker && !TopicSettingRules.Names.Contains(c.Name))),
+            (ErrorCode.InvalidConfig,
+                !isOfBroker && Number("min.compaction.lag.ms") > Number("max.compaction.lag.ms")));
+        if (error != ErrorCode.None) return;
+        Require("CTRL-CONFIG", "a request changes exactly the settings that it names",
+            wanted.Keys.SequenceEqual(next.Values.Keys)
+            && wanted.All(pair =>
+                TopicSettingRules.Items(pair.Value).SequenceEqual(TopicSettingRules.Items(next.Values[pair.Key]))
+                || (pair.Key, pair.Value[0], next.Values[pair.Key]) == ("retention.bytes", '-', "-1")));
         Reach(Altered, !changes.IsEmpty);
-        _overrides = outcome.Settings;
+        _overrides = next;
+
+        long? Number(string name) => long.TryParse(wanted.GetValueOrDefault(name), out var number) ? number : null;
+
+        string Wanted(ConfigChange change) => change.Operation == ConfigOperation.Set ? change.Value! : string.Join(',',
+            TopicSettingRules.Items($"{old.Values.GetValueOrDefault(change.Name) ?? defaultList},{change.Value}")
+                .Except(["", .. change.Operation == ConfigOperation.Subtract ? TopicSettingRules.Items(change.Value!)
+                    : []]));
     }
 
     /// <summary>Returns whether the simulation accepts the given value for a broker setting. The criterion is

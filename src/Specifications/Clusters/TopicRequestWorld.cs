@@ -1,22 +1,18 @@
 using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Reference.Specifications.Events;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Tests the validation of new topics, partitions and settings with random, often invalid requests.
-/// <see cref="TopicAdmission"/> and <see cref="TopicSettingRules"/> specify the expected results.</summary>
+/// <summary>Tests the validation and placement of new topics, partitions and settings with random, often invalid
+/// requests.</summary>
 public sealed partial class TopicRequestWorld : RandomWorld<TopicRequestWorld>, IWorld<TopicRequestWorld>
 {
+    private const int MaxZnodeBytes = 1_000_000;
+
     private const string Admitted = "partitions are admitted", Altered = "settings change",
         TooLarge = "an assignment is too large for a znode";
-
-    private static readonly Requirement Admission = new("CTRL-TOPIC",
-        "the controller accepts each valid request for partitions, and gives the right error for an invalid one");
-    private static readonly Requirement Placement = new("CTRL-SPREAD-1",
-        "new replicas go to the brokers that the client has chosen, or else to all live brokers in turn");
-    private static readonly Requirement Explanations = new("CTRL-TOPIC",
-        "an error message names the allowed values, or the limit and how much of it the request has already used");
 
     private static readonly ImmutableArray<RandomEvent<TopicRequestWorld>> Events =
     [
@@ -26,84 +22,115 @@ public sealed partial class TopicRequestWorld : RandomWorld<TopicRequestWorld>, 
         new("change settings", w => w.ChangeSettings()),
         new("!compare znodes", w => w.CompareZnodes()),
         new("!create a huge topic", w => w.CreateHugeTopic(), w => w._canTryHugeTopic),
+        new("spread a large topic", w => w.SpreadLargeTopic()),
     ];
 
-    private ControllerSettings _settings = null!;
+    /// <summary>A huge topic is slow, so a run tries at most one.</summary>
+    private bool _canTryHugeTopic;
 
-    /// <inheritdoc/>
     public static IReadOnlyList<string> Kinds { get; } = Events.Kinds();
 
-    /// <inheritdoc/>
     public static IReadOnlyList<string> Goals { get; } = [Admitted, Altered, TooLarge];
 
     private RandomTopics Random => new(Dice, oddValueRarity: 4);
 
-    /// <inheritdoc/>
-    protected override void Start()
-    {
-        CheckDefaults();
-        _canTryHugeTopic = Dice.OneIn(3);
-        _settings = RandomSettings.Of(new(1), Dice) with
-        {
-            MaxPartitions = Dice.AnyOf(3, 5, 9),
-            MaxReplicasPerBroker = int.MaxValue,
-        };
-        Note(() => $"{_settings}");
-    }
+    protected override void Start() => _canTryHugeTopic = Dice.OneIn(3);
 
-    /// <inheritdoc/>
     protected override void AddMoves(List<Move> moves) => Events.AddMoves(this, moves);
 
-    /// <inheritdoc/>
     protected override void Take(Move move) => Events.Take(this, move);
+
+    private TopicTerms AnyTerms()
+    {
+        var most = Dice.AnyOf(3, 5, 9);
+        var settings = Random.ControllerSettings(new(1)) with { MaxPartitions = most, FoldersIgnoreCase = false };
+        var terms = new TopicTerms(settings, RandomTopics.Brokers.RemoveAll(_ => Dice.OneIn(5)), [Random.Name()],
+            Dice.OneIn(2) ? 0 : Dice.Below(most + 1));
+        Note(() => $"brokers [{string.Join(',', terms.Live)}], topic {terms.Names[0]}, {terms}");
+        return terms;
+    }
 
     private void Create()
     {
-        var topic = Random.Topic(Random.Name());
-        var (other, live, earlier) = (Random.Name(), LiveBrokers(), EarlierPartitions());
-        Note(() => $"the topic {other} exists; create {topic} on {new TopicAssignment([.. topic.Assignment.Values])}");
-        var admission = new TopicAdmission(_settings, live) { Names = [other], Admitted = earlier };
-        var error = admission.Create(topic, out var assignment);
-        if (IsAdmitted(topic.Name, error, TopicRules.Refuse(topic, [other], live, _settings, earlier)))
-            Report(Placement.Same($"{assignment}", $"{TopicRules.AssignmentOf(topic, live, _settings)}"));
+        var (terms, topic) = (AnyTerms(), Random.Topic(Random.Name()));
+        Note(() => $"create {topic} on {new TopicAssignment([.. topic.Assignment.Values])}");
+        if (IsAdmitted(topic.Name, TopicRules.Refuse(topic, terms.Names, terms.Live, terms.Settings,
+            (int)terms.Earlier), terms.FaultsOf(topic)))
+            CheckPlacement(terms.IsPlaced(topic, [],
+                TopicRules.AssignmentOf(topic, terms.Live, terms.Settings).Partitions, 1));
     }
 
     private void Grow()
     {
-        var (size, live, earlier) = (Dice.AnyOf(0, 1, 2, 2, 3, 3), LiveBrokers(), EarlierPartitions());
+        var (terms, size) = (AnyTerms(), Dice.AnyOf(0, 1, 2, 2, 3, 3));
         var old = new TopicAssignment(Random.Several(Dice.Below(5), () => Random.Replicas(size)));
-        var growth = Random.Growth("t", old);
+        var (growth, topic) =
+            (Random.Growth("t", old), new TopicView(old, Version: 0, TopicOverrides.None, Deleting: false));
         Note(() => $"the topic has the partitions {old}; extend {growth} on {new TopicAssignment(growth.Assignment)}");
-        var error = new TopicAdmission(_settings, live) { Admitted = earlier }.Grow(growth, old, out var grown);
-        var topic = new TopicView(old, Version: 0, TopicOverrides.None, Deleting: false);
-        var refusal = TopicRules.Refuse(growth, topic, live, _settings, earlier);
-        var errorIfAlone = new TopicAdmission(_settings, live).Grow(growth, old, out _);
-        if (error != errorIfAlone) CheckMentions(refusal?.Message, $"{_settings.MaxPartitions}", $"{earlier}");
-        if (IsAdmitted(growth.Name, error, refusal))
-            Report(Placement.Same($"{grown}", $"{TopicRules.AssignmentOf(growth, old, live)}"));
+        if (IsAdmitted("t", TopicRules.Refuse(growth, topic, terms.Live, terms.Settings, (int)terms.Earlier),
+            terms.FaultsOf(growth, old.Partitions)))
+            CheckPlacement(terms.IsPlaced(growth, old.Partitions,
+                TopicRules.AssignmentOf(growth, old, terms.Live).Partitions, 1));
     }
 
-    private bool IsAdmitted(string topic, ErrorCode specified, TopicResult? refusal)
+    /// <summary>A topic with many partitions, of which some are added later, must load all brokers alike.</summary>
+    private void SpreadLargeTopic()
     {
-        Report(Admission.Same((topic, specified), (refusal?.Topic ?? topic, refusal?.Error ?? ErrorCode.None)));
+        ImmutableArray<BrokerId> live = [.. Enumerable.Range(0, 2 + Dice.Below(5)).Select(id => new BrokerId(id))];
+        var (racks, size, spread) = (1 + Dice.Below(3), 1 + Dice.Below(live.Length),
+            new Spread(Dice.Below(99), Dice.Below(99)));
+        var (count, byRack) = (live.Length * (live.Length - 1),
+            new RackPlacement(live.Select(id => (id, RandomTopics.RackOf(id, racks)))));
+        var all = racks == 1 ? ReplicaPlacement.Of(live, count, size, spread) : byRack.Of(count, size, spread);
+        var few = all[..(1 + Dice.Below(count - 1))];
+        var grown = few.AddRange(racks == 1 ? ReplicaPlacement.OfAdded(live, few, count) : byRack.OfAdded(few, count));
+        Note(() => $"{racks} racks get {new TopicAssignment(all)}, or in two steps {new TopicAssignment(grown)}");
+        var (terms, topic) = (new TopicTerms(new(live[0]), live, [], 0),
+            new NewTopic("t", count, size, NewTopic.NoAssignment, NewTopic.NoSettings, spread));
+        CheckPlacement(byRack.HasSeveralRacks == racks > 1 && terms.IsPlaced(topic, [], all, racks)
+            && terms.IsPlaced(topic, [], grown, racks));
+        Require("CTRL-SPREAD-1",
+            "without racks, the random numbers choose the first leader, and each broker backs up every other",
+            racks > 1 || (all[0][0] == live[spread.Start % live.Length]
+                && (size == 1 || all.DistinctBy(row => (row[0], row[1])).Count() == count)));
+    }
+
+    private bool IsAdmitted(string topic, TopicResult? refusal, ImmutableHashSet<ErrorCode> faults)
+    {
+        RequireReason("CTRL-TOPIC", refusal?.Error ?? ErrorCode.None, [.. faults.Select(fault => (fault, true))]);
+        Require("CTRL-TOPIC", "a refusal names its topic and says why",
+            refusal is null || (refusal.Topic == topic && refusal.Message != topic));
         Reach(Admitted, refusal is null);
         return refusal is null && Broken is null;
     }
 
-    private void CheckMentions(string? message, params string[] facts) => Report(Explanations.Check(
-        message is not null && facts.All(message.Contains), () => $"'{message}' must name {string.Join(", ", facts)}"));
+    private void CheckPlacement(bool isPlaced) => Require("CTRL-SPREAD",
+        "new replicas are where the client wants them, or else spread over live brokers and racks", isPlaced);
 
-    private ImmutableArray<BrokerId> LiveBrokers()
+    /// <summary>Asks for an assignment whose text is within one byte of a znode's limit.</summary>
+    private void CreateHugeTopic()
     {
-        var live = RandomTopics.Brokers.RemoveAll(_ => Dice.OneIn(5));
-        Note(() => $"the live brokers are [{string.Join(',', live)}]");
-        return live;
+        var (bytes, wide) = ((int)Dice.Near(MaxZnodeBytes),
+            Random.Several(100, () => new BrokerId(Dice.AnyOf(999_999_999, 1_000_000_000))));
+        var (rest, wideBytes, rows) = (bytes, string.Join(',', wide).Length, new List<ImmutableArray<BrokerId>>());
+        for (; rest > 2 * wideBytes; rows.Add(wide)) rest -= FrameBytes() + wideBytes;
+        rest -= FrameBytes();
+        rows.Add([new(rest % 2 == 0 ? 10 : 1), .. Enumerable.Repeat(new BrokerId(1), (rest - 1) / 2)]);
+        Note(() => $"create a topic whose list of replicas takes {bytes} bytes");
+        Reach(TooLarge, !IsAdmitted("t", TopicRules.RefuseSize("t", new([.. rows])),
+            bytes > MaxZnodeBytes ? [ErrorCode.InvalidPartitions] : []));
+        _canTryHugeTopic = false;
+
+        int FrameBytes() => $"\"{rows.Count}\":[],".Length;
     }
 
-    private int EarlierPartitions()
+    private void CompareZnodes()
     {
-        var count = Dice.OneIn(2) ? 0 : Dice.Below(_settings.MaxPartitions + 1);
-        Note(() => $"the request has already created {count} partitions for other topics");
-        return count;
+        var keys = Random.Several(8, () => new MetadataKey(Dice.AnyOf(MetadataKind.Topic, MetadataKind.Partition),
+            Dice.AnyIn(RandomTopics.Names), Dice.Below(3)));
+        Require("CTRL-STORE", "znodes are sorted by their kind, topic and number",
+            new SortedSet<MetadataKey>(keys).SequenceEqual(
+            keys.Distinct().OrderBy(k => k.Kind).ThenBy(k => k.Name, StringComparer.Ordinal).ThenBy(k => k.Number)),
+                () => string.Join(' ', keys));
     }
 }

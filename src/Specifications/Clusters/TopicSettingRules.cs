@@ -1,8 +1,6 @@
-using Reference.Replication.Controllers;
-
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Specifies the settings of a topic, and how clients change them (CTRL-TOPIC-6, CTRL-CONFIG).</summary>
+/// <summary>The values that Kafka allows for each setting of a topic (CTRL-TOPIC-6).</summary>
 internal static class TopicSettingRules
 {
     public const string MinInSync = "min.insync.replicas";
@@ -74,39 +72,5 @@ internal static class TopicSettingRules
         return Lists.Contains(name) && (value == "*" || Items(value).All(item => item == "" || item.Contains(':')));
     }
 
-    /// <summary>Applies changes to a dictionary of settings. Stops at the first invalid change, and returns an error
-    /// code for it.</summary>
-    /// <param name="allows">Checks a setting of a broker. For a topic's settings, this function is null.</param>
-    public static ErrorCode Change(IDictionary<string, string> values, IReadOnlyList<ConfigChange> changes,
-        string defaultList, Func<string, string?, bool>? allows)
-    {
-        if (changes.DistinctBy(change => change.Name).Count() < changes.Count) return ErrorCode.InvalidRequest;
-        foreach (var change in changes)
-        {
-            var name = change.Name;
-            if (allows is null && !Names.Contains(name)) return ErrorCode.InvalidConfig;
-            var value = ValueAfter(change, values.Remove(name, out var old) ? old : defaultList);
-            if (change.Operation == ConfigOperation.Delete) continue;
-            if (change.Value is null || !Enum.IsDefined(change.Operation)) return ErrorCode.InvalidRequest;
-            if (value is null || (allows is null && !Allows(name, value))) return ErrorCode.InvalidConfig;
-            if (allows?.Invoke(name, value) == false) return ErrorCode.InvalidRequest;
-            values[name] = allows is null ? string.Join(',', Items(value)) : value;
-            if (allows is null && name == "retention.bytes" && value[0] == '-') values[name] = "-1";
-        }
-        var isConflict = allows is null && Number("min.compaction.lag.ms") > Number("max.compaction.lag.ms");
-        return isConflict ? ErrorCode.InvalidConfig : ErrorCode.None;
-
-        long? Number(string name) =>
-            values.TryGetValue(name, out var text) && long.TryParse(text, out var n) ? n : null;
-    }
-
-    private static string? ValueAfter(ConfigChange change, string old)
-    {
-        if (change.Value is null || change.Operation == ConfigOperation.Set) return change.Value;
-        if (!Lists.Contains(change.Name) || !Enum.IsDefined(change.Operation)) return null;
-        var removed = change.Operation == ConfigOperation.Subtract ? Items(change.Value) : [];
-        return string.Join(',', Items($"{old},{change.Value}").Except(["", .. removed]));
-    }
-
-    private static string[] Items(string list) => list.Split(',', StringSplitOptions.TrimEntries);
+    public static string[] Items(string list) => list.Split(',', StringSplitOptions.TrimEntries);
 }

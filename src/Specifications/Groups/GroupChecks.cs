@@ -7,7 +7,7 @@ using Reference.Worlds.Catalog;
 
 namespace Reference.Specifications.Groups;
 
-/// <summary>Lists the simulations that compare consumer groups with a specification.</summary>
+/// <summary>Lists the simulations that give the coordinator and the members of groups hostile inputs.</summary>
 public static class GroupChecks
 {
     public static ImmutableArray<WorldEntry> All { get; } =

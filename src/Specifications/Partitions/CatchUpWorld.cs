@@ -79,13 +79,13 @@ internal sealed class CatchUpWorld(Replica replica) : RandomWorld<CatchUpWorld>,
 
     private void Boot(ReplicaDisk disk)
     {
-        Note(() => $"the follower starts with {Reports.Describe(disk)}");
+        Note(() => $"the follower starts with {disk}");
         _follower = new(replica.Recover(disk.Read(), new(MinInSync: 1), cleanly: true), disk);
         AnnounceLeader();
     }
 
     private void AnnounceLeader() => Give(new LeaderAndIsrReceived(
-        new(LeaderId, _leader.Epoch, [LeaderId], [], ControllerEpoch: 1, Version: 0), [ReplicaModel.Me, LeaderId], 0));
+        new(LeaderId, _leader.Epoch, [LeaderId], [], ControllerEpoch: 1, Version: 0), [ReplicaHost.Me, LeaderId], 0));
 
     private void CatchUp()
     {
@@ -120,7 +120,8 @@ internal sealed class CatchUpWorld(Replica replica) : RandomWorld<CatchUpWorld>,
     private void Give(ReplicaInput input)
     {
         var step = replica.Take(_follower.State, input);
-        Note(() => $"{input}; effects: {Reports.Describe(step.Effects)}");
+        Note(() => $"{input}; effects: {string.Join(", ", step.Effects)}");
+        Pin(input, step.Effects);
         _follower = _follower with { State = step.State };
         foreach (var effect in step.Effects) _follower = _follower.Run(effect, input);
 

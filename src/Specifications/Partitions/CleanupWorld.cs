@@ -16,8 +16,6 @@ internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWo
         TombstoneRemoved = "a tombstone is removed";
 
     private static readonly Requirement
-        RetentionIsSpecified = new("LOG-RETAIN-1", "after retention, the log starts after all expired segments"),
-        CompactionIsDue = new("LOG-COMPACT-1", "compaction rewrites the specified number of segments"),
         TombstonesExpire = new("LOG-COMPACT-3", "a tombstone stays for delete.retention.ms after its first compaction"),
         LatestValuesStay = new("LOG-COMPACT", "compaction removes exactly the replaced records and old tombstones"),
         LowestStartCounts = new("REPL-READ-4", "DeleteRecords reports the lowest log start in the ISR"),
@@ -58,31 +56,45 @@ internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWo
             end += 1 + Dice.Below(2);
             segments.Add(new(end, Bytes: 1 + Dice.Below(3), MaxTimestampMs: Dice.Below(Small)));
         }
-        if (segments.Count == 0 || Dice.OneIn(3)) segments.Add(new(end + Dice.Below(2), Bytes: 0, Absent.Number));
+        if (segments.Count == 0 || Dice.OneIn(3)) segments.Add(new(end + Dice.Below(2), Bytes: 0, -1));
         Note(() => string.Join(", ", segments));
         return [.. segments];
     }
 
     private void Retain(ImmutableArray<SegmentShape> segments, long committed, long nowMs)
     {
-        var (settings, start) = (new RetentionSettings(AnyLimit(), AnyLimit()), Dice.Below(3));
-        Note(() => $"the log starts at {start}; {settings}");
-        var expired = new CleanupModel(segments, committed, nowMs).Expired(settings);
-        var specified = expired.Select(segment => segment.EndOffset).Append(start).Max();
-        Report(RetentionIsSpecified.Same(specified, Retention.StartAfter(segments, start, settings, nowMs, committed)));
-        Reach(Deleted, specified > start);
+        var (settings, start) = (new RetentionSettings(AnyLimit(), AnyLimit()),
+            Dice.Below((int)segments[0].EndOffset + 1) / 2);
+        var after = Retention.StartAfter(segments, start, settings, nowMs, committed);
+        Note(() => $"with {settings}, the log's start moves from {start} to {after}");
+        var gone = segments.Count(segment => segment.Bytes > 0 && segment.EndOffset <= after);
+        Require("LOG-RETAIN-1", "retention deletes whole segments that are committed, and too old or too many",
+            after == (gone == 0 ? start : segments[gone - 1].EndOffset) && Enumerable.Range(0, gone).All(MayGo));
+        Require("LOG-RETAIN-1", "the oldest segment that stays has a reason to",
+            gone == segments.Length || !MayGo(gone));
+        Reach(Deleted, gone > 0);
+
+        bool MayGo(int at) => segments[at].Bytes > 0 && segments[at].EndOffset <= committed
+            && ((settings.Ms >= 0 && nowMs - segments[at].MaxTimestampMs > settings.Ms)
+                || (settings.Bytes >= 0 && segments.Skip(at + 1).Sum(segment => segment.Bytes) >= settings.Bytes));
     }
 
-    private long AnyLimit() => Dice.OneIn(3) ? Absent.Number : Dice.Below(Small);
+    private long AnyLimit() => Dice.OneIn(3) ? -1 : Dice.Below(Small);
 
     private void ChooseSegments(ImmutableArray<SegmentShape> segments, long committed, long nowMs)
     {
         var settings = new CompactionSettings(Dice.AnyOf(0, 0.25, 0.5, 0.75, 1), Dice.Below(3), Dice.Below(Small));
         var dirtyFrom = Dice.Below(Small);
-        Note(() => $"the log is compacted below {dirtyFrom}; {settings}");
-        var specified = new CleanupModel(segments, committed, nowMs).Compactable(settings, dirtyFrom);
-        Report(CompactionIsDue.Same(specified, Compaction.Cleanable(segments, dirtyFrom, settings, nowMs, committed)));
-        Reach(Compacted, specified > 0);
+        var count = Compaction.Cleanable(segments, dirtyFrom, settings, nowMs, committed);
+        Note(() => $"the log is compacted below {dirtyFrom}; with {settings}, compaction takes {count} segments");
+        var ready = segments.SkipLast(1).TakeWhile(segment => segment.EndOffset <= committed
+            && (segment.EndOffset <= dirtyFrom
+            || Math.Max(0, nowMs - segment.MaxTimestampMs) >= settings.MinLagMs)).ToList();
+        var dirty = ready.Where(segment => segment.EndOffset > dirtyFrom).Sum(segment => segment.Bytes);
+        Require("LOG-COMPACT-1",
+            "compaction takes the closed, committed and old segments, once enough of them is dirty",
+            count == (dirty > 0 && dirty >= settings.MinDirtyRatio * ready.Sum(s => s.Bytes) ? ready.Count : 0));
+        Reach(Compacted, count > 0);
     }
 
     private void CompactRecords(long nowMs)
@@ -98,7 +110,7 @@ internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWo
             var isTombstone = key is not null && Dice.OneIn(2);
             var isReplaced = key is not null && keys.Skip(offset + 1).Contains(key);
             var hasExpired = isTombstone && WasCompactedLongAgo(offset);
-            var latest = key is null ? Absent.Number : keys.LastIndexOf(key);
+            var latest = key is null ? -1 : keys.LastIndexOf(key);
             var isKept = Compaction.Keeps(offset, latest, isTombstone, tombstonesBelow);
             Report(LatestValuesStay.Check(isKept != (isReplaced || hasExpired),
                 () => $"the {(isTombstone ? "tombstone" : "value")} at {offset} is {(isKept ? "kept" : "removed")}"));
@@ -113,12 +125,12 @@ internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWo
     private void FindWatermarks()
     {
         BrokerId[] followers = [new(0), new(2), new(3)];
-        var (leader, inSync, own) = (ReplicaModel.Me, Dice.SomeOf(followers), Dice.Below(Small));
+        var (leader, inSync, own) = (ReplicaHost.Me, Dice.SomeOf(followers), Dice.Below(Small));
         var reported = Dice.SomeOf(followers).ToDictionary(broker => broker, _ => (long)Dice.Below(Small));
         Note(() => $"the leader has the offset {own}; followers in sync: {string.Join(',', inSync)}; "
             + $"reported offsets: {string.Join(' ', reported)}");
         var specified = inSync.All(reported.ContainsKey) ? inSync.Select(b => reported[b]).Append(own).Min()
-            : Absent.Number;
+            : -1;
 
         BrokerSet isr = [leader, .. inSync];
         var known = reported.Select(report => new Follower(report.Key, default, report.Value, 0, 0, 0));

@@ -3,9 +3,7 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>The test's model of what a leader should know about one follower. It lists the follower's fetch requests
-/// that the leader has accepted in the current leader epoch.</summary>
-/// <param name="Broker">The follower's broker.</param>
+/// <summary>The fetches of one follower that a leader has accepted in its epoch.</summary>
 /// <param name="InIsrAtMs">The time at which the leader first heard of the follower, or null if the follower wasn't
 /// in the ISR at that time.</param>
 /// <param name="Fetches">Each fetch, with the end of the leader's log at the time of the fetch.</param>
@@ -13,10 +11,10 @@ internal sealed record FollowerModel(BrokerId Broker, long? InIsrAtMs,
     ImmutableArray<(FetchReceived Request, long LeaderEnd)> Fetches)
 {
     /// <summary>The end of the follower's log, or −1 before the follower's first fetch.</summary>
-    public long End => Fetches.IsEmpty ? Absent.Number : Fetches[^1].Request.Offset;
+    public long End => Fetches.IsEmpty ? -1 : Fetches[^1].Request.Offset;
 
     /// <summary>The broker epoch in the follower's last fetch, or 0 before the first fetch.</summary>
-    public BrokerEpoch Registration => Fetches.IsEmpty ? new(0) : Fetches[^1].Request.BrokerEpoch;
+    public long Epoch => Fetches.IsEmpty ? 0 : Fetches[^1].Request.BrokerEpoch.Value;
 
     /// <summary>Returns whether the follower was caught up at any moment from the given time onwards
     /// (REPL-ISR-4).</summary>

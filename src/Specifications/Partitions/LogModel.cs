@@ -38,6 +38,6 @@ internal sealed record LogModel(long Start, ImmutableArray<LeaderEpoch> Records,
     public long EndOf(LeaderEpoch epoch) => Start + Records.Count(record => record <= epoch);
 
     /// <summary>Returns the response to a follower that asks where a leader epoch ends (REPL-EPOCH-2).</summary>
-    public EpochEnd AnswerFor(LeaderEpoch asked) => asked == LeaderEpoch.None || asked > LastEpoch ? Absent.EpochEnd
+    public EpochEnd AnswerFor(LeaderEpoch asked) => asked == LeaderEpoch.None || asked > LastEpoch ? EpochEnd.Undefined
         : new(History().Select(entry => entry.Epoch).LastOrDefault(epoch => epoch <= asked, asked), EndOf(asked));
 }

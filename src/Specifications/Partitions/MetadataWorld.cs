@@ -27,7 +27,7 @@ internal sealed class MetadataWorld : RandomWorld<MetadataWorld>, IWorld<Metadat
 
     public static IReadOnlyList<string> Goals { get; } = [FullSet, DamagedFile];
 
-    protected override void Start() => Report(IdsAreNumbers.SameItems([Absent.Number, Absent.Number, Absent.Number, 0],
+    protected override void Start() => Report(IdsAreNumbers.SameItems([-1, -1, -1, 0],
         [BrokerId.None.Value, BrokerEpoch.Unknown.Value, LeaderEpoch.None.Value, LeaderEpoch.First.Value]));
 
     protected override void AddMoves(List<Move> moves)

@@ -1,91 +1,87 @@
-using Reference.Checking;
+using Reference.Replication;
 using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Simulates the broker that hosts the replica under test, including the broker's timers, flushes and
-/// restarts.</summary>
+/// <summary>The broker that hosts the replica, with its files, timers and restarts.</summary>
 internal sealed partial class OneReplicaWorld
 {
-    private void Give(ReplicaInput input)
-    {
-        var before = _host.State;
-        _model = _model.After(input, _host.Disk);
-        var step = Run(input, int.MaxValue);
-        if (input is LogStartMoved && step.Ignored is null) CarryOut(new MoveLogStart(step.State.Log.Start), input);
-        CheckStep(before, input, step);
-        CheckState();
-        if (Broken is null && step.Effects is [ReadProducers read])
-            Give(new ProducersRead(replica.ProducersIn(_host.Disk.Idempotent), read.Waiting));
-    }
-
-    /// <summary>Passes an input to the replica, and carries out at most the given number of effects.</summary>
     private Step<ReplicaState, ReplicaEffect> Run(ReplicaInput input, int maxEffects)
     {
         Note(() => $"at {_nowMs} ms, the replica gets {input}");
         var step = replica.Take(_host.State, input);
+        Pin(input, step.Effects);
         _host = _host with { State = step.State };
-        foreach (var effect in step.Effects.Take(maxEffects)) CarryOut(effect, input);
+        foreach (var effect in step.Effects.Take(maxEffects))
+        {
+            Note(() => $"effect: {effect}");
+            Require("REPL", "the broker can carry out each effect with its current files", Disk.Allows(effect),
+                () => $"'{effect}' is impossible with {Disk}");
+            foreach (var goal in EffectGoals) Reach(goal.Name, goal.Reached(effect));
+            _host = _host.Run(effect, input);
+        }
         return step;
-    }
-
-    private void CarryOut(ReplicaEffect effect, ReplicaInput input)
-    {
-        Note(() => $"effect: {Reports.Describe([effect])}");
-        Report(EffectsFitTheFiles.Check(_host.Disk.Allows(effect),
-            () => $"'{effect}' is impossible with {Reports.Describe(_host.Disk)}"));
-        if (GoalOf(effect) is { } goal) Reach(goal);
-        _host = _host.Run(effect, input);
     }
 
     private void Fire(ReplicaAlarm timer)
     {
         _host = _host with { Timers = _host.Timers.Remove(timer) };
+        if (timer == ReplicaAlarm.LagCheck && Dice.OneIn(2)) _nowMs += Dice.Below((int)ReplicaHost.MaxLagMs + 1);
         Give(new AlarmFired(timer, _nowMs));
     }
 
-    /// <summary>Simulates the start or the end of a log flush. If a flush is in progress, it ends. Otherwise a new
-    /// flush starts, even if the replica hasn't asked for one. A real broker also flushes on its own when a segment is
-    /// full.</summary>
+    /// <summary>Begins or ends a flush. A broker also flushes unasked, when a segment is full.</summary>
     private void ContinueFlush()
     {
-        if (_host.FlushingTo is not { } offset)
-        {
-            Note(() => "a flush begins");
-            _host = _host with { WantsFlush = false, FlushingTo = _host.Disk.End };
-            return;
-        }
-        _host = _host with { FlushingTo = null, Disk = _host.Disk with { Flushed = offset } };
-        Give(new Flushed(offset));
+        var end = _host.FlushingTo;
+        Note(() => end is null ? "a flush begins" : "the flush ends");
+        _host = end is null ? _host with { WantsFlush = false, FlushingTo = Disk.End }
+            : _host with { FlushingTo = null, Disk = Disk with { Flushed = end.Value } };
+        if (end is not null) Give(new Flushed(end.Value));
     }
 
-    /// <summary>Passes an input to the replica, carries out at most two of the effects that the replica returns, and
-    /// then crashes the broker.</summary>
     private void FailDuring(ReplicaInput input)
     {
         Run(input, maxEffects: Dice.Below(3));
         Note(() => "a write fails, so the broker crashes");
-        Boot(_host.Disk, wasShutDown: false, _model.IsIncomplete);
+        Boot(Disk, wasShutDown: false);
     }
 
     private void Restart()
     {
-        var (disk, losesPower) = (_host.Disk, Dice.OneIn(3));
-        var safe = Math.Max(disk.Start, disk.Flushed);
-        Note(() => losesPower ? "the power fails" : "the broker shuts down");
-        Boot(losesPower ? disk.LoseFrom(safe + Dice.Below((int)(disk.End - safe) + 1)) : disk,
-            wasShutDown: !losesPower, isIncomplete: _model.IsIncomplete || Dice.OneIn(6));
+        var (safe, losesPower) = (Math.Max(Disk.Start, Disk.Flushed), Dice.OneIn(3));
+        var isIncomplete = _isIncomplete |= Dice.OneIn(6);
+        Note(() => (losesPower ? "the power fails" : "the broker shuts down") + (isIncomplete ? ", with a hole" : ""));
+        Boot(losesPower ? Disk.LoseFrom(safe + Dice.Below((int)(Disk.End - safe) + 1)) : Disk, !losesPower);
     }
 
-    private void Boot(ReplicaDisk disk, bool wasShutDown, bool isIncomplete)
+    private void Boot(ReplicaDisk disk, bool wasShutDown)
     {
-        var settings = ReplicaInputs.Settings(Dice);
-        Note(() => $"broker {ReplicaModel.Me} starts with {Reports.Describe(disk)}; {settings}");
-        if (isIncomplete) Note(() => "the broker finds that its disk has lost records");
-        _host = new(replica.Recover(disk.Read(), settings, wasShutDown, isIncomplete), disk);
-        _model = new(disk, settings, wasShutDown, isIncomplete);
-        Report(StateIsSpecified.Same("broker id", ReplicaModel.Me, replica.Me));
-        Report(StateIsSpecified.Same("replica.lag.time.max.ms", ReplicaModel.MaxLagMs, replica.LagTimeMaxMs));
-        CheckState();
+        var settings = _settings = AnySettings();
+        Note(() => $"broker {Me} starts with {disk}; {settings}");
+        _host = new(replica.Recover(disk.Read(), settings, wasShutDown, _isIncomplete), disk);
+        // The fence keeps the commands that a restarted replica can't tell to be stale from reaching it.
+        _stored = _stored.RemoveAll(state => disk.LastEpoch <= state.LeaderEpoch && state.LeaderEpoch < _epoch);
+        (_epoch, _known, _mayLackRecords, _waiting) = (disk.LastEpoch, null, _isIncomplete || !wasShutDown, []);
+        EndRole();
+        Require("REPL-HW-5", "a replica starts from its stored high watermark", Committed == disk.Committed);
+        CheckFiles(null);
+    }
+
+    private ReplicaSettings AnySettings() =>
+        new(Dice.AnyOf(1, 1, 2, 2, 3), Dice.OneIn(3) ? AcknowledgementPoint.Flushed : AcknowledgementPoint.Appended);
+
+    private void CheckFiles(ReplicaInput? input)
+    {
+        var log = _host.State.Log;
+        RequireAll(ReplicaInvariants.OfState, _host.State);
+        Require("REPL-INV-18", "a replica's offsets and leader epochs are those of its files",
+            (log.Start, log.End, log.Flushed) == (Disk.Start, Disk.End, Disk.Flushed)
+            && log.Epochs.TruncateTo(log.End).Entries.SequenceEqual(Disk.EpochsBelow(Disk.End)),
+            () => $"the replica has {log}, and its files have {Disk}");
+        Require("REPL-LEAD-1", "a leader's epoch is on disk", !Leads || Disk.LastEpoch == _epoch);
+        Require("REPL-HW-5", "the high watermark is stored regularly, and never a higher one",
+            (!Leads && !Follows || _host.Timers.Contains(ReplicaAlarm.Checkpoint)) && (input
+                is not AlarmFired { Alarm: ReplicaAlarm.Checkpoint } || Disk.Committed == Committed));
     }
 }

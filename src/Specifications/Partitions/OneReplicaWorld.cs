@@ -1,92 +1,151 @@
 using Reference.Checking;
+using Reference.Replication;
 using Reference.Replication.Replicas;
+using Reference.Specifications.Events;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Feeds random inputs of every kind to the production code of one replica, and compares each step with
-/// <see cref="ReplicaModel"/>.</summary>
+/// <summary>Gives one replica inputs of every kind, valid, stale and forged. The properties speak of what its
+/// controller, its clients and the other replicas have told it, and of what they get back.</summary>
 internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<OneReplicaWorld>, IWorld<OneReplicaWorld>
 {
-    private ReplicaHost _host = null!;
-    private ReplicaModel _model = null!;
-    private long _nowMs, _lastToken;
-
-    private enum Event
-    {
-        Start, GetRole, Produce, Fetch, StoreResponds, LeaderResponds, Flush, Timer,
-        Election, Update, Stop, Configure, Timeout, Delete, Stray, Restart, FailedWrite,
-    }
-
-    public static IReadOnlyList<string> Kinds { get; } =
+    private static readonly ImmutableArray<RandomEvent<OneReplicaWorld>> Events =
     [
-        "start", "get a role", "produce", "fetch", "store responds", "leader responds", "flush", "timer",
-        "!election", "!update", "!stop", "!change settings", "!produce timeout", "!delete records", "!stray message",
-        "!restart", "!failed write",
+        new("get a role", w => w.Give(w.Dice.OneIn(3) ? w.Update() : w.Election()), w => !w.Leads && !w.Follows),
+        new("produce", w => w.Give(w.Produce()), w => w.Leads),
+        new("fetch", w => w.Give(w.AnyFetch()), w => w.Leads),
+        new("store responds", w => w.ServeStoreRequest(), w => w._storeRequest is not null),
+        new("leader responds", w => w.Give(w.LeadersResponse(w._asked is null)), w => w._host.Request is not null),
+        new("flush", w => w.ContinueFlush(), w => w._host.WantsFlush || w.Disk.Flushed < w.Disk.End),
+        new("timer", w => w.Fire(w.Dice.AnyIn(w._host.Timers)), w => !w._host.Timers.IsEmpty),
+        new("!election", w => w.Give(w.Election())),
+        new("!update", w => w.Give(w.Update())),
+        new("!stop", w => w.Give(new StopReplicaReceived(w.AnyEpoch(), Delete: w.Dice.OneIn(4)))),
+        new("!change settings", w => w.Give(new SettingsChanged(w._settings = w.AnySettings()))),
+        new("!produce timeout", w => w.Give(new ProduceExpired(w._lastToken - w.Dice.Below(3)))),
+        new("!delete records", w => w.Give(new LogStartMoved(w.Offset())), w => w.Leads),
+        new("!stray message", w => w.GiveStrayMessage()),
+        new("!restart", w => w.Restart()),
+        new("!failed write", w => w.FailDuring(w.Leads ? w.Produce() : w.LeadersResponse(w._asked is null))),
     ];
 
-    private ReplicaInputs Inputs => new(Dice, _model, _nowMs);
+    private static readonly ImmutableArray<Reachable<ReplicaEffect>> EffectGoals =
+    [
+        new("records are committed", e => e is HighWatermarkAdvanced),
+        new("a producer times out", e => e is AnswerProduce { Error: ReplicaError.RequestTimedOut }),
+        new("a producer is fenced", e => e is AnswerProduce { Error: ReplicaError.InvalidProducerEpoch }),
+        new("a batch is out of order", e => e is AnswerProduce { Error: ReplicaError.OutOfOrderSequence }),
+        new("the ISR gets too small", e => e is AnswerProduce { Error: ReplicaError.NotEnoughReplicasAfterAppend }),
+        new("a forged fetch is refused", e => e is AnswerFetch { Error: ReplicaError.StaleBrokerEpoch }),
+        new("a follower joins the ISR", e => e is WriteIsr { Joiner.Value: >= 0 }),
+        new("a replica stays eligible", e => e is WriteIsr { Elr.IsEmpty: false }),
+        new("the leader reads the stored state", e => e is ReadState),
+        new("the replica refuses to lead", e => e is RefuseOrder { Error: ReplicaError.StorageError }),
+        new("the log is truncated", e => e is Truncate),
+        new("the log is replaced", e => e is TruncateFully),
+        new("old records are deleted", e => e is MoveLogStart),
+        new("the replica is deleted", e => e is DeleteLog),
+        new("the replica waits for a flush", e => e is Flush),
+        new("the high watermark is stored", e => e is CheckpointHighWatermark),
+    ];
+
+    private ReplicaHost _host = null!;
+    private ReplicaSettings _settings = null!;
+    private long _nowMs;
+
+    public static IReadOnlyList<string> Kinds { get; } = Events.Kinds();
+
+    public static IReadOnlyList<string> Goals { get; } = [LagEnds, .. EffectGoals.Select(goal => goal.Name)];
+
+    private static BrokerId Me => ReplicaHost.Me;
+
+    private ReplicaDisk Disk => _host.Disk;
+
+    /// <summary>The high watermark, as the replica reports it to readers.</summary>
+    private long Committed => replica.Inspectable(_host.State, LeaderEpoch.None, 0).HighWatermark;
+
+    /// <summary>The end of the records that count as stored under the topic's <c>flush.messages</c>.</summary>
+    private long Durable => _settings.Acknowledges == AcknowledgementPoint.Flushed ? Disk.Flushed : Disk.End;
 
     protected override void Start()
     {
         Note(() => Reports.Notation);
-        Boot(ReplicaDisk.EmptyAt(Dice.AnyOf(0, 0, 1, 5)), wasShutDown: true, isIncomplete: false);
+        Boot(ReplicaDisk.EmptyAt(Dice.AnyOf(0, 0, 1, 5)), wasShutDown: true);
     }
 
-    protected override void AddMoves(List<Move> moves)
-    {
-        for (var kind = 0; kind < Kinds.Count; kind++)
-            if (IsPossible((Event)kind)) moves.Add(new(kind, 0));
-    }
+    protected override void AddMoves(List<Move> moves) => Events.AddMoves(this, moves);
 
     protected override void Take(Move move)
     {
         _nowMs += Dice.Below(2);
-        switch ((Event)move.Kind)
+        Events.Take(this, move);
+    }
+
+    private void Give(ReplicaInput input)
+    {
+        var (before, isStale) = ((OneReplicaWorld)MemberwiseClone(), IsStale(input));
+        var step = Run(input, int.MaxValue);
+        if (step.Effects is [ReadProducers read])
         {
-            case Event.Flush: ContinueFlush(); break;
-            case Event.Timer: Fire(Dice.AnyIn(_host.Timers)); break;
-            case Event.Restart: Restart(); break;
-            case Event.FailedWrite: FailDuring(InputFor(_model.Leads ? Event.Produce : Event.LeaderResponds)); break;
-            case var other: Give(InputFor(other)); break;
+            _batches = Disk.Idempotent;
+            step = Run(new ProducersRead(replica.ProducersIn(_batches), read.Waiting), int.MaxValue);
         }
+        Require("REPL-FENCE", "a stale or forged message changes nothing",
+            !isStale || (step.State == before._host.State && step.Effects.All(IsRefusal)));
+        Require("REPL-TRUNC", "only a producer, a leader's response or a deletion changes a log",
+            (Disk.Start, Disk.End) == (before.Disk.Start, before.Disk.End) || input is ProduceReceived or FetchAnswered
+                or EpochEndAnswered or StopReplicaReceived { Delete: true } || _isIncomplete);
+        CheckCommand(input, step.Effects, isStale);
+        if (input is ProduceReceived request) CheckProduce(request, step, before.Disk.End);
+        if (input is FetchReceived fetch) CheckFetch(fetch, step.Effects);
+        if (input is LogStartMoved moved) CheckDeletion(moved, step.State.Log.Start);
+        if (!isStale) CheckLeadersResponse(input, step.Effects, before);
+        CheckCommits(input, step.Effects, before.Committed, isStale);
+        CheckResponses(input, step.Effects);
+        RequireAll(ReplicaInvariants.OfStep, (before._host.State, step.State));
+        CheckFiles(input);
+        CheckRequests(step.Effects);
+        CheckReads(Epoch(), Offset(), EpochInLog());
     }
 
-    private bool IsPossible(Event kind) => kind switch
+    private bool IsStale(ReplicaInput input) => input switch
     {
-        Event.Start => false,
-        Event.GetRole => !_model.Leads && !_model.Follows,
-        Event.Produce or Event.Fetch or Event.Delete => _model.Leads,
-        Event.StoreResponds => _model.StoreRequest is not null,
-        Event.LeaderResponds => _host.Request is not null,
-        Event.Flush => _host.WantsFlush || _host.Disk.Flushed < _host.Disk.End,
-        Event.Timer => !_host.Timers.IsEmpty,
-        _ => true,
+        LeaderAndIsrReceived i => i.State.LeaderEpoch < _epoch
+            || (_hasRole && i.State.LeaderEpoch == _epoch && i.State.Leader != _known!.Leader),
+        StopReplicaReceived i => i.LeaderEpoch != LeaderEpoch.None && i.LeaderEpoch < _epoch,
+        ProduceReceived => !Leads,
+        FetchReceived i => FaultsOf(i).Any(fault => fault.Applies) || IsFromBeforeRestart(i),
+        IsrWritten i => i.LeaderEpoch != _epoch || _storeRequest is not WriteIsr,
+        IsrWriteFailed i => i.LeaderEpoch != _epoch || _storeRequest is not WriteIsr,
+        StateRead i => i.LeaderEpoch != _epoch || _storeRequest is not ReadState || i.State?.LeaderEpoch != _epoch,
+        EpochEndAnswered i => !Follows || i.LeaderEpoch != _epoch || i.Asked != _asked,
+        FetchAnswered i => !Follows || i.LeaderEpoch != _epoch || _asked is not null || i.Offset != Disk.End,
+        LeaderUnreachable i => !Follows || i.LeaderEpoch != _epoch,
+        _ => false,
     };
 
-    private ReplicaInput InputFor(Event kind) => kind switch
-    {
-        Event.GetRole => Dice.OneIn(3) ? Inputs.Update() : Inputs.Election(),
-        Event.Produce => Inputs.Produce(++_lastToken, _host.Disk),
-        Event.Fetch => Inputs.Fetch(),
-        Event.StoreResponds => Inputs.StoreResponse(_model.StoreRequest),
-        Event.LeaderResponds => LeadersResponse(toFetch: _host.Request is Fetch),
-        Event.Election => Inputs.Election(),
-        Event.Update => Inputs.Update(),
-        Event.Stop => Inputs.Stop(),
-        Event.Configure => new SettingsChanged(ReplicaInputs.Settings(Dice)),
-        Event.Timeout => Inputs.Timeout(_lastToken),
-        Event.Delete => new LogStartMoved(Inputs.Offset()),
-        _ => StrayMessage(),
-    };
+    private static bool IsRefusal(ReplicaEffect effect) => effect is RefuseOrder
+        or AnswerProduce { Error: not ReplicaError.None } or AnswerFetch { Error: not ReplicaError.None };
 
-    /// <summary>Returns a random message regardless of the replica's role. For example, a follower may get a message
-    /// that is meant for a leader.</summary>
-    private ReplicaInput StrayMessage() => Dice.AnyOf(InputFor(Event.Produce), Inputs.Fetch(),
-        Inputs.StoreResponse(null), LeadersResponse(toFetch: false), LeadersResponse(toFetch: _host.HasFetched));
-
-    private ReplicaInput LeadersResponse(bool toFetch)
+    /// <summary>Sends a message whatever the replica's role is. A response of ZooKeeper is never a lie, though.
+    /// </summary>
+    private void GiveStrayMessage()
     {
-        if (Dice.OneIn(8)) return Inputs.NoResponse();
-        return toFetch ? Inputs.FetchResponse() : Inputs.EpochEndResponse();
+        var late = Dice.AnyOf<ReplicaInput>(
+            new IsrWritten(Epoch(), Latest.Version + 1), new IsrWriteFailed(Epoch()), new StateRead(Epoch(), Latest));
+        Give(Dice.OneIn(3) && IsStale(late) ? late
+            : Dice.AnyOf(Produce(), AnyFetch(), LeadersResponse(toFetch: false), LeadersResponse(toFetch: true)));
     }
+
+    private T Usually<T>(T usual, T rare) => Dice.OneIn(8) ? rare : usual;
+
+    private LeaderEpoch Epoch() => Usually(_epoch, AnyEpoch());
+
+    private LeaderEpoch AnyEpoch() => Dice.OneIn(4) ? LeaderEpoch.None : Near(_epoch);
+
+    private LeaderEpoch EpochInLog() => Near(Disk.Epochs.IsEmpty ? LeaderEpoch.None : Dice.AnyIn(Disk.Epochs).Epoch);
+
+    private LeaderEpoch Near(LeaderEpoch epoch) => new((int)Math.Max(-1, Dice.Near(epoch.Value)));
+
+    private long Offset() => Dice.Near(Dice.AnyOf(Disk.Start, Committed, _endAtElection, Disk.End));
 }

@@ -4,7 +4,7 @@ using Reference.Worlds.Catalog;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Lists the simulations that compare partition replicas with a specification.</summary>
+/// <summary>Lists the simulations that give partition replicas hostile inputs.</summary>
 public static class PartitionChecks
 {
     public static ImmutableArray<WorldEntry> All { get; } =
@@ -21,6 +21,6 @@ public static class PartitionChecks
 
     // The Replica subclasses that reproduce known bugs have no constructor with a ProducerRules parameter.
     private static Replica NewReplica(Rules rules) => rules.ClassOf(typeof(ProducerRules)) == typeof(ProducerRules)
-        ? rules.New<Replica>(ReplicaModel.Me, ReplicaModel.MaxLagMs)
-        : rules.New<Replica>(ReplicaModel.Me, ReplicaModel.MaxLagMs, rules.New<ProducerRules>());
+        ? rules.New<Replica>(ReplicaHost.Me, ReplicaHost.MaxLagMs)
+        : rules.New<Replica>(ReplicaHost.Me, ReplicaHost.MaxLagMs, rules.New<ProducerRules>());
 }

@@ -13,6 +13,11 @@ namespace Reference.Specifications.Partitions;
 internal sealed record ReplicaDisk(long Start, long End, long Flushed, long Checkpoint,
     ImmutableArray<EpochStart> Epochs, ImmutableArray<ProducerBatch> Idempotent)
 {
+    public LeaderEpoch LastEpoch => EpochAt(long.MaxValue);
+
+    /// <summary>The end of the records that the files show to be committed.</summary>
+    public long Committed => Math.Clamp(Checkpoint, Start, End);
+
     public static ReplicaDisk EmptyAt(long offset) => new(offset, offset, offset, 0, [], []);
 
     /// <summary>Returns the log state that a starting broker would read from this simulated disk.</summary>
@@ -70,6 +75,9 @@ internal sealed record ReplicaDisk(long Start, long End, long Flushed, long Chec
     public ImmutableArray<EpochStart> EpochsBelow(long offset) =>
         Epochs.RemoveAll(entry => entry.StartOffset >= offset);
 
-    private LeaderEpoch EpochAt(long offset) =>
+    public override string ToString() => Start == End ? $"an empty log at offset {Start}"
+        : $"the records {Start}..{End - 1} (epoch@offset: {string.Join(' ', Epochs)})";
+
+    public LeaderEpoch EpochAt(long offset) =>
         Epochs.LastOrDefault(entry => entry.StartOffset <= offset, new(LeaderEpoch.None, 0)).Epoch;
 }

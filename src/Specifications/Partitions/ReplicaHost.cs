@@ -1,3 +1,4 @@
+using Reference.Replication;
 using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
@@ -6,15 +7,17 @@ namespace Reference.Specifications.Partitions;
 /// disk, setting a timer or sending a fetch.</summary>
 internal sealed record ReplicaHost(ReplicaState State, ReplicaDisk Disk)
 {
+    /// <summary>The value of replica.lag.time.max.ms.</summary>
+    public const long MaxLagMs = 4;
+
+    public static readonly BrokerId Me = new(1);
+
     /// <summary>The timers that the replica has set, and that haven't fired yet.</summary>
     public ImmutableArray<ReplicaAlarm> Timers { get; init; } = [];
 
     /// <summary>The follower's current request to its leader, such as a fetch, or null if there is none. The simulated
     /// broker keeps resending the request until the replica replaces or cancels it.</summary>
     public ReplicaEffect? Request { get; init; }
-
-    /// <summary>Whether the replica has sent a fetch since the broker started.</summary>
-    public bool HasFetched { get; init; }
 
     /// <summary>Whether the replica has asked for a flush that hasn't begun yet.</summary>
     public bool WantsFlush { get; init; }
@@ -29,7 +32,7 @@ internal sealed record ReplicaHost(ReplicaState State, ReplicaDisk Disk)
     {
         SetAlarm e => this with { Timers = Timers.Remove(e.Alarm).Add(e.Alarm) },
         AskEpochEnd => this with { Request = effect },
-        Fetch => this with { Request = effect, HasFetched = true, Disk = WithoutLostEpochs() },
+        Fetch => this with { Request = effect, Disk = WithoutLostEpochs() },
         StopFetching => this with { Request = null },
         Flush => this with { WantsFlush = true },
         Truncate or TruncateFully or DeleteLog => this with { Disk = Disk.After(effect), FlushingTo = null },

@@ -5,8 +5,8 @@ using Reference.Specifications.Groups.Printing;
 
 namespace Reference.Specifications.Groups.Assignments;
 
-/// <summary>Uses random inputs to test the partition assignors and the encoding of subscriptions and assignments.
-/// <see cref="AssignmentRules"/> and <see cref="WireFormat"/> specify the expected results.</summary>
+/// <summary>Uses random inputs to test the partition assignors and the encoding of subscriptions and
+/// assignments.</summary>
 internal sealed class AssignmentWorld : RandomWorld<AssignmentWorld>, IWorld<AssignmentWorld>
 {
     private const int MaxGenerations = 5;
@@ -18,9 +18,6 @@ internal sealed class AssignmentWorld : RandomWorld<AssignmentWorld>, IWorld<Ass
     private static readonly Requirement AssignmentSettles = new("GROUP-LIVE-2",
         $"after at most {MaxGenerations} generations, every partition has an owner and no partition moves any more");
 
-    private static readonly Requirement BytesAreAsInKafka = new("GROUP-MEMBER",
-        "subscriptions and assignments have Kafka's format, and invalid bytes are refused");
-
     private static readonly Requirement ValuesCompare = new("GROUP",
         "partitions are ordered by topic and then by number, and byte strings are compared by content");
 
@@ -31,7 +28,11 @@ internal sealed class AssignmentWorld : RandomWorld<AssignmentWorld>, IWorld<Ass
 
     public static IReadOnlyList<string> Goals { get; } = [Moved, Refused, Decoded];
 
-    protected override void Start() => Note(() => "each event of this run is independent of the others");
+    protected override void Start() => Require("GROUP-MEMBER", "subscriptions and assignments have Kafka's format",
+        Print.Of(ConsumerProtocol.Write(new Subscription(["t"], [new("u", 258)])))
+            == "0x000100000001000174FFFFFFFF000000010001750000000100000102"
+        && Print.Of(ConsumerProtocol.Write([new("u", 258)])) == "0x0001000000010001750000000100000102FFFFFFFF",
+        () => "the bytes for the partition u-258 differ");
 
     protected override void AddMoves(List<Move> moves)
     {
@@ -80,41 +81,38 @@ internal sealed class AssignmentWorld : RandomWorld<AssignmentWorld>, IWorld<Ass
         return task with { Members = members };
     }
 
-    private void SendSubscription(Subscription subscription)
+    private void SendSubscription(Subscription sent)
     {
-        Note(() => $"a member {Print.Of(subscription)}");
-        CheckEncoding(WireFormat.Encode(subscription), ConsumerProtocol.Write(subscription));
-        var bytes = MaybeCorrupt(WireFormat.Encode(subscription, AnyVersion(), Dice.OneIn(2) ? null : AnyBytes()));
-        var specified = WireFormat.DecodeSubscription(bytes);
-        Report(BytesAreAsInKafka.Same(Print.Of(specified), Print.Of(ConsumerProtocol.ReadSubscription(bytes))));
-        Reach(specified is null ? Refused : Decoded);
+        var (bytes, topicsOnly) = (ConsumerProtocol.Write(sent),
+            ConsumerProtocol.Write(sent with { Owned = [] }).Bytes);
+        Note(() => $"a member {Print.Of(sent)}");
+        CheckBytes(bytes.Bytes, bytes.Bytes.Length, Print.Of(sent),
+            read => ConsumerProtocol.ReadSubscription(read) is { } s ? Print.Of(s) : null);
+
+        // Version 0 has no owned partitions, and other clients send user data.
+        var data = AnyBytes();
+        ImmutableArray<byte> old = [0, 0, .. topicsOnly[2..^8], 0, 0, 0, (byte)data.Length, .. data];
+        CheckBytes(old, old.Length, Print.Of(sent with { Owned = [] }),
+            read => ConsumerProtocol.ReadSubscription(read) is { } s ? Print.Of(s) : null);
     }
 
-    private void SendAssignment(ImmutableSortedSet<TopicPartition> assignment)
+    private void SendAssignment(ImmutableSortedSet<TopicPartition> sent)
     {
-        Note(() => $"the group leader assigns {Print.List(assignment)}");
-        CheckEncoding(WireFormat.Encode(assignment), ConsumerProtocol.Write(assignment));
-        var bytes = MaybeCorrupt(WireFormat.Encode(assignment, AnyVersion()));
-        Report(BytesAreAsInKafka.Same(
-            Text(WireFormat.DecodeAssignment(bytes)), Text(ConsumerProtocol.ReadAssignment(bytes))));
-
-        static string? Text(IEnumerable<TopicPartition>? decoded) => decoded is null ? null : Print.List(decoded);
+        var bytes = ConsumerProtocol.Write(sent).Bytes;
+        Note(() => $"the group leader assigns {Print.List(sent)}");
+        CheckBytes(bytes, bytes.Length - sizeof(int), Print.List(sent),
+            read => ConsumerProtocol.ReadAssignment(read) is { } a ? Print.List(a) : null);
     }
 
-    private void CheckEncoding(Opaque specified, Opaque actual) =>
-        Report(BytesAreAsInKafka.Same(Print.Of(specified), Print.Of(actual)));
-
-    /// <summary>Returns a copy of a message. At random, the copy has a changed byte, ends too early, has additional
-    /// bytes, or is intact.</summary>
-    private Opaque MaybeCorrupt(Opaque sent)
+    /// <param name="needed">How many of the bytes a reader needs.</param>
+    private void CheckBytes(ImmutableArray<byte> bytes, int needed, string sent, Func<Opaque, string?> read)
     {
-        var bytes = sent.Bytes;
-        if (Dice.OneIn(3) && !bytes.IsEmpty) bytes = bytes.SetItem(Dice.Below(bytes.Length), AnyByte());
-        if (Dice.OneIn(3)) bytes = bytes[..Dice.Below(bytes.Length)];
-        if (Dice.OneIn(4)) bytes = bytes.AddRange(AnyBytes());
-        var received = new Opaque(bytes);
-        Note(() => $"another client sends {Print.Of(received)}");
-        return received;
+        Require("GROUP-MEMBER", "members read what was written, even with the fields of a later version at the end",
+            read(new(bytes[..needed])) == sent && read(new([.. bytes, .. AnyBytes()])) == sent);
+        Require("GROUP-MEMBER", "a message that ends too early, or has a negative version or count, is refused",
+            read(new(bytes[..(1 + Dice.Below(needed - 1))])) is null
+                && read(new(bytes.SetItem(Dice.AnyOf(0, 2), byte.MaxValue))) is null);
+        Reach(read(new(bytes.SetItem(Dice.Below(bytes.Length), AnyByte()))) is null ? Refused : Decoded);
     }
 
     private void Compare(TopicPartition a, TopicPartition b)
@@ -138,8 +136,6 @@ internal sealed class AssignmentWorld : RandomWorld<AssignmentWorld>, IWorld<Ass
     private string AnyTopic() => Dice.OneIn(32) ? LongTopic : Dice.AnyOf("", "t", "u", "Zürich");
 
     private TopicPartition AnyPartition() => new(AnyTopic(), Dice.AnyOf(-1, 0, 1, Dice.Below(int.MaxValue)));
-
-    private int AnyVersion() => Dice.AnyOf(-1, 0, 0, 1, 1, 2);
 
     private byte AnyByte() => Dice.AnyOf<byte>(0, 1, 2, (byte)sbyte.MaxValue, byte.MaxValue);
 

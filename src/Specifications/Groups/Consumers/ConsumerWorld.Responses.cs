@@ -30,7 +30,7 @@ internal sealed partial class ConsumerWorld
             SendHeartbeat or SendSync when Dice.OneIn(3) => GroupError.RebalanceInProgress,
             _ => GroupError.None,
         };
-        Complete(effect, error, WireFormat.Encode(Dice.SomeOf(Partitions)));
+        Complete(effect, error, ConsumerProtocol.Write([.. Dice.SomeOf(Partitions)]));
     }
 
     /// <summary>Simulates a coordinator that answers a consumer's request badly. The response usually has a random
@@ -77,7 +77,7 @@ internal sealed partial class ConsumerWorld
     private void MakeLeader(SendJoin join, JoinAnswer response)
     {
         var task = AssignmentTask.Random(Dice, [response.Member, OtherMember]);
-        var members = task.Members.Select(m => new JoinedMember(m.Key, null, WireFormat.Encode(m.Value))).ToList();
+        var members = task.Members.Select(m => new JoinedMember(m.Key, null, ConsumerProtocol.Write(m.Value))).ToList();
         if (Dice.OneIn(3))
         {
             members.Add(new(UnreadableMember, null, new(InvalidBytes)));
@@ -86,7 +86,7 @@ internal sealed partial class ConsumerWorld
         var effects =
             Give(new JoinAnswered(join.Request, response with { Members = [.. members] }, task.Topics, _nowMs));
         if (effects is not [SendSync sync]) return;
-        var shares = sync.Assignments.ToDictionary(a => a.Key, a => WireFormat.DecodeAssignment(a.Value) ?? []);
+        var shares = sync.Assignments.ToDictionary(a => a.Key, a => ConsumerProtocol.ReadAssignment(a.Value) ?? []);
         Report(AssignmentRules.Check(response.Protocol!, task, shares));
         Reach(Led);
     }

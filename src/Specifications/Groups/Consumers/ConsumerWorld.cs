@@ -6,8 +6,7 @@ using Reference.Specifications.Groups.Printing;
 
 namespace Reference.Specifications.Groups.Consumers;
 
-/// <summary>Simulates the application, the clock and the coordinator of one group member. Each step of the member is
-/// compared with <see cref="ConsumerModel"/>.</summary>
+/// <summary>Simulates the application, the clock and the coordinator of one group member.</summary>
 internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerWorld>, IWorld<ConsumerWorld>
 {
     private const int MaxRoundsToRecover = 30;
@@ -15,25 +14,9 @@ internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerW
         Lost = "the member loses partitions in a timeout", Left = "the member leaves because of a late poll",
         Failed = "the member stops after a fatal error", Recovered = "the member recovers after the faults stop";
 
-    private static readonly Requirement EffectsAreSpecified = new("GROUP-MEMBER",
-        "a member sends exactly the specified requests, and gives its application exactly the specified instructions");
-
-    private static readonly Requirement CommitsAsSpecified = new("GROUP-MEMBER",
-        "a member has the specified id, generation and partitions, which it needs to commit offsets");
-
-    private static readonly Requirement UserLearnsWhy = new("GROUP-MEMBER",
-        "a member that drops out of its group tells the user why");
-
-    private static readonly Requirement InputHasTime = new("GROUP-MEMBER",
-        "each input of a member contains the time of its event, because traces record this time");
-
-    private static readonly Requirement MemberRecovers = new("GROUP-LIVE-2",
-        "after the faults stop, a member that keeps polling gets an assignment and sends heartbeats");
-
     private ConsumerGroupSettings _settings = null!;
     private GroupConsumer _consumer = null!;
     private ConsumerState _state = null!;
-    private ConsumerModel _model = null!;
     private long _nowMs;
 
     /// <summary>The operations that the consumer has started and that still await a result, such as requests to its
@@ -62,8 +45,8 @@ internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerW
         _settings = new(Dice.OneIn(2) ? ["t"] : ["u", "t"], assignors, Dice.OneIn(3) ? "i" : null,
             SessionTimeoutMs: Dice.AnyOf(12, 30), HeartbeatMs: Dice.AnyOf(1, 4), MaxPollMs: Dice.AnyOf(10, 50));
         _consumer = rules.New<GroupConsumer>(_settings);
-        (_state, _model, _open, _late) = (ConsumerState.Start, new(_settings), [], []);
-        Note(() => $"a consumer starts with {Print.Of(_settings)}");
+        (_state, _seen, _open, _late) = (ConsumerState.Start, new(), [], []);
+        Note(() => $"a consumer starts with {Print.List(assignors)}, {_settings}");
     }
 
     protected override void AddMoves(List<Move> moves)
@@ -78,8 +61,8 @@ internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerW
     {
         Event.Respond or Event.Refuse => _open.IsEmpty ? 0 : 4,
         Event.RespondLate => _late.IsEmpty ? 0 : 1 + (4 * _open.Length),
-        Event.Restart => _model.IsClosed ? 4 : 0,
-        Event.Recover => _model.IsClosed ? 0 : 1,
+        Event.Restart => _seen.IsClosed ? 4 : 0,
+        Event.Recover => _seen.IsClosed ? 0 : 1,
         Event.Pause when _state is { Phase: ConsumerPhase.Outside or ConsumerPhase.Finding, Owned.Count: > 0 } => 30,
         Event.Close => 1,
         _ => 2,
@@ -99,7 +82,7 @@ internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerW
             case Event.Disconnect: Disconnect(); break;
             case Event.Close: Give(new Closing(_nowMs)); break;
             case Event.Recover: RunWithoutFaults(); break;
-            case Event.Pause: TickAround(Dice.AnyIn(_model.Deadlines)); break;
+            case Event.Pause: TickAround(Dice.AnyIn(Deadlines)); break;
         }
     }
 
@@ -116,35 +99,21 @@ internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerW
         }
     }
 
-    /// <summary>Passes an input to the consumer under test and to a model of a correct consumer, and compares the
-    /// results. Returns the effects of the consumer under test.</summary>
     private ImmutableArray<ConsumerEffect> Give(ConsumerInput input)
     {
         if (Broken is not null) return [];
         Note(() => Print.Of(input));
         (_state, var effects, _) = _consumer.Take(_state, input);
-        _model = _model.After(input, _nowMs);
+        Pin(input, effects.Select(Print.Of));
         _open = _open.AddRange(
             effects.Where(e => e is FindCoordinator or SendJoin or SendSync or SendHeartbeat or Revoke));
         foreach (var effect in effects) Note(() => Print.Of(effect));
-        Report(InputHasTime.Same(_nowMs, input.NowMs));
-        Compare(effects);
+        Check(input, effects);
         Reach(Moved, effects is [Revoke, Assign]);
         Reach(Lost, input is Ticked && effects is [Lose, ..]);
         Reach(Left, input is Ticked && effects is [.., SendLeave]);
         Reach(Failed, effects is [.., Fail]);
         return effects;
-    }
-
-    private void Compare(ImmutableArray<ConsumerEffect> effects)
-    {
-        Report(EffectsAreSpecified.SameItems(_model.Effects.Select(Print.Of), effects.Select(Print.Of)));
-        foreach (var (reason, message) in _model.Effects.OfType<NotifyUser>().Zip(effects.OfType<NotifyUser>()))
-            Report(UserLearnsWhy.Check(message.Text.Contains(reason.Text, StringComparison.Ordinal),
-                () => $"'{reason.Text}' is missing in '{message.Text}'"));
-        Report(CommitsAsSpecified.SameItems(_model.Owned, _state.Owned));
-        if (!_model.IsClosed)
-            Report(CommitsAsSpecified.Same((_model.Id, _model.Generation), (_state.Member, _state.Generation)));
     }
 
     private void RunWithoutFaults()
@@ -155,10 +124,10 @@ internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerW
         {
             _nowMs += _settings.HeartbeatMs;
             Give(new Polled(_nowMs));
-            foreach (var effect in _open) Complete(effect, GroupError.None, WireFormat.Encode(Partitions));
+            foreach (var effect in _open) Complete(effect, GroupError.None, ConsumerProtocol.Write([.. Partitions]));
             sendsHeartbeat = Give(new Ticked(_nowMs)) is [SendHeartbeat];
         }
-        Report(MemberRecovers.Check(sendsHeartbeat, () => $"the member stays in the phase {_state.Phase}"));
+        Require("GROUP-LIVE-2", "a member that keeps polling gets an assignment and sends heartbeats", sendsHeartbeat);
         Reach(Recovered);
     }
 }

@@ -1,30 +1,37 @@
 using Reference.Checking;
 using Reference.Replication.Groups;
+using Reference.Specifications.Groups.Printing;
 
 namespace Reference.Specifications.Groups.Coordinators;
 
-/// <summary>Simulates the clients, the log and the timers of one group coordinator. Each step of the coordinator is
-/// compared with <see cref="CoordinatorModel"/>.</summary>
+/// <summary>Simulates the clients, the log and the timers of one group coordinator. The properties compare its
+/// responses, its log and what DescribeGroups shows with the requests that clients have sent.</summary>
 internal sealed partial class CoordinatorWorld(Rules rules) : RandomWorld<CoordinatorWorld>, IWorld<CoordinatorWorld>
 {
     private const string BusyGroup = "g";
-    private const int MaxGroupSize = 4, MaxStallEvents = 30;
+
+    private const string Assigned = "several members get their partitions",
+        DelayExtended = "the initial delay is extended",
+        StaticAwaited = "a rebalance waits again for static members",
+            SyncMissed = "a member doesn't send SyncGroup in time",
+        SessionEnded = "a session ends", Restarted = "a static member restarts without a rebalance",
+        Expired = "an offset expires", Deleted = "a group is deleted", Restored = "members are restored from the log",
+        Full = "a group is full", TopicGone = "a deleted topic's offsets go",
+            Unstable = "a transaction holds an offset up";
+
+    /// <summary>A group with an empty name can store offsets, but can't have members.</summary>
+    private static readonly ImmutableArray<string> Names = ["", BusyGroup, "h"];
 
     private GroupSettings _settings = null!;
     private Coordinator _coordinator = null!;
     private CoordinatorState _state = null!;
-    private CoordinatorModel _model = null!;
     private int _groupSize, _staticPercent;
     private long _nowMs, _token;
-
-    /// <summary>The remaining duration of a simulated stall, counted in events. During a stall, no write to the
-    /// coordinator's log completes.</summary>
-    private int _stalledEvents;
 
     private enum Event
     {
         Start, Proceed, Join, Restart, Routine, Commit, Delete, Store, Timer, Expiry, Load,
-        Rejoin, Leave, FailWrite, ChangeTerm, Silence,
+        Rejoin, Leave, FailWrite, ChangeTerm, Silence, Transact, DeleteTopic,
     }
 
     public static IReadOnlyList<string> Kinds { get; } =
@@ -32,84 +39,103 @@ internal sealed partial class CoordinatorWorld(Rules rules) : RandomWorld<Coordi
         "start", "follow the protocol", "join", "restart a static member", "routine request", "commit offsets",
         "delete a group", "store", "timer", "expire offsets", "load",
         "!join again", "!leave", "!fail a write", "!change the coordinator", "!all clients stop",
+        "commit in a transaction", "!delete a topic",
     ];
 
-    public static IReadOnlyList<string> Goals => CoordinatorGoals.All;
+    public static IReadOnlyList<string> Goals { get; } =
+    [
+        Assigned, DelayExtended, StaticAwaited, SyncMissed, SessionEnded, Restarted, Expired, Deleted, Restored, Full,
+        TopicGone, Unstable,
+    ];
+
+    /// <summary>Returns a group as DescribeGroups shows it. A group that doesn't exist looks like an empty
+    /// one.</summary>
+    private Group Shown(string name) => Exists(name) ? _state.Groups[name] : Group.New(name, 0);
+
+    private bool Exists(string name) => _phase == CoordinatorPhase.Active && _state.Groups.ContainsKey(name);
 
     protected override void Start()
     {
         _settings = new(MinSessionTimeoutMs: Dice.AnyOf(10, 60), MaxSessionTimeoutMs: Dice.AnyOf(60, 200),
             InitialDelayMs: Dice.AnyOf(0, 0, 1, 8, 20), OffsetsRetentionMs: Dice.AnyOf(10, 100, 500),
             StoreRetryMs: Dice.AnyOf(3, 7));
-        (_groupSize, _staticPercent) = (1 + Dice.Below(MaxGroupSize), Dice.AnyOf(0, 50, 100));
+        _settings = _settings with { MaxSize = Dice.AnyOf(2, 3, 9, 9) };
+        (_groupSize, _staticPercent) = (1 + Dice.Below(4), Dice.AnyOf(0, 50, 100));
         _coordinator = rules.New<Coordinator>(_settings);
         StartBroker();
     }
 
     protected override void AddMoves(List<Move> moves)
     {
-        for (var kind = Event.Proceed; kind <= Event.Silence; kind++)
-            for (var copies = Weight(kind); copies > 0; copies--) moves.Add(new((int)kind, 0));
+        var group = Shown(BusyGroup);
+        for (var kind = Event.Proceed; kind <= Event.DeleteTopic; kind++)
+            for (var copies = Weight(kind, group); copies > 0; copies--) moves.Add(new((int)kind, 0));
     }
 
-    /// <summary>Returns how likely an event is now, relative to the other events. The weight 0 means that the event
-    /// can't happen.</summary>
-    private int Weight(Event kind) => kind switch
+    private int Weight(Event kind, Group group) => kind switch
     {
-        Event.Proceed when _model[BusyGroup].Phase is not (GroupPhase.Empty or GroupPhase.Stable) => 5,
-        Event.Restart when !_model[BusyGroup].Members.Any(member => member.Instance is not null) => 0,
-        Event.Restart when _model[BusyGroup].Phase == GroupPhase.Stable => 3,
-        Event.Delete or Event.Expiry when _model[BusyGroup] is { Phase: GroupPhase.Empty, Generation: > 0 } => 2,
-        Event.Store or Event.FailWrite when _stalledEvents > 0 => 0,
-        Event.Store or Event.FailWrite => Math.Min(6, 2 * _appends.Length),
+        Event.Proceed when group.Phase is not (GroupPhase.Empty or GroupPhase.Stable) => 5,
+        Event.Restart when !group.Members.Values.Any(member => member.Instance is not null) => 0,
+        Event.Restart when group.Phase == GroupPhase.Stable => 3,
+        Event.Delete or Event.Expiry when group is { Phase: GroupPhase.Empty, Generation: > 0 } => 2,
+        Event.Store or Event.FailWrite => _stalledEvents > 0 ? 0 : Math.Min(6, 2 * _appends.Length),
         Event.Timer => _timers.IsEmpty ? 0 : 2,
-        Event.Load => _model.Phase == CoordinatorPhase.Active ? 0 : 10,
+        Event.Load => _phase == CoordinatorPhase.Active ? 0 : 10,
         Event.Rejoin or Event.Leave => 4,
         _ => 1,
     };
 
     protected override void Take(Move move)
     {
-        _nowMs += Dice.Below(2);
-        _stalledEvents = Math.Max(0, _stalledEvents - 1);
-        var group = Dice.OneIn(5) ? Dice.AnyIn(_model.Groups) : _model[BusyGroup];
-        var requests = RequestsFor(group);
-        var hasRoom = group.Members.Count + group.Pending.Count < _groupSize;
+        (_nowMs, _stalledEvents, _token) = (_nowMs + Dice.Below(2), Math.Max(0, _stalledEvents - 1), _token + 1);
+        var group = Shown(Dice.OneIn(5) ? Dice.AnyIn(Names) : BusyGroup);
         switch ((Event)move.Kind)
         {
-            case Event.Join when hasRoom: Give(requests.FirstJoin(Dice.Below(100) < _staticPercent)); break;
-            case Event.Join or Event.Proceed: Give(requests.NextInProtocol()); break;
-            case Event.Restart: RestartMember(); break;
-            case Event.Routine: Give(requests.Routine()); break;
-            case Event.Commit: Give(requests.Commit()); break;
-            case Event.Delete: Give(requests.Delete()); break;
-            case Event.Rejoin: Give(requests.Rejoin()); break;
-            case Event.Leave: Give(requests.Leave()); break;
+            case Event.Join when SizeOf(group) < _groupSize:
+                Give(Join(group, ("", Dice.Below(100) < _staticPercent ? AnyInstance() : null), AnyProtocols()));
+                break;
+            case Event.Join or Event.Proceed: Give(NextInProtocol(group)); break;
+            case Event.Restart: Give(Restart(Shown(BusyGroup))); break;
+            case Event.Routine: Give(Routine(group)); break;
+            case Event.Commit: Give(Commit(group)); break;
+            case Event.Transact: Give(Transact(Commit(group))); break;
+            case Event.Delete: Give(Delete(group)); break;
+            case Event.Rejoin: Give(Rejoin(group)); break;
+            case Event.Leave: Give(Leave(group)); break;
             case Event.Store: CommitAppend(); break;
             case Event.FailWrite: FailAppend(); break;
             case Event.Timer: FireAnyTimer(); break;
             case Event.Expiry: ExpireOffsets(group); break;
+            case Event.DeleteTopic: Give(DeleteTopic()); break;
             case Event.Load: ContinueLoading(); break;
             case Event.ChangeTerm: ChangeTerm(); break;
             case Event.Silence when Dice.OneIn(4): RunWithoutClients(); break;
         }
     }
 
-    private RandomRequests RequestsFor(GroupModel group) => new(Dice, _settings, group, ++_token, _nowMs);
-
-    private void RestartMember()
+    /// <param name="stored">The write whose result the input reports.</param>
+    private void Give(GroupInput input, Write? stored = null)
     {
-        var group = _model[BusyGroup];
-        var member = Dice.AnyIn(group.Members.Where(m => m.Instance is not null).ToList());
-        Give(RequestsFor(group).Restart(member));
+        if (Broken is not null) return;
+        Note(() => (TokenOf(input) is null ? "" : "2→1 ") + Print.Of(input));
+        var before = (CoordinatorWorld)MemberwiseClone();
+        (_state, var effects, _) = _coordinator.Take(_state, input);
+        Pin(input, effects.Select(Print.Of));
+        foreach (var effect in effects) Note(() => (effect is Answer ? "1→2 " : "") + Print.Of(effect));
+        if (!ReferenceEquals(before._state, _state))
+        {
+            RequireAll(CoordinatorState.Invariants, _state);
+            RequireAll(CoordinatorState.StepInvariants, (before._state, _state));
+        }
+        var step = new Step(before, input, effects, stored);
+        CheckTerm(step);
+        CheckRequest(step);
+        CheckWrites(step);
+        foreach (var answer in effects.OfType<Answer>()) CheckAnswer(step, answer);
+        foreach (var name in Names) CheckGroup(step, name);
+        CheckWaiting();
     }
 
-    private void ExpireOffsets(GroupModel group)
-    {
-        if (group.Phase == GroupPhase.Empty && group.Offsets.Any() && Dice.OneIn(2))
-            WaitUntil(Dice.Near(group.ExpiryMs(Dice.AnyIn(group.Offsets.ToList()).Value)));
-        Give(new ExpiryDue(_nowMs));
-    }
-
-    private void WaitUntil(long timeMs) => _nowMs = Math.Max(_nowMs, timeMs);
+    private sealed record Step(CoordinatorWorld Before, GroupInput Input, ImmutableArray<GroupEffect> Effects,
+        Write? Stored);
 }

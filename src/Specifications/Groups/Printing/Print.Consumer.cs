@@ -4,10 +4,6 @@ namespace Reference.Specifications.Groups.Printing;
 
 internal static partial class Print
 {
-    public static string Of(ConsumerGroupSettings s) =>
-        $"assignors {List(s.Assignors)}, instance {Name(s.Instance)}, session timeout {s.SessionTimeoutMs} ms, "
-        + $"heartbeat interval {s.HeartbeatMs} ms, longest poll interval {s.MaxPollMs} ms";
-
     public static string Of(Subscription? subscription) => subscription is null ? "an invalid subscription"
         : $"reads {List(subscription.Topics)} and owns {Set(subscription.Owned)}";
 

@@ -4,10 +4,6 @@ namespace Reference.Specifications.Groups.Printing;
 
 internal static partial class Print
 {
-    public static string Of(GroupSettings s) =>
-        $"session timeouts from {s.MinSessionTimeoutMs} to {s.MaxSessionTimeoutMs} ms, initial rebalance delay "
-        + $"{s.InitialDelayMs} ms, offset retention {s.OffsetsRetentionMs} ms, retry delay {s.StoreRetryMs} ms";
-
     public static string Of(GroupInput input) => input switch
     {
         GroupRequest i => $"request {i.Token} for group '{i.Group}' at {i.NowMs} ms: {Body(i)}",
@@ -45,7 +41,8 @@ internal static partial class Print
     {
         OffsetRecord offset => Of(offset.Partition, offset.Value),
         GenerationRecord { Value: { } generation } => Of(generation),
-        _ => "deleted",
+        GenerationRecord => "deleted",
+        _ => $"{record}",
     };
 
     private static string Of(StoredMember m) =>

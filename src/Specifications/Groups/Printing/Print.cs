@@ -2,8 +2,7 @@ using Reference.Replication.Groups;
 
 namespace Reference.Specifications.Groups.Printing;
 
-/// <summary>Converts the messages of consumer groups to text. The simulations compare messages as text, because C#
-/// compares the arrays in a record only by reference.</summary>
+/// <summary>Converts the messages of consumer groups to text.</summary>
 internal static partial class Print
 {
     public static string List<T>(IEnumerable<T> items) => $"[{string.Join(", ", items)}]";

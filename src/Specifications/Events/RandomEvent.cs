@@ -1,6 +1,6 @@
 using Reference.Checking;
 
-namespace Reference.Specifications.Clusters;
+namespace Reference.Specifications.Events;
 
 /// <summary>A kind of event in a simulation.</summary>
 /// <param name="Name">The name of the event. The names of faults begin with '!'.</param>
