@@ -30,6 +30,9 @@ public sealed partial record ClusterWorld
             Create => ByOperator("create the topic", ChoiceKind.Act),
             RemoveController => ByOperator("remove the controller", ChoiceKind.OtherFault),
             Forge => Forgery(me, other, move.Detail),
+            Reassign => ToController(me, $"move to {_setup.Targets[move.Detail].Numbers()}"),
+            ReassignByZnode => ByOperator($"note a move to {_setup.Targets[move.Detail].Numbers()}", ChoiceKind.Act),
+            Cancel => ToController(me, "cancel the move"),
             _ when move.Detail == 0 => Diagram.At(me, "gets an empty disk", kind: ChoiceKind.EmptyDisk),
             _ => Diagram.At(me, "has a disk error",
                 $", and keeps only {_replicas.Broker(i).Records.Take(move.Detail).Names()}", ChoiceKind.OtherFault),
@@ -73,6 +76,9 @@ public sealed partial record ClusterWorld
     private Cause ByOperator(string request, ChoiceKind kind) =>
         Cause.Of(new(Diagram.Client, Diagram.Ensemble, request), $"An operator asks the ensemble to {request}", kind);
 
+    private Cause ToController(int controller, string request) => Cause.Of(new(Diagram.Client, controller, request),
+        $"An operator asks controller {controller} to {request}", ChoiceKind.Act);
+
     private Cause Forgery(int broker, int follower, int form) => form == ForgedFetch
         ? Cause.Of(new(Diagram.Client, broker, "forged FETCH"),
             $"The client fetches from broker {broker} in the name of broker {follower}", ChoiceKind.OtherFault)
@@ -85,6 +91,9 @@ public sealed partial record ClusterWorld
         if (ControllerId != before.ControllerId) yield return $"names {ControllerIdBlock}";
         if (StateOf(Stored) is null != StateOf(before.Stored) is null)
             yield return StateOf(Stored) is null ? "deletes the partition" : "creates the partition";
+        if (AssignmentIn(before.Stored) is { } was && AssignmentIn(Stored) is { } now
+            && !was.Partitions[0].SequenceEqual(now.Partitions[0]))
+            yield return $"stores replicas {now.Partitions[0].Numbers()}";
         for (var i = 0; i < Diagram.Brokers; i++)
             if (RegistrationOf(i) is null && before.RegistrationOf(i) is not null)
                 yield return $"unregisters broker {i + 1}";
