@@ -1,3 +1,5 @@
+using Reference.Checking.Observed;
+
 namespace Reference.Chaos;
 
 /// <summary>Compares the writes that a cluster has acknowledged with the data that clients read afterwards. Reports
@@ -49,6 +51,12 @@ public sealed class Checker
 
     /// <summary>Reports a part of the cluster that still doesn't work after the last fault.</summary>
     public void NotHealed(string what) => _findings.Add(ProblemKind.NotHealed, what);
+
+    internal void Report(Violation? violation) => _findings.Add(violation);
+
+    internal void Report(ProblemKind kind, string what) => _findings.Add(kind, what);
+
+    internal void Report(Checking.Broken broken) => _findings.Add(ProblemKind.BrokenInvariant, $"{broken}");
 
     /// <summary>Finishes a test's pass over all records in the cluster, and reports each acknowledged record that the
     /// pass didn't find. Also remembers the smallest number of records that any pass has found, for the test's

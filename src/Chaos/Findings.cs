@@ -61,15 +61,10 @@ public sealed class Findings
     private readonly object _gate = new();
     private readonly int[] _counts = new int[Enum.GetValues<ProblemKind>().Length];
     private readonly List<string> _descriptions = [];
+    private volatile bool _hasAny;
 
     /// <summary>Whether there are no problems.</summary>
-    public bool IsEmpty
-    {
-        get
-        {
-            lock (_gate) return _counts.All(count => count == 0);
-        }
-    }
+    public bool IsEmpty => !_hasAny;
 
     /// <summary>Descriptions of the first few problems of each kind.</summary>
     public IReadOnlyList<string> Descriptions
@@ -91,6 +86,7 @@ public sealed class Findings
     {
         lock (_gate)
             if (++_counts[(int)kind] <= MaxPerKind) _descriptions.Add(what);
+        _hasAny = true;
     }
 
     /// <summary>Adds a violation, if there is one. <c>where</c> says where a client has read.</summary>

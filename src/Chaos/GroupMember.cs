@@ -8,7 +8,7 @@ namespace Reference.Chaos;
 public sealed class GroupMember(
     string name, string assignor, ClusterAccess access, Pace pace, int seed, Checker checker)
 {
-    private const int CommitMs = 250, PauseMs = 500, MinStayMs = 5000;
+    private const int PauseMs = 500, MinStayMs = 5000;
 
     private readonly Random _random = new(seed);
 
@@ -21,7 +21,7 @@ public sealed class GroupMember(
             var reading = new GroupReaderSettings
             {
                 FromEarliest = true,
-                AutoCommitMs = CommitMs,
+                AutoCommitMs = pace.CommitMs,
                 Committed = checker.Offsets.Acknowledge,
                 Trace = access.MemberTrace,
                 Assigned = (generation, partitions) => checker.Owners.Assign(name, generation, partitions),

@@ -10,6 +10,12 @@ public sealed record Pace(int RecordsPerSecond, int ZnodeMs = 5, int PollMs = 0,
     /// <summary>The longest time for which a consumer stays in its group before it leaves and joins again.</summary>
     public int MaxStayMs { get; init; } = 30_000;
 
+    /// <summary>A producer sends at least this many records together.</summary>
+    internal int Burst { get; init; } = 1;
+
+    /// <summary>How often a consumer commits its offsets.</summary>
+    internal int CommitMs { get; init; } = 250;
+
     /// <summary>A function that adjusts how long a test client pauses between requests. The function takes the usual
     /// pause and returns the actual pause, both in milliseconds.</summary>
     public Func<long, long> Stretch { get; init; } = ms => ms;

@@ -33,8 +33,8 @@ public sealed class RecordWriter(ProducerProfile profile, ClusterClient cluster,
             DeliveryTimeoutMs = TimeoutMs,
         });
         var perSecond = pace.RecordsPerSecond / checker.Producers.Length;
-        var perBurst = Math.Max(1, perSecond * BurstMs / 1000);
-        var pauseMs = Math.Max(BurstMs, 1000 / perSecond);
+        var perBurst = Math.Max(pace.Burst, perSecond * BurstMs / 1000);
+        var pauseMs = Math.Max(BurstMs, 1000 * pace.Burst / perSecond);
         for (var number = 0; !stop.IsCancellationRequested; number++)
         {
             await Write(producer, number);

@@ -1,8 +1,10 @@
 using System.CommandLine;
+using Reference.Checking.Tools.Sharding;
 
 namespace Reference.Checking.Tools;
 
-/// <summary>Gives your own program the commands <c>explore</c>, <c>walk</c> and <c>replay</c>.</summary>
+/// <summary>Gives your own program the commands <c>explore</c>, <c>walk</c>, <c>merge</c> and
+/// <c>replay</c>.</summary>
 public static class CheckingProgram
 {
     private const int WrongUsage = 2;
@@ -32,6 +34,7 @@ public static class CheckingProgram
         return new("Check a protocol in small simulations.")
         {
             ExploreCommand.Make(worlds, example: worlds[0].Name), WalkCommand.Make(stages), replay.MakeCommand(),
+            MergeCommand.Make(("walk", (all, json) => WalkCommand.Merged(all, json, stages))),
         };
     }
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Invocation;
 using System.Text.Json.Nodes;
+using Reference.Checking.Tools.Sharding;
 
 namespace Reference.Checking.Tools;
 
@@ -26,7 +27,7 @@ public static class WalkCommand
         };
         var seconds = new Option<double>("--seconds")
         {
-            Description = "How many seconds to simulate.",
+            Description = "How many seconds to simulate. With --runs, there is no limit unless you set one.",
             DefaultValueFactory = _ => 10,
         };
         var steps = new Option<int>("--steps")
@@ -35,39 +36,62 @@ public static class WalkCommand
             DefaultValueFactory = _ => 250,
         };
         var json = new Option<string?>("--json") { Description = "Write the results to this file." };
+        var runs = new Option<long?>("--runs") { Description = "How many runs to simulate, in all shards together." };
+        runs.Validators.Add(result =>
+        {
+            if (long.TryParse(result.Tokens[0].Value, out var count) && count < 1)
+                result.AddError("--runs must be 1 or more.");
+        });
+        var shard = new ShardOption(json);
         var save = new SaveOption();
         var command = new Command("walk",
             "Simulate random runs of a small system, and check all invariants after every step. "
             + $"Example: walk {worlds[0].World} --seconds 30")
         {
-            world, list, seed, seconds, steps, json, save,
+            world, list, seed, seconds, runs, steps, shard, json, save,
         };
         command.SetAction(parsed =>
         {
             var stage = worlds.First(w => w.World == parsed.GetValue(world));
-            var result = stage.Simulate(parsed.GetValue(seed), budget: TimeSpan.FromSeconds(parsed.GetValue(seconds)),
-                stepsPerRun: parsed.GetValue(steps));
-            Console.Out.WriteLine($"{stage.World}, seed {parsed.GetValue(seed)}: {result}");
-            if (parsed.GetValue(json) is { } file)
-                File.WriteAllText(file, new JsonObject
-                {
-                    ["world"] = stage.World,
-                    ["seed"] = parsed.GetValue(seed),
-                    ["runs"] = result.Runs,
-                    ["steps"] = result.Steps,
-                    ["seconds"] = result.Seconds,
-                    ["reached"] = result.Reached.ToJson(),
-                    ["violation"] = result.Found?.Broken.ToString(),
-                    ["run"] = new JsonArray([.. result.Found?.MoveNames ?? []]),
-                }.ToJsonString());
-            if (result.Found is not { } found) return 0;
-            var shrunk = stage.Shrink(found);
-            Story.Print(stage, shrunk, Console.Out);
-            save.Save(parsed, stage, shrunk, engine: command.Name);
-            if (found.Exception is { } thrown) Console.Out.WriteLine(thrown);
-            return 1;
+            var walk = new ShardedWalk(stage, parsed.GetValue(seed), parsed.GetValue(runs) ?? long.MaxValue,
+                parsed.GetValue(steps));
+            TimeSpan? budget = parsed.GetValue(runs) is not null && parsed.GetResult(seconds)!.Implicit ? null
+                : TimeSpan.FromSeconds(parsed.GetValue(seconds));
+            var (result, file) = parsed.GetValue(shard) is { } part
+                ? (walk.Run(part, budget, parsed.GetValue(json)!), null)
+                : (stage.Simulate(walk.Seed, walk.Runs, budget, walk.Steps), parsed.GetValue(json));
+            return Report(walk, result, file, shrunk => save.Save(parsed, stage, shrunk, engine: command.Name));
         });
         return command;
+    }
+
+    internal static int Merged(ShardFile all, string? json, IReadOnlyList<Stage> worlds)
+    {
+        var (walk, result) = ShardedWalk.Merge(all, worlds);
+        return Report(walk, result, json, save: _ => { });
+    }
+
+    private static int Report(ShardedWalk walk, SimulationResult result, string? json, Action<Finding> save)
+    {
+        Console.Out.WriteLine($"{walk.Stage.World}, seed {walk.Seed}: {result}");
+        if (json is not null)
+            File.WriteAllText(json, new JsonObject
+            {
+                ["world"] = walk.Stage.World,
+                ["seed"] = walk.Seed,
+                ["runs"] = result.Runs,
+                ["steps"] = result.Steps,
+                ["seconds"] = result.Seconds,
+                ["reached"] = result.Reached.ToJson(),
+                ["violation"] = result.Found?.Broken.ToString(),
+                ["run"] = new JsonArray([.. result.Found?.MoveNames ?? []]),
+            }.ToJsonString());
+        if (result.Found is not { } found) return 0;
+        var shrunk = walk.Stage.Shrink(found);
+        Story.Print(walk.Stage, shrunk, Console.Out);
+        save(shrunk);
+        if (found.Exception is { } thrown) Console.Out.WriteLine(thrown);
+        return 1;
     }
 
     private sealed class ListAction(IReadOnlyList<Stage> worlds) : SynchronousCommandLineAction

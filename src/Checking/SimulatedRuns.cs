@@ -26,6 +26,11 @@ public static class SimulatedRuns
     /// is used up. An exception in a state machine counts as a broken invariant.</summary>
     public static SimulationResult Run<TWorld>(string name, Func<TWorld> make, ulong seed, long runs = long.MaxValue,
         TimeSpan? budget = null, int stepsPerRun = 250, bool chain = false)
+        where TWorld : class, IWorld<TWorld> => RunFrom(0, name, make, seed, runs, budget, stepsPerRun, chain);
+
+    /// <summary>Like <see cref="Run"/>, but leaves out the runs before number <paramref name="first"/>.</summary>
+    internal static SimulationResult RunFrom<TWorld>(long first, string name, Func<TWorld> make, ulong seed, long runs,
+        TimeSpan? budget, int stepsPerRun, bool chain)
         where TWorld : class, IWorld<TWorld>
     {
         var clock = Stopwatch.StartNew();
@@ -40,7 +45,7 @@ public static class SimulatedRuns
 
         for (; run < runs && found is null && clock.Elapsed < limit; run++)
         {
-            var runSeed = RunSeed(seed, run);
+            var runSeed = RunSeed(seed, first + run);
             var draws = new Draws(runSeed);
             DrawWeights<TWorld>(ref draws, weights);
             var world = make();

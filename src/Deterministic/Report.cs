@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using Reference.Deterministic.Runs;
 using Reference.Hosting;
 
@@ -21,6 +22,14 @@ public sealed record Report(int Seed, string? Bug, int Minutes, long Steps, int 
 
     /// <summary>Descriptions of the problems that the checks found. Empty if no run failed.</summary>
     public IReadOnlyList<string> Findings { get; init; } = [];
+
+    /// <summary>The rules whose code no run has executed, and which the runs therefore haven't checked.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<string> RulesNeverRun { get; init; } = [];
+
+    /// <summary>The offered requests to which no misbehaving client got a response.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<string> RequestsNeverAnswered { get; init; } = [];
 
     public static Report Of(int seed, string? bug, IReadOnlyList<Outcome> runs)
     {

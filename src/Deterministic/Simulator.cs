@@ -2,6 +2,8 @@ using System.Collections.Concurrent;
 using System.Text.Json;
 using Reference.Deterministic.Rewriting;
 using Reference.Deterministic.Runs;
+using Reference.Deterministic.Visitors;
+using Reference.Deterministic.Watching;
 
 namespace Reference.Deterministic;
 
@@ -11,15 +13,24 @@ namespace Reference.Deterministic;
 /// passed as JSON.</remarks>
 public sealed class Simulator
 {
+    private const int MaxShrinkingRuns = 60;
+
+    private readonly RuleProbes _probes = new();
     private readonly Func<string, string> _run;
 
     /// <param name="bugs">The bugs to put into the servers.</param>
     public Simulator(params PlantedBug[] bugs)
     {
-        _run = Rewriter.Load(bugs).LoadFromAssemblyName(typeof(ClusterRun).Assembly.GetName())
+        _run = Rewriter.Load(bugs, instrument: _probes.AddTo)
+            .LoadFromAssemblyName(typeof(ClusterRun).Assembly.GetName())
             .GetType(typeof(ClusterRun).FullName!)!
             .GetMethod(nameof(ClusterRun.RunJson))!.CreateDelegate<Func<string, string>>();
     }
+
+    /// <summary>The rules that servers and clients can execute.</summary>
+    internal IReadOnlyCollection<string> Rules => _probes.Rules;
+
+    internal static IEnumerable<string> Requests => OfferedRequests.All;
 
     /// <summary>Simulates a new cluster, and injects the faults that the given plan lists. The same plan always has the
     /// same outcome.</summary>
@@ -39,11 +50,12 @@ public sealed class Simulator
     }
 
     /// <summary>Simplifies a failed run by removing injected faults. A fault is removed only if the run still fails in
-    /// the same way without it.</summary>
+    /// the same way without it, and only a limited number of simpler runs is tried.</summary>
     public Outcome Shrink(Outcome failed)
     {
-        while (failed.Plan.Simpler().Select(Run).FirstOrDefault(run => run.Problem == failed.Problem) is { } simpler)
-            failed = simpler;
+        var runs = 0;
+        while (failed.Plan.Simpler().TakeWhile(_ => runs++ < MaxShrinkingRuns).Select(Run)
+            .FirstOrDefault(run => run.Problem == failed.Problem) is { } simpler) failed = simpler;
         return failed;
     }
 }

@@ -15,17 +15,24 @@ internal sealed record Property(string Rule, string Claim)
     public static readonly Property StaleActorsAreRefused =
         new("CLIENT-INV-1", "a request from an actor that has been replaced is refused");
 
+    [Rule("CLIENT-INV-2")]
+    public static readonly Property ImpostorsAreRefused =
+        new("CLIENT-INV-2", "a request with wrong credentials, or with an epoch that nobody was granted, is refused");
+
     public static readonly Property
         AcknowledgedRecordsStay = new("REPL-INV-10",
             "every record acknowledged with acks=all is in the log of each later leader"),
         ConsumedRecordsStay = new("REPL-INV-11",
             "every record that a consumer has read is in the log of each later leader"),
+        ReportedEndNeverGoesBack = new("REPL-INV-16",
+            "the end offset that leaders report to consumers never goes back"),
         ReadersSeeOneLog = new("REPL-INV-19", "consumers read one log that only grows, whichever replica leads"),
         RecordsAreAppendedOnceInOrder = new("REPL-INV-20",
             "a producer's records are in the log in order, and those of an idempotent producer only once"),
         CommittedOffsetsAreReturned = new("GROUP-INV-5",
             "a member reads the last acknowledged offset or a later one, whichever broker coordinates the group"),
         OneOwnerPerPartition = new("GROUP-INV-6", "two members of one generation never own the same partition"),
+        HealthyMembersStay = new("GROUP-INV-7", "a member that sends heartbeats in time stays in its group"),
         EphemeralsEndWithTheirSession = new("COORD-INV-1", "every ephemeral znode has a live session"),
         NamesNeverRepeat = new("COORD-INV-11", "the name of a sequential znode is never reused"),
         ReadsNeverGoBack = new("COORD-INV-12", "a session never reads an older state than it has read before"),

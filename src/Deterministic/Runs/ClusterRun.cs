@@ -3,7 +3,10 @@ using Reference.Chaos;
 using Reference.Clients.Kafka;
 using Reference.Deterministic.Machines;
 using Reference.Deterministic.Scheduling;
+using Reference.Deterministic.Visitors;
+using Reference.Deterministic.Watching;
 using Reference.Hosting;
+using Reference.Worlds.Zoo;
 
 namespace Reference.Deterministic.Runs;
 
@@ -12,12 +15,14 @@ namespace Reference.Deterministic.Runs;
 internal sealed class ClusterRun
 {
     private const short AllReplicas = -1;
-    private const int MaxStepsPerMinute = 1_000_000, MinutesToFinish = 15, Probes = 9, MaxLatencyMs = 20;
+    private const int MaxStepsPerMinute = 3_000_000, MinutesToFinish = 15, Probes = 9, MaxLatencyMs = 20;
+    private const int RetryMs = 100;
     private const double SlownessTolerance = 1.1;
-    private static readonly TimeSpan HealTimeout = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan HealTimeout = TimeSpan.FromSeconds(90), LongestStall = TimeSpan.FromSeconds(20);
 
     private readonly List<LogLine> _log = [];
     private readonly List<Minute> _minutes = [];
+    private readonly HashSet<string> _answered = [];
     private readonly ClusterAccess _access;
     private readonly Clock _clientClock;
     private Fingerprint _digest = new(seed: 0);
@@ -27,7 +32,10 @@ internal sealed class ClusterRun
     private ClusterRun(Plan plan)
     {
         (Plan, Scheduler) = (plan, new(plan.Seed));
-        Network = new(Scheduler) { Sent = OnSent };
+        if (plan.Bug is { } bug) Scheduler.Rules = ZooBugs.Find(bug)!.AddTo(Scheduler.Rules);
+        Network = new(Scheduler) { Sent = OnSent, SlowWriteOneIn = plan.Mix is null ? 0 : 16 };
+        Partitions = new(Checker.Report) { Took = (broker, input) => Cues.Took(Plan.PerKind + broker, input) };
+        Ensemble = new(Plan.PerKind, Checker.Report) { Took = Cues.Took, Committed = Partitions.Committed };
         Servers = [.. Enumerable.Range(1, Plan.Servers).Select(machine => new Server(this, machine))];
         _clientClock = new(Scheduler);
         _access = new(Network.Of(Plan.Clients), _clientClock,
@@ -41,6 +49,12 @@ internal sealed class ClusterRun
     public Network Network { get; }
 
     public ImmutableArray<Server> Servers { get; }
+
+    public EnsembleWatch Ensemble { get; }
+
+    public PartitionWatch Partitions { get; }
+
+    public Cues Cues { get; } = new();
 
     public Checker Checker { get; } = new(Workload.Producers(AllReplicas));
 
@@ -59,7 +73,8 @@ internal sealed class ClusterRun
     /// <summary>Ends the run, because a server has crashed for a reason that no fault explains.</summary>
     public void Crashed(Server server, Exception e)
     {
-        Checker.EndedByItself(server.Name, exitCode: 1, [.. e.ToString().Split('\n').Take(8)]);
+        if (e is InvariantBrokenException) Checker.Report(ProblemKind.BrokenInvariant, $"{server.Name}: {e.Message}");
+        else Checker.EndedByItself(server.Name, exitCode: 1, [.. e.ToString().Split('\n').Take(8)]);
         _isOver = true;
     }
 
@@ -72,13 +87,18 @@ internal sealed class ClusterRun
         });
         Scheduler.After((Plan.Minutes + MinutesToFinish) * 1000L * Plan.MinuteMs,
             () => Scheduler.Fail($"a client still waits, {MinutesToFinish} minutes after the last fault"));
-        Scheduler.RunUntil(() => _isOver || Scheduler.Steps > (Plan.Minutes + 1L) * MaxStepsPerMinute);
-        if (!_isOver) Scheduler.Fail($"a process seems to spin: the run has taken {Scheduler.Steps} steps");
+        Scheduler.RunUntil(
+            () => _isOver || !Checker.IsClean || Scheduler.Steps > (Plan.Minutes + 1L) * MaxStepsPerMinute);
+        if (!_isOver && Checker.IsClean)
+            Scheduler.Fail($"a process seems to spin: the run has taken {Scheduler.Steps} steps");
 
         var problem = Enum.GetValues<ProblemKind>().Where(kind => Checker.Count(kind) > 0).Select(kind => $"{kind}")
             .FirstOrDefault() ?? (Scheduler.Failure is null ? null : "Aborted");
         return new(Plan, problem, [.. Checker.Findings.Append(Scheduler.Failure).OfType<string>()], _digest.Value,
-            Scheduler.Steps, _minutes, problem is null ? [] : _log);
+            Scheduler.Steps, _minutes, problem is null ? [] : _log)
+        {
+            Covered = [.. RuleProbes.Hits.Take().Union(_answered).Order(StringComparer.Ordinal)],
+        };
     }
 
     private async Task RunAsync()
@@ -86,29 +106,39 @@ internal sealed class ClusterRun
         foreach (var server in Servers) server.Start();
         if (!await AwaitRecovery()) return;
         var injector = new Injector(this);
+        var pace = PaceOf(injector);
+        var work = new Workload(_access, AllReplicas, pace, Plan.Seed, Checker);
+        await work.StartAsync();
+        await work.AwaitProgress(HealTimeout, default);
+        var crowd = new Crowd(new(_access, new(Plan.Seed), Checker, _answered), (Visiting)(Plan.Mix?.Visitors ?? 0));
+        await crowd.StartAsync();
+        _clientClock.CoarseMs = Plan.Mix is null ? pace.ZnodeMs : RetryMs;
+        while (_minutes.Count < Plan.Minutes) await RunMinute(injector, work);
+        _clientClock.CoarseMs = 0;
+        if (!await AwaitRecovery()) return;
+        await crowd.FinishAsync(HealTimeout);
+        await ReadBack(work);
+        await CheckIdleLatency();
+    }
+
+    private Pace PaceOf(Injector injector) => Plan.Mix?.ToPace()
         // The time at which topics change shifts from minute to minute, so that some changes coincide with faults.
-        var pace = new Pace(RecordsPerSecond: 10, ZnodeMs: 400, PollMs: 500, TopicMs: 64_000)
+        ?? new(RecordsPerSecond: 10, ZnodeMs: 400, PollMs: 500, TopicMs: 64_000)
         {
             MaxStayMs = 3 * Plan.MinuteMs,
             // Most bugs need a request in flight during a fault, so the clients are busiest when a fault begins.
             Stretch = ms => _minutes.Count < Plan.Minutes ? Math.Clamp(injector.UntilBurstMs, ms, 20 * ms) : ms,
         };
-        var work = new Workload(_access, AllReplicas, pace, Plan.Seed, Checker);
-        await work.StartAsync();
-        await work.AwaitProgress(HealTimeout, default);
-        _clientClock.CoarseMs = pace.ZnodeMs;
-        while (_minutes.Count < Plan.Minutes && Checker.IsClean) await RunMinute(injector);
-        _clientClock.CoarseMs = 0;
-        if (Checker.IsClean && await AwaitRecovery()) await ReadBack(work);
-        if (Checker.IsClean) await CheckIdleLatency();
-    }
 
-    private async Task RunMinute(Injector injector)
+    private async Task RunMinute(Injector injector, Workload work)
     {
         var (requests, acknowledged) = (_requests, Acknowledged);
         var faults = Plan.Faults.Where(fault => fault.AtMs / Plan.MinuteMs == _minutes.Count).ToList();
-        await Substitutes.ForTask.WhenAll(
-            faults.Select(injector.InjectAsync).Append(Process.Running.Sleep(Plan.MinuteMs * 1000L)));
+        var minute = Process.Running.Sleep(Plan.MinuteMs * 1000L);
+        await Substitutes.ForTask.WhenAll(faults.Select(injector.InjectAsync));
+        foreach (var writer in Plan.Mix is null ? [] : await work.AwaitProgress(LongestStall, default))
+            Checker.NotHealed($"{writer} has no acknowledgement {LongestStall.TotalSeconds} s after the last fault");
+        await minute;
         _minutes.Add(new(faults.Count, _requests - requests, Acknowledged - acknowledged));
         if (injector.IsDataMissing && await FindProblem() is null) injector.Recovered();
     }
@@ -134,7 +164,9 @@ internal sealed class ClusterRun
             using var client = (_access with { Brokers = [broker.Endpoint] }).NewKafkaClient();
             try
             {
-                if (Readback.OutOfSync(broker.Name, await client.RefreshAsync(null)) is [var first, ..]) return first;
+                var metadata = await client.RefreshAsync(null);
+                metadata.Topics = [.. metadata.Topics.Where(topic => !topic.Name.StartsWith(OddRequests.Prefix))];
+                if (Readback.OutOfSync(broker.Name, metadata) is [var first, ..]) return first;
             }
             catch (IOException e)
             {

@@ -11,7 +11,7 @@ internal sealed class Injector(ClusterRun run)
     private const int StallBeforePowerLossMs = 1000, ShutdownMs = 5000, MaxJumpMs = 3_600_000, NearMs = 1000;
     private const int CorruptUntilMs = 55_000;       // measured from the start of the current minute
 
-    private readonly List<Server> _lostData = [];
+    private readonly List<(Server Server, bool IsReal)> _lostData = [];
     private readonly List<long> _beginningsMs = [];
     private readonly List<(int Machine, FaultKind Kind)> _active = [];
 
@@ -34,6 +34,7 @@ internal sealed class Injector(ClusterRun run)
     {
         _beginningsMs.Add(run.Scheduler.NowUs / 1000 + fault.AtMs % Plan.MinuteMs);
         await Sleep(fault.AtMs % Plan.MinuteMs);
+        fault = fault with { Machine = await run.Cues.AwaitAsync(fault) };
         var server = run.Servers[fault.Machine - 1];
         await ((TryAdmit(server, fault.Kind) ? fault.Kind : FaultKind.Kill) switch
         {
@@ -58,9 +59,12 @@ internal sealed class Injector(ClusterRun run)
     {
         var losesData = kind is FaultKind.EmptyDisk or FaultKind.RottenDisk
             || (kind == FaultKind.PowerLoss && server.IsBroker && !run.Plan.BrokersFlush);
-        if (!losesData) return true;
-        if (_lostData.Any(other => other != server && other.IsBroker == server.IsBroker)) return false;
-        _lostData.Add(server);
+        // A broker that has flushed everything can't know that after a power failure. That does no harm unless another
+        // has really lost data, because the controller then waits for an operator.
+        if (!losesData && !(kind == FaultKind.PowerLoss && server.IsBroker)) return true;
+        if (_lostData.Any(other => other.Server != server && other.Server.IsBroker == server.IsBroker
+            && (other.IsReal || losesData))) return false;
+        _lostData.Add((server, losesData));
         return true;
     }
 
@@ -100,7 +104,7 @@ internal sealed class Injector(ClusterRun run)
     /// fails during a flush.</summary>
     private async Task LosePower(Server server, Fault fault)
     {
-        await Stall(server, StallBeforePowerLossMs);
+        if (fault.Cue is null) await Stall(server, StallBeforePowerLossMs);
         await Kill(server, fault, "the machine loses power", losesPower: true);
     }
 

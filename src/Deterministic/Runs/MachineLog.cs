@@ -6,7 +6,10 @@ namespace Reference.Deterministic.Runs;
 /// <c>write</c>.</summary>
 internal sealed class MachineLog(Action<string, string> write, string source = "") : ILoggerFactory, ILogger
 {
-    public ILogger CreateLogger(string categoryName) => new MachineLog(write, categoryName);
+    /// <summary>Receives an exception that the server has survived by closing a connection, but didn't expect.</summary>
+    public Action<Exception> Failed { get; init; } = _ => { };
+
+    public ILogger CreateLogger(string categoryName) => new MachineLog(write, categoryName) { Failed = Failed };
 
     public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
 
@@ -14,6 +17,7 @@ internal sealed class MachineLog(Action<string, string> write, string source = "
         Func<TState, Exception?, string> formatter)
     {
         if (IsEnabled(logLevel)) write(source, $"{formatter(state, exception)} {exception?.Message}".TrimEnd());
+        if (logLevel >= LogLevel.Error && exception is not (null or IOException)) Failed(exception);
     }
 
     public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;

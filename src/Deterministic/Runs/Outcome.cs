@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Reference.Deterministic.Runs;
 
 /// <summary>The result of one run of a simulated cluster.</summary>
@@ -12,6 +14,10 @@ public sealed record Outcome(Plan Plan, string? Problem, IReadOnlyList<string> F
     IReadOnlyList<Minute> Minutes, IReadOnlyList<LogLine> Events)
 {
     public bool HasFailed => Problem is not null;
+
+    /// <summary>The rules that ran, and the requests that were answered.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<string> Covered { get; init; } = [];
 }
 
 /// <summary>Counts what happened in one simulated minute.</summary>

@@ -17,7 +17,12 @@ public enum FaultKind
 /// <param name="Machine">The affected machine: 1 to 3 are ensemble servers, and 4 to 6 are brokers.</param>
 /// <param name="Other">If a link fails in one direction, the machine that gets no packets from <c>Machine</c>. The
 /// clients run on machine 7.</param>
-public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, int Other = 0);
+public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, int Other = 0)
+{
+    /// <summary>The name of an input. The fault waits for it briefly, and then hits the machine that took it.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal string? Cue { get; init; }
+}
 
 /// <summary>Contains all inputs of one run of a simulated cluster. The same inputs always give the same run.</summary>
 /// <param name="Seed">The seed of all delays, and of the random choices of servers, clients and disks.</param>
@@ -27,7 +32,7 @@ public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, i
 public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArray<Fault> Faults)
 {
     public const int MinuteMs = 60_000, PerKind = Chaos.FaultPlan.PerKind, Servers = 2 * PerKind, Clients = Servers + 1;
-    private const int MinutesPerRun = 10, SeedsPerAttempt = 3, SlowDisksOneIn = 20, MaxSlownessMs = 100;
+    private const int MinutesPerRun = 2, SeedsPerAttempt = 3, SlowDisksOneIn = 20, MaxSlownessMs = 100;
 
     /// <summary>An extra delay, in milliseconds, that is added to every disk flush on the brokers throughout the
     /// run.</summary>
@@ -37,17 +42,28 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     /// of them.</summary>
     public bool HasTwoLogDirs { get; init; }
 
-    /// <summary>Divides the given simulated time into runs of at most ten minutes, and chooses random faults for each
-    /// run.</summary>
+    /// <summary>Without a mix, a run has default timeouts and only a few slow, ordinary clients.</summary>
+    [JsonInclude]
+    internal Mix? Mix { get; init; }
+
+    /// <summary>The id of a bug of the zoo that the servers have.</summary>
+    [JsonInclude]
+    internal string? Bug { get; init; }
+
+    /// <summary>Divides the given simulated time into runs of at most two minutes, and chooses random clients, settings
+    /// and faults for each run.</summary>
     public static IEnumerable<Plan> Draw(int seed, int minutes)
     {
         var random = new Random(seed);
         foreach (var run in Enumerable.Range(0, minutes).Chunk(MinutesPerRun))
         {
             var runSeed = random.Next(1_000_000_000);
-            yield return new(runSeed, run.Length, random.Next(2) == 0,
-                [.. Enumerable.Range(0, run.Length).SelectMany(minute => FaultsOf(minute, random))])
+            var mix = Mix.Draw(random, run[0] / MinutesPerRun);
+            var faults = mix.Focus != Focus.Calm ? mix.DrawFaults(random, run.Length)
+                : Enumerable.Range(0, run.Length).SelectMany(minute => FaultsOf(minute, random));
+            yield return new(runSeed, run.Length, random.Next(2) == 0, [.. faults])
             {
+                Mix = mix,
                 DiskSlownessMs = random.Next(SlowDisksOneIn) == 0 ? random.Next(MaxSlownessMs) : 0,
                 HasTwoLogDirs = runSeed % 3 == 0,
             };
@@ -68,7 +84,10 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
         var minutes = Enumerable.Range(0, Minutes > 1 ? Minutes : 0).Reverse().ToList();
         foreach (var minute in minutes) yield return Only([minute]);
         foreach (var minute in minutes) yield return Only([.. minutes.Except([minute]).Order()]);
-        foreach (var fault in Faults) yield return this with { Faults = Faults.Remove(fault) };
+        for (var size = (Faults.Length + 1) / 2; size > 0; size /= 2)
+            foreach (var chunk in Faults.Chunk(size).Reverse())
+                yield return this with { Faults = Faults.RemoveRange(chunk) };
+        if (Mix is { Visitors: not 0 }) yield return this with { Mix = Mix with { Visitors = 0 } };
         if (DiskSlownessMs > 0) yield return this with { DiskSlownessMs = 0 };
         if (HasTwoLogDirs) yield return this with { HasTwoLogDirs = false };
     }

@@ -1,46 +1,45 @@
 using System.Net;
-using Reference.Broker;
 using Reference.Broker.Settings;
 using Reference.Deterministic.Machines;
 using Reference.Deterministic.Scheduling;
+using Reference.Deterministic.Visitors;
 using Reference.Ensemble;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
-using static Reference.Deterministic.Scheduling.Substitutes.ForTask;
 
 namespace Reference.Deterministic.Runs;
 
 /// <summary>Simulates a machine that runs the production code of an ensemble server or a broker.</summary>
 /// <remarks>The settings make log segments small and snapshots frequent, so that even a short run creates many of both.
-/// Idle followers fetch rarely, which speeds up the simulation. All timeouts that detect failures have their default
-/// values.</remarks>
+/// Idle followers fetch rarely, which speeds up the simulation. Timeouts that detect failures have their default
+/// values in a calm run, and are short in others.</remarks>
 internal sealed class Server
 {
     private const int PeerPort = 2888, RestartUs = 2_000_000;
 
     private readonly ClusterRun _run;
-    private TaskCompletionSource _stop = new();
-    private Func<bool> _isServing = () => false;
-    private int _boots;
+    private readonly Machine _machine;
 
     public Server(ClusterRun run, int machine)
     {
-        (_run, Machine, Clock) = (run, machine, new(run.Scheduler));
-        Disk = new(run.Scheduler, Clock) { SlownessUs = IsBroker ? run.Plan.DiskSlownessMs * 1000L : 0 };
+        (_run, Machine) = (run, machine);
+        var slownessMs = IsBroker ? run.Plan.DiskSlownessMs : (run.Plan.Mix?.EnsembleSlownessMs ?? 0) * machine;
+        _machine = new(run.Scheduler, run.Network, machine,
+            clock => new(run.Scheduler, clock) { SlownessUs = slownessMs * 1000L });
         LogDirs = IsBroker && run.Plan.HasTwoLogDirs ? [new Subfolder(Disk, "a"), new Subfolder(Disk, "b")] : [Disk];
     }
 
     public int Machine { get; }
 
-    public Clock Clock { get; }
+    public Clock Clock => _machine.Clock;
 
-    public Disk Disk { get; }
+    public Disk Disk => _machine.Disk;
 
     /// <summary>The folders of <see cref="Disk"/> that the server uses.</summary>
     public IDisk[] LogDirs { get; }
 
     /// <summary>The running process, or null while the server is down.</summary>
-    public Process? Process { get; private set; }
+    public Process? Process => _machine.Process;
 
     /// <summary>Whether the simulation has corrupted a file of this server. If so, the server may stop and report the
     /// damage.</summary>
@@ -51,7 +50,7 @@ internal sealed class Server
 
     public bool IsBroker => Machine > Plan.PerKind;
 
-    public bool IsServing => Process is not null && _isServing();
+    public bool IsServing => _machine.IsServing;
 
     public string Name => Plan.NameOf(Machine);
 
@@ -65,28 +64,13 @@ internal sealed class Server
     {
         if (Process is not null || Outages > 0) return;
         Log(LogLine.OfRepair, "the process starts");
-        _run.Network.PowerOn(Machine);
-        (_stop, _isServing, Process) = (new(), () => false, new(_run.Scheduler, $"boot-{_boots}", OnCrash));
-        Process.Start(async () =>
-        {
-            await (IsBroker ? RunBroker() : RunEnsembleServer());
-            if (!_stop.Task.IsCompleted) throw new InvalidOperationException("nobody asked the server to stop");
-            Kill();
-        });
+        _machine.Start(IsBroker ? RunBroker : RunEnsembleServer, OnCrash);
     }
 
     /// <summary>Asks the process to shut down, like SIGTERM.</summary>
-    public void Stop() => _stop.TrySetResult();
+    public void Stop() => _machine.Stop();
 
-    public void Kill(bool losesPower = false)
-    {
-        Process?.Kill();
-        Process = null;
-        _run.Network.Close(Machine, losesPower);
-        if (!losesPower) return;
-        Disk.LosePower();
-        _boots++;
-    }
+    public void Kill(bool losesPower = false) => _machine.Kill(losesPower);
 
     public void EmptyDisk()
     {
@@ -108,6 +92,10 @@ internal sealed class Server
         folder.FlushFolder("");
     }
 
+    private bool IsHurried => _run.Plan.Mix is { Focus: not Focus.Calm };
+
+    private MachineLog Logs => new(Log) { Failed = e => _run.Crashed(this, e) };
+
     public void Log(string source, string text) => _run.Log(Machine, source, text);
 
     /// <summary>Restarts a server that has crashed because of a full or corrupted disk. A corrupted disk is emptied
@@ -121,7 +109,7 @@ internal sealed class Server
         _run.Scheduler.After(RestartUs, Start);
     }
 
-    private async Task RunEnsembleServer()
+    private Task RunEnsembleServer()
     {
         var settings = new EnsembleSettings
         {
@@ -131,17 +119,15 @@ internal sealed class Server
             CheckInvariants = true,
             Servers = Enumerable.Range(1, Plan.PerKind)
                 .ToImmutableSortedDictionary(id => id, id => (Network.HostOf(id), PeerPort)),
-            SnapCount = 300,
+            SnapCount = _run.Plan.Mix?.SnapCount ?? 300,
         };
-        using var server = EnsembleServer.Open(settings, _run.Network.Of(Machine), Disk, Clock, new MachineLog(Log));
-        _isServing = () => server.Status.IsServing;
-        var running = server.RunAsync();
-        await WhenAny(running, _stop.Task);
-        server.Stop();
-        await running;
+        if (IsHurried) settings = settings with { TickTime = 300, MinSessionTimeout = 600 };
+        var hooks = new EnsembleTestHooks(_run.Ensemble.Of(Machine), () => (ulong)_run.Scheduler.Random.NextInt64());
+        return _machine.RunEnsembleServer(
+            () => EnsembleServer.Open(settings, _machine.Network, Disk, Clock, Logs, hooks));
     }
 
-    private async Task RunBroker()
+    private Task RunBroker()
     {
         var settings = new BrokerSettings
         {
@@ -160,16 +146,26 @@ internal sealed class Server
             LeaderImbalanceCheckIntervalSeconds = 45,
             ReplicaFetchWaitMaxMs = 8000,
             HighWatermarkCheckpointIntervalMs = 25_000,
+            GroupMinSessionTimeoutMs = 1000,
         };
-        using var watch = new BrokerDiagnostics(settings);
-        await using var broker =
-            new KafkaBroker(settings, _run.Network.Of(Machine), LogDirs[0], Clock, new MachineLog(Log), watch.Observers)
+        if (IsHurried)
+            settings = settings with
             {
-                OtherDisks = LogDirs[1..],
+                ZooKeeperSessionTimeoutMs = 2000,
+                ReplicaLagTimeMaxMs = 1500,
+                ReplicaFetchWaitMaxMs = 700,
+                HighWatermarkCheckpointIntervalMs = 5000,
+                LeaderImbalanceCheckIntervalSeconds = 10,
+                GroupInitialRebalanceDelayMs = 200,
+                LogRetentionCheckIntervalMs = 10_000,
+                LogCleanerBackoffMs = 5000,
+                LogSegmentDeleteDelayMs = 2000,
             };
-        await await WhenAny(broker.StartAsync(), _stop.Task);
-        _isServing = () => !_stop.Task.IsCompleted;
-        if (!_stop.Task.IsCompleted) await await WhenAny(broker.Failed, _stop.Task);
-        await broker.StopAsync();
+        return _machine.RunBroker(settings, Logs, LogDirs, own => own with
+        {
+            // Odd topics may lose records by their settings, and come back under the same name.
+            Replicas = (id, first) => id.Topic.StartsWith(OddRequests.Prefix) ? own.Replicas(id, first)
+                : [.. own.Replicas(id, first), _run.Partitions.Of(settings.BrokerId, id, first)],
+        });
     }
 }

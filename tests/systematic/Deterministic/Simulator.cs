@@ -82,6 +82,24 @@ public class SimulatorTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
+    public void Misbehaving_clients_and_many_faults_break_no_promise()
+    {
+        var run = Correct.Run(Plan.Draw(seed: 1, minutes: 1).Single());
+        Assert.Empty(run.Findings);
+        Assert.InRange(run.Minutes.Single().Acknowledged, 2000, long.MaxValue);
+        Assert.InRange(Correct.Rules.Intersect(run.Covered).Count(), Correct.Rules.Count * 3 / 4, Correct.Rules.Count);
+    }
+
+    [Theory]
+    [InlineData("C3", "ZAB-INV-8"), InlineData("C11", "COORD-INV-15"), InlineData("D10", "REPL-INV-15")]
+    [InlineData("D16", "took sequence number"), InlineData("E7", "a Heartbeat succeeded")]
+    [InlineData("E14", "an invented controller epoch")]
+    public void A_bug_of_the_zoo_is_found(string bug, string finding) => Assert.Contains(finding,
+        Plan.Draw(seed: 1, minutes: 20).Select(plan => Correct.Run(plan with { Bug = bug }))
+            .First(run => run.HasFailed).Findings[0]);
+
+    [Fact]
     public void Work_from_another_thread_ends_the_run()
     {
         var scheduler = new Scheduler(seed: 1);

@@ -1,8 +1,14 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Diagnostics;
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using Reference.Checking.Tools.Sharding;
 using Reference.Deterministic;
 using Reference.Deterministic.Rewriting;
 using Reference.Deterministic.Runs;
+using Reference.Hosting;
+using Reference.Worlds.Zoo;
 
 namespace Reference.Commands;
 
@@ -10,7 +16,8 @@ namespace Reference.Commands;
 /// that happens.</summary>
 public static class SimulateCommand
 {
-    private const string Folder = "counterexamples";
+    private const string Folder = "counterexamples", WholeZoo = "zoo";
+    private const int MaxListed = 40;
 
     public static Command Make()
     {
@@ -21,40 +28,99 @@ public static class SimulateCommand
         };
         var minutes = new Option<int>("--minutes")
         {
-            Description = "How many simulated minutes the faults go on. Every ten minutes, a new cluster starts.",
+            Description = "How many simulated minutes the faults go on. Every two minutes, a new cluster starts.",
             DefaultValueFactory = _ => 100,
             CustomParser = argument => NumberRange.Read(argument, "--minutes", 1, 1_000_000),
         };
         var json = new Option<string?>("--json") { Description = "Write the result to this file as JSON." };
         var bug = new Option<string?>("--bug")
         {
-            Description = "Put a bug into the servers, to show that the checks find it. "
-                + string.Join(' ', PlantedBug.All.Select(b => $"{b.Name}: {b.Description}")),
+            HelpName = "BUG",
+            Description = "Put a bug into the servers, to show that the checks find it: an id from the command zoo, "
+                + $"such as B3, or one of the following. {WholeZoo}: each bug of the zoo in turn, to count how many are "
+                + "found. " + string.Join(' ', PlantedBug.All.Select(b => $"{b.Name}: {b.Description}")),
         };
-        bug.AcceptOnlyFromAmong([.. PlantedBug.All.Select(b => b.Name)]);
+        var only = new Option<string[]>("--only")
+        {
+            Description = $"With --bug {WholeZoo}, try only the bugs with these ids.",
+            AllowMultipleArgumentsPerToken = true,
+        };
+        var seconds = new Option<double>("--seconds")
+        {
+            Description = $"With --bug {WholeZoo}, the CPU time for each bug.",
+            DefaultValueFactory = _ => 60,
+            CustomParser = argument => NumberRange.Read(argument, "--seconds", 1, 100_000.0),
+        };
+        var shard = new ShardOption(seed, json);
         var command = new Command("simulate", "Run real servers and clients in one process, with a simulated network, "
             + "disks and clocks, and with random faults. Example: simulate --seed 1 --minutes 100. Exit code 0: the "
             + "cluster kept all its promises. 1: the cluster broke a promise.")
         {
-            seed, minutes, json, bug,
+            seed, minutes, shard, json, bug, only, seconds,
         };
-        command.SetAction(parsed => !SimulationRuntime.IsConfigured
-            ? SimulationRuntime.Run(parsed.Tokens.Select(token => token.Value))
-            : Search(parsed.GetValue(seed) ?? Random.Shared.Next(100_000), parsed.GetValue(minutes),
-                parsed.GetValue(bug), parsed.GetValue(json)));
+        command.SetAction(parsed =>
+        {
+            var (name, ids) = (parsed.GetValue(bug), parsed.GetValue(only) ?? []);
+            Option[] unused = name == WholeZoo ? [minutes, shard, json] : [only, seconds];
+            if (unused.FirstOrDefault(option => parsed.GetResult(option) is OptionResult { Implicit: false }) is { } odd)
+                throw new UserError($"{odd.Name} {(name == WholeZoo ? "doesn't go with" : "needs")} --bug {WholeZoo}.");
+            var zoo = name == WholeZoo ? ids.Length == 0 ? [.. ZooBugs.All] : ids.Select(ZooBugOf).ToList() : null;
+            if (zoo is null && name is not null && PlantedBug.Named(name) is []) name = ZooBugOf(name).Id;
+            if (!SimulationRuntime.IsConfigured) return SimulationRuntime.Run(parsed.Tokens.Select(token => token.Value));
+            var chosen = parsed.GetValue(seed) ?? Random.Shared.Next(100_000);
+            Screen.Line($"seed {chosen}: simulating three ensemble servers, three brokers and their clients", "bold");
+            return zoo is not null ? SimulatedZoo.Measure(chosen, zoo, parsed.GetValue(seconds))
+                : Search(chosen, parsed.GetValue(minutes), name, parsed.GetValue(shard), parsed.GetValue(json));
+        });
         return command;
     }
 
-    private static int Search(int seed, int minutes, string? bug, string? json)
+    /// <summary>Reports the runs of all shards up to the first that failed, as one process would have.</summary>
+    internal static int Merged(ShardFile all, string? json)
     {
-        Screen.Line($"seed {seed}: simulating three ensemble servers, three brokers and their clients", "bold");
+        var (seed, bug) = ((int)all.Arguments["seed"]!, (string?)all.Arguments["bug"]);
+        List<Outcome> runs = [];
+        for (var count = Plan.Draw(seed, (int)all.Arguments["minutes"]!).Count();
+            runs.Count < count && runs is not [.., { HasFailed: true }];)
+            runs.Add(all.Items.GetValueOrDefault(runs.Count)?.Deserialize<Outcome>()
+                ?? throw new InvalidDataException($"No shard has run {runs.Count}. Run its shard again."));
+        return Conclude(new(PlantedBug.Named(bug)), seed, bug, runs, json, took: "");
+    }
+
+    private static ZooBug ZooBugOf(string name) =>
+        ZooBugs.Each.FirstOrDefault(bug => name.Equals(bug.Id, StringComparison.OrdinalIgnoreCase) || name == bug.Name)
+        ?? throw new UserError($"There is no bug {name}. See zoo --list and simulate --help.");
+
+    private static int Search(int seed, int minutes, string? bug, Shard? shard, string? json)
+    {
         var watch = Stopwatch.StartNew();
-        var simulator = new Simulator(PlantedBug.Named(bug));
-        var runs = simulator.RunAll(Plan.Draw(seed, minutes));
-        var report = Report.Of(seed, bug, runs);
-        Screen.Line($"{report.Minutes:N0} simulated minutes in {watch.Elapsed.TotalSeconds:F1} s: {report.Faults:N0} "
+        var (simulator, zooBug) = (new Simulator(PlantedBug.Named(bug)), bug is null ? null : ZooBugs.Find(bug)?.Id);
+        var plans = (shard ?? Shard.Whole).Of(Plan.Draw(seed, minutes));
+        var runs = simulator.RunAll(plans.Select(plan => plan.Item with { Bug = zooBug }));
+        if (shard is not { } part)
+            return Conclude(simulator, seed, bug, runs, json, $" in {watch.Elapsed.TotalSeconds:F1} s");
+
+        new ShardFile("simulate", part, new JsonObject { ["seed"] = seed, ["minutes"] = minutes, ["bug"] = bug },
+            plans.Zip(runs).ToImmutableSortedDictionary(
+                run => run.First.Number, run => JsonSerializer.SerializeToNode(run.Second)!)).Save(json!);
+        var finding = runs.SelectMany(run => run.Findings).FirstOrDefault();
+        Screen.Line($"shard {part}: {runs.Count} runs, {finding ?? "no broken promise"}");
+        return finding is null ? 0 : 1;
+    }
+
+    private static int Conclude(Simulator simulator, int seed, string? bug, List<Outcome> runs, string? json, string took)
+    {
+        var covered = runs.SelectMany(run => run.Covered).ToHashSet();
+        var report = Report.Of(seed, bug, runs) with
+        {
+            RulesNeverRun = [.. simulator.Rules.Except(covered)],
+            RequestsNeverAnswered = [.. Simulator.Requests.Except(covered)],
+        };
+        Screen.Line($"{report.Minutes:N0} simulated minutes{took}: {report.Faults:N0} "
             + $"faults, {report.Requests:N0} client requests, {report.Acknowledged:N0} acknowledged writes");
         Screen.Line($"fewest in one minute: faults {report.FewestFaults}, client requests {report.FewestRequests}");
+        PrintCoverage("rules ran", simulator.Rules.Count, report.RulesNeverRun);
+        PrintCoverage("requests and versions were answered", Simulator.Requests.Count(), report.RequestsNeverAnswered);
         Screen.Line($"hash of all network traffic: {report.Digest}");
         if (runs[^1].HasFailed) report = ShrinkAndSave(simulator, report, runs[^1]);
         else Screen.Line("the cluster kept all its promises", "bold green");
@@ -62,11 +128,20 @@ public static class SimulateCommand
         return report.Failure is null ? 0 : 1;
     }
 
+    private static void PrintCoverage(string what, int all, IReadOnlyList<string> missed) =>
+        Screen.Line($"{all - missed.Count} of {all} {what}" + missed.Count switch
+        {
+            0 => "",
+            <= MaxListed => $", but not {string.Join(", ", missed)}",
+            _ => "; --json lists the others",
+        });
+
     /// <summary>Removes unnecessary faults from a failed run, prints the run's timeline, and saves the run to a file.
     /// Returns a copy of the report that includes the simplified run.</summary>
     private static Report ShrinkAndSave(Simulator simulator, Report report, Outcome failed)
     {
         Screen.Line($"a run with {failed.Plan.Faults.Length} faults failed: removing unnecessary faults", "bold red");
+        Screen.Line(failed.Findings[0]);
         var shrunk = simulator.Shrink(failed);
         foreach (var line in Timeline.Of(shrunk, withLogs: false)) Console.WriteLine(line);
         report = report with { Failure = shrunk.Plan, Findings = shrunk.Findings };

@@ -1,0 +1,59 @@
+using Reference.Clients.Kafka;
+using Reference.Deterministic.Scheduling;
+using Reference.Wire.Messages;
+
+namespace Reference.Deterministic.Visitors;
+
+/// <summary>The kinds of visitors.</summary>
+[Flags]
+internal enum Visiting
+{
+    Nobody = 0, KafkaFuzzer = 1, Impostor = 2, CarelessProducer = 4, CarelessMembers = 8, ZooKeeperFuzzer = 16,
+    SessionMover = 32, All = 63,
+}
+
+/// <summary>Runs the visitors of one run.</summary>
+internal sealed class Crowd(Visit visit, Visiting kinds)
+{
+    private readonly List<(Visitor Visitor, Task Run)> _running = [];
+    private readonly CancellationTokenSource _stop = new();
+
+    public async Task StartAsync()
+    {
+        if (kinds == Visiting.Nobody) return;
+        using var client = visit.Access.NewKafkaClient();
+        await new AdminClient(client).CreateTopicsAsync(
+            new CreatableTopic { Name = CarelessProducer.Topic, PartitionCount = 4, ReplicationFactor = 3 });
+        var group = new CarelessMember.Group();
+        Start(Visiting.KafkaFuzzer, new KafkaFuzzer(visit), 100);
+        Start(Visiting.Impostor, new Impostor(visit), 400);
+        Start(Visiting.CarelessProducer, new CarelessProducer(visit), 300);
+        for (var i = 1; i <= 3; i++)
+            Start(Visiting.CarelessMembers, new CarelessMember(visit, group, $"member {i}", i == 3 ? "static" : null), 400);
+        Start(Visiting.ZooKeeperFuzzer, new ZooKeeperFuzzer(visit), 300);
+        Start(Visiting.SessionMover, new SessionMover(visit), 2000);
+    }
+
+    /// <summary>Demands that each visitor gets through its protocol once more, then stops them and reads back.</summary>
+    public async Task FinishAsync(TimeSpan timeout)
+    {
+        var (clock, before) = (visit.Access.Clock, _running.ToDictionary(r => r.Visitor, r => r.Visitor.Successes));
+        var end = clock.NowMs + timeout.TotalMilliseconds;
+        while (Stuck().Any() && clock.NowMs < end) await clock.Delay(500, default);
+        foreach (var visitor in Stuck())
+            visit.Checker.NotHealed($"{visitor.GetType().Name} gets nowhere, although all servers run");
+        _stop.Cancel();
+        await Substitutes.ForTask.WhenAll(_running.Select(running => running.Run));
+        foreach (var (visitor, _) in _running) await visitor.ReadBackAsync();
+
+        IEnumerable<Visitor> Stuck() => before.Where(seen => seen.Key.Successes == seen.Value).Select(seen => seen.Key);
+    }
+
+    private void Start(Visiting kind, Visitor visitor, int pauseMs)
+    {
+        if (!kinds.HasFlag(kind)) return;
+        var run = visitor.RunAsync(pauseMs, _stop.Token);
+        _running.Add((visitor, run));
+        Process.Running.Start(() => run);
+    }
+}

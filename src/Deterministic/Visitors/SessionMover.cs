@@ -1,0 +1,118 @@
+using System.Text;
+using Reference.Checking.Observed;
+using Reference.Coordination;
+using Reference.Wire.Jute;
+
+namespace Reference.Deterministic.Visitors;
+
+/// <summary>Takes a ZooKeeper session through its life: it owns a protected ephemeral znode, moves to another server
+/// with a watch, and ends. On the way, the client tries wrong passwords and the connection that it has left.</summary>
+internal sealed class SessionMover(Visit visit) : Visitor(visit)
+{
+    private const int SessionMs = 2000;
+
+    private readonly List<RawSession> _open = [];
+    private SeenZnodes _seen = SeenZnodes.None;
+    private int _lives;
+
+    protected override async Task StepAsync()
+    {
+        var (first, other) = (await OpenAsync(RawSession.New(SessionMs)), await OpenAsync(RawSession.New(SessionMs)));
+        var (id, root) = (first.Granted.SessionId, $"/mover-{_lives++}");
+        var (watched, secret) = ($"{root}/watched", $"{root}/secret");
+        await LogInAsync(first, "owner:right");
+        await LogInAsync(other, "owner:wrong");
+        await CreateAsync(first, root, CreateMode.Container, AclList.Open);
+        await CreateAsync(first, watched, CreateMode.Ephemeral, AclList.Open);
+        await CreateAsync(first, secret, CreateMode.Ephemeral, new([new(Permissions.All, "auth", "")]));
+        ExpectRefusal((await other.AskAsync(Opcode.SetData, Overwrite(secret))).IsOk, "a write with a wrong password");
+        ExpectRefusal((await other.AskAsync(Opcode.GetData, new ReadRecord { Path = secret })).IsOk,
+            "a read with a wrong password");
+        var thief = await OpenAsync(first.Resumption with { Password = Blob.Of(new byte[16]) });
+        ExpectRefusal(thief.Granted.TimeOutMs > 0, $"a handshake for session 0x{id:x} with a wrong password");
+
+        await ReadAsync(first, watched, watch: true);
+        var resumption = first.Resumption;
+        if (OneIn(2)) first.Dispose();
+        Expect(await other.AskAsync(Opcode.SetData, Overwrite(watched)));
+        var second = await OpenAsync(resumption);
+        if (second.Granted.TimeOutMs == 0) throw new IOException("the session has expired");
+        second.Notified = path => _seen = _seen.Notify(id, path);
+        Expect(await second.AskAsync(Opcode.SetWatches,
+            new SetWatchesRecord { LastZxidSeen = resumption.LastZxidSeen, Data = [watched], Exist = [], Child = [] }));
+        await ReadAsync(second, watched, watch: false);
+        if (await SucceedsAsync(first, Overwrite(watched)))
+            Judge(SeenEpochs.None.Begin($"session 0x{id:x}", 2).Accept($"session 0x{id:x}", 1, "a write"));
+
+        await EndAsync(second, root);
+        Expect(await other.AskAsync(Opcode.Sync, new PathRecord { Path = root }));
+        if (await other.AskAsync(Opcode.GetChildren, new ReadRecord { Path = root }) is { IsOk: true } children)
+            Judge(_seen.ReadBackChildren(root, children.As<NamesRecord>().Names!).FirstOrDefault());
+        await other.AskAsync(Opcode.CloseSession, default(EmptyRecord));
+        Successes++;
+        Interrupted();
+    }
+
+    protected override void Interrupted()
+    {
+        _open.ForEach(session => session.Dispose());
+        _open.Clear();
+        _seen = SeenZnodes.None;
+    }
+
+    /// <summary>Closes the session, with a creation right behind the request.</summary>
+    private async Task EndAsync(RawSession session, string root)
+    {
+        session.Send(Opcode.CloseSession, default(EmptyRecord));
+        session.Send(Opcode.Create, Creation($"{root}/late", CreateMode.Ephemeral, AclList.Open));
+        Expect(await session.ReceiveAsync());
+        _seen = _seen.Create($"{root}/late", session.Granted.SessionId, out _).EndSession(session.Granted.SessionId);
+    }
+
+    private async Task<RawSession> OpenAsync(ConnectRequest handshake)
+    {
+        _open.Add(await RawSession.OpenAsync(Visit.Access, Random, handshake));
+        return _open[^1];
+    }
+
+    private static async Task LogInAsync(RawSession session, string credentials) => Expect(await session.AskAsync(
+        Opcode.Auth, new AuthPacket { Scheme = "digest", Credentials = Blob.Of(Encoding.ASCII.GetBytes(credentials)) }));
+
+    private async Task CreateAsync(RawSession session, string path, CreateMode mode, AclList acl)
+    {
+        var opcode = mode == CreateMode.Container ? Opcode.CreateContainer : Opcode.Create;
+        Expect(await session.AskAsync(opcode, Creation(path, mode, acl)));
+        _seen = _seen.Create(path, mode == CreateMode.Ephemeral ? session.Granted.SessionId : 0, out var violation);
+        Judge(violation);
+    }
+
+    private async Task ReadAsync(RawSession session, string path, bool watch)
+    {
+        var found = Expect(await session.AskAsync(Opcode.Exists, new ReadRecord { Path = path, Watch = watch }));
+        var (id, version) = (session.Granted.SessionId, found.As<StatRecord>().Version);
+        _seen = _seen.Read(id, path, version, out var violation);
+        Judge(violation);
+        if (watch) _seen = _seen.Watch(id, path, version);
+    }
+
+    private static async Task<bool> SucceedsAsync(RawSession left, SetDataRecord write)
+    {
+        try
+        {
+            return (await left.AskAsync(Opcode.SetData, write)).IsOk;
+        }
+        catch (IOException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>A fault can end the session at any point, and the client then begins again.</summary>
+    private static RawSession.Response Expect(RawSession.Response response) =>
+        response.IsOk ? response : throw new IOException($"{response.Error}");
+
+    private static SetDataRecord Overwrite(string path) => new() { Path = path, Version = -1 };
+
+    private static CreateRecord Creation(string path, CreateMode mode, AclList acl) =>
+        new() { Path = path, Acl = AclRecord.Of(acl), Flags = (int)mode };
+}

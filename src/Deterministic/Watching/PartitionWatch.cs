@@ -1,0 +1,147 @@
+using Reference.Broker.Cluster;
+using Reference.Checking;
+using Reference.Hosting;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+using Reference.Replication.Replicas;
+
+namespace Reference.Deterministic.Watching;
+
+/// <summary>Follows the replicas on all brokers and the partitions' znodes, and checks that what a leader has committed
+/// is and stays wherever it must be. A record is known by its offset and its leader epoch.</summary>
+internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
+{
+    private readonly Dictionary<PartitionId, Partition> _partitions = [];
+    private MetadataStore _store = MetadataStore.Empty;
+
+    /// <summary>Receives a broker's id and the name of each input that one of its replicas takes.</summary>
+    public Action<int, string> Took { get; init; } = (_, _) => { };
+
+    /// <summary>Returns the observer for a replica that a broker has opened.</summary>
+    public IStepObserver<ReplicaState, ReplicaInput, ReplicaEffect> Of(int broker, PartitionId id, ReplicaState first)
+    {
+        if (!_partitions.TryGetValue(id, out var partition)) _partitions[id] = partition = new(this, id);
+        var replica = new Copy(partition, new(broker)) { State = first };
+        partition.Copies.Add(replica);
+        return replica;
+    }
+
+    /// <summary>Takes the changes of the transaction that an ensemble server has just applied.</summary>
+    public void Committed(Coordination.ServerState server)
+    {
+        var (before, entries) = (_store, _store.Entries);
+        foreach (var change in server.LastApplied!.Changes)
+            if (KeyOf(change.Path) is { } key)
+                entries = server.Committed.Tree.Find(change.Path) is not { } znode ? entries.Remove(key)
+                    : entries.SetItem(key, new(ZnodeJson.Read(key, znode.Data.Span.ToArray(), znode.Version),
+                        znode.Version, znode.Czxid, Owner: 0));
+        if (entries == before.Entries) return;
+        _store = before with { Entries = entries };
+        var what = $"a change of {server.LastApplied.Changes[0].Path}";
+        Check(MetadataStore.Invariants, _store, "the ensemble", what);
+        Check(MetadataStore.StepInvariants, (before, _store), "the ensemble", what);
+        foreach (var partition in _partitions.Values) partition.CheckIsr();
+    }
+
+    private static MetadataKey? KeyOf(string path) => path.Split('/') switch
+    {
+        ["", "controller"] => MetadataKey.Controller,
+        ["", "controller_epoch"] => MetadataKey.ControllerEpoch,
+        ["", "brokers", "topics", var topic, "partitions", var index, "state"] =>
+            MetadataKey.Partition(new(topic, int.Parse(index))),
+        _ => null,
+    };
+
+    /// <summary>Whether a replica has the record that <paramref name="other"/> has at an offset, or has dropped it by
+    /// retention.</summary>
+    private static bool Has(ReplicaState replica, ReplicaState other, long offset) =>
+        offset < Math.Max(replica.Log.Start, other.Log.Start)
+        || (offset < replica.Log.End && EpochAt(replica, offset) == EpochAt(other, offset));
+
+    private static LeaderEpoch EpochAt(ReplicaState replica, long offset) =>
+        replica.Log.Epochs.Entries.LastOrDefault(entry => entry.StartOffset <= offset).Epoch;
+
+    /// <summary>A replica in one process of a broker. It keeps its last state when the process ends.</summary>
+    private sealed class Copy(Partition partition, BrokerId broker)
+        : IStepObserver<ReplicaState, ReplicaInput, ReplicaEffect>
+    {
+        public BrokerId Broker => broker;
+
+        public required ReplicaState State { get; set; }
+
+        /// <summary>The requests with acks=all that have no response yet.</summary>
+        public HashSet<long> Waiting { get; } = [];
+
+        public void Stepped(ReplicaState before, ReplicaInput input, in Step<ReplicaState, ReplicaEffect> step) =>
+            partition.Add(this, before, input, step);
+    }
+
+    private sealed class Partition(PartitionWatch watch, PartitionId id)
+    {
+        /// <summary>The state of the leader that has reached the highest high watermark, at that moment.</summary>
+        private ReplicaState? _committer;
+
+        public List<Copy> Copies { get; } = [];
+
+        private string Last => $"{id}: offset {_committer!.HighWatermark - 1} was committed in leader epoch "
+            + $"{_committer.EnteredEpoch}";
+
+        public void Add(Copy copy, ReplicaState before, ReplicaInput input, Step<ReplicaState, ReplicaEffect> step)
+        {
+            var now = step.State;
+            // A deleted replica keeps its last state, like one that has crashed.
+            if (now.Partition is null) return;
+            copy.State = now;
+            watch.Took(copy.Broker.Value, input.GetType().Name);
+            if (input is ProduceReceived { Acks: Acks.All } produce) copy.Waiting.Add(produce.Token);
+            foreach (var effect in step.Effects)
+                if (effect is AnswerProduce answer && copy.Waiting.Remove(answer.Token)
+                    && answer.Error == ReplicaError.None) CheckCopies(now, answer.BaseOffset);
+            if (now.Lead is not null && now.HighWatermark > (_committer?.HighWatermark ?? 0))
+            {
+                CheckLeader(copy);
+                _committer = now;
+                Copies.ForEach(CheckLeader);
+                CheckIsr();
+            }
+            if (_committer is null) return;
+            CheckLeader(copy);
+            if (HasCommitted(before) && !HasCommitted(now))
+                watch.Report(ClusterInvariants.TrustedReplicasHaveAcknowledgedRecords,
+                    $"{Last}, but broker {copy.Broker} removed it when it took {input}");
+            if (Math.Min(now.HighWatermark, _committer.HighWatermark) - 1 is var offset && !Has(now, _committer, offset))
+                watch.Report(PartitionHistory.LogsAgreeBelowTheHighWatermarks,
+                    $"{Last}, but broker {copy.Broker} has another record at offset {offset}");
+        }
+
+        /// <summary>A broker may have lost records in a crash, so its earlier processes count, too.</summary>
+        public void CheckIsr()
+        {
+            if (_committer is null
+                || watch._store.Read(MetadataKey.Partition(id)).Node?.Value is not PartitionEntry { State: var stored }
+                || stored.LeaderEpoch != _committer.EnteredEpoch) return;
+            foreach (var member in stored.Isr)
+                if (!Copies.Exists(copy => copy.Broker == member && HasCommitted(copy.State)))
+                    watch.Report(ClusterInvariants.TrustedReplicasHaveAcknowledgedRecords,
+                        $"{Last}, but broker {member} is in the stored ISR {stored.Isr} without it");
+        }
+
+        private bool HasCommitted(ReplicaState replica) => Has(replica, _committer!, _committer!.HighWatermark - 1);
+
+        private void CheckLeader(Copy copy)
+        {
+            if (_committer is not null && copy.State is { Lead: not null } leader
+                && leader.EnteredEpoch >= _committer.EnteredEpoch && !HasCommitted(leader))
+                watch.Report(PartitionHistory.CommittedIsNeverLost,
+                    $"{Last}, but broker {copy.Broker} leads epoch {leader.EnteredEpoch} without it");
+        }
+
+        private void CheckCopies(ReplicaState leader, long offset)
+        {
+            var brokers = Copies.Where(copy => Has(copy.State, leader, offset)).DistinctBy(copy => copy.Broker).Count();
+            if (brokers < leader.Settings.MinInSync)
+                watch.Report(PartitionHistory.AcknowledgedRecordsAreReplicated,
+                    $"{id}: offset {offset} was acknowledged when {Words.Count(brokers, "broker")} had it");
+        }
+    }
+}

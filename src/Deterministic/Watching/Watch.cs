@@ -1,0 +1,15 @@
+using Reference.Checking;
+
+namespace Reference.Deterministic.Watching;
+
+/// <summary>Evaluates invariants that no single server can, because they compare the steps of several.</summary>
+internal abstract class Watch(Action<Broken> report)
+{
+    protected void Check<T>(IEnumerable<Invariant<T>> invariants, T value, string server, object input)
+    {
+        foreach (var invariant in invariants)
+            if (!invariant.Holds(value)) Report(invariant, $"{server} took {input}");
+    }
+
+    protected void Report<T>(Invariant<T> invariant, string facts) => report(new(invariant.Rule, invariant.Claim, facts));
+}
