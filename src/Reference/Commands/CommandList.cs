@@ -50,6 +50,7 @@ internal static class CommandList
                 () => RuntimeFeature.IsDynamicCodeSupported ? MutateCommand.Make() : NeedsCompiler("mutate")),
             new("pin", "Show where a change has altered what the protocols do.",
                 () => RuntimeFeature.IsDynamicCodeSupported ? PinCommand.Make() : NeedsCompiler("pin")),
+            new("merge", "Join the results of a check that ran in shards.", ShardedCommands.MakeMerge),
             new("compare", "Check that the explorer's reductions hide no bug.",
                 () => RuntimeFeature.IsDynamicCodeSupported ? CompareCommand.Make() : NeedsCompiler("compare")),
             new("calibrate", "Check the explorer against known state counts.", CalibrateCommand.Make),
