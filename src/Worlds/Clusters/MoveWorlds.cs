@@ -15,10 +15,10 @@ internal static class MoveWorlds
     public static ClusterSetup Kill(Rules? rules = null) =>
         Cluster(rules, brokers: 2, minInSync: 1, expiries: 0, onlyKills: true).Moving(from: [1], to: [2]);
 
-    /// <summary>The operator may cancel after an old replica has left the ISR, and the new one has joined it.</summary>
+    /// <summary>The operator may cancel after the origin was killed, and the added replica has taken over.</summary>
     public static ClusterSetup Cancel(Rules? rules = null) =>
-        Cluster(rules, controllers: 1, shrinks: 1, expiries: 0, crashes: 0)
-            .Moving(from: [1, 2], to: [2, 3], requests: 2);
+        Cluster(rules, brokers: 2, controllers: 1, minInSync: 1, expiries: 0, onlyKills: true)
+            .Moving(from: [2], to: [1], requests: 2);
 
     /// <summary>A request may replace or cancel a move that the znode asks for, while the controller changes.</summary>
     public static ClusterSetup Znode(Rules? rules = null) =>

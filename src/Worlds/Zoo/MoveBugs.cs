@@ -12,8 +12,8 @@ public class MoveEndsEarly(ControllerSettings settings) : Controller(settings)
         state is not null && target.Any(state.Isr.Contains);
 }
 
-/// <summary>Bug E18: cancelling a move drops the added replicas at once, even if an old one is no longer in
-/// sync. An acknowledged record then loses a copy.</summary>
+/// <summary>Bug E18: cancelling a move drops the added replicas at once, even if they are the only ones in
+/// sync.</summary>
 public class CancelDropsTheIsr(ControllerSettings settings) : Controller(settings)
 {
     /// <inheritdoc/>

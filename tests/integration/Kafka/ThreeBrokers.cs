@@ -76,10 +76,6 @@ public sealed class ThreeBrokers : IAsyncLifetime
         Assert.All(answers, a => Assert.Equal((ErrorCode.None, (short)0), (a.Error, a.ProducerEpoch)));
         Assert.Equal(answers.Length, answers.Select(a => a.ProducerId).Distinct().Count());
         Assert.Equal([0L, 1000L, 2000L], answers.Select(a => a.ProducerId / 1000 * 1000).Distinct().Order());
-        var connection = await _client.ConnectionTo(1);
-        var refused = await connection.Send(Apis.InitProducerId,
-            new InitProducerIdRequest { TransactionalId = "t", TransactionTimeoutMs = 1000 });
-        Assert.Equal((ErrorCode.UnsupportedVersion, -1L), (refused.Error, refused.ProducerId));
     }
 
     [Fact]

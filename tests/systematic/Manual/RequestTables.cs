@@ -29,6 +29,19 @@ internal static class RequestTables
             + "AllocateProducerIds Envelope"),
     ];
 
+    /// <summary>Why brokers leave requests out.</summary>
+    private static readonly (string Requests, string Reason)[] Reasons =
+    [
+        ("ConsumerGroupHeartbeat ConsumerGroupDescribe",
+            "They belong to the consumer protocol of KIP-848, which Kafka with ZooKeeper refuses too."),
+        ("UpdateFeatures", "Brokers have no feature to switch, since they agree on versions when they connect."),
+        ("AlterPartition", "A leader writes its ISR to the ensemble itself, so it needs no controller for that."),
+        ("AllocateProducerIds", "Each broker takes its blocks of producer ids from the ensemble itself."),
+        ("Envelope", "It forwards requests to a controller of KRaft."),
+        (OfKafka.Single(group => group.Purpose == "security and quotas").Requests,
+            "Brokers have no authentication, authorization or quotas, and [say so](security.md)."),
+    ];
+
     public static string Kafka()
     {
         var served = Apis.All.ToDictionary(api => $"{api.Key}",
@@ -36,17 +49,22 @@ internal static class RequestTables
         var groups = OfKafka.Select(group => (group.Purpose, Names: group.Requests.Split(' '))).ToList();
         if (served.Keys.Except(groups.SelectMany(group => group.Names)).FirstOrDefault() is { } unlisted)
             throw new InvalidOperationException($"add {unlisted} to {nameof(RequestTables)}");
+        var missing = groups.SelectMany(group => group.Names).Except(served.Keys);
+        var unexplained = missing.Except(Reasons.SelectMany(row => row.Requests.Split(' '))).ToList();
+        if (unexplained.Count > 0)
+            throw new InvalidOperationException($"give the reason for {List(unexplained)} in {nameof(RequestTables)}");
         return $"Brokers serve {served.Count} of the {groups.Sum(group => group.Names.Length)} request types of "
             + "Kafka 3.9 with ZooKeeper.\n\n" + GeneratedPart.Table(
             [
-                ["purpose", "served, with versions", "missing"],
-                .. groups.Select(group => new[]
+                ["purpose", "served, with versions"],
+                .. groups.Where(group => group.Names.Any(served.ContainsKey)).Select(group => new[]
                 {
                     group.Purpose,
                     List(group.Names.Where(served.ContainsKey).Select(name => $"{name} {served[name]}")),
-                    List(group.Names.Where(name => !served.ContainsKey(name))),
                 }),
-            ]);
+            ]).TrimEnd() + "\n\nThe requests between brokers begin with the versions that carry the epochs by which a "
+            + "broker\nrefuses late commands.\n\n" + GeneratedPart.Table(
+                [["missing", "why"], .. Reasons.Select(row => new[] { List(row.Requests.Split(' ')), row.Reason })]);
     }
 
     public static string ZooKeeper()
