@@ -1,4 +1,5 @@
 using Reference.Worlds.Catalog;
+using Reference.Worlds.Clusters;
 using static Reference.Worlds.Clusters.ClusterWorlds;
 using static Reference.Worlds.Groups.GroupWorlds;
 using static Reference.Worlds.Partitions.PartitionWorlds;
@@ -101,6 +102,15 @@ public static partial class ZooBugs
             Entries.Cluster("cluster-disk",
                 rules => Cluster(rules, controllers: 1, expiries: 0, onlyKills: true) with { DiskLosses = 1 }),
             ByExplorer, "CTRL-INV-13"),
+        new("E17", "CTRL-MOVE-3", "A move ends as soon as one replica of its target is in sync.",
+            [typeof(MoveEndsEarly)], Entries.Cluster("move", rules => MoveWorlds.Drain(rules, crashes: 0)), ByExplorer,
+            "CTRL-INV-17"),
+        new("E18", "CTRL-MOVE-4", "Cancelling a move drops the only replica that is in sync.",
+            [typeof(CancelDropsTheIsr)], Entries.Cluster("move-cancel", MoveWorlds.Cancel), ByExplorer, "CTRL-INV-17"),
+        new("E19", "CTRL-MOVE-6", "A new controller doesn't tell former replicas to delete their logs.",
+            [typeof(LeftoverForgotten)],
+            Entries.Cluster("move-ousted", rules => MoveWorlds.Failover(rules, records: 0)), ByExplorer,
+            "CTRL-LIVE-10"),
     ];
 
     private static ZooBug[] Groups() =>
