@@ -80,6 +80,8 @@ internal sealed record Report(ulong Seed, double Seconds, ImmutableArray<Result>
         $"| {"core",-12} | {Headline} | {string.Join(" | ", Columns.Select(c => c.Title))} |",
         .. Mutants.GroupBy(r => r.Core).Select(core => Row(core.Key, [.. core])),
         Row("all", Mutants),
+        "",
+        $"With crashes, hangs and lost goals, worlds noticed {Share(Mutants, fate => fate < Fate.UnitTestOnly)}.",
     ];
 
     private static bool IsSurvivor(Result r) => r is { Verdict.Fate: Fate.Survived, Equivalent: null };
@@ -102,9 +104,13 @@ internal sealed record Report(ulong Seed, double Seconds, ImmutableArray<Result>
     private static string Row(string name, ImmutableArray<Result> results)
     {
         var cells = Columns.Select(column => $"{results.Count(column.Counts)}".PadLeft(column.Title.Length));
-        var found = results.Count(r => r.Verdict.Fate == Fate.Invariant);
-        var all = results.Count(r => !IsEquivalent(r));
-        var share = $"{found} of {all} ({100 * found / Math.Max(1, all)} %)";
+        var share = Share(results, fate => fate == Fate.Invariant);
         return $"| {name,-12} | {share.PadLeft(Headline.Length)} | {string.Join(" | ", cells)} |";
+    }
+
+    private static string Share(ImmutableArray<Result> results, Func<Fate, bool> counts)
+    {
+        var (found, all) = (results.Count(r => counts(r.Verdict.Fate)), results.Count(r => !IsEquivalent(r)));
+        return $"{found} of {all} ({100 * found / Math.Max(1, all)} %)";
     }
 }

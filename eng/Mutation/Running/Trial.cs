@@ -21,8 +21,8 @@ internal sealed class Trial(IWorker worker, ControlRun control, int mutant, long
 
     private readonly Dictionary<Check, Outcome> _outcomes = [];
 
-    /// <summary>The first crash in each simulation. Another simulation may still show a broken property.</summary>
-    private readonly OrderedDictionary<Check, Failure> _crashes = [];
+    /// <summary>The crashes so far. They don't end the trial, because another run may show a broken property.</summary>
+    private readonly List<Failure> _crashes = [];
 
     /// <summary>Whether the injected bug is in code that initializes static fields. Such a bug can affect every
     /// simulation and test, because they all share the static fields.</summary>
@@ -35,7 +35,7 @@ internal sealed class Trial(IWorker worker, ControlRun control, int mutant, long
         var failure = FirstFailure([control.Start])
             ?? Simulate(control.Simulations.Where(round => round.Check.Method == Method.Hostile))
             ?? Simulate(control.Simulations.Where(round => round.Check.Method != Method.Hostile))
-            ?? _crashes.Values.FirstOrDefault() ?? LostGoal()
+            ?? _crashes.FirstOrDefault() ?? LostGoal()
             ?? (FirstFailure(control.Tests) is { } test ? test with { Fate = Fate.UnitTestOnly } : ChangedEffects());
         if (IsStatic) worker.Reset();
         return new(failure?.Fate ?? Fate.Survived, control.Simulations.Any(IsAffected), failure?.Details ?? "");
@@ -59,12 +59,10 @@ internal sealed class Trial(IWorker worker, ControlRun control, int mutant, long
         var left = steps;
         foreach (var round in rounds.Where(IsAffected).TakeWhile(_ => left > 0))
         {
-            var simulation = round.Check with { Round = 0 };
-            if (_crashes.ContainsKey(simulation)) continue;
             left -= round.Outcome.Steps;
             if (Run(round).Failure is not { } failure) continue;
             if (failure.Fate != Fate.Exception) return failure;
-            _crashes[simulation] = failure;
+            _crashes.Add(failure);
         }
         return null;
     }

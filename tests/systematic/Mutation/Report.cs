@@ -22,7 +22,8 @@ public class ReportTests
             [.. Enum.GetValues<Fate>().Select(fate => Of(fate)), Of(Fate.Survived, "x")]);
 
         Assert.Contains("  12ab Peer.cs:7 in OnAck (TOY-1)", report.Lines());
-        Assert.Matches(@"^\| all +\| +1 of 7 \(14 %\) \| +8 (\| +1 ){7}\| +0 \|$", report.Lines().Last());
+        Assert.Matches(@"^\| all +\| +1 of 7 \(14 %\) \| +8 (\| +1 ){7}\| +0 \|$", report.Lines().ElementAt(^3));
+        Assert.EndsWith("worlds noticed 4 of 7 (57 %).", report.Lines().Last(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -17,11 +17,12 @@ public class TrialTests
         Try(check => check.Method == Method.UnitTest ? Fails : Passes(), Method.Walk, Method.UnitTest));
 
     [Fact]
-    public void A_crash_is_reported_as_a_crash_and_ends_only_its_own_simulation()
+    public void A_crash_is_reported_as_a_crash_unless_another_run_breaks_a_property()
     {
         var crash = new Outcome(new(Fate.Exception, "thrown"));
-        Assert.Equal("Hostile Walk: Exception", Try(_ => crash, Method.Hostile, Method.Walk, Method.UnitTest));
-        Assert.Equal("Hostile Walk: Invariant",
+        Assert.Equal("Hostile Hostile Walk Walk: Exception",
+            Try(_ => crash, Method.Hostile, Method.Walk, Method.UnitTest));
+        Assert.Equal("Hostile Hostile Walk: Invariant",
             Try(check => check.Method == Method.Hostile ? crash : Fails, Method.Hostile, Method.Walk));
     }
 
