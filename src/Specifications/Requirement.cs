@@ -21,6 +21,14 @@ public sealed record Requirement(string Rule, string Text)
     public Broken? SameItems<T>(IEnumerable<T> specified, IEnumerable<T> actual) => specified.SequenceEqual(actual)
         ? null : Mismatch($"[{string.Join(", ", specified)}]", $"[{string.Join(", ", actual)}]");
 
+    /// <summary>Returns the first invariant that doesn't hold, or null. <c>subject</c> supplies the facts.</summary>
+    internal static Broken? FirstBroken<T>(ImmutableArray<Invariant<T>> invariants, T value, object subject)
+    {
+        foreach (var invariant in invariants)
+            if (!invariant.Holds(value)) return new(invariant.Rule, invariant.Claim, $"{subject}");
+        return null;
+    }
+
     private Broken Mismatch(string? specified, string? actual) => new(Rule, Text,
         $"the specification expects {specified ?? "nothing"}, but the result is {actual ?? "nothing"}");
 }

@@ -3,35 +3,32 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Tests ZAB's data types, such as the transaction history, against a simple reimplementation with plain lists
-/// and numbers. The simulation applies the same random writes and lookups to both implementations, and compares the
-/// results.</summary>
-internal sealed partial class DataWorld : RandomWorld<DataWorld>, IWorld<DataWorld>
+/// <summary>Compares a history with a plain list of numbers, and checks the order and equality of ZAB's
+/// values.</summary>
+internal sealed class DataWorld : RandomWorld<DataWorld>, IWorld<DataWorld>
 {
     private const string SnapshotIsAhead = "a snapshot is ahead of the log", ManyEpochs = "a log has several epochs";
 
     private static readonly Requirement
-        Contents = new("ZAB-DISK-3", "a disk contains the result of all its writes and snapshots"),
-        Searches = new("ZAB-SYNC-2", "a search in a history gives the same result as a search in a plain list");
+        Contents = new("ZAB-DISK-3", "a history holds the result of all its writes and snapshots"),
+        Searches = new("ZAB-SYNC-2", "a search in a history gives the same result as a search in a plain list"),
+        Order = new("ZAB-ELECT-2", "zxids and server ids are ordered like numbers"),
+        Gaps = new("ZAB-BCAST-3", "a zxid is followed by the next zxid of its epoch, or by the first of a later epoch"),
+        Equality = new("ZAB", "two values are equal if and only if all their parts are equal");
 
-    private DiskModel _model = null!;
-    private Durable _disk = null!;
+    /// <summary>The zxid at which the history starts, and those of its transactions.</summary>
+    private ImmutableArray<long> _zxids = [0];
 
-    private enum Kind { Start, Append, Search, Order, Equality, Settings, Write, Snapshot }
+    private Durable _disk = Durable.New;
+
+    private enum Kind { Start, Append, Search, Order, Equality, Write, Snapshot }
 
     public static IReadOnlyList<string> Kinds { get; } =
-        ["start", "append", "search", "order", "equality", "settings", "!write", "!snapshot"];
+        ["start", "append", "search", "order", "equality", "!write", "!snapshot"];
 
     public static IReadOnlyList<string> Goals { get; } = [SnapshotIsAhead, ManyEpochs];
 
-    private LogModel Log => _model.Log;
-
-    protected override void Start()
-    {
-        _model = DiskModel.Empty with { MayVote = Dice.OneIn(2) };
-        _disk = _model.MayVote ? Durable.New : Durable.Empty;
-        CompareDisks();
-    }
+    protected override void Start() => Note(() => "the history is empty");
 
     protected override void AddMoves(List<Move> moves)
     {
@@ -40,58 +37,85 @@ internal sealed partial class DataWorld : RandomWorld<DataWorld>, IWorld<DataWor
 
     protected override void Take(Move move)
     {
+        var (history, any) = (_disk.History, Dice.ZxidIn(_disk.History));
+        var (near, next) = (Dice.ZxidNear(any),
+            history.Last.Next(Math.Max(1, history.Last.Epoch + Dice.AnyOf(0, 0, 0, 1, 2))));
         switch ((Kind)move.Kind)
         {
-            case Kind.Append: Store(NextAppend()); break;
-            case Kind.Write: Store(AnyWrite()); break;
-            case Kind.Snapshot: TakeSnapshot(Dice.ZxidNear(Dice.ZxidIn(Log).Value)); break;
-            case Kind.Search: Search(new(Math.Max(0, Dice.Near(Dice.ZxidIn(Log).Value)))); break;
-            case Kind.Order: CheckOrder(); break;
-            case Kind.Equality: CheckEquality(); break;
-            case Kind.Settings: CheckSettings(); break;
+            case Kind.Append: Append(new(next.Value + (Dice.OneIn(8) ? 1 : 0))); break;
+            case Kind.Write when Dice.OneIn(3): Append(new(_zxids[0] - Dice.Below(2))); break;
+            case Kind.Write when Dice.OneIn(2): Store(new InstallSnapshot(near, Payload.Empty), [near.Value]); break;
+            case Kind.Write: Store(new Truncate(any), _zxids.RemoveAll(zxid => zxid > any.Value)); break;
+            case Kind.Snapshot: TakeSnapshot(near); break;
+            case Kind.Search: Search(history, new(Math.Max(0, Dice.Near(any.Value)))); break;
+            case Kind.Order: CheckOrder(ExtremeZxid(), ExtremeZxid(), new(Dice.Below(3)), new(Dice.Below(3))); break;
+            case Kind.Equality: CheckEquality([.. Enumerable.Range(0, 5).Select(_ => (byte)Dice.Below(2))]); break;
         }
+        Report(Contents.SameItems(_zxids,
+            _disk.History.Entries.Select(e => e.Zxid.Value).Prepend(_disk.History.Base.Value)));
     }
 
-    /// <summary>Generates a disk write that appends a transaction. It sometimes skips a zxid, as a faulty server might.
-    /// This tests lookups in a history with gaps.</summary>
-    private Append NextAppend()
-    {
-        var epoch = Math.Max(1, Zxids.EpochOf(Log.Last) + Dice.AnyOf(0, 0, 0, 1, 2));
-        var gap = Dice.OneIn(8) ? 1 : 0;
-        return new(new(Zxids.Next(Log.Last, epoch) + gap), Dice.Payload());
-    }
+    private void Append(Zxid zxid) =>
+        Store(new Append(zxid, Dice.Payload()), zxid.Value > _zxids[0] ? _zxids.Add(zxid.Value) : _zxids);
 
-    private Write AnyWrite() => Dice.AnyOf<Write>(
-        new AcceptEpoch(_model.AcceptedEpoch + 1), new EnterEpoch(_model.AcceptedEpoch), new GainVote(),
-        new Truncate(Dice.ZxidIn(Log)), new InstallSnapshot(Dice.ZxidNear(Log.Last), Dice.Payload()),
-        new Append(new(Log.Start - Dice.Below(2)), Dice.Payload()));
-
-    private void Store(Write write)
+    private void Store(Write write, ImmutableArray<long> zxids)
     {
         Note(() => $"writes {write}");
-        (_model, _disk) = (_model.After(write), _disk.After(write));
-        CompareDisks();
+        (_disk, _zxids) = (_disk.After(write), zxids);
     }
 
-    private void TakeSnapshot(Zxid zxid)
+    private void TakeSnapshot(Zxid upTo)
     {
-        Note(() => $"takes a snapshot of {zxid}");
-        Reach(SnapshotIsAhead, zxid.Value > Log.Last);
-        (_model, _disk) = (_model.WithSnapshot(zxid.Value), _disk with { History = _disk.History.TrimmedTo(zxid) });
-        CompareDisks();
+        Note(() => $"takes a snapshot of {upTo}");
+        Reach(SnapshotIsAhead, upTo.Value > _zxids[^1]);
+        _disk = _disk with { History = _disk.History.TrimmedTo(upTo) };
+        _zxids = [Math.Max(_zxids[0], upTo.Value), .. _zxids[1..].Where(zxid => zxid > upTo.Value)];
     }
 
-    private void CompareDisks() =>
-        Report(Contents.Check(_model.Matches(_disk), () => $"{_disk} instead of {_model.ToDurable()}"));
-
-    private void Search(Zxid zxid)
+    private void Search(History history, Zxid wanted)
     {
-        var (history, epochEnds) = (_disk.History, Log.EpochEnds);
-        Note(() => $"searches for {zxid} in {history}");
-        Report(Searches.Same(Log.AllZxids.Contains(zxid.Value), history.Contains(zxid))
-            ?? Searches.Same(Log.UpTo(zxid.Value).Entries.Length, history.IndexAfter(zxid))
-            ?? Searches.Same(new(Log.Last), history.Last)
-            ?? Searches.SameItems(epochEnds, history.EpochEnds()));
-        Reach(ManyEpochs, epochEnds.Length > 2);
+        Note(() => $"searches for {wanted} in {history}");
+        Report(Searches.Same((_zxids.Contains(wanted.Value), _zxids[1..].Count(zxid => zxid <= wanted.Value),
+            _zxids[^1]),
+                (history.Contains(wanted), history.IndexAfter(wanted), history.Last.Value))
+            ?? Searches.SameItems(_zxids.GroupBy(zxid => zxid >> 32, (_, epoch) => new Zxid(epoch.Max())),
+                history.EpochEnds()));
+        Reach(ManyEpochs, history.EpochEnds().Length > 2);
+    }
+
+    private Zxid ExtremeZxid() =>
+        new((Dice.AnyOf(0L, 1, 2, int.MaxValue - 1) << 32) + Dice.AnyOf(0u, 1u, 2u, uint.MaxValue - 1, uint.MaxValue));
+
+    private void CheckOrder(Zxid a, Zxid b, NodeId x, NodeId y)
+    {
+        Note(() => $"compares the zxids {a} and {b}, and the server ids {x} and {y}");
+        Report(Order.Same(OrderOf(a.Value, b.Value), (a < b, a <= b, a >= b, a > b, Math.Sign(a.CompareTo(b))))
+            ?? Order.Same(OrderOf(x.Value, y.Value), (x < y, x <= y, x >= y, x > y, Math.Sign(x.CompareTo(y))))
+            ?? Order.Same((a.Value >> 32, a), (a.Epoch, Zxid.Of(a.Epoch, a.Counter)))
+            ?? Gaps.Same(b == a.Next(b.Epoch), a.IsFollowedBy(b)));
+
+        static (bool, bool, bool, bool, int) OrderOf(long a, long b) =>
+            (a < b, a <= b, a >= b, a > b, Math.Sign(a - b));
+    }
+
+    /// <summary>Tests each handwritten <c>Equals</c> on values that are equal, or differ in one part.</summary>
+    private void CheckEquality(ImmutableArray<byte> parts)
+    {
+        var others = parts.SetItem(Dice.Below(parts.Length), (byte)Dice.Below(2));
+        foreach (var (one, other) in ValuesOf(parts).Zip(ValuesOf(others)))
+        {
+            Note(() => $"compares {one} with {other}");
+            Report(Equality.Same((parts.SequenceEqual(others), true, false),
+                (one.Equals(other), one.Equals(one), one.Equals(null))));
+        }
+
+        static object[] ValuesOf(ImmutableArray<byte> parts) =>
+        [
+            new Payload(parts.ToArray()),
+            new AckEpoch(parts[0] == 1, parts[1], new(parts[2]), [.. parts[3..].Select(part => new Zxid(part))]),
+            new Outstanding([.. parts[1..].Select(part => new AcceptEpoch(part))], parts[0]),
+            new History(new(parts[0]),
+                [.. Enumerable.Repeat(new Entry(new(parts[1]), new(parts[3..].ToArray())), 1 + parts[2])]),
+        ];
     }
 }

@@ -1,28 +1,46 @@
+using Reference.Checking;
 using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
 /// <summary>The settings that all servers of a simulated ensemble share.</summary>
-/// <param name="Members">The ids of all servers.</param>
 /// <param name="LastCounter">How many transactions one epoch may have, or null for the default limit.</param>
 /// <param name="Retained">How many transactions a server keeps in memory although a snapshot contains them.</param>
-internal sealed record EnsembleSetup(ImmutableArray<int> Members, uint? LastCounter, int Retained)
+internal sealed record EnsembleSetup(
+    ImmutableSortedSet<NodeId> Members, uint? LastCounter, int Retained, int TickMs, int InitLimit, int SyncLimit)
 {
     public const int MaxServers = 5;
 
-    public ImmutableSortedSet<NodeId> Nodes => [.. Members.Select(id => new NodeId(id))];
+    public AlarmTimes Times => new(TickMs, InitLimit, SyncLimit);
+
+    public uint MaxCounter => LastCounter ?? uint.MaxValue;
+
+    public long InitMs => (long)InitLimit * TickMs;
+
+    public long SyncMs => (long)SyncLimit * TickMs;
+
+    public long VoteMs => Math.Min(TickMs, 200);
+
+    public long PingMs => TickMs / 2;
 
     public static EnsembleSetup Random(Dice dice) => new(
-        Members: [.. Enumerable.Range(1, dice.AnyOf(1, 2, 3, 3, 3, 3, 4, MaxServers, MaxServers))],
-        LastCounter: dice.AnyOf<uint?>(2, 5, null, null),
-        Retained: dice.AnyOf(0, 0, 1, 3));
+        [.. Enumerable.Range(1, dice.AnyOf(1, 2, 3, 3, 3, 3, 4, MaxServers, MaxServers)).Select(id => new NodeId(id))],
+        LastCounter: dice.AnyOf<uint?>(2, 5, null, null), Retained: dice.AnyOf(0, 0, 1, 3),
+        TickMs: dice.AnyOf(2, 100, 201, 300), InitLimit: dice.AnyOf(5, 7), SyncLimit: dice.AnyOf(1, 2, 4));
 
-    public PeerSettings SettingsOf(int server)
+    /// <summary>Creates a server, whose first input must be <see cref="Started"/>.</summary>
+    public ObservedServer Boot(Rules rules, NodeId id, Durable disk)
     {
-        var settings = new PeerSettings(new(server), Nodes) { RetainedTransactions = Retained };
-        return LastCounter is { } last ? settings with { LastCounter = last } : settings;
+        var settings = new PeerSettings(id, Members)
+        {
+            RetainedTransactions = Retained,
+            MaxUnansweredVotes = Times.MaxUnansweredVotes,
+        };
+        return new(rules.New<Peer>(LastCounter is { } last ? settings with { LastCounter = last } : settings), this,
+            disk);
     }
 
-    public override string ToString() => $"servers: {Members.Length}, transactions in an epoch: at most "
-        + $"{LastCounter ?? uint.MaxValue}, transactions kept in memory after a snapshot: {Retained}";
+    public override string ToString() =>
+        $"{Members.Count} servers, tickTime {TickMs}, initLimit {InitLimit}, syncLimit "
+        + $"{SyncLimit}, at most {MaxCounter} transactions in an epoch, {Retained} kept in memory";
 }

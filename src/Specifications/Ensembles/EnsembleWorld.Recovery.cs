@@ -2,42 +2,75 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Checks that the ensemble recovers once the faults stop. During this check, the simulation fires a timer
-/// only when the servers have no other work to do.</summary>
+/// <summary>Checks availability. Some servers are cut off or frozen, and the others get a calm time in which their
+/// clocks agree, and messages and writes take no time.</summary>
 internal sealed partial class EnsembleWorld
 {
-    private const string Recovered = "the ensemble recovers";
+    private const string Recovered = "the ensemble recovers",
+        RecoveredWithoutSome = "a quorum recovers without the rest";
 
-    private const int MaxEventsToRecover = 5000;
+    private const int MaxEventsWithoutTime = 3000;
 
-    private static readonly Requirement Recovery = new("ZAB-LIVE-1",
-        "after faults stop, all servers serve in one epoch, may vote, and apply every transaction in their logs");
-
-    private long _nowMs;
-
-    private bool IsHealthy =>
-        Models.All(model => model.Term.ServesClients && model.Disk.MayVote && model.Applied == model.Log.Last)
-        && Models.DistinctBy(model => (model.Term.Epoch, model.Applied)).Count() == 1;
+    private static readonly Requirement
+        Agreement = new("ZAB-INV-17", "what a leader sends always fits the history of its follower"),
+        Rest = new("ZAB-LIVE-4", "unless time passes or a client writes, servers come to rest"),
+        Finished = new("ZAB-LIVE-3", "without any alarm, a leader with a quorum commits all its proposals, and its "
+            + "followers apply them and may vote"),
+        Available = new("ZAB-LIVE-1", "a connected quorum of voters soon serves in one epoch, and goes on serving. It "
+            + "waits for syncLimit and initLimit only if a server has frozen");
 
     private void Recover()
     {
-        Note(() => "no faults happen until the ensemble has recovered");
-        for (var events = 0; events < MaxEventsToRecover && Broken is null; events++)
+        ImmutableArray<int> calm = [.. Dice.OneIn(2) ? Nodes : Nodes.Where(_ => !Dice.OneIn(3))];
+        var freezes = calm.Length < _servers.Length && Dice.OneIn(2);
+        Note(() => $"the servers [{string.Join(", ", calm.Select(node => node + 1))}] have a calm time, and the others "
+            + (freezes ? "are frozen" : "are cut off"));
+        if (!freezes) Cut(calm, Nodes.Except(calm));
+        Settle(calm);
+        var canServe = calm.Length == _servers.Length
+            || 2 * calm.Count(i => _servers[i].Disk.HasVote) > _servers.Length;
+        var allowedMs = 3 * _setup.VoteMs + (freezes ? 3 * _setup.SyncMs + 2 * _setup.InitMs : 0);
+        var neededMs = Dice.OneIn(2) ? 0 : 2 * _setup.SyncMs + 1;
+        for (long upMs = 0, downMs = 0; Broken is null && !calm.IsEmpty;)
         {
-            if (PendingWork().ToList() is [_, ..] work) Take(Dice.AnyIn(work));
-            else if (IsHealthy) break;
-            else FireNextAlarm();
+            var isUp = calm.All(node => _servers[node].Service.Serves);
+            if (isUp ? upMs >= neededMs : !canServe && downMs >= neededMs) break;
+            var passedMs = Tick(calm);
+            (upMs, downMs) = isUp ? (upMs + passedMs, downMs) : (0, downMs + passedMs);
+            Report(Available.Check(!canServe || downMs <= allowedMs, () => $"after {downMs} ms, {StatusOf(calm)}"));
         }
-        Report(Recovery.Check(IsHealthy, () => string.Join("; ", _servers.Select(Describe))));
-        Reach(Recovered);
+        Reach(calm.Length == _servers.Length ? Recovered : RecoveredWithoutSome, canServe);
     }
 
-    private static string Describe(CheckedServer server) => $"server {server.Model.Self}: {server.State}";
-
-    private void FireNextAlarm()
+    /// <summary>Advances all clocks to the next alarm, and fires it. Returns the time that has passed.</summary>
+    private long Tick(ImmutableArray<int> calm)
     {
-        var alarms = from server in _servers from set in server.Alarms select (server.Model.Self, set.Alarm, set.DueMs);
-        (var id, var alarm, _nowMs) = alarms.MinBy(set => set.DueMs);
-        Give(id, new AlarmFired(alarm));
+        var ms = calm.Min(node => _servers[node].IdleMs);
+        foreach (var node in calm) Wait(node, ms);
+        if (calm.Where(node => _servers[node].DueAlarm is not null).ToArray() is [_, ..] due
+            && Dice.AnyIn(due) is var first)
+            Give(first, _servers[first].DueAlarm!);
+        Settle(calm);
+        return ms;
     }
+
+    private void Settle(ImmutableArray<int> calm)
+    {
+        for (var events = 0; Broken is null && PendingWork(calm).ToList() is [_, ..] work; events++)
+        {
+            Report(Rest.Check(events < MaxEventsWithoutTime, () => StatusOf(calm)));
+            Take(Dice.AnyIn(work));
+        }
+        foreach (var leader in calm.Select(node => _servers[node]).Where(server => server.State.IsEstablished))
+        {
+            var term = calm.Select(node => _servers[node]).Where(server =>
+                server.State.Leader == leader.Self).ToArray();
+            Report(Finished.Check(2 * term.Count(server => server.Disk.HasVote) <= _servers.Length
+                || term.All(server => server.Service == (leader.Written.History.Last, true) && server.Disk.HasVote),
+                () => StatusOf(calm)));
+        }
+    }
+
+    private string StatusOf(ImmutableArray<int> nodes) =>
+        string.Join("; ", nodes.Select(node => $"server {node + 1}: {_servers[node].State}"));
 }

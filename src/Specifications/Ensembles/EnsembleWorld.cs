@@ -3,125 +3,134 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Simulates an ensemble whose servers run the production ZAB code. Each step of a server is compared with its
-/// specification, <see cref="ServerModel"/>. All servers must apply the same log.</summary>
+/// <summary>Simulates an ensemble whose servers crash, lose disks, and have clocks that run at any speed. Each is
+/// judged as an <see cref="ObservedServer"/>, and all must apply the same log.</summary>
 internal sealed partial class EnsembleWorld(Rules rules) : RandomWorld<EnsembleWorld>, IWorld<EnsembleWorld>
 {
     private EnsembleSetup _setup = null!;
     private EnsembleHistory _history = null!;
-    private ImmutableArray<CheckedServer> _servers;
-    private Network _network = Network.Empty;
+    private ImmutableArray<ObservedServer> _servers;
+    private Links _links = null!;
 
     private enum Kind { Start, Connect, Deliver, Disk, Propose, Snapshot, Alarm, Disconnect, Restart, Recover }
 
     public static IReadOnlyList<string> Kinds { get; } =
         ["start", "connect", "deliver", "disk", "propose", "!snapshot", "!alarm", "!disconnect", "!restart", "!calm"];
 
-    public static IReadOnlyList<string> Goals { get; } = [.. ServerGoals.Common.Select(goal => goal.Name), Recovered];
+    public static IReadOnlyList<string> Goals { get; } =
+        [.. ServerGoals.Common.Select(goal => goal.Name), Recovered, RecoveredWithoutSome];
 
-    private IEnumerable<ServerModel> Models => _servers.Select(server => server.Model);
+    private IEnumerable<int> Nodes => Enumerable.Range(0, _servers.Length);
 
     protected override void Start()
     {
         _setup = EnsembleSetup.Random(Dice);
         Note(_setup.ToString);
-        var disk = DiskModel.Empty with { MayVote = Dice.OneIn(2) };
-        _history = EnsembleHistory.New(_setup.Nodes);
-        _servers = [.. _setup.Members.Select(id => CheckedServer.Boot(rules, id, _setup, disk))];
-        foreach (var id in _setup.Members) Give(id, new Started());
+        var disk = Dice.AnyOf(Durable.New, Durable.Empty);
+        (_history, _links) = (EnsembleHistory.New(_setup.Members), Links.None(_setup.Members.Count));
+        _servers = [.. _setup.Members.Select(id => _setup.Boot(rules, id, disk))];
+        foreach (var node in Nodes) Give(node, new Started());
     }
 
     protected override void AddMoves(List<Move> moves)
     {
-        moves.AddRange(PendingWork());
-        moves.AddRange(Models.Where(model => model.IsEstablished).Select(model => MoveOf(Kind.Propose, model.Self)));
-        moves.AddRange(_setup.Members.Select(id => MoveOf(Kind.Snapshot, id)));
-        moves.AddRange(MoveOf(Kind.Alarm), MoveOf(Kind.Disconnect), MoveOf(Kind.Restart), MoveOf(Kind.Recover));
+        moves.AddRange(PendingWork([.. Nodes]));
+        moves.AddRange(Nodes.Where(i => _servers[i].State.IsEstablished).Select(i => new Move((int)Kind.Propose, i)));
+        moves.AddRange(Nodes.Select(node => new Move((int)Kind.Snapshot, node)));
+        for (var kind = Kind.Alarm; kind <= Kind.Recover; kind++) moves.Add(new((int)kind, 0));
     }
 
     protected override void Take(Move move)
     {
-        var (id, peer) = (move.Owner + 1, move.Other);
+        var (node, peer, anyone) = (move.Owner, move.Other, Dice.Below(_servers.Length));
         switch ((Kind)move.Kind)
         {
-            case Kind.Connect: Connect(id, peer); break;
-            case Kind.Deliver: Deliver(peer, id); break;
-            case Kind.Disk: Give(id, Server(id).FinishSomeWrites(Dice)); break;
-            case Kind.Propose: Give(id, new Proposed(Dice.Payload())); break;
-            case Kind.Snapshot: Give(id, Server(id).NextSnapshotInput); break;
-            case Kind.Alarm: FireAnyAlarm(Dice.AnyIn(_setup.Members)); break;
-            case Kind.Disconnect: BreakSomeLinks(Dice.AnyIn(_setup.Members)); break;
-            case Kind.Restart: Restart(Dice.AnyIn(_setup.Members)); break;
+            case Kind.Connect: _links = _links.Connect(node, peer); break;
+            case Kind.Deliver: Deliver(peer, node); break;
+            case Kind.Disk: Give(node, new Persisted(1 + Dice.Below(_servers[node].Pending.Length))); break;
+            case Kind.Propose: Give(node, new Proposed(Dice.Payload())); break;
+            case Kind.Snapshot: Give(node, _servers[node].NextSnapshotInput); break;
+            case Kind.Alarm: RunClock(anyone, Dice.AnyOf(1, 1, 2, 16)); break;
+            case Kind.Disconnect: Cut([anyone], Dice.SomeOf(Nodes)); break;
+            case Kind.Restart: Restart(anyone); break;
             case Kind.Recover: Recover(); break;
         }
     }
 
-    private static Move MoveOf(Kind kind, int id = 1, int peer = 0) => new((int)kind, id - 1, peer);
-
-    private CheckedServer Server(int id) => _servers[id - 1];
-
-    /// <summary>Returns the message deliveries, disk writes and reconnections that are waiting to happen.</summary>
-    private IEnumerable<Move> PendingWork()
+    /// <summary>Returns the deliveries, disk writes and connections that wait to happen among some servers.</summary>
+    private IEnumerable<Move> PendingWork(ImmutableArray<int> nodes)
     {
-        foreach (var (from, to) in _network.BusyLinks) yield return MoveOf(Kind.Deliver, to, from);
-        foreach (var id in _setup.Members)
+        foreach (var node in nodes)
         {
-            if (!Server(id).Model.PendingWrites.IsEmpty) yield return MoveOf(Kind.Disk, id);
-            for (var peer = 1; peer < id; peer++)
-                if (!HasLink(id, peer) && !HasLink(peer, id)) yield return MoveOf(Kind.Connect, id, peer);
+            if (!_servers[node].Pending.IsEmpty) yield return new((int)Kind.Disk, node);
+            for (var peer = 0; peer < _servers.Length; peer++)
+                if (peer != node && !_links.Queue(peer, node).IsEmpty) yield return new((int)Kind.Deliver, node, peer);
+                else if (peer < node && nodes.Contains(peer) && _links.CanConnect(node, peer))
+                    yield return new((int)Kind.Connect, node, peer);
         }
-    }
-
-    private bool HasLink(int id, int peer) => Server(id).Model.Links.Contains(peer);
-
-    private void Connect(int one, int other)
-    {
-        _network = _network.Clear(one, other);
-        Give(one, new Connected(new(other)));
-        Give(other, new Connected(new(one)));
     }
 
     private void Deliver(int from, int to)
     {
-        _network = _network.Take(from, to, out var input);
-        Give(to, input);
+        (_links, var packet) = _links.Take(from, to);
+        Give(to, packet is Packet.Carries carries ? new Received(new(from + 1), (Message)carries.Message)
+            : packet is Packet.Up ? new Connected(new(from + 1)) : new Disconnected(new(from + 1)));
+        Report(Agreement.Check(!_servers[to].HasLeft || packet is not Packet.Carries
+        {
+            Message: Diff or Trunc or Snap or Propose or NewLeader or Commit,
+        }, _servers[to].ToString));
     }
 
-    private void FireAnyAlarm(int id) => Give(id, new AlarmFired(Dice.AnyIn(Server(id).Alarms).Alarm));
-
-    private void BreakSomeLinks(int id)
+    private void RunClock(int node, int alarms)
     {
-        foreach (var peer in Dice.SomeOf(Server(id).Model.Links))
+        for (; alarms > 0; alarms--)
         {
-            _network = _network.Clear(id, peer).Close(id, peer);
-            Give(id, new Disconnected(new(peer)));
+            Wait(node, _setup.TickMs);
+            if (_servers[node].DueAlarm is { } alarm) Give(node, alarm);
         }
     }
 
-    /// <summary>Restarts a simulated server. Sometimes the restart also erases the server's disk, but only if the
-    /// remaining voting servers form a quorum.</summary>
-    private void Restart(int id)
+    private void Wait(int node, long ms)
     {
-        var otherVoters = Models.Count(model => model.Self != id && model.Disk.MayVote);
-        var mayLoseDisk = 2 * otherVoters > _servers.Length;
-        var disk = mayLoseDisk && Dice.OneIn(3) ? DiskModel.Empty : Server(id).DiskAfterCrash(Dice);
-        foreach (var peer in Server(id).Model.Links) _network = _network.Close(id, peer);
-        _servers = _servers.SetItem(id - 1, CheckedServer.Boot(rules, id, _setup, disk));
-        Give(id, new Started());
+        _servers = _servers.SetItem(node, _servers[node].Wait(ms));
+        Report(_servers[node].Broken);
     }
 
-    private void Give(int id, Input input)
+    private void Cut(IEnumerable<int> some, IEnumerable<int> others)
+    {
+        foreach (var (one, other) in some.SelectMany(_ => others, (one, other) => (one, other)))
+            if (one != other && _links.CanBreak(one, other))
+                _links = _links.Break(one, other, keepToB: Dice.OneIn(2), keepToA: Dice.OneIn(2));
+    }
+
+    /// <summary>Restarts a server. Sometimes it loses its disk, but only if the other voters form a quorum.</summary>
+    private void Restart(int node)
+    {
+        var mayLoseDisk = 2 * Nodes.Count(other => other != node && _servers[other].Disk.HasVote) > _servers.Length;
+        var disk = mayLoseDisk && Dice.OneIn(3) ? Durable.Empty : _servers[node].DiskAfterCrash(Dice);
+        _links = _links.Crash(node, keep: Dice.OneIn(2));
+        _servers = _servers.SetItem(node, _setup.Boot(rules, new(node + 1), disk));
+        Give(node, new Started());
+    }
+
+    private void Give(int node, Input input)
     {
         if (Broken is not null) return;
-        var server = Server(id).After(input, _nowMs);
-        var taken = server.LastStep;
-        _servers = _servers.SetItem(id - 1, server);
-        _network = _network.AfterStepOf(server);
-        _history = _history.After(taken.Node, taken.Before, input, taken.Step);
-        Note(() => StepDescription.Of(taken), taken.Node.Value);
-        Report(server.Check());
-        Report(server.Check(TakenStep.Invariants, taken));
-        Report(server.Check(EnsembleHistory.Invariants, _history));
-        foreach (var goal in ServerGoals.Common) Reach(goal.Name, goal.Reached(taken));
+        var (applied, server) = (_servers[node].Service.Applied, _servers[node].After(input));
+        var step = server.Last;
+        _servers = _servers.SetItem(node, server);
+        _links = step.Step.Effects.Aggregate(_links, (links, effect) => effect switch
+        {
+            Send e => links.Send(node, e.To.Value - 1, e.Message),
+            SendSnapshot e => links.Send(node, e.To.Value - 1, new Snap(applied, Payload.Empty)),
+            Disconnect e => links.Close(node, e.Peer.Value - 1),
+            _ => links,
+        });
+        _history = _history.After(step.Node, step.Before, input, step.Step);
+        Note(server.ToString, node + 1);
+        Pin(input, step.Step.Effects);
+        Report(Requirement.FirstBroken(EnsembleHistory.Invariants, _history, server)
+            ?? Requirement.FirstBroken(TakenStep.Invariants, step, server) ?? server.Broken);
+        foreach (var goal in ServerGoals.Common) Reach(goal.Name, goal.Reached(step));
     }
 }

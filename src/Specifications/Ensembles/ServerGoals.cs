@@ -21,6 +21,11 @@ internal static class ServerGoals
         new("a write finishes in a later term", step =>
             step is { Input: Persisted, Before: { Outstanding.Abandoned: > 0, Phase: not Phase.Election } }),
         new("a snapshot frees memory", step => step is { Input: SnapshotTaken, Step.Ignored: null }),
+        Timeout("a server gives up on a silent candidate", Alarm.ElectionResend),
+        Timeout("discovery times out", Alarm.Discovery),
+        Timeout("synchronization times out", Alarm.Synchronization),
+        Timeout("a leader hears no quorum in time", Alarm.QuorumCheck),
+        Timeout("a follower leaves a silent leader", Alarm.LeaderSilent),
     ];
 
     /// <summary>The coverage goals for the simulation that gives random inputs to a single server.</summary>
@@ -33,6 +38,10 @@ internal static class ServerGoals
         new("a leader ignores an ACK", step =>
             step is { Input: Received { Message: Ack }, Before.IsEstablished: true, Step.Ignored: not null }),
     ];
+
+    private static Reachable<TakenStep> Timeout(string name, Alarm alarm) =>
+        new(name, step => step.Input is AlarmFired fired && fired.Alarm == alarm
+            && step.Step.State.Round > step.Before.Round);
 
     private static bool Has(TakenStep step, Func<Effect, bool> matches) => step.Step.Effects.Any(matches);
 }

@@ -3,51 +3,48 @@ using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
 
-/// <summary>Tests one ZAB server's state machine by sending it generated messages. Each step of the state machine is
-/// compared with its specification, <see cref="ServerModel"/>.</summary>
+/// <summary>Gives one ZAB server valid, stale and wrong messages. <see cref="ObservedServer"/> judges it.</summary>
 internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorld<ServerWorld>
 {
-    private CheckedServer _server = null!;
+    private EnsembleSetup _setup = null!;
+    private ObservedServer _server = null!;
 
     private enum Kind
     {
         Start, Connect, ValidMessage, AnyMessage, Disk, Propose, Snapshot, Alarm,
-        Vote, FatalMessage, OddInput, Disconnect, Restart,
+        Vote, DoubtfulMessage, OddInput, Disconnect, Restart, Silence,
     }
 
     public static IReadOnlyList<string> Kinds { get; } =
     [
         "start", "connect", "valid message", "any message", "disk", "propose", "snapshot", "alarm",
-        "!vote", "!message that ends a term", "!odd input", "!disconnect", "!restart",
+        "!vote", "!message that ends a term", "!odd input", "!disconnect", "!restart", "!silence",
     ];
 
     public static IReadOnlyList<string> Goals { get; } = [.. ServerGoals.All.Select(goal => goal.Name)];
 
-    private ServerModel Model => _server.Model;
-
     protected override void Start()
     {
-        var setup = EnsembleSetup.Random(Dice);
-        Note(setup.ToString);
-        Boot(Dice.AnyIn(setup.Members), setup, Dice.Disk());
+        _setup = EnsembleSetup.Random(Dice);
+        Note(_setup.ToString);
+        Boot(Dice.AnyIn(_setup.Members), Dice.Disk());
     }
 
     protected override void AddMoves(List<Move> moves)
     {
-        foreach (var peer in Model.Others)
+        foreach (var peer in _setup.Members.Remove(_server.Self))
         {
-            if (Model.Links.Contains(peer)) Add(Kind.ValidMessage, LeaderOr(peer));
-            else Add(Kind.Connect, peer);
-            if (Model.Term.Epoch == 0) Add(Kind.Vote, peer);
+            if (_server.Links.ContainsKey(peer)) Add(Kind.ValidMessage, LeaderOr(peer).Value);
+            else Add(Kind.Connect, peer.Value);
+            if (_server.State.Epoch == 0) Add(Kind.Vote, peer.Value);
         }
-        if (!Model.Links.IsEmpty) AddAll(Kind.AnyMessage, Kind.FatalMessage, Kind.Disconnect);
-        if (!Model.PendingWrites.IsEmpty) Add(Kind.Disk);
-        if (Model.IsEstablished) Add(Kind.Propose);
-        if (Model.Term.ServesClients || _server.Snapshot is not null) Add(Kind.Snapshot);
-        if (Model.IsElecting || Model.IsEstablished) Add(Kind.Alarm);
-        AddAll(Kind.OddInput, Kind.Restart);
+        if (!_server.Links.IsEmpty) AddAll(Kind.AnyMessage, Kind.DoubtfulMessage, Kind.Disconnect);
+        if (!_server.Pending.IsEmpty) Add(Kind.Disk);
+        if (_server.State.IsEstablished) Add(Kind.Propose);
+        if (_server.Service.Serves || _server.NextSnapshotInput is SnapshotTaken) Add(Kind.Snapshot);
+        AddAll(Kind.Alarm, Kind.OddInput, Kind.Restart, Kind.Silence);
 
-        void Add(Kind kind, int peer = 0) => moves.Add(new((int)kind, Model.Self - 1, peer));
+        void Add(Kind kind, int peer = 0) => moves.Add(new((int)kind, _server.Self.Value - 1, peer));
 
         void AddAll(params ReadOnlySpan<Kind> kinds)
         {
@@ -57,69 +54,71 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
 
     protected override void Take(Move move)
     {
-        if ((Kind)move.Kind != Kind.Restart) Give(InputOf((Kind)move.Kind, move.Other));
-        else Boot(Model.Self, Model.Setup, Dice.OneIn(4) ? DiskModel.Empty : _server.DiskAfterCrash(Dice));
-        if ((Kind)move.Kind is Kind.ValidMessage or Kind.Disk) TryFatalMessage();
+        switch ((Kind)move.Kind)
+        {
+            case Kind.Restart: Boot(_server.Self, Dice.OneIn(4) ? Durable.Empty : _server.DiskAfterCrash(Dice)); break;
+            case Kind.Alarm: Wait(Dice.Below(_setup.TickMs + 1)); break;
+            case Kind.Silence: WaitInSilence(_server.NowMs + Dice.Below((int)(_setup.InitMs + _setup.SyncMs))); break;
+            case var kind: Give(InputOf(kind, new(move.Other))); break;
+        }
+        // A message that may end the term is first tried on a copy, so that runs get far.
+        if (Broken is not null || _server.Links.IsEmpty) return;
+        var doubtful = InputOf(Dice.AnyOf(Kind.DoubtfulMessage, Kind.AnyMessage), default);
+        if (_server.After(doubtful).Broken is not null) Give(doubtful);
     }
 
-    /// <summary>Checks that the server stops leading or following when it receives a fatal message. To keep the
-    /// simulation going, the method tests this on a throwaway copy of the server. If the test fails, the method repeats
-    /// it on the original server, so that the failure is reported.</summary>
-    private void TryFatalMessage()
+    private Input InputOf(Kind kind, NodeId peer) => kind switch
     {
-        if (Broken is not null || Model.Links.IsEmpty || Model.Phase is Phase.Election or Phase.Broadcast) return;
-        var message = FatalMessage();
-        if (_server.After(message).Check() is not null) Give(message);
-    }
-
-    private Input InputOf(Kind kind, int peer) => kind switch
-    {
-        Kind.Connect => new Connected(new(peer)),
-        Kind.ValidMessage => From(peer, messages => messages.Causing(Reaction.Accept)),
-        Kind.AnyMessage when Dice.OneIn(2) => From(AnyLink(), messages => messages.Causing(Reaction.Ignore)),
-        Kind.AnyMessage => From(AnyLink(), messages => messages.Any()),
-        Kind.FatalMessage => FatalMessage(),
-        Kind.Vote => From(peer, messages => messages.Ballot()),
-        Kind.Disk => _server.FinishSomeWrites(Dice),
+        Kind.Connect => new Connected(peer),
+        Kind.ValidMessage => From(peer, all => all.InTurn(m => !_server.After(new Received(peer, m)).HasLeft)),
+        Kind.AnyMessage => From(AnyLink(), all => all.Any()),
+        Kind.DoubtfulMessage => From(LeaderOr(AnyLink()), all => all.InTurn(_ => true)),
+        Kind.Vote => From(peer, all => all.Ballot()),
+        Kind.Disk => new Persisted(1 + Dice.Below(_server.Pending.Length)),
         Kind.Propose => new Proposed(Dice.Payload()),
         Kind.Snapshot => _server.NextSnapshotInput,
-        Kind.Alarm => AnyAlarm(),
-        Kind.Disconnect => new Disconnected(new(AnyLink())),
-        _ => Dice.OneIn(2) ? AnyAlarm() : OddInput(),
+        Kind.Disconnect => new Disconnected(AnyLink()),
+        _ => OddInput(new(1 + Dice.Below(_setup.Members.Count + 1))),
     };
 
     /// <summary>Returns an input that may be a duplicate, come at the wrong time, or name an unknown server.</summary>
-    private Input OddInput()
+    private Input OddInput(NodeId anyone) =>
+        Dice.AnyOf(new Connected(anyone), new Disconnected(anyone), From(anyone, all => all.Any()),
+            new Proposed(Dice.Payload()), _server.NextSnapshotInput,
+                new SnapshotTaken(_server.Service.Applied.Next(0)));
+
+    private NodeId LeaderOr(NodeId peer) =>
+        _server.State.Leader is { } leader && leader != _server.Self ? leader : peer;
+
+    private NodeId AnyLink() => Dice.AnyIn(_server.Links).Key;
+
+    private Received From(NodeId peer, Func<RandomMessages, Message> draw) =>
+        new(peer, draw(new(Dice, _server, peer, _setup)));
+
+    private void Boot(NodeId id, Durable disk)
     {
-        var anyone = new NodeId(1 + Dice.Below(Model.Setup.Members.Length + 1));
-        return Dice.AnyOf(new Connected(anyone), new Disconnected(anyone), From(anyone.Value, all => all.Any()),
-            new Proposed(Dice.Payload()), _server.NextSnapshotInput, new SnapshotTaken(new(Model.Applied + 1)));
+        _server = _setup.Boot(rules, id, disk);
+        Give(new Started());
     }
 
-    private Received FatalMessage() => From(LeaderOr(AnyLink()), messages => messages.Causing(Reaction.EndTerm));
-
-    private AlarmFired AnyAlarm() => new(Dice.AnyIn(_server.Alarms).Alarm);
-
-    /// <summary>Returns the leader's id if the simulated server is a follower, and otherwise the given id.</summary>
-    private int LeaderOr(int peer) => Model.Follows ? Model.Term.Leader!.Value : peer;
-
-    private int AnyLink() => Dice.AnyIn(Model.Links);
-
-    private Received From(int peer, Func<RandomMessages, Message> draw) => new(new(peer), draw(new(Dice, Model, peer)));
-
-    private void Boot(int id, EnsembleSetup setup, DiskModel disk)
+    private void WaitInSilence(long untilMs)
     {
-        _server = CheckedServer.Boot(rules, id, setup, disk);
-        Give(new Started());
+        while (Broken is null && _server.NowMs < untilMs) Wait(untilMs - _server.NowMs);
+    }
+
+    private void Wait(long ms)
+    {
+        _server = _server.Wait(ms);
+        Report(_server.Broken);
+        if (_server.DueAlarm is { } alarm) Give(alarm);
     }
 
     private void Give(Input input)
     {
-        _server = _server.After(input);
-        var taken = _server.LastStep;
-        Note(() => StepDescription.Of(taken), taken.Node.Value);
-        Pin(input, taken.Step.Effects);
-        Report(_server.Check());
-        foreach (var goal in ServerGoals.All) Reach(goal.Name, goal.Reached(taken));
+        var server = _server = _server.After(input);
+        Note(server.ToString, server.Self.Value);
+        Pin(input, server.Last.Step.Effects);
+        Report(server.Broken);
+        foreach (var goal in ServerGoals.All) Reach(goal.Name, goal.Reached(server.Last));
     }
 }

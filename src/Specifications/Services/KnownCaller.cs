@@ -12,7 +12,7 @@ internal sealed record KnownCaller(SessionId Session, ImmutableArray<Identity> I
 
     /// <summary>The client's identities without their password hashes.</summary>
     public ImmutableArray<Identity> Names =>
-        [.. Identities.Select(identity => identity.Scheme == Digest ? new(Digest, UserIn(identity.Id)) : identity)];
+        [.. Identities.Except([Access.Super]).Select(id => id.Scheme == Digest ? new(Digest, UserIn(id.Id)) : id)];
 
     /// <summary>Returns the identity that a client gets when it logs in with <c>user:password</c>.</summary>
     public static Identity ProvedBy(ReadOnlySpan<byte> credentials)
@@ -23,10 +23,11 @@ internal sealed record KnownCaller(SessionId Session, ImmutableArray<Identity> I
 
     public static AclList WithoutHashes(AclList acl) => new([.. acl.Entries.Select(WithoutHash)]);
 
-    public KnownCaller With(Identity identity) => this with { Identities = [.. Identities.Union([identity])] };
+    public KnownCaller With(Identity identity, bool isSuper) => Identities.Contains(identity) ? this
+        : this with { Identities = isSuper ? [.. Identities, identity, Access.Super] : Identities.Add(identity) };
 
-    public override bool May(Permissions permission, AclList acl) =>
-        acl.Entries.Any(entry => entry.Permissions.HasFlag(permission) && Matches(entry));
+    public override bool May(Permissions permission, AclList acl) => Identities.Contains(Access.Super)
+        || acl.Entries.Any(entry => entry.Permissions.HasFlag(permission) && Matches(entry));
 
     public override AclList? ResolveAcl(AclList acl) =>
         acl.Entries.Any() && acl.Entries.All(IsValid) ? new([.. acl.Entries.SelectMany(Expand).Distinct()]) : null;

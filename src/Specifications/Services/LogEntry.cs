@@ -5,16 +5,14 @@ namespace Reference.Specifications.Services;
 /// <summary>One transaction of a simulated ZooKeeper ensemble, together with the znodes and sessions that every server
 /// must have after applying the transaction.</summary>
 /// <param name="Zxid">The zxid of the transaction.</param>
-/// <param name="Header">Says which client and server asked for the transaction, and when.</param>
+/// <param name="Transaction">What the leader has proposed.</param>
 /// <param name="Written">The znodes after the transaction, and the response to the client.</param>
 /// <param name="Sessions">The timeout and the password of each session that is open after the transaction.</param>
-internal sealed record LogEntry(long Zxid, Header Header, Specification.Written Written,
+internal sealed record LogEntry(long Zxid, Transaction Transaction, Specification.Written Written,
     ImmutableDictionary<SessionId, Session> Sessions)
 {
     /// <summary>The number of bits in a zxid that count the transactions within an epoch.</summary>
     public const int CounterBits = 32;
-
-    private const int NotInMulti = -1;
 
     /// <summary>Creates the first entry of a log. This entry has the zxid 0, and contains only ZooKeeper's built-in
     /// znodes.</summary>
@@ -25,23 +23,12 @@ internal sealed record LogEntry(long Zxid, Header Header, Specification.Written 
             .Add("/zookeeper", BuiltIn(Permissions.All, children: 2))
             .Add("/zookeeper/config", BuiltIn(Permissions.Read, children: 0))
             .Add("/zookeeper/quota", BuiltIn(Permissions.All, children: 0));
-        return new(0, default, new(new(znodes, []), DoneResult.Instance), []);
+        return new(0, new(default, new Coordination.Barrier()), new(new(znodes, []), DoneResult.Instance), []);
     }
 
     public Specification Data => Written.After;
 
-    /// <summary>Whether this is a no-op transaction, which ZAB has added to the log on its own.</summary>
-    public bool IsEmpty => Zxid > 0 && Header == default;
-
-    /// <summary>The error that this log entry must contain, or null if the client's write is valid. Even a refused
-    /// write gets a log entry, in which the leader stores the error as a <c>Fail</c> operation.</summary>
-    public Fail? Refusal => Written.Result switch
-    {
-        ErrorResult r => new(r.Error, NotInMulti),
-        MultiResult r => r.Results.OfType<ErrorResult>().Select((one, at) => new Fail(one.Error, at))
-            .FirstOrDefault(fail => fail.Error != ErrorCode.Ok),
-        _ => null,
-    };
+    public Header Header => Transaction.Header;
 
     /// <summary>Returns the zxid that ZAB gives to the transaction after this one, in the given epoch.</summary>
     public long NextZxid(long epoch) => Zxid >> CounterBits == epoch ? Zxid + 1 : (epoch << CounterBits) + 1;

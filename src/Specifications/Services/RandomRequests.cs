@@ -4,7 +4,7 @@ namespace Reference.Specifications.Services;
 
 /// <summary>Creates random requests for a client. Most requests name existing znodes and their current versions, so
 /// that many requests succeed.</summary>
-internal sealed class RandomRequests(Dice dice, Specification data, ClientModel client)
+internal sealed class RandomRequests(Dice dice, Specification data, Client client)
 {
     /// <summary>A number that isn't a valid <c>CreateMode</c>, <c>WatchMode</c> or <c>WatcherType</c>.</summary>
     private const int Unknown = 9;

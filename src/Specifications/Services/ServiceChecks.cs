@@ -3,13 +3,13 @@ using Reference.Worlds.Catalog;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>Lists the simulations that compare the coordination service with a specification.</summary>
+/// <summary>Lists the simulations that give the coordination service hostile inputs.</summary>
 public static class ServiceChecks
 {
     public static ImmutableArray<WorldEntry> All { get; } =
     [
         WorldEntry.Of("spec-service", Areas.Service,
-            () => "1 to 3 servers whose clients send every kind of request, compared with a model after each input",
+            () => "1 to 3 servers whose clients send every kind of request, judged by a map of znodes",
             SpecifiedService.MaxServers, variant => new SpecifiedService(variant.Rules), typeof(Server)),
         WorldEntry.Of("spec-service-values", Areas.Service,
             () => "valid and invalid paths, IP networks, ACLs and passwords", 1, _ => new SpecifiedValues()),

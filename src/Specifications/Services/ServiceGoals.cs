@@ -7,6 +7,8 @@ namespace Reference.Specifications.Services;
 /// happen in at least one run, such as the expiry of a session.</summary>
 internal static class ServiceGoals
 {
+    public const string LastMoment = "a client renews its session in the last millisecond";
+
     private const string
         Expired = "a session expires",
         Moves = "the leader lets a session continue at a follower",
@@ -27,7 +29,7 @@ internal static class ServiceGoals
 
     public static IReadOnlyList<string> All { get; } =
     [
-        Expired, Moves, Refused, MovedWrite, Container, LongMulti, FailedMulti, Missed, Waited, Hidden,
+        Expired, Moves, Refused, MovedWrite, Container, LongMulti, FailedMulti, Missed, Waited, Hidden, LastMoment,
         .. Errors.Select(Name), .. Enum.GetValues<WatchEventType>().Select(Name),
     ];
 

@@ -1,5 +1,5 @@
+using Reference.Checking.Observed;
 using Reference.Coordination;
-using Barrier = Reference.Coordination.Barrier;
 
 namespace Reference.Specifications.Services;
 
@@ -7,85 +7,73 @@ namespace Reference.Specifications.Services;
 /// to all servers.</summary>
 internal sealed partial class SpecifiedService
 {
-    private static readonly Transaction Empty = new(default, new Barrier());
-
-    private static readonly Requirement Snapshots = new("COORD-INV-10",
-        "a server's data has the same hash after it was written to a snapshot and read again");
+    private static readonly Requirement
+        Snapshots = new("COORD-INV-10", "a snapshot has the hash of the data that it holds"),
+        Stops = new("COORD-INV-21", "a serving server stops at a snapshot, a new epoch or an impossible transaction");
 
     private ImmutableArray<LogEntry> _log = [];
-
-    /// <summary>The transactions for the servers under test to apply, in log order. For each transaction, <c>_log</c>
-    /// holds the expected result.</summary>
-    private ImmutableArray<Transaction> _transactions = [Empty];
 
     /// <summary>The index of the last committed entry of the log.</summary>
     private int _committed;
 
     private int _epoch;
 
-    private SimulatedServer? Leader => _servers.FirstOrDefault(server => server.Model.Leads);
-
     private SimulatedServer Boot(ServerId id, ServiceState snapshot, int position)
     {
-        var core = rules.New<Server>(_timing.For(id));
-        var state = core.InitialState(snapshot);
-        Report(StateComparison.CompareData(_log[position], state.Committed));
-        return new(id, core, state, new(id, _timing, _log, position));
+        var core = rules.New<Server>(_settings.For(id));
+        return new(id, core, core.InitialState(snapshot), position);
     }
 
-    /// <summary>Makes the given server catch up and join the ensemble. The server becomes a follower if there is a
-    /// leader, and otherwise becomes the leader.</summary>
+    /// <summary>Lets a server catch up and follow the leader, or lead if there is none.</summary>
     private void Join(int node)
     {
-        if (_servers[node].Model.AppliedIndex < _committed && Dice.OneIn(2)) Apply(node);
-        if (Leader is null) BeginEpoch();
-        else if (Dice.OneIn(2)) Give(node, new Restored(ThroughSnapshot(Leader.State.Committed)));
+        var leader = _servers.FirstOrDefault(server => server.Leads);
+        CheckStatus(node, before: null);
+        if (_servers[node].Position < _committed && Dice.OneIn(2)) Deliver(node, _servers[node].Position + 1);
+        if (leader is null) BeginEpoch();
+        else if (Dice.OneIn(2)) Give(node, new Restored(ThroughSnapshot(leader.State.Committed)));
 
         // ZAB may deliver a few transactions that the server has already applied.
-        var first = Math.Max(1, _servers[node].Model.AppliedIndex + 1 - Dice.Below(3));
-        for (var index = first; index <= _committed; index++) Deliver(node, index);
-        Give(node, new Activated(_epoch, (Leader ?? _servers[node]).Id, Now));
-        if (Dice.OneIn(8)) Misuse(_servers[node]);
+        for (var index = Math.Max(1, _servers[node].Position + 1 - Dice.Below(3)); index <= _committed; index++)
+            Deliver(node, index);
+        Give(node, new Activated(_epoch, (leader ?? _servers[node]).Id, Now));
+        if (Dice.OneIn(8)) Misuse(node);
     }
 
-    /// <summary>Begins a new epoch. Commits a random prefix of the previous leader's pending proposals, and drops the
-    /// rest.</summary>
+    /// <summary>Commits a random prefix of the previous leader's proposals, and drops the rest.</summary>
     private void BeginEpoch()
     {
         _epoch += 1 + Dice.Below(2);
         _committed += Dice.Below(_log.Length - _committed);
-        (_log, _transactions) = (_log[..(_committed + 1)], _transactions[..(_committed + 1)]);
+        (_log, _sessionEpochs, _grants) = (_log[..(_committed + 1)], SeenEpochs.None, []);
+        Hear(_log[^1].Sessions.Keys);
     }
 
-    /// <summary>A server stops leading or following, and may restart. If the server was the leader, all other servers
-    /// lose their leader.</summary>
+    /// <summary>A server stops leading or following, and may restart. A leader takes its followers with it.</summary>
     private void Leave(int node)
     {
         var server = _servers[node];
-        foreach (var leaving in server.Model.Leads ? Nodes : [node]) Give(leaving, new Deposed());
+        foreach (var leaving in server.Leads ? Nodes : [node]) Give(leaving, new Deposed());
         if (Dice.OneIn(2)) return;
-        Note(() => $"{server} restarts from a snapshot", NodeOf(server.Id) + 1);
-        Store(node, Boot(server.Id, ThroughSnapshot(server.State.Committed), server.Model.AppliedIndex));
+        Note(() => "restarts from a snapshot", node + 1);
+        Store(node, Boot(server.Id, ThroughSnapshot(server.State.Committed), server.Position));
     }
 
     private bool CanApply(SimulatedServer server) =>
-        server.IsActive && server.Model.AppliedIndex < (server.Model.Leads ? _log.Length - 1 : _committed);
-
-    private void Apply(int node) => Deliver(node, _servers[node].Model.AppliedIndex + 1);
+        server.Leader is not null && server.Position < (server.Leads ? _log.Length - 1 : _committed);
 
     private void Deliver(int node, int index)
     {
         _committed = Math.Max(_committed, index);
-        Give(node, new Delivered(_log[index].Zxid, _transactions[index]));
+        Give(node, new Delivered(_log[index].Zxid, _log[index].Transaction));
     }
 
-    /// <summary>Simulates a ZAB leader that proposes an empty transaction. A leader does this for a follower that has
-    /// lost its data, because that follower can't vote until it sees a new commit (ZAB-VOTE-3).</summary>
+    /// <summary>ZAB proposes an empty transaction for a follower that has lost its data (ZAB-VOTE-3).</summary>
     private void ProposeEmptyTransaction()
     {
         var last = _log[^1];
-        _log = _log.Add(new(last.NextZxid(_epoch), Empty.Header, new(last.Data, DoneResult.Instance), last.Sessions));
-        _transactions = _transactions.Add(Empty);
+        _log = _log.Add(new(last.NextZxid(_epoch), _log[0].Transaction, new(last.Data, DoneResult.Instance),
+            last.Sessions));
         Note(() => "ZAB proposes an empty transaction");
     }
 
@@ -94,10 +82,35 @@ internal sealed partial class SpecifiedService
     {
         var nodes = state.Tree.Nodes.Select(znode => KeyValuePair.Create(znode.Key, Copy(znode.Value)));
         var restored = ServiceState.Restore(nodes, state.Sessions, state.LastZxid);
-        Report(Snapshots.Same(state.Hash, restored.Hash));
+        Require(Snapshots, state.Hash == restored.Hash, state);
         return restored;
 
         static Node Copy(Node n) => new(n.Data, new(n.Acl.Entries), n.Czxid, n.Mzxid, n.Pzxid, n.CtimeMs, n.MtimeMs,
             n.Version, n.Aversion, n.Creations, n.EphemeralOwner);
+    }
+
+    /// <summary>Gives a serving server an input that only a bug or a damaged log could produce.</summary>
+    private void Misuse(int node)
+    {
+        var (server, applied) = (_servers[node], AppliedAt(node));
+        var impossible = Dice.AnyOf<Operation>(new Delete("/missing"), new SetData("/missing", Blob.None, Version: 1),
+            new Create(Dice.AnyIn(applied.Data.Znodes).Key, Blob.None, AclList.Open, EphemeralOwner: 0,
+                Sequential: false));
+        var input = Dice.AnyOf<Input>(new Restored(server.State.Committed), new Activated(_epoch + 1, server.Id, Now),
+            new Delivered(applied.Zxid + 1, new(default, impossible)));
+        Require(Stops, Throws(), input);
+
+        bool Throws()
+        {
+            try
+            {
+                server.Core.Take(server.State, input);
+                return false;
+            }
+            catch (InvalidOperationException)
+            {
+                return true;
+            }
+        }
     }
 }

@@ -12,69 +12,66 @@ internal sealed partial class SpecifiedService
         "a new session's id begins with its server's number, and depends on the server's random numbers");
 
     private ImmutableArray<AnswerConnect> _recentSessions = [];
+    private AnswerConnect? _vouchedFor;
     private (ulong A, ulong B) _lastDraws;
     private SessionId _lastNewSession;
     private int _connections, _requests;
 
     private void Connect(int node)
     {
-        var model = _servers[node].Model;
-        var seenZxid = Dice.OneIn(2) ? 0 : Dice.Near(model.Applied.Zxid);
-        var timeoutMs = (int)Dice.Near(Dice.AnyOf(0, _timing.MinTimeoutMs, _timing.MaxTimeoutMs, _timing.MaxTimeoutMs));
-        var request = new ConnectRequested(new(++_connections), Dice.ClientAddress(), seenZxid, timeoutMs,
-            SessionId.None, Blob.None, RandomA: 0, RandomB: 0, Now);
-        if (!model.Clients.IsEmpty && Dice.OneIn(20)) Give(node, request with { Connection = model.Clients[0].Id });
-        else if (_recentSessions.IsEmpty || Dice.OneIn(2)) OpenSession(node, request);
-        else ContinueSession(node, request, Dice.AnyIn(_recentSessions));
+        if (ClientsOf(node) is [var first, ..] && Dice.OneIn(20))
+            Give(node, Hello(node) with { Connection = first.Id });
+        else if (_recentSessions.IsEmpty || Dice.OneIn(2)) OpenSession(node, Hello(node));
+        else ContinueSession(node, Hello(node), isWrong: Dice.OneIn(4));
         if (Dice.OneIn(3)) DeliverAll();
     }
 
-    /// <summary>Makes a client ask for a new session. The server derives the session id from random numbers. To provoke
-    /// a collision of ids, the simulation sometimes supplies the same numbers as for the previous session.</summary>
+    private ConnectRequested Hello(int node) => new(new(++_connections), Dice.ClientAddress(),
+        Dice.OneIn(2) ? 0 : Dice.Near(AppliedAt(node).Zxid),
+        (int)Dice.Near(Dice.AnyOf(0, _settings.MinTimeoutMs, _settings.MaxTimeoutMs, _settings.MaxTimeoutMs)),
+        SessionId.None, Blob.None, RandomA: 0, RandomB: 0, Now);
+
+    /// <summary>Asks for a new session. To provoke a collision of ids, the server sometimes gets the same random
+    /// numbers as for the previous session.</summary>
     private void OpenSession(int node, ConnectRequested request)
     {
         var random = new Draws((ulong)Dice.Below(int.MaxValue));
         var draws = (A: Dice.OneIn(3) ? _lastDraws.A : random.Next(), B: Dice.OneIn(3) ? _lastDraws.B : random.Next());
         Give(node, request with { RandomA = draws.A, RandomB = draws.B });
-
-        var server = _servers[node];
-        if (server.Model.Clients.FirstOrDefault(c => c.Id == request.Connection)?.Session is not { } id) return;
+        if (Find(node, request.Connection)?.Session is not { } id) return;
         var isFresh = draws == _lastDraws || id != _lastNewSession;
-        Report(SessionIds.Check(isFresh && id.Value >>> BitsBelowServerId == server.Id.Value,
-            () => $"server {server.Id} chose {id}, and the previous id was {_lastNewSession}"));
+        Require(SessionIds, isFresh && id.Value >>> BitsBelowServerId == _servers[node].Id.Value, id);
         (_lastDraws, _lastNewSession) = (draws, id);
     }
 
-    /// <summary>Simulates a client that connects to the server <c>node</c> and tries to resume an old session, which
-    /// may have ended. Sometimes the method also injects a fault: it sends the server a forged message from the leader,
-    /// saying that the session is valid. The forged message can even carry the wrong session id.</summary>
-    private void ContinueSession(int node, ConnectRequested request, AnswerConnect old)
+    /// <summary>Tries to resume a session, which may have ended. Sometimes the server then gets a forged
+    /// confirmation, which it may believe only if it comes from its leader and names that session.</summary>
+    private void ContinueSession(int node, ConnectRequested request, bool isWrong)
     {
-        var isWrong = Dice.OneIn(4);
-        if (isWrong) Note(() => $"a client uses a wrong password for the session {old.Session}");
+        var (old, named) = (Dice.AnyIn(_recentSessions), Dice.AnyIn(_recentSessions).Session);
         var password = isWrong ? Dice.WrongPassword(old.Password) : old.Password;
+        if (Dice.OneIn(2)) request = request with { LastZxidSeen = _readers[old.Session].Zxid };
         Give(node, request with { Session = old.Session, Password = password });
-        if (_servers.Length == 1 || !Dice.OneIn(4)) return;
-
-        var session = Dice.OneIn(3) ? Dice.AnyIn(_recentSessions).Session : old.Session;
-        ReceiveStray(node, new Revalidated(request.Connection, session, old.TimeoutMs));
+        var sender = Dice.AnyIn(_servers).Id;
+        var isCredible = sender == _servers[node].Leader && named == old.Session;
+        if (isCredible && isWrong || !Dice.OneIn(3)) return;
+        _vouchedFor = isCredible ? old with { Connection = request.Connection } : null;
+        Give(node, new Received(sender, new Revalidated(request.Connection, named, old.TimeoutMs), Now));
     }
 
     /// <summary>Makes a random client send one or two requests without waiting for the responses.</summary>
     private void SendRequests(int node, Func<RandomRequests, Request> draw)
     {
-        var client = AnyClient(node);
+        var (id, client) = AnyClient(node);
         for (var left = 1 + Dice.Below(2); left > 0; left--)
-            Give(node, new Requested(client.Id, ++_requests, draw(new(Dice, _log[^1].Data, client)), Now));
+            Give(node, new Requested(id, ++_requests, draw(new(Dice, _log[^1].Data, client)), Now));
     }
 
-    /// <summary>Picks a random client of the given server. To test error handling, the method occasionally picks a
-    /// client whose session isn't confirmed yet, or whose connection is already closed.</summary>
-    private ClientModel AnyClient(int node)
+    /// <summary>Picks a client. Now and then, its session isn't confirmed yet, or its connection is closed.</summary>
+    private (ConnectionId Id, Client Client) AnyClient(int node)
     {
-        var clients = _servers[node].Model.Clients;
-        var confirmed = clients.RemoveAll(client => !client.IsConfirmed);
-        var chosen = Dice.AnyIn(confirmed.IsEmpty || Dice.OneIn(12) ? clients : confirmed);
-        return Dice.OneIn(30) ? chosen with { Id = new(1 + Dice.Below(_connections)) } : chosen;
+        var confirmed = ClientsOf(node).RemoveAll(client => !client.IsConfirmed);
+        var chosen = Dice.AnyIn(confirmed.IsEmpty || Dice.OneIn(12) ? ClientsOf(node) : confirmed);
+        return (Dice.OneIn(30) ? new(1 + Dice.Below(_connections)) : chosen.Id, chosen);
     }
 }

@@ -5,15 +5,16 @@ namespace Reference.Specifications.Services;
 /// <summary>This part of the simulation carries the messages between servers.</summary>
 internal sealed partial class SpecifiedService
 {
-    private static readonly Requirement AllAreAnswered = new("COORD-LIVE-2",
-        "when all messages and transactions are delivered, no client waits for a response");
-
     private ImmutableArray<Message> _recentMessages = [];
 
-    private void Send(ServerId from, int to, Message message)
+    private void Send(int node, SendServer e)
     {
-        Store(to, _servers[to] with { Inbox = _servers[to].Inbox.Add((from, message)) });
-        _recentMessages = WithNewest(_recentMessages, message);
+        if (e.Message is Forward m)
+            Require(Caused, WriteOf(node, m.Connection, m.Session) is { } asked && AreEqual(asked, m), e);
+        if (e.Message is Revalidated { TimeoutMs: > 0 } granted) Grant(granted.Session, e.To);
+        var to = NodeOf(e.To);
+        Store(to, _servers[to] with { Inbox = _servers[to].Inbox.Add((_servers[node].Id, e.Message)) });
+        _recentMessages = WithNewest(_recentMessages, e.Message);
     }
 
     /// <summary>Delivers the oldest message from a random sender.</summary>
@@ -26,9 +27,7 @@ internal sealed partial class SpecifiedService
         Give(node, new Received(from, oldest.Message, Now));
     }
 
-    /// <summary>Injects a fault: the server <c>node</c> receives a copy of a message that was recently sent to any of
-    /// the servers. The copy appears to come from a random server. Sometimes the method also alters the copy, so that
-    /// it refers to a random recent session.</summary>
+    /// <summary>Gives a server a copy of a recent message, from any sender, and perhaps for another session.</summary>
     private void RepeatMessage(int node)
     {
         SessionId? other = _recentSessions.IsEmpty || Dice.OneIn(2) ? null : Dice.AnyIn(_recentSessions).Session;
@@ -38,28 +37,20 @@ internal sealed partial class SpecifiedService
             Touched when other is { } session => new Moved(session),
             var unchanged => unchanged,
         };
-        ReceiveStray(node, message);
-    }
-
-    private void ReceiveStray(int node, Message message)
-    {
         Note(() => "the simulation forges the next message");
         Give(node, new Received(Dice.AnyIn(_servers.RemoveAt(node)).Id, message, Now));
     }
 
     private bool HasWork(SimulatedServer server) => !server.Inbox.IsEmpty || CanApply(server);
 
-    /// <summary>Lets the servers receive all pending messages and apply all pending transactions. Then checks that no
-    /// client is still waiting for a response.</summary>
     private void DeliverAll()
     {
         while (Broken is null && _servers.FirstOrDefault(HasWork) is { } server)
         {
-            if (server.Inbox.IsEmpty) Apply(NodeOf(server.Id));
+            if (server.Inbox.IsEmpty) Deliver(NodeOf(server.Id), server.Position + 1);
             else Receive(NodeOf(server.Id));
         }
-        var stuck = _servers.SelectMany(server => server.State.Connections.Values)
-            .FirstOrDefault(connection => connection.Phase != ConnectionPhase.Open || !connection.Waiting.IsEmpty);
-        Report(AllAreAnswered.Check(stuck is null, () => $"client {stuck!.Id} still waits"));
+        var stuck = _clients.FirstOrDefault(client => !client.IsConfirmed || !client.Waiting.IsEmpty);
+        Require(Answered, stuck is null, stuck?.Id);
     }
 }

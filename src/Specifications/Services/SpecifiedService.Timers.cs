@@ -2,49 +2,98 @@ using Reference.Coordination;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>This part of the simulation advances the clock and fires the servers' timers.</summary>
+/// <summary>Runs the clock and the timers, and bounds the life of sessions and containers in both directions.</summary>
+[Rule("COORD-TIME-3")]
 internal sealed partial class SpecifiedService
 {
-    private static readonly Requirement SilentSessionsEnd = new("COORD-LIVE-3",
-        "if all clients fall silent, every server that has a leader ends all sessions");
+    private static readonly Requirement
+        Expires = new("COORD-TIME-2", "a silent session ends within its timeout and three heartbeats"),
+        Punctual = new("COORD-TIME-3", "timers wait as the settings say, and an emptied container is deleted in time");
 
-    /// <summary>Whether the simulation has already let all sessions expire together. A run does this at most once,
-    /// because otherwise few sessions would live long.</summary>
+    /// <summary>For each session, the latest sign of life that the leader must honour.</summary>
+    private ImmutableDictionary<SessionId, long> _heardMs = [];
+
+    /// <summary>A run lets all sessions expire at most once, because otherwise few would live long.</summary>
     private bool _hasBeenSilent;
 
-    /// <summary>Fires a random timer of a server, whether or not the timer is due. To test session expiry, the method
-    /// sometimes first advances the clock to roughly the time when the next session expires.</summary>
+    private void Hear(IEnumerable<SessionId> sessions) =>
+        _heardMs = _heardMs.SetItems(sessions.Select(id => KeyValuePair.Create(id, _nowMs)));
+
+    /// <summary>Returns the time until which an open session is safe.</summary>
+    private long SafeUntil(SessionId session) => _heardMs[session] + _log[^1].Sessions[session].TimeoutMs;
+
+    private bool MayExpire(SessionId session) => _log[^1].Sessions.ContainsKey(session) && _nowMs >= SafeUntil(session);
+
+    private void SetTimer(int node, SetAlarm e)
+    {
+        var intervalMs = e.Alarm == Alarm.Heartbeat ? _settings.HeartbeatMs : _settings.ContainerCheckMs;
+        Require(Punctual, e.InMs == intervalMs, e);
+        Store(node, _servers[node] with { Timers = TimersExcept(node, e.Alarm).Add((e.Alarm, _nowMs + e.InMs)) });
+    }
+
+    private ImmutableArray<(Alarm, long)> TimersExcept(int node, Alarm alarm) =>
+        _servers[node].Timers.RemoveAll(set => set.Alarm == alarm);
+
+    /// <summary>Fires a timer, whether or not it is due, and sometimes just as a session stops being safe.</summary>
     private void FireAnyTimer(int node)
     {
-        var (alarm, deadlines) = (Dice.AnyIn(_servers[node].Timers), _servers[node].Model.Deadlines);
-        if (alarm == Alarm.Heartbeat && !deadlines.IsEmpty && Dice.OneIn(4))
-            _nowMs = Math.Max(_nowMs, Dice.Near(deadlines.Values.Min()));
-        Fire(node, alarm);
+        if (_servers[node].Leads && !_log[^1].Sessions.IsEmpty && Dice.OneIn(4))
+            _nowMs = Math.Max(_nowMs,
+                Dice.Near(_log[^1].Sessions.Keys.Min(SafeUntil) + Dice.AnyOf(0, _settings.HeartbeatMs)));
+        Fire(node, Dice.AnyIn(_servers[node].Timers).Alarm);
     }
 
     private void Fire(int node, Alarm alarm)
     {
-        var server = _servers[node];
-        if (!server.Timers.Contains(alarm)) return;
-        Store(node, server with { Timers = server.Timers.Remove(alarm) });
+        Store(node, _servers[node] with { Timers = TimersExcept(node, alarm) });
         Give(node, new AlarmFired(alarm, Now));
     }
 
+    /// <summary>Lets timers be exact and messages take no time, until all sessions have ended. One client pings just in
+    /// time for a while, and others try wrong passwords.</summary>
     private void FallSilent()
     {
         _hasBeenSilent = true;
-        Note(() => "all clients stay silent for longer than the longest session timeout");
+        Note(() => "timers are exact, and the clients fall silent");
         DeliverAll();
-        FireAllHeartbeats();
-        _nowMs += _timing.MaxTimeoutMs + _timing.HeartbeatMs;
-        FireAllHeartbeats();
-        var open = _servers.Where(server => server.IsActive).SelectMany(server => server.State.Committed.Sessions.Keys);
-        Report(SilentSessionsEnd.SameItems([], open)?.For("the open sessions"));
+        var (startMs, lastPingMs, pings) = (_nowMs, _nowMs, Dice.Below(3));
+        var emptied = _log[^1].Data.Znodes.Where(znode => IsEmptied(znode.Value)).Select(znode => znode.Key).ToList();
+        var pinger = _clients.IsEmpty ? null : Dice.AnyIn(_clients);
+        while (Broken is null && (!_log[^1].Sessions.IsEmpty || ContainersRemain()))
+        {
+            var (node, alarm, dueMs) = NextTimer();
+            if (pings > 0 && pinger is not null && TryPing(pinger, dueMs)) (lastPingMs, pings) = (_nowMs, pings - 1);
+            _nowMs = Math.Max(_nowMs, dueMs);
+            foreach (var (id, session) in _log[^1].Sessions)
+            {
+                var silentMs = _nowMs - (id == pinger?.Session ? lastPingMs : startMs);
+                Require(Expires, silentMs <= session.TimeoutMs + 3 * _settings.HeartbeatMs, id);
+            }
+            Require(Punctual, _nowMs - startMs <= _settings.ContainerCheckMs || !ContainersRemain(), _log[^1].Data);
+            Fire(node, alarm);
+            if (!_recentSessions.IsEmpty && Dice.OneIn(8)) ContinueSession(node, Hello(node), isWrong: true);
+            DeliverAll();
+        }
+
+        bool ContainersRemain() => emptied.Any(_log[^1].Data.Znodes.ContainsKey);
     }
 
-    private void FireAllHeartbeats()
+    private (int Node, Alarm Alarm, long DueMs) NextTimer() =>
+        Nodes.SelectMany(node => _servers[node].Timers.Select(set => (node, set.Alarm, set.DueMs)))
+            .OrderBy(timer => (timer.DueMs, Dice.Below(2))).FirstOrDefault((0, Alarm.Heartbeat, long.MaxValue));
+
+    /// <summary>Sends a request in the last millisecond in which a session is safe, unless a timer is due
+    /// before.</summary>
+    private bool TryPing(Client client, long nextTimerMs)
     {
-        foreach (var node in Nodes) Fire(node, Alarm.Heartbeat);
-        DeliverAll();
+        if (Find(client.Node, client.Id) is null || !_log[^1].Sessions.ContainsKey(client.Session)) return false;
+        if (SafeUntil(client.Session) - 1 is var lastMs && (lastMs < _nowMs || lastMs > nextTimerMs)) return false;
+        _nowMs = lastMs;
+        var request = Dice.AnyOf<Request>(new PingRequest(), new SyncRequest("/"), new ExistsRequest("/", Watch: false),
+            new AuthRequest(KnownCaller.Digest, Dice.Credentials()));
+        Give(client.Node, new Requested(client.Id, ++_requests, request, Now));
+        Hear([client.Session]);
+        Reach(ServiceGoals.LastMoment);
+        return true;
     }
 }

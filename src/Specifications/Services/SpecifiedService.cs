@@ -3,20 +3,37 @@ using Reference.Coordination;
 
 namespace Reference.Specifications.Services;
 
-/// <summary>Simulates up to three servers whose clients send every kind of request. After each input, a server must
-/// agree with its <see cref="ServerModel"/>.</summary>
+/// <summary>A server of <see cref="SpecifiedService"/>.</summary>
+/// <param name="Position">The index of the last transaction that it has been given.</param>
+/// <param name="Leader">The leader that it has been given, or null.</param>
+internal sealed record SimulatedServer(ServerId Id, Server Core, ServerState State, int Position,
+    ServerId? Leader = null)
+{
+    public ImmutableArray<(Alarm Alarm, long DueMs)> Timers { get; init; } = [];
+
+    /// <summary>The messages that are on their way to this server, oldest first.</summary>
+    public ImmutableArray<(ServerId From, Message Message)> Inbox { get; init; } = [];
+
+    public bool Leads => Leader == Id;
+}
+
+/// <summary>Simulates up to three servers whose clients send every kind of request. What the clients see must agree
+/// with one map of znodes, <see cref="Specification"/>, which takes the writes in the order of the log.</summary>
+[Rule("COORD-INV-23")]
 internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<SpecifiedService>, IWorld<SpecifiedService>
 {
     public const int MaxServers = 3;
 
-    /// <summary>How far the simulated wall clock is ahead of the clock that measures timeouts. The clocks differ so
-    /// that a run fails if a server reads the wrong clock.</summary>
+    /// <summary>The two clocks differ, so that a run fails if a server reads the wrong one.</summary>
     private const long WallOffsetMs = 1_000_000;
 
     private const int MaxClients = 3;
 
+    private static readonly Requirement Ignores =
+        new("COORD-INV-23", "an input that is stale, misdirected or reported as ignored changes nothing");
+
     private ImmutableArray<SimulatedServer> _servers = [];
-    private Timing _timing = null!;
+    private ServiceSettings _settings = null!;
     private long _nowMs;
 
     private enum Event
@@ -40,10 +57,9 @@ internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<Specif
     protected override void Start()
     {
         var (count, firstId) = (1 + Dice.Below(MaxServers), Dice.AnyOf(1, 1, sbyte.MaxValue));
-        (_timing, _log) = (Timing.Random(Dice), [LogEntry.First()]);
+        (_settings, _log) = (ServiceSettings.Random(Dice), [LogEntry.First()]);
         _servers = [.. Enumerable.Range(firstId, count).Select(id => Boot(new(id), ServiceState.Initial, 0))];
-        Note(() => $"the ensemble has {Words.Count(count, "server")}, numbered from {firstId}");
-        Note(_timing.ToString);
+        Note(() => $"{Words.Count(count, "server")}, numbered from {firstId}, with {_settings}");
         foreach (var node in Nodes) Join(node);
     }
 
@@ -51,8 +67,9 @@ internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<Specif
     {
         for (var node = 0; node < _servers.Length; node++)
         {
+            var clients = ClientsOf(node);
             for (var kind = Event.Join; kind <= Event.Silence; kind++)
-                if (IsPossible(kind, _servers[node])) moves.Add(new((int)kind, node));
+                if (IsPossible(kind, _servers[node], clients)) moves.Add(new((int)kind, node));
         }
     }
 
@@ -68,7 +85,7 @@ internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<Specif
             case Event.Read: SendRequests(node, requests => requests.Read()); break;
             case Event.Watch: SendRequests(node, requests => requests.AboutWatches()); break;
             case Event.Receive: Receive(node); break;
-            case Event.Apply: Apply(node); break;
+            case Event.Apply: Deliver(node, _servers[node].Position + 1); break;
             case Event.DeliverAll: DeliverAll(); break;
             case Event.Timer: FireAnyTimer(node); break;
             case Event.Disconnect: Give(node, new ConnectionClosed(AnyClient(node).Id)); break;
@@ -79,71 +96,91 @@ internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<Specif
         }
     }
 
-    private bool IsPossible(Event kind, SimulatedServer server) => kind switch
+    private bool IsPossible(Event kind, SimulatedServer server, ImmutableArray<Client> clients) => kind switch
     {
-        Event.Join => !server.IsActive,
-        Event.Connect => server.Model.Clients.Length < MaxClients,
-        Event.Write or Event.Read or Event.Watch => server.Model.Clients.Any(client => client.IsConfirmed),
+        Event.Join => server.Leader is null,
+        Event.Connect => clients.Length < MaxClients,
+        Event.Write or Event.Read or Event.Watch => clients.Any(client => client.IsConfirmed),
         Event.Receive => !server.Inbox.IsEmpty,
         Event.Apply => CanApply(server),
         Event.DeliverAll => HasWork(server),
         Event.Timer => !server.Timers.IsEmpty,
-        Event.Disconnect => !server.Model.Clients.IsEmpty,
+        Event.Disconnect => !clients.IsEmpty,
         Event.StrayMessage => !_recentMessages.IsEmpty,
-        Event.EmptyTransaction => server.Model.Leads,
-        Event.Silence => server.Model.Leads && !_hasBeenSilent,
+        Event.EmptyTransaction => server.Leads,
+        Event.Silence => server.Leads && !_hasBeenSilent,
         _ => true,
     };
 
-    /// <summary>Gives an input to a server under test and to a model of a correct server, and compares their results.
-    /// Then does what the server under test has asked for, such as sending messages.</summary>
     private void Give(int node, Input input)
     {
         if (Broken is not null) return;
-        var before = _servers[node];
-        var step = before.Core.Take(before.State, input);
-        var model = before.Model.After(input, _log, step);
-        Describe(before, input, step.Effects);
+        var (before, step) = (_servers[node].State, _servers[node].Core.Take(_servers[node].State, input));
+        Store(node, _servers[node] with { State = step.State });
+        Note(() => Wording.Printable($"gets {input} at {_nowMs} ms: {step.Ignored}{string.Join(", ", step.Effects)}"),
+            node + 1);
         Pin(input, step.Effects);
-        Report(EffectComparison.Compare(model.Effects, step.Effects));
-        CompareStates(input, before.State, step.State, model);
-        if (Broken is not null) return;
-
-        _log = model.Log;
-        Store(node, before with { State = step.State, Model = model });
-        foreach (var effect in step.Effects)
+        var isStale = !TryObserve(node, input) || step.Ignored is not null;
+        Require(Ignores, !isStale || step.Effects.IsEmpty && step.State == before, input);
+        foreach (var effect in step.Effects.TakeWhile(_ => Broken is null))
         {
-            CarryOut(node, effect);
+            CarryOut(node, input, effect);
             if (ServiceGoals.ReachedBy(input, effect) is { } goal) Reach(goal);
         }
-    }
-
-    /// <remarks>To save time, znodes and watches are compared only when they have changed, and the invariants of a
-    /// server's whole state are checked only after some inputs.</remarks>
-    private void CompareStates(Input input, ServerState before, ServerState after, ServerModel model)
-    {
-        Report(StateComparison.CompareStatus(model, after));
-        if (before.Committed != after.Committed || model.Applied.Zxid != after.Committed.LastZxid)
-            Report(StateComparison.CompareData(model.Applied, after.Committed));
-        if (before.Watches != after.Watches) Report(StateComparison.CompareWatches(model, after.Watches));
-        Report(StateComparison.CheckFactsForInvariants(input, before, after));
         if (Broken is not null) return;
 
-        Report(StateComparison.FirstBroken(Invariants.OfSteps, (before, after)));
-        if (Dice.OneIn(16)) Report(StateComparison.FirstBroken(Invariants.OfServers, after));
+        CheckDebts(node);
+        CheckStatus(node, before);
+        RequireAll(Invariants.OfSteps, (before, step.State));
+        if (Dice.OneIn(8)) RequireAll(Invariants.OfServers, step.State);
     }
 
-    private void CarryOut(int node, Effect effect)
+    /// <summary>Records an input. Returns false if it must change nothing.</summary>
+    private bool TryObserve(int node, Input input)
     {
         var server = _servers[node];
+        switch (input)
+        {
+            case ConnectRequested i when Find(node, i.Connection) is null: OnConnecting(node, i); break;
+            case Requested i when Find(node, i.Connection) is { IsClosing: false } c: OnRequest(c, i); break;
+            case ConnectionClosed i when Find(node, i.Connection) is { } c: _clients = _clients.Remove(c); break;
+            case Delivered i when i.Zxid > AppliedAt(node).Zxid: OnTransaction(node); break;
+            case Restored i: Store(node, server with { Position = IndexOf(i.Service.LastZxid) }); break;
+            case Activated i: Store(node, server with { Leader = i.Leader }); break;
+            case Deposed when server.Leader is not null:
+                Store(node, server with { Leader = null });
+                End(client => client.Node == node);
+                break;
+            case Received { Message: Touched m } when server.Leads: Hear(m.Sessions); break;
+            case Received { Message: Revalidated m } i when i.From == server.Leader:
+                return Find(node, m.Connection) is { IsConfirmed: false } waiting && waiting.Session == m.Session;
+            case Received { Message: Forward or Revalidate }: return server.Leads;
+            case AlarmFired i: return i.Alarm == Alarm.Heartbeat ? server.Leader is not null : server.Leads;
+            default: return false;
+        }
+        return true;
+    }
+
+    private void CarryOut(int node, Input input, Effect effect)
+    {
         switch (effect)
         {
-            case Propose e: _transactions = _transactions.Add(e.Transaction); break;
-            case SendServer e: Send(server.Id, NodeOf(e.To), e.Message); break;
-            case SetAlarm e: Store(node, server with { Timers = server.Timers.Remove(e.Alarm).Add(e.Alarm) }); break;
-            case AnswerConnect { TimeoutMs: > 0 } e: _recentSessions = WithNewest(_recentSessions, e); break;
+            case Propose e: OnProposal(node, input, e.Transaction); break;
+            case SendServer e: Send(node, e); break;
+            case SetAlarm e: SetTimer(node, e); break;
+            case AnswerConnect e when Addressee(node, e.Connection) is { } client: OnAnswer(client, e); break;
+            case Reply e when Addressee(node, e.Connection) is { } client: OnReply(client, e); break;
+            case Notify e when Addressee(node, e.Connection) is { } client:
+                Store(client with { Events = (client.Events.Due, client.Events.Got.Add(e)) });
+                break;
+            case Close e when Addressee(node, e.Connection) is { } client: OnClose(client); break;
         }
     }
+
+    private void Require(Requirement property, bool holds, object? subject) =>
+        Report(holds ? null : new(property.Rule, property.Text, Wording.Printable($"{subject}")));
+
+    private int IndexOf(long zxid) => _log.Count(entry => entry.Zxid < zxid);
 
     private int NodeOf(ServerId id) => id.Value - _servers[0].Id.Value;
 

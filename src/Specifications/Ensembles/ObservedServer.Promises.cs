@@ -1,0 +1,141 @@
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>What a server says is true, what it owes is paid without further traffic, and it leaves only for a
+/// reason.</summary>
+[Rule("ZAB-INV-23"), Rule("ZAB-INV-24"), Rule("ZAB-INV-25"), Rule("ZAB-INV-26"), Rule("ZAB-TIME-4")]
+internal sealed partial class ObservedServer
+{
+    private static readonly Requirement
+        Honest = new("ZAB-INV-23", "a server tells the truth about its history, and promises only what is on its disk"),
+        Careful = new("ZAB-INV-23", "a leader picks an epoch above those of a quorum, and no zxid beyond the last. A "
+            + "server that lost its data votes again only after a new commit"),
+        Served = new("ZAB-INV-24", "a service gets each commit once and in order, and serves only when up to date"),
+        Obeys = new("ZAB-INV-25", "a server does what its leader or its service asks, or ends its term"),
+        Status = new("ZAB-INV-26", "the status of a server agrees with its messages, its writes and its service"),
+        Answers = new("ZAB-LIVE-4", "a follower without unfinished writes, and an established leader, owe no answer"),
+        Stays = new("ZAB-TIME-4", "a server ends a term or a link only for a reason, and never before its timeout");
+
+    /// <summary>What each voter has acknowledged to this leader, even if its link broke later.</summary>
+    private ImmutableDictionary<NodeId, Zxid> _acked = [];
+
+    private History Log => Written.History;
+
+    private Dialog? ToLeader => Links.Values.FirstOrDefault(link => link.Follows);
+
+    private bool IsTrue(NodeId to, Dialog link, Message message) => message switch
+    {
+        Notification m => m.HasAcceptedEpoch == Written.AcceptedEpoch > 0
+            && (m.Standing != Standing.Following || m.Vote.Candidate != to),
+        CEpoch m => (m.AcceptedEpoch, m.HasVote) == (Written.AcceptedEpoch, Disk.HasVote),
+        NewEpoch m => m.Epoch == Disk.AcceptedEpoch && m.Epoch >= link.Accepted,
+        AckEpoch m => Written.AcceptedEpoch == link.Epoch && m.Promised == (link.Votes && link.Epoch > link.Accepted)
+            && (!m.Promised || Disk.AcceptedEpoch == link.Epoch)
+            && (m.CurrentEpoch, m.LastZxid) == (Written.CurrentEpoch, Log.Last)
+            && m.EpochEnds.SequenceEqual(State.Durable.History.EpochEnds()),
+        Diff m => m.From == link.Report!.LastZxid && Log.Contains(m.From),
+        Trunc m => m.To < link.Report!.LastZxid && Shares(link, m.To) && !SharesAfter(link, m.To),
+        Snap => !Shares(link, State.Durable.History.Base) && !SharesAfter(link, State.Durable.History.Base),
+        Propose m => Log.Contains(m.Zxid),
+        NewLeader m => (m.Epoch, m.LastZxid) == (link.Epoch, Log.Last) && !IsAhead(link),
+        AckNewLeader m => (m.Epoch, m.LastZxid) == (Disk.CurrentEpoch, link.Target) && IsOnDisk(m.LastZxid),
+        Ack m => Disk.HasVote && IsOnDisk(m.Zxid),
+        UpToDate m => m.Committed <= State.Delivered,
+        Commit m => m.Zxid <= State.Delivered,
+        _ => true,
+    };
+
+    private bool MayWrite(Write write) => write switch
+    {
+        AcceptEpoch w when State.Leader == Self && !HasLeft =>
+            IsQuorumWith(link => link.Votes) && Links.Values.All(link => link.Accepted < w.Epoch),
+        Append w when State.Leader == Self => w.Zxid.Counter <= setup.MaxCounter,
+        GainVote => !Written.HasVote && (ToLeader is { } link ? Service.Applied > link.Target : IsNew),
+        _ => true,
+    };
+
+    private bool SuitsService(Effect effect) => effect switch
+    {
+        Deliver e => Log.Entries.ElementAtOrDefault(Log.IndexAfter(Service.Applied)) == new Entry(e.Zxid, e.Txn)
+            && (ToLeader is null ? IsOnQuorum(e.Zxid) : Last.Input is Received { Message: Commit or UpToDate }),
+        Restore e => e.Zxid == Log.Base && (Last.Input as Received)?.Message == new Snap(e.Zxid, e.Content),
+        Activate e => !Service.Serves && (e.Epoch, e.Leader) == (Written.CurrentEpoch, Last.Before.Leader)
+            && (e.Leader == Self ? Service.Applied == Log.Last && IsOnQuorum(Log.Last) : ToLeader?.Turn == 7),
+        Depose => Service.Serves && HasLeft,
+        TakeSnapshot e => e.Zxid == Service.Applied && e.Zxid > State.Durable.History.Base,
+        _ => true,
+    };
+
+    private bool HasObeyed(Input input) => input switch
+    {
+        Received { Message: Diff m } => Log.Last == m.From,
+        Received { Message: Trunc m } => Log.Last == m.To,
+        Received { Message: Snap m } => Log.Last == m.Zxid && Service.Applied == m.Zxid,
+        Received { Message: Propose m } => Log.Last == m.Zxid,
+        Received { Message: NewLeader m } =>
+            m == new NewLeader(Written.CurrentEpoch, Log.Last) && m.Epoch == State.Epoch,
+        Received { Message: UpToDate m } => Service == (m.Committed, true),
+        Received { Message: Commit m } => Service.Applied == m.Zxid,
+        Received { Message: Ping } r => Last.Step.Effects.Contains(new Send(r.From, new Pong())),
+        Proposed p => Last.Step.Effects.Contains(new Persist(new Append(Log.Last, p.Txn))),
+        SnapshotWanted => _snapshot == Service.Applied || Service.Applied == State.Durable.History.Base,
+        SnapshotTaken t => State.Durable.History.IndexAfter(t.Zxid)
+            == Math.Min(setup.Retained, Last.Before.Durable.History.IndexAfter(t.Zxid)),
+        _ => true,
+    };
+
+    private bool MayStepDown(Input input) => input switch
+    {
+        AlarmFired => HasWaitedLongEnough(),
+        Received { Message: Notification } => !IsQuorumWith(link => link.Votes),
+        Received { Message: CEpoch m } => m.AcceptedEpoch > Last.Before.Epoch,
+        Received { Message: AckEpoch } r => IsAhead(Links[r.From]) || Written.CurrentEpoch < Last.Before.Epoch
+            && Links.Values.Any(link => link is { Votes: true, Report.Promised: false }),
+        _ => Log.Last == Zxid.Of(Last.Before.Epoch, setup.MaxCounter),
+    };
+
+    /// <remarks>Whether the leader's other messages may end a term is judged in <see cref="EnsembleWorld"/>.</remarks>
+    private bool MayLeave(NodeId leader, Input input) => input switch
+    {
+        AlarmFired => HasWaitedLongEnough(),
+        Connected c => c.Peer == leader,
+        Disconnected d => d.Peer == leader,
+        Received { Message: NewEpoch m } => m.Epoch < Written.AcceptedEpoch,
+        Received { Message: Notification m } r => r.From == leader && m.Standing != Standing.Leading,
+        _ => input is Received { Message: not (Ping or UpToDate) },
+    };
+
+    private void CheckDebts()
+    {
+        if (ToLeader is { } own && Pending.IsEmpty)
+            Require(Answers, !own.AwaitsFollower && (!own.HasEntered || !Disk.HasVote || own.Acked == Log.Last));
+        if (Service.Serves && State.Leader == Self) Require(Answers, !Links.Values.Any(link => link.AwaitsLeader));
+
+        Require(Status, State.Durable with { History = Log } == Written && State.LastZxid == Log.Last);
+        Require(Status, (State.Delivered, State.Phase == Phase.Broadcast) == Service && State.HasVote == Disk.HasVote);
+        Require(Status, State.Connected.SequenceEqual(Links.Keys));
+        foreach (var (peer, link) in Links)
+            Require(Status, link.Follows == (peer == State.Leader) && (link.Epoch == 0 || link.Epoch == State.Epoch)
+                && (link.Turn == 0 || link.Follows || State.Leader == Self));
+    }
+
+    private bool IsOnDisk(Zxid zxid) => zxid <= Disk.History.Last && zxid <= Log.Last;
+
+    /// <summary>Returns whether a quorum is known to have this leader's epoch and a transaction on disk.</summary>
+    private bool IsOnQuorum(Zxid zxid)
+    {
+        var own = Disk.CurrentEpoch == Last.Before.Epoch && IsOnDisk(zxid) ? 1 : 0;
+        return 2 * (own + _acked.Values.Count(acked => acked >= zxid)) > setup.Members.Count;
+    }
+
+    /// <summary>Returns whether a voter has reported a more recent history than this leader has.</summary>
+    private bool IsAhead(Dialog link) => link is { Votes: true, Report: { } report }
+        && (report.CurrentEpoch, report.LastZxid).CompareTo((Written.CurrentEpoch, Log.Last)) > 0;
+
+    /// <summary>Returns whether both this leader and the follower have a transaction.</summary>
+    private bool Shares(Dialog link, Zxid zxid) =>
+        Log.Contains(zxid) && link.Report!.EpochEnds.Any(end => end.Epoch == zxid.Epoch && zxid <= end);
+
+    private bool SharesAfter(Dialog link, Zxid zxid) => Log.Entries.Any(e => e.Zxid > zxid && Shares(link, e.Zxid));
+}

@@ -1,0 +1,169 @@
+using Reference.Checking;
+using Reference.Zab;
+
+namespace Reference.Specifications.Ensembles;
+
+/// <summary>Runs one ZAB server with its own disk and clock, and checks what it owes to others, whatever they send. The
+/// checks see its messages, writes and deliveries, and the role that it reports.</summary>
+/// <remarks>Methods return a changed copy.</remarks>
+[Rule("ZAB-INV-21"), Rule("ZAB-INV-22")]
+internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Durable disk)
+{
+    private static readonly Requirement
+        Ignores = new("ZAB-INV-21", "an input that is stale, out of turn or reported as ignored changes nothing"),
+        InTurn = new("ZAB-INV-22", "a server sends a message only on an open link, and only when it is its turn");
+
+    /// <summary>The snapshot that is being written.</summary>
+    private Zxid? _snapshot;
+
+    public NodeId Self => core.Settings.Self;
+
+    public NodeState State { get; private set; } = Peer.Recover(disk);
+
+    /// <summary>What is certainly on disk.</summary>
+    public Durable Disk { get; private set; } = disk;
+
+    /// <summary>What is on disk once the <see cref="Pending"/> writes have finished.</summary>
+    public Durable Written { get; private set; } = disk;
+
+    public ImmutableArray<Write> Pending { get; private set; } = [];
+
+    public ImmutableSortedDictionary<NodeId, Dialog> Links { get; private set; } =
+        ImmutableSortedDictionary<NodeId, Dialog>.Empty;
+
+    /// <summary>The last transaction that the service has got, and whether the service may serve clients.</summary>
+    public (Zxid Applied, bool Serves) Service { get; private set; } = (disk.History.Base, false);
+
+    public TakenStep Last { get; private set; }
+
+    public Broken? Broken { get; private set; }
+
+    /// <summary>Whether the server stopped leading or following in its last step.</summary>
+    public bool HasLeft =>
+        Last.Before.Leader is { } leader && (leader, Last.Before.Round) != (State.Leader, State.Round);
+
+    public Input NextSnapshotInput => _snapshot is { } zxid ? new SnapshotTaken(zxid) : new SnapshotWanted();
+
+    private bool HasJoined => State.Leader is not null && (Last.Before.Leader is null || HasLeft);
+
+    /// <summary>Returns the disk after a power failure, which loses a random number of unfinished writes.</summary>
+    public Durable DiskAfterCrash(Dice dice) => DiskAfter(dice.Below(Pending.Length + 1));
+
+    public ObservedServer After(Input input)
+    {
+        var next = (ObservedServer)MemberwiseClone();
+        next.Take(input);
+        return next;
+    }
+
+    /// <summary>Describes the last step.</summary>
+    public override string ToString() =>
+        (Last.Input is Received r ? $"{r.From}→{Self} {r.Message}" : $"{Last.Input}")
+        + (Last.Input is Started ? $" with {Disk}" : "") + $" at {NowMs} ms: "
+        + (Last.Step.Ignored ?? string.Join(", ", Last.Step.Effects));
+
+    private Durable DiskAfter(int writes) => Pending[..writes].Aggregate(Disk, (disk, write) => disk.After(write));
+
+    private void Take(Input input)
+    {
+        var (before, step) = (State, core.Take(State, input));
+        (Last, State) = (new(Self, before, input, step, setup.Members), step.State);
+        if (HasLeft) Links = Links.ToImmutableSortedDictionary(l => l.Key, l => l.Value with { News = null });
+        var isStale = !TryObserve(input);
+        Require(Ignores, !isStale && step.Ignored is null || step.Effects.IsEmpty && State == before);
+        if (HasLeft) Require(Stays, before.Leader == Self ? MayStepDown(input) : MayLeave(before.Leader!.Value, input));
+        if ((State.Leader, State.Round, State.Vote) != (before.Leader, before.Round, before.Vote)) _sinceMs = NowMs;
+        foreach (var effect in step.Effects) CarryOut(effect);
+
+        Require(Obeys, isStale || HasLeft || HasObeyed(input));
+        if (HasLeft) _acked = [];
+        CheckElection();
+        CheckDebts();
+        Broken ??= Requirement.FirstBroken(NodeState.Invariants, State, this)
+            ?? Requirement.FirstBroken(NodeState.StepInvariants, (before, State), this);
+        NoteQuorums();
+    }
+
+    /// <summary>Records an input. Returns false if it must change nothing.</summary>
+    private bool TryObserve(Input input)
+    {
+        switch (input)
+        {
+            case Received r: return TryReceive(r.From, r.Message);
+            case Connected c when c.Peer == Self || !setup.Members.Contains(c.Peer): return false;
+            case Connected c: Links = Links.SetItem(c.Peer, new(NowMs, NowMs, NowMs)); break;
+            case Disconnected d when !Links.ContainsKey(d.Peer): return false;
+            case Disconnected d: Links = Links.Remove(d.Peer); break;
+            case Persisted p: (Disk, Pending) = (DiskAfter(p.Count), Pending[p.Count..]); break;
+            case AlarmFired a: _alarms = _alarms.RemoveAll(set => set.Alarm == a.Alarm); break;
+            case Proposed: return Service.Serves && Last.Before.Leader == Self;
+            case SnapshotTaken t when t.Zxid > Service.Applied: return false;
+            case SnapshotTaken t:
+                (Disk, _snapshot) = (Disk with { History = Disk.History.TrimmedTo(t.Zxid) }, null);
+                break;
+        }
+        return true;
+    }
+
+    private bool TryReceive(NodeId from, Message message)
+    {
+        if (!Links.TryGetValue(from, out var link)) return false;
+        Links = Links.SetItem(from, link = link with { HeardMs = NowMs });
+        if (!link.Allows(message, isSent: false) || message is Commit m && m.Zxid <= Service.Applied) return false;
+        if (message is CEpoch && (Last.Before.Leader != Self || HasLeft)) return Last.Before.Leader == Self;
+
+        if (message is CEpoch) link = link with { SaidMs = NowMs };
+        if (message is not Notification || Last.Before.Leader is null) link = link with { AliveMs = NowMs };
+        Links = Links.SetItem(from, link = link.After(message, isSent: false));
+        if (message is Ack or AckNewLeader && link.Votes) _acked = _acked.SetItem(from, link.Acked);
+        return true;
+    }
+
+    private void CarryOut(Effect effect)
+    {
+        Require(Served, SuitsService(effect));
+        switch (effect)
+        {
+            case Send e: Say(e.To, e.Message); break;
+            case SendSnapshot e: Say(e.To, new Snap(Service.Applied, Payload.Empty)); break;
+            case Disconnect e: Close(e.Peer); break;
+            case Persist e: Store(e.Write); break;
+            case SetAlarm e: Set(e.Alarm); break;
+            case Deliver e: Service = Service with { Applied = e.Zxid }; break;
+            case Restore e: Service = Service with { Applied = e.Zxid }; break;
+            case Activate: (Service, _sinceMs) = (Service with { Serves = true }, NowMs); break;
+            case Depose: Service = Service with { Serves = false }; break;
+            case TakeSnapshot e: _snapshot = e.Zxid; break;
+        }
+    }
+
+    private void Say(NodeId to, Message message)
+    {
+        Require(InTurn, Links.TryGetValue(to, out var link) && link.Allows(message, isSent: true));
+        if (link is null || Broken is not null) return;
+        Require(Honest, IsTrue(to, link, message));
+        if (message is Notification or Ping) link = link with { SaidMs = NowMs };
+        if (message is AckEpoch) _sinceMs = NowMs;
+        Links = Links.SetItem(to, link.After(message, isSent: true));
+    }
+
+    private void Store(Write write)
+    {
+        Require(Careful, MayWrite(write));
+        if (write is EnterEpoch && State.Leader == Self) _sinceMs = NowMs;
+        (Written, Pending) = (Written.After(write), Pending.Add(write));
+    }
+
+    private void Close(NodeId peer)
+    {
+        var wasCandidate = Last.Before.Leader is null && peer == Last.Before.Vote.Candidate;
+        Require(Stays, Links.TryGetValue(peer, out var link)
+            && (HasLeft ? link.Turn > 0 : wasCandidate && NowMs - link.AliveMs >= setup.SyncMs));
+        Links = Links.Remove(peer);
+    }
+
+    private bool IsQuorumWith(Func<Dialog, bool> counts) => 2 * (1 + Links.Values.Count(counts)) > setup.Members.Count;
+
+    private void Require(Requirement property, bool holds) =>
+        Broken ??= holds ? null : new(property.Rule, property.Text, $"server {Self}: {State}");
+}
