@@ -92,9 +92,17 @@ var testCluster = new Command("testcluster", "Measure the start and the memory o
 };
 testCluster.SetAction((parsed, _) =>
     parsed.GetValue(once) ? TestClusters.RunOnceAsync() : TestClusters.RunAsync(parsed.GetValue(times)));
+var megabytes =
+    new Option<int>("--megabytes") { Description = "The size of the partition.", DefaultValueFactory = _ => 1000 };
+var moves = new Command("moves", "Compare moving a partition to another broker with copying its files.")
+{
+    megabytes, times,
+};
+moves.SetAction((parsed, _) =>
+    Moves.RunAsync(parsed.GetValue(dir), parsed.GetValue(megabytes), parsed.GetValue(times)));
 var root = new RootCommand("Measures how fast a cluster writes, and how fast it recovers from failures.")
 {
-    paths, pairs, zooKeeper, footprint, takeovers, groups, disks, starts, page, testCluster,
+    paths, pairs, zooKeeper, footprint, takeovers, groups, disks, starts, page, testCluster, moves,
 };
 root.Options.Add(dir);
 return await root.Parse(args).InvokeAsync();

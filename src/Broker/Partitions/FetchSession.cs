@@ -9,7 +9,15 @@ namespace Reference.Broker.Partitions;
 /// from.</summary>
 public sealed class FetchedPartition(PartitionId id)
 {
+    /// <summary>The partition. Its topic is empty if the client names topics by id.</summary>
     public PartitionId Id => id;
+
+    internal bool UsesId { get; init; }
+
+    internal Guid TopicId { get; init; }
+
+    /// <summary>The leader epoch of the client's last record, or None if it doesn't say.</summary>
+    internal LeaderEpoch LastEpoch { get; private set; } = LeaderEpoch.None;
 
     public LeaderEpoch LeaderEpoch { get; private set; }
 
@@ -38,8 +46,10 @@ public sealed class FetchedPartition(PartitionId id)
     internal StableRead? Stable { get; set; }
 
     public void Update(FetchPartition wanted) =>
-        (LeaderEpoch, Offset, LogStart, MaxBytes) =
-            (new(wanted.CurrentLeaderEpoch), wanted.FetchOffset, wanted.LogStartOffset, wanted.MaxBytes);
+        (LeaderEpoch, Offset, LogStart, MaxBytes, LastEpoch) = (new(wanted.CurrentLeaderEpoch), wanted.FetchOffset,
+            wanted.LogStartOffset, wanted.MaxBytes, new(Math.Max(wanted.LastFetchedEpoch, -1)));
+
+    internal bool IsOf(string topic, Guid topicId) => id.Topic == topic && TopicId == topicId;
 }
 
 /// <summary>Remembers which partitions a client fetches. A later request or response then contains only what has
@@ -49,7 +59,7 @@ public sealed class FetchedPartition(PartitionId id)
 /// <param name="nowMs">The current time.</param>
 public sealed class FetchSession(int id, bool isFollower, long nowMs)
 {
-    private readonly Dictionary<PartitionId, FetchedPartition> _byId = [];
+    private readonly Dictionary<(PartitionId, Guid), FetchedPartition> _byId = [];
     private int _first;
 
     public int Id => id;
@@ -58,6 +68,9 @@ public sealed class FetchSession(int id, bool isFollower, long nowMs)
     public int NextEpoch { get; private set; } = 1;
 
     public bool IsFollower => isFollower;
+
+    /// <summary>Whether the client names topics by id, which it must then do in all requests of the session.</summary>
+    internal bool UsesIds { get; init; }
 
     public long LastUsedMs { get; private set; } = nowMs;
 
@@ -81,7 +94,8 @@ public sealed class FetchSession(int id, bool isFollower, long nowMs)
             foreach (var result in topic.Partitions)
             {
                 // A response keeps the session's order, so one pass over the session finds all partitions.
-                while (Partitions[at].Id != new PartitionId(topic.Name, result.Index)) at = (at + 1) % Partitions.Count;
+                while (Partitions[at].Id.Partition != result.Index || !Partitions[at].IsOf(topic.Name, topic.TopicId))
+                    at = (at + 1) % Partitions.Count;
                 (Partitions[at].SentHighWatermark, Partitions[at].SentLogStart) = result.Error == ErrorCode.None
                     ? (result.HighWatermark, result.LogStartOffset)
                     : (-1, -1);
@@ -98,7 +112,7 @@ public sealed class FetchSession(int id, bool isFollower, long nowMs)
         {
             foreach (var partition in topic.Partitions)
             {
-                if (_byId.Remove(new(topic.Name, partition), out var gone)) Partitions.Remove(gone);
+                if (_byId.Remove((new(topic.Name, partition), topic.TopicId), out var gone)) Partitions.Remove(gone);
             }
         }
         foreach (var topic in request.Topics)
@@ -106,9 +120,9 @@ public sealed class FetchSession(int id, bool isFollower, long nowMs)
             foreach (var wanted in topic.Partitions)
             {
                 var id = new PartitionId(topic.Name, wanted.Index);
-                if (!_byId.TryGetValue(id, out var partition))
+                if (!_byId.TryGetValue((id, topic.TopicId), out var partition))
                 {
-                    _byId[id] = partition = new(id);
+                    _byId[(id, topic.TopicId)] = partition = new(id) { UsesId = UsesIds, TopicId = topic.TopicId };
                     Partitions.Add(partition);
                 }
                 partition.Update(wanted);

@@ -14,17 +14,21 @@ public sealed class FetchSessions(int slots)
 
     /// <summary>Finds or creates the fetch session for a request, and updates the session's partitions. Returns an
     /// error if the request has an unknown session id or a wrong epoch.</summary>
+    public (FetchSession? Session, ErrorCode Error, bool IsFullFetch) FindOrCreate(FetchRequest request, long nowMs) =>
+        FindOrCreate(request, nowMs, usesIds: false);
+
     [Rule("FETCH-SESSION-1"), Rule("FETCH-SESSION-2")]
-    public (FetchSession? Session, ErrorCode Error, bool IsFullFetch) FindOrCreate(FetchRequest request, long nowMs)
+    internal (FetchSession? Session, ErrorCode Error, bool IsFullFetch) FindOrCreate(FetchRequest request, long nowMs,
+        bool usesIds)
     {
         if (request.SessionEpoch is FinalEpoch or InitialEpoch)
         {
             _sessions.Remove(request.SessionId);
-            var isFollower = request.ReplicaId >= 0;
+            var isFollower = (request.Replica?.ReplicaId ?? request.ReplicaId) >= 0;
             var wantsSession = request.SessionEpoch == InitialEpoch
                 && request.Topics.Any(topic => topic.Partitions.Length > 0);
             var id = wantsSession && TryMakeRoom(isFollower, nowMs) ? NewId() : Sessionless;
-            var created = new FetchSession(id, isFollower, nowMs);
+            var created = new FetchSession(id, isFollower, nowMs) { UsesIds = usesIds };
             created.Update(request, nowMs);
             if (created.Id != Sessionless) _sessions[created.Id] = created;
             return (created, ErrorCode.None, true);
@@ -33,6 +37,7 @@ public sealed class FetchSessions(int slots)
         if (!_sessions.TryGetValue(request.SessionId, out var session))
             return (null, ErrorCode.FetchSessionIdNotFound, false);
         if (session.NextEpoch != request.SessionEpoch) return (null, ErrorCode.InvalidFetchSessionEpoch, false);
+        if (session.UsesIds != usesIds) return (null, ErrorCode.FetchSessionTopicIdError, false);
         session.Update(request, nowMs);
         session.AdvanceEpoch();
         return (session, ErrorCode.None, false);

@@ -11,7 +11,21 @@ namespace Reference.Broker.Partitions;
 public sealed class FollowerSession
 {
     private readonly Dictionary<PartitionId, PartitionFetch> _known = [];
-    private int _id, _epoch;
+    private int _id, _epoch, _throttledMaxBytes;
+
+    /// <summary>Whether the requests name topics by id. A change begins a new session.</summary>
+    internal bool UsesIds
+    {
+        get;
+        set
+        {
+            if (field != value) Reset();
+            field = value;
+        }
+    }
+
+    /// <summary>The most bytes to ask for in a throttled partition.</summary>
+    internal int ThrottledMaxBytes { get; set; }
 
     /// <summary>Creates a fetch request for all partitions that the follower currently needs from the leader.</summary>
     public FetchRequest NextRequest(BrokerSettings settings, BrokerEpoch self,
@@ -21,27 +35,34 @@ public sealed class FollowerSession
         IEnumerable<KeyValuePair<PartitionId, PartitionFetch>> changed = isFull
             ? wanted
             : wanted.Where(entry => !_known.TryGetValue(entry.Key, out var known) || !IsSame(known, entry.Value));
-        PartitionId[] forgotten = isFull ? [] : _known.Keys.Where(id => !wanted.ContainsKey(id)).ToArray();
+        PartitionFetch[] forgotten = isFull
+            ? []
+            : [.. _known.Values.Where(known =>
+                !wanted.TryGetValue(known.Partition.Id, out var now) || now.TopicId != known.TopicId)];
         var request = new FetchRequest
         {
             ReplicaId = settings.BrokerId,
+            Replica = new() { ReplicaId = settings.BrokerId, BrokerEpoch = self.Value },
             MaxWaitMs = Math.Min(settings.ReplicaFetchWaitMaxMs, maxWaitMs),
             MinBytes = 1,
             MaxBytes = settings.ReplicaFetchResponseMaxBytes,
             SessionId = _id,
             SessionEpoch = _epoch,
-            RackId = self.Value.ToString(CultureInfo.InvariantCulture),
-            Topics = [.. changed.GroupBy(entry => entry.Key.Topic).Select(topic => new FetchTopic
+            RackId = self.Value.ToString(CultureInfo.InvariantCulture),     // for the versions without Replica
+            Topics = [.. changed.GroupBy(entry => entry.Value.Topic).Select(topic => new FetchTopic
             {
-                Name = topic.Key,
+                Name = topic.Key.Name,
+                TopicId = topic.Key.Id,
                 Partitions = [.. topic.Select(entry => ToWire(settings, entry.Value))],
             })],
-            ForgottenTopics = [.. forgotten.GroupBy(id => id.Topic).Select(topic => new ForgottenTopic
+            ForgottenTopics = [.. forgotten.GroupBy(known => known.Topic).Select(topic => new ForgottenTopic
             {
-                Name = topic.Key,
-                Partitions = [.. topic.Select(id => id.Partition)],
+                Name = topic.Key.Name,
+                TopicId = topic.Key.Id,
+                Partitions = [.. topic.Select(known => known.Partition.Id.Partition)],
             })],
         };
+        _throttledMaxBytes = ThrottledMaxBytes;
         _known.Clear();
         foreach (var (id, want) in wanted) _known[id] = want;
         return request;
@@ -66,15 +87,16 @@ public sealed class FollowerSession
 
     /// <summary>Returns whether <c>known</c> and <c>wanted</c> result in the same fetch request. Their high watermarks
     /// may differ, because fetch requests don't contain a high watermark.</summary>
-    private static bool IsSame(PartitionFetch known, PartitionFetch wanted) =>
-        known with { HighWatermark = wanted.HighWatermark } == wanted;
+    private bool IsSame(PartitionFetch known, PartitionFetch wanted) =>
+        known with { HighWatermark = wanted.HighWatermark } == wanted
+        && (!wanted.MayPause || _throttledMaxBytes == ThrottledMaxBytes);
 
-    private static FetchPartition ToWire(BrokerSettings settings, PartitionFetch request) => new()
+    private FetchPartition ToWire(BrokerSettings settings, PartitionFetch request) => new()
     {
         Index = request.Partition.Id.Partition,
         CurrentLeaderEpoch = request.LeaderEpoch.Value,
         FetchOffset = request.From,
         LogStartOffset = request.LogStart,
-        MaxBytes = settings.ReplicaFetchMaxBytes,
+        MaxBytes = request.MayPause ? ThrottledMaxBytes : settings.ReplicaFetchMaxBytes,
     };
 }

@@ -27,11 +27,14 @@ public sealed partial class HostedPartition
     public Task<CompactionResult?>? BeginCompaction()
     {
         if (!log.Settings.Compacts || State.Phase is not (ReplicaPhase.Leading or ReplicaPhase.Fetching)) return null;
+        if (Future is not null) return null;
         if (log.RollIfOld(host.Clock.WallMs)) _segments = log.SegmentCount;
         // Compaction takes only flushed segments, and in an idle log no append asks for the flush.
         if (log.HasUnflushedSegments) RequestFlush();
         var upTo = host.Replica.CompactableUpTo(State, log.Transactions);
-        return log.BeginCompaction(upTo, host.Clock.WallMs, host.Replica);
+        var compaction = log.BeginCompaction(upTo, host.Clock.WallMs, host.Replica);
+        _isCompacting = compaction is not null;
+        return compaction;
     }
 
     /// <summary>Finishes a compaction by replacing old segments of the log with their compacted copies. If the
@@ -40,6 +43,7 @@ public sealed partial class HostedPartition
     [Rule("LIMIT-DISK-2")]
     public void EndCompaction(CompactionResult? result)
     {
+        _isCompacting = false;
         if (IsDeleted || result is null) return;
         if (result.IsDiskFull)
         {
@@ -95,16 +99,16 @@ public sealed partial class HostedPartition
         if (!_flushRequested || _flushing || IsDeleted) return;
         (_flushRequested, _flushing, _unflushed) = (false, true, 0);
         var startUs = host.Clock.NowUs;
-        var (done, point) = log.BeginFlush();
-        host.WhenDone(done, () => OnFlushed(point, startUs));
+        var (flushed, (done, point)) = (log, log.BeginFlush());
+        host.WhenDone(done, () => OnFlushed(flushed, point, startUs));
     }
 
-    private void OnFlushed(FlushPoint point, long startUs)
+    private void OnFlushed(PartitionLog flushed, FlushPoint point, long startUs)
     {
         host.Flushes.Record(startUs, host.Clock.NowUs);
         _flushing = false;
         if (IsDeleted) return;
-        if (log.MarkFlushed(point))
+        if (flushed == log && log.MarkFlushed(point))
         {
             Take(new Flushed(point.Offset));
             host.RequestLogCheckpoint();

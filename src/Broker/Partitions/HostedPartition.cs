@@ -17,11 +17,9 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     private AnswerFetch? _answer;
     private LeaderFetcher? _fetcher;
     private long _unflushed;                    // records since the last flush began
-    // the log starts that followers have reported since this broker became the leader
-    private readonly Dictionary<BrokerId, long> _followerStarts = [];
     private int _segments = 1;
     private Traffic _traffic;
-    private long _leadersHighWatermark;
+    private long _leadersHighWatermark = -1;
     private bool _flushRequested, _flushing;
 
     public PartitionId Id => id;
@@ -63,8 +61,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
 
     /// <summary>The lowest start offset among the logs of all in-sync replicas, or −1 if a follower hasn't reported its
     /// start offset.</summary>
-    public long LowWatermark =>
-        Retention.LowWatermark(State.Log.Start, host.Replica.Me, State.Partition!.Isr, _followerStarts);
+    public long LowWatermark => State.Lead is null ? -1 : host.Replica.LowWatermarkOf(State);
 
     /// <summary>The leader epoch in which this broker started to lead the partition, or <see cref="LeaderEpoch.None"/>
     /// if this broker isn't the leader.</summary>
@@ -73,6 +70,12 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     /// <summary>The timestamp that this broker, as the leader, gave to the latest batch from a producer. The value is
     /// −1 if producers set the timestamps, or if the batch wasn't appended.</summary>
     public long LastAppendTimeMs { get; private set; } = -1;
+
+    /// <summary>The topic id in the controller's last command. It is empty if the controller knows no ids, and then the
+    /// leader may not know this one either.</summary>
+    internal Guid CommandedId { get; set; }
+
+    private long FetchLag => State.Lead is null ? Math.Max(0, _leadersHighWatermark - State.Log.End) : 0;
 
     /// <summary>Passes a producer's batch to the replica. The caller must have checked the batch. Returns the reason if
     /// the replica refuses the batch.</summary>
@@ -109,14 +112,16 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
 
     /// <summary>Handles a follower's fetch request, and returns the offset up to which the follower can read.</summary>
     public Fetchable FetchBy(BrokerId follower, BrokerEpoch brokerEpoch, BrokerEpoch registered, LeaderEpoch epoch,
-        long offset, long logStart, long nowMs)
+        long offset, long logStart, long nowMs) =>
+        FetchBy(new(follower, brokerEpoch, epoch, offset, nowMs) { Registered = registered, LogStart = logStart });
+
+    internal Fetchable FetchBy(FetchReceived fetch)
     {
         _answer = null;
-        Take(new FetchReceived(follower, brokerEpoch, epoch, offset, nowMs) { Registered = registered });
-        if (_answer is { Error: ReplicaError.None }) _followerStarts[follower] = logStart;
+        Take(fetch);
         return _answer is { } answer
             ? new(answer.Error, answer.UpTo, answer.HighWatermark, answer.LogStart)
-            : new(ReplicaError.NotLeader, offset, -1, -1);
+            : new(ReplicaError.NotLeader, fetch.Offset, -1, -1);
     }
 
     /// <summary>Passes a fetch response from the leader to the follower's state machine. The caller must have checked
@@ -127,6 +132,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         _bytes = batches;
         Take(answer);
         _bytes = default;
+        if (WaitingFetches.Count > 0) host.MarkChanged(this);
     }
 
     /// <summary>Carries out a command of the controller, and returns the error code for the response.</summary>
@@ -134,6 +140,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     {
         _refusal = ReplicaError.None;
         Take(order);
+        if (WaitingFetches.Count > 0) host.MarkChanged(this);
         return _refusal;
     }
 
@@ -150,7 +157,6 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         if (_held.Count > 0) ReleaseHeld();
         if (log.IsIncomplete != State.IsIncomplete) MarkComplete();
         if ((Term == LeaderEpoch.None) != (State.Lead is null)) ChangeTerm();
-        if (WaitingDeletes.Count > 0) host.MarkChanged(this);
         return step.Ignored;
     }
 
@@ -163,8 +169,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         log.NoteHighWatermark(core.State.HighWatermark);
     }
 
-    public PartitionReport Snapshot() => new(id, State, log.Size, log.SegmentCount, _traffic,
-        State.Lead is null ? Math.Max(0, _leadersHighWatermark - State.Log.End) : 0);
+    public PartitionReport Snapshot() => new(id, State, log.Size, log.SegmentCount, _traffic, FetchLag);
 
     /// <summary>Adds the batches of a fetch response to this partition's statistics of outgoing traffic.</summary>
     public void CountSent(ReadOnlySpan<byte> batches, bool toFollower)
@@ -199,15 +204,12 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         foreach (var read in waiting) read.Resume();
     }
 
-    /// <summary>Responds to each waiting DeleteRecords request that all in-sync replicas have carried out.</summary>
-    public void TryCompleteDeletes()
-    {
-        foreach (var waiting in WaitingDeletes.ToArray()) waiting.TryComplete();
-    }
+    /// <summary>Does nothing, because the replica answers DeleteRecords requests itself.</summary>
+    [Obsolete("The replica answers DeleteRecords requests itself.")]
+    public void TryCompleteDeletes() => host.AssertInside();
 
     private void ChangeTerm()
     {
-        _followerStarts.Clear();
         var (before, leads) = (Term, State.Lead is not null);
         Term = leads ? State.Partition!.LeaderEpoch : LeaderEpoch.None;
         host.MarkChanged(this);
@@ -223,7 +225,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
             case AnswerProduce e: host.AnswerProduce(this, e); break;
             case AnswerFetch e: _answer = e; break;
             case HighWatermarkAdvanced: host.MarkChanged(this); break;
-            case Fetch e: RunFetch(e); break;
+            case Fetch e: FetcherOf(e.Leader).Fetch(this, e.LeaderEpoch, e.From); break;
             case AskEpochEnd e: FetcherOf(e.Leader).AskEpochEnd(this, e.LeaderEpoch, e.Epoch); break;
             case StopFetching: LeaveFetcher(); break;
             case Flush: RequestFlush(); break;
@@ -237,6 +239,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
             case RefuseOrder e: RunRefuse(e); break;
             case SetAlarm e: host.SetAlarm(this, e.Alarm); break;
             case DeleteLog: RunDelete(); break;
+            case AnswerDelete e: WaitingDeletes.First(request => request.Awaits(e.Token)).Answer(e); break;
             case VerifyTransaction e: host.Verify(this, e, _held[e.Token].TransactionalId); break;
             default: throw new InvalidOperationException($"{id}: no host runs the effect {effect}");
         }
@@ -255,16 +258,6 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         _traffic.BytesIn += batch.Length;
         _traffic.RecordsIn += records;
         OnAppended(records);
-    }
-
-    /// <summary>Fetches the next records from the leader. After a restart, the follower's leader-epoch file can end
-    /// with leftover epochs that have no records. This method first removes these leftovers, so that the file doesn't
-    /// assign the fetched records to the wrong epoch.</summary>
-    [Rule("REPL-EPOCH-1")]
-    private void RunFetch(Fetch e)
-    {
-        if (log.Epochs.Last > core.State.Log.Epochs.Last.Value) log.Epochs.TruncateFromEnd(e.From);
-        FetcherOf(e.Leader).Fetch(this, e.LeaderEpoch, e.From);
     }
 
     private void RunAppendFetched(AppendFetched e)
@@ -289,6 +282,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         var before = log.EndOffset;
         host.PrepareTruncation(this, e.End);
         log.TruncateTo(e.End);
+        Future?.NoteTruncation(e.End);
         host.MarkChanged(this);
         if (log.EndOffset != e.End)
             throw new InvalidOperationException(
@@ -303,6 +297,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     {
         host.PrepareTruncation(this, e.Start);
         log.RestartAt(e.Start);
+        Future?.NoteTruncation(0);
         host.MarkChanged(this);
     }
 
@@ -334,6 +329,6 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     private void LeaveFetcher()
     {
         _fetcher?.Drop(this);
-        _fetcher = null;
+        (_fetcher, _leadersHighWatermark) = (null, -1);
     }
 }

@@ -32,7 +32,7 @@ public sealed partial class HostedPartitions
         : new()
         {
             Index = id.Partition,
-            Error = ErrorCode.UnknownTopicOrPartition,
+            Error = WhyMissing(id),
             ErrorMessage = $"broker {Replica.Me} has no replica of this partition",
         };
 

@@ -33,6 +33,7 @@ public sealed partial class HostedPartitions : IPartitions
     private readonly RequestTimeouts _timeouts = new();
     private readonly Alarms<HostAlarm> _alarms;
     private readonly EventLoop<Work> _loop;
+    private readonly LogMoves _moves;
     private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly CancellationTokenSource _closing = new();
     private ImmutableDictionary<PartitionId, LogSettings> _publishedSettings =
@@ -62,11 +63,16 @@ public sealed partial class HostedPartitions : IPartitions
             (settings, folders, cluster, clock, log, observers, afterBatch);
         Replica = new(cluster.Self, settings.ReplicaLagTimeMaxMs);
         Sessions = new(settings.FetchSessionSlots);
+        LeaderLimit = new(clock, () => Live.LeaderThrottledRate);
+        FollowerLimit = new(clock, () => Live.FollowerThrottledRate);
+        _moves = new(this, folders, new(clock, () => Live.AlterLogDirsRate));
         _loop = new("the partitions", Capacity, work => work.Run(), AfterBatch);
         _alarms = new(clock, alarm => _loop.Inbox.Post(Work.Of(() => OnAlarm(alarm))));
         if (settings.LogCleanerEnable) _alarms.Set(HostAlarm.Compaction, settings.LogCleanerBackoffMs);
         _alarms.Set(HostAlarm.Retention, settings.LogRetentionCheckIntervalMs);
+        _alarms.Set(HostAlarm.ProducerExpiry, PeriodOf(HostAlarm.ProducerExpiry));
         foreach (var (id, partitionLog) in folders.Logs) Host(id, partitionLog, folders.TailKept);
+        foreach (var (id, target) in folders.Interrupted) Post(Work.Of(() => _moves.Begin(_partitions[id], target)));
         Completion = Task.WhenAny(_failed.Task, _loop.RunAsync()).Unwrap();
     }
 
@@ -79,6 +85,13 @@ public sealed partial class HostedPartitions : IPartitions
     internal ImmutableDictionary<PartitionId, LogSettings> PublishedSettings => Volatile.Read(ref _publishedSettings);
 
     internal BrokerSettings Settings { get; }
+
+    /// <summary>The settings with the changes that an operator has made while the broker runs.</summary>
+    internal BrokerSettings Live => _cluster.Settings ?? Settings;
+
+    internal RateLimit LeaderLimit { get; }
+
+    internal RateLimit FollowerLimit { get; }
 
     internal IClock Clock { get; }
 
@@ -97,13 +110,6 @@ public sealed partial class HostedPartitions : IPartitions
 
     /// <inheritdoc cref="LoopScope.AssertInside"/>
     internal void AssertInside() => _loop.AssertInside();
-
-    /// <summary>Returns a partition, or null if this broker doesn't store it.</summary>
-    internal HostedPartition? Find(PartitionId id)
-    {
-        AssertInside();
-        return _partitions.GetValueOrDefault(id);
-    }
 
     /// <summary>Sets the function that is called when this broker starts or stops leading a partition. The function
     /// runs on the event loop.</summary>
@@ -139,26 +145,6 @@ public sealed partial class HostedPartitions : IPartitions
     /// <summary>Schedules an action, such as sending a response. The event loop runs the action when it has finished
     /// its current work.</summary>
     internal void WhenBatchDone(Action run) => _afterBatch.Add(run);
-
-    /// <summary>Starts the timeout of a waiting request. If the request is still waiting after this time,
-    /// <see cref="IDelayedRequest.Expire"/> is called.</summary>
-    internal void StartTimeout(IDelayedRequest request, int ms)
-    {
-        _timeouts.Add(request, ms, Clock.NowMs);
-        if (_timeoutAlarmMs is { } at && at <= Clock.NowMs + ms) return;
-        _timeoutAlarmMs = Clock.NowMs + ms;
-        _alarms.Set(HostAlarm.Timeouts, ms);
-    }
-
-    /// <summary>Sets a timer for a partition's state machine. Partitions that wait for the same kind of timeout share
-    /// one timer.</summary>
-    internal void SetAlarm(HostedPartition partition, ReplicaAlarm alarm)
-    {
-        var name = (HostAlarm)alarm;
-        var alarmed = _alarmed[name];
-        if (alarmed.Count == 0) _alarms.Set(name, PeriodOf(name));
-        alarmed.Add(partition);
-    }
 
     /// <summary>Waits for a task, and then runs an action on the event loop. If the task fails, the broker
     /// stops.</summary>
@@ -198,18 +184,6 @@ public sealed partial class HostedPartitions : IPartitions
 
     internal void LogWarning(string what) => _log.LogWarning("{What}", what);
 
-    /// <summary>Removes a partition from this broker and deletes its log.</summary>
-    internal void Delete(HostedPartition partition)
-    {
-        _partitions.Remove(partition.Id);
-        _trafficOfDeleted += partition.Snapshot().Traffic;
-        Volatile.Write(ref _publishedSettings, _publishedSettings.Remove(partition.Id));
-        foreach (var alarmed in _alarmed.Values) alarmed.Remove(partition);
-        foreach (var fetch in partition.WaitingFetches.ToArray()) fetch.Expire();
-        _folders.Delete(partition.Id);
-        (_highWatermarksDirty, _recoveryPointsDirty) = (true, true);
-    }
-
     internal void WriteIsr(HostedPartition partition, WriteIsr order) => Watch(WriteIsrAsync(partition, order));
 
     internal void ReadState(HostedPartition partition, ReadState order) => Watch(ReadStateAsync(partition, order));
@@ -219,7 +193,7 @@ public sealed partial class HostedPartitions : IPartitions
         int? version = null;
         try
         {
-            version = await _cluster.WriteIsr(partition.Id, order).ConfigureAwait(false);
+            version = await _cluster.WriteIsr(partition.Id, order, partition.Log.TopicId).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
@@ -233,104 +207,13 @@ public sealed partial class HostedPartitions : IPartitions
     {
         try
         {
-            var state = await _cluster.ReadState(partition.Id).ConfigureAwait(false);
+            var state = await _cluster.ReadState(partition.Id, partition.Log.TopicId).ConfigureAwait(false);
             Post(Work.Of(() => partition.Take(new StateRead(order.LeaderEpoch, state))));
         }
         catch (OperationCanceledException)
         {
             // The broker is closing, and its partitions are next.
         }
-    }
-
-    private static int PeriodOfLagCheck(BrokerSettings settings) => Math.Max(1, settings.ReplicaLagTimeMaxMs / 2);
-
-    private int PeriodOf(HostAlarm alarm) => alarm switch
-    {
-        HostAlarm.LagCheck => PeriodOfLagCheck(Settings),
-        HostAlarm.Checkpoint => Settings.HighWatermarkCheckpointIntervalMs,
-        _ => RetryMs,
-    };
-
-    private HostedPartition Host(PartitionId id, PartitionLog log, bool tailKept)
-    {
-        var topic = _cluster.ConfigOf(id.Topic);
-        ChangeSettings(id, log, topic);
-        var epochs = log.Epochs.Entries.Select(entry => new EpochStart(new(entry.Epoch), entry.StartOffset)).ToArray();
-        var found = new ReplicaLog(LeaderEpochs.Of(epochs), log.StartOffset, log.EndOffset, log.RecoveryPoint,
-            _folders.HighWatermarkOf(id));
-        var state = Replica.Recover(found, SettingsOf(topic), tailKept, log.IsIncomplete);
-        var partition = _partitions[id] = new(this, id, log, new(state, Replica.Take, _observers(id, state)));
-        partition.SetFlushDeadline();       // A killed process may have left unflushed records.
-        return partition;
-    }
-
-    /// <summary>Changes the settings of a log. Also makes the new settings visible to the threads that validate record
-    /// batches.</summary>
-    private void ChangeSettings(PartitionId id, PartitionLog log, TopicSettings topic)
-    {
-        log.Settings = LogSettings.Of(topic);
-        Volatile.Write(ref _publishedSettings, _publishedSettings.SetItem(id, log.Settings));
-    }
-
-    private static ReplicaSettings SettingsOf(TopicSettings topic) => new(
-        topic.MinInsyncReplicas,
-        topic.FlushMessages <= 1 ? AcknowledgementPoint.Flushed : AcknowledgementPoint.Appended);
-
-    private void OnAlarm(HostAlarm alarm)
-    {
-        if (alarm == HostAlarm.Timeouts)
-        {
-            _timeouts.Expire(Clock.NowMs);
-            _timeoutAlarmMs = _timeouts.FirstDueMs;
-            if (_timeoutAlarmMs is { } due) _alarms.Set(alarm, Math.Max(1, due - Clock.NowMs));
-            return;
-        }
-
-        if (alarm == HostAlarm.Compaction)
-        {
-            Compact(new(_partitions.Values));
-            return;
-        }
-        if (alarm == HostAlarm.Retention)
-        {
-            foreach (var partition in _partitions.Values) partition.ApplyRetention();
-            _alarms.Set(alarm, Settings.LogRetentionCheckIntervalMs);
-            return;
-        }
-
-        var wanted = _alarmed[alarm].ToArray();
-        _alarmed[alarm].Clear();
-        foreach (var partition in wanted) partition.Take(new AlarmFired((ReplicaAlarm)alarm, Clock.NowMs));
-    }
-
-    /// <summary>Applies retention ahead of its next check. Any thread can call this method.</summary>
-    internal Task ApplyRetentionAsync()
-    {
-        var (work, done) = Work.WithResult(() =>
-        {
-            OnAlarm(HostAlarm.Retention);
-            return true;
-        });
-        Post(work);
-        return done;
-    }
-
-    /// <summary>Compacts each log in the queue that needs compaction, one after the other. When the queue is empty,
-    /// this method sets a timer for the next check of all logs.</summary>
-    private void Compact(Queue<HostedPartition> round)
-    {
-        while (round.TryDequeue(out var partition))
-        {
-            if (partition.BeginCompaction() is not { } compaction) continue;
-            _compaction = compaction;
-            WhenDone(compaction, () =>
-            {
-                partition.EndCompaction(compaction.Result);
-                Compact(round);
-            });
-            return;
-        }
-        _alarms.Set(HostAlarm.Compaction, Settings.LogCleanerBackoffMs);
     }
 
     private void AfterBatch()
@@ -342,7 +225,6 @@ public sealed partial class HostedPartitions : IPartitions
             partition.IsChanged = false;
             partition.FlushIfRequested();
             partition.ResumeReads();
-            partition.TryCompleteDeletes();
             for (var waiting = partition.WaitingFetches.Count - 1; waiting >= 0; waiting--)
             {
                 if (waiting < partition.WaitingFetches.Count) partition.WaitingFetches[waiting].TryComplete();
@@ -398,18 +280,6 @@ public sealed partial class HostedPartitions : IPartitions
     internal void Post(Work work)
     {
         if (!_loop.Inbox.Post(work)) work.Cancel();
-    }
-
-    /// <summary>The kinds of timer that the event loop sets. The replicas' state machines request the timers
-    /// <c>LagCheck</c>, <c>Retry</c> and <c>Checkpoint</c>.</summary>
-    private enum HostAlarm
-    {
-        LagCheck = ReplicaAlarm.LagCheck,
-        Retry = ReplicaAlarm.Retry,
-        Checkpoint = ReplicaAlarm.Checkpoint,
-        Timeouts,
-        Retention,
-        Compaction,
     }
 }
 

@@ -39,4 +39,29 @@ public interface ICluster
     /// <remarks>The read happens after earlier writes of this broker have finished or failed for good. This method
     /// waits until ZooKeeper responds.</remarks>
     Task<PartitionState?> ReadState(PartitionId partition);
+
+    /// <summary>Like <see cref="WriteIsr(PartitionId, Replication.Replicas.WriteIsr)"/>, but fails if the topic no
+    /// longer has the given id.</summary>
+    Task<int?> WriteIsr(PartitionId partition, Replication.Replicas.WriteIsr order, TopicUuid topicId) =>
+        WriteIsr(partition, order);
+
+    /// <summary>Like <see cref="ReadState(PartitionId)"/>, but returns null if the topic no longer has the given id.
+    /// </summary>
+    Task<PartitionState?> ReadState(PartitionId partition, TopicUuid id) => ReadState(partition);
+
+    /// <summary>This broker's settings with the changes made while it runs, or null if there can be none.</summary>
+    BrokerSettings? Settings => null;
+
+    /// <summary>Returns the name of the topic with the given id, or null if the metadata has no such topic.</summary>
+    string? TopicNameOf(Guid id) => null;
+
+    /// <summary>Returns a partition's leader, which may be None, or null if the metadata has no such partition.
+    /// </summary>
+    (BrokerId Leader, LeaderEpoch Epoch)? LeaderOf(PartitionId partition) => null;
+
+    /// <summary>Returns a live broker's rack, or null if it has none.</summary>
+    string? RackOf(BrokerId broker) => null;
+
+    /// <summary>Returns where the clients of a listener reach a broker, or null if they can't.</summary>
+    (string Host, int Port, string? Rack)? EndpointOf(BrokerId broker, string? listener) => null;
 }

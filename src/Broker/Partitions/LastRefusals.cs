@@ -20,6 +20,7 @@ internal sealed class LastRefusals
     public void Note(Caller caller, PartitionId partition, ReadOnlySpan<byte> batch)
     {
         if (batch.Length < RecordBatch.HeaderSize || partition.Topic.Length > TopicRules.MaxNameLength) return;
+        if (OldMessage.Begins(batch)) return;
         var producer = new RecordBatch(batch).Producer;
         if (producer.ProducerId < 0) return;
         if (!_connections.TryGetValue(caller.Connection, out var refused))

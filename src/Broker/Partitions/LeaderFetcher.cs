@@ -15,7 +15,16 @@ namespace Reference.Broker.Partitions;
 /// <param name="LogStart">The start of the follower's log.</param>
 /// <param name="HighWatermark">The follower's high watermark.</param>
 public readonly record struct PartitionFetch(
-    HostedPartition Partition, LeaderEpoch LeaderEpoch, long From, long LogStart, long HighWatermark);
+    HostedPartition Partition, LeaderEpoch LeaderEpoch, long From, long LogStart, long HighWatermark)
+{
+    /// <inheritdoc cref="HostedPartition.CommandedId"/>
+    internal Guid TopicId { get; init; }
+
+    /// <inheritdoc cref="HostedPartition.MayPause"/>
+    internal bool MayPause { get; init; }
+
+    internal (string Name, Guid Id) Topic => (Partition.Id.Topic, TopicId);
+}
 
 /// <summary>A follower's request for the offset at which a certain leader epoch ends in the leader's log.</summary>
 public readonly record struct EpochEndQuery(HostedPartition Partition, LeaderEpoch LeaderEpoch, LeaderEpoch Asked);
@@ -37,8 +46,12 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     // far. Once a flush has taken LongestFlushMs, the requests use the normal wait. The follower may then have to
     // reconnect to acknowledge the flush, but this adds only about a tenth to the delay.
     private const int ShortWaitMs = 2, FlushToWaitRatio = 16, LongestFlushMs = 250;
+    private const int LongestPauseMs = 500;     // so that a higher rate soon takes effect
+
+    private static readonly Api FetchById = Apis.Fetch with { LastByDefault = short.MaxValue };
 
     private readonly object _gate = new();
+    private readonly Dictionary<Guid, string> _names = [];
     private readonly Dictionary<PartitionId, PartitionFetch> _fetches = [];
     private readonly Dictionary<PartitionId, EpochEndQuery> _queries = [];
     private readonly Dictionary<PartitionId, PartitionFetch> _inFlight = [];
@@ -56,7 +69,11 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         {
             _queries.Remove(partition.Id);
             _fetches[partition.Id] =
-                new(partition, epoch, from, partition.Log.StartOffset, partition.State.HighWatermark);
+                new(partition, epoch, from, partition.Log.StartOffset, partition.State.HighWatermark)
+                {
+                    TopicId = partition.CommandedId,
+                    MayPause = partition.MayPause,
+                };
         }
         Wake();
     }
@@ -195,10 +212,19 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             newRequest = _newRequest.Task;
         }
         if (_inFlight.Count == 0) return;
+        var pauseMs = PauseThrottled();
+        if (_inFlight.Count == 0)
+        {
+            await Task.WhenAny([newRequest, host.Clock.Delay(pauseMs, closing)]).ConfigureAwait(false);
+            return;
+        }
 
         Volatile.Write(ref _sentAtMs, host.Clock.NowMs);
-        var request = _session.NextRequest(host.Settings, cluster.SelfEpoch, _inFlight, NextWaitMs());
-        var answer = connection.Send(Apis.Fetch, request);
+        var version = VersionFor(connection);
+        _session.UsesIds = version >= PendingFetch.FirstVersionWithIds;
+        var waitMs = Math.Min(NextWaitMs(), pauseMs);
+        var request = _session.NextRequest(host.Settings, cluster.SelfEpoch, _inFlight, waitMs);
+        var answer = connection.Send(Apis.Fetch, request, version);
         if (!await TryWaitForAnswerAsync(answer, newRequest).ConfigureAwait(false))
         {
             Disconnect();
@@ -210,8 +236,41 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         if (!_session.Accept(response)) return;
         if (_isUnreachable) log.LogInformation("broker {Leader} can be reached again", leader);
         _isUnreachable = false;
+        if (_session.UsesIds) NameTopics(response);
         if (FetchedBatches.In(response, _inFlight) is { Count: > 0 } answers)
             await host.Do(() => Apply(answers)).ConfigureAwait(false);
+    }
+
+    /// <summary>Leaves the throttled partitions out of the next request while the broker is over its rate. Returns for
+    /// how long, or the largest number if none is left out.</summary>
+    [Rule("REPL-THROTTLE-2")]
+    private int PauseThrottled()
+    {
+        var throttled = 0;
+        foreach (var fetch in _inFlight.Values) if (fetch.MayPause) throttled++;
+        if (throttled == 0) return int.MaxValue;
+        _session.ThrottledMaxBytes = host.FollowerLimit.Portion(host.Settings.ReplicaFetchMaxBytes, throttled);
+        var waitMs = host.FollowerLimit.WaitMs();
+        if (waitMs == 0) return int.MaxValue;
+        foreach (var (id, fetch) in _inFlight) if (fetch.MayPause) _inFlight.Remove(id);
+        return Math.Min(waitMs, LongestPauseMs);
+    }
+
+    /// <summary>Chooses a version with topic ids if the leader has one, and the controller has named all ids.</summary>
+    [Rule("LOG-ID-2")]
+    private short VersionFor(KafkaConnection connection)
+    {
+        foreach (var fetch in _inFlight.Values)
+            if (fetch.TopicId == Guid.Empty) return connection.VersionOf(Apis.Fetch);
+        return connection.VersionOf(FetchById);
+    }
+
+    private void NameTopics(FetchResponse response)
+    {
+        if (response.Topics.Length == 0) return;
+        _names.Clear();
+        foreach (var (id, fetch) in _inFlight) _names[fetch.TopicId] = id.Topic;
+        foreach (var topic in response.Topics) topic.Name = _names.GetValueOrDefault(topic.TopicId, "");
     }
 
     /// <summary>Returns how long the leader is allowed to wait for new records before it answers this follower's next
@@ -257,6 +316,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             if (fetched.Fault is { } fault)
                 log.LogError("broker {Leader} sent a batch for {Partition} that can't be appended: {Fault}",
                     leader, fetched.Request.Partition.Id, fault);
+            if (fetched.Request.Partition.Throttled.AsFollower)
+                host.FollowerLimit.Charge(fetched.Bytes.Length, fetched.Request.MayPause);
             if (TryRemove(fetched.Request)) fetched.Request.Partition.Receive(fetched.Answer, fetched.Bytes);
             if (!fetched.Bytes.IsEmpty) _flushingSinceMs[fetched.Request.Partition.Id] = host.Clock.NowMs;
         }

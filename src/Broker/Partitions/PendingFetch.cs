@@ -10,15 +10,17 @@ using Reference.Wire.Protocol;
 namespace Reference.Broker.Partitions;
 
 /// <summary>A fetch request that waits until enough records are available, or until the request times out.</summary>
-public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Caller caller) : Work, IDelayedRequest
+public sealed partial class PendingFetch(HostedPartitions host, FetchRequest request, Caller caller)
+    : Work, IDelayedRequest
 {
-    private const short FirstVersionWithZstd = 10;
+    internal const short FirstVersionWithIds = 13;
 
     private readonly TaskCompletionSource<FetchResponse> _done =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<HostedPartition> _watched = [];
     private FetchSession _session = null!;
     private bool _isFullFetch, _hasError;
+    private int _throttledMs = int.MaxValue;        // how long a throttle holds back records
     private FetchResponse? _response;
 
     /// <summary>This task completes when the response to the fetch request is ready.</summary>
@@ -27,14 +29,21 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
     /// <inheritdoc/>
     public bool IsCompleted => _response is not null;
 
-    private bool IsFollower => request.ReplicaId >= 0;
+    /// <summary>Converts the response, if the consumer knows no batches.</summary>
+    internal OldConsumer? Old { get; } =
+        caller.Version < OldConsumer.FirstVersionWithBatches ? new(caller.Version, request.MaxBytes) : null;
+
+    private int ReplicaId => request.Replica?.ReplicaId ?? request.ReplicaId;
+
+    private bool IsFollower => ReplicaId >= 0;
 
     private bool IsReadCommitted => !IsFollower && request.IsolationLevel == HostedPartitions.ReadCommitted;
 
     /// <inheritdoc/>
     public override void Run()
     {
-        var (session, error, isFullFetch) = host.Sessions.FindOrCreate(request, host.Clock.NowMs);
+        var (session, error, isFullFetch) =
+            host.Sessions.FindOrCreate(request, host.Clock.NowMs, usesIds: caller.Version >= FirstVersionWithIds);
         if (session is null)
         {
             Finish(new() { Error = error });
@@ -65,13 +74,19 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
         var brokerEpoch = long.TryParse(request.RackId, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
             ? new BrokerEpoch(epoch)
             : BrokerEpoch.Unknown;
-        var follower = new BrokerId(request.ReplicaId);
+        if (request.Replica is { BrokerEpoch: >= 0 } named) brokerEpoch = new(named.BrokerEpoch);
+        var follower = new BrokerId(ReplicaId);
         var registered = host.BrokerEpochOf(follower);
         foreach (var wanted in _session.Partitions)
         {
-            if (host.Find(wanted.Id) is not { } partition) continue;
-            var fetchable = partition.FetchBy(follower, brokerEpoch, registered,
-                wanted.LeaderEpoch, wanted.Offset, wanted.LogStart, host.Clock.NowMs);
+            if (host.FindFetched(wanted) is not { } partition) continue;
+            var fetchable = partition.FetchBy(
+                new(follower, brokerEpoch, wanted.LeaderEpoch, wanted.Offset, host.Clock.NowMs)
+                {
+                    Registered = registered,
+                    LogStart = wanted.LogStart,
+                    LastEpoch = wanted.LastEpoch,
+                });
             wanted.Refusal = fetchable.Error;
             _hasError |= wanted.Refusal != ReplicaError.None;
         }
@@ -81,11 +96,11 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
     {
         foreach (var wanted in _session.Partitions)
         {
-            if (host.Find(wanted.Id) is not { } partition) continue;
+            if (host.FindFetched(wanted) is not { } partition) continue;
             partition.WaitingFetches.Add(this);
             _watched.Add(partition);
         }
-        host.StartTimeout(this, request.MaxWaitMs);
+        host.StartTimeout(this, Math.Min(request.MaxWaitMs, _throttledMs));
     }
 
     /// <summary>Responds to the client if enough records are available, if a partition has an error, or if the request
@@ -98,8 +113,8 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
         var slices = new Slices(caller.Memory);
         var wanted = IsFollower ? request.MaxBytes : Math.Min(request.MaxBytes, host.Settings.FetchMaxBytes);
         var limit = caller.Memory.Grant(Math.Max(wanted, 1), IsFollower);
-        var bytes = Read(response, slices, limit, out var hasError);
-        if (bytes < Math.Min(request.MinBytes, Math.Max(limit / 2, 1)) && !mustAnswer && !hasError)
+        var bytes = Read(response, slices, limit, out var isUrgent);
+        if (bytes < Math.Min(request.MinBytes, Math.Max(limit / 2, 1)) && !mustAnswer && !isUrgent)
         {
             slices.Dispose();
             return false;
@@ -118,8 +133,8 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
     {
         foreach (var wanted in _session.Partitions)
         {
-            var (_, fetchable) = FetchableOf(wanted);
-            if (fetchable.Error != ReplicaError.None || wanted.Offset < fetchable.UpTo) return true;
+            var offer = OfferFor(wanted);
+            if (offer.IsUrgent || wanted.Offset < offer.Fetchable.UpTo) return true;
         }
         return request.MinBytes <= 0;
     }
@@ -128,80 +143,54 @@ public sealed class PendingFetch(HostedPartitions host, FetchRequest request, Ca
     /// exceed the limit only if it consists of a single large batch.</summary>
     /// <remarks>If <paramref name="limit"/> is 0, this method reads no records.</remarks>
     [Rule("FETCH-READ-1"), Rule("LIMIT-RESPONSE-2")]
-    private int Read(FetchResponse response, Slices slices, int limit, out bool hasError)
+    private int Read(FetchResponse response, Slices slices, int limit, out bool isUrgent)
     {
-        var topics = new List<(string Name, List<FetchPartitionResult> Partitions)>();
+        var topics = new List<(FetchedPartition First, List<FetchPartitionResult> Partitions)>();
         var bytes = 0;
         var (count, first) = (_session.Partitions.Count, _session.FirstIndex);
-        hasError = false;
+        isUrgent = false;
+        Old?.Pending.Clear();
         for (var n = 0; n < count; n++)
         {
             var wanted = _session.Partitions[(first + n) % count];
-            var (partition, fetchable) = FetchableOf(wanted);
-            var result = new FetchPartitionResult { Index = wanted.Id.Partition, Error = (ErrorCode)fetchable.Error };
-            hasError |= fetchable.Error != ReplicaError.None;
-            if (fetchable.Error is ReplicaError.None or ReplicaError.OffsetOutOfRange)
-                (result.HighWatermark, result.LastStableOffset, result.LogStartOffset) =
-                    (fetchable.HighWatermark, partition!.LastStableOffset, fetchable.LogStart);
-            if (fetchable.Error == ReplicaError.None && IsReadCommitted) result.AbortedTransactions = [];
-            if (fetchable.Error == ReplicaError.None && LacksZstdSupport(partition!))
-            {
-                result.Error = ErrorCode.UnsupportedCompressionType;
-                hasError = true;
-            }
-            else if (fetchable.Error == ReplicaError.None && limit > 0 && (bytes == 0 || bytes < limit))
-            {
-                var slice = partition!.Log.Read(wanted.Offset, Math.Min(wanted.MaxBytes, limit - bytes),
-                    minOneBatch: bytes == 0, fetchable.UpTo);
-                if (slice.Length > 0)
-                {
-                    slices.Add(partition, slice);
-                    bytes += slice.Length;
-                    result.Records = new(slice.Memory);
-                    if (IsReadCommitted) result.AbortedTransactions = partition.AbortedIn(wanted.Stable!.Value, slice);
-                }
-            }
-            if (!_isFullFetch && !HasChanges(wanted, result)) continue;
-            if (topics.Count == 0 || topics[^1].Name != wanted.Id.Topic) topics.Add((wanted.Id.Topic, []));
+            var offer = OfferFor(wanted);
+            var result = ResultOf(wanted, offer, response);
+            isUrgent |= offer.IsUrgent;
+            if (wanted.Offset < offer.Fetchable.UpTo && result.Error == ErrorCode.None && bytes < limit)
+                bytes += AddRecords(wanted, offer, result, slices, limit - bytes, isFirst: bytes == 0);
+            if (!_isFullFetch && !offer.IsUrgent && !HasChanges(wanted, result)) continue;
+            if (topics.Count == 0 || !topics[^1].First.IsOf(wanted.Id.Topic, wanted.TopicId)) topics.Add((wanted, []));
             topics[^1].Partitions.Add(result);
         }
-        response.Topics =
-            [.. topics.Select(topic => new FetchTopicResult { Name = topic.Name, Partitions = [.. topic.Partitions] })];
+        response.Topics = [.. topics.Select(topic => new FetchTopicResult
+        {
+            Name = topic.First.Id.Topic,
+            TopicId = topic.First.TopicId,
+            Partitions = [.. topic.Partitions],
+        })];
         return bytes;
+    }
+
+    private int AddRecords(FetchedPartition wanted, in Offer offer, FetchPartitionResult result, Slices slices,
+        int room, bool isFirst)
+    {
+        var (partition, below) = (offer.Partition!, offer.Fetchable.UpTo);
+        var maxBytes = Math.Min(offer.IsSlowed ? host.LeaderLimit.Portion(wanted.MaxBytes) : wanted.MaxBytes, room);
+        var slice = Old?.Read(partition.Log, wanted, maxBytes, isFirst, below, result)
+            ?? partition.Log.Read(wanted.Offset, maxBytes, isFirst, below);
+        if (slice.Length == 0) return 0;
+        slices.Add(partition, slice);
+        result.Records = new(slice.Memory);
+        if (IsReadCommitted) result.AbortedTransactions = partition.AbortedIn(wanted.Stable!.Value, slice);
+        if (IsFollower && partition.Throttled.AsLeader) host.LeaderLimit.Charge(slice.Length, offer.IsSlowed);
+        return slice.Length;
     }
 
     /// <summary>Returns whether a partition's entry in a fetch response tells the client anything new.</summary>
     [Rule("FETCH-SESSION-2")]
     private static bool HasChanges(FetchedPartition wanted, FetchPartitionResult result) =>
-        result.Records.Length > 0 || result.Error != ErrorCode.None || result.HighWatermark != wanted.SentHighWatermark
+        result.Records.Length > 0 || result.HighWatermark != wanted.SentHighWatermark
             || result.LogStartOffset != wanted.SentLogStart || result.LastStableOffset != wanted.SentLastStable;
-
-    private (HostedPartition? Partition, Fetchable Fetchable) FetchableOf(FetchedPartition wanted)
-    {
-        if (host.Find(wanted.Id) is not { } partition)
-            return (null, new(ReplicaError.UnknownTopicOrPartition, -1, -1, -1));
-        var (replica, state) = (host.Replica, partition.State);
-        if (IsFollower)
-        {
-            var fetchable = replica.FetchableBy(state, wanted.LeaderEpoch, wanted.Offset);
-            if (fetchable.Error == ReplicaError.None) fetchable = fetchable with { Error = wanted.Refusal };
-            return (partition, fetchable);
-        }
-        var readable = request.ReplicaId == HostedPartitions.DebuggingConsumer
-            ? replica.Inspectable(state, wanted.LeaderEpoch, wanted.Offset)
-            : replica.Readable(state, wanted.LeaderEpoch, wanted.Offset);
-        if (!IsReadCommitted) return (partition, readable);
-        wanted.Stable = _watched.Count > 0 && wanted.Stable is { } waiting && waiting.From == wanted.Offset
-            ? replica.ResumeRead(state, partition.Log.Transactions, waiting)
-            : replica.BeginRead(state, partition.Log.Transactions, wanted.Offset);
-        return (partition, readable with { UpTo = wanted.Stable.Value.UpTo });
-    }
-
-    /// <summary>Returns true if the topic uses zstd compression, but the version of the client's request doesn't
-    /// support zstd.</summary>
-    [Rule("FETCH-READ-2")]
-    private bool LacksZstdSupport(HostedPartition partition) =>
-        caller.Version < FirstVersionWithZstd && partition.Log.Settings.Codec == Compression.Zstd;
 
     private void Finish(FetchResponse response)
     {

@@ -15,7 +15,7 @@ namespace Reference.Broker.Partitions;
 public sealed class PendingProduce(HostedPartitions host, ProduceRequest request, Caller caller)
     : Work, IPendingAppend, IDelayedRequest
 {
-    private const short FirstVersionWithZstd = 7;
+    private const short FirstVersionWithBatches = 3, FirstVersionWithZstd = 7, FirstVersionWithLeader = 10;
 
     private readonly TaskCompletionSource<ProduceResponse> _done =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -46,7 +46,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
             {
                 results[p] = Check(topic.Name, topic.Partitions[p]);
                 if (results[p].Error == ErrorCode.None) any = true;
-                else NoteRefusal(new(topic.Name, results[p].Index), topic.Partitions[p].Records);
+                else NoteRefusal(new(topic.Name, results[p].Index), topic.Partitions[p].Records, results[p]);
             }
             Response.Topics[t] = new() { Name = topic.Name, Partitions = results };
         }
@@ -69,8 +69,8 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
                     Append(partition, topic.Partitions[p].Records, acks, result);
                     continue;
                 }
-                result.Error = ErrorCode.UnknownTopicOrPartition;
-                NoteRefusal(new(topic.Name, result.Index), topic.Partitions[p].Records);
+                result.Error = host.WhyMissing(new PartitionId(topic.Name, result.Index));
+                NoteRefusal(new(topic.Name, result.Index), topic.Partitions[p].Records, result);
             }
         }
         if (_waiting.Count == 0) Finish();
@@ -94,7 +94,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
             else
             {
                 (result.Error, result.ErrorMessage) = ProduceErrors.Of((ErrorCode)error, header, caller.Version);
-                NoteRefusal(partition.Id, batch);
+                NoteRefusal(partition.Id, batch, result, partition.State.Partition);
             }
             _waiting.RemoveAt(at);
             break;
@@ -131,17 +131,23 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
         if (ignored is not null && acks == Acks.None) result.Error = ErrorCode.NotLeaderOrFollower;
     }
 
-    private void NoteRefusal(PartitionId id, Records batch) => host.Refusals.Note(caller, id, batch.Memory.Span);
+    private void NoteRefusal(PartitionId id, Records batch, ProducePartitionResult result, PartitionState? state = null)
+    {
+        host.Refusals.Note(caller, id, batch.Memory.Span);
+        if (caller.Version >= FirstVersionWithLeader)
+            result.CurrentLeader = host.LeaderAfter(result.Error, id, state, caller, ref Response.NodeEndpoints);
+    }
 
     private ProducePartitionResult Check(string topic, ProducePartition asked)
     {
         if (request.Acks is not (-1 or 0 or 1)) return Result(ErrorCode.InvalidRequiredAcks, $"acks={request.Acks}");
         if (!MayWriteTo(topic)) return Result(ErrorCode.InvalidTopicException, $"only brokers write to {topic}");
-        if (!host.PublishedSettings.TryGetValue(new(topic, asked.Index), out var settings))
-            return Result(ErrorCode.UnknownTopicOrPartition);
+        var id = new PartitionId(topic, asked.Index);
+        if (!host.PublishedSettings.TryGetValue(id, out var settings)) return Result(host.WhyMissing(id));
         if (asked.Records.IsNull) return Result(ErrorCode.CorruptMessage, "the request has no records");
 
-        var verdict = BatchCheck.Validate(asked.Records.Memory, settings, host.Clock.WallMs);
+        var verdict =
+            Convert(asked, settings) ?? BatchCheck.Validate(asked.Records.Memory, settings, host.Clock.WallMs);
         if (verdict.Fault == BatchFault.None && LacksTransactionalId(asked))
             return Result(ErrorCode.TransactionalIdAuthorizationFailed, "the request lacks the transactional id");
         if (verdict.Fault == BatchFault.None) verdict = Prepare(asked, settings, verdict);
@@ -151,6 +157,24 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
 
         ProducePartitionResult Result(ErrorCode error, string? why = null) =>
             new() { Index = asked.Index, Error = error, ErrorMessage = why };
+    }
+
+    /// <summary>Replaces an old producer's messages by a batch. Returns the error if that is impossible.</summary>
+    [Rule("LOG-OLD-1")]
+    private BatchVerdict? Convert(ProducePartition asked, LogSettings topic)
+    {
+        if (!OldMessage.Begins(asked.Records.Memory.Span)) return null;
+        if (caller.Version >= FirstVersionWithBatches)
+            return BatchVerdict.Bad(BatchFault.InvalidRecord, $"version {caller.Version} of Produce needs format 2");
+        try
+        {
+            asked.Records = new(UpConversion.ToBatch(asked.Records.Memory.Span, BatchCheck.DecompressionLimit(topic)));
+            return null;
+        }
+        catch (UnreadableRecordsException e)
+        {
+            return BatchVerdict.Bad(e.Fault, e.Message, e.Record);
+        }
     }
 
     private bool LacksTransactionalId(ProducePartition asked) =>

@@ -66,6 +66,16 @@ internal sealed class CheckpointFile
         TextFile.Replace(_disk, _path, OffsetCheckpoint.Format(_latest));
     }
 
+    /// <summary>Changes one partition's offset, and waits until the file is on disk.</summary>
+    public void Set(PartitionId partition, long offset)
+    {
+        lock (_gate) _timesLowered++;
+        _latest = [.. _latest.Where(entry => entry.Key != partition), new(partition, offset)];
+        _highest[partition] = Math.Max(offset, HighestOf(partition));
+        TextFile.Replace(_disk, _path, OffsetCheckpoint.Format(_latest));
+        _highest = new(_latest);
+    }
+
     /// <summary>Caps each partition's offset in the checkpoint file at <c>limitOf(partition)</c>, and waits until the
     /// file is on disk. Skips the write if all offsets are already within their limits.</summary>
     public void Lower(Func<PartitionId, long> limitOf)

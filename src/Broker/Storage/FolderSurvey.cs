@@ -36,6 +36,9 @@ internal sealed class FolderSurvey
     /// <summary>The folders of partitions whose deletion was interrupted.</summary>
     public List<string> Deleted { get; } = [];
 
+    /// <summary>The copies that were to replace the logs of other directories.</summary>
+    public List<(string Folder, PartitionId Partition)> Futures { get; } = [];
+
     /// <summary>The folders that belong to somebody else.</summary>
     public List<string> Strangers { get; } = [];
 
@@ -47,6 +50,7 @@ internal sealed class FolderSurvey
     private void Sort(string folder)
     {
         if (LogFiles.IsNameForDeletion(folder)) Deleted.Add(folder);
+        else if (LogFiles.PartitionOfFuture(folder) is { } moving) Futures.Add((folder, moving));
         else if (LogFiles.PartitionOf(folder) is { } partition) Examine(folder, partition);
         else if (folder.EndsWith(LogFiles.DeletedFolderSuffix, StringComparison.Ordinal))
             throw Foreign(folder, $"ends in {LogFiles.DeletedFolderSuffix} like the folder of a deleted partition");
@@ -60,6 +64,7 @@ internal sealed class FolderSurvey
         if (!isListed && !names.Any(LogFiles.IsOfLog))
             throw Foreign(folder, $"is named like partition {partition.Partition} of a topic {partition.Topic}");
         FormatVersion.RefuseNewer(Disk, $"{folder}/{LeaderEpochFile.Name}", known: 0);
+        PartitionMetadata.RefuseNewer(Disk, folder);
         KafkaLogs.RefuseUnsupported(Disk, folder, names, ownUntilMs: isListed ? _ledgerModifiedMs : long.MinValue);
         Partitions.Add(partition);
     }

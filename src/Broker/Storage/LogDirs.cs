@@ -32,7 +32,8 @@ internal sealed class LogDirs : IDisposable
             .FirstOrDefault(name => name is not null) ?? NewId();
 
     /// <summary>The partitions that have a folder.</summary>
-    public IReadOnlyList<PartitionId> Partitions => [.. Surveys.SelectMany(survey => survey.Partitions)];
+    public IReadOnlyList<PartitionId> Partitions =>
+        [.. Surveys.SelectMany(survey => survey.Partitions.Union(survey.Futures.Select(future => future.Partition)))];
 
     /// <summary>Whether the ledgers may have forgotten partitions, so that the broker must ask ZooKeeper for its
     /// replicas.</summary>

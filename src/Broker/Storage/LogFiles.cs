@@ -12,7 +12,7 @@ internal static class LogFiles
     /// <summary>Marks the file of a deleted segment, while it waits for <c>file.delete.delay.ms</c>.</summary>
     public const string DeletedSuffix = ".deleted";
 
-    public const string DeletedFolderSuffix = "-delete";
+    public const string DeletedFolderSuffix = "-delete", FutureFolderSuffix = "-future", StrayFolderSuffix = "-stray";
 
     private const int OffsetDigits = 20, GuidDigits = 32, MaxNameLength = 255;
 
@@ -31,13 +31,13 @@ internal static class LogFiles
 
     /// <summary>Returns whether a broker, ours or Kafka's, keeps a file of this name in a partition's folder.</summary>
     public static bool IsOfLog(string name) =>
-        name is LeaderEpochFile.Name or "partition.metadata"
+        name is LeaderEpochFile.Name or PartitionMetadata.Name
         || IsLeftOver(name)
         || (OfSegment(name) is var (_, suffix) && IsKind(suffix));
 
     /// <summary>Returns whether a file remains from a deletion, a compaction or a replacement.</summary>
     public static bool IsLeftOver(string name) =>
-        name is LeaderEpochFile.Name + ".tmp" or "partition.metadata.tmp"
+        name is LeaderEpochFile.Name + ".tmp" or PartitionMetadata.Name + ".tmp"
         || (OfSegment(name) is var (_, suffix)
             && Path.GetExtension(suffix) is DeletedSuffix or LogCompaction.Suffix
             && IsKind(Path.GetFileNameWithoutExtension(suffix)));
@@ -49,21 +49,28 @@ internal static class LogFiles
             ? partition
             : null;
 
-    /// <summary>Returns a new name for the folder of a partition that is being deleted.</summary>
-    public static string NameForDeletion(PartitionId partition)
+    /// <summary>Returns a new name for a folder that isn't the partition's log: a deleted, future or stray one.
+    /// </summary>
+    public static string NameAside(PartitionId partition, string kind)
     {
-        var (name, suffix) = (partition.ToString(), $".{Guid.NewGuid():N}{DeletedFolderSuffix}");
+        var (name, suffix) = (partition.ToString(), $".{Guid.NewGuid():N}{kind}");
         return name[..Math.Min(name.Length, MaxNameLength - suffix.Length)] + suffix;
     }
 
-    /// <summary>Returns whether a name has the form of <see cref="NameForDeletion"/>.</summary>
-    public static bool IsNameForDeletion(string name)
-    {
-        var dot = name.Length - DeletedFolderSuffix.Length - GuidDigits - 1;
-        return dot > 0 && name[dot] == '.' && name.EndsWith(DeletedFolderSuffix, StringComparison.Ordinal)
-            && !name.AsSpan(dot + 1, GuidDigits).ContainsAnyExcept(HexDigits)
-            && (name.Length == MaxNameLength || PartitionOf(name[..dot]) is not null);
-    }
+    /// <summary>Returns whether a name is that of a deleted partition's folder.</summary>
+    public static bool IsNameForDeletion(string name) => StemOf(name, DeletedFolderSuffix) is { } stem
+        && (name.Length == MaxNameLength || PartitionOf(stem) is not null);
+
+    /// <summary>Returns whether a partition's whole name fits into that of a future folder.</summary>
+    public static bool CanHaveFuture(PartitionId partition) =>
+        PartitionOfFuture(NameAside(partition, FutureFolderSuffix)) == partition;
+
+    /// <summary>Returns the partition whose copy has this name, or null if it isn't the name of a copy.</summary>
+    public static PartitionId? PartitionOfFuture(string name) =>
+        StemOf(name, FutureFolderSuffix) is { } stem ? PartitionOf(stem) : null;
+
+    /// <summary>Returns the name that a log's folder gets when this copy replaces it.</summary>
+    public static string OriginalOf(string future) => future[..^FutureFolderSuffix.Length] + DeletedFolderSuffix;
 
     /// <summary>Deletes the files of a log, and then its folder. Returns false if the folder has to stay, because it
     /// holds something else too.</summary>
@@ -78,6 +85,15 @@ internal static class LogFiles
 
     /// <summary>Makes a name that somebody else chose safe for a terminal.</summary>
     public static string Shown(IDisk disk, string name) => Path.Combine(disk.Root, Properties.Shown(name));
+
+    private static string? StemOf(string name, string kind)
+    {
+        var dot = name.Length - kind.Length - GuidDigits - 1;
+        return dot > 0 && name[dot] == '.' && name.EndsWith(kind, StringComparison.Ordinal)
+            && !name.AsSpan(dot + 1, GuidDigits).ContainsAnyExcept(HexDigits)
+                ? name[..dot]
+                : null;
+    }
 
     /// <summary>Returns whether one of a segment's files has this suffix.</summary>
     public static bool IsKind(string suffix) =>

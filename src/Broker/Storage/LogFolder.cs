@@ -87,12 +87,19 @@ public sealed partial class LogFolder
     /// leave an incomplete log.</summary>
     public void Delete(PartitionId partition)
     {
+        if (Remove(partition, LogFiles.DeletedFolderSuffix) is { } aside) DeleteFiles(aside);
+    }
+
+    /// <summary>Forgets a partition, and renames its log's folder. Returns the new name, or null if there is no log.
+    /// </summary>
+    internal string? Remove(PartitionId partition, string kind)
+    {
         _highWatermarks.Remove(partition);
         _ledger.Remove(partition);
-        if (!_logs.Remove(partition, out var log)) return;
-        var aside = log.CloseAndRename(LogFiles.NameForDeletion(partition));
+        if (!_logs.Remove(partition, out var log)) return null;
+        var aside = log.CloseAndRename(LogFiles.NameAside(partition, kind));
         _disk.FlushFolder("");
-        DeleteFiles(aside);
+        return aside;
     }
 
     private void DeleteFiles(string folder)

@@ -7,7 +7,7 @@ namespace Reference.Broker.Storage;
 
 /// <summary>The logs of a broker in all its log directories. Each partition is in one directory, together with its
 /// line in that directory's ledger and its checkpoints.</summary>
-internal sealed class LogFolders(params LogFolder[] folders)
+internal sealed partial class LogFolders(params LogFolder[] folders)
 {
     public IReadOnlyList<LogFolder> All => folders;
 
@@ -39,6 +39,7 @@ internal sealed class LogFolders(params LogFolder[] folders)
     public static LogFolders Open(IReadOnlyList<FolderSurvey> found, IClock clock, Func<string, LogSettings> settingsOf,
         string? bootId, ILogger log, IReadOnlyCollection<PartitionId> assigned)
     {
+        var interrupted = RecoverMoves(found);
         var present = PartitionsIn(found);
         // A partition that was moved by hand was last written under the marks of the directory that still lists it.
         var written = found.Where(one => one.Listed.Overlaps(present)
@@ -57,7 +58,10 @@ internal sealed class LogFolders(params LogFolder[] folders)
             foreach (var from in found.Where(from => from != to))
                 opened[to].TakeOver([.. to.Partitions.Where(from.Listed.Contains)], opened[from]);
         foreach (var one in found) opened[one].OpenLogs(one, settingsOf);
-        return new([.. found.Select(one => opened[one])]);
+        return new([.. found.Select(one => opened[one])])
+        {
+            Interrupted = [.. interrupted.Select(move => (move.Partition, opened[move.Target]))],
+        };
     }
 
     /// <inheritdoc cref="LogFolder.MarkTailKept"/>
@@ -66,13 +70,15 @@ internal sealed class LogFolders(params LogFolder[] folders)
         foreach (var folder in folders) folder.MarkTailKept();
     }
 
-    /// <summary>Creates an empty log in the directory that has the fewest, among those where its name is free.
-    /// </summary>
+    /// <summary>Creates an empty log in the directory that an operator has chosen, or else in the one that has the
+    /// fewest. Only those count where its name is free.</summary>
     /// <inheritdoc cref="LogFolder.Create"/>
     [Rule("LOG-DIR-1")]
     public PartitionLog Create(PartitionId partition, LogSettings settings, bool isNew)
     {
-        var home = folders.OrderBy(folder => folder.Logs.Count).FirstOrDefault(folder => folder.IsFree(partition));
+        _preferred.Remove(partition, out var preferred);
+        var home = folders.OrderBy(folder => folder == preferred ? -1 : folder.Logs.Count)
+            .FirstOrDefault(folder => folder.IsFree(partition));
         if (home is null) throw folders[0].NameIsTaken(partition);
         foreach (var other in folders.Where(other => other != home))
         {
@@ -99,7 +105,7 @@ internal sealed class LogFolders(params LogFolder[] folders)
     public void PrepareTruncation(PartitionId partition, long end) =>
         HomeOf(partition)?.PrepareTruncation(partition, end);
 
-    private LogFolder? HomeOf(PartitionId partition) => Array.Find(folders, one => one.Logs.ContainsKey(partition));
+    public LogFolder? HomeOf(PartitionId partition) => Array.Find(folders, one => one.Logs.ContainsKey(partition));
 
     [Rule("LOG-DIR-1")]
     private static HashSet<PartitionId> PartitionsIn(IReadOnlyList<FolderSurvey> found)

@@ -87,6 +87,9 @@ public sealed record LogSettings
     /// (<c>max.compaction.lag.ms</c>).</summary>
     public long MaxCompactionLagMs { get; init; } = long.MaxValue;
 
+    /// <summary>Whether old consumers get converted records (<c>message.downconversion.enable</c>).</summary>
+    public bool DownConversion { get; init; } = true;
+
     /// <summary>Extracts the log settings from all settings of a topic.</summary>
     public static LogSettings Of(TopicSettings topic) => new()
     {
@@ -118,6 +121,7 @@ public sealed record LogSettings
         Compaction = new(topic.MinCleanableDirtyRatio, topic.MinCompactionLagMs, topic.DeleteRetentionMs),
         RetentionMs = topic.RetentionMs,
         RetentionBytes = topic.RetentionBytes,
+        DownConversion = topic.DownConversion,
     };
 
     private static Compression? CodecOf(string compressionType) => compressionType switch

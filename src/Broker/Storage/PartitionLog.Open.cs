@@ -70,6 +70,7 @@ public sealed partial class PartitionLog
         {
             HasLostData = hasLostData,
             LacksSegments = lacksSegments,
+            TopicId = PartitionMetadata.Read(disk, folder, log),
             _producerFiles = new(disk, folder, names, log),
         };
         opened._highWatermark = Math.Clamp(highWatermark, opened.StartOffset, opened.EndOffset);

@@ -20,6 +20,10 @@ public sealed partial class PartitionLog
         Producers.Transactions = Transactions.Trim(_segments[0].BaseOffset, offset);
     }
 
+    /// <summary>Shares the producers of a log with the same batches, which also knows those of deleted ones.</summary>
+    internal void TakeProducersOf(PartitionLog original) =>
+        (Producers, _highWatermark) = (original.Producers, original._highWatermark);
+
     /// <summary>Returns an offset below which all batches were written before the given time.</summary>
     internal long WrittenBefore(long ms) =>
         _segments.TakeWhile(segment => segment.Log.ModifiedMs < ms).LastOrDefault()?.NextOffset ?? 0;

@@ -24,6 +24,27 @@ public sealed partial class PartitionLog
         return null;
     }
 
+    /// <summary>The first readable offset of each segment, with the time of the segment's last write.</summary>
+    internal IEnumerable<(long Offset, long WrittenMs)> SegmentStarts =>
+        _segments.Select(segment => (Math.Max(segment.BaseOffset, StartOffset), segment.Log.ModifiedMs));
+
+    /// <summary>Returns the largest timestamp of the batches below an offset, or −1 if none has one.</summary>
+    internal long MaxTimestampBelow(long below) => _segments
+        .Where(segment => segment.BaseOffset < below && segment.NextOffset > StartOffset)
+        .Select(segment => MaxTimestampIn(segment, below)).DefaultIfEmpty(-1).Max();
+
+    private long MaxTimestampIn(Segment segment, long below)
+    {
+        var hasDeleted = segment.BaseOffset < StartOffset;
+        if (!hasDeleted && segment.NextOffset <= below) return segment.MaxTimestamp;
+        var latest = hasDeleted ? -1 : segment.TimeIndex.LatestBelow(below);
+        var from = hasDeleted ? StartOffset : below - 1;
+        using var scanner = new BatchScanner(segment, segment.OffsetIndex.PositionBefore(from));
+        while (scanner.MoveNext(verify: false) && scanner.LastOffset < below)
+            if (scanner.LastOffset >= StartOffset) latest = Math.Max(latest, scanner.MaxTimestamp);
+        return latest;
+    }
+
     private (long Offset, long Timestamp)? FindInBatch(Segment segment, int position, int size, long timestamp)
     {
         var buffer = ArrayPool<byte>.Shared.Rent(size);

@@ -1,6 +1,7 @@
 using System.Buffers;
 using Microsoft.Extensions.Logging;
 using Reference.Hosting;
+using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Wire.Batches;
 
@@ -81,6 +82,9 @@ public sealed partial class PartitionLog : IDisposable
 
     /// <summary>The log's entry in the file <c>log-ledger</c>, or null if the log has no entry.</summary>
     internal LedgerEntry? Entry { get; set; }
+
+    /// <summary>The id of the topic to which the log belongs, or None if no controller has named it yet.</summary>
+    internal TopicUuid TopicId { get; private set; }
 
     private Segment Active => _segments[^1];
 
@@ -249,6 +253,26 @@ public sealed partial class PartitionLog : IDisposable
     {
         Active.Seal();
         SnapshotProducers(EndOffset);
+    }
+
+    /// <summary>Stores the topic's id, and waits until it is on disk.</summary>
+    internal void AssignTopicId(TopicUuid id)
+    {
+        PartitionMetadata.Write(_disk, Folder, id);
+        TopicId = id;
+    }
+
+    /// <summary>Gives a log that has all batches of another the rest of its state, and flushes it.</summary>
+    internal void CompleteAsCopyOf(PartitionLog original)
+    {
+        if (original.TopicId != TopicUuid.None) AssignTopicId(original.TopicId);
+        RaiseStart(original.StartOffset);
+        Epochs.Replace(original.Epochs.Entries);
+        TakeProducersOf(original);
+        _producerFiles.StoreAborted(_segments, Transactions);
+        Seal();
+        Flush();
+        _disk.FlushFolder(Folder);
     }
 
     /// <summary>Closes the log's files and renames the log's folder. Returns the folder's new name.</summary>

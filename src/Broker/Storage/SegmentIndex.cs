@@ -80,6 +80,19 @@ public sealed class TimeIndex(IFile file, long baseOffset) : SegmentIndex(file, 
         KeepFirst(keep);
     }
 
+    /// <summary>Returns the largest timestamp among the entries below an offset, or −1 if there is none.</summary>
+    internal long LatestBelow(long offset)
+    {
+        int low = -1, high = Count;
+        while (high - low > 1)
+        {
+            var middle = low + (high - low) / 2;
+            if (At(middle).Offset < offset) low = middle;
+            else high = middle;
+        }
+        return low < 0 ? -1 : At(low).Timestamp;
+    }
+
     private (long Timestamp, long Offset) At(int index)
     {
         Span<byte> entry = stackalloc byte[12];

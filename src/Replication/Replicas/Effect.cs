@@ -52,8 +52,8 @@ public sealed partial record TruncateFully(long Start) : ReplicaEffect
     public override string ToString() => $"truncate fully, start at {Start}";
 }
 
-/// <summary>The leader has deleted its records below <paramref name="Start"/>, so the follower deletes them too. The
-/// follower deletes only whole segments.</summary>
+/// <summary>The replica deletes its records below <paramref name="Start"/>: a leader for a client, and a follower
+/// because the leader has. Only whole segments leave the disk.</summary>
 public sealed partial record MoveLogStart(long Start) : ReplicaEffect
 {
     /// <inheritdoc/>
@@ -130,8 +130,7 @@ public sealed partial record HighWatermarkAdvanced(long Offset) : ReplicaEffect
 /// <remarks>The host reports <see cref="FetchAnswered"/> when the response has records, an error, or a new high
 /// watermark or log start. If the leader doesn't respond, the host reports <see cref="LeaderUnreachable"/>. A new fetch
 /// replaces the replica's earlier fetch. The host may combine the fetches of several partitions, and may repeat a fetch
-/// while the responses are empty. Before the first fetch, the host removes those leader epochs from the checkpoint file
-/// that the replica has dropped at its restart.</remarks>
+/// while the responses are empty.</remarks>
 public sealed partial record Fetch(BrokerId Leader, LeaderEpoch LeaderEpoch, long From) : ReplicaEffect
 {
     /// <inheritdoc/>
@@ -209,4 +208,15 @@ public sealed partial record VerifyTransaction(long Token, long ProducerId, shor
 {
     /// <inheritdoc/>
     public override string ToString() => $"verify #{Token} of producer {ProducerId} epoch {Epoch}";
+}
+
+/// <summary>The leader responds to a DeleteRecords request.</summary>
+/// <param name="Token">The host's number for the request.</param>
+/// <param name="Error">The reason why the deletion was refused or isn't complete, or None.</param>
+/// <param name="LowWatermark">The lowest offset that a member of the ISR still has, or −1 with an error.</param>
+public sealed partial record AnswerDelete(long Token, ReplicaError Error, long LowWatermark) : ReplicaEffect
+{
+    /// <inheritdoc/>
+    public override string ToString() =>
+        Error == ReplicaError.None ? $"answer #{Token} deleted below {LowWatermark}" : $"answer #{Token} {Error}";
 }

@@ -84,8 +84,8 @@ public sealed partial record Flushed(long Offset) : ReplicaInput
     public override string ToString() => $"FLUSHED to {Offset}";
 }
 
-/// <summary>The records below <paramref name="Offset"/> have been deleted from the leader's log, either by retention or
-/// by a DeleteRecords request.</summary>
+/// <summary>The records below <paramref name="Offset"/> have been deleted from the leader's log by retention.
+/// </summary>
 /// <remarks>The offset is never above <see cref="Replica.DeletableUpTo"/>.</remarks>
 public sealed partial record LogStartMoved(long Offset) : ReplicaInput
 {
@@ -107,6 +107,12 @@ public sealed partial record FetchReceived(
     /// <summary>The follower's broker epoch, as last reported by the controller. <see cref="BrokerEpoch.Unknown"/> if
     /// the controller hasn't reported it.</summary>
     public BrokerEpoch Registered { get; init; } = BrokerEpoch;
+
+    /// <summary>The start of the follower's log, or −1 if it doesn't say.</summary>
+    public long LogStart { get; init; } = -1;
+
+    /// <summary>The leader epoch of the follower's last record, or None if it doesn't say.</summary>
+    public LeaderEpoch LastEpoch { get; init; } = LeaderEpoch.None;
 
     /// <inheritdoc/>
     public override string ToString() => $"{Replica}→ FETCH epoch {LeaderEpoch} from {Offset}";
@@ -205,4 +211,24 @@ public sealed partial record ProducersIdle(long IdempotentBelow, long Transactio
 {
     /// <inheritdoc/>
     public override string ToString() => $"PRODUCERS IDLE below {IdempotentBelow}, with markers {TransactionalBelow}";
+}
+
+/// <summary>A client asks the leader to delete the records below an offset. The replica responds with
+/// <see cref="AnswerDelete"/>.</summary>
+/// <param name="Token">The host's number for the request.</param>
+/// <param name="Offset">The new start of the log, or <see cref="AllCommitted"/>.</param>
+/// <param name="IsAllowed">Whether the topic's cleanup.policy contains "delete".</param>
+public sealed partial record DeleteRecordsReceived(long Token, long Offset, bool IsAllowed = true) : ReplicaInput
+{
+    public const long AllCommitted = -1;
+
+    /// <inheritdoc/>
+    public override string ToString() => $"DELETE #{Token} below {Offset}";
+}
+
+/// <summary>A DeleteRecords request has reached its timeout.</summary>
+public sealed partial record DeleteExpired(long Token) : ReplicaInput
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"DELETE #{Token} expired";
 }

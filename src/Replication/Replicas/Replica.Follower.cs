@@ -81,15 +81,18 @@ public partial class Replica
             Flushed = Math.Min(kept, s.Log.Flushed),
             CheckpointedHighWatermark = Math.Min(kept, s.Log.CheckpointedHighWatermark),
         };
-        return new(s with { Log = log, HighWatermark = Math.Min(kept, s.HighWatermark) },
+        return new(s with { Log = log, HighWatermark = Math.Min(kept, s.HighWatermark), HasLeftoverEpochs = false },
             WithCheckpoint(s, kept, new Truncate(kept)));
     }
 
     /// <summary>Deletes the follower's whole log, and starts an empty log at the given offset.</summary>
     [Rule("REPL-TRUNC-4")]
-    protected Step ResetLog(ReplicaState s, long start) =>
-        new(s with { Log = new(LeaderEpochs.Empty, start, start, start, start), HighWatermark = start },
+    protected Step ResetLog(ReplicaState s, long start)
+    {
+        var log = new ReplicaLog(LeaderEpochs.Empty, start, start, start, start);
+        return new(s with { Log = log, HighWatermark = start, HasLeftoverEpochs = false },
             WithCheckpoint(s, start, new TruncateFully(start)));
+    }
 
     /// <summary>Returns the disk operations that truncate a follower's log to offset <c>end</c>. A checkpointed high
     /// watermark above <c>end</c> is lowered first. If it stayed that high, new records could wrongly count as
@@ -99,11 +102,17 @@ public partial class Replica
 
     /// <summary>Makes the follower start fetching. Called once the follower's log contains nothing that differs from
     /// the leader's log.</summary>
-    protected Step StartFetching(ReplicaState s) => FetchNext(s with
+    protected Step StartFetching(ReplicaState s) => DropLeftoverEpochs(s with
     {
         Phase = ReplicaPhases.After(s.Phase, ReplicaTrigger.LogsAgree),
         AskedEpoch = LeaderEpoch.None,
-    });
+    }).Then(FetchNext);
+
+    /// <summary>Removes the epochs without records from the checkpoint file, which would otherwise claim the fetched
+    /// records. They stay until now, so that a second restart still remembers the last epoch.</summary>
+    [Rule("REPL-EPOCH-1")]
+    protected virtual Step DropLeftoverEpochs(ReplicaState s) =>
+        s.HasLeftoverEpochs ? new(s with { HasLeftoverEpochs = false }, [new Truncate(s.Log.End)]) : new(s, []);
 
     /// <summary>The follower fetches the next records. With flush.messages=1, the follower first flushes its log to
     /// disk.</summary>

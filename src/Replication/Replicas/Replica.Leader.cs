@@ -57,8 +57,13 @@ public partial class Replica
                 Ignored: "the fetch does not name the broker's current registration");
         var before = lead.Followers[at];
         if (i.BrokerEpoch < before.BrokerEpoch) return new(s, [], Ignored: "the broker has registered again since");
+        if (DivergenceOf(s, i.LastEpoch, i.Offset) is not null)
+            return new(s, [AnswerTo(s, i, fetchable with { UpTo = i.Offset })], Ignored: "the logs differ");
 
-        var after = new Follower(i.Replica, i.BrokerEpoch, i.Offset, CaughtUpMs(s, before, i), i.NowMs, s.Log.End);
+        var after = new Follower(i.Replica, i.BrokerEpoch, i.Offset, CaughtUpMs(s, before, i), i.NowMs, s.Log.End)
+        {
+            LogStart = i.LogStart,
+        };
         var step = Advance(s with { Lead = lead with { Followers = lead.Followers.SetItem(at, after) } });
         step = step.Then(AnswerTo(step.State, i, FetchableBy(step.State, i.LeaderEpoch, i.Offset)));
         return MayJoin(step.State, after)
@@ -91,6 +96,7 @@ public partial class Replica
         var step = Commit(s);
         step = AcknowledgeStored(step);
         step = AcknowledgeCommitted(step);
+        step = AcknowledgeDeleted(step);
         return FailWaiting(step);
     }
 

@@ -92,6 +92,19 @@ public partial class Replica
         return new(error, error == ReplicaError.None ? EndOffsetFor(s, asked) : EpochEnd.Undefined);
     }
 
+    /// <summary>Compares the end of a fetching client's log with this log. Returns where the client must truncate, or
+    /// null if the logs agree or the client names no epoch. The result is undefined for an unknown epoch.</summary>
+    /// <param name="s">The replica's state.</param>
+    /// <param name="lastEpoch">The leader epoch of the client's last record.</param>
+    /// <param name="offset">The offset after that record.</param>
+    [Rule("REPL-FETCH-4")]
+    public virtual EpochEnd? DivergenceOf(ReplicaState s, LeaderEpoch lastEpoch, long offset)
+    {
+        if (lastEpoch == LeaderEpoch.None) return null;
+        var end = EndOffsetFor(s, lastEpoch);
+        return end.Epoch < lastEpoch || end.EndOffset < offset ? end : null;
+    }
+
     /// <summary>Returns the offset at which a leader epoch ends in this replica's log.</summary>
     [Rule("REPL-EPOCH-2")]
     protected virtual EpochEnd EndOffsetFor(ReplicaState s, LeaderEpoch asked) =>

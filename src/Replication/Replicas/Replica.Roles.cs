@@ -39,6 +39,17 @@ public partial class Replica
     [Rule("REPL-ROLE-2")]
     protected virtual bool IsStale(ReplicaState s, LeaderEpoch epoch) => epoch < s.EnteredEpoch;
 
+    /// <summary>Returns whether a stored log belongs to an earlier topic with the commanded topic's name. A controller
+    /// of a release without ids may have dropped Kafka's id from the znode, so an old topic can get a derived one.
+    /// </summary>
+    /// <param name="stored">The id in the log's folder, or None.</param>
+    /// <param name="commanded">The id in the controller's command, or None.</param>
+    /// <param name="isNew">Whether the controller has just created the partition.</param>
+    [Rule("LOG-ID-1")]
+    public virtual bool IsOfEarlierTopic(TopicUuid stored, TopicUuid commanded, bool isNew) =>
+        stored != TopicUuid.None && commanded != TopicUuid.None && stored != commanded
+        && (isNew || stored.IsDerived || !commanded.IsDerived);
+
     /// <summary>Returns whether this replica is allowed to become the partition's leader. Normally, a replica that may
     /// have lost records must catch up first: it leaves the ISR, copies all committed records, and rejoins the
     /// ISR.</summary>
@@ -78,6 +89,7 @@ public partial class Replica
             s.Lead?.CommitWaiters ?? [], s.Lead?.LocalWaiters ?? [], change, s.Lead?.Producers)
         {
             Verifications = s.Lead?.Verifications ?? [],
+            Deletions = s.Lead?.Deletions ?? [],
         };
         var next = s with
         {
@@ -85,6 +97,7 @@ public partial class Replica
             Log = s.Log with { Epochs = epochs },
             Lead = lead,
             IsIncomplete = false,
+            HasLeftoverEpochs = false,      // the new epoch replaces them
         };
 
         var effects = ImmutableArray.CreateBuilder<ReplicaEffect>();
@@ -152,6 +165,7 @@ public partial class Replica
         [
             .. waiters.Select(w => new AnswerProduce(w.Token, ReplicaError.NotLeader, -1)),
             .. lead.Verifications.SelectMany(verification => verification.Refusals(ReplicaError.NotLeader)),
+            .. lead.Deletions.Select(deletion => new AnswerDelete(deletion.Token, ReplicaError.NotLeader, -1)),
         ]);
     }
 

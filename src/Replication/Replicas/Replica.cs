@@ -43,6 +43,7 @@ public partial class Replica(BrokerId me, long lagTimeMaxMs, ProducerRules produ
             !cleanly || isIncomplete, null, LeaderEpoch.None)
         {
             IsIncomplete = isIncomplete,
+            HasLeftoverEpochs = kept.Epochs.Last != log.Epochs.Last,
         };
     }
 
@@ -69,6 +70,8 @@ public partial class Replica(BrokerId me, long lagTimeMaxMs, ProducerRules produ
         AlarmFired { Alarm: ReplicaAlarm.Checkpoint } => OnCheckpoint(s),
         TransactionVerified i => OnTransactionVerified(s, i),
         ProducersIdle i => OnProducersIdle(s, i),
+        DeleteRecordsReceived i => OnDeleteRecords(s, i),
+        DeleteExpired i => OnDeleteExpired(s, i),
         _ => throw new ArgumentException($"A replica can't handle the input {input}.", nameof(input)),
     };
 

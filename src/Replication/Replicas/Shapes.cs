@@ -48,6 +48,7 @@ public enum ReplicaError : short
     StaleControllerEpoch = 11,
     NotEnoughReplicas = 19,
     NotEnoughReplicasAfterAppend = 20,
+    PolicyViolation = 44,
     OutOfOrderSequence = 45,
     InvalidProducerEpoch = 47,
     InvalidTxnState = 48,

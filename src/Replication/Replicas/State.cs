@@ -34,6 +34,9 @@ public sealed partial record ReplicaLog(
 public sealed partial record Follower(BrokerId Broker, BrokerEpoch BrokerEpoch, long EndOffset, long CaughtUpMs,
     long FetchedMs, long LeaderEndAtFetch) : IFingerprinted
 {
+    /// <summary>The start of the follower's log at its last fetch, or −1 if it hasn't said.</summary>
+    public long LogStart { get; init; } = -1;
+
     /// <inheritdoc/>
     public override string ToString() => $"{Broker} at {EndOffset}";
 }
@@ -43,6 +46,9 @@ public sealed partial record Follower(BrokerId Broker, BrokerEpoch BrokerEpoch, 
 /// <param name="BaseOffset">The offset of the first record.</param>
 /// <param name="RequiredOffset">The offset after the last record.</param>
 public readonly partial record struct Waiter(long Token, long BaseOffset, long RequiredOffset) : IFingerprinted;
+
+/// <summary>A DeleteRecords request that waits until no member of the ISR has a record below the offset.</summary>
+public readonly partial record struct Deletion(long Token, long Offset) : IFingerprinted;
 
 /// <summary>An ISR change that the leader has requested. The leader doesn't know yet whether the change has
 /// succeeded.</summary>
@@ -95,6 +101,9 @@ public sealed partial record Leadership(
 {
     /// <summary>The questions to transaction coordinators that have no answer yet.</summary>
     public ImmutableArray<Verification> Verifications { get; init; } = [];
+
+    /// <summary>The DeleteRecords requests that wait for the followers.</summary>
+    public ImmutableArray<Deletion> Deletions { get; init; } = [];
 }
 
 /// <summary>The state of a replica. A replica is one broker's copy of a partition.</summary>
@@ -121,6 +130,10 @@ public sealed partial record ReplicaState(
     /// <summary>Whether the disk has lost records of this log. If so, the replica replaces its whole log with a copy of
     /// the leader's log.</summary>
     public bool IsIncomplete { get; init; }
+
+    /// <summary>Whether the checkpoint file still has leader epochs without records, which <see cref="Log"/> has
+    /// dropped at the restart.</summary>
+    public bool HasLeftoverEpochs { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() => $"{Phase} {Partition} log {Log} hw {HighWatermark}"

@@ -43,10 +43,13 @@ public abstract class Decompression(long maxBytes) : IDisposable
     /// <summary>Decompresses all records of a batch at once.</summary>
     /// <exception cref="UnreadableRecordsException">The records can't be decompressed, or have more than
     /// <paramref name="maxBytes"/> bytes after decompression.</exception>
-    public static byte[] All(RecordBatch batch, int maxBytes)
+    public static byte[] All(RecordBatch batch, int maxBytes) => batch.Compression == Compression.None
+        ? batch.Records.ToArray()
+        : All(batch.Compression, batch.Records.ToArray(), maxBytes);
+
+    internal static byte[] All(Compression codec, ReadOnlyMemory<byte> compressed, int maxBytes)
     {
-        if (batch.Compression == Compression.None) return batch.Records.ToArray();
-        using var pieces = Of(batch.Compression, batch.Records.ToArray(), maxBytes);
+        using var pieces = Of(codec, compressed, maxBytes);
         var all = new ArrayBufferWriter<byte>();
         while (pieces.Next(unread: 0) is { Length: > 0 } piece)
         {

@@ -39,7 +39,11 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(5, typeof(ProducerBatch), nameof(ProducerBatch.Kind), nameof(ProducerBatch.CoordinatorEpoch))]
 [AddedInFormat(5, typeof(ProducerState), nameof(ProducerState.TransactionStart),
     nameof(ProducerState.CoordinatorEpoch), nameof(ProducerState.MarkerOffset))]
-[AddedInFormat(5, typeof(ReplicaLeadership), nameof(ReplicaLeadership.Verifications))]
+[AddedInFormat(5, typeof(ReplicaLeadership), nameof(ReplicaLeadership.Verifications),
+    nameof(ReplicaLeadership.Deletions))]
+[AddedInFormat(5, typeof(Follower), nameof(Follower.LogStart))]
+[AddedInFormat(5, typeof(FetchReceived), nameof(FetchReceived.LogStart), nameof(FetchReceived.LastEpoch))]
+[AddedInFormat(5, typeof(ReplicaState), nameof(ReplicaState.HasLeftoverEpochs))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

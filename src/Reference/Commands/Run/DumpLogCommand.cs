@@ -12,7 +12,7 @@ public static class DumpLogCommand
     {
         var files = new Option<string>("--files")
         {
-            Description = "The .log, .index or .timeindex files, separated by commas.",
+            Description = "The .log, .index, .timeindex, .txnindex or .snapshot files, separated by commas.",
             Required = true,
         };
         var deep = new Option<bool>("--deep-iteration") { Description = "Show each record." };

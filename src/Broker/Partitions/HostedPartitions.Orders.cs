@@ -1,0 +1,182 @@
+using Microsoft.Extensions.Logging;
+using Reference.Broker.Settings;
+using Reference.Broker.Storage;
+using Reference.Hosting;
+using Reference.Replication;
+using Reference.Replication.Replicas;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Broker.Partitions;
+
+/// <summary>This part of the class creates, changes and removes replicas, as the controller commands.</summary>
+public sealed partial class HostedPartitions
+{
+    /// <inheritdoc/>
+    public ValueTask<LeaderAndIsrResponse> LeaderAndIsr(LeaderAndIsrRequest request) =>
+        Ask(() => new LeaderAndIsrResponse
+        {
+            Partitions =
+            [
+                .. from topic in request.Topics
+                   from partition in topic.Partitions
+                   select new PartitionError
+                   {
+                       Topic = topic.Name,
+                       Index = partition.Index,
+                       Error = ApplyLeaderAndIsr(new(topic.Name, partition.Index), topic.TopicId, partition),
+                   },
+            ],
+        });
+
+    /// <inheritdoc/>
+    public ValueTask<StopReplicaResponse> StopReplica(StopReplicaRequest request) => Ask(() => new StopReplicaResponse
+    {
+        Partitions =
+        [
+            .. from topic in request.Topics
+               from partition in topic.Partitions
+               select new PartitionError
+               {
+                   Topic = topic.Name,
+                   Index = partition.Index,
+                   Error = Stop(new(topic.Name, partition.Index), partition),
+               },
+        ],
+    });
+
+    /// <inheritdoc/>
+    public void OnClusterChanged() => Post(Work.Of(() =>
+    {
+        foreach (var (id, partition) in _partitions)
+        {
+            var topic = _cluster.ConfigOf(id.Topic);
+            if (partition.Log.Settings != LogSettings.Of(topic))
+            {
+                ChangeSettings(id, partition.Log, topic);
+                partition.SetFlushDeadline(anew: true);
+            }
+            var (settings, before) = (SettingsOf(topic), partition.Throttled);
+            partition.Throttled = ThrottlesOf(id, topic);
+            // After new settings a follower fetches anew, which is also what a changed throttle needs.
+            if (settings != partition.State.Settings || before.AsFollower != partition.Throttled.AsFollower)
+                partition.Take(new SettingsChanged(settings));
+        }
+    }));
+
+    /// <summary>Removes a partition from this broker and deletes its log.</summary>
+    internal void Delete(HostedPartition partition)
+    {
+        _partitions.Remove(partition.Id);
+        _byTopicId.Remove(KeyOf(partition));
+        _moves.Cancel(partition);
+        _trafficOfDeleted += partition.Snapshot().Traffic;
+        Volatile.Write(ref _publishedSettings, _publishedSettings.Remove(partition.Id));
+        foreach (var alarmed in _alarmed.Values) alarmed.Remove(partition);
+        foreach (var fetch in partition.WaitingFetches.ToArray()) fetch.Expire();
+        _folders.Delete(partition.Id);
+        (_highWatermarksDirty, _recoveryPointsDirty) = (true, true);
+    }
+
+    private ErrorCode ApplyLeaderAndIsr(PartitionId id, Guid topicId, LeaderAndIsrPartition order)
+    {
+        var commanded = topicId.ToTopicUuid();
+        if (Find(id) is { } old && Replica.IsOfEarlierTopic(old.Log.TopicId, commanded, order.IsNew)) SetAside(old);
+        if (Find(id) is null && !_folders.HasRoomForLogs) return RefuseNewLog(id);
+        if ((Find(id) ?? TryCreate(id, order.IsNew)) is not { } partition) return ErrorCode.KafkaStorageError;
+        partition.CommandedId = topicId;
+        if (commanded != TopicUuid.None && commanded != partition.Log.TopicId) AssignTopicId(partition, commanded);
+        var state = new PartitionState(new(order.Leader), new(order.LeaderEpoch), SetOf(order.Isr), SetOf(order.Elr),
+            order.ControllerEpoch, order.ZkVersion);
+        return (ErrorCode)partition.TakeOrder(new LeaderAndIsrReceived(state, SetOf(order.Replicas), Clock.NowMs));
+    }
+
+    /// <summary>Stops the replica of an earlier topic, whose records stay on the disk for the operator.</summary>
+    [Rule("LOG-ID-1")]
+    private void SetAside(HostedPartition partition)
+    {
+        var home = _folders.HomeOf(partition.Id)!;
+        partition.TakeOrder(new StopReplicaReceived(LeaderEpoch.None, Delete: false));
+        var aside = home.Remove(partition.Id, LogFiles.StrayFolderSuffix)!;
+        partition.TakeOrder(new StopReplicaReceived(LeaderEpoch.None, Delete: true));
+        _log.LogWarning("{Partition}: the log is of an earlier topic of this name, with the id {Id}. It is now in "
+            + "{Folder}, which you can delete", partition.Id, partition.Log.TopicId, Path.Combine(home.Name, aside));
+    }
+
+    private void AssignTopicId(HostedPartition partition, TopicUuid id)
+    {
+        _byTopicId.Remove(KeyOf(partition));
+        partition.Log.AssignTopicId(id);
+        _byTopicId[KeyOf(partition)] = partition;
+    }
+
+    private static (Guid, int) KeyOf(HostedPartition partition) =>
+        (partition.Log.TopicId.ToGuid(), partition.Id.Partition);
+
+    [Rule("LOG-DIR-4")]
+    private HostedPartition? TryCreate(PartitionId id, bool isNew)
+    {
+        try
+        {
+            return Host(id, _folders.Create(id, LogSettings.Of(_cluster.ConfigOf(id.Topic)), isNew), tailKept: true);
+        }
+        catch (UserError e)
+        {
+            _log.LogError("{Partition}: refused, because {Why}", id, e.Message);
+            return null;
+        }
+    }
+
+    [Rule("LIMIT-ACCEPT-3")]
+    private ErrorCode RefuseNewLog(PartitionId id)
+    {
+        _log.LogWarning("{Partition}: refused, because too few file descriptors are left for a new log. {Remedy}", id,
+            Descriptors.Remedy);
+        return ErrorCode.KafkaStorageError;
+    }
+
+    private ErrorCode Stop(PartitionId id, StopReplicaPartition order)
+    {
+        if (Find(id) is { } partition)
+        {
+            var epoch = order.LeaderEpoch < 0 ? LeaderEpoch.None : new(order.LeaderEpoch);
+            return (ErrorCode)partition.TakeOrder(new StopReplicaReceived(epoch, order.Delete));
+        }
+        // The log may be missing, but the file log-ledger may still have an entry for it.
+        if (order.Delete) _folders.Delete(id);
+        return ErrorCode.None;
+    }
+
+    private HostedPartition Host(PartitionId id, PartitionLog log, bool tailKept)
+    {
+        var topic = _cluster.ConfigOf(id.Topic);
+        ChangeSettings(id, log, topic);
+        var epochs = log.Epochs.Entries.Select(entry => new EpochStart(new(entry.Epoch), entry.StartOffset)).ToArray();
+        var found = new ReplicaLog(LeaderEpochs.Of(epochs), log.StartOffset, log.EndOffset, log.RecoveryPoint,
+            _folders.HighWatermarkOf(id));
+        var state = Replica.Recover(found, SettingsOf(topic), tailKept, log.IsIncomplete);
+        var partition = _partitions[id] = new(this, id, log, new(state, Replica.Take, _observers(id, state)));
+        partition.Throttled = ThrottlesOf(id, topic);
+        if (log.TopicId != TopicUuid.None) _byTopicId[(log.TopicId.ToGuid(), id.Partition)] = partition;
+        partition.SetFlushDeadline();       // A killed process may have left unflushed records.
+        return partition;
+    }
+
+    /// <summary>Changes the settings of a log. Also makes the new settings visible to the threads that validate record
+    /// batches.</summary>
+    private void ChangeSettings(PartitionId id, PartitionLog log, TopicSettings topic)
+    {
+        log.Settings = LogSettings.Of(topic);
+        Volatile.Write(ref _publishedSettings, _publishedSettings.SetItem(id, log.Settings));
+    }
+
+    private (bool AsLeader, bool AsFollower) ThrottlesOf(PartitionId id, TopicSettings topic) =>
+        (topic.ThrottlesLeader(id.Partition, Settings.BrokerId),
+            topic.ThrottlesFollower(id.Partition, Settings.BrokerId));
+
+    private static ReplicaSettings SettingsOf(TopicSettings topic) => new(
+        topic.MinInsyncReplicas,
+        topic.FlushMessages <= 1 ? AcknowledgementPoint.Flushed : AcknowledgementPoint.Appended);
+
+    private static BrokerSet SetOf(int[] brokers) => BrokerSet.Of(brokers.Select(broker => new BrokerId(broker)));
+}

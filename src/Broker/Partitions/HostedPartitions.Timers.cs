@@ -1,0 +1,118 @@
+using Reference.Broker.Settings;
+using Reference.Replication.Replicas;
+
+namespace Reference.Broker.Partitions;
+
+/// <summary>This part of the class does what time asks for: timeouts, the replicas' timers, retention, compaction, and
+/// the expiry of producers.</summary>
+public sealed partial class HostedPartitions
+{
+    /// <summary>Starts the timeout of a waiting request. If the request is still waiting after this time,
+    /// <see cref="IDelayedRequest.Expire"/> is called.</summary>
+    internal void StartTimeout(IDelayedRequest request, int ms)
+    {
+        _timeouts.Add(request, ms, Clock.NowMs);
+        if (_timeoutAlarmMs is { } at && at <= Clock.NowMs + ms) return;
+        _timeoutAlarmMs = Clock.NowMs + ms;
+        _alarms.Set(HostAlarm.Timeouts, ms);
+    }
+
+    /// <summary>Sets a timer for a partition's state machine. Partitions that wait for the same kind of timeout share
+    /// one timer.</summary>
+    internal void SetAlarm(HostedPartition partition, ReplicaAlarm alarm)
+    {
+        var name = (HostAlarm)alarm;
+        var alarmed = _alarmed[name];
+        if (alarmed.Count == 0) _alarms.Set(name, PeriodOf(name));
+        alarmed.Add(partition);
+    }
+
+    private static int PeriodOfLagCheck(BrokerSettings settings) => Math.Max(1, settings.ReplicaLagTimeMaxMs / 2);
+
+    private int PeriodOf(HostAlarm alarm) => alarm switch
+    {
+        HostAlarm.LagCheck => PeriodOfLagCheck(Settings),
+        HostAlarm.Checkpoint => Settings.HighWatermarkCheckpointIntervalMs,
+        HostAlarm.ProducerExpiry =>
+            (int)Math.Clamp(Math.Min(Live.ProducerIdExpirationMs, Live.TransactionalIdExpirationMs) / 4, 100, 600_000),
+        _ => RetryMs,
+    };
+
+    private void OnAlarm(HostAlarm alarm)
+    {
+        if (alarm == HostAlarm.Timeouts)
+        {
+            _timeouts.Expire(Clock.NowMs);
+            _timeoutAlarmMs = _timeouts.FirstDueMs;
+            if (_timeoutAlarmMs is { } due) _alarms.Set(alarm, Math.Max(1, due - Clock.NowMs));
+            return;
+        }
+
+        if (alarm == HostAlarm.Compaction)
+        {
+            Compact(new(_partitions.Values));
+            return;
+        }
+        if (alarm == HostAlarm.Retention)
+        {
+            foreach (var partition in _partitions.Values) partition.ApplyRetention();
+            _alarms.Set(alarm, Settings.LogRetentionCheckIntervalMs);
+            return;
+        }
+
+        if (alarm == HostAlarm.ProducerExpiry)
+        {
+            foreach (var partition in _partitions.Values)
+                partition.ExpireProducers(Live.ProducerIdExpirationMs, Live.TransactionalIdExpirationMs);
+            _alarms.Set(alarm, PeriodOf(alarm));
+            return;
+        }
+
+        var wanted = _alarmed[alarm].ToArray();
+        _alarmed[alarm].Clear();
+        foreach (var partition in wanted) partition.Take(new AlarmFired((ReplicaAlarm)alarm, Clock.NowMs));
+    }
+
+    /// <summary>Applies retention ahead of its next check. Any thread can call this method.</summary>
+    internal Task ApplyRetentionAsync()
+    {
+        var (work, done) = Work.WithResult(() =>
+        {
+            OnAlarm(HostAlarm.Retention);
+            return true;
+        });
+        Post(work);
+        return done;
+    }
+
+    /// <summary>Compacts each log in the queue that needs compaction, one after the other. When the queue is empty,
+    /// this method sets a timer for the next check of all logs.</summary>
+    private void Compact(Queue<HostedPartition> round)
+    {
+        while (round.TryDequeue(out var partition))
+        {
+            if (partition.BeginCompaction() is not { } compaction) continue;
+            _compaction = compaction;
+            WhenDone(compaction, () =>
+            {
+                partition.EndCompaction(compaction.Result);
+                Compact(round);
+            });
+            return;
+        }
+        _alarms.Set(HostAlarm.Compaction, Settings.LogCleanerBackoffMs);
+    }
+
+    /// <summary>The kinds of timer that the event loop sets. The replicas' state machines request the timers
+    /// <c>LagCheck</c>, <c>Retry</c> and <c>Checkpoint</c>.</summary>
+    private enum HostAlarm
+    {
+        LagCheck = ReplicaAlarm.LagCheck,
+        Retry = ReplicaAlarm.Retry,
+        Checkpoint = ReplicaAlarm.Checkpoint,
+        Timeouts,
+        Retention,
+        Compaction,
+        ProducerExpiry,
+    }
+}

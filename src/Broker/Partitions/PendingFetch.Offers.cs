@@ -1,0 +1,127 @@
+using Reference.Replication;
+using Reference.Replication.Replicas;
+using Reference.Wire.Batches;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Broker.Partitions;
+
+/// <summary>Asks the replicas what each partition has for the client, without reading the logs.</summary>
+public sealed partial class PendingFetch
+{
+    private const short FirstVersionWithZstd = 10, FirstVersionWithRack = 11, FirstVersionWithLeader = 16;
+
+    /// <summary>Whether the client may have been sent to a follower. Others that come to one have old metadata.
+    /// </summary>
+    private bool MayReadFollower =>
+        caller.Version >= FirstVersionWithRack && (request.RackId != "" || host.Settings.RackAwareFetch);
+
+    private Offer OfferFor(FetchedPartition wanted)
+    {
+        if (host.FindFetched(wanted) is not { } partition)
+            return new(null, new((ReplicaError)host.WhyNotFound(wanted), -1, -1, -1));
+        var offer = IsFollower ? OfferToFollower(partition, wanted) : OfferToConsumer(partition, wanted);
+        if (wanted.LastEpoch != LeaderEpoch.None) offer = CompareLogs(offer, wanted);
+        return offer.Fetchable.Error == ReplicaError.None && FormatError(partition) is { } error
+            ? offer with { Fetchable = offer.Fetchable with { Error = (ReplicaError)error } }
+            : offer;
+    }
+
+    [Rule("REPL-THROTTLE-2"), Rule("REPL-READ-7")]
+    private Offer OfferToFollower(HostedPartition partition, FetchedPartition wanted)
+    {
+        var fetchable = host.Replica.FetchableBy(partition.State, wanted.LeaderEpoch, wanted.Offset);
+        if (fetchable.Error == ReplicaError.None) fetchable = fetchable with { Error = wanted.Refusal };
+        var isSlowed = partition.Throttled.AsLeader && host.Replica.MaySlow(partition.State, new(ReplicaId));
+        if (isSlowed && wanted.Offset < fetchable.UpTo && host.LeaderLimit.WaitMs() is > 0 and var waitMs)
+            (fetchable, _throttledMs) = (fetchable with { UpTo = wanted.Offset }, waitMs);
+        return new(partition, fetchable)
+        {
+            IsSlowed = isSlowed,
+            // Without a session, the leader doesn't know what it has told the follower.
+            HasNewWatermark = host.Settings.RackAwareFetch && _session.Id != 0
+                && fetchable.HighWatermark != wanted.SentHighWatermark,
+        };
+    }
+
+    private Offer OfferToConsumer(HostedPartition partition, FetchedPartition wanted)
+    {
+        var (replica, state) = (host.Replica, partition.State);
+        var (isDebugging, epoch) = (ReplicaId == HostedPartitions.DebuggingConsumer, wanted.LeaderEpoch);
+        var readable = isDebugging ? replica.Inspectable(state, epoch, wanted.Offset)
+            : state.Lead is null && MayReadFollower ? replica.ReadableOnFollower(state, epoch, wanted.Offset)
+            : replica.Readable(state, epoch, wanted.Offset);
+        if (readable.Error != ReplicaError.None) return new(partition, readable);
+        if (host.Settings.RackAwareFetch && request.RackId != "" && !isDebugging && Nearest(state, wanted) is { } near)
+            return new(partition, readable with { UpTo = wanted.Offset }) { Preferred = near };
+        if (!IsReadCommitted) return new(partition, readable);
+
+        wanted.Stable = _watched.Count > 0 && wanted.Stable is { } waiting && waiting.From == wanted.Offset
+            ? replica.ResumeRead(state, partition.Log.Transactions, waiting)
+            : replica.BeginRead(state, partition.Log.Transactions, wanted.Offset);
+        return new(partition, readable with { UpTo = wanted.Stable.Value.UpTo });
+    }
+
+    private BrokerId? Nearest(ReplicaState state, FetchedPartition wanted)
+    {
+        var near = host.Replica.PreferredReplica(state, wanted.Offset, broker => host.IsInRack(broker, request.RackId));
+        return near == BrokerId.None ? null : near;
+    }
+
+    /// <summary>Tells a client whose log has other records where to truncate, even if its log is longer.</summary>
+    [Rule("REPL-FETCH-4")]
+    private Offer CompareLogs(Offer offer, FetchedPartition wanted)
+    {
+        var fetchable = offer.Fetchable;
+        var isComparable = fetchable.Error is ReplicaError.None or ReplicaError.OffsetOutOfRange
+            && wanted.Offset >= fetchable.LogStart;
+        var state = offer.Partition!.State;
+        if (!isComparable || host.Replica.DivergenceOf(state, wanted.LastEpoch, wanted.Offset) is not { } end)
+            return offer;
+        return end == EpochEnd.Undefined
+            ? offer with { Fetchable = fetchable with { Error = ReplicaError.OffsetOutOfRange } }
+            : offer with { Fetchable = fetchable with { Error = default, UpTo = wanted.Offset }, Divergence = end };
+    }
+
+    /// <summary>Returns an error if the topic's records can't be given to a client of this version.</summary>
+    [Rule("FETCH-READ-2"), Rule("LOG-OLD-2")]
+    private ErrorCode? FormatError(HostedPartition partition)
+    {
+        if (caller.Version >= FirstVersionWithZstd) return null;
+        if (partition.Log.Settings.Codec == Compression.Zstd) return ErrorCode.UnsupportedCompressionType;
+        return Old is not null && !partition.Log.Settings.DownConversion ? ErrorCode.UnsupportedVersion : null;
+    }
+
+    private FetchPartitionResult ResultOf(FetchedPartition wanted, in Offer offer, FetchResponse response)
+    {
+        var (partition, fetchable) = offer;
+        var result = new FetchPartitionResult { Index = wanted.Id.Partition, Error = (ErrorCode)fetchable.Error };
+        if (fetchable.Error is ReplicaError.None or ReplicaError.OffsetOutOfRange)
+            (result.HighWatermark, result.LastStableOffset, result.LogStartOffset) =
+                (fetchable.HighWatermark, partition!.LastStableOffset, fetchable.LogStart);
+        else if (caller.Version >= FirstVersionWithLeader && (partition?.Id ?? host.NameOf(wanted)) is { } id)
+            result.CurrentLeader =
+                host.LeaderAfter(result.Error, id, partition?.State.Partition, caller, ref response.NodeEndpoints);
+        if (fetchable.Error == ReplicaError.None && IsReadCommitted) result.AbortedTransactions = [];
+        if (offer.Preferred is { } near) result.PreferredReadReplica = near.Value;
+        if (offer.Divergence is { } end)
+            result.DivergingEpoch = new() { Epoch = end.Epoch.Value, EndOffset = end.EndOffset };
+        return result;
+    }
+
+    /// <summary>What one partition has for the client. The partition is null if the broker doesn't store it.</summary>
+    private readonly record struct Offer(HostedPartition? Partition, Fetchable Fetchable)
+    {
+        public bool IsSlowed { get; init; }
+
+        public bool HasNewWatermark { get; init; }
+
+        public BrokerId? Preferred { get; init; }
+
+        public EpochEnd? Divergence { get; init; }
+
+        /// <summary>Whether the client must get this at once, however few records there are.</summary>
+        public bool IsUrgent =>
+            Fetchable.Error != ReplicaError.None || HasNewWatermark || Preferred is not null || Divergence is not null;
+    }
+}
