@@ -11,7 +11,7 @@ namespace Reference.Live;
 /// the web page is closed.</remarks>
 /// <param name="ensemble">The ensemble servers, ordered by id.</param>
 /// <param name="brokers">The brokers, ordered by id.</param>
-/// <param name="mayKill">Whether a user who knows the secret token may kill a process.</param>
+/// <param name="mayKill">Whether a user who knows the secret token may kill and restart processes.</param>
 public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<ILocalServer> brokers, bool mayKill)
 {
     private const int MinPollIntervalMs = 100;
@@ -31,6 +31,13 @@ public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<
     /// <summary>Whether the web page that shows the cluster has ever requested the cluster's state.</summary>
     public bool WasWatched { get; private set; }
 
+    /// <summary>A shell command that writes some records to this cluster, which the page shows while it is
+    /// empty.</summary>
+    internal string? ProduceCommand { get; init; }
+
+    /// <summary>Starts a process again, which the view then offers for those that have ended.</summary>
+    internal Action<ILocalServer>? StartAgain { get; init; }
+
     /// <summary>The milliseconds since 1970. This time never goes back, even if the system's clock does.</summary>
     private long NowMs => _startMs + _clock.ElapsedMilliseconds;
 
@@ -41,14 +48,15 @@ public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<
         ("GET", "/live/state") => State(context),
         ("GET", "/live/continue") => Continue(context),
         ("POST", "/live/kill") => Kill(context),
-        _ => Send(context, 404, "the live view has only GET state, GET continue and POST kill"),
+        ("POST", "/live/restart") => Restart(context),
+        _ => Send(context, 404, "the live view has only GET state, GET continue, POST kill and POST restart"),
     };
 
     private async Task State(HttpContext context)
     {
         var report = await FromHistory(() => _history.Report(Number(context, "at") ?? long.MaxValue,
             context.Request.Query["partition"], Number(context, "known") ?? 0));
-        await Send(context, 200, report.ToJson(), "application/json");
+        await Send(context, 200, (report with { ProduceCommand = ProduceCommand }).ToJson(), "application/json");
     }
 
     private async Task Continue(HttpContext context)
@@ -68,6 +76,20 @@ public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<
         if (process is not { Server.IsRunning: true }) return Send(context, 404, "this command runs no such process");
         process.Server.Kill();
         return Send(context, 200, $"{process.Name} was killed");
+    }
+
+    private Task Restart(HttpContext context)
+    {
+        if (StartAgain is null || !IsToken($"{context.Request.Query["token"]}"))
+            return Send(context, 403, "restarting needs the token in the address that the command cluster has printed");
+        var process = _servers.Concat(_brokers).FirstOrDefault(p => p.Name == context.Request.Query["process"]);
+        if (process is null) return Send(context, 404, "this command runs no such process");
+        lock (process)
+        {
+            if (process.Server.IsRunning) return Send(context, 409, $"{process.Name} is running");
+            StartAgain(process.Server);
+        }
+        return Send(context, 200, $"{process.Name} was started");
     }
 
     private bool IsToken(string given) => _token is not null

@@ -14,6 +14,9 @@ namespace Reference.Worlds.Live;
 public sealed record LiveReport(ClusterMoment Moment, string[] Partitions, long OldestMs, long NewestMs,
     LoadPoint[] Load, ClusterEvent[] Events)
 {
+    /// <summary>A shell command that writes some records to the cluster, or null.</summary>
+    public string? ProduceCommand { get; init; }
+
     /// <summary>Parses a report from JSON. Returns null for the JSON text <c>null</c>, which the web server sends when
     /// it has no running cluster.</summary>
     public static LiveReport? Parse(string json) => JsonSerializer.Deserialize(json, LiveJson.Default.LiveReport);

@@ -23,9 +23,9 @@ public sealed class LiveView(BrowserFixture browser) : IClassFixture<BrowserFixt
             "cluster", "--trace", "--dir", _folder.Path,
             "--ports", $"{layout.Brokers.First().Port}", "--ensemble-ports", $"{layout.Ensemble.First().Port}");
         await using var tab = await browser.OpenAsync(await cluster.UntilItPrints("(?<=^live view: ).*"));
-        await layout.Run("produce --topic orders", Operator.Lines(100));
+        Operator.AssertSuccess(await Installed.Run("/bin/sh", "", "-c", await tab.Page.InnerTextAsync("#hint")));
         await layout.Run("groups --reset-offsets --group readers --topic orders:0 --to-offset 40 --execute");
-        await tab.Shows("#groups", "readers lags by 60 records");
+        await tab.Shows("#groups", "readers lags by 960 records");
 
         var broker = await Leader(tab, "#partition");
         using (var process = Process.GetProcessById(int.Parse(File.ReadAllText(_folder.At($"broker-{broker}/pid")))))
@@ -38,6 +38,8 @@ public sealed class LiveView(BrowserFixture browser) : IClassFixture<BrowserFixt
         await tab.Page.ClickAsync("#ensemble button:has-text('Kill')");
         await tab.Shows("#ensemble .Down", $"server {server}");
         Assert.NotEqual(server, await Leader(tab, "#ensemble"));
+        await tab.Page.ClickAsync("#ensemble button:has-text('Restart')");
+        await tab.Shows($"#ensemble [data-thing='{server}']", "follows");
 
         await tab.Page.ClickAsync($"#events >> text=Broker {broker} is down.");
         await tab.Shows("#partition .Leader", $"broker {broker}");
@@ -47,12 +49,13 @@ public sealed class LiveView(BrowserFixture browser) : IClassFixture<BrowserFixt
     }
 
     [Fact]
-    public async Task Killing_needs_the_token_and_a_paused_process_does_not_stall_the_view()
+    public async Task Killing_and_restarting_need_the_token_and_a_paused_process_does_not_stall_the_view()
     {
         await using var cluster = LocalCluster.OnFreePorts(_folder.Path);
         var server = cluster.Ensemble.First();
         server.Start();
-        var live = new LiveCluster(cluster.Ensemble, cluster.Brokers, mayKill: true);
+        var live =
+            new LiveCluster(cluster.Ensemble, cluster.Brokers, mayKill: true) { StartAgain = _ => server.Start() };
         using var page = await PageServer.OpenAsync(0, live.RespondAsync);
         using var demo = await PageServer.OpenAsync(0, new LiveCluster([server], [], mayKill: false).RespondAsync);
         var token = live.Fragment.Split('=')[1];
@@ -67,6 +70,12 @@ public sealed class LiveView(BrowserFixture browser) : IClassFixture<BrowserFixt
 
         Assert.Equal(HttpStatusCode.OK, await Kill(page, token));
         await UntilFirstServer(page, "is down");
+
+        await server.Ended;
+        Assert.Equal(HttpStatusCode.Forbidden, await Post(page, "restart", ""));
+        Assert.Equal(HttpStatusCode.OK, await Post(page, "restart", token));
+        Assert.Equal(HttpStatusCode.Conflict, await Post(page, "restart", token));
+        await UntilFirstServer(page, "is running");
     }
 
     public void Dispose() => _folder.Dispose();
@@ -74,8 +83,10 @@ public sealed class LiveView(BrowserFixture browser) : IClassFixture<BrowserFixt
     private static async Task<string> Leader(Tab tab, string log) =>
         (await tab.Page.InnerTextAsync($"{log} .Leader .who b")).Trim();
 
-    private static async Task<HttpStatusCode> Kill(PageServer page, string token) =>
-        (await Operator.Http.PostAsync($"{page.Url}/live/kill?process=server+1&token={token}", null)).StatusCode;
+    private static Task<HttpStatusCode> Kill(PageServer page, string token) => Post(page, "kill", token);
+
+    private static async Task<HttpStatusCode> Post(PageServer page, string verb, string token) =>
+        (await Operator.Http.PostAsync($"{page.Url}/live/{verb}?process=server+1&token={token}", null)).StatusCode;
 
     private static Task UntilFirstServer(PageServer page, string status) => Operator.Until(async () =>
     {

@@ -62,7 +62,12 @@ public static class ClusterCommand
         try
         {
             await using var cluster = LocalCluster.Prepare(folder, ports, ensemblePorts, trace, check);
-            var live = new LiveCluster(cluster.Ensemble, cluster.Brokers, mayKill: true);
+            var live = new LiveCluster(cluster.Ensemble, cluster.Brokers, mayKill: true)
+            {
+                ProduceCommand = "seq 1000 | "
+                    + ShellLine.Of("produce", "--topic", "orders", "--bootstrap-server", cluster.Bootstrap),
+                StartAgain = server => StartAgain((ClusterProcess)server),
+            };
             using var page = await PageServer.OpenAsync(livePort, live.RespondAsync);
             cluster.Start();
             var deaths = cluster.Processes.Select(ReportEnd).ToArray();
@@ -77,6 +82,8 @@ public static class ClusterCommand
             }
             Describe(cluster, $"{page.Url}/{live.Fragment}");
             await stop.Wait(Task.WhenAll(deaths));
+            while (!stop.Token.IsCancellationRequested && cluster.Processes.Any(process => process.IsRunning))
+                await stop.Wait(Task.WhenAll(cluster.Processes.Select(process => process.Ended)));
             if (!stop.Token.IsCancellationRequested)
             {
                 Screen.Error($"all six processes have ended; their logs are in {cluster.Folder}");
@@ -86,6 +93,14 @@ public static class ClusterCommand
             await cluster.StopAsync();
             return 0;
 
+            void StartAgain(ClusterProcess process)
+            {
+                if (stop.Token.IsCancellationRequested) return;
+                process.Start();
+                Screen.Line($"{process.Name} has started again, with pid {process.Pid}");
+                _ = ReportEnd(process);
+            }
+
             async Task ReportEnd(ClusterProcess process)
             {
                 var code = await process.Ended;
@@ -94,7 +109,8 @@ public static class ClusterCommand
                     $"{process.Name} (pid {process.Pid}) has ended with exit code {code}; its log is {process.LogFile}",
                     "yellow");
                 if (code is not 137) foreach (var line in process.LastLines(3)) Screen.Line("  " + line, "grey");
-                Screen.Line($"to restart it: {process.CommandLine}", "grey");
+                var verb = process.Kind == ServerKind.Ensemble ? "ensemble" : "broker";
+                Screen.Line($"to restart it: {ShellLine.Of(verb, "--config", process.Configuration)}", "grey");
             }
         }
         finally
