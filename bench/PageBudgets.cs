@@ -4,6 +4,7 @@ using Reference.Admin;
 using Reference.Checking;
 using Reference.Checking.Playing;
 using Reference.Worlds.Playground;
+using Reference.Worlds.Stories;
 using Reference.Worlds.Zoo;
 
 namespace Reference.Bench;
@@ -62,6 +63,7 @@ public sealed class PageBudgets
             // Chromium needs a moment to start this tab's process and to end the last one. This time doesn't count.
             await Task.Delay(TimeSpan.FromSeconds(2));
             await budgets.Start(tab, site);
+            await budgets.Run(tab);
             await budgets.Play(tab, site);
             await tab.CloseAsync();
         }
@@ -80,8 +82,23 @@ public sealed class PageBudgets
             tab.EvaluateAsync<double>("name => performance.getEntriesByName(name)[0].startTime", mark);
     }
 
+    /// <summary>The first figure counts from the request for the page, and the second from the click.</summary>
+    private async Task Run(IPage tab)
+    {
+        await tab.WaitForFunctionAsync(IsCommitted(1), null, new() { PollingInterval = 25 });
+        Add("first write is committed (ms)", 5000, await tab.EvaluateAsync<double>("performance.now()"));
+        Add("from killing the leader to a commit (ms)", 5000,
+            await Until(tab, () => tab.ClickAsync(".card.Leader"), IsCommitted(2)));
+
+        static string IsCommitted(int epoch) =>
+            $"document.querySelector('.caption').textContent.includes('Committed up to {epoch}.')";
+    }
+
     private async Task Play(IPage tab, string site)
     {
+        await tab.GotoAsync(
+            site + new Address(Scenario.OfBug("B2").World, "B2", MoveText.Write(Lessons.OnHomePage.Moves), Step: 12));
+        await tab.WaitForSelectorAsync(".facts");
         string[] keys = [.. Enumerable.Repeat("ArrowLeft", 12), .. Enumerable.Repeat("ArrowRight", 19)];
         Add("from a key to the new picture (ms)", 16, await Time(tab, PressKey, keys));
 

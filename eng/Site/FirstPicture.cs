@@ -18,7 +18,7 @@ public sealed class FirstPicture : IErrorBoundaryLogger
     public static async Task WriteAsync(string site, string rules)
     {
         var player = new Player();
-        player.OpenRun("");
+        player.OpenRun($"{Player.Example}");
         (DataFiles.Rules, DataFiles.Odds) = (rules, $"{Odds.Estimate(player.Run).ElementAt(RandomRuns - 1)}");
         File.WriteAllText(Path.Combine(site, "odds.txt"), DataFiles.Odds);
 

@@ -29,6 +29,9 @@ public sealed record NodePicture(string Name, string Badge, NodeRole Role, strin
     /// <summary>How much of the node's session timeout is left, from 0 to 1. Null if the node has no session.</summary>
     public double? SessionLeft { get; init; }
 
+    /// <summary>The node's side of a cut in the network. Only nodes on the same side reach each other.</summary>
+    public int Side { get; init; }
+
     /// <summary>Whether the node has an epoch or a log entry that isn't on its disk yet.</summary>
     public bool HasUnsyncedData => Memory.Any(block => block.Kind is BlockKind.Epoch or BlockKind.Entry);
 }
@@ -69,6 +72,9 @@ public enum BlockKind
 
     /// <summary>A general-purpose box in a diagram. It can show a vote or a watch, for example.</summary>
     Other,
+
+    /// <summary>Stands for the older entries of a log, which the picture leaves out.</summary>
+    Older,
 }
 
 /// <summary>A message between two nodes. The nodes are counted from 1.</summary>

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Markdig.Syntax;
 using Reference.Checking;
 using Reference.Checking.Playing;
+using Reference.Worlds.Playground;
 using static Reference.Site.Spec.Markup;
 
 namespace Reference.Site.Spec;
@@ -26,7 +27,8 @@ internal sealed partial class RuleHtml(
     public string Of(SpecPage page, SpecRule rule, QuoteBlock definition)
     {
         var run = runs.Show(rule);
-        var text = RemarkLabel().Replace(string.Concat(definition.Select(Html)), "</p><p class=\"remark\">$1");
+        var text = RemarkLabel().Replace(string.Concat(definition.Select(Html)),
+            label => $"{(label.Value[0] == '\n' ? "</p>" : "")}<p class=\"remark\">{label.Groups[1]}", count: 1);
         return $"""
             <section class="clause" id="{rule.Id}"><div>{text}</div>
             <aside>{(run is null ? WhyNoRun(rule) : Finding(page, rule, run))}{Bugs(page, rule)}</aside>
@@ -37,6 +39,9 @@ internal sealed partial class RuleHtml(
 
     private static string Target(SpecPage page, Address address) =>
         $"href=\"{page.Up}../index.html{Escaped(address.ToString())}\"";
+
+    private static string TicketLinks(string bug) =>
+        string.Concat(Tickets.Of(bug).Select(id => $" <small><a href=\"{Tickets.LinkTo(id)}\">{id}</a></small>"));
 
     private static bool IsInvariant(SpecRule rule) =>
         rule.File is "invariants.md" || rule.Id.Contains("-INV-", StringComparison.Ordinal);
@@ -60,7 +65,7 @@ internal sealed partial class RuleHtml(
     {
         var items = string.Concat(runs.BugsOf(rule).Select(known => $"<li><b>{known.Bug.Id}</b> "
             + (known.Run is { } run ? $"<a {Target(page, run.Address)}>{Escaped(known.Bug.Title)}</a>"
-                : Escaped(known.Bug.Title))));
+                : Escaped(known.Bug.Title)) + TicketLinks(known.Bug.Id)));
         return items is "" ? "" : $"<p class=\"known\">Known bugs that break it</p><ul>{items}</ul>";
     }
 
@@ -83,8 +88,8 @@ internal sealed partial class RuleHtml(
     private static string CodeLine(string line) =>
         line.TrimStart().StartsWith("//", StringComparison.Ordinal) ? $"<i>{Escaped(line)}</i>" : Escaped(line);
 
-    /// <summary>Matches a label such as "Why" or "Source". In the specification, these labels introduce the remarks
+    /// <summary>Matches a label such as "Why" at the start of a line or paragraph. The first one begins the remarks
     /// below a rule.</summary>
-    [GeneratedRegex(@"\n(<em>(?:Why|Source|Departs|Checked by)</em>)")]
+    [GeneratedRegex(@"(?:\n|<p>)(<em>(?:Why|Source|Departs|Checked by)</em>)")]
     private static partial Regex RemarkLabel();
 }

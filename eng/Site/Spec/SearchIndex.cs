@@ -3,12 +3,14 @@ using System.Text.Json;
 using Markdig.Extensions.Tables;
 using Markdig.Renderers.Html;
 using Markdig.Syntax;
+using Markdig.Syntax.Inlines;
 
 namespace Reference.Site.Spec;
 
 /// <summary>Writes the JSON file in which the script <c>search.js</c> looks for words.</summary>
 /// <remarks>The file lists pages as <c>[link, title, passages]</c>. Each passage is <c>[anchor, name, text]</c>, where
-/// the name is a heading, a rule's number, or empty.</remarks>
+/// the name is a heading, a rule's number, or empty. The terms that a passage defines, in bold, follow its
+/// text.</remarks>
 internal static class SearchIndex
 {
     private static readonly JsonSerializerOptions Json =
@@ -38,6 +40,10 @@ internal static class SearchIndex
         var text = Markup.PlainText(block);
         if (page.RuleIn(block) is { } rule) return [rule.Id, rule.Id, text[rule.Id.Length..].TrimStart()];
         var anchor = block.GetAttributes().Id ??= $"p{number}";
-        return block is HeadingBlock ? [anchor, text, ""] : [anchor, "", text];
+        return block is HeadingBlock ? [anchor, text, ""] : [anchor, "", text, .. Terms(block)];
     }
+
+    private static IEnumerable<string> Terms(Block block) =>
+        ((block as LeafBlock)?.Inline ?? (MarkdownObject)block).Descendants().OfType<EmphasisInline>()
+            .Where(emphasis => emphasis.DelimiterCount == 2).Select(Markup.PlainText);
 }

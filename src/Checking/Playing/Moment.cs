@@ -48,6 +48,13 @@ public abstract class Moment
     /// <see cref="IPlayable{TSelf}"/>, so that a user can step through it.</summary>
     public static Moment First(Stage stage) => stage.Accept(new Starter());
 
+    /// <summary>Returns the initial state of a simulation that can be played, but has no random runs.</summary>
+    /// <param name="first">The simulation.</param>
+    /// <param name="brokenIn">Returns the invariant that is false in a state, or null.</param>
+    public static Moment First<TWorld>(TWorld first, Func<TWorld, Broken?> brokenIn)
+        where TWorld : class, IPlayable<TWorld> =>
+        new Of<TWorld>(first, new(brokenIn, (_, _, _) => false), null, default);
+
     /// <summary>Returns the state after an event, or null if the event can't happen now.</summary>
     public Moment? After(Move move)
     {
@@ -89,11 +96,14 @@ public abstract class Moment
     private sealed class Starter : IStageVisitor<Moment>
     {
         public Moment Visit<TWorld>(Func<TWorld> make, int nodes) where TWorld : class, IWorld<TWorld> =>
-            new Of<TWorld>(make(), null, default);
+            new Of<TWorld>(make(), new(world => world.Broken, (world, seed, steps) =>
+                SimulatedRuns.Run("", () => world, seed, 1, null, steps).Found is not null), null, default);
     }
 
-    private sealed class Of<TWorld>(TWorld world, Of<TWorld>? before, Move move) : Moment(before, move)
-        where TWorld : class, IWorld<TWorld>
+    private sealed record Checks<TWorld>(Func<TWorld, Broken?> BrokenIn, Func<TWorld, ulong, int, bool> BreaksFrom);
+
+    private sealed class Of<TWorld>(TWorld world, Checks<TWorld> checks, Of<TWorld>? before, Move move)
+        : Moment(before, move) where TWorld : class
     {
         public override Picture Picture => field ??= Playable.Draw();
 
@@ -105,7 +115,7 @@ public abstract class Moment
         public override IReadOnlyList<(Move Move, Choice Choice)> Choices => field ??=
             [.. Playable.Offer().Select(m => (Move: m, Choice: Playable.Describe(m))).OrderBy(c => c.Choice.IsFault)];
 
-        public override Broken? Broken => World.Broken;
+        public override Broken? Broken => checks.BrokenIn(World);
 
         public override Verdict? Verdict => field ??= Playable.Explain();
 
@@ -118,9 +128,9 @@ public abstract class Moment
         public override string Dump() => Playable.Dump();
 
         public override bool BreaksInRandomRun(ulong seed, int steps) =>
-            Broken is not null || SimulatedRuns.Run("", () => World, seed, 1, null, steps).Found is not null;
+            Broken is not null || checks.BreaksFrom(World, seed, steps);
 
         private protected override Moment? Take(Move move) =>
-            Playable.Play(move) is { } next ? new Of<TWorld>(next, this, move) : null;
+            Playable.Play(move) is { } next ? new Of<TWorld>(next, checks, this, move) : null;
     }
 }

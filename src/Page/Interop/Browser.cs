@@ -33,6 +33,21 @@ public static partial class Browser
     public static partial void OnKey(
         [JSMarshalAs<JSType.Function<JSType.String, JSType.String, JSType.Boolean>>] Func<string, string, bool> handle);
 
+    /// <summary>Sets the function that returns the address to share. It counts while the view has an empty attribute
+    /// <c>data-share</c>.</summary>
+    [JSImport(Script + "onShare")]
+    public static partial void OnShare([JSMarshalAs<JSType.Function<JSType.String>>] Func<string> address);
+
+    /// <summary>Starts the simulated clock, which moves the diagram of a running cluster until it is stopped or reaches
+    /// <paramref name="untilMs"/>. The callback gets the time, and returns when it wants its next call.</summary>
+    [JSImport(Script + "startClock")]
+    public static partial void StartClock(double nowMs, double untilMs, double speed,
+        [JSMarshalAs<JSType.Function<JSType.Number, JSType.Number>>] Func<double, double> tick);
+
+    /// <summary>Returns the simulated time, in milliseconds.</summary>
+    [JSImport(Script + "readClock")]
+    public static partial double ReadClock();
+
     /// <summary>Highlights the given step as the current step in the sequence diagram.</summary>
     [JSImport(Script + "markStep")]
     public static partial void MarkStep(int step);

@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Components;
 using Reference.Checking;
 using Reference.Checking.Playing;
 using Reference.Page.Interop;
+using Reference.Worlds.Running;
 
 namespace Reference.Page.Playing;
 
@@ -9,7 +10,7 @@ namespace Reference.Page.Playing;
 /// and taps.</summary>
 public sealed partial class PlayView : IDisposable
 {
-    private const int FewChoices = 3, FewAnswers = 5, MostIgnored = 4, StepMs = 1100, StoryStepMs = 5000;
+    private const int FewChoices = 3, FewAnswers = 4, MostIgnored = 4, StepMs = 1100, StoryStepMs = 5000;
     private const string PlayIcon = "M6 3l11 7-11 7z", PauseIcon = "M5 3h4v14H5zM11 3h4v14h-4z";
 
     private IReadOnlyList<string> _off = [];
@@ -20,6 +21,22 @@ public sealed partial class PlayView : IDisposable
     private bool _showsAll, _showsHelp;
 
     [Parameter, EditorRequired] public Player Player { get; set; } = null!;
+
+    /// <summary>Receives the cluster that is to run on, when the reader ends a pause.</summary>
+    [Parameter] public EventCallback<Recording> OnResume { get; set; }
+
+    private bool IsPaused => Player.Paused is not null;
+
+    private string Sentence =>
+        At == 0 && Player.Paused is { Past: not "" } ? "The past reaches back to here." : Now.Sentence;
+
+    private int CutAfter => Player.Story?.CutAfter ?? 0;
+
+    private Picture Picture => CutAfter == 0 ? Now.Picture : Now.Picture with
+    {
+        Nodes = [.. Now.Picture.Nodes.Select((node, i) => node with { Side = i < CutAfter ? 0 : 1 })],
+        Caption = $"The zigzag is the cut in the network. {Now.Picture.Caption}",
+    };
 
     private PlayedRun Run => Player.Run;
 
@@ -50,7 +67,7 @@ public sealed partial class PlayView : IDisposable
     {
         if (firstRender) Browser.OnKey(OnKey);
         Browser.MarkStep(At);
-        if (_estimated == Run) return;
+        if (_estimated == Run || IsPaused) return;
         _estimated = Run;
         Browser.Work("odds", Player.RunAddress, (kind, text) =>
         {
@@ -87,7 +104,7 @@ public sealed partial class PlayView : IDisposable
     {
         if (Player.IsAsked)
         {
-            var answer = Player.Story!.Moves.Last();
+            var answer = Player.Story!.Moves.ElementAt(At);
             return [.. Now.Choices.OrderBy(c => c.Move != answer).Take(_showsAll ? int.MaxValue : FewAnswers)
                 .OrderBy(c => c.Choice.Text, StringComparer.Ordinal)];
         }
@@ -177,6 +194,11 @@ public sealed partial class PlayView : IDisposable
 
     private void PlayOrPause()
     {
+        if (Player.Paused is { } paused)
+        {
+            _ = OnResume.InvokeAsync(paused.From(Now));
+            return;
+        }
         if (_timer is not null)
         {
             Pause();
@@ -191,7 +213,7 @@ public sealed partial class PlayView : IDisposable
     {
         if (_timer is null) return;
         MoveTo(At + 1);
-        if (At == Run.Last.Number) Pause();
+        if (At == Run.Last.Number || Player.IsAsked) Pause();
         StateHasChanged();
     }
 

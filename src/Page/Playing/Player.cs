@@ -2,12 +2,13 @@ using Reference.Checking;
 using Reference.Checking.Playing;
 using Reference.Page.Searching;
 using Reference.Worlds.Playground;
+using Reference.Worlds.Running;
 using Reference.Worlds.Stories;
 
 namespace Reference.Page.Playing;
 
 /// <summary>Holds the simulated run that the web page shows, and the user's current step in this run.</summary>
-public sealed class Player
+public sealed partial class Player
 {
     /// <summary>Remembers the user's runs in each simulation that the user has opened. The runs of one simulation form
     /// a tree of states, and this dictionary holds the root of each tree.</summary>
@@ -18,7 +19,7 @@ public sealed class Player
     /// for later replays.</summary>
     private ImmutableArray<Move> _intended = [];
 
-    public Scenario Scenario { get; private set; } = Scenario.OfBug(Lessons.OnHomePage.Bug);
+    public Scenario Scenario { get; private set; } = new("");
 
     public PlayedRun Run { get; private set; } = null!;
 
@@ -39,32 +40,43 @@ public sealed class Player
     /// <summary>A remark for the user, for example about where this run comes from.</summary>
     public string? Note { get; private set; }
 
-    /// <summary>Whether the current run is the example that the start page shows.</summary>
+    /// <summary>The conditions of the search that has found the run, or none.</summary>
+    public IReadOnlyList<Condition> Found { get; private set; } = [];
+
+    /// <summary>The example of a failure to which the start page links.</summary>
+    public static Address Example => new(Scenario.OfBug(Lessons.OnHomePage.Bug).World, Lessons.OnHomePage.Bug,
+        MoveText.Write(Lessons.OnHomePage.Moves));
+
+    /// <summary>Whether the current run is the <see cref="Example"/>.</summary>
     public bool IsStartRun { get; private set; }
 
     public Moment Now => Run.Path[At];
 
     /// <summary>Whether the user has reached the step at which the current tutorial asks a question.</summary>
-    public bool IsAsked => At == Story?.Steps.Length - 1;
+    public bool IsAsked => At == Story?.AnswerStep - 1;
 
-    public string Link => Story is null || (At == Story.Steps.Length && Now.Move != Story.Moves.Last())
-        ? $"{RunAddress}&step={At}" : $"#story?name={Story.Name}&step={At}";
+    /// <summary>Whether the reader has answered the story's question with another event than the story's own.</summary>
+    public bool IsAstray => At == Story?.AnswerStep && Now.Move != Story.Moves.ElementAt(At - 1);
+
+    public string Link => Story is not null && !IsAstray ? $"#story?name={Story.Name}&step={At}"
+        : $"{RunAddress}&step={At}" + (Found is [] ? "" : $"&where={string.Join(',', Found.Select(c => c.Id))}");
 
     /// <summary>Opens the simulated run that a URL describes. A URL without parameters opens the default
     /// example.</summary>
     /// <exception cref="InvalidDataException">The URL doesn't describe a valid run.</exception>
     public void OpenRun(string text)
     {
-        var start = new Address(Scenario.OfBug(Lessons.OnHomePage.Bug).World, Lessons.OnHomePage.Bug,
-            MoveText.Write(Lessons.OnHomePage.Moves));
+        var start = Example;
         var namesRun = text.Contains('?', StringComparison.Ordinal);
         var address = namesRun ? Address.Parse(text) : start;
         var (last, differsAt) = address.Replay(Enter(new(address.World, address.Off)));
         Show(new(last));
         IsStartRun = address with { Step = null, Checksums = "" } == start;
         At = differsAt ?? (namesRun ? address.Step ?? last.Number : Run.DecisiveStep);
-        Note = differsAt is null ? Address.Parameters(text).GetValueOrDefault("note")
-            : $"This run differs from the shared run at step {differsAt}. The code has changed, or the address has.";
+        var values = Address.Parameters(text);
+        Note = differsAt is { } step ? DiffersNote(step) : values.GetValueOrDefault("note");
+        if (differsAt is null && values.GetValueOrDefault("where")?.Split(',') is { } ids)
+            Found = [.. Scenario.Conditions.Where(c => c.Id != Query.Broken && ids.Contains(c.Id))];
     }
 
     /// <exception cref="InvalidDataException">The URL names no existing tutorial.</exception>
@@ -74,7 +86,7 @@ public sealed class Player
         var story = Lessons.All.FirstOrDefault(lesson => lesson.Name == values.GetValueOrDefault("name"))
             ?? throw new InvalidDataException("there is no story with this name");
         var step = int.TryParse(values.GetValueOrDefault("step"), out var number) ? number : 0;
-        var moves = step < story.Steps.Length ? story.Moves.SkipLast(1) : story.Moves;
+        var moves = step < story.AnswerStep ? story.Moves.Take(story.AnswerStep - 1) : story.Moves;
         Show(new(Enter(Scenario.OfBug(story.Bug)).After(moves)));
         (Story, At) = (story, step);
     }
@@ -83,13 +95,19 @@ public sealed class Player
     /// departs from its script, the tutorial closes. Answering a question in the tutorial never closes it.</summary>
     public void Choose(Move move)
     {
-        if (IsAsked) Show(new(Now.After(move)!), Story);
+        if (IsAsked && Now.After(move) is { } chosen)
+            Show(new(Story!.IsAnsweredBy(chosen) ? chosen.After(Story.Moves.Skip(At + 1)) : chosen), Story);
         else if (Run.Choose(At, move) is var branch && branch != Run) Show(branch);
         At++;
     }
 
     public void Delay(MessageInFlight message)
     {
+        if (Paused is not null)
+        {
+            Choose(Deed.Delay.At(message.To) with { Other = message.From - 1 });
+            return;
+        }
         if (Run.Delay(At, message.From, message.To) is not { } delayed)
         {
             Note = "Only a fault can happen before this message arrives.";
@@ -125,6 +143,9 @@ public sealed class Player
         return Run.Findings.Count == 0 && Scenario.RulesOff.Contains(rule) ? HarmWithout(rule) : null;
     }
 
+    private static string DiffersNote(int step) =>
+        $"This run differs from the shared run at step {step}. The code has changed, or the address has.";
+
     private string HarmWithout(string rule) => Scenario.RulesOff.Count == 1 && SavedRuns.OfRule(rule) is { } saved
         ? $"{saved}&note={Uri.EscapeDataString($"Your run did no harm without {rule}, but this run does.")}"
         : $"{new Query(Scenario, [Query.Broken], StartsNow: true)}";
@@ -134,13 +155,13 @@ public sealed class Player
         if (!_starts.Remove(scenario, out var first)) first = Moment.First(scenario.Stage());
         _starts.Add(scenario, first); // The most recently used simulation comes last.
         if (scenario != Scenario || ShownRules.Count == 0) ShownRules = [.. scenario.RulesOff.Distinct()];
-        Scenario = scenario;
+        (Scenario, Paused) = (scenario, null);
         return first;
     }
 
     private void Show(PlayedRun run, Lesson? story = null)
     {
         (Run, Story, Note, IsStartRun, _intended) = (run, story, null, false, [.. run.Moves]);
-        RunAddress = $"{Address.Of(Scenario.World, Scenario.Off, run.Last)}";
+        (RunAddress, Found) = (AddressOf(run.Last, Scenario, Paused), []);
     }
 }

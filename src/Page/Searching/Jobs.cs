@@ -23,7 +23,7 @@ public static partial class Jobs
         var result = RunSearch.Find(scenario, conditions, progress);
         if (result.Moves is not { } moves) return result.Explanation;
         var run = new Address(scenario.World, scenario.Off, MoveText.Write(moves));
-        return $"{run}&note={Uri.EscapeDataString(result.Explanation)}";
+        return $"{run}&where={string.Join(',', conditions)}&note={Uri.EscapeDataString(result.Explanation)}";
     }
 
     /// <summary>Starts estimating how the risk of an invariant violation changes during a simulated run. The URL

@@ -1,10 +1,12 @@
 // Gives the C# code access to the browser's URL, the keyboard, the clipboard and the web worker.
 // Interop/Browser.cs describes the functions of the global object "page".
 import { loadBootResource } from './runtime.js';
+import { placeLabels, readClock, startClock } from './paper.js';
+import './tips.js';
 
 const root = document.documentElement;
 const files = {};
-let handleKey, pendingAddress, addressTimer, markedStep, followsRun, worker, job, jobs = 0;
+let handleKey, addressToShare, pendingAddress, addressTimer, markedStep, followsRun, worker, job, jobs = 0;
 
 // Writes the pending URL. URL changes are batched, because browsers limit how often a page may change its URL.
 function flushAddress() {
@@ -33,28 +35,32 @@ function receive({ id, kind, text }) {
 
 function scrollToStep(step) {
   const cards = document.querySelector('.stage .cards'), bar = document.querySelector('.bar');
-  const isPhone = getComputedStyle(bar).position === 'sticky';
+  const isPhone = getComputedStyle(bar).position !== 'static';
   // Don't let the servers' boxes shrink, because the diagram below them would jump up and down.
   cards.style.minHeight = `${cards.offsetHeight}px`;
   // On a phone, don't scroll while the user is reading the text above or below the diagram.
-  if (isPhone && document.querySelector('.asked')) return scrollTo(0, 0);
-  if (isPhone && !followsRun && Math.abs(cards.getBoundingClientRect().top) > 1) return;
-  step.style.scrollMargin = `${cards.offsetHeight + 70}px 0 ${(isPhone ? bar.offsetHeight : 0) + 20}px`;
-  step.scrollIntoView({ block: 'nearest' });
+  const question = document.querySelector('.asked'), isPaused = !document.querySelector('.timeline p:not([hidden])');
+  if (isPhone && !question && !isPaused && !followsRun && Math.abs(cards.getBoundingClientRect().top) > 1) return;
+  const covered = isPhone ? (question ?? bar).offsetHeight : 0;
+  step.style.scrollMargin = `${cards.offsetHeight + 70}px 0 ${covered + 20}px`;
+  step.scrollIntoView({ block: isPhone && question ? 'end' : 'nearest' });
 }
 
 globalThis.page = {
   address: () => location.hash,
   loaded: file => files[file],
+  startClock,
+  readClock,
   onKey(handle) { handleKey = handle; },
+  onShare(address) { addressToShare = address; },
   open(address) { flushAddress(); location.hash = address; },
 
   onAddress(changed) {
     addEventListener('hashchange', event => {
       pendingAddress = markedStep = followsRun = null;
       if (job) page.rest();
-      changed();
       if (!(event.oldURL.includes('#play') && history.state?.canUndo)) scrollTo(0, 0);
+      changed();
     });
     root.dataset.state = 'ready';
     performance.mark('playable');
@@ -124,9 +130,10 @@ addEventListener('click', async event => {
   flushAddress();
   const button = event.target.closest('[data-copy]');
   if (!button) return;
+  const shared = document.querySelector('[data-share]')?.dataset.share
+    ?? (location.hash.replace(/\?token=.*/, '') || '#');
   const text = button.dataset.copy ? document.getElementById(button.dataset.copy).textContent
-    : new URL(document.querySelector('[data-share]')?.dataset.share ?? location.hash.replace(/\?token=.*/, ''),
-      location.href).href;
+    : new URL(shared || addressToShare?.() || '', location.href).href;
   try {
     await navigator.clipboard.writeText(text);
     button.dataset.copied = '';
@@ -135,6 +142,8 @@ addEventListener('click', async event => {
     prompt('Copy this text:', text);
   }
 }, { capture: true });
+
+if (root.dataset.state === 'picture') placeLabels(document.querySelector('.paper'));
 
 try {
   const data = ['rules.txt', 'odds.txt'].map(async file => files[file] = await page.fetch(file, 'GET'));

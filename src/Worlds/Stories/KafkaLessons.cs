@@ -9,8 +9,6 @@ public static class KafkaLessons
     private const string ControllerRole = "One of the servers, called brokers, is also the controller. The controller "
         + "decides which broker leads the log, and stores its decisions in a service called the ensemble. ";
 
-    private const string LeaderHint = "The controller has made its choice, but broker 2 doesn't know it yet.";
-
     public static ImmutableArray<Lesson> All { get; } =
         [SavedTooSoon, ReadAndGone, CutTooMuch, BackSoFast, LastWrite, ReadFirst];
 
@@ -39,7 +37,7 @@ public static class KafkaLessons
             new("1.1", "Broker 2 leads with an empty log. Record A is lost, although the client was told “saved”."),
         ],
         Question = "The client believes that A is safe. Which step puts a log without A in charge?",
-        Hint = LeaderHint,
+        Hint = "The controller has made its choice, but broker 2 doesn't know it yet.",
         Moral = "With the rule, the leader answers only when every in-sync replica has the record. Here the client "
             + "would get no answer, and would send A again to the new leader.",
     };
@@ -59,8 +57,9 @@ public static class KafkaLessons
             SecondIsChosen,
             new("1.1", "Broker 2 leads without A. The client has read a record that no later reader will see."),
         ],
-        Question = "The client may already have acted on A. Which step puts a log without A in charge?",
-        Hint = LeaderHint,
+        AnswerStep = 4,
+        Question = "Only broker 1 has A so far. Which step lets somebody rely on this record too early?",
+        Hint = "Nobody has seen A yet, so it could still vanish without harm. Who could look?",
         Moral = "With the rule, clients read only the records before the high watermark. Every in-sync replica has "
             + "these records, so the next leader has them too.",
     };
@@ -91,8 +90,9 @@ public static class KafkaLessons
             SecondIsChosen,
             new("1.1", "Broker 2 leads with an empty log. Record A is lost, although both brokers once had it."),
         ],
-        Question = "Broker 2 has deleted a saved record. Which step makes this loss final?",
-        Hint = LeaderHint,
+        AnswerStep = 13,
+        Question = "Both brokers have the saved record A. Which step makes one of them delete it?",
+        Hint = "A follower cuts its log when it learns whom it follows. Look where the bar of broker 2 is.",
         Moral = "A follower's high watermark can be out of date. With the rule, the follower asks the leader where "
             + "their logs differ, and deletes only from there. Broker 2 would keep A.",
     };
@@ -115,8 +115,9 @@ public static class KafkaLessons
             new("8.1", "The controller chooses broker 2 as the next leader, for example to spread the load."),
             new("0.1", "Broker 2 leads with an empty log. The other brokers will delete A to match their leader."),
         ],
-        Question = "Two brokers still have A. Which step loses the record anyway?",
-        Hint = LeaderHint,
+        AnswerStep = 7,
+        Question = "Broker 2 has lost A. Which step lets it count as in sync all the same?",
+        Hint = "If broker 2 stayed away, it would be removed from the ISR. What if it is quicker than that?",
         Moral = "With the rule, the controller removes a broker from the ISR after a power failure. The broker can "
             + "lead again only after it has copied the missing records.",
     };

@@ -3,8 +3,8 @@ using Reference.Checking.Playing;
 
 namespace Reference.Worlds.Stories;
 
-/// <summary>A tutorial that explains a simulated run step by step. At the end, the user is asked which next event would
-/// make the protocol fail.</summary>
+/// <summary>A tutorial that explains a simulated run step by step, and asks the reader which event makes the
+/// protocol fail.</summary>
 /// <param name="Name">The name of the tutorial in URLs.</param>
 /// <param name="Title">The heading of the tutorial.</param>
 /// <param name="Summary">One or two sentences about the failure that the tutorial demonstrates.</param>
@@ -16,31 +16,35 @@ public sealed record Lesson(string Name, string Title, string Summary, string Ru
     /// <summary>The text that explains the tutorial's initial state to a user who doesn't know the protocol.</summary>
     public required string Opening { get; init; }
 
-    /// <summary>The steps of the tutorial. The last step is the answer to <see cref="Question"/>.</summary>
+    /// <summary>The steps of the tutorial. The last one breaks an invariant.</summary>
     public required ImmutableArray<LessonStep> Steps { get; init; }
 
-    /// <summary>The question at the end of a tutorial. It asks the user which next event would make the simulated
-    /// protocol fail.</summary>
+    /// <summary>Asks the reader which event does the harm.</summary>
     public required string Question { get; init; }
 
-    /// <summary>A tutorial ends by asking the user which event would make the protocol fail. This hint appears if the
-    /// user gives a wrong answer.</summary>
+    /// <summary>Appears after a wrong answer.</summary>
     public required string Hint { get; init; }
 
     /// <summary>The closing text, which explains how the correct protocol prevents the failure shown in the
     /// tutorial.</summary>
     public required string Moral { get; init; }
 
+    /// <summary>The number of the step that answers <see cref="Question"/>. By default, it is the last one.</summary>
+    public int AnswerStep { get => field > 0 ? field : Steps.Length; init; }
+
+    /// <summary>The last node before a cut in the network that lasts for the whole story, or 0.</summary>
+    public int CutAfter { get; init; }
+
     public IEnumerable<Move> Moves => Steps.SelectMany(step => MoveText.Read(step.Move));
 
     /// <summary>Returns the explanation of the given tutorial step. Step 0 is the initial state.</summary>
     public string TextAt(int step) => step == 0 ? Opening : Steps[step - 1].Text;
 
-    /// <summary>A tutorial ends by asking the user to pick an event that makes the protocol fail. Returns whether the
-    /// user's pick is right. An event is right if it violates the same invariant as the tutorial's own
-    /// solution.</summary>
-    public bool IsAnsweredBy(Moment chosen) =>
-        chosen.Broken is { } broken && broken.Invariant == chosen.Before!.After(Moves.Last())?.Broken?.Invariant;
+    /// <summary>Returns whether the reader has picked the right event: the story's own, or at the end any event that
+    /// breaks the same invariant.</summary>
+    public bool IsAnsweredBy(Moment chosen) => chosen.Number < Steps.Length
+        ? chosen.Move == Moves.ElementAt(chosen.Number - 1)
+        : chosen.Broken is { } broken && broken.Invariant == chosen.Before!.After(Moves.Last())?.Broken?.Invariant;
 }
 
 /// <summary>One step of a tutorial. <c>Move</c> is a simulation event in the format of <see cref="MoveText"/>, and

@@ -8,8 +8,9 @@ public static class ZabLessons
     private static Lesson HalfIsNotAMajority => new("half-is-not-a-majority", "Half is not a majority",
         "Four servers split into two halves. Each half chooses its own leader.", "ZAB-QUORUM-1", "A1")
     {
-        Opening = "Four servers keep copies of the same data. They elect one leader, which puts all changes in order. "
-            + "A leader needs a majority: three of the four. But these servers believe that two are enough.",
+        Opening = "A cut in the network separates servers 1 and 2 from servers 3 and 4. A leader needs a quorum, more "
+            + "than half of the servers, so neither side should get one. But these servers think that half is enough.",
+        CutAfter = 2,
         Steps =
         [
             new("7", "Server 1 starts. It knows of no leader, so it votes for itself."),
@@ -17,16 +18,16 @@ public static class ZabLessons
             new("2.0.1", "Servers 1 and 2 connect. Now they can compare their votes."),
             new("0.0.1.1", "Both vote for server 2, which takes two votes for a majority. "
                 + "Its time as leader gets a number: epoch 1."),
-            new("7.2", "Server 3 starts. A network fault keeps it from reaching servers 1 and 2."),
-            new("7.3", "Server 4 starts on the same side of the fault as server 3."),
+            new("7.2", "Server 3 starts beyond the cut, so it can't reach servers 1 and 2."),
+            new("7.3", "Server 4 starts on the same side of the cut as server 3."),
             new("2.2.3", "Servers 3 and 4 connect. Neither of them knows that there is already a leader."),
             new("0.2.3.1", "Two votes are enough again, so server 4 also leads epoch 1. "
                 + "The two halves can now accept changes that contradict each other."),
         ],
         Question = "Server 2 leads epoch 1. Which step gives this epoch a second leader?",
         Hint = "Keep the two halves apart, and let servers 3 and 4 finish their whole election.",
-        Moral = "With the rule, a leader needs more than half of all servers. Any two such groups share a server, "
-            + "and this server supports only one leader in each epoch.",
+        Moral = "This is called split brain. With the rule, a leader needs more than half of all servers. Any two such "
+            + "groups share a server, and this server supports only one leader in each epoch.",
     };
 
     private static Lesson OnlyInMemory => new("only-in-memory", "Only in memory",

@@ -1,6 +1,9 @@
 using System.Text.RegularExpressions;
+using Microsoft.Playwright;
+using Reference.Checking.Playing;
 using Reference.Integration.Clients;
 using Reference.Worlds.Playground;
+using Reference.Worlds.Stories;
 
 namespace Reference.Integration.Page;
 
@@ -9,18 +12,14 @@ public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixtu
 {
     private const string AtRisk = "A committed transaction can be lost.", Lost = "A committed transaction is lost.";
 
-    [InstalledFact(Installed.Chromium)]
-    public async Task The_start_page_shows_its_counterexample_without_scripts()
-    {
-        await using var tab = await browser.OpenAsync(runsScripts: false);
-        await tab.Shows("h1", AtRisk);
-        await tab.Shows(".RuleIgnored", "ACK");
-    }
+    /// <summary>A run in which a transaction is lost, at the step where it first can be.</summary>
+    public static string Example { get; } =
+        $"{new Address(Scenario.OfBug("B2").World, "B2", MoveText.Write(Lessons.OnHomePage.Moves), Step: 12)}";
 
     [InstalledFact(Installed.Chromium)]
     public async Task Keys_step_through_a_run_start_a_branch_and_undo_it()
     {
-        await using var tab = await browser.OpenAsync();
+        await using var tab = await browser.OpenAsync(Example);
         await tab.Press("End");
         await tab.Shows("h1", Lost);
         await tab.Press("Home", "ArrowRight", "ArrowRight", "ArrowLeft", "1");
@@ -41,7 +40,7 @@ public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixtu
     [InstalledFact(Installed.Chromium)]
     public async Task Taps_step_through_a_run_and_delay_and_drop_a_message()
     {
-        await using var tab = await browser.OpenAsync(isPhone: true);
+        await using var tab = await browser.OpenAsync(Example, isPhone: true);
         await tab.Page.TapAsync("[aria-label='Back one step']");
         await tab.ShowsStep(11);
         await tab.Page.TapAsync("div[data-step='7']");
@@ -59,7 +58,7 @@ public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixtu
     [InstalledFact(Installed.Chromium)]
     public async Task A_counterexample_appears_when_a_rule_is_switched_off()
     {
-        await using var tab = await browser.OpenAsync();
+        await using var tab = await browser.OpenAsync(Example);
         await Switch("ZAB-SYNC-9");
         await tab.Shows("h1", "Nothing goes wrong");
         await Switch("ZAB-SYNC-9");
@@ -79,7 +78,7 @@ public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixtu
     [InstalledFact(Installed.Chromium)]
     public async Task Rules_that_return_an_empty_result_break_the_same_invariants_in_a_browser()
     {
-        await using var tab = await browser.OpenAsync();
+        await using var tab = await browser.OpenAsync(Example);
         foreach (var run in SavedRuns.All.Where(run => run.Off.EndsWith("/empty", StringComparison.Ordinal)))
         {
             await tab.Visit($"{run}&note={run.Off}");
@@ -91,7 +90,7 @@ public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixtu
     [InstalledFact(Installed.Chromium)]
     public async Task A_shared_address_opens_the_same_step_or_says_where_the_run_differs()
     {
-        await using var mine = await browser.OpenAsync();
+        await using var mine = await browser.OpenAsync(Example);
         await mine.Press("ArrowLeft", "2", "1", "ArrowLeft");
         await mine.Page.ClickAsync("text=Share");
         var address = await mine.Page.EvaluateAsync<string>("navigator.clipboard.readText()");
@@ -120,6 +119,32 @@ public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixtu
     }
 
     [InstalledFact(Installed.Chromium)]
+    public async Task On_a_phone_a_question_leaves_the_last_step_in_sight_and_the_story_goes_on_after_it()
+    {
+        await using var tab = await browser.OpenAsync("#story?name=cut-too-much&step=12", isPhone: true);
+        await Assertions.Expect(tab.Page.Locator(".asked h2")).ToBeInViewportAsync();
+        var (step, question) = (tab.Page.Locator("[data-when=now]"), tab.Page.Locator(".asked"));
+        Assert.InRange((await step.BoundingBoxAsync())!.Y, 150, (await question.BoundingBoxAsync())!.Y - 30);
+
+        await tab.Page.TapAsync(".row [data-tip] >> nth=-1");
+        await tab.Shows("#tip", "ephemeral znode");
+        await tab.Visit("#story?name=cut-too-much&step=12&again");
+        await tab.Page.TapAsync(".choice:has-text('leads epoch')");
+        await tab.Shows(".tale", "You found it.");
+        await tab.Press("End");
+        await tab.Shows("h1.bad", "lost");
+    }
+
+    [InstalledFact(Installed.Chromium)]
+    public async Task A_run_with_two_leaders_is_shown_in_full_and_says_why_it_is_safe()
+    {
+        await using var tab = await browser.OpenAsync("#find?where=two-leaders&start=now");
+        await tab.Shows(".play h1", "Two servers lead.");
+        await tab.Shows(".why", "any two quorums share a server");
+        Assert.Equal(0, await tab.Page.Locator(".run details").CountAsync());
+    }
+
+    [InstalledFact(Installed.Chromium)]
     public async Task A_stopped_search_says_how_far_it_looked_and_the_next_search_finds_a_bug()
     {
         await using var tab = await browser.OpenAsync("#find?world=zab&start=now");
@@ -128,6 +153,7 @@ public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixtu
         await tab.Shows(".search p", "You stopped the search");
 
         await tab.Visit("#bugs");
+        await tab.Shows("li:has(a[href*='off=B2&']) .tickets", "ZOOKEEPER-4646");
         await tab.Page.ClickAsync("a[href*='off=D10&']");
         await tab.Shows(".kick", "REPL-INV-10");
     }

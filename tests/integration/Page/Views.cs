@@ -13,9 +13,19 @@ public sealed class Views(BrowserFixture browser) : IClassFixture<BrowserFixture
 {
     private static readonly (string Address, string Text)[] All =
     [
-        ("#play", "can be lost"), ("#stories", "Only in memory"), ("#story?name=only-in-memory", "Next step"),
+        ("#play", "This is how"), ("#run?world=running-partition", "broker 1"), (Playing.Example, "can be lost"),
+        ("#story?name=a-broker-fails&step=3", "broker 1"), ("#story?name=cut-too-much&step=12", "Which step"),
+        ("#stories", "Only in memory"), ("#story?name=only-in-memory", "Next step"),
         ("#bugs", "known bugs"), ("#find", "Search"), ("#live", "cluster"), ("spec/index.html", "ZAB"),
     ];
+
+    /// <summary>Makes the running cluster go to the given time at once, and stay there.</summary>
+    private const string StopClockAt = """
+        end => {
+          const start = page.startClock;
+          page.startClock = (now, until, speed, tick) => start(now, end, speed, tick);
+        }
+        """;
 
     [InstalledFact(Installed.Chromium, Installed.Python)]
     public async Task Every_view_of_the_exported_page_is_accessible_on_a_phone_from_another_web_server()
@@ -43,6 +53,12 @@ public sealed class Views(BrowserFixture browser) : IClassFixture<BrowserFixture
     {
         await using var tab = await browser.OpenAsync();
         await tab.Visit("spec/");
+        foreach (var term in (string[])["high watermark", "Split brain", "quorum"])
+        {
+            await tab.Page.FillAsync("input.ask", term);
+            await tab.Shows(".hits a b", term);
+            await tab.Shows(".hits a small", "Glossary");
+        }
         await tab.Page.FillAsync("input.ask", "REPL-ACK-3");
         await tab.Page.ClickAsync("a[href$='#REPL-ACK-3']");
         await tab.Page.ClickAsync("#REPL-ACK-3 >> text=Play this run");
@@ -52,7 +68,11 @@ public sealed class Views(BrowserFixture browser) : IClassFixture<BrowserFixture
     [InstalledTheory(Installed.InterFont), InlineData(false), InlineData(true)]
     public async Task The_start_page_looks_like_its_saved_screenshots(bool isPhone)
     {
-        await using var tab = await browser.OpenAsync(isPhone: isPhone);
+        await using var tab = await browser.OpenAsync("#stories", isPhone);
+        await tab.Page.EmulateMediaAsync(new() { ReducedMotion = ReducedMotion.Reduce });
+        await tab.Page.EvaluateAsync(StopClockAt, 6200);
+        await tab.Visit("#play");
+        await tab.Shows(".caption", "6 s");
         List<string> changed = [];
         foreach (var scheme in (ColorScheme[])[ColorScheme.Light, ColorScheme.Dark])
         {

@@ -49,14 +49,22 @@ public class PlayingTests
     public void A_story_has_a_right_and_a_wrong_answer_and_its_rule_prevents_the_harm(string name)
     {
         var story = Lessons.All.Single(lesson => lesson.Name == name);
-        var asked = First(story.Bug).After(story.Moves.SkipLast(1));
+        var asked = First(story.Bug).After(story.Moves.Take(story.AnswerStep - 1));
         var answers = asked.Choices.ToLookup(c => story.IsAnsweredBy(asked.After(c.Move)!), c => c.Move);
 
-        Assert.Equal(story.Steps.Length - 1, asked.Number);
-        Assert.Contains(story.Moves.Last(), answers[true]);
+        Assert.Equal(story.AnswerStep - 1, asked.Number);
+        Assert.Contains(story.Moves.ElementAt(asked.Number), answers[true]);
+        Assert.NotNull(First(story.Bug).After(story.Moves).Verdict);
         Assert.NotEmpty(answers[false]);
         var correct = Scenario.OfBug(story.Bug).Toggle(story.Rule);
         Assert.Empty(new PlayedRun(Moment.First(correct.Stage()).After(story.Moves)).Findings);
+    }
+
+    [Fact]
+    public void No_two_stories_ask_the_same_question_or_give_the_same_hint()
+    {
+        Assert.Distinct(Lessons.All.Select(story => story.Question.Split(". ")[^1]));
+        Assert.Distinct(Lessons.All.Select(story => story.Hint));
     }
 
     [Fact]
@@ -90,7 +98,7 @@ public class PlayingTests
 
     private static Moment First(string bug) => Moment.First(Scenario.OfBug(bug).Stage());
 
-    private static void AssertDrawable(Moment step)
+    internal static void AssertDrawable(Moment step)
     {
         var nodes = step.Before!.Picture.Nodes.Length;
         Assert.Equal(nodes, step.Picture.Nodes.Length);
@@ -99,5 +107,8 @@ public class PlayingTests
         Assert.Distinct(step.Choices.Select(c => c.Choice.Text));
         Assert.All(RunRow.Of(step), row => Assert.InRange(Math.Max(row.Node, row.From), 1, nodes));
         Assert.All(step.Picture.InFlight.SelectMany(m => new[] { m.From, m.To }), n => Assert.InRange(n, 1, nodes));
+        var names = RunRow.Of(step).Where(row => row.From > 0).Select(row => row.Text)
+            .Concat(step.Picture.InFlight.Select(message => message.Text));
+        Assert.All(names, name => Assert.True(MessageNames.Explain(name) is not null, $"MessageNames lacks '{name}'"));
     }
 }

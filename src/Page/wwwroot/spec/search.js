@@ -19,20 +19,24 @@ function loadPassages() {
 
 function passagesOf([link, page, passages]) {
   let heading;
-  return passages.map(([anchor, name, text]) => {
+  return passages.map(([anchor, name, text, ...terms]) => {
     if (!text) heading = name;
-    const content = `${name} ${text}`.toLowerCase();
-    return { link: `${link}#${anchor}`, page, title: name || heading, name: name.toLowerCase(), text, content };
+    const title = name || (link.startsWith('glossary') && terms.join(', ')) || heading;
+    const content = plain(`${name} ${text}`);
+    return { link: `${link}#${anchor}`, page, title, name: plain(name), terms: terms.map(plain), text, content };
   });
 }
 
-// Matches in a heading or in a rule's number come first. Then come passages that have the whole phrase near their
-// beginning, because such passages often define the phrase.
-function scoreOf({ name, content, link }, phrase) {
-  const position = content.indexOf(phrase);
+// "Split-brain" and "split brain" are the same, but the hyphens of a rule's number count.
+const plain = text => text.toLowerCase().replace(/\S+/g, word => /\d/.test(word) ? word : word.replaceAll('-', ' '));
+
+// Definitions come first, then headings and rules' numbers, and then passages that have the whole phrase early.
+function scoreOf({ name, terms, content, link }, phrase) {
+  const position = content.indexOf(phrase), isGlossary = link.startsWith('glossary');
   if (position < 0) return 0;
+  if (terms.some(term => term === phrase || term === `${phrase}s`)) return isGlossary ? 7 : 6;
   if (name === phrase) return 5;
-  if (link.startsWith('glossary') && position < 8) return 4;
+  if (isGlossary && terms.some(term => term.includes(phrase))) return 4;
   if (name.includes(phrase) && !link.startsWith('generated')) return 3;
   return (name ? 1 : 0) + 1 / (2 + position);
 }
@@ -67,7 +71,7 @@ function summaryOf(count) {
 
 async function search() {
   const passages = await loadPassages();
-  const words = field.value.toLowerCase().match(/\S+/g);
+  const words = plain(field.value).match(/\S+/g);
   panel.hidden = !words;
   if (!words) return list.replaceChildren();
 

@@ -1,0 +1,104 @@
+using Microsoft.Playwright;
+using Reference.Integration.Clients;
+using Reference.Worlds.Stories;
+
+namespace Reference.Integration.Page;
+
+[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+public sealed class Running(BrowserFixture browser) : IClassFixture<BrowserFixture>
+{
+    [InstalledFact(Installed.Chromium)]
+    public async Task The_start_page_shows_an_election_without_scripts()
+    {
+        await using var tab = await browser.OpenAsync(runsScripts: false);
+        await tab.Shows("h1", "This is how ZooKeeper and Kafka replicate.");
+        await Assertions.Expect(tab.Page.Locator(".roll :text('is elected')")).ToBeInViewportAsync();
+    }
+
+    [InstalledFact(Installed.Chromium)]
+    public async Task Writes_are_committed_by_themselves_and_again_after_a_kill_and_a_cut()
+    {
+        await using var tab = await browser.OpenAsync();
+        await tab.Shows(".caption", "Committed up to 1.");
+        await tab.Page.ClickAsync("text=4×");
+        await tab.Page.ClickAsync(".card.Leader");
+        await tab.Shows(".caption", "Committed up to 2.");
+
+        await tab.Page.ClickAsync(".card.Down");
+        await tab.Shows("[data-thing='3']", "follows server 2");
+        await tab.Page.ClickAsync("text=Cut the network");
+        await tab.Shows(".caption", "Committed up to 3.");
+        await tab.Page.ClickAsync("text=Heal the network");
+        await tab.Shows("[data-thing='2']", "follows server 3");
+
+        await tab.Page.ClickAsync(".tabs >> text=Partitions");
+        await tab.Page.ClickAsync(".card.Leader:has-text('broker 1')");
+        await tab.Shows(".card.Leader", "leads epoch 1");
+
+        await tab.Page.ClickAsync(".tabs >> text=Groups");
+        await tab.Shows("[data-thing='2']", "owns 2 partitions");
+        await tab.Press("k");
+        await tab.Shows("[data-thing='2']", "owns 3 partitions");
+    }
+
+    [InstalledFact(Installed.Chromium)]
+    public async Task A_pause_has_the_past_behind_it_can_be_shared_and_runs_on_from_any_step()
+    {
+        await using var mine = await browser.OpenAsync();
+        await mine.Page.ClickAsync("text=4×");
+        await mine.Shows(".caption", "Committed up to 1.");
+        await mine.Press("k");
+        await mine.Shows(".caption", "Committed up to 2.");
+        await mine.Page.WaitForFunctionAsync("page.readClock() > 20000");
+        await mine.Page.ClickAsync("text=Share");
+        var whileRunning = await mine.Page.EvaluateAsync<string>("navigator.clipboard.readText()");
+        await mine.Page.ClickAsync("[aria-label=Pause]");
+        await mine.Press("ArrowLeft", "ArrowLeft");
+        await mine.ShowsStep(118);
+        await mine.Page.ClickAsync("text=Share");
+        var paused = await mine.Page.EvaluateAsync<string>("navigator.clipboard.readText()");
+
+        await using var yours = await browser.OpenAsync(paused);
+        await yours.ShowsStep(118);
+        Assert.Equal(await mine.Page.InnerTextAsync(".cards"), await yours.Page.InnerTextAsync(".cards"));
+        await yours.Page.ClickAsync("[aria-label=Play]");
+        await yours.Page.ClickAsync(".running .card.Down");
+        await yours.Shows("[data-thing='3']", "follows server 2");
+
+        await yours.Visit(whileRunning);
+        await yours.ShowsStep(120);
+        await yours.Shows(".card.Down", "server 3");
+        await yours.Visit("#play?world=running-zab&past=0x9_3.1");
+        await yours.Shows("main [role=alert]", "differs from the shared one at its step 10.");
+    }
+
+    [InstalledFact(Installed.Chromium)]
+    public async Task With_reduced_motion_the_cluster_runs_in_steps_of_a_second()
+    {
+        await using var tab = await browser.OpenAsync("#stories");
+        await tab.Page.EmulateMediaAsync(new() { ReducedMotion = ReducedMotion.Reduce });
+        await tab.Visit("#play");
+        await tab.Shows(".caption", "Committed up to 1.");
+        Assert.Equal(200, await tab.Page.EvaluateAsync<double>("page.readClock() % 1000"));
+    }
+
+    [InstalledFact(Installed.Chromium)]
+    public async Task The_map_leads_through_the_whole_course_and_on_to_a_failure()
+    {
+        await using var tab = await browser.OpenAsync("#stories", isPhone: true);
+        await tab.Page.TapAsync(".map a[aria-label^='Story 1']");
+        await tab.Page.TapAsync("[aria-label='Forward one step']");
+        await tab.Shows(".Leader .disk", "1.1");
+
+        foreach (var chapter in Course.All)
+        {
+            await tab.Shows("h1", chapter.Title);
+            await tab.Press("End");
+            await tab.Shows(".tale", chapter.Question);
+            await Assertions.Expect(tab.Page.Locator(".otherwise a"))
+                .ToHaveAttributeAsync("href", $"#story?name={chapter.Failure}");
+            await tab.Page.TapAsync(chapter == Course.All[^1] ? ".otherwise a" : "text=Next story");
+        }
+        await tab.Shows("h1", "Alive, but not working");
+    }
+}
