@@ -21,11 +21,10 @@ public sealed record HostSetup(
     public int LostDisks { get; init; }
 
     /// <summary>Whether the testing tool Coyote can switch to another task whenever a server takes a lock. With this
-    /// option, runs find more bugs, but take ten times as many steps.</summary>
+    /// option, runs find more bugs, but take more steps.</summary>
     public bool Locks { get; init; }
 
-    /// <summary>Controls how often the simulation handles an event in a separate task. With the value N, each event has
-    /// a 1-in-N chance of getting its own task.</summary>
+    /// <summary>How many tasks of a process run on its first thread for each one that runs on its second.</summary>
     public int OwnTaskOneIn { get; init; } = 1;
 
     /// <summary>If true, the run checks an invariant that is false on purpose: "no write is ever acknowledged". The run

@@ -1,7 +1,6 @@
 using System.CommandLine;
 using Reference.Commands;
 using Reference.Systematic.Architecture;
-using Reference.Systematic.Coyote;
 using Reference.Systematic.Manual;
 using Reference.Systematic.Playground;
 using Reference.Systematic.Scripts;
@@ -9,12 +8,14 @@ using Reference.Systematic.Spec;
 
 // Released instructions run these commands of the program through this project.
 if (args is ["explore" or "zoo" or "walk" or "replay" or "break" or "calibrate", ..]) return await Root.RunAsync(args);
+// The scenarios with brokers have no other command than the program's.
+if (args is ["coyote", "failover" or "epoch" or "heartbeat" or "power-loss", ..]) return await Root.RunAsync(args);
 
 var root = new RootCommand("Ties rules, code and tests together, writes the generated pages, and runs Coyote. "
     + "The commands explore, zoo, walk, replay, break and calibrate go to the program in src/Reference.")
 {
     RulesCommand.Make(),
-    CoyoteCommand.Make(),
+    Reference.Systematic.Coyote.CoyoteCommand.Make(),
     SpecCommand.Make(),
     ManualCommand.Make(),
     StatesCommand.Make(),

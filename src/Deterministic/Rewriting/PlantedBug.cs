@@ -24,6 +24,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Reference.Broker.Partitions.HostedPartitions/<PostAfter>", nameof(Mistakes.Post)),
         new("late-alarm", "A broker takes the milliseconds of a group coordinator's timers for seconds.",
             "Reference.Broker.Groups.GroupHost", nameof(Mistakes.Set)),
+        new("unflushed-epoch", "An ensemble server renames the file with its epoch, but doesn't flush the folder.",
+            "Reference.Ensemble.Storage.AtomicFile", nameof(Mistakes.FlushFolder)),
     ];
 
     public static PlantedBug[] Named(params string?[] names) => [.. All.Where(bug => names.Contains(bug.Name))];
@@ -46,7 +48,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
     private void Plant(MethodBody body, Instruction call, ModuleDefinition module)
     {
         body.SimplifyMacros();
-        var (called, mistake) = ((MethodReference)call.Operand, module.ImportReference(typeof(Mistakes).GetMethod(Call)));
+        var called = (MethodReference)call.Operand;
+        var mistake = module.ImportReference(typeof(Mistakes).GetMethod(Call));
         if (called.DeclaringType is GenericInstanceType generic)
             mistake = new GenericInstanceMethod(mistake) { GenericArguments = { generic.GenericArguments[0] } };
         var isActive = module.ImportReference(typeof(Substitutes).GetMethod(nameof(Substitutes.IsActive)));
@@ -72,6 +75,11 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
 
         /// <summary>Adds an item to an event loop's queue, but deliberately doesn't wake the loop.</summary>
         public static bool Post<T>(MessageQueue<T> inbox, T item) => inbox.Add(item);
+
+        public static void FlushFolder(IDisk disk, string folder)
+        {
+            // Doing nothing is the mistake.
+        }
 
         /// <summary>Sets an alarm a thousand times too late.</summary>
         public static void Set<T>(Alarms<T> alarms, T name, long ms) where T : notnull => alarms.Set(name, 1000 * ms);

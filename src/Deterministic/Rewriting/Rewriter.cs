@@ -23,7 +23,8 @@ internal static class Rewriter
         .GetNestedTypes().SelectMany(type => type.GetMethods().Where(method => method.IsStatic))
         .ToLookup(method => $"{method.DeclaringType!.Name["For".Length..].Replace("OfResult", "`1")}.{method.Name}");
 
-    /// <summary>Loads rewritten servers and clients, and a copy of this assembly, into a context of their own.</summary>
+    /// <summary>Loads rewritten servers and clients, and a copy of this assembly, into a context of their
+    /// own.</summary>
     /// <inheritdoc cref="Rewrite(string, PlantedBug[], bool)"/>
     public static AssemblyLoadContext Load(PlantedBug[] bugs, bool preempts = false,
         Action<ModuleDefinition>? instrument = null)
@@ -41,7 +42,8 @@ internal static class Rewriter
     /// scheduler.</summary>
     /// <param name="path">The file of the assembly.</param>
     /// <param name="bugs">The bugs to put into the code.</param>
-    /// <param name="preempts">Whether a chooser can switch threads at locks, and at atomic and volatile accesses.</param>
+    /// <param name="preempts">Whether a chooser can switch threads at locks, and at atomic and volatile
+    /// accesses.</param>
     public static MemoryStream Rewrite(string path, PlantedBug[] bugs, bool preempts = false,
         Action<ModuleDefinition>? instrument = null)
     {
@@ -76,8 +78,9 @@ internal static class Rewriter
         }
         else if (call.OpCode == OpCodes.Newobj && caller.Name != ".cctor" && IsCore(called.DeclaringType))
         {
-            var create = new GenericInstanceMethod(caller.Module.ImportReference(typeof(Substitutes).GetMethods().Single(
-                m => m.Name == nameof(Substitutes.NewCore) && m.GetParameters().Length == called.Parameters.Count)));
+            var newCore = typeof(Substitutes).GetMethods().Single(method =>
+                method.Name == nameof(Substitutes.NewCore) && method.GetParameters().Length == called.Parameters.Count);
+            var create = new GenericInstanceMethod(caller.Module.ImportReference(newCore));
             create.GenericArguments.Add(called.DeclaringType);
             foreach (var parameter in called.Parameters) create.GenericArguments.Add(parameter.ParameterType);
             (call.OpCode, call.Operand) = (OpCodes.Call, create);

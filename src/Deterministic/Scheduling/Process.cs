@@ -26,7 +26,8 @@ internal sealed class Process(Scheduler scheduler, string bootId, Action<Excepti
 
     /// <summary>Schedules a callback after a short random delay, so that callbacks can run in any order, as in a thread
     /// pool.</summary>
-    public override void Post(SendOrPostCallback d, object? state) => Soon(new(this, d, state, new(Cause.Task, Machine)));
+    public override void Post(SendOrPostCallback d, object? state) =>
+        Soon(new(this, d, state, new(Cause.Task, Machine)));
 
     /// <inheritdoc cref="Post(SendOrPostCallback, object?)"/>
     public void Post(Action action) => Soon(Work.Of(this, action, new(Cause.Task, Machine)));

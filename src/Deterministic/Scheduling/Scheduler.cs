@@ -14,7 +14,8 @@ internal sealed class Scheduler(int seed)
     /// <summary>The source of all random choices in the run.</summary>
     public Random Random { get; } = new(seed);
 
-    /// <summary>Creates the cores of all servers and clients, perhaps with a bug or with a log of their rules.</summary>
+    /// <summary>Creates the cores of all servers and clients, perhaps with a bug or with a log of their
+    /// rules.</summary>
     public Rules Rules { get; set; } = Rules.Correct;
 
     /// <summary>The names of the planted bugs that take effect, or null if all do.</summary>

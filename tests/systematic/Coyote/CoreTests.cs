@@ -42,18 +42,6 @@ public class CoreTests
         Assert.Empty(report.UncontrolledInvocations);
     }
 
-    [Theory, InlineData("zab"), InlineData("partition2"), InlineData("partition3")]
-    [Trait("Tier", "Full")]
-    public void Tens_of_thousands_of_schedules_break_no_invariant(string world)
-    {
-        var report = CoyoteProcesses.Explore(world, "random", iterations: 34_000, seed: 11);
-        Assert.True(report.Bugs == 0, report.Bug);
-        Assert.Empty(report.Uncontrolled);
-        Assert.Equal(34_000, report.Iterations);
-        Assert.All(report.Reached.Where(goal => goal.Key is "committed" or "established" or "consumed"),
-            goal => Assert.True(goal.Value > 0, goal.Key));
-    }
-
     [Theory, MemberData(nameof(All))]
     public void Coyote_reports_a_false_invariant(string world, string strategy) =>
         Assert.Equal(1, CoreWorlds.Explore(world, strategy, iterations: 200, seed: 1, canary: true).Bugs);

@@ -6,12 +6,9 @@ namespace Reference.Systematic.Coyote;
 
 /// <summary>Runs Microsoft Coyote in several processes at the same time, one for each processor.</summary>
 /// <remarks>Coyote lets only one thread run at a time. Each process is pinned to one processor, which makes thread
-/// switches three times as fast. Production server code runs in a copy of this program that Coyote has
-/// rewritten.</remarks>
+/// switches three times as fast.</remarks>
 public static class CoyoteProcesses
 {
-    private const string RewrittenFolder = "rewritten";
-
     /// <summary>Parallel Coyote test processes get random seeds that differ by this amount. If the seeds were close
     /// together, the processes would repeat each other's runs.</summary>
     private const uint SeedDistance = 10_000_000;
@@ -33,15 +30,13 @@ public static class CoyoteProcesses
     /// own seed.</summary>
     public static CoyoteReport Explore(
         string world, string strategy, uint iterations, uint seed, bool canary = false, int processes = 0) =>
-        Run(Path.GetFileName(typeof(CoyoteProcesses).Assembly.Location),
-            [world, .. canary ? ["--canary"] : (string[])[]], strategy, iterations, seed, processes);
+        Run([world, .. canary ? ["--canary"] : (string[])[]], strategy, iterations, seed, processes);
 
     /// <summary>Starts several processes in which Microsoft Coyote looks for bugs in the production code of the
     /// ensemble server. Each process has its own seed.</summary>
     public static CoyoteReport Explore(
         HostSetup setup, string strategy, uint iterations, uint seed, int processes = 0) =>
-        Run(Path.Combine(RewrittenFolder, Path.GetFileName(typeof(CoyoteProcesses).Assembly.Location)),
-            [setup.Name, "--disk", $"{setup.Disk}", .. setup.Canary ? ["--canary"] : (string[])[]],
+        Run([setup.Name, "--disk", $"{setup.Disk}", .. setup.Canary ? ["--canary"] : (string[])[]],
             strategy, iterations, seed, processes);
 
     /// <summary>Uses Microsoft Coyote to look for concurrency bugs in our ZooKeeper server, without starting a child
@@ -60,12 +55,9 @@ public static class CoyoteProcesses
                 report.Reached, report.Bug);
     }
 
-    private static CoyoteReport Run(string program, string[] arguments, string strategy, uint iterations, uint seed,
-        int processes)
+    private static CoyoteReport Run(string[] arguments, string strategy, uint iterations, uint seed, int processes)
     {
-        program = Path.Combine(AppContext.BaseDirectory, program);
-        if (!File.Exists(program))
-            throw new FileNotFoundException($"{program} is missing: build tests/systematic, which creates it", program);
+        var program = typeof(CoyoteProcesses).Assembly.Location;
         var count = (uint)Math.Max(1, Math.Min(processes > 0 ? processes : DefaultCount, iterations));
         var clock = Stopwatch.StartNew();
         var running = new List<Child>();

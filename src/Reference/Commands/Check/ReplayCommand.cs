@@ -38,6 +38,8 @@ public static class ReplayCommand
         {
             if (RuntimeFeature.IsDynamicCodeSupported && File.Exists(file) && Deterministic.Report.IsReport(file))
                 return OfRun(SimulationReplay.Run(file, parsed.GetValue(runs.Step), parsed.GetValue(runs.Mermaid)));
+            if (RuntimeFeature.IsDynamicCodeSupported && File.Exists(file) && Simulation.SearchReport.IsReport(file))
+                return CoyoteCommand.Replay(Simulation.SearchReport.LoadFailure(file), file);
             if (!Directory.Exists(file) && CounterexampleFile.IsCounterexample(file))
                 return OfRun(runs.Repeat(file, parsed));
             return TraceCheck.Run(file, (line, _) => Console.Out.WriteLine(line)) ? 0 : 1;

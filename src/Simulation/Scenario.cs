@@ -1,0 +1,30 @@
+namespace Reference.Simulation;
+
+/// <summary>A script that starts real servers, injects faults, and says what must happen then.</summary>
+/// <param name="Bugs">Bugs that it finds in a few dozen schedules: ids of the zoo, and names of planted bugs.</param>
+internal sealed record Scenario(string Name, string Summary, Func<Run, Task> PlayAsync, params string[] Bugs)
+{
+    /// <summary>The only scenario whose schedules can all be tried.</summary>
+    public const string Small = "power-loss";
+
+    public static readonly ImmutableArray<Scenario> All =
+    [
+        new("failover", "Leaders die while records are in flight.", Failover.PlayAsync,
+            "D1", "D10", "D12", "early-broker-ack"),
+        new("epoch", "A replaced leader or controller goes on in its old epoch.", Epoch.PlayAsync,
+            "B3", "D8", "E1", "unflushed-epoch"),
+        new("heartbeat", "A member, a broker or the ensemble's leader falls silent.", Heartbeat.PlayAsync,
+            "C5", "E5", "E6", "late-alarm"),
+        new(Small, "One ensemble server loses power during two writes.", EnsembleFaults.LosePowerAsync, "early-ack"),
+        .. HostSetup.All.Select(Of),
+    ];
+
+    /// <summary>Whether threads always switch at locks.</summary>
+    public bool Locks { get; private init; }
+
+    public static Scenario Of(HostSetup setup) => new(setup.Name,
+        $"{(setup.Servers == 1 ? "One server suffers" : "An ensemble suffers")} crashes, stops and early timers"
+            + (setup.Locks ? ", switching at locks." : "."),
+        run => new EnsembleFaults(run, setup).PlayAsync())
+    { Locks = setup.Locks };
+}

@@ -1,0 +1,61 @@
+using System.Diagnostics;
+
+namespace Reference.Systematic.Coyote;
+
+/// <summary>Runs the program's command <c>coyote</c> as a user does, in a folder of its own.</summary>
+public sealed class CommandTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("coyote-command").FullName;
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task Another_process_replays_a_saved_schedule()
+    {
+        var found = await Run(1, "coyote heartbeat --bug LeaderWithoutAQuorum --strategy delay");
+        var replayed = await Run(1, "coyote heartbeat --replay counterexamples/coyote-heartbeat-C5.json");
+
+        var story = found.Split('\n').Where(line => line.Contains(" s  ") || line.StartsWith("BROKEN  ZAB-INV-18"));
+        Assert.Equal(story, replayed.Split('\n').Intersect(story));
+        Assert.Contains("BROKEN  ZAB-INV-18", replayed);
+        Assert.Contains("[ensemble]", replayed);
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task Four_merged_shards_give_the_result_of_one_run()
+    {
+        const string Search = "coyote hosts-disk --iterations 90 --seed 3";
+        var whole = await Run(0, $"{Search} --json whole.json");
+        for (var shard = 0; shard < 4; shard++) await Run(0, $"{Search} --shard {shard}/4 --json shards/{shard}.json");
+
+        Assert.Equal(whole, await Run(0, "merge shards --json merged.json"));
+        Assert.Equal(File.ReadAllText($"{_folder}/whole.json"), File.ReadAllText($"{_folder}/merged.json"));
+    }
+
+    [Theory]
+    [InlineData("coyote nowhere", "failover")]
+    [InlineData("coyote --bug D10", "Name a scenario")]
+    [InlineData("coyote failover --bug D99", "There is no bug 'D99'")]
+    [InlineData("coyote failover --bug D13", "zoo D13")]
+    [InlineData("coyote failover --strategy exhaustive", "power-loss")]
+    [InlineData("coyote failover --shard 1/2", "--shard needs --json")]
+    [InlineData("coyote --replay missing.json", "missing.json isn't a schedule")]
+    public async Task Wrong_usage_gets_advice(string arguments, string advice) =>
+        Assert.Contains(advice, await Run(2, arguments));
+
+    private async Task<string> Run(int exitCode, string arguments)
+    {
+        var program = Path.Combine(AppContext.BaseDirectory, "Reference.dll");
+        using var process = Process.Start(new ProcessStartInfo("dotnet", [program, .. arguments.Split(' ')])
+        {
+            WorkingDirectory = _folder,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
+        var output = string.Concat(
+            await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync()));
+        await process.WaitForExitAsync();
+        Assert.True(process.ExitCode == exitCode, $"exit code {process.ExitCode}:\n{output}");
+        return output;
+    }
+}

@@ -1,0 +1,108 @@
+using Reference.Checking.Tools.Sharding;
+using Reference.Deterministic.Rewriting;
+using Reference.Simulation;
+
+namespace Reference.Systematic.Coyote;
+
+/// <summary>Runs brokers, controller and ensemble together under Coyote. All tests share one search, because each new
+/// one compiles the servers again.</summary>
+public class ClusterScenarioTests
+{
+    private const int MaxSchedules = 200;
+
+    private static readonly Lazy<ScheduleSearch> Shared = new(() => new([.. PlantedBug.All]));
+
+    [Theory, Trait("Tier", "Full")]
+    [InlineData("failover", "D1", "pct", "CTRL-INV-13", "REPL-INV-10")]
+    [InlineData("failover", "D10", "pct", "REPL-INV-15", "REPL-INV-10")]
+    [InlineData("failover", "D12", "delay", "HOST-LOST", "REPL-INV-11")]
+    [InlineData("failover", "early-broker-ack", "pct", "HOST-LOST", "REPL-INV-10", "REPL-INV-11")]
+    [InlineData("epoch", "B3", "delay", "ZAB-INV-7", "ZAB-INV-14")]
+    [InlineData("epoch", "D8", "pct", "CTRL-INV-2", "REPL-INV-17")]
+    [InlineData("epoch", "E1", "pct", "CTRL-INV-8")]
+    [InlineData("epoch", "unflushed-epoch", "delay", "HOST-DISK")]
+    [InlineData("heartbeat", "C5", "pct", "ZAB-INV-18")]
+    [InlineData("heartbeat", "E5", "delay", "GROUP-INV-7")]
+    [InlineData("heartbeat", "E6", "pct", "GROUP-INV-8")]
+    [InlineData("heartbeat", "late-alarm", "delay", "HOST-DEADLINE")]
+    public void A_scenario_finds_a_bug_and_replays_it(
+        string scenario, string bug, string strategy, params string[] rules)
+    {
+        var found = Search(new(scenario, bug), strategy, MaxSchedules);
+
+        Assert.Contains(bug, Scenario.All.Single(s => s.Name == scenario).Bugs);
+        Assert.Contains(found.Failure?.Broken.Invariant, rules);
+        Assert.Empty(found.Uncontrolled);
+        AssertReplays(found);
+    }
+
+    [Theory, Trait("Tier", "Full")]
+    [InlineData("failover", "failed over")]
+    [InlineData("epoch", "stale leader", "late ISR write", "stale controller", "stale ensemble leader")]
+    [InlineData("heartbeat", "busy member", "stuck member", "dead member", "silent broker", "silent ensemble leader")]
+    public void Without_a_bug_a_scenario_is_clean(string scenario, params string[] goals)
+    {
+        var result = Search(new(scenario), "pct", 20).Then(Search(new(scenario), "delay", 20, seed: 2));
+
+        AssertClean(result, schedules: 40);
+        Assert.Empty(goals.Except(result.Reached.Keys));
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public void Threads_of_a_broker_can_switch_at_locks()
+    {
+        var plain = Search(new("failover"), "random", 2);
+        var switching = Search(new("failover", Locks: true), "random", 2);
+
+        AssertClean(switching, schedules: 2);
+        Assert.True(switching.Choices * plain.Steps > plain.Choices * switching.Steps, "locks added no choices");
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public void The_explorer_tries_every_order_of_the_small_scenario()
+    {
+        var all = Shared.Value.Exhaust(new(Scenario.Small), seed: 1);
+
+        Assert.Null(all.Failure?.Broken);
+        Assert.Equal(all.Schedules, all.Reached["healed"]);
+        Assert.InRange(all.Reached["acknowledged writes"], 1, 2 * all.Schedules - 1);
+    }
+
+    [Fact]
+    public void The_explorer_finds_an_early_acknowledgement_and_Coyote_replays_it()
+    {
+        var found = Shared.Value.Exhaust(new(Scenario.Small, "early-ack"), seed: 1);
+
+        Assert.Equal("HOST-DISK", found.Failure?.Broken.Invariant);
+        AssertReplays(found);
+    }
+
+    [Fact]
+    public void A_saved_schedule_passes_once_its_bug_is_gone()
+    {
+        var saved = Search(new("hosts-disk", "early-ack"), "pct", MaxSchedules).Failure!;
+
+        Assert.Null(Shared.Value.Replay(saved with { Trial = saved.Trial with { Bug = null } }).Failure);
+    }
+
+    private static Tally Search(Trial trial, string strategy, int schedules, uint seed = 1) =>
+        ScheduleSearch.Total(Shared.Value.Search(trial, strategy, seed, schedules, Shard.Whole));
+
+    private static void AssertClean(Tally result, int schedules)
+    {
+        Assert.True(result.Failure is null, $"{result.Failure?.Broken}");
+        Assert.Empty(result.Uncontrolled);
+        Assert.Equal(schedules, result.Reached["healed"]);
+    }
+
+    private static void AssertReplays(Tally found)
+    {
+        var file = Path.GetTempFileName();
+        new SearchReport(found.Failure!.Trial, "pct", 1, MaxSchedules, found).Save(file);
+        var again = Shared.Value.Replay(SearchReport.LoadFailure(file)).Failure;
+        File.Delete(file);
+
+        Assert.Equal(found.Failure.Broken, again?.Broken);
+        Assert.Equal(found.Failure.Lines, again!.Lines);
+    }
+}
