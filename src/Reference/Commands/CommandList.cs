@@ -44,6 +44,8 @@ internal static class CommandList
             new("walk", "Take random runs through a larger world.", () => WalkCommand.Make(OurWorlds.ForRandomRuns())),
             new("simulate", "Run a whole cluster with faults, repeatably from one seed.",
                 () => RuntimeFeature.IsDynamicCodeSupported ? SimulateCommand.Make() : NeedsCompiler("simulate")),
+            new("coyote", "Let Coyote choose the order of events in a cluster that fails over.",
+                () => RuntimeFeature.IsDynamicCodeSupported ? CoyoteCommand.Make() : NeedsCompiler("coyote")),
             new("chaos", "Kill and pause real processes while clients write.", ChaosCommand.Make),
             new("replay", "Repeat a saved run, or the trace of a real process.", ReplayCommand.Make),
             new("mutate", "Count how many small wrong changes the checks notice.",
