@@ -46,6 +46,7 @@ internal static class Refusals
     private static FetchTopicResult Of(FetchTopic topic, ErrorCode error) => new()
     {
         Name = topic.Name,
+        TopicId = topic.TopicId,
         Partitions = [.. topic.Partitions.Select(p => new FetchPartitionResult { Index = p.Index, Error = error })],
     };
 
