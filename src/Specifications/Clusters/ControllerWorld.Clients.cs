@@ -10,33 +10,20 @@ public sealed partial class ControllerWorld
     private ImmutableArray<ControlledShutdown> _shutdowns = [];
     private long _lastCall;
 
-    /// <summary>What a waiting request asks of one topic.</summary>
-    /// <param name="Partitions">How many partitions the topic will have, or 0 for a deletion. Null if nothing
-    /// happens.</param>
+    /// <summary>What a waiting request asks of one topic or partition.</summary>
+    /// <param name="IsFulfilled">Null if the request can only be refused, or has nothing to wait for.</param>
     /// <param name="Results">The results that would be true by now.</param>
-    private sealed record Wish(CallId Call, string Topic, int? Partitions, ImmutableHashSet<ErrorCode> Results);
+    private sealed record Wish(CallId Call, string Topic, string Subject, Func<ControllerWorld, bool>? IsFulfilled,
+        ImmutableHashSet<ErrorCode> Results);
 
-    private void AskAboutTopics()
-    {
-        var (names, call) = (Random.NamesInRequest(Dice.AnyOf(1, 2, 3, 3)), new CallId(++_lastCall));
-        var timeoutMs = Dice.OneIn(4) ? (int)Dice.Near(0) : Dice.AnyOf(500, 30_000);
-        Give(Dice.Below(_deletesTopics ? 6 : 5) switch
-        {
-            0 or 1 => new CreatePartitions(call, [.. names.Select(n => Random.Growth(n, AssignmentOf(n)))], timeoutMs,
-                Dice.OneIn(3)),
-            2 or 3 => new CreateTopics(call, [.. names.Select(Random.Topic)], timeoutMs, Dice.OneIn(3)),
-            4 => new CreatePartitions(call, [.. names.Select(n => new NewPartitions(n, Settings.MaxPartitions, []))], 0,
-                true),
-            _ => new DeleteTopics(call, names, timeoutMs),
-        });
-    }
+    private CallId NewCall() => new(++_lastCall);
 
     private void AskToMoveLeaders()
     {
         var id = AnyBroker();
         var epoch = Dice.OneIn(OddValueRarity) ? new(Dice.Near(EpochOf(id).Value)) : EpochOf(id);
         if (Dice.OneIn(2)) Fire(_timers.OfType<RebalanceLeaders>());
-        Give(Dice.AnyOf<Input>(new ControlledShutdown(new(++_lastCall), id, epoch), new ConnectionRefused(id, epoch),
+        Give(Dice.AnyOf<Input>(new ControlledShutdown(NewCall(), id, epoch), new ConnectionRefused(id, epoch),
             new ElectPreferred([]), new ElectPreferred(Random.Partitions())));
     }
 
@@ -53,6 +40,7 @@ public sealed partial class ControllerWorld
     {
         AskAboutTopics();
         AskToMoveLeaders();
+        OperatorActs();
         var (id, before) = (AnyBroker(), _state);
         var epoch = _sent.FirstOrDefault(send => send.To == id) is { } open ? new(open.Request.BrokerEpoch.Value - 1)
             : EpochOf(id);
@@ -64,18 +52,15 @@ public sealed partial class ControllerWorld
     private void NoteRequest(Input input, ImmutableArray<Effect> effects, Write? denied)
     {
         if (input is ControlledShutdown shutdown) _shutdowns = _shutdowns.Add(shutdown);
-        if (input is CreateTopics create)
-            Accept(create.Call, create.Topics.Select(t => (t.Name, (object)t)), create.TimeoutMs, create.ValidateOnly,
-                effects);
-        if (input is CreatePartitions grow)
-            Accept(grow.Call, grow.Topics.Select(t => (t.Name, (object)t)), grow.TimeoutMs, grow.ValidateOnly, effects);
-        if (input is DeleteTopics delete)
-            Accept(delete.Call, delete.Topics.Distinct().Select(name => (name, (object)name)), delete.TimeoutMs, false,
-                effects);
-        Allow(ErrorCode.None, IsFulfilled);
+        NoteTopicRequests(input, effects);
+        NoteOperatorRequests(input, effects);
+        _wasDenied |= denied is not null;
+        Allow(ErrorCode.None, wish => wish.IsFulfilled!(this));
         Allow(ErrorCode.NotController, _ => effects.Any(effect => effect is Resign));
         Allow(ErrorCode.RequestTimedOut, wish => input is AlarmFired { Alarm: CallDue due } && due.Call == wish.Call);
         Allow(ErrorCode.UnknownServerError, wish => denied?.Operations.Any(o => o.Key.Name == wish.Topic) == true);
+        Allow(ErrorCode.UnknownTopicOrPartition,
+            wish => wish.Subject != wish.Topic && (_doomed.Contains(wish.Topic) || !HeardTopics.Contains(wish.Topic)));
     }
 
     private void NoteFailure(MetadataOperation operation, bool isCause)
@@ -87,84 +72,29 @@ public sealed partial class ControllerWorld
                 wish => wish.Topic == operation.Key.Name);
     }
 
+    private void Await(CallId call, string topic, string subject, Func<ControllerWorld, bool>? isFulfilled,
+        ImmutableHashSet<ErrorCode> results) =>
+        _wishes = _wishes.Add(new(call, topic, subject, isFulfilled, results));
+
     private void Allow(ErrorCode result, Func<Wish, bool> isTrue) => _wishes = [.. _wishes.Select(wish =>
-        wish.Partitions is not null && isTrue(wish) ? wish with { Results = wish.Results.Add(result) } : wish)];
+        wish.IsFulfilled is not null && isTrue(wish) ? wish with { Results = wish.Results.Add(result) } : wish)];
 
-    private bool IsFulfilled(Wish wish) => wish.Partitions == 0 ? !HeardTopics.Contains(wish.Topic)
-        : PartitionsOf(wish.Topic, Heard).Count(p => p.State is not null
-            && (_doomed.Contains(wish.Topic)
-                || Listeners.All(broker => broker.Cache.ContainsKey(p.Id)))) >= wish.Partitions;
+    private static bool IsAnswered(CallId call, ImmutableArray<Effect> effects) =>
+        effects.Any(effect => ((effect as AnswerTopics)?.Call ?? (effect as AnswerPartitions)?.Call) == call);
 
-    private void Accept(CallId call, IEnumerable<(string Name, object Asked)> topics, int timeoutMs, bool onlyValidates,
-        ImmutableArray<Effect> effects)
-    {
-        var creations = _writes.SelectMany(w => w.Write.Operations).OfType<CreateEntry>().Where(c =>
-            c.Value is TopicAssignment).ToList();
-        var written = effects.OfType<Write>().SelectMany(write => write.Operations).ToList();
-        var replicas = HeardPartitions().SelectMany(p => p.Replicas)
-            .Concat(creations.SelectMany(c => ((TopicAssignment)c.Value).Partitions.SelectMany(row => row))).ToList();
-        var terms = new TopicTerms(Settings, [.. HeardBrokers], [.. HeardTopics, .. creations.Select(c => c.Key.Name)],
-            0);
-        foreach (var asks in topics.GroupBy(topic => topic.Name, topic => topic.Asked))
-        {
-            var (name, asked) = (asks.Key, asks.First());
-            var old = asked is NewPartitions ? (Heard(MetadataKey.Topic(name))?.Value as TopicAssignment)?.Partitions
-                ?? [] : [];
-            var count = asked switch { NewTopic t => terms.CountOf(t), NewPartitions p => p.Count, _ => 0 };
-            var faults = !_isActive ? [ErrorCode.NotController] : asks.Count() > 1 ? [ErrorCode.InvalidRequest]
-                : asked switch
-                {
-                    NewTopic topic => terms.FaultsOf(topic),
-                    NewPartitions growth => terms.FaultsOf(growth, old),
-                    _ => TopicTerms.Those((ErrorCode.TopicDeletionDisabled, !Settings.DeleteTopics),
-                        (ErrorCode.UnknownTopicOrPartition, !HeardTopics.Contains(name))),
-                };
-            // The controller may refuse a topic that is about to go, or whose replicas could overload a broker.
-            var excuses =
-                TopicTerms.Those((ErrorCode.UnknownTopicOrPartition, asked is NewPartitions && _doomed.Contains(name)),
-                (ErrorCode.InvalidPartitions, asked is not string && terms.Earlier + count - old.Length
-                    + replicas.CountBy(id => id).Select(load => load.Value).DefaultIfEmpty()
-                        .Max() > Settings.MaxReplicasPerBroker));
-            var write = written.Find(o => o.Key == (asked is string ? MetadataKey.Deletion(name)
-                : MetadataKey.Topic(name)) && o is not RemoveEntry);
-            Require("CTRL-TOPIC-2", "each valid change of a topic is written, and no other", write is not null
-                ? faults.IsEmpty && !onlyValidates : onlyValidates || !faults.IsEmpty || !excuses.IsEmpty);
-            _wishes = _wishes.Add(write is not null
-                ? new(call, name, count, timeoutMs > 0 ? [] : [ErrorCode.RequestTimedOut])
-                : new(call, name, null, faults.IsEmpty && onlyValidates ? excuses.Add(ErrorCode.None)
-                    : faults.Union(excuses)));
-
-            var isValid =
-                effects.OfType<AnswerTopics>().Any(a => a.Call == call && a.Topics.Contains(new(name, ErrorCode.None)));
-            if (write is not null || isValid) terms = terms with { Earlier = terms.Earlier + count - old.Length };
-            if (((write as CreateEntry)?.Value ?? (write as SetEntry)?.Value)
-                is not TopicAssignment { Partitions: var rows }) continue;
-            replicas.AddRange(rows.Skip(old.Length).SelectMany(row => row));
-            terms = terms with { Names = terms.Names.Add(name) };
-            Require("CTRL-SPREAD",
-                "new replicas are where the client wants them, or else spread over live brokers and racks",
-                terms.IsPlaced(asked, old, rows, _racks));
-            Require("CTRL-TOPIC-8", "no broker gets more replicas than it can hold", rows.Skip(old.Length)
-                .All(row => row.All(id => replicas.Count(other => other == id) <= Settings.MaxReplicasPerBroker)));
-            Require("CTRL-TOPIC-4",
-                "a topic is stored with its settings, and grows only from the assignment that was read",
-                asked is NewTopic wanted
-                    ? written.Exists(o => o is CreateEntry { Value: TopicOverrides stored } && o.Key.Name == name
-                    && stored.Values.SequenceEqual(wanted.Settings!))
-                    : (write as SetEntry)?.Version == Heard(write!.Key)!.Version);
-        }
+    private void CheckTimer(CallId call, int timeoutMs, ImmutableArray<Effect> effects, bool isOptional = false) =>
         Require("CTRL-TOPIC-5", "a request that waits has a timer for its own timeout",
-            effects.Any(e => e is AnswerTopics answer && answer.Call == call)
-            || (timeoutMs > 0 && effects.Contains(new SetAlarm(new CallDue(call), timeoutMs))));
-    }
+            effects.Contains(new SetAlarm(new CallDue(call), timeoutMs)) ? timeoutMs > 0
+                : isOptional || IsAnswered(call, effects));
 
-    private void CheckAnswer(AnswerTopics answer)
+    private void CheckAnswer(CallId call, List<(string Subject, ErrorCode Error)> results)
     {
-        var wishes = _wishes.RemoveAll(wish => wish.Call != answer.Call);
-        Require("CTRL-TOPIC-5",
-            "a client gets one response, with a true result for each topic in the order of its request",
-            wishes.Length == answer.Topics.Length && !wishes.IsEmpty && wishes.Zip(answer.Topics)
-                .All(pair => pair.First.Topic == pair.Second.Topic && pair.First.Results.Contains(pair.Second.Error)));
+        var wishes = _wishes.RemoveAll(wish => wish.Call != call);
+        Require("CTRL-TOPIC-5", "a client gets one response, with a true result for each of its topics or partitions",
+            wishes.Length == results.Count
+            && wishes.Zip(results).All(p => p.First.Subject == p.Second.Subject
+                && p.First.Results.Contains(p.Second.Error)),
+            () => $"{call} could get {string.Join("; ", wishes.Select(w => $"{w.Subject} {string.Join('/', w.Results.Order())}"))}");
         _wishes = _wishes.RemoveRange(wishes);
     }
 
@@ -189,6 +119,6 @@ public sealed partial class ControllerWorld
 
     private void CheckAnswersAreDue(Input input) =>
         Require("CTRL-LIVE-5", "no request waits beyond its timeout, or at a broker that isn't the controller",
-            (_isActive || (_wishes.IsEmpty && _shutdowns.IsEmpty))
+            (_isActive || (_wishes.IsEmpty && _shutdowns.IsEmpty && _deferred.IsEmpty))
             && !(input is AlarmFired { Alarm: CallDue due } && _wishes.Any(wish => wish.Call == due.Call)));
 }

@@ -35,23 +35,30 @@ public sealed partial class ControllerWorld
                 foreach (var order in roles.Partitions) CheckRole(to, order, request.BrokerEpoch);
                 break;
             case StopReplica stops:
-                Require("CTRL-INV-12", "a replica is deleted only with its topic, and stopped only with its broker",
-                    stops.Partitions.All(p => p.Delete ? _everDoomed.Contains(p.Partition.Topic) : IsStopping(to)));
+                Require("CTRL-INV-12",
+                    "a replica is deleted only with its topic or after a move, and stopped only with its broker",
+                    stops.Partitions.All(p => p.Delete ? _everDoomed.Contains(p.Partition.Topic) || HasLeft(to, p)
+                        : IsStopping(to)));
                 break;
         }
     }
 
+    private bool HasLeft(BrokerId broker, StopOrder stop) =>
+        HeardPartition(stop.Partition) is not { State: { } state } p
+        || !p.Replicas.Contains(broker) || stop.LeaderEpoch < state.LeaderEpoch;
+
     private bool Lists(ImmutableArray<RegisteredBroker> listed, IEnumerable<BrokerId> brokers) =>
-        listed.Select(b => (b.Id, b.Epoch.Value, b.Registration.Endpoints[0])).SequenceEqual(brokers.Select(id =>
-            (id, HeardEpoch(id), ((BrokerRegistration)HeardBroker(id)!.Value).Endpoints[0])));
+        listed.Select(b => (b.Id, b.Epoch.Value)).SequenceEqual(brokers.Select(id => (id, HeardEpoch(id))));
 
     private void CheckState(PartitionOrder order)
     {
         if (_everDoomed.Contains(order.Partition.Topic) || _removedByHand.Contains(order.Partition.Topic)) return;
         var heard = HeardPartition(order.Partition);
         RequireAll([ClusterInvariants.CommandsFollowTheStore], (order.State, heard?.State));
-        Require("CTRL-SEND-1", "a broker learns the stored assignment",
-            order.Replicas.SequenceEqual(heard?.Replicas ?? []));
+        Require("CTRL-SEND-1", "a broker learns the stored assignment and id", order.TopicId != TopicUuid.None
+            && HeardAssignment(order.Partition.Topic)?.Id is var id && (id == TopicUuid.None || id == order.TopicId)
+            && (order.State.LeaderEpoch < heard?.State?.LeaderEpoch
+                || order.Replicas.SequenceEqual(heard?.Replicas ?? [])));
     }
 
     private void CheckRole(BrokerId to, PartitionOrder order, BrokerEpoch epoch)

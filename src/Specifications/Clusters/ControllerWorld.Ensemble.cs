@@ -85,10 +85,10 @@ public sealed partial class ControllerWorld
             foreach (var note in write.Operations.OfType<RemoveEntry>()) Remove(note.Key);
     }
 
-    /// <summary>Whether a write serves one client or removes notes, so that the cluster works without it.</summary>
-    private static bool IsDispensable(Write write) => write.Operations.Skip(1).All(operation => operation.Key.Kind
-        is MetadataKind.Deletion or MetadataKind.IsrChange or MetadataKind.PreferredElection
-        || (operation is not RemoveEntry && operation.Key.Kind is MetadataKind.Topic or MetadataKind.TopicSettings));
+    /// <summary>Whether a write serves one topic or removes notes, so that the cluster works without it.</summary>
+    private static bool IsDispensable(Write write) => write.Operations.Any(o => ValueIn(o) is TopicAssignment)
+        || write.Operations.All(o => o.Key.Kind is MetadataKind.ControllerEpoch or MetadataKind.Deletion
+            or MetadataKind.IsrChange or MetadataKind.PreferredElection or MetadataKind.Reassignments);
 
     private void StartOverLater()
     {
@@ -156,10 +156,13 @@ public sealed partial class ControllerWorld
         _writes = _writes.Add((write, [.. HeardBrokers.Select(HeardEpoch)]));
         var changes = write.Operations.Where(operation => operation.Key.Kind == MetadataKind.Partition).ToList();
         Require("CTRL-LEAD-6", "a write fits into ZooKeeper's limit", changes.Count <= Settings.PartitionsPerWrite);
-        foreach (var change in changes) CheckElection(change);
+        foreach (var change in changes) CheckElection(change,
+            write.Operations.Select(ValueIn).OfType<TopicAssignment>().FirstOrDefault());
         foreach (var operation in write.Operations)
             if (operation is SetEntry { Value: BrokerRegistration } clearing) CheckClearing(clearing);
-            else if (operation is RemoveEntry { Key: { Kind: MetadataKind.Topic } topic }) CheckRemoval(topic.Name);
+            else if (operation is SetEntry { Value: TopicAssignment next } set) CheckAssignment(set, next, write);
+            else if (operation is RemoveEntry { Key: { Kind: MetadataKind.Topic } topic }
+                && input is not Wrote { FailedIndex: >= 0 }) CheckRemoval(topic.Name);
             else if (operation is RemoveEntry { Key.Kind: MetadataKind.Controller } && input is not Denied)
                 Require("CTRL-SEAT-5", "a broker removes no controller that seems alive",
                     HolderOf(Heard(operation.Key)) is { } holder && (holder == Me || _suspected.Contains(holder)));

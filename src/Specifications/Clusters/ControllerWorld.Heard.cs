@@ -70,9 +70,11 @@ public sealed partial class ControllerWorld
                 break;
             case AlarmFired { Alarm: RetryBroker retry }: _retrying = _retrying.Remove(HeardEpoch(retry.Broker)); break;
         }
-        var marked =
-            HeardTopics.Where(topic => Settings.DeleteTopics && _heard.ContainsKey(MetadataKey.Deletion(topic)));
-        (_doomed, _everDoomed) = ([.. marked], _everDoomed.Union(marked));
+        // An operator may remove a topic's marker together with the topic.
+        _doomed = [.. HeardTopics.Where(topic =>
+            (Settings.DeleteTopics && _heard.ContainsKey(MetadataKey.Deletion(topic)))
+            || (_doomed.Contains(topic) && AssignmentOf(topic) is null))];
+        _everDoomed = _everDoomed.Union(_doomed);
     }
 
     private void Hear(MetadataKey key, MetadataNode? node)
@@ -111,12 +113,17 @@ public sealed partial class ControllerWorld
             else if (operation is SetEntry set && key.Kind is MetadataKind.Partition or MetadataKind.Broker
                 && old is not null)
                 Hear(key, old with { Value = set.Value, Version = set.Version + 1, Mzxid = result.Zxid });
+            else if (operation is SetEntry { Value: TopicAssignment next } rewrite
+                && HeardAssignment(key.Name)?.Partitions.Length == next.Partitions.Length)
+                Hear(key, old! with { Value = next, Version = rewrite.Version + 1 });
             if (result?.Error == MetadataError.None && key.Kind == MetadataKind.Partition)
                 _judged = _judged.Union(brokers.Select(epoch => (key.PartitionId, epoch)));
         }
     }
 
-    private void EndTerm() =>
-        (_isActive, _connections, _sent, _unreachable, _stopping, _retrying, _judged, _deleted, _duties) =
-        (false, [], [], [], [], [], [], [], []);
+    private void EndTerm()
+    {
+        (_isActive, _wasDenied, _connections, _sent, _duties) = (false, false, [], [], []);
+        (_unreachable, _stopping, _retrying, _deleted) = ([], [], [], []);
+    }
 }

@@ -12,12 +12,14 @@ public sealed partial class ControllerWorld
     /// <summary>The replicas that report a storage error in this step, if its meaning is certain.</summary>
     private ImmutableArray<(PartitionId Id, BrokerId Broker)> _failed = [];
 
-    /// <summary>Since the last calm, the partitions whose preferred leader was requested, those whose write is the
+    /// <summary>Since the last calm, the partitions for which an election was requested, those whose write is the
     /// only memory of a fault, and those for which a race leaves it open which replicas count as intact.</summary>
-    private ImmutableHashSet<PartitionId> _wanted = [], _shaky = [], _unclear = [];
+    private ImmutableHashSet<PartitionId> _wanted = [], _mayBeUnclean = [], _shaky = [], _unclear = [];
 
     /// <summary>Whether a registration has changed or a write has failed since the last calm.</summary>
     private bool _isDisturbed;
+
+    private TopicDefaults _defaults = null!;
 
     /// <summary>How fit a replica is to lead, best first.</summary>
     private enum Rank { InSync, InSyncButStopping, Eligible, EligibleButStopping, LastKnown, OutOfSync, Damaged }
@@ -39,7 +41,10 @@ public sealed partial class ControllerWorld
         (Heard(MetadataKey.TopicSettings(p.Id.Topic))?.Value as TopicOverrides)?.Values.GetValueOrDefault(name);
 
     private bool AllowsUnclean(Partition p) =>
-        Setting(p, TopicConfigs.UncleanLeaderElection) is { } text ? text == "true" : Settings.UncleanLeaderElection;
+        Setting(p, TopicConfigs.UncleanLeaderElection) is { } text ? text == "true" : _defaults.UncleanLeaderElection;
+
+    private int MinInSync(Partition p) =>
+        Setting(p, TopicConfigs.MinInsyncReplicas) is [var digit] ? digit - '0' : _defaults.MinInsyncReplicas;
 
     private Rank RankOf(Partition p, BrokerId broker) =>
         IsDamaged(p.Id, broker) ? Rank.Damaged
@@ -50,9 +55,9 @@ public sealed partial class ControllerWorld
     /// <summary>Whether no live replica is fitter to lead. A healthy leader is as fit as any; otherwise the first in
     /// the assignment wins. A replica that may lack records counts only as the last resort, or if the topic allows it.
     /// </summary>
-    private bool IsFittest(Partition p, BrokerId leader)
+    private bool IsFittest(Partition p, BrokerId leader, bool isUnclean = false)
     {
-        var worst = AllowsUnclean(p) ? Rank.Damaged
+        var worst = isUnclean || AllowsUnclean(p) ? Rank.Damaged
             : Candidates(p.State!).IsSubsetOf(SuspectsOf(p)) ? Rank.LastKnown : Rank.EligibleButStopping;
         var best = p.Replicas.Where(r => IsLive(r) && RankOf(p, r) <= worst).DefaultIfEmpty(BrokerId.None)
             .MinBy(r => RankOf(p, r));
@@ -64,15 +69,23 @@ public sealed partial class ControllerWorld
         : IsFittest(p, state.Leader) && (state.Leader == BrokerId.None || state.Isr.Remove(state.Leader)
             .All(r => IsHealthy(r) || (IsLive(r) && state.Version == 0 && IsStopping(state.Leader))));
 
-    private void CheckElection(MetadataOperation operation)
+    /// <param name="moved">The assignment that the same write stores, if any.</param>
+    private void CheckElection(MetadataOperation operation, TopicAssignment? moved)
     {
-        var next = ((PartitionEntry)((operation as SetEntry)?.Value ?? ((CreateEntry)operation).Value)).State;
+        var next = ((PartitionEntry)ValueIn(operation)!).State;
         var p = HeardPartition(operation.Key.PartitionId);
         Require("CTRL-LEAD-6", "the controller replaces only the state that it knows, by one of a later epoch",
             p is not null && (operation as SetEntry)?.Version == p.State?.Version && next.ControllerEpoch == _wonEpoch
             && next.Version == (p.State?.Version ?? -1) + 1
             && next.LeaderEpoch.Value == (p.State?.LeaderEpoch.Value ?? -1) + 1);
         if (p is null) return;
+        if (moved?.Partitions[p.Id.Partition] is { } replicas && p.State is { } s)
+        {
+            BrokerSet gone = [.. p.Replicas.Except(replicas)];
+            p = new(p.Id, replicas,
+                s with { Isr = s.Isr.Except(gone), Elr = s.Elr.Except(gone), LastKnown = s.LastKnown.Except(gone) });
+            (_isDisturbed, _unclear) = (true, SuspectsOf(p).IsEmpty ? _unclear : _unclear.Add(p.Id));
+        }
         Require("CTRL-LEAD-1",
             "a leader is a live replica, and so are its in-sync followers, which aren't stopping either",
             next.Leader == BrokerId.None || next.Isr.All(r => p.Replicas.Contains(r) && IsLive(r)
@@ -97,19 +110,19 @@ public sealed partial class ControllerWorld
         Require("CTRL-REBOOT-1", "only replicas with all committed records stay in sync or eligible, beside the leader",
             next.Isr.Remove(next.Leader).IsSubsetOf(inSync.Contains(next.Leader) || !hasLeader ? inSync : [])
             && next.Elr.IsSubsetOf(complete.Contains(next.Leader) || !hasLeader ? complete.Except(next.Isr) : []));
-        if (!AllowsUnclean(p)) RequireAll([ClusterInvariants.NewLeadersWereInSync], (old, next.Leader));
+        if (!AllowsUnclean(p) && !_mayBeUnclean.Contains(p.Id)) RequireAll([ClusterInvariants.NewLeadersWereInSync],
+            (old, next.Leader));
         if (!_failed.IsEmpty || (!suspects.IsEmpty && !_reports.IsSupersetOf(suspects.Select(HeardEpoch)))) _shaky =
             _shaky.Add(p.Id);
         if (_unclear.Contains(p.Id)) return;
 
-        var minInSync = Setting(p, TopicConfigs.MinInsyncReplicas) is [var digit] ? digit - '0'
-            : Settings.MinInsyncReplicas;
-        Require("CTRL-LEAD-4", "the fittest live replica leads", IsFittest(p, next.Leader));
+        Require("CTRL-LEAD-4", "the fittest live replica leads",
+            IsFittest(p, next.Leader) || IsFittest(p, next.Leader, _mayBeUnclean.Contains(p.Id)));
         Require("CTRL-LEAD-5", "a replica leaves the ISR only if it has a fault, or if the leader wasn't in sync",
             inSync.All(r => next.Isr.Contains(r) || (hasLeader && (!IsHealthy(r) || !inSync.Contains(next.Leader)))));
         Require("CTRL-ELR-1",
             "replicas with all committed records stay eligible exactly until a leader can commit more",
-            hasLeader && next.Isr.Count >= minInSync ? next.Elr.IsEmpty
+            hasLeader && next.Isr.Count >= MinInSync(p) ? next.Elr.IsEmpty
                 : (hasLeader && !complete.Contains(next.Leader)) || complete.IsSubsetOf(Candidates(next)));
         Require("CTRL-DISK-1", "a partition without a leader remembers its last resorts, among which is no damaged log",
             next.LastKnown.Equals(BrokerSet.Of(p.Replicas.Where(r => !hasLeader && RankOf(p, r) == Rank.LastKnown))));
@@ -132,7 +145,7 @@ public sealed partial class ControllerWorld
         var wanted = !_isActive ? [] : input switch
         {
             ElectPreferred { Partitions: var ids } => HeardPartitions().Where(p => ids.IsEmpty || ids.Contains(p.Id)),
-            Found { Entries: [{ Key.Kind: MetadataKind.PreferredElection, Node.Value: PartitionList list }] } =>
+            Found { Entries: [{ Key.Kind: MetadataKind.PreferredElection, Node.Value: PartitionList list }, ..] } =>
                 HeardPartitions().Where(p => list.Partitions.Contains(p.Id)),
             AlarmFired { Alarm: RebalanceLeaders } =>
                 HeardPartitions().Where(p => p is { State: not null, Replicas: not [] })
@@ -141,14 +154,16 @@ public sealed partial class ControllerWorld
                 .SelectMany(own => own.Where(p => p.State!.Leader != own.Key)),
             _ => [],
         };
-        foreach (var (id, _, _) in wanted)
-        {
-            _wanted = _wanted.Add(id);
-            Owe("CTRL-LEAD-8", "a preferred replica that is healthy and in sync takes over when it should",
-                w => w.HeardPartition(id) is not { Replicas: [var first, ..], State: { } state }
-                    || state.Leader == first || !state.Isr.Contains(first) || !w.IsHealthy(first)
-                    || w._doomed.Contains(id.Topic) || w._unclear.Contains(id));
-        }
+        foreach (var p in wanted) WantPreferred(p.Id);
+    }
+
+    private void WantPreferred(PartitionId id)
+    {
+        _wanted = _wanted.Add(id);
+        Owe("CTRL-LEAD-8", "a preferred replica that is healthy and in sync takes over when it should", w =>
+            w.HeardPartition(id) is not { Replicas: [var first, ..], State: { } state } || w.MoveOf(id) is not null
+            || state.Leader == first || !state.Isr.Contains(first) || !w.IsHealthy(first)
+            || w._doomed.Contains(id.Topic) || w._unclear.Contains(id));
     }
 
     private void NoteStorageError(PartitionId id, BrokerId broker)

@@ -50,7 +50,7 @@ public sealed partial class ControllerWorld
         foreach (var (rule, claim, _) in _duties) Require(rule, claim, false);
         if (_isActive) CheckZnodes();
         if (_isActive && CanServe(Me) && !Registered.Any(id => IsOverwritten(ZnodeOf(id)))) CheckBrokers();
-        (_suspected, _wanted, _shaky, _unclear, _isDisturbed) = ([], [], [], [], false);
+        (_suspected, _wanted, _mayBeUnclean, _shaky, _unclear, _isDisturbed) = ([], [], [], [], [], false);
     }
 
     private void CheckZnodes()
@@ -69,7 +69,8 @@ public sealed partial class ControllerWorld
             && _doomed.SetEquals(store.List(MetadataKey.Deletions))
             && _timers.Contains(new RebalanceLeaders()) == Settings.AutoLeaderRebalance);
         Expect(ControllerProgress.LossReportsAreCleared, store);
-        Expect(ControllerProgress.ClientsAreAnswered, _shutdowns.Length);
+        Expect(ControllerProgress.ClientsAreAnswered, _shutdowns.Length + _deferred.Length);
+        CheckMovesAtCalm();
 
         (PartitionId, PartitionState?) Kept(Partition p) => (p.Id, _doomed.Contains(p.Id.Topic) ? null : p.State);
     }
@@ -85,6 +86,9 @@ public sealed partial class ControllerWorld
                 || (_removedByHand.Contains(p.Topic) && HeardPartition(p)?.State is null));
             Expect(ControllerProgress.BrokersLearnTheStoredState,
                 (new(id, broker.Brokers, broker.Cache.RemoveRange(gone), broker.Commands), _ensemble.Store));
+            Require("CTRL-LIVE-10", "a registered broker deletes the log of a partition that has moved away", _wasDenied
+                || HeardTopics.Except(_doomed).All(topic =>
+                    !HeardAssignment(topic)!.Leftovers.Values.Any(left => left.Contains(id))));
             Require("CTRL-DOUBT-2", "a broker that has refused a connection is asked again", IsLive(id));
             Require("CTRL-SHUTDOWN-1", "a broker's replicas run, unless it is stopping and they are outside the ISR",
                 HeardPartitions().Where(p => p.Replicas.Contains(id) && p.State is not null
@@ -93,10 +97,13 @@ public sealed partial class ControllerWorld
                         : !IsStopping(id) || p.State!.Isr.Contains(id) || IsWrittenByLeader(p)));
         }
         if (idle.Count < Registered.Count()) return;
-        Expect(ControllerProgress.DeletionsEnd, _ensemble.Store);
+        if (!_wasDenied && _doomed.All(topic =>
+            HeardAssignment(topic)!.Moves.IsEmpty)) Expect(ControllerProgress.DeletionsEnd, _ensemble.Store);
         Expect(ControllerProgress.ClientsAreAnswered,
-            _wishes.GroupBy(wish => wish.Call).Count(call => call.All(wish => wish.Partitions is null
-                || (IsFulfilled(wish) && PartitionsOf(wish.Topic, Heard).All(p => p.State is not null)))));
+            _wishes.GroupBy(wish => wish.Call).Count(call => call.All(IsOver)));
+
+        bool IsOver(Wish wish) => wish.IsFulfilled is null || wish.Subject != wish.Topic
+            || (wish.IsFulfilled(this) && PartitionsOf(wish.Topic, Heard).All(p => p.State is not null));
 
         bool IsWrittenByLeader(Partition p) =>
             Heard(MetadataKey.Partition(p.Id))!.Value != new PartitionEntry(p.State!);

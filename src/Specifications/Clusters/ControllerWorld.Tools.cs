@@ -36,7 +36,7 @@ public sealed partial class ControllerWorld
         {
             case MetadataKind.Partition: ChangeIsrs(); break;
             case MetadataKind.Broker: StartOrStop(new(write.Key.Number)); break;
-            case MetadataKind.PreferredElection: Remove(write.Key); break;
+            case MetadataKind.PreferredElection or MetadataKind.Reassignments: Remove(write.Key); break;
             case MetadataKind.TopicSettings: ChangeSettings(write.Key.Name); break;
             case MetadataKind.Topic or MetadataKind.Deletion when write is RemoveEntry:
                 RemoveByHand(write.Key.Name);
@@ -67,7 +67,7 @@ public sealed partial class ControllerWorld
         if (_removedByHand.Contains(name) || old.Length >= MaxPartitionsFromTools) return;
 
         var replicas = Dice.OneIn(EmptyPartitionRarity) ? [] : Random.Replicas(Dice.AnyOf(1, 2, 3, 3, 4));
-        Put(MetadataKey.Topic(name), new TopicAssignment(old.Add(replicas)));
+        Put(MetadataKey.Topic(name), (AssignmentOf(name) ?? new([])) with { Partitions = old.Add(replicas) });
         if (!Dice.OneIn(3)) Put(MetadataKey.Partition(new(name, old.Length)),
             new PartitionEntry(Random.State(replicas)));
     }

@@ -39,6 +39,7 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
         new("!the controller is replaced", w => w.ChangeController(), w => w.HoldsSeat),
         new("!faults stop", w => w.Recover(), w => w._isActive || !w._ensemble.IsIdle),
         new("!the ensemble denies a request", w => w.Deny(), w => !w._ensemble.Requests.IsEmpty),
+        new("an operator acts", w => w.OperatorActs(), w => w._isActive),
     ];
 
     private static readonly ImmutableArray<Reachable<Effect>> RareEffects =
@@ -53,6 +54,8 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
         new("a report of lost records is cleared", e => Writes<SetEntry>(e, MetadataKind.Broker)),
         new("no replica is allowed to lead", e => e is ReportNoCandidate),
         new("a stopping broker still leads", e => e is AnswerShutdown { Remaining: not [] }),
+        new("a former replica must delete its log", e =>
+            e is Write w && w.Operations.Any(o => o is SetEntry { Value: TopicAssignment { Leftovers.Count: > 0 } })),
         new("a controller makes way after a denial", e => e is StartOver),
         new("a request times out", e => e is AnswerTopics a && a.Topics.Any(t => t.Error == ErrorCode.RequestTimedOut)),
     ];
@@ -62,8 +65,8 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
     private ControllerState _state = ControllerState.Initial;
     private ImmutableArray<Alarm> _timers = [];
 
-    /// <summary>Without deletions, partitions live longer and go through more elections.</summary>
-    private bool _deletesTopics;
+    /// <summary>Without deletions and moves, partitions live longer and go through more elections.</summary>
+    private bool _deletesTopics, _movesPartitions;
 
     private int _lossRarity, _errorRarity, _racks;
 
@@ -80,7 +83,8 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
         _controller = rules.New<Controller>(Random.ControllerSettings(Me));
         Note(() => $"broker {Me} runs the controller's code with {Settings}");
         (_deletesTopics, _lossRarity, _errorRarity) = (Dice.OneIn(2), Dice.AnyOf(2, 16), Dice.AnyOf(2, 30));
-        _racks = Dice.AnyOf(1, 1, 2, 3);
+        (_racks, _movesPartitions) = (Dice.AnyOf(1, 1, 2, 3), Dice.OneIn(2));
+        _defaults = new(Settings.MinInsyncReplicas, Settings.UncleanLeaderElection);
         foreach (var id in RandomTopics.Brokers) Register(id);
         foreach (var name in Dice.SomeOf(RandomTopics.Names).Add(Dice.AnyIn(RandomTopics.Names))) WriteTopic(name);
         foreach (var p in StoredPartitions().Where(p => p.State?.Leader.Value >= 0)) NoteLeading(p.Id, p.State!);
@@ -96,6 +100,9 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
 
     private static bool Writes<TOperation>(Effect effect, MetadataKind kind) =>
         effect is Write write && write.Operations.Any(o => o is TOperation && o.Key.Kind == kind);
+
+    private static MetadataValue? ValueIn(MetadataOperation operation) =>
+        (operation as SetEntry)?.Value ?? (operation as CreateEntry)?.Value;
 
     private void Give(Input input)
     {
@@ -129,12 +136,14 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
         {
             case Write write: CheckWrite(write, input); break;
             case SetAlarm set: SetTimer(set); break;
-            case AnswerTopics answer: CheckAnswer(answer); break;
+            case AnswerTopics a: CheckAnswer(a.Call, [.. a.Topics.Select(t => (t.Topic, t.Error))]); break;
+            case AnswerPartitions a: CheckAnswer(a.Call,
+                [.. a.Partitions.Select(p => ($"{p.Partition}", p.Error))]); break;
             case AnswerShutdown answer: CheckAnswer(answer, input, resigns); break;
             case ConnectBroker connect: Disconnect(connect.Broker.Id, connect.Broker); break;
             case DisconnectBroker disconnect: Disconnect(disconnect.Broker); break;
             case Send send: CheckSend(send); break;
-            case Activate: _isActive = true; break;
+            case Activate: (_isActive, _judged) = (true, []); break;
             case Resign: EndTerm(); break;
             case StartOver: StartOverLater(); break;
         }

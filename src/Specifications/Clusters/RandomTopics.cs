@@ -106,6 +106,6 @@ internal sealed class RandomTopics(Dice dice, int oddValueRarity)
     private int Number(int usual) =>
         IsOdd() ? dice.AnyOf(int.MinValue, -2, -1, 0, 1, 2, 3, 4, 5, 6, 9, int.MaxValue) : usual;
 
-    private ImmutableArray<BrokerId> RequestedReplicas(int size) =>
+    public ImmutableArray<BrokerId> RequestedReplicas(int size) =>
         IsOdd() ? Several((int)dice.Near(Math.Max(size, 1)), () => new BrokerId(dice.Below(6) - 1)) : Replicas(size);
 }

@@ -105,7 +105,7 @@ public sealed partial class TopicRequestWorld : RandomWorld<TopicRequestWorld>, 
     }
 
     private void CheckPlacement(bool isPlaced) => Require("CTRL-SPREAD",
-        "new replicas are where the client wants them, or else spread over live brokers and racks", isPlaced);
+        TopicTerms.GoodPlacement, isPlaced);
 
     /// <summary>Asks for an assignment whose text is within one byte of a znode's limit.</summary>
     private void CreateHugeTopic()

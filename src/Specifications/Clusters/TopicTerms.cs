@@ -11,6 +11,9 @@ internal sealed record TopicTerms(ControllerSettings Settings, ImmutableArray<Br
 {
     public const int MaxNameLength = 249;
 
+    public const string GoodPlacement =
+        "new replicas are where the client wants them, or else spread over live brokers and racks";
+
     public static ImmutableHashSet<ErrorCode> Those(params IEnumerable<(ErrorCode Error, bool Applies)> reasons) =>
         [.. reasons.Where(reason => reason.Applies).Select(reason => reason.Error)];
 
@@ -62,6 +65,6 @@ internal sealed record TopicTerms(ControllerSettings Settings, ImmutableArray<Br
     private int SizeOf(NewTopic topic) => topic.ReplicationFactor == -1 ? Settings.DefaultReplicationFactor
         : topic.ReplicationFactor;
 
-    private static bool AreReplicas(ImmutableArray<BrokerId> ids, int size) =>
+    public static bool AreReplicas(ImmutableArray<BrokerId> ids, int size) =>
         size > 0 && ids.Length == size && ids.Where(id => id.Value >= 0).Distinct().Count() == size;
 }
