@@ -123,7 +123,7 @@ internal sealed class CatchUpWorld(Replica replica) : RandomWorld<CatchUpWorld>,
         Note(() => $"{input}; effects: {string.Join(", ", step.Effects)}");
         Pin(input, step.Effects);
         _follower = _follower with { State = step.State };
-        foreach (var effect in step.Effects) _follower = _follower.Run(effect, input);
+        foreach (var effect in step.Effects) _follower = _follower.Run(effect);
 
         if (step.Effects.Any(effect => effect is TruncateFully)) _copied = [];
         if (step.Effects.Any(effect => effect is AppendFetched))

@@ -13,6 +13,8 @@ internal sealed record FollowerModel(BrokerId Broker, long? InIsrAtMs,
     /// <summary>The end of the follower's log, or −1 before the follower's first fetch.</summary>
     public long End => Fetches.IsEmpty ? -1 : Fetches[^1].Request.Offset;
 
+    public long Start => Fetches.IsEmpty ? -1 : Fetches[^1].Request.LogStart;
+
     /// <summary>The broker epoch in the follower's last fetch, or 0 before the first fetch.</summary>
     public long Epoch => Fetches.IsEmpty ? 0 : Fetches[^1].Request.BrokerEpoch.Value;
 

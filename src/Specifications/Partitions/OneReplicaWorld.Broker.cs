@@ -18,7 +18,7 @@ internal sealed partial class OneReplicaWorld
             Require("REPL", "the broker can carry out each effect with its current files", Disk.Allows(effect),
                 () => $"'{effect}' is impossible with {Disk}");
             foreach (var goal in EffectGoals) Reach(goal.Name, goal.Reached(effect));
-            _host = _host.Run(effect, input);
+            _host = _host.Run(effect);
         }
         return step;
     }
@@ -63,6 +63,7 @@ internal sealed partial class OneReplicaWorld
         // The fence keeps the commands that a restarted replica can't tell to be stale from reaching it.
         _stored = _stored.RemoveAll(state => disk.LastEpoch <= state.LeaderEpoch && state.LeaderEpoch < _epoch);
         (_epoch, _known, _mayLackRecords, _waiting) = (disk.LastEpoch, null, _isIncomplete || !wasShutDown, []);
+        (_held, _questions, _deletions) = ([], [], []);
         EndRole();
         Require("REPL-HW-5", "a replica starts from its stored high watermark", Committed == disk.Committed);
         CheckFiles(null);

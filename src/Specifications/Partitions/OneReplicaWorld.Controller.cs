@@ -25,6 +25,9 @@ internal sealed partial class OneReplicaWorld
 
     private PartitionState Latest => _stored[^1];
 
+    /// <summary>The last stored state of the replica's own leader epoch.</summary>
+    private PartitionState Stored => _stored.LastOrDefault(state => state.LeaderEpoch == _epoch) ?? NoState;
+
     private bool Leads => _hasRole && _known!.Leader == Me;
 
     private bool Follows => _hasRole && _known!.Leader != Me && _known.Leader != BrokerId.None;

@@ -26,9 +26,18 @@ internal sealed partial class OneReplicaWorld
         var (last, known) = (FollowerOn(broker)?.Fetches.LastOrDefault().LeaderEnd ?? 0,
             FollowerOn(broker)?.Epoch ?? 0);
         var offset = Dice.AnyOf(Disk.End, last, Dice.Near(last), Offset());
-        var fetch = new FetchReceived(broker, new(Usually(known, Dice.Near(known))), Epoch(), offset, _nowMs);
+        var fetch = new FetchReceived(broker, new(Usually(known, Dice.Near(known))), Epoch(), offset, _nowMs)
+        {
+            LogStart = Dice.AnyOf(Disk.Start, Disk.Start, Dice.Near(Disk.Start)),
+            LastEpoch = Dice.OneIn(2) ? LeaderEpoch.None : Usually(Disk.EpochAt(offset - 1), EpochInLog()),
+        };
         return Usually(fetch, fetch with { Registered = new(Dice.Near(known)) });
     }
+
+    /// <summary>Whether the follower's last record is one that the leader doesn't have.</summary>
+    private bool Diverges(FetchReceived fetch) => fetch.LastEpoch != LeaderEpoch.None
+        && Disk.ToModel().Enter(_epoch).AnswerFor(fetch.LastEpoch) is var end
+        && (end.Epoch != fetch.LastEpoch || end.EndOffset < fetch.Offset);
 
     private bool IsFromBeforeRestart(FetchReceived fetch) => fetch.BrokerEpoch.Value < FollowerOn(fetch.Replica)?.Epoch;
 
@@ -46,15 +55,17 @@ internal sealed partial class OneReplicaWorld
         Require("REPL-FETCH-1", "a follower's fetch is answered", answer is not null || IsFromBeforeRestart(fetch));
         if (answer is null) return;
         RequireReason("REPL-FENCE-1", answer.Error, FaultsOf(fetch));
+        var isAccepted = answer.Error == ReplicaError.None && !Diverges(fetch);
+        var upTo = isAccepted || answer.Error != ReplicaError.None ? Disk.End : fetch.Offset;
         Require("REPL-FETCH-1", "a follower learns the leader's offsets", answer == new AnswerFetch(
-            fetch.Replica, fetch.LeaderEpoch, answer.Error, fetch.Offset, Disk.End, Committed, Disk.Start));
-        if (answer.Error == ReplicaError.None && FollowerOn(fetch.Replica) is { } old)
+            fetch.Replica, fetch.LeaderEpoch, answer.Error, fetch.Offset, upTo, Committed, Disk.Start));
+        if (isAccepted && FollowerOn(fetch.Replica) is { } old)
             _followers = _followers.Replace(old, old with { Fetches = old.Fetches.Add((fetch, Disk.End)) });
     }
 
     private void CheckCommits(ReplicaInput input, ImmutableArray<ReplicaEffect> effects, long before, bool isStale)
     {
-        var stored = _stored.LastOrDefault(state => state.LeaderEpoch == _epoch) ?? NoState;
+        var stored = Stored;
         if (Leads && Committed > before)
             Require("REPL-HW-1", "a record is committed only when enough replicas have it, and all that may lead next",
                 Candidates(stored).Union(_write?.LeaderEpoch == _epoch ? _write.Isr : []).All(b => Has(b, Committed))

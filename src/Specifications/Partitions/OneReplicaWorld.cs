@@ -23,10 +23,12 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
         new("!stop", w => w.Give(new StopReplicaReceived(w.AnyEpoch(), Delete: w.Dice.OneIn(4)))),
         new("!change settings", w => w.Give(new SettingsChanged(w._settings = w.AnySettings()))),
         new("!produce timeout", w => w.Give(new ProduceExpired(w._lastToken - w.Dice.Below(3)))),
-        new("!delete records", w => w.Give(new LogStartMoved(w.Offset())), w => w.Leads),
+        new("!delete records", w => w.Give(w.Deletion()), w => w.Leads),
         new("!stray message", w => w.GiveStrayMessage()),
         new("!restart", w => w.Restart()),
         new("!failed write", w => w.FailDuring(w.Leads ? w.Produce() : w.LeadersResponse(w._asked is null))),
+        new("coordinator responds", w => w.Give(w.Verdict()), w => !w._questions.IsEmpty),
+        new("!producers expire", w => w.Give(new ProducersIdle(w.Offset(), w.Offset() - 2))),
     ];
 
     private static readonly ImmutableArray<Reachable<ReplicaEffect>> EffectGoals =
@@ -39,6 +41,8 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
         new("a forged fetch is refused", e => e is AnswerFetch { Error: ReplicaError.StaleBrokerEpoch }),
         new("a follower joins the ISR", e => e is WriteIsr { Joiner.Value: >= 0 }),
         new("a replica stays eligible", e => e is WriteIsr { Elr.IsEmpty: false }),
+        new("a transaction is verified", e => e is VerifyTransaction),
+        new("a deletion is confirmed", e => e is AnswerDelete { Error: ReplicaError.None }),
         new("the leader reads the stored state", e => e is ReadState),
         new("the replica refuses to lead", e => e is RefuseOrder { Error: ReplicaError.StorageError }),
         new("the log is truncated", e => e is Truncate),
@@ -70,6 +74,7 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
     protected override void Start()
     {
         Note(() => Reports.Notation);
+        _hasTransactions = Dice.OneIn(2);
         Boot(ReplicaDisk.EmptyAt(Dice.AnyOf(0, 0, 1, 5)), wasShutDown: true);
     }
 
@@ -93,15 +98,15 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
         Require("REPL-FENCE", "a stale or forged message changes nothing",
             !isStale || (step.State == before._host.State && step.Effects.All(IsRefusal)));
         Require("REPL-TRUNC", "only a producer, a leader's response or a deletion changes a log",
-            (Disk.Start, Disk.End) == (before.Disk.Start, before.Disk.End) || input is ProduceReceived or FetchAnswered
-                or EpochEndAnswered or StopReplicaReceived { Delete: true } || _isIncomplete);
+            (Disk.Start, Disk.End) == (before.Disk.Start, before.Disk.End) || _isIncomplete
+                || input is ProduceReceived or TransactionVerified or DeleteRecordsReceived or FetchAnswered
+                or EpochEndAnswered or StopReplicaReceived { Delete: true });
         CheckCommand(input, step.Effects, isStale);
-        if (input is ProduceReceived request) CheckProduce(request, step, before.Disk.End);
         if (input is FetchReceived fetch) CheckFetch(fetch, step.Effects);
-        if (input is LogStartMoved moved) CheckDeletion(moved, step.State.Log.Start);
         if (!isStale) CheckLeadersResponse(input, step.Effects, before);
         CheckCommits(input, step.Effects, before.Committed, isStale);
-        CheckResponses(input, step.Effects);
+        CheckBatches(input, step, before.Disk.End);
+        CheckDeletions(input, step.Effects, before.Disk.Start);
         RequireAll(ReplicaInvariants.OfStep, (before._host.State, step.State));
         CheckFiles(input);
         CheckRequests(step.Effects);
@@ -114,7 +119,7 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
             || (_hasRole && i.State.LeaderEpoch == _epoch && i.State.Leader != _known!.Leader),
         StopReplicaReceived i => i.LeaderEpoch != LeaderEpoch.None && i.LeaderEpoch < _epoch,
         ProduceReceived => !Leads,
-        FetchReceived i => FaultsOf(i).Any(fault => fault.Applies) || IsFromBeforeRestart(i),
+        FetchReceived i => FaultsOf(i).Any(fault => fault.Applies) || IsFromBeforeRestart(i) || Diverges(i),
         IsrWritten i => i.LeaderEpoch != _epoch || _storeRequest is not WriteIsr,
         IsrWriteFailed i => i.LeaderEpoch != _epoch || _storeRequest is not WriteIsr,
         StateRead i => i.LeaderEpoch != _epoch || _storeRequest is not ReadState || i.State?.LeaderEpoch != _epoch,
@@ -125,7 +130,7 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
     };
 
     private static bool IsRefusal(ReplicaEffect effect) => effect is RefuseOrder
-        or AnswerProduce { Error: not ReplicaError.None } or AnswerFetch { Error: not ReplicaError.None };
+        or AnswerProduce { Error: not ReplicaError.None } or AnswerFetch;
 
     /// <summary>Sends a message whatever the replica's role is. A response of ZooKeeper is never a lie, though.
     /// </summary>
@@ -134,7 +139,8 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
         var late = Dice.AnyOf<ReplicaInput>(
             new IsrWritten(Epoch(), Latest.Version + 1), new IsrWriteFailed(Epoch()), new StateRead(Epoch(), Latest));
         Give(Dice.OneIn(3) && IsStale(late) ? late
-            : Dice.AnyOf(Produce(), AnyFetch(), LeadersResponse(toFetch: false), LeadersResponse(toFetch: true)));
+            : Dice.AnyOf(Produce(), AnyFetch(), new DeleteRecordsReceived(++_lastToken, Offset()),
+                LeadersResponse(toFetch: false), LeadersResponse(toFetch: true)));
     }
 
     private T Usually<T>(T usual, T rare) => Dice.OneIn(8) ? rare : usual;

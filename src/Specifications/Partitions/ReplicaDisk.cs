@@ -33,8 +33,8 @@ internal sealed record ReplicaDisk(long Start, long End, long Flushed, long Chec
         Append e => e.Batch.BaseOffset == End && e.Batch.Epoch == EpochAt(End),
         AppendFetched e => e.From == End && e.End > End,
         WriteEpoch e => e.StartOffset >= End,
-        Truncate e => Checkpoint <= e.End && Start <= e.End && e.End <= End
-            && (e.End < End || Epochs.Any(entry => entry.StartOffset >= End)),
+        Truncate e when e.End == End => Epochs.Any(entry => entry.StartOffset >= End),
+        Truncate e => Checkpoint <= e.End && Start <= e.End && e.End < End,
         TruncateFully e => Checkpoint <= e.Start,
         MoveLogStart e => Start < e.Start && e.Start <= End,
         Flush e => e.End == End,

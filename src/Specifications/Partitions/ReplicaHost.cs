@@ -26,27 +26,13 @@ internal sealed record ReplicaHost(ReplicaState State, ReplicaDisk Disk)
     /// progress.</summary>
     public long? FlushingTo { get; init; }
 
-    /// <summary>Carries out one effect that the replica has returned for <c>input</c>, and returns the simulated
-    /// broker's new state.</summary>
-    public ReplicaHost Run(ReplicaEffect effect, ReplicaInput input) => effect switch
+    public ReplicaHost Run(ReplicaEffect effect) => effect switch
     {
         SetAlarm e => this with { Timers = Timers.Remove(e.Alarm).Add(e.Alarm) },
-        AskEpochEnd => this with { Request = effect },
-        Fetch => this with { Request = effect, Disk = WithoutLostEpochs() },
+        AskEpochEnd or Fetch => this with { Request = effect },
         StopFetching => this with { Request = null },
         Flush => this with { WantsFlush = true },
         Truncate or TruncateFully or DeleteLog => this with { Disk = Disk.After(effect), FlushingTo = null },
-        Append => this with { Disk = Disk.After(effect) with { Idempotent = IdempotentAfter(input) } },
         _ => this with { Disk = Disk.After(effect) },
-    };
-
-    private ReplicaDisk WithoutLostEpochs() =>
-        Disk with { Epochs = Disk.Epochs.RemoveAll(entry => entry.Epoch > State.Log.Epochs.Last) };
-
-    private ImmutableArray<ProducerBatch> IdempotentAfter(ReplicaInput input) => input switch
-    {
-        ProducersRead read => IdempotentAfter(read.Waiting),
-        ProduceReceived { Idempotent: { } batch } => Disk.Idempotent.Add(batch with { BaseOffset = Disk.End }),
-        _ => Disk.Idempotent,
     };
 }

@@ -1,0 +1,31 @@
+using Reference.Replication.Replicas;
+
+namespace Reference.Specifications.Partitions;
+
+/// <summary>The batches and markers that one producer has in a log, oldest first.</summary>
+internal sealed class ProducerLog(List<ProducerBatch> batches)
+{
+    public const int MaxInFlight = 5;
+
+    public bool IsKnown => batches.Count > 0;
+
+    public short Epoch => batches.LastOrDefault().Epoch;
+
+    public bool IsInTransaction =>
+        batches.FindLast(b => b.Kind != BatchKind.Idempotent).Kind == BatchKind.Transactional;
+
+    public int CoordinatorEpoch => batches.FindLast(batch => batch.IsMarker).CoordinatorEpoch;
+
+    public int NextSequence => Latest(1) is [var last] ? (int)(((long)last.FirstSequence + last.Records) % (1L << 31))
+        : 0;
+
+    public List<ProducerBatch> Latest(int count) =>
+        [.. batches.Skip(batches.FindLastIndex(b => b.Epoch != Epoch) + 1).Where(b => !b.IsMarker).TakeLast(count)];
+
+    public long? OffsetOfOriginal(ProducerBatch batch) => Latest(MaxInFlight)
+        .Where(b => (b.Epoch, b.FirstSequence, b.Records) == (batch.Epoch, batch.FirstSequence, batch.Records))
+        .Min(original => (long?)original.BaseOffset);
+
+    public bool HasExpired(ProducersIdle idle) => !IsInTransaction && batches[^1].LastOffset
+        < (batches.Exists(batch => batch.IsMarker) ? idle.TransactionalBelow : idle.IdempotentBelow);
+}
