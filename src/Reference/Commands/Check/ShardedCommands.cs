@@ -13,6 +13,7 @@ internal static class ShardedCommands
         (string, ReportMerged) walk = ("walk", (all, json) => WalkCommand.Merged(all, json, OurWorlds.ForRandomRuns()));
         // A native executable lacks the other commands.
         if (!RuntimeFeature.IsDynamicCodeSupported) return MergeCommand.Make(walk);
-        return MergeCommand.Make(walk, ("simulate", SimulateCommand.Merged), ("mutate", MutateCommand.Report));
+        return MergeCommand.Make(walk, ("simulate", SimulateCommand.Merged), ("mutate", MutateCommand.Report),
+            ("coyote", CoyoteCommand.Merged));
     }
 }
