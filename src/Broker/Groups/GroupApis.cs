@@ -11,43 +11,21 @@ namespace Reference.Broker.Groups;
 
 /// <summary>Handles the requests of consumer groups. Passes each request to the group's coordinator, and converts the
 /// result into a response.</summary>
-public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, GroupHost groups, TopicCreation topics)
+public sealed partial class GroupApis(
+    BrokerSettings settings, BrokerCluster cluster, GroupHost groups, TopicCreation topics)
 {
-    private const sbyte GroupKeyType = 0;
+    private const string ClassicType = "classic";
+    private const int AllOperations = (1 << 3) | (1 << 6) | (1 << 8);    // READ, DELETE and DESCRIBE
     private const short FirstVersionRequiringId = 4;
     private const short FirstVersionWithBatchLeave = 3;
     private const int MaxNameInMemberId = 1000;
 
     private readonly TopicWatch _watch = groups.WatchTopics(cluster);
 
-    /// <summary>Handles a FindCoordinator request, with which a client looks up the coordinator of a consumer group.
-    /// Creates the topic <c>__consumer_offsets</c> if it doesn't exist yet.</summary>
-    public async Task<FindCoordinatorResponse> FindAsync(FindCoordinatorRequest request)
-    {
-        if (request.KeyType != GroupKeyType)
-            return new()
-            {
-                Error = ErrorCode.InvalidRequest,
-                ErrorMessage = "Only consumer groups have coordinators. Transactions aren't supported.",
-            };
-        if (request.Key.Length == 0)
-            return new() { Error = ErrorCode.InvalidGroupId, ErrorMessage = "The id of a group can't be empty." };
-        await cluster.WaitForMetadataAsync().ConfigureAwait(false);
-        if (!cluster.View.Topics.TryGetValue(InternalTopics.ConsumerOffsets, out var partitions))
-        {
-            await topics.CreateAsync(InternalTopics.ConsumerOffsets).ConfigureAwait(false);
-            return Unavailable("The offsets topic is being created. Try again.");
-        }
-        var view = cluster.View;
-        var index = OffsetsTopic.PartitionOf(request.Key, partitions.Count);
-        var leader = partitions.GetValueOrDefault(index)?.Leader ?? -1;
-        return view.Brokers.TryGetValue(leader, out var address)
-            ? new() { NodeId = leader, Host = address.Host, Port = address.Port }
-            : Unavailable("The group's partition of the offsets topic has no leader now. Try again.");
-
-        static FindCoordinatorResponse Unavailable(string why) =>
-            new() { Error = ErrorCode.CoordinatorNotAvailable, ErrorMessage = why };
-    }
+    /// <summary>Handles a FindCoordinator request, with the addresses that brokers use among themselves. Creates the
+    /// coordinators' topic if it doesn't exist yet.</summary>
+    public Task<FindCoordinatorResponse> FindAsync(FindCoordinatorRequest request) =>
+        new CoordinatorLookup(cluster, topics).FindAsync(request, listener: null);
 
     /// <summary>Handles a JoinGroup request, with which a consumer joins a group. The response is delayed until the
     /// group's next generation begins.</summary>
@@ -67,7 +45,9 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
         {
             Error = (ErrorCode)answer.Error,
             GenerationId = answer.Generation,
+            ProtocolType = answer.Error == GroupError.None ? r.ProtocolType : null,
             ProtocolName = answer.Protocol ?? "",
+            SkipAssignment = answer.SkipsAssignment,
             Leader = answer.Leader ?? "",
             MemberId = answer.Member,
             Members = [.. answer.Members.Select(m => new JoinGroupMember
@@ -86,8 +66,18 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
         var assignments = r.Assignments.DistinctBy(a => a.MemberId).ToImmutableSortedDictionary(
             a => a.MemberId, a => OffsetsRecords.Wrap(a.Assignment), StringComparer.Ordinal);
         var answer = (SyncAnswer)await Ask(r.GroupId, (token, now) => new SyncRequested(
-            token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId, assignments, now)).ConfigureAwait(false);
-        return new() { Error = (ErrorCode)answer.Error, Assignment = OffsetsRecords.Unwrap(answer.Assignment) };
+            token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId, assignments, now)
+        {
+            ProtocolType = r.ProtocolType,
+            Protocol = r.ProtocolName,
+        }).ConfigureAwait(false);
+        if (answer.Error != GroupError.None) return new() { Error = (ErrorCode)answer.Error };
+        return new()
+        {
+            ProtocolType = r.ProtocolType,
+            ProtocolName = r.ProtocolName,
+            Assignment = OffsetsRecords.Unwrap(answer.Assignment),
+        };
     }
 
     public async Task<HeartbeatResponse> HeartbeatAsync(HeartbeatRequest r)
@@ -118,35 +108,6 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
         };
     }
 
-    /// <summary>Handles an OffsetCommit request of version 1 or later, which stores a consumer group's
-    /// offsets.</summary>
-    public async Task<OffsetCommitResponse> CommitAsync(OffsetCommitRequest r)
-    {
-        var refused = new Dictionary<TopicPartition, ErrorCode>();
-        var answer = await Ask(r.GroupId, (token, now) => new CommitRequested(
-            token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId, Accepted(now), now)).ConfigureAwait(false);
-        return ConsumerZnodes.Answer(r, p => refused.GetValueOrDefault(p, (ErrorCode)answer.Error));
-
-        // This runs on the coordinators' event loop. Otherwise a topic's deletion could pass between check and commit.
-        ImmutableSortedDictionary<TopicPartition, CommittedOffset> Accepted(long nowMs)
-        {
-            var offsets = ImmutableSortedDictionary.CreateBuilder<TopicPartition, CommittedOffset>();
-            foreach (var topic in r.Topics)
-            {
-                var id = _watch.IdOf(topic.Name);
-                foreach (var p in topic.Partitions)
-                {
-                    var partition = new TopicPartition(topic.Name, p.Index);
-                    if (!Exists(partition)) refused[partition] = ErrorCode.UnknownTopicOrPartition;
-                    else if ((p.Metadata?.Length ?? 0) > settings.OffsetMetadataMaxBytes)
-                        refused[partition] = ErrorCode.OffsetMetadataTooLarge;
-                    else offsets[partition] = new(p.Offset, p.LeaderEpoch, p.Metadata ?? "", nowMs) { TopicId = id };
-                }
-            }
-            return offsets.ToImmutable();
-        }
-    }
-
     /// <summary>Handles an OffsetDelete request, which deletes a group's offsets for some partitions.</summary>
     public async Task<OffsetDeleteResponse> DeleteOffsetsAsync(OffsetDeleteRequest r)
     {
@@ -172,60 +133,43 @@ public sealed class GroupApis(BrokerSettings settings, BrokerCluster cluster, Gr
         };
     }
 
-    /// <summary>Handles an OffsetFetch request of version 1 or later, which asks for a consumer group's committed
-    /// offsets.</summary>
-    public async Task<OffsetFetchResponse> FetchAsync(OffsetFetchRequest r)
-    {
-        await _watch.CaughtUp.ConfigureAwait(false);
-        ImmutableArray<TopicPartition>? asked = r.Topics is { } topicsAsked
-            ? [.. topicsAsked.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p)))]
-            : null;
-        var answer =
-            (OffsetsAnswer)await Ask(r.GroupId, (token, now) => new OffsetsRequested(token, r.GroupId, asked, now))
-                .ConfigureAwait(false);
-        var error = (ErrorCode)answer.Error;
-        var found = error == ErrorCode.None
-            ? answer.Offsets
-            : [.. (asked ?? []).Select(p => (p, (CommittedOffset?)null))];
-        return new()
-        {
-            Error = error,
-            Topics =
-            [
-                .. found.GroupBy(o => o.Partition.Topic).Select(t => new OffsetFetchTopicResult
-                {
-                    Name = t.Key,
-                    Partitions = [.. t.Select(o => o.Offset is { } at
-                        ? new OffsetFetchPartitionResult
-                        {
-                            Index = o.Partition.Partition,
-                            Offset = at.Offset,
-                            LeaderEpoch = at.LeaderEpoch,
-                            Metadata = at.Metadata,
-                        }
-                        : new OffsetFetchPartitionResult { Index = o.Partition.Partition, Error = error })],
-                }),
-            ],
-        };
-    }
-
     /// <summary>Handles a DescribeGroups request. If a group doesn't exist, the response gives its state as
     /// <c>Dead</c>.</summary>
-    public async Task<DescribeGroupsResponse> DescribeAsync(DescribeGroupsRequest r) =>
-        new() { Groups = await Task.WhenAll(r.Groups.Select(Describe)).ConfigureAwait(false) };
+    public async Task<DescribeGroupsResponse> DescribeAsync(DescribeGroupsRequest r)
+    {
+        var described = await Task.WhenAll(r.Groups.Select(Describe)).ConfigureAwait(false);
+        if (r.IncludeAuthorizedOperations)
+            foreach (var group in described.Where(g => g.Error == ErrorCode.None))
+                group.AuthorizedOperations = AllOperations;
+        return new() { Groups = described };
+    }
 
     /// <summary>Handles a ListGroups request. The response contains only groups whose coordinator is this
     /// broker.</summary>
-    public async Task<ListGroupsResponse> ListAsync()
+    public Task<ListGroupsResponse> ListAsync() => ListAsync(new());
+
+    /// <summary>Lists the groups that have one of the request's states and types, in any spelling of case.</summary>
+    internal async Task<ListGroupsResponse> ListAsync(ListGroupsRequest r)
     {
         var answers = (await groups.AskAll((token, _) => new ListRequested(token)).ConfigureAwait(false))
             .Cast<ListAnswer>().ToList();
+        var all = answers.SelectMany(a => a.Groups.Zip(a.Phases, (g, phase) => new ListedGroup
+        {
+            GroupId = g.Group,
+            ProtocolType = g.ProtocolType,
+            GroupState = phase.ToString(),
+            GroupType = ClassicType,
+        }));
+        var (hasState, hasType) = (Filter(r.StatesFilter), Filter(r.TypesFilter));
         return new()
         {
             Error = (ErrorCode)(answers.Find(a => a.Error != GroupError.None)?.Error ?? GroupError.None),
-            Groups = [.. answers.SelectMany(a => a.Groups)
-                .Select(g => new ListedGroup { GroupId = g.Group, ProtocolType = g.ProtocolType })],
+            Groups = [.. all.Where(g => hasState(g.GroupState) && hasType(g.GroupType))],
         };
+
+        static Func<string, bool> Filter(string[] wanted) => wanted.Length == 0
+            ? _ => true
+            : wanted.Select(name => name.Trim()).ToHashSet(StringComparer.OrdinalIgnoreCase).Contains;
     }
 
     public async Task<DeleteGroupsResponse> DeleteAsync(DeleteGroupsRequest r) =>

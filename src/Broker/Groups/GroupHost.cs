@@ -47,6 +47,12 @@ public sealed class GroupHost
         SetExpiryAlarm();
     }
 
+    /// <summary>Raised on the event loop, as its last item.</summary>
+    internal event Action? Closed;
+
+    /// <summary>Passes on what the partitions report, since they have only one listener.</summary>
+    internal event LeadershipChanged? LeadershipChanged;
+
     public BrokerSettings Settings { get; }
 
     public HostedPartitions Partitions { get; }
@@ -80,6 +86,7 @@ public sealed class GroupHost
         _loop.Inbox.Close(() =>
         {
             foreach (var asked in _pending.Values) asked.SetCanceled();
+            Closed?.Invoke();
         });
     }
 
@@ -121,6 +128,9 @@ public sealed class GroupHost
     /// <summary>Runs an action on the event loop of the coordinators. Returns false if the coordinators have
     /// stopped.</summary>
     internal bool Post(Action run) => _loop.Inbox.Post(run);
+
+    /// <summary>Computes a value on the event loop of the coordinators.</summary>
+    internal Task<T> Ask<T>(Func<T> read) => _loop.Ask(read);
 
     /// <summary>Makes the coordinators follow the cluster's topics. Call it before the broker takes requests.</summary>
     internal TopicWatch WatchTopics(BrokerCluster cluster)
@@ -182,6 +192,7 @@ public sealed class GroupHost
 
     private void OnLeadershipChanged(PartitionId partition, LeaderEpoch term, bool leads)
     {
+        LeadershipChanged?.Invoke(partition, term, leads);
         if (partition.Topic != InternalTopics.ConsumerOffsets) return;
         Post(() => PartitionAt(partition.Partition).Take(leads ? new Elected(term.Value) : new Resigned(term.Value)));
     }

@@ -4,6 +4,7 @@ using Reference.Broker.Settings;
 using Reference.Hosting;
 using Reference.Replication;
 using Reference.Replication.Groups;
+using Reference.Replication.Transactions;
 using Reference.Wire.Batches;
 using Reference.Wire.Offsets;
 using Reference.Wire.Protocol;
@@ -44,7 +45,9 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
         switch (effect)
         {
             case Load e: RunLoad(e.Epoch); break;
-            case Append e: RunAppend(e); break;
+            case Append e: RunAppend(e.Number, e.Records); break;
+            case AppendInTransaction e: RunAppend(e.Number, e.Records, e); break;
+            case AppendMarker e: RunMarker(e.Number, e.Marker); break;
             case Answer e: host.Answer(e); break;
             case SetSessionAlarm e: host.SetAlarm(new(index, e.Group, e.Member), e.AtMs); break;
             case SetRebalanceAlarm e: host.SetAlarm(new(index, e.Group, null), e.AtMs); break;
@@ -110,25 +113,43 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
         host.LogInfo($"{_id}: coordinating {State.Groups.Count} consumer groups, in leader epoch {epoch}");
     }
 
-    private void RunAppend(Append e)
+    private void RunAppend(long number, ImmutableArray<GroupRecord> records, AppendInTransaction? transaction = null)
     {
         var batch = new BatchBuilder(InitialBatchBytes);
-        foreach (var record in e.Records) OffsetsRecords.Add(batch, record, host.NowMs);
+        foreach (var record in records) OffsetsRecords.Add(batch, record, host.NowMs);
+        var bytes = transaction?.Producer is { } producer
+            ? batch.SealTransactional(Compression.None, new(producer.Id, producer.Epoch, 0))
+            : batch.Seal(Compression.None);
         host.Partitions.Post(new InternalAppend(
-            host.Partitions, _id, new(State.Epoch), batch.Seal(Compression.None), host.Settings.OffsetsCommitTimeoutMs,
+            host.Partitions, _id, new(State.Epoch), bytes, host.Settings.OffsetsCommitTimeoutMs,
             error => host.Post(() =>
             {
                 batch.Dispose();
-                Take(error == ErrorCode.None
-                    ? new Appended(e.Number, host.NowMs)
-                    : new AppendFailed(e.Number, ErrorOf(error), host.NowMs));
-            })));
+                Report(number, error);
+            }))
+        {
+            TransactionalId = transaction?.TransactionalId,
+        });
     }
 
-    /// <summary>Converts the error from a failed write to the coordinator's log into an error for the client. The
-    /// result tells the client either to retry or to look for the group's new coordinator.</summary>
-    private static GroupError ErrorOf(ErrorCode error) =>
-        error is ErrorCode.NotLeaderOrFollower or ErrorCode.KafkaStorageError
-            ? GroupError.NotCoordinator
-            : GroupError.NotAvailable;
+    private void RunMarker(long number, TransactionMarker marker) => host.Partitions.Post(new InternalMarker(
+        host.Partitions, _id, marker.Producer.Id, marker.Producer.Epoch, marker.Commit, marker.CoordinatorEpoch,
+        host.Settings.OffsetsCommitTimeoutMs, error => host.Post(() => Report(number, error)))
+    {
+        Term = new(State.Epoch),
+    });
+
+    private void Report(long number, ErrorCode error) => Take(error == ErrorCode.None
+        ? new Appended(number, host.NowMs)
+        : new AppendFailed(number, ErrorOf(error), host.NowMs));
+
+    /// <summary>Converts the error from a failed write to the coordinator's log into an error for the client. Unless
+    /// the partition has refused a transaction, the client then retries or looks for the new coordinator.</summary>
+    private static GroupError ErrorOf(ErrorCode error) => error switch
+    {
+        ErrorCode.NotLeaderOrFollower or ErrorCode.KafkaStorageError => GroupError.NotCoordinator,
+        ErrorCode.InvalidProducerEpoch or ErrorCode.InvalidTxnState or ErrorCode.InvalidProducerIdMapping
+            or ErrorCode.TransactionCoordinatorFenced => (GroupError)error,
+        _ => GroupError.NotAvailable,
+    };
 }

@@ -67,7 +67,7 @@ public sealed class GroupRequests : IAsyncLifetime
     {
         await WaitForCoordinator("g");
         Assert.Equal(ErrorCode.InvalidRequest,
-            (await Send(Apis.FindCoordinator, new FindCoordinatorRequest { Key = "x", KeyType = 1 })).Error);
+            (await Send(Apis.FindCoordinator, new FindCoordinatorRequest { Key = "x", KeyType = 2 })).Error);
         Assert.Equal(ErrorCode.InvalidGroupId, (await Join("", "")).Error);
         Assert.Equal(ErrorCode.InvalidSessionTimeout, (await Join("g", "", sessionMs: 10)).Error);
         Assert.Equal(ErrorCode.UnknownMemberId, (await Join("g", "nobody")).Error);

@@ -83,17 +83,19 @@ public sealed class OffsetsSchema
         Assert.StartsWith(why, skipped[0].Why, StringComparison.Ordinal);
     }
 
-    [Theory, Trait("Rule", "GROUP-LOAD-5")]
-    [InlineData(0x10, "commits of a transaction")]
-    [InlineData(0x30, "the end of a transaction")]
-    public void Records_of_transactions_are_skipped(byte attributes, string why)
+    [Fact, Trait("Rule", "TXN-OFFSETS-1")]
+    public void A_transactions_offsets_and_marker_are_read_with_their_producer()
     {
         using var batch = new BatchBuilder(100);
         OffsetsRecords.Add(batch, new OffsetRecord("g", new("t", 2), new(9, 4, "md", 5)), 5);
-        var bytes = Storage.Batches.With(batch.Seal(Compression.None).ToArray(), b => b[22] = attributes);
-        var skipped = new List<string>();
-        Assert.Empty(OffsetsRecords.Read(bytes, (_, type) => skipped.Add(type)));
-        Assert.Equal([why], skipped);
+        byte[] log =
+        [
+            .. batch.SealTransactional(Compression.None, new(7, 0, 0)).Span,
+            .. ControlBatch.Of(Replication.Replicas.ProducerBatch.Marker(7, 0, commits: true, 1), 5),
+        ];
+        Assert.Equal<GroupRecord>(
+            [new PendingOffsetRecord("g", new("t", 2), new(9, 4, "md", 5), 7), new MarkerRecord(7, Commit: true)],
+            OffsetsRecords.Read(log, (_, why) => Assert.Fail(why)).ToList());
     }
 
     [Fact, Trait("Rule", "GROUP-LOAD-5")]

@@ -1,0 +1,112 @@
+using Reference.Replication.Groups;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Broker.Groups;
+
+/// <summary>The requests that commit and fetch a group's offsets.</summary>
+public sealed partial class GroupApis
+{
+    /// <summary>Handles an OffsetCommit request of version 1 or later, which stores a consumer group's
+    /// offsets.</summary>
+    public async Task<OffsetCommitResponse> CommitAsync(OffsetCommitRequest r)
+    {
+        var sent = r.Topics.SelectMany(t => t.Partitions,
+            (t, p) => new SentOffset(new(t.Name, p.Index), p.Offset, p.LeaderEpoch, p.Metadata));
+        var refused = new Dictionary<TopicPartition, ErrorCode>();
+        var answer = await Ask(r.GroupId, (token, now) => new CommitRequested(
+            token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId, Accepted(sent, refused, now), now))
+            .ConfigureAwait(false);
+        return ConsumerZnodes.Answer(r, p => refused.GetValueOrDefault(p, (ErrorCode)answer.Error));
+    }
+
+    /// <summary>Handles a TxnOffsetCommit request, whose offsets count if the producer's transaction commits.</summary>
+    internal async Task<TxnOffsetCommitResponse> CommitAsync(TxnOffsetCommitRequest r)
+    {
+        var sent = r.Topics.SelectMany(t => t.Partitions,
+            (t, p) => new SentOffset(new(t.Name, p.Index), p.Offset, p.LeaderEpoch, p.Metadata));
+        var refused = new Dictionary<TopicPartition, ErrorCode>();
+        var error = ErrorCode.InvalidProducerIdMapping;
+        if (r is { ProducerId: >= 0, ProducerEpoch: >= 0, TransactionalId.Length: > 0 })
+            error = (ErrorCode)(await Ask(r.GroupId, (token, now) => new TransactionalCommitRequested(
+                token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId, r.TransactionalId,
+                new(r.ProducerId, r.ProducerEpoch), Accepted(sent, refused, now), now)).ConfigureAwait(false)).Error;
+        return new()
+        {
+            Topics = [.. r.Topics.Select(t => new TopicErrors
+            {
+                Name = t.Name,
+                Partitions = [.. t.Partitions.Select(p => new PartitionResult
+                {
+                    Index = p.Index,
+                    Error = refused.GetValueOrDefault(new(t.Name, p.Index), error),
+                })],
+            })],
+        };
+    }
+
+    /// <summary>Handles an OffsetFetch request of version 1 or later, which asks for committed offsets. Since version
+    /// 8, it names several groups.</summary>
+    public async Task<OffsetFetchResponse> FetchAsync(OffsetFetchRequest r)
+    {
+        await _watch.CaughtUp.ConfigureAwait(false);
+        if (r.Groups.Length > 0)
+            return new()
+            {
+                Groups = await Task.WhenAll([.. r.Groups.DistinctBy(g => g.GroupId)
+                    .Select(g => FetchAsync(g.GroupId, g.Topics, r.RequireStable))]).ConfigureAwait(false),
+            };
+        var one = await FetchAsync(r.GroupId, r.Topics, r.RequireStable).ConfigureAwait(false);
+        return new() { Error = one.Error, Topics = one.Topics };
+    }
+
+    private async Task<OffsetFetchGroupResult> FetchAsync(string group, OffsetFetchTopic[]? named, bool requiresStable)
+    {
+        ImmutableArray<TopicPartition>? asked = named is null
+            ? null
+            : [.. named.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p)))];
+        var answer = (OffsetsAnswer)await Ask(group,
+            (token, now) => new OffsetsRequested(token, group, asked, now) { RequiresStable = requiresStable })
+            .ConfigureAwait(false);
+        var (error, unstable) = ((ErrorCode)answer.Error, answer.Unstable.ToHashSet());
+        var found = error == ErrorCode.None
+            ? answer.Offsets
+            : [.. (asked ?? []).Select(p => (p, (CommittedOffset?)null))];
+        return new()
+        {
+            GroupId = group,
+            Error = error,
+            Topics = [.. found.GroupBy(o => o.Partition.Topic).Select(t =>
+                new OffsetFetchTopicResult { Name = t.Key, Partitions = [.. t.Select(ResultOf)] })],
+        };
+
+        OffsetFetchPartitionResult ResultOf((TopicPartition Partition, CommittedOffset? Offset) one)
+        {
+            var index = one.Partition.Partition;
+            if (unstable.Contains(one.Partition))
+                return new() { Index = index, Error = ErrorCode.UnstableOffsetCommit };
+            return one.Offset is { } at
+                ? new() { Index = index, Offset = at.Offset, LeaderEpoch = at.LeaderEpoch, Metadata = at.Metadata }
+                : new() { Index = index, Error = error };
+        }
+    }
+
+    /// <summary>Runs on the coordinators' event loop. Otherwise a topic's deletion could pass between this check and
+    /// the commit.</summary>
+    private ImmutableSortedDictionary<TopicPartition, CommittedOffset> Accepted(
+        IEnumerable<SentOffset> sent, Dictionary<TopicPartition, ErrorCode> refused, long nowMs)
+    {
+        var offsets = ImmutableSortedDictionary.CreateBuilder<TopicPartition, CommittedOffset>();
+        foreach (var (partition, offset, leaderEpoch, metadata) in sent)
+        {
+            if (!Exists(partition)) refused[partition] = ErrorCode.UnknownTopicOrPartition;
+            else if ((metadata?.Length ?? 0) > settings.OffsetMetadataMaxBytes)
+                refused[partition] = ErrorCode.OffsetMetadataTooLarge;
+            else offsets[partition] =
+                new(offset, leaderEpoch, metadata ?? "", nowMs) { TopicId = _watch.IdOf(partition.Topic) };
+        }
+        return offsets.ToImmutable();
+    }
+
+    private readonly record struct SentOffset(TopicPartition Partition, long Offset, int LeaderEpoch, string? Metadata);
+}

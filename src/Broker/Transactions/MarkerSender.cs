@@ -1,0 +1,115 @@
+using Reference.Broker.Cluster;
+using Reference.Broker.Groups;
+using Reference.Broker.Partitions;
+using Reference.Broker.Settings;
+using Reference.Clients.ZooKeeper;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+using Reference.Replication.Groups;
+using Reference.Replication.Transactions;
+using Reference.Wire.Messages;
+using Reference.Wire.Offsets;
+using ErrorCode = Reference.Wire.Protocol.ErrorCode;
+
+namespace Reference.Broker.Transactions;
+
+/// <summary>Carries markers to the leaders of partitions, and appends those for partitions that this broker
+/// leads.</summary>
+internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, PeerRequests peers)
+{
+    /// <summary>Sends a marker once, with one request to each leader. Returns a task for each of these.</summary>
+    public IEnumerable<Task<(PartitionId Partition, MarkerResult Result)[]>> Send(
+        TransactionMarker marker, IEnumerable<PartitionId> partitions)
+    {
+        var view = cluster.View;
+        return
+        [
+            .. partitions.GroupBy(partition => CoordinatorLookup.LeaderOf(view, partition)).Select(led =>
+                led.Key is { } leader ? SendAsync(leader, marker, [.. led]) : FindDeletedAsync([.. led])),
+        ];
+    }
+
+    /// <summary>Handles a WriteTxnMarkers request.</summary>
+    public async Task<WriteTxnMarkersResponse> WriteAsync(WriteTxnMarkersRequest request) =>
+        new() { Markers = await Task.WhenAll([.. request.Markers.Select(WriteAsync)]).ConfigureAwait(false) };
+
+    private async Task<(PartitionId, MarkerResult)[]> SendAsync(
+        int leader, TransactionMarker marker, PartitionId[] partitions)
+    {
+        TxnMarker sent = new()
+        {
+            ProducerId = marker.Producer.Id,
+            ProducerEpoch = marker.Producer.Epoch,
+            Committed = marker.Commit,
+            CoordinatorEpoch = marker.CoordinatorEpoch,
+            Topics = TransactionRecords.ByTopic(partitions),
+        };
+        var request = new WriteTxnMarkersRequest { Markers = [sent] };
+        var response = leader == cluster.Self.Value
+            ? await WriteAsync(request).ConfigureAwait(false)
+            : await peers.AskAsync(leader, to => to.Send(Apis.WriteTxnMarkers, request)).ConfigureAwait(false);
+        var errors = PartitionErrors.ByPartition(response?.Markers.SelectMany(m => m.Topics) ?? []);
+        return [.. partitions.Select(p => (p, ResultOf(errors.GetValueOrDefault(p, ErrorCode.RequestTimedOut))))];
+    }
+
+    private static MarkerResult ResultOf(ErrorCode error) => error switch
+    {
+        ErrorCode.None => MarkerResult.Written,
+        ErrorCode.InvalidProducerEpoch => MarkerResult.Outdated,
+        _ => MarkerResult.Failed,
+    };
+
+    /// <summary>A partition that this broker's metadata lacks may just be new, so the ensemble decides.</summary>
+    private async Task<(PartitionId, MarkerResult)[]> FindDeletedAsync(PartitionId[] partitions)
+    {
+        try
+        {
+            return await cluster.ReadLatest(client => Task.WhenAll([.. partitions.Select(p => FindAsync(client, p))]))
+                .ConfigureAwait(false);
+        }
+        catch (ZooKeeperException e)
+        {
+            cluster.Troubles.Report("look for the partitions of a transaction", e);
+            return [.. partitions.Select(p => (p, MarkerResult.Failed))];
+        }
+    }
+
+    private async Task<(PartitionId, MarkerResult)> FindAsync(ZooKeeperClient client, PartitionId partition)
+    {
+        var isDoomed = groups.Settings.DeleteTopicEnable
+            && await client.ExistsAsync(MetadataKey.Deletion(partition.Topic).Path).ConfigureAwait(false) is not null;
+        var isGone = isDoomed
+            || await client.ExistsAsync(MetadataKey.Partition(partition).Path).ConfigureAwait(false) is null;
+        return (partition, isGone ? MarkerResult.PartitionDeleted : MarkerResult.Failed);
+    }
+
+    private async Task<TxnMarkerResult> WriteAsync(TxnMarker m)
+    {
+        var marker = new TransactionMarker(new(m.ProducerId, m.ProducerEpoch), m.Committed, m.CoordinatorEpoch);
+        return new()
+        {
+            ProducerId = m.ProducerId,
+            Topics = await PartitionErrors.OfAsync(m.Topics, p => AppendAsync(p, marker)).ConfigureAwait(false),
+        };
+    }
+
+    private async Task<ErrorCode> AppendAsync(PartitionId partition, TransactionMarker marker)
+    {
+        if (marker.Producer is { Id: < 0 } or { Epoch: < 0 }) return ErrorCode.InvalidRequest;
+        if (partition.Topic == InternalTopics.TransactionState) return ErrorCode.InvalidTopicException;
+        if (CoordinatorLookup.LeaderOf(cluster.View, partition) is null) return ErrorCode.UnknownTopicOrPartition;
+        if (partition.Topic == InternalTopics.ConsumerOffsets)
+        {
+            var answer = await groups.Ask(partition.Partition, (token, _) => new MarkerRequested(token, marker))
+                .ConfigureAwait(false);
+            return answer.Error is GroupError.NotCoordinator or GroupError.NotAvailable
+                ? ErrorCode.NotLeaderOrFollower
+                : (ErrorCode)answer.Error;
+        }
+        var done = new TaskCompletionSource<ErrorCode>(TaskCreationOptions.RunContinuationsAsynchronously);
+        groups.Partitions.Post(new InternalMarker(groups.Partitions, partition, marker.Producer.Id,
+            marker.Producer.Epoch, marker.Commit, marker.CoordinatorEpoch, groups.Settings.OffsetsCommitTimeoutMs,
+            done.SetResult));
+        return await done.Task.ConfigureAwait(false);
+    }
+}

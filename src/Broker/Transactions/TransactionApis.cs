@@ -1,0 +1,155 @@
+using Reference.Broker.Cluster;
+using Reference.Broker.Groups;
+using Reference.Broker.Settings;
+using Reference.Replication;
+using Reference.Replication.Transactions;
+using Reference.Wire.Messages;
+using Reference.Wire.Offsets;
+using Reference.Wire.Protocol;
+
+namespace Reference.Broker.Transactions;
+
+/// <summary>Handles the requests with which producers run transactions, and leaders verify them.</summary>
+internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost host, ProducerIds producerIds,
+    CoordinatorLookup lookup, PeerRequests peers)
+{
+    private const short FirstVersionWithFenced = 2, FirstInitVersionWithFenced = 4, FirstVersionForBrokers = 4;
+
+    public async Task<InitProducerIdResponse> InitAsync(InitProducerIdRequest r, short version)
+    {
+        if (r.ProducerId < 0 != r.ProducerEpoch < 0) return new() { Error = ErrorCode.InvalidRequest };
+        if (r.TransactionalId is not { Length: > 0 } id) return await producerIds.AnswerAsync(r).ConfigureAwait(false);
+        if (await producerIds.NextAsync().ConfigureAwait(false) is not { } spare)
+            return new() { Error = ErrorCode.CoordinatorNotAvailable };
+
+        ProducerIdentity? current = r.ProducerId < 0 ? null : new(r.ProducerId, r.ProducerEpoch);
+        var reply = await Ask(id, (token, now) => new InitRequested(
+            token, id, r.TransactionTimeoutMs, current, spare, now)).ConfigureAwait(false);
+        return new()
+        {
+            Error = ErrorOf(reply, version >= FirstInitVersionWithFenced),
+            ProducerId = reply.Producer.Id,
+            ProducerEpoch = reply.Producer.Epoch,
+        };
+    }
+
+    /// <summary>Handles AddPartitionsToTxn. Producers send the versions up to 3, and brokers the later ones.</summary>
+    public async Task<AddPartitionsToTxnResponse> AddPartitionsAsync(AddPartitionsToTxnRequest r, short version)
+    {
+        await cluster.WaitForMetadataAsync().ConfigureAwait(false);
+        if (version >= FirstVersionForBrokers)
+            return new()
+            {
+                Transactions = await Task.WhenAll([.. r.Transactions.Select(t => AddAsync(t, version))])
+                    .ConfigureAwait(false),
+            };
+        TransactionPartitions one = new()
+        {
+            TransactionalId = r.TransactionalId,
+            ProducerId = r.ProducerId,
+            ProducerEpoch = r.ProducerEpoch,
+            Topics = r.Topics,
+        };
+        return new() { Topics = (await AddAsync(one, version).ConfigureAwait(false)).Topics };
+    }
+
+    /// <summary>Handles AddOffsetsToTxn, which adds the group's partition of the offsets topic.</summary>
+    public async Task<AddOffsetsToTxnResponse> AddOffsetsAsync(AddOffsetsToTxnRequest r, short version)
+    {
+        await lookup.EnsureAsync(InternalTopics.ConsumerOffsets).ConfigureAwait(false);
+        if (CoordinatorLookup.PartitionOf(cluster.View, InternalTopics.ConsumerOffsets, r.GroupId) is not { } partition)
+            return new() { Error = ErrorCode.CoordinatorLoadInProgress };
+        var reply = await Ask(r.TransactionalId, (token, now) => new AddRequested(
+            token, r.TransactionalId, new(r.ProducerId, r.ProducerEpoch), [partition], now)).ConfigureAwait(false);
+        return new() { Error = ErrorOf(reply, version >= FirstVersionWithFenced) };
+    }
+
+    public async Task<EndTxnResponse> EndAsync(EndTxnRequest r, short version)
+    {
+        var reply = await Ask(r.TransactionalId, (token, now) => new EndRequested(
+            token, r.TransactionalId, new(r.ProducerId, r.ProducerEpoch), r.Committed, now)).ConfigureAwait(false);
+        return new() { Error = ErrorOf(reply, version >= FirstVersionWithFenced) };
+    }
+
+    /// <summary>Asks a producer's coordinator, on whichever broker, whether a partition belongs to its open
+    /// transaction. Returns the error for the producer: NOT_ENOUGH_REPLICAS makes it try again.</summary>
+    public async Task<ErrorCode> VerifyAsync(string id, long producerId, short epoch, PartitionId partition)
+    {
+        var view = cluster.View;
+        if (CoordinatorLookup.PartitionOf(view, InternalTopics.TransactionState, id) is not { } log)
+            return ErrorCode.NotEnoughReplicas;
+        TransactionPartitions asked = new()
+        {
+            TransactionalId = id,
+            ProducerId = producerId,
+            ProducerEpoch = epoch,
+            VerifyOnly = true,
+            Topics = TransactionRecords.ByTopic([partition]),
+        };
+        var answer = await VerifyAtAsync(CoordinatorLookup.LeaderOf(view, log) ?? -1, asked).ConfigureAwait(false);
+        return answer?.Topics.FirstOrDefault()?.Partitions.FirstOrDefault()?.Error switch
+        {
+            ErrorCode.None => ErrorCode.None,
+            ErrorCode.ProducerFenced => ErrorCode.InvalidProducerEpoch,
+            ErrorCode.InvalidProducerIdMapping => ErrorCode.InvalidProducerIdMapping,
+            ErrorCode.InvalidTxnState or ErrorCode.InvalidRequest => ErrorCode.InvalidTxnState,
+            _ => ErrorCode.NotEnoughReplicas,
+        };
+    }
+
+    private async Task<TransactionErrors?> VerifyAtAsync(int coordinator, TransactionPartitions asked)
+    {
+        try
+        {
+            if (coordinator == cluster.Self.Value)
+                return await AddAsync(asked, FirstVersionForBrokers).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            return null; // This broker is closing.
+        }
+        var response = await peers.AskAsync(coordinator,
+            to => to.Send(Apis.AddPartitionsToTxn, new() { Transactions = [asked] }, FirstVersionForBrokers))
+            .ConfigureAwait(false);
+        return response?.Transactions.FirstOrDefault();
+    }
+
+    private async Task<TransactionErrors> AddAsync(TransactionPartitions t, short version)
+    {
+        var (id, producer) = (t.TransactionalId, new ProducerIdentity(t.ProducerId, t.ProducerEpoch));
+        var results = t.VerifyOnly ? PartitionErrors.OfAsync(t.Topics, VerifyOne) : AddAll();
+        return new() { TransactionalId = id, Topics = await results.ConfigureAwait(false) };
+
+        async Task<ErrorCode> VerifyOne(PartitionId partition) => (ErrorCode)(await Ask(
+            id, (token, now) => new VerifyRequested(token, id, producer, partition, now)).ConfigureAwait(false)).Error;
+
+        // One bad partition adds none.
+        async Task<TopicErrors[]> AddAll()
+        {
+            var (view, partitions) = (cluster.View, TransactionRecords.PartitionsOf(t.Topics));
+            if (partitions.Any(p => Objection(view, p, version) is not null))
+                return PartitionErrors.Of(
+                    partitions, p => Objection(view, p, version) ?? ErrorCode.OperationNotAttempted);
+            var reply = await Ask(id, (token, now) => new AddRequested(token, id, producer, partitions, now))
+                .ConfigureAwait(false);
+            return PartitionErrors.Of(partitions, _ => ErrorOf(reply, version >= FirstVersionWithFenced));
+        }
+    }
+
+    private static ErrorCode? Objection(ClusterView view, PartitionId partition, short version)
+    {
+        var isForBroker = version >= FirstVersionForBrokers && partition.Topic == InternalTopics.ConsumerOffsets;
+        if (InternalTopics.Contains(partition.Topic) && !isForBroker) return ErrorCode.TopicAuthorizationFailed;
+        return CoordinatorLookup.LeaderOf(view, partition) is null ? ErrorCode.UnknownTopicOrPartition : null;
+    }
+
+    private static ErrorCode ErrorOf(Reply reply, bool knowsFenced) =>
+        reply.Error == TransactionError.ProducerFenced && !knowsFenced
+            ? ErrorCode.InvalidProducerEpoch
+            : (ErrorCode)reply.Error;
+
+    private Task<Reply> Ask(string id, Func<long, long, TransactionRequest> request) =>
+        CoordinatorLookup.PartitionOf(cluster.View, InternalTopics.TransactionState, id) is { } log
+            ? host.Ask(log.Partition, request)
+            : Task.FromResult(new Reply(0, TransactionError.NotCoordinator, ProducerIdentity.None));
+}

@@ -1,0 +1,138 @@
+using Reference.Broker.Groups;
+using Reference.Broker.Settings;
+using Reference.Hosting;
+using Reference.Replication;
+using Reference.Replication.Transactions;
+
+namespace Reference.Broker.Transactions;
+
+/// <summary>Creates the objects that observe the coordinator of one partition of <c>__transaction_state</c>.</summary>
+internal delegate IReadOnlyList<IStepObserver<TransactionsState, TransactionInput, TransactionEffect>>
+    TransactionObservers(int partition, TransactionSettings settings);
+
+/// <summary>Runs the broker's transaction coordinators, one for each partition of <c>__transaction_state</c> that it
+/// leads. They share the event loop and the clock of the group coordinators.</summary>
+internal sealed class TransactionHost
+{
+    private readonly TransactionObservers _observers;
+    private readonly TransactionSettings _settings;
+    private readonly TransactionCoordinator _coordinator;
+    private readonly Alarms<TransactionAlarm> _alarms;
+    private readonly SortedDictionary<int, TransactionPartition> _partitions = [];
+    private readonly Dictionary<long, TaskCompletionSource<Reply>> _pending = [];
+    private long _token;
+
+    public TransactionHost(GroupHost loop, MarkerSender markers, IClock clock, TransactionObservers observers)
+    {
+        (Loop, Markers, _observers) = (loop, markers, observers);
+        _settings = new(loop.Settings.TransactionMaxTimeoutMs, loop.Settings.TransactionalIdExpirationMs);
+        _coordinator = new(_settings);
+        _alarms = new(clock, alarm => loop.Post(() => OnAlarm(alarm)));
+        loop.Closed += OnClosed;
+        loop.LeadershipChanged += OnLeadershipChanged;
+    }
+
+    public GroupHost Loop { get; }
+
+    public MarkerSender Markers { get; }
+
+    /// <summary>How many transactions the coordinators have committed and aborted. Belongs to the loop.</summary>
+    public (long Committed, long Aborted) Completed { get; set; }
+
+    /// <summary>Passes a request to the coordinator of a partition. The function makes the request from a token and the
+    /// current time.</summary>
+    public Task<Reply> Ask(int partition, Func<long, long, TransactionRequest> request)
+    {
+        var replied = new TaskCompletionSource<Reply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var isOpen = Loop.Post(() =>
+        {
+            _pending[++_token] = replied;
+            PartitionAt(partition).Take(request(_token, Loop.NowMs));
+        });
+        if (!isOpen) replied.SetCanceled();
+        return replied.Task;
+    }
+
+    /// <summary>Returns the state of each coordinator, by partition. Any thread can call this method.</summary>
+    public Task<TransactionsReport> ReportAsync() => Loop.Ask(() =>
+        new TransactionsReport(_partitions.ToImmutableSortedDictionary(p => p.Key, p => p.Value.State), Completed,
+            Loop.NowMs));
+
+    public void Reply(Reply reply)
+    {
+        if (_pending.Remove(reply.Token, out var asked)) asked.SetResult(reply);
+    }
+
+    public void SetAlarm(TransactionAlarm alarm, long afterMs) => _alarms.Set(alarm, Math.Max(0, afterMs));
+
+    private TransactionPartition PartitionAt(int index)
+    {
+        if (_partitions.TryGetValue(index, out var partition)) return partition;
+        if (_partitions.Count == 0)
+        {
+            SetAlarm(new(AlarmKind.Timeouts), Loop.Settings.TransactionTimeoutCheckIntervalMs);
+            SetAlarm(new(AlarmKind.Expiry), Loop.Settings.TransactionalIdExpirationCheckIntervalMs);
+        }
+        return _partitions[index] =
+            new(this, index, new(TransactionsState.Start, _coordinator.Take, _observers(index, _settings)));
+    }
+
+    private void OnLeadershipChanged(PartitionId partition, LeaderEpoch term, bool leads)
+    {
+        if (partition.Topic != InternalTopics.TransactionState) return;
+        Loop.Post(() =>
+            PartitionAt(partition.Partition).Take(leads ? new TermBegan(term.Value) : new TermEnded(term.Value)));
+    }
+
+    private void OnAlarm(TransactionAlarm alarm)
+    {
+        switch (alarm.Kind)
+        {
+            case AlarmKind.Retry: PartitionAt(alarm.Partition).Take(new RetryDue(alarm.Id)); break;
+            case AlarmKind.Hold: PartitionAt(alarm.Partition).Take(new HoldDue(alarm.Id, Loop.NowMs)); break;
+            case AlarmKind.Timeouts:
+                TakeEverywhere(new TimeoutsDue(Loop.NowMs));
+                SetAlarm(alarm, Loop.Settings.TransactionTimeoutCheckIntervalMs);
+                break;
+            default:
+                TakeEverywhere(new IdExpiryDue(Loop.NowMs));
+                SetAlarm(alarm, Loop.Settings.TransactionalIdExpirationCheckIntervalMs);
+                break;
+        }
+    }
+
+    private void TakeEverywhere(TransactionInput input)
+    {
+        foreach (var partition in _partitions.Values.Where(p => !p.State.Entries.IsEmpty)) partition.Take(input);
+    }
+
+    private void OnClosed()
+    {
+        _alarms.Dispose();
+        foreach (var asked in _pending.Values) asked.SetCanceled();
+    }
+}
+
+/// <summary>The coordinators of a broker at one moment, by partition of <c>__transaction_state</c>.</summary>
+internal sealed record TransactionsReport(ImmutableSortedDictionary<int, TransactionsState> Coordinators,
+    (long Committed, long Aborted) Completed, long NowMs)
+{
+    /// <summary>The transactional ids of the coordinators that have read their logs.</summary>
+    public IEnumerable<(string Id, Transaction Transaction)> All =>
+        from state in Coordinators.Values
+        where state.Phase == TermPhase.Active
+        from entry in state.Entries
+        where entry.Value.Stored is not null
+        select (entry.Key, entry.Value.Stored!);
+}
+
+internal enum AlarmKind
+{
+    Retry,
+    Hold,
+    Timeouts,
+    Expiry,
+}
+
+/// <summary>Names a timer. Those for timeouts and expiry serve all partitions and ids.</summary>
+internal readonly record struct TransactionAlarm(AlarmKind Kind, int Partition = -1, string Id = "");

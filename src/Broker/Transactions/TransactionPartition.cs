@@ -1,0 +1,132 @@
+using Microsoft.Extensions.Logging;
+using Reference.Broker.Groups;
+using Reference.Broker.Partitions;
+using Reference.Broker.Settings;
+using Reference.Hosting;
+using Reference.Replication;
+using Reference.Replication.Transactions;
+using Reference.Wire.Batches;
+using Reference.Wire.Offsets;
+using Reference.Wire.Protocol;
+
+namespace Reference.Broker.Transactions;
+
+/// <summary>Carries out the effects of the coordinator for one partition of <c>__transaction_state</c>.</summary>
+/// <remarks>This object belongs to the event loop of the coordinators.</remarks>
+internal sealed class TransactionPartition(
+    TransactionHost host, int index, Core<TransactionsState, TransactionInput, TransactionEffect> core)
+{
+    // A batch is closed at this size, so that many expired ids never make one that is too large.
+    private const int InitialBatchBytes = 512, FullBatchBytes = 8 * 1024;
+
+    private readonly GroupHost _loop = host.Loop;
+    private readonly PartitionId _id = new(InternalTopics.TransactionState, index);
+
+    public TransactionsState State => core.State;
+
+    public void Take(TransactionInput input)
+    {
+        _loop.AssertInside();
+        var effects = core.Take(input).Effects;
+        RunStores([.. effects.OfType<Store>()], isTimeout: input is TimeoutsDue);
+        foreach (var effect in effects) Run(effect);
+    }
+
+    private void Run(TransactionEffect effect)
+    {
+        switch (effect)
+        {
+            case Store: break;
+            case Reply e: host.Reply(e); break;
+            case WriteMarkers e: RunMarkers(e); break;
+            case LoadTransactions e: RunLoad(e.Epoch); break;
+            case SetRetryAlarm e: host.SetAlarm(new(AlarmKind.Retry, index, e.Id), e.AfterMs); break;
+            case SetHoldAlarm e: host.SetAlarm(new(AlarmKind.Hold, index, e.Id), e.AtMs - _loop.NowMs); break;
+            default: throw new InvalidOperationException($"{_id}: no host runs the effect {effect}");
+        }
+    }
+
+    /// <summary>Writes the records of a step together. A completion and the start of the next transaction thus share
+    /// one round of replication.</summary>
+    private void RunStores(Store[] stores, bool isTimeout)
+    {
+        for (var (first, end) = (0, 0); first < stores.Length; first = end)
+        {
+            var batch = new BatchBuilder(InitialBatchBytes);
+            for (; end < stores.Length && batch.Length < FullBatchBytes; end++)
+                TransactionRecords.Add(batch, stores[end].Record, _loop.NowMs);
+            Append(batch, stores[first..end]);
+        }
+        foreach (var (id, value) in stores.Select(store => store.Record))
+        {
+            var (committed, aborted) = host.Completed;
+            if (value?.Phase == TransactionPhase.CompleteCommit) host.Completed = (committed + 1, aborted);
+            if (value?.Phase == TransactionPhase.CompleteAbort) host.Completed = (committed, aborted + 1);
+            if (isTimeout)
+                _loop.Log.LogInformation("aborting the transaction of {Id}, which has been open for more than its "
+                    + "timeout of {Timeout} ms", id, value!.TimeoutMs);
+        }
+    }
+
+    private void Append(BatchBuilder batch, Store[] stores) => _loop.Partitions.Post(new InternalAppend(
+        _loop.Partitions, _id, new(stores[0].Epoch), batch.Seal(Compression.None),
+        _loop.Settings.OffsetsCommitTimeoutMs, error => _loop.Post(() =>
+        {
+            batch.Dispose();
+            foreach (var store in stores.Where(store => store.IsAwaited))
+                Take(error == ErrorCode.None
+                    ? new RecordStored(store.Epoch, store.Record.Id)
+                    : new StoreFailed(store.Epoch, store.Record.Id, ErrorOf(error)));
+        })));
+
+    private static TransactionError ErrorOf(ErrorCode error) => error switch
+    {
+        ErrorCode.NotLeaderOrFollower or ErrorCode.KafkaStorageError => TransactionError.NotCoordinator,
+        ErrorCode.MessageTooLarge => TransactionError.RecordTooLarge,
+        _ => TransactionError.NotAvailable,
+    };
+
+    private void RunMarkers(WriteMarkers e)
+    {
+        foreach (var sending in host.Markers.Send(e.Marker, e.Partitions))
+            _loop.RunInBackground(sending, results =>
+            {
+                foreach (var (partition, result) in results)
+                    Take(new MarkerAnswered(e.Marker.CoordinatorEpoch, e.Id, partition, result));
+            });
+    }
+
+    private void RunLoad(int epoch) => _loop.Partitions.Post(new CommittedRead(_loop.Partitions, _id, new(epoch),
+        (read, slice) => _loop.Post(() => LoadBatches(epoch, read, slice)),
+        isComplete => _loop.Post(() =>
+        {
+            if (!isComplete) return;
+            Take(new LoadFinished(epoch));
+            _loop.LogInfo($"{_id}: coordinating {State.Entries.Count} transactional ids, in leader epoch {epoch}");
+        })));
+
+    private void LoadBatches(int epoch, CommittedRead read, RecordSlice slice)
+    {
+        List<long> skipped = [];
+        try
+        {
+            Take(new TransactionsRead(epoch, TransactionRecords.Read(slice.Memory.Span, skipped.Add)));
+            if (skipped.Count > 0)
+                _loop.Log.LogWarning("{Partition}: skipped {Count} records of an unknown type. The first one is at "
+                    + "offset {Offset} of {File}", _id, skipped.Count, skipped[0], read.File);
+            read.ReadNext();
+        }
+        catch (DamagedRecordException e)
+        {
+            _loop.Log.LogError("{Partition}: the record at offset {Offset} of {File} is damaged ({Why}). The "
+                + "transactional ids of this partition have no coordinator while the log has this record. Use dump-log "
+                + "to look at it, and let a replica whose copy is sound lead the partition",
+                _id, e.Offset, read.File, e.Message);
+            Take(new TermEnded(epoch));
+        }
+        finally
+        {
+            slice.Release();
+        }
+    }
+}
