@@ -57,7 +57,7 @@ public sealed class Port : IDisposable, IRequestHandler
         { "000186a1", "a frame has 100001 bytes" },
         { "0000000a" + "0063" + "0000" + "00000001" + "ffff", "API 99" },
         { "0000000a" + "0003" + "0063" + "00000001" + "ffff", "Metadata 99" },
-        { "0000000a" + "0001" + "0003" + "00000001" + "ffff", "Fetch 3" },
+        { "0000000a" + "0001" + "0063" + "00000001" + "ffff", "Fetch 99" },
         { "0000000e" + "0003" + "0001" + "00000001" + "ffff" + "7fffffff", "has 2147483647 elements" },
         { "0000000c" + "0003" + "0001" + "00000001" + "ffff" + "0000", "4 bytes are expected" },
         { "00000010" + "0003" + "0001" + "00000001" + "ffff" + "ffffffff" + "0000", "follow the end of the message" },
