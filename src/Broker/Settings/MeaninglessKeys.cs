@@ -8,7 +8,7 @@ namespace Reference.Broker.Settings;
 /// value that Kafka can't read is refused here too, and Kafka's default for DescribeConfigs.</summary>
 internal static class MeaninglessKeys
 {
-    private static readonly SettingForm Whole = Long(), Version = TopicConfigs.FormOf("message.format.version");
+    private static readonly SettingForm Whole = Long(), Version = TopicConfigs.AnyVersion;
 
     public static Setting[] All() =>
     [

@@ -41,7 +41,8 @@ public static class TopicConfigs
         ("max.compaction.lag.ms", Long(1)),
         ("max.message.bytes", Int(0)),
         ("message.downconversion.enable", Flag),
-        ("message.format.version", new("a version of Kafka, such as 3.9", value => IsVersion(value) ? value : null)),
+        ("message.format.version", new("a version of Kafka from 0.11 on, because logs have only record format 2",
+            value => IsVersion(value) && !IsBeforeBatches(value) ? value : null)),
         ("message.timestamp.after.max.ms", Long(0)),
         ("message.timestamp.before.max.ms", Long(0)),
         ("message.timestamp.difference.max.ms", Long(0)),
@@ -106,6 +107,12 @@ public static class TopicConfigs
 
     private static bool IsReplica(string item) =>
         item.Length == 0 || (item.Split(':') is [var partition, var broker] && IsDigits(partition) && IsDigits(broker));
+
+    /// <summary>The form of the brokers' keys that name a version. They have no effect, so any will do.</summary>
+    internal static SettingForm AnyVersion =>
+        new("a version of Kafka, such as 3.9", value => IsVersion(value) ? value : null);
+
+    private static bool IsBeforeBatches(string version) => version.Split('.', '-') is ["0", "8" or "9" or "10", ..];
 
     /// <summary>Kafka's versions have the forms 2.8, 2.8.1, 2.8-IV1 and 0.10.2.</summary>
     private static bool IsVersion(string value) =>

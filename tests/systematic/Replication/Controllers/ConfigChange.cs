@@ -66,6 +66,7 @@ public class ConfigChangesTests
     [InlineData("retention.ms", (sbyte)0, "soon", ErrorCode.InvalidConfig)]
     [InlineData("min.cleanable.dirty.ratio", (sbyte)0, "NaN", ErrorCode.InvalidConfig)]
     [InlineData("message.format.version", (sbyte)0, "latest", ErrorCode.InvalidConfig)]
+    [InlineData("message.format.version", (sbyte)0, "0.10.2-IV0", ErrorCode.InvalidConfig)]
     [InlineData("leader.replication.throttled.replicas", (sbyte)0, "all", ErrorCode.InvalidConfig)]
     [InlineData("remote.storage.enable", (sbyte)0, "true", ErrorCode.InvalidConfig)]
     [InlineData("retention.ms", (sbyte)0, null, ErrorCode.InvalidRequest)]
