@@ -31,6 +31,8 @@ public sealed class BrokerDiagnostics : IDisposable
                 ObserversOf(TracedCores.Registration, "registration", flushEach: true, config, initial),
             Groups = (partition, config) =>
                 ObserversOf(TracedCores.GroupCoordinator, $"{partition}", flushEach: true, config),
+            Transactions = (partition, config) =>
+                ObserversOf(TracedCores.Transactions, $"{partition}", flushEach: true, config),
             AfterBatch = _trace is null ? null : _trace.Flush,
         };
     }

@@ -275,7 +275,10 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
             _partitions!.Completion, _session!.Faulted, _cluster.Background.Failed, _server!.RunAsync(),
         ]);
         Monitored =
-            new BrokerMonitor(_cluster, _session, _partitions, _groups, _controller, _elections, _registrar, _server);
+            new BrokerMonitor(_cluster, _session, _partitions, _groups, _controller, _elections, _registrar, _server)
+            {
+                Transactions = _transactions,
+            };
         _session.Add(_registrar.Listener);
         _cluster.Configs.Changed += _partitions.OnClusterChanged;
         _session.Add(new ConfigWatch(_cluster, _partitions.OnClusterChanged));

@@ -92,8 +92,12 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
             : ErrorCode.LeaderNotAvailable;
     }
 
-    private CreatableTopic ToCreate(string name) =>
-        name == InternalTopics.ConsumerOffsets ? OffsetsTopic.ToCreate(settings) : new() { Name = name };
+    private CreatableTopic ToCreate(string name) => name switch
+    {
+        InternalTopics.ConsumerOffsets => OffsetsTopic.ToCreate(settings),
+        InternalTopics.TransactionState => TransactionsTopic.ToCreate(settings),
+        _ => new() { Name = name },
+    };
 
     private async Task<ErrorCode> Create(string name)
     {

@@ -3,6 +3,7 @@ using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
 using Reference.Broker.Groups;
 using Reference.Broker.Partitions;
+using Reference.Broker.Transactions;
 using Reference.Clients.Kafka;
 using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
@@ -18,6 +19,8 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
     : IMonitored
 {
     private const int LeaderTimeoutMs = 500;
+
+    internal TransactionHost? Transactions { get; init; }
 
     /// <inheritdoc/>
     /// <remarks>A broker is ready only after its replicas have caught up. If a rolling restart waits until each broker
@@ -53,6 +56,9 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
             .. BrokerMetrics.OfReplicas(await partitions.SnapshotAsync().ConfigureAwait(false)),
             .. BrokerMetrics.OfController(await controller.StateAsync().ConfigureAwait(false), elections),
             .. BrokerMetrics.OfGroups(coordinated, await HighWatermarksAsync(coordinated).ConfigureAwait(false)),
+            .. Transactions is null
+                ? []
+                : TransactionViews.Metrics(await Transactions.ReportAsync().ConfigureAwait(false)),
             .. ProcessMetrics.Read(),
         ];
     }
