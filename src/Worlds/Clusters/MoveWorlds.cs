@@ -8,8 +8,11 @@ internal static class MoveWorlds
 {
     /// <summary>One replica moves to another broker, while the controller changes.</summary>
     public static ClusterSetup Failover(Rules? rules = null, int records = 1) =>
-        Cluster(rules, brokers: 2, minInSync: 1, records: records, expiries: 0, crashes: 0).Moving(from: [1], to: [2])
-            with { ControllerRemovals = 1 };
+        Cluster(rules, brokers: 2, minInSync: 1, records: records, expiries: 0, crashes: 0)
+            .Moving(from: [1], to: [2]) with
+        {
+            ControllerRemovals = 1,
+        };
 
     /// <summary>One replica moves to another broker, while either is killed. The first is the controller.</summary>
     public static ClusterSetup Kill(Rules? rules = null) =>

@@ -1,0 +1,46 @@
+using Reference.Checking;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+using Reference.Worlds.Clusters;
+
+namespace Reference.Systematic.Replication.Controllers;
+
+public class MoveWorldTests
+{
+    [Theory, InlineData(true), InlineData(false), Trait("Rule", "CTRL-INV-17"), Trait("Rule", "CTRL-LIVE-10")]
+    public void A_partition_moves_in_some_run_and_no_run_breaks_a_property(bool reduced)
+    {
+        var result = Explore(Rules.Correct, reduced);
+        Assert.Null(result.Violation?.Broken);
+        Assert.True(result.Fixpoint && result.Reached["moved"] > 0);
+    }
+
+    [Theory, InlineData(true), InlineData(false), Trait("Rule", "CTRL-LIVE-9"), Trait("Rule", "CTRL-INV-18")]
+    public void Wrong_rules_are_found_with_and_without_reductions(bool reduced)
+    {
+        Assert.Equal("CTRL-LIVE-9", BrokenBy(typeof(NeverArrives)));
+        Assert.Equal("CTRL-INV-18", BrokenBy(typeof(KeepsTheIsr)));
+
+        string? BrokenBy(Type wrong) => Explore(Rules.Correct.With(wrong), reduced).Violation?.Broken.Invariant;
+    }
+
+    private static Exploration Explore(Rules rules, bool reduced)
+    {
+        var setup = ClusterWorlds.Cluster(rules, brokers: 2, controllers: 1, minInSync: 1, crashes: 0, expiries: 0)
+            .Moving(from: [1], to: [2]);
+        setup = setup.WithNarration(false) with { Reduced = reduced };
+        return Explorer.Run(new WorldModel<ClusterWorld>(() => ClusterWorld.Start(setup), 1), new(200_000, Workers: 1));
+    }
+
+    public class NeverArrives(ControllerSettings settings) : Controller(settings)
+    {
+        protected override bool HasArrived(PartitionState? state, ImmutableArray<BrokerId> target) => false;
+    }
+
+    public class KeepsTheIsr(ControllerSettings settings) : Controller(settings)
+    {
+        protected override PartitionState StateOn(
+            ControllerState s, PartitionId id, ImmutableArray<BrokerId> replicas) =>
+            base.StateOn(s, id, replicas) with { Isr = s.Partitions[id].State!.Isr };
+    }
+}
