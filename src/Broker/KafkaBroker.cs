@@ -248,6 +248,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         return advertised;
     }
 
+    // The partitions and the coordinators each add their requests in a file of their own.
     partial void RoutePartitions(RequestDispatch dispatch);
 
     partial void StartCoordinators(RequestDispatch dispatch, TopicCreation topics);

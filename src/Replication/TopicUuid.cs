@@ -41,6 +41,6 @@ public readonly partial record struct TopicUuid(long High, long Low) : IFingerpr
         Span<byte> bytes = stackalloc byte[16];
         BinaryPrimitives.WriteInt64BigEndian(bytes, High);
         BinaryPrimitives.WriteInt64BigEndian(bytes[8..], Low);
-        return Convert.ToBase64String(bytes).TrimEnd('=').Replace('+', '-').Replace('/', '_');
+        return Convert.ToBase64String(bytes.ToArray()).TrimEnd('=').Replace('+', '-').Replace('/', '_');
     }
 }
