@@ -16,6 +16,7 @@ public sealed class Checker
         Znodes = new(_findings);
         Offsets = new(_findings);
         Owners = new(_findings);
+        Transactions = new(_findings);
     }
 
     /// <summary>Checks the records.</summary>
@@ -30,6 +31,8 @@ public sealed class Checker
     /// <summary>Checks that no partition is assigned to two consumers in the same generation of the consumer
     /// group.</summary>
     public OwnerChecker Owners { get; }
+
+    internal TransactionChecker Transactions { get; }
 
     /// <summary>Whether there are no problems.</summary>
     public bool IsClean => _findings.IsEmpty;

@@ -16,6 +16,9 @@ public sealed record Pace(int RecordsPerSecond, int ZnodeMs = 5, int PollMs = 0,
     /// <summary>How often a consumer commits its offsets.</summary>
     internal int CommitMs { get; init; } = 250;
 
+    /// <summary>How long a transactional producer pauses between two transactions.</summary>
+    internal int TransactionMs { get; init; } = 50;
+
     /// <summary>A function that adjusts how long a test client pauses between requests. The function takes the usual
     /// pause and returns the actual pause, both in milliseconds.</summary>
     public Func<long, long> Stretch { get; init; } = ms => ms;

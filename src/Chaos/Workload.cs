@@ -24,12 +24,13 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
     public const string Keyed = "keyed", Plain = "plain", Compacted = "latest";
 
     internal const int ZnodeWriters = 3;
-    private const int GroupMembers = 2;
+    private const int GroupMembers = 2, TransactionWriters = 2;
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     private readonly CancellationTokenSource _stopWriting = new(), _stopReading = new();
     private readonly List<ClusterClient> _clients = [];
     private readonly List<RecordWriter> _records = [];
+    private readonly List<TransactionWriter> _transactions = [];
     private readonly List<(string Client, Task Run)> _writing = [], _reading = [];
 
     /// <summary>Returns the test producers. If <c>acks</c> is −1, some of the producers are idempotent.</summary>
@@ -50,6 +51,12 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
             ("min.cleanable.dirty.ratio", "0.1")),
     ];
 
+    /// <summary>Whether to add transactions, a read_committed consumer, reassignments and elections.</summary>
+    internal bool TransactsAndMoves { get; init; }
+
+    /// <summary>Whether transactional producers also send what no library would. Only for simulated clusters.</summary>
+    internal bool Misbehaves { get; init; }
+
     /// <summary>The ZooKeeper clients that write znodes.</summary>
     public ImmutableArray<ZnodeWriter> Znodes { get; } =
         [.. Enumerable.Range(1, ZnodeWriters)
@@ -67,18 +74,13 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
         await CreateTopics();
         foreach (var writer in Znodes) await writer.PrepareAsync();
         var profiles = checker.Records.Producers;
-        foreach (var profile in profiles)
-        {
-            _clients.Add(access.NewKafkaClient());
-            _records.Add(new(profile, _clients[^1], acks, pace, checker.Records));
-        }
+        foreach (var profile in profiles) _records.Add(new(profile, NewClient(), acks, pace, checker.Records));
         foreach (var (profile, writer) in profiles.Zip(_records))
             StartWriter($"producer {profile.Id}", writer.RunAsync);
         foreach (var (writer, id) in Znodes.Select((writer, i) => (writer, i + 1)))
             StartWriter($"znode writer {id}", writer.RunAsync);
-        _clients.Add(access.NewKafkaClient());
         StartWriter("the client that creates and deletes topics",
-            new TopicChanger(_clients[^1], pace, checker.Znodes).RunAsync);
+            new TopicChanger(NewClient(), pace, checker.Znodes).RunAsync);
         var assignor = Assignor.All[seed % Assignor.All.Length];
         for (var id = 1; id <= GroupMembers; id++)
         {
@@ -86,6 +88,7 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
             var member = new GroupMember(name, assignor, access, pace, seed + id, checker);
             _reading.Add((name, Guard(name, member.RunAsync, _stopReading.Token)));
         }
+        if (TransactsAndMoves) StartTransactionsAndMoves();
     }
 
     /// <summary>Waits until the cluster has acknowledged at least one new write of each producer and each ZooKeeper
@@ -136,12 +139,38 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
         _stopReading.Dispose();
     }
 
+    private void StartTransactionsAndMoves()
+    {
+        for (var id = 1; id <= TransactionWriters; id++)
+        {
+            _transactions.Add(
+                new($"transactions-{id}", NewClient(), pace, seed + id, checker) { Misbehaves = Misbehaves });
+            StartWriter($"transactional producer {id}", _transactions[^1].RunAsync);
+        }
+        StartWriter("the client that moves partitions", new PartitionMover(NewClient(), pace, seed).RunAsync);
+        const string reader = "the read_committed consumer";
+        _reading.Add((reader, Guard(reader, async stop =>
+        {
+            await new CommittedReader(NewClient(), pace, checker).RunAsync(stop);
+            foreach (var writer in _transactions) await writer.ReadOffsetAsync();
+        }, _stopReading.Token)));
+    }
+
+    private ClusterClient NewClient()
+    {
+        _clients.Add(access.NewKafkaClient());
+        return _clients[^1];
+    }
+
     /// <summary>Creates the topics for the test clients. The error <c>TopicAlreadyExists</c> is ignored, because the
     /// admin client repeats its request if a response gets lost.</summary>
     private async Task CreateTopics()
     {
         using var client = access.NewKafkaClient();
-        foreach (var topic in await new AdminClient(client).CreateTopicsAsync([.. Topics(acks, pace)]))
+        var topics = Topics(acks, pace);
+        if (TransactsAndMoves)
+            topics = topics.Add(Topic(TransactionChecker.Topic, TransactionChecker.Partitions, acks));
+        foreach (var topic in await new AdminClient(client).CreateTopicsAsync([.. topics]))
             if (topic.Error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
                 throw new KafkaException(topic.Error, $"creating topic {topic.Name}");
     }
@@ -150,6 +179,7 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
 
     private List<(string Writer, int Acknowledged)> AckCounts() =>
         [.. _records.Select((writer, i) => ($"producer {i}", writer.Acknowledged)),
+            .. _transactions.Select((writer, i) => ($"transactional producer {i + 1}", writer.Acknowledged)),
             .. Znodes.Select((writer, i) => ($"znode writer {i + 1}", writer.Acknowledged))];
 
     private void StartWriter(string client, Func<CancellationToken, Task> run) =>

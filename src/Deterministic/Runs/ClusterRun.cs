@@ -107,12 +107,21 @@ internal sealed class ClusterRun
         if (!await AwaitRecovery()) return;
         var injector = new Injector(this);
         var pace = PaceOf(injector);
-        var work = new Workload(_access, AllReplicas, pace, Plan.Seed, Checker);
+        var work = new Workload(_access, AllReplicas, pace, Plan.Seed, Checker)
+        {
+            TransactsAndMoves = Plan.Mix is { Focus: not Focus.Ensemble },
+            Misbehaves = true,
+        };
         await work.StartAsync();
         await work.AwaitProgress(HealTimeout, default);
         var crowd = new Crowd(new(_access, new(Plan.Seed), Checker, _answered), (Visiting)(Plan.Mix?.Visitors ?? 0));
         await crowd.StartAsync();
         _clientClock.CoarseMs = Plan.Mix is null ? pace.ZnodeMs : RetryMs;
+        if (Plan.Mix is { Focus: Focus.Calm })
+        {
+            Process.Running.Start(() => WatchOutages(injector, "record", () => Checker.Records.Acknowledged));
+            Process.Running.Start(() => WatchOutages(injector, "change of a znode", () => Checker.Znodes.Acknowledged));
+        }
         while (_minutes.Count < Plan.Minutes) await RunMinute(injector, work);
         _clientClock.CoarseMs = 0;
         if (!await AwaitRecovery()) return;
@@ -141,6 +150,18 @@ internal sealed class ClusterRun
         await minute;
         _minutes.Add(new(faults.Count, _requests - requests, Acknowledged - acknowledged));
         if (injector.IsDataMissing && await FindProblem() is null) injector.Recovered();
+    }
+
+    /// <summary>Checks that the cluster stays available while a majority of each kind of server is healthy.</summary>
+    private async Task WatchOutages(Injector injector, string what, Func<long> acknowledged)
+    {
+        for (var (count, stalled) = (acknowledged(), 0); _minutes.Count < Plan.Minutes; count = acknowledged())
+        {
+            await Process.Running.Sleep(1_000_000);
+            stalled = acknowledged() == count && injector.IsSurvivable ? stalled + 1 : 0;
+            if (stalled > LongestStall.TotalSeconds)
+                Checker.NotHealed($"no {what} was acknowledged for {stalled} s, although majorities were healthy");
+        }
     }
 
     /// <summary>Waits until all servers accept clients and all replicas are in sync. Returns false after a

@@ -12,6 +12,7 @@ internal sealed class Injector(ClusterRun run)
     private const int CorruptUntilMs = 55_000;       // measured from the start of the current minute
 
     private readonly List<(Server Server, bool IsReal)> _lostData = [];
+    private readonly List<Server> _faulty = [];
     private readonly List<long> _beginningsMs = [];
     private readonly List<(int Machine, FaultKind Kind)> _active = [];
 
@@ -25,6 +26,9 @@ internal sealed class Injector(ClusterRun run)
     /// <summary>Whether a server has lost acknowledged data, and may not have copied it back yet.</summary>
     public bool IsDataMissing => _lostData.Count > 0;
 
+    /// <summary>Whether faults afflict at most one ensemble server and one broker.</summary>
+    public bool IsSurvivable => _faulty.Distinct().CountBy(server => server.IsBroker).All(kind => kind.Value <= 1);
+
     /// <summary>Tells the fault injector that the cluster has recovered from all data losses. Between two calls, the
     /// injector destroys data on at most one broker and one ZooKeeper server.</summary>
     public void Recovered() => _lostData.Clear();
@@ -36,6 +40,7 @@ internal sealed class Injector(ClusterRun run)
         await Sleep(fault.AtMs % Plan.MinuteMs);
         fault = fault with { Machine = await run.Cues.AwaitAsync(fault) };
         var server = run.Servers[fault.Machine - 1];
+        _faulty.Add(server);
         await ((TryAdmit(server, fault.Kind) ? fault.Kind : FaultKind.Kill) switch
         {
             FaultKind.Kill => Kill(server, fault, "the process is killed"),
@@ -53,6 +58,7 @@ internal sealed class Injector(ClusterRun run)
             FaultKind.ClockJump => Jump(server, fault, run.Scheduler.Random.Next(-MaxJumpMs, MaxJumpMs)),
             _ => throw new ArgumentOutOfRangeException(nameof(fault)),
         });
+        _faulty.Remove(server);
     }
 
     private bool TryAdmit(Server server, FaultKind kind)

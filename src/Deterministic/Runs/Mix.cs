@@ -57,7 +57,12 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
     /// <summary>Returns how busy the ordinary clients are.</summary>
     public Chaos.Pace ToPace() => Focus == Focus.Ensemble
         ? new(RecordsPerSecond: 40, ZnodeMs, PollMs: 3000, TopicMs: 30_000) { Burst = 30, CommitMs = 10_000 }
-        : new(RecordsPerSecond: 60, ZnodeMs, PollMs: 800, TopicMs: 11_000) { Burst = 8, CommitMs = 2000 };
+        : new(RecordsPerSecond: 60, ZnodeMs, PollMs: 800, TopicMs: 11_000)
+        {
+            Burst = 8,
+            CommitMs = 2000,
+            TransactionMs = 1500,
+        };
 
     /// <summary>Chooses bursts of faults, of some kinds only, for a run that isn't calm.</summary>
     public IEnumerable<Fault> DrawFaults(Random random, int minutes)

@@ -146,6 +146,9 @@ internal sealed class Server
             LeaderImbalanceCheckIntervalSeconds = 45,
             ReplicaFetchWaitMaxMs = 8000,
             HighWatermarkCheckpointIntervalMs = 25_000,
+            TransactionLogSegmentBytes = 8 * 1024,
+            OffsetsRetentionCheckIntervalMs = 50_000,
+            TransactionalIdExpirationCheckIntervalMs = 50_000,
             GroupMinSessionTimeoutMs = 1000,
         };
         if (IsHurried)
@@ -158,6 +161,7 @@ internal sealed class Server
                 LeaderImbalanceCheckIntervalSeconds = 10,
                 GroupInitialRebalanceDelayMs = 200,
                 LogRetentionCheckIntervalMs = 10_000,
+                TransactionTimeoutCheckIntervalMs = 1000,
                 LogCleanerBackoffMs = 5000,
                 LogSegmentDeleteDelayMs = 2000,
             };

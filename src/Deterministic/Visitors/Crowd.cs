@@ -45,6 +45,7 @@ internal sealed class Crowd(Visit visit, Visiting kinds)
         _stop.Cancel();
         await Substitutes.ForTask.WhenAll(_running.Select(running => running.Run));
         foreach (var (visitor, _) in _running) await visitor.ReadBackAsync();
+        if (kinds.HasFlag(Visiting.CarelessMembers)) await SlowConsumer.CheckAsync(visit);
 
         IEnumerable<Visitor> Stuck() => before.Where(seen => seen.Key.Successes == seen.Value).Select(seen => seen.Key);
     }

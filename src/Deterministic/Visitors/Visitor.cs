@@ -81,18 +81,8 @@ internal abstract class Visitor(Visit visit)
         TRequest request, int timeoutMs)
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
     {
-        try
-        {
-            if (!Cluster.Brokers.ContainsKey(broker)) await Cluster.RefreshAsync([]);
-            var connection = await Cluster.ConnectionTo(broker);
-            var response = await Cluster.WithTimeout(connection.Send(api, request, (short)version), timeoutMs);
-            visit.Answered.Add(OfferedRequests.NameOf(api, version));
-            return response;
-        }
-        catch (IOException)
-        {
-            Cluster.Disconnect(broker);
-            throw;
-        }
+        var response = await Cluster.AskOnceAsync(broker, api, request, timeoutMs, version);
+        visit.Answered.Add(OfferedRequests.NameOf(api, version));
+        return response;
     }
 }

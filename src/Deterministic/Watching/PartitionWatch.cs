@@ -106,7 +106,7 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
             }
             if (_committer is null) return;
             CheckLeader(copy);
-            if (HasCommitted(before) && !HasCommitted(now))
+            if (now.Partition.Isr.Contains(copy.Broker) && HasCommitted(before) && !HasCommitted(now))
                 watch.Report(ClusterInvariants.TrustedReplicasHaveAcknowledgedRecords,
                     $"{Last}, but broker {copy.Broker} removed it when it took {input}");
             if (Math.Min(now.HighWatermark, _committer.HighWatermark) - 1 is var offset && !Has(now, _committer, offset))

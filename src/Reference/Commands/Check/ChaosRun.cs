@@ -39,10 +39,14 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             await ClusterProbe.WaitUntilServing(cluster, cancellation);
             using var memberTrace = StartMemberTrace();
             var access = Access with { MemberTrace = memberTrace };
-            await using (var work = new Workload(access, options.Acks, new(options.PerSecond), options.Seed, _checker))
+            // With acks=1, a partition may lose records that a transaction has counted on.
+            await using (var work = new Workload(access, options.Acks, new(options.PerSecond), options.Seed, _checker)
+            {
+                TransactsAndMoves = options.Acks == -1,
+            })
             {
                 await work.StartAsync();
-                Print($"five producers, three ZooKeeper clients, a consumer group of two and an administrator are "
+                Print($"producers, consumers, ZooKeeper clients and administrators are "
                     + $"running: the faults now go on for {options.Duration.TotalMinutes:0.#} minutes");
                 await Attack(injector, work);
                 if (await Heal(injector, work)) await ReadBack(work);
@@ -116,7 +120,8 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         {
             await Task.Delay(ReportInterval, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             Print($"{_attacks} attacks so far; acknowledged: {_checker.Records.Acknowledged} records, "
-                + $"{_checker.Znodes.Acknowledged} znode changes and {_checker.Offsets.Commits} offset commits",
+                + $"{_checker.Znodes.Acknowledged} znode changes, {_checker.Offsets.Commits} offset commits and "
+                + $"{_checker.Transactions.Committed} transactions",
                 "grey");
         }
     }
@@ -133,7 +138,8 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             await Task.Delay(50, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         Print($"longest time without an acknowledgement while at most one server and one broker were down: "
-            + $"{records.Longest.TotalSeconds:F1} s for records, {znodes.Longest.TotalSeconds:F1} s for znodes");
+            + $"{records.Longest.TotalSeconds:F1} s for records, {znodes.Longest.TotalSeconds:F1} s for znodes (from "
+            + $"{records.LongestBegan.TotalSeconds:F1} s and {znodes.LongestBegan.TotalSeconds:F1} s on)");
     }
 
     /// <summary>Restarts the processes that aren't running, and waits until the whole cluster works again. Returns

@@ -12,6 +12,9 @@ public sealed class OutageMeter(Func<long> acknowledged)
     /// <summary>The longest unexpected outage so far.</summary>
     public TimeSpan Longest { get; private set; }
 
+    /// <summary>When the longest outage began.</summary>
+    internal TimeSpan LongestBegan { get; private set; }
+
     /// <summary>Call this method regularly to measure the longest outage. An outage is a period in which the cluster
     /// acknowledges no writes. If an outage is expected, pass false for <paramref name="shouldServe"/> to pause the
     /// measurement until the next acknowledged write.</summary>
@@ -20,6 +23,6 @@ public sealed class OutageMeter(Func<long> acknowledged)
         var count = acknowledged();
         _isOutageExpected = !shouldServe || (_isOutageExpected && count == _lastCount);
         if (count != _lastCount || _isOutageExpected) (_lastCount, _since) = (count, now);
-        else if (now - _since > Longest) Longest = now - _since;
+        else if (now - _since > Longest) (Longest, LongestBegan) = (now - _since, _since);
     }
 }

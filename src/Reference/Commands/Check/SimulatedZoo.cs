@@ -23,7 +23,7 @@ internal static class SimulatedZoo
             var used = Used();
             if (failed is not null && simulator.Run(failed.Plan with { Bug = null }) is { HasFailed: true } defect)
             {
-                Screen.Line($"a run fails without any bug: {defect.Findings[0]}", "bold red");
+                Screen.Line($"simulate --seed {seed} fails without any bug: {defect.Findings[0]}", "bold red");
                 return 1;
             }
             if (failed is not null) found++;

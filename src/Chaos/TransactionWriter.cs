@@ -1,0 +1,152 @@
+using Reference.Checking.Observed;
+using Reference.Clients.Kafka;
+using Reference.Wire.Batches;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+using static Reference.Chaos.TransactionChecker;
+
+namespace Reference.Chaos;
+
+/// <summary>A transactional producer that commits, aborts, or walks away from its transactions. Each of them also
+/// commits its own number as an offset of the group that has the producer's name.</summary>
+/// <remarks>After any error the producer asks for a new epoch, as an application does that closes its producer. So no
+/// request that is still under way can join the next transaction.</remarks>
+internal sealed class TransactionWriter(string id, ClusterClient cluster, Pace pace, int seed, Checker checker)
+{
+    private const int TimeoutMs = 4000, TransactionMs = 3000, RetryMs = 200;
+    private const sbyte GroupKey = 0, TransactionKey = 1;
+
+    private readonly Random _random = new(seed);
+    private BatchSequence? _next;
+    private long _lastCommitted = -1;
+    private int _coordinator, _acknowledged;
+
+    /// <summary>The number of this producer's commits that were acknowledged.</summary>
+    public int Acknowledged => Volatile.Read(ref _acknowledged);
+
+    /// <summary>Whether to send batches after an abort, and offsets for a member that doesn't exist.</summary>
+    public bool Misbehaves { get; init; }
+
+    public async Task RunAsync(CancellationToken stop)
+    {
+        while (!stop.IsCancellationRequested)
+        {
+            try
+            {
+                await TransactAsync();
+            }
+            catch (Exception e) when (e is IOException or KafkaException)
+            {
+                if (e is KafkaException { Error: ErrorCode.UnknownServerError or ErrorCode.InvalidRequest }) throw;
+                _next = null;
+            }
+            await cluster.Clock.Delay(_next is null ? RetryMs : pace.TransactionMs, CancellationToken.None);
+        }
+    }
+
+    /// <summary>Judges the group's offset, once no transaction is open any more.</summary>
+    public async Task ReadOffsetAsync()
+    {
+        var offset = (await new AdminClient(cluster).CommittedOffsetsAsync(id)).GetValueOrDefault(new(Topic, 0), -1);
+        if (offset >= 0) checker.Transactions.See(offset, Sighting.Read);
+        checker.Report(SeenGroup.None.Commit(id, _lastCommitted).Fetch(id, offset));
+    }
+
+    private async Task TransactAsync()
+    {
+        var producer = _next ?? await InitAsync();
+        var (number, pid, epoch) = (checker.Transactions.Begin(), producer.ProducerId, producer.ProducerEpoch);
+        _next = null;
+        for (var partition = 0; partition < Partitions; partition++)
+        {
+            if (_random.Next(60) == 0) await cluster.Clock.Delay(TransactionMs * 3 / 2, default);
+            Expect((await Ask(_coordinator, Apis.AddPartitionsToTxn, new()
+            {
+                TransactionalId = id,
+                ProducerId = pid,
+                ProducerEpoch = epoch,
+                Topics = [new() { Name = Topic, Partitions = [partition] }],
+            })).Topics[0].Partitions[0].Error);
+            await ProduceAsync(partition, producer, number);
+        }
+        await CommitOffsetAsync(pid, epoch, number);
+
+        // The next epoch or the timeout ends a transaction that its producer has left.
+        if (_random.Next(15) == 0) return;
+        var commits = _random.Next(4) > 0;
+        if (commits) checker.Transactions.See(number, Sighting.CommitRequested);
+        Expect((await Ask(_coordinator, Apis.EndTxn,
+            new() { TransactionalId = id, ProducerId = pid, ProducerEpoch = epoch, Committed = commits })).Error);
+        if (!commits && Misbehaves && _random.Next(2) == 0)
+        {
+            await cluster.Clock.Delay(_random.Next(RetryMs), default);
+            await ProduceAsync(0, producer.After(1), number);
+            return;
+        }
+        _next = producer.After(1);
+        if (!commits) return;
+        checker.Transactions.See(_lastCommitted = number, Sighting.CommitAcknowledged);
+        Interlocked.Increment(ref _acknowledged);
+    }
+
+    private async Task<BatchSequence> InitAsync()
+    {
+        await cluster.RefreshAsync([Topic]);
+        _coordinator = await FindAsync(TransactionKey);
+        var granted = await Ask(_coordinator, Apis.InitProducerId,
+            new() { TransactionalId = id, TransactionTimeoutMs = TransactionMs });
+        Expect(granted.Error);
+        return new(granted.ProducerId, granted.ProducerEpoch, 0);
+    }
+
+    private async Task ProduceAsync(int partition, BatchSequence sequence, long number)
+    {
+        using var batch = new BatchBuilder(256);
+        batch.Add(hasKey: false, [], hasValue: true, BitConverter.GetBytes(number), cluster.Clock.WallMs);
+        var records = new Records(batch.SealTransactional(Compression.None, sequence).ToArray());
+        Expect((await Ask(cluster.LeaderOf(Topic, partition), Apis.Produce, new()
+        {
+            TransactionalId = id,
+            Acks = -1,
+            TimeoutMs = TransactionMs,
+            Topics = [new() { Name = Topic, Partitions = [new() { Index = partition, Records = records }] }],
+        })).Topics[0].Partitions[0].Error);
+    }
+
+    private async Task CommitOffsetAsync(long pid, short epoch, long number)
+    {
+        Expect((await Ask(_coordinator, Apis.AddOffsetsToTxn,
+            new() { TransactionalId = id, ProducerId = pid, ProducerEpoch = epoch, GroupId = id })).Error);
+        var isZombie = Misbehaves && _random.Next(20) == 0;
+        Expect((await Ask(await FindAsync(GroupKey), Apis.TxnOffsetCommit, new()
+        {
+            TransactionalId = id,
+            GroupId = id,
+            ProducerId = pid,
+            ProducerEpoch = epoch,
+            MemberId = isZombie ? "gone" : "",
+            GenerationId = isZombie ? 1 : -1,
+            Topics = [new() { Name = Topic, Partitions = [new() { Offset = number }] }],
+        })).Topics[0].Partitions[0].Error);
+        if (isZombie)
+            checker.Report(Property.ImpostorsAreRefused.Broken(Harm.NotFenced,
+                $"group {id} took an offset in a transaction from a member that it doesn't have"));
+    }
+
+    private async Task<int> FindAsync(sbyte keyType)
+    {
+        var found = await Ask(_random.Next(FaultPlan.PerKind) + 1, Apis.FindCoordinator,
+            new() { Key = id, KeyType = keyType });
+        Expect(found.Error);
+        return found.NodeId;
+    }
+
+    private Task<TResponse> Ask<TRequest, TResponse>(int broker, Api<TRequest, TResponse> api, TRequest request)
+        where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new() =>
+        cluster.AskOnceAsync(broker, api, request, TimeoutMs);
+
+    private void Expect(ErrorCode error)
+    {
+        if (error != ErrorCode.None) throw new KafkaException(error, $"a transaction of {id}");
+    }
+}
