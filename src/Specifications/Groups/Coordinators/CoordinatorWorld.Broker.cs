@@ -41,7 +41,7 @@ internal sealed partial class CoordinatorWorld
         while (Dice.OneIn(2)) _log = _log.Add(ForeignRecord(Dice.AnyIn(Names)));
         _appends = [.. _appends.Select(append => new Write(append.Number, null, null, [], []))];
         (_phase, _epoch, _unread, _isLogInDoubt, _history, _deletedTopics) = (phase, epoch, _log, false, [], []);
-        (_clients, _promised, _waits, _emptySince) = ([], [], [], []);
+        (_joins, _heardMs, _promised, _waits, _emptySince) = ([], [], [], [], []);
     }
 
     private void CheckTerm(Step step)

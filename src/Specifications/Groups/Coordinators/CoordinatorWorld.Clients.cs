@@ -130,7 +130,7 @@ internal sealed partial class CoordinatorWorld
             .. PromisedIn(group).Select(id => (id, (string?)null))];
         var (id, instance) = known.Count > 0 ? Dice.AnyIn(known) : ("stranger", null);
         return (Dice.OneIn(Rarely)
-            ? Dice.AnyOf("", _clients.Keys.Order(StringComparer.Ordinal).FirstOrDefault("stranger")) : id,
+            ? Dice.AnyOf("", _joins.Keys.Order(StringComparer.Ordinal).FirstOrDefault("stranger")) : id,
             Dice.OneIn(Rarely / 2) ? Dice.AnyOf(AnyInstance(), null) : instance);
     }
 

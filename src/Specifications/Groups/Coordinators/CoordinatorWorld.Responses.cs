@@ -1,5 +1,6 @@
 using Reference.Replication.Groups;
 using Reference.Specifications.Groups.Printing;
+using Faults = (Reference.Replication.Groups.GroupError Error, bool Applies)[];
 
 namespace Reference.Specifications.Groups.Coordinators;
 
@@ -12,98 +13,97 @@ internal sealed partial class CoordinatorWorld
         (input as GroupRequest)?.Token ?? (input as ListRequested)?.Token ?? (input as MarkerRequested)?.Token;
 
     /// <summary>Returns the member that waits for the response to a JoinGroup or SyncGroup request.</summary>
-    private static string? MemberOf(GroupInput input) =>
-        input is JoinRequested join ? join.Member == "" ? join.NewMember : join.Member
-            : (input as SyncRequested)?.Member;
+    private static string? MemberOf(GroupInput input) => input is JoinRequested join
+        ? join.Member == "" ? join.NewMember : join.Member : (input as SyncRequested)?.Member;
+
+    private Group GroupOf(GroupInput request) => Shown((request as GroupRequest)?.Group ?? "");
 
     private bool Waits(string member) => _open.Any(request => MemberOf(request) == member);
 
-    private (GroupError Error, bool Applies)[] FaultsOf(GroupInput input)
+    private Faults FaultsOf(GroupInput input)
     {
-        if (_phase != CoordinatorPhase.Active)
-            return [(GroupError.LoadInProgress, _phase == CoordinatorPhase.Loading),
-                (GroupError.NotCoordinator, _phase == CoordinatorPhase.Idle ? input is not ListRequested
-                    : input is MarkerRequested)];
+        if (_phase == CoordinatorPhase.Idle) return [(GroupError.NotCoordinator, input is not ListRequested)];
+        if (_phase == CoordinatorPhase.Loading)
+            return [(GroupError.LoadInProgress, true), (GroupError.NotCoordinator, input is MarkerRequested)];
         if (input is not GroupRequest request) return [];
-        var (group, phase) = (Shown(request.Group), Shown(request.Group).Phase);
-        (GroupError, bool Applies)[] faults =
+
+        var (group, needsName) =
+            (GroupOf(input), input is not (CommitRequested or OffsetsRequested or DescribeRequested));
+        Faults faults =
         [
-            (GroupError.InvalidGroupId, request.Group == "" && request
-                is not (CommitRequested or OffsetsRequested or DescribeRequested)),
+            (GroupError.InvalidGroupId, needsName && group.Name == ""),
             (GroupError.LoadInProgress, IsBeingDeleted(group.Name)),
             (GroupError.GroupIdNotFound, request is DeleteRequested or OffsetDeletionRequested && !Exists(group.Name)),
-            .. request switch
-            {
-                JoinRequested i => FaultsOf(group, i),
-                SyncRequested i => [.. Identity(i.Member, i.Instance, i.Generation), (GroupError.InconsistentProtocol,
-                    (i.ProtocolType ?? group.ProtocolType, i.Protocol ?? group.Protocol) != (group.ProtocolType,
-                        group.Protocol))],
-                HeartbeatReceived i => Identity(i.Member, i.Instance, i.Generation),
-                CommitRequested i when i.Generation >= 0 || phase != GroupPhase.Empty =>
-                    Identity(i.Member, i.Instance, i.Generation),
-                TransactionalCommitRequested i when i.Generation >= 0
-                    || (phase != GroupPhase.Empty && (i.Member, i.Instance) != ("", null)) =>
-                    Identity(i.Member, i.Instance, i.Generation),
-                LeaveRequested => [(GroupError.UnknownMemberId, !Exists(group.Name))],
-                DeleteRequested => [(GroupError.NonEmptyGroup, phase != GroupPhase.Empty || SizeOf(group) > 0)],
-                OffsetDeletionRequested =>
-                    [(GroupError.NonEmptyGroup, !group.Members.IsEmpty && group.ProtocolType != "consumer")],
-                _ => [],
-            },
+            .. FaultsOf(group, request),
         ];
         // These two invite the client to go on, so they are true only of an otherwise valid request.
         return faults.Any(fault => fault.Applies) ? faults :
         [
             (GroupError.MemberIdRequired, request is JoinRequested { Member: "", Instance: null, MustKnowId: true }),
-            (GroupError.RebalanceInProgress, request is CommitRequested ? phase == GroupPhase.CompletingRebalance
-                : request is SyncRequested or HeartbeatReceived && phase == GroupPhase.PreparingRebalance),
+            (GroupError.RebalanceInProgress, (request, group.Phase) is (CommitRequested, GroupPhase.CompletingRebalance)
+                or (SyncRequested or HeartbeatReceived, GroupPhase.PreparingRebalance)),
         ];
-
-        (GroupError, bool)[] Identity(string member, string? instance, int generation) =>
-            [.. FaultsOf(group, member, instance),
-                (GroupError.IllegalGeneration, generation != group.Generation || !Exists(group.Name))];
     }
 
-    private static (GroupError Error, bool Applies)[] FaultsOf(Group group, string member, string? instance)
+    private Faults FaultsOf(Group group, GroupRequest request)
     {
-        var holder = group.Members.Values.FirstOrDefault(m => instance is null ? m.Id == member
-            : m.Instance == instance);
-        return [(GroupError.UnknownMemberId, holder is null),
-            (GroupError.FencedInstanceId, holder is not null && holder.Id != member)];
+        var (isEmpty, type, protocol) = (group.Phase == GroupPhase.Empty, group.ProtocolType, group.Protocol);
+        return request switch
+        {
+            JoinRequested i => FaultsOfJoin(group, i),
+            SyncRequested i => [.. Sender(i.Member, i.Instance, i.Generation),
+                (GroupError.InconsistentProtocol,
+                    (i.ProtocolType ?? type, i.Protocol ?? protocol) != (type, protocol))],
+            HeartbeatReceived i => Sender(i.Member, i.Instance, i.Generation),
+            CommitRequested { Generation: < 0 } or TransactionalCommitRequested { Generation: < 0 } when isEmpty => [],
+            TransactionalCommitRequested { Generation: < 0, Member: "", Instance: null } => [],
+            CommitRequested i => Sender(i.Member, i.Instance, i.Generation),
+            TransactionalCommitRequested i => Sender(i.Member, i.Instance, i.Generation),
+            LeaveRequested => [(GroupError.UnknownMemberId, !Exists(group.Name))],
+            DeleteRequested => [(GroupError.NonEmptyGroup, !isEmpty || SizeOf(group) > 0)],
+            OffsetDeletionRequested => [(GroupError.NonEmptyGroup, !group.Members.IsEmpty && type != "consumer")],
+            _ => [],
+        };
+
+        Faults Sender(string member, string? instance, int generation) => [.. FaultsOf(group, member, instance),
+            (GroupError.IllegalGeneration, generation != group.Generation || !Exists(group.Name))];
     }
 
-    private (GroupError Error, bool Applies)[] FaultsOf(Group group, JoinRequested join)
+    private static Faults FaultsOf(Group group, string member, string? instance)
     {
-        var others = group.Members.Values.Where(m =>
-            m.Id != join.Member && (m.Instance is null || m.Instance != join.Instance)).ToList();
+        var id = group.Members.Values.FirstOrDefault(m => instance is null ? m.Id == member
+            : SeatOf(m) == instance)?.Id;
+        return [(GroupError.UnknownMemberId, id is null), (GroupError.FencedInstanceId, (id ?? member) != member)];
+    }
+
+    private Faults FaultsOfJoin(Group group, JoinRequested join)
+    {
+        var others = group.Members.Values.Where(m => m.Id != join.Member && SeatOf(m) != join.Instance).ToList();
+        var hasType = join.ProtocolType != "" && (group.Members.IsEmpty || join.ProtocolType == group.ProtocolType);
+        var hasProtocol = join.Protocols.Any(protocol => others.TrueForAll(m => Supports(m.Id, protocol.Name)));
+        var needsSeat = join.Member == "" && others.Count == group.Members.Count;
+        var isNew = join.Member == "" || (join.Instance is null && PromisedIn(group).Contains(join.Member));
         return
         [
-            (GroupError.InvalidSessionTimeout, join.SessionTimeoutMs < _settings.MinSessionTimeoutMs
-                || join.SessionTimeoutMs > _settings.MaxSessionTimeoutMs),
-            (GroupError.InconsistentProtocol,
-                join.ProtocolType == "" || (!group.Members.IsEmpty && join.ProtocolType != group.ProtocolType)
-                || !join.Protocols.Any(protocol => others.TrueForAll(m => Supports(m.Id, protocol.Name)))),
-            (GroupError.GroupMaxSizeReached, join.Member == "" && others.Count == group.Members.Count
-                && SizeOf(group) >= _settings.MaxSize),
-            .. join.Member == "" || (join.Instance is null && PromisedIn(group).Contains(join.Member)) ? []
-            : FaultsOf(group, join.Member, join.Instance),
+            (GroupError.InvalidSessionTimeout, join.SessionTimeoutMs < _settings.MinSessionTimeoutMs),
+            (GroupError.InvalidSessionTimeout, join.SessionTimeoutMs > _settings.MaxSessionTimeoutMs),
+            (GroupError.InconsistentProtocol, !hasType || !hasProtocol),
+            (GroupError.GroupMaxSizeReached, needsSeat && SizeOf(group) >= _settings.MaxSize),
+            .. isNew ? [] : FaultsOf(group, join.Member, join.Instance),
         ];
     }
 
     private void CheckRequest(Step step)
     {
-        if (TokenOf(step.Input) is not { } token) return;
-        var answer = step.Effects.OfType<Answer>().FirstOrDefault(a => a.Token == token)?.Body;
-        var error = answer?.Error ?? GroupError.None;
+        if (TokenOf(step.Input) is null) return;
         _open = _open.Add(step.Input);
-        RequireReason("GROUP-FENCE", error, step.Before.FaultsOf(step.Input));
-        Reach(Full, error == GroupError.GroupMaxSizeReached);
-        if (error == GroupError.None || (error, step.Input) is (GroupError.RebalanceInProgress,
-            HeartbeatReceived)) NoteSignOfLife(step.Input);
-        else if (error == GroupError.MemberIdRequired && step.Input is JoinRequested join)
-            _promised = _promised.Add((join.Group, ((JoinAnswer)answer!).Member), _nowMs + join.SessionTimeoutMs);
-        else Require("GROUP-FENCE", "a refused request changes nothing",
-            step.Effects.Length == 1 && _state == step.Before._state);
+        RequireReason("GROUP-FENCE", step.Error, step.Before.FaultsOf(step.Input));
+        Reach(Full, step.Error == GroupError.GroupMaxSizeReached);
+        if ((step.Error, step.Input) is (GroupError.None, _) or (GroupError.RebalanceInProgress, HeartbeatReceived))
+            NoteSignOfLife(step.Input);
+        else if (step.Error == GroupError.MemberIdRequired && step.Input is JoinRequested join)
+            _promised = _promised.Add((join.Group, join.NewMember), _nowMs + join.SessionTimeoutMs);
+        else Require("GROUP-FENCE", "a refusal changes nothing", step.Effects is [_] && _state == step.Before._state);
     }
 
     private void CheckAnswer(Step step, Answer answer)
@@ -111,67 +111,71 @@ internal sealed partial class CoordinatorWorld
         var (request, body) = (_open.FirstOrDefault(open => TokenOf(open) == answer.Token), answer.Body);
         Require("GROUP", "a request gets one response", request is not null);
         if (request is null) return;
-        var (name, isStored) = ((request as GroupRequest)?.Group ?? "", step.Stored?.Token == answer.Token);
-        var (group, member) = (Shown(name), MemberOf(request));
         _open = _open.Remove(request);
-        if (request != step.Input && member is not null && _clients.TryGetValue(member, out var client))
-            _clients = _clients.SetItem(member, client with { HeardMs = _nowMs });
-        Require("GROUP", "each response has the form of its request, and tells the truth", (request, body) switch
-        {
-            (JoinRequested or SyncRequested, not (JoinAnswer or SyncAnswer)) => false,
-            _ when body.Error != GroupError.None && request != step.Input => IsTrueLateError(),
-            (JoinRequested, JoinAnswer { Error: not GroupError.None } a) => a.Generation == -1,
-            (LeaveRequested leave, LeaveAnswer a) => leave.Members.Length == a.Members.Length,
-            _ when body.Error != GroupError.None => true,
-            (JoinRequested, JoinAnswer a) =>
-                a.Member == member && (step.Input is LeaveRequested { Members.Length: > 1 } || Describes(a, group)),
-            (SyncRequested sync, SyncAnswer a) => IsAssignment(a.Assignment, sync, group),
-            (OffsetsRequested fetch, OffsetsAnswer a) => AreOffsets(a, fetch),
-            (DescribeRequested, DescribeAnswer a) => a.Group == (Exists(name) ? group : null),
-            (ListRequested, ListAnswer a) => a.Groups.Zip(a.Phases).SequenceEqual(Names.Where(Exists).Select(Shown)
-                .Select(g => ((g.Name, g.ProtocolType ?? ""), g.Phase))),
-            (CommitRequested { Offsets.IsEmpty: true } or TransactionalCommitRequested { Offsets.IsEmpty: true }
-                or HeartbeatReceived, _) => true,
-            (OffsetDeletionRequested deletion, OffsetDeletionAnswer a) =>
-                isStored || deletion.Partitions.All(p => a.TopicsInUse.Contains(p.Topic)),
-            (DeleteRequested, _) => isStored && step.Input is Appended && !Exists(name),
-            _ => isStored && step.Input is Appended,
-        }, () => $"{Print.Of(request)} gets {Print.Of(body)}");
+        if (request != step.Input && MemberOf(request) is { } member) _heardMs = _heardMs.SetItem(member, _nowMs);
+        Require("GROUP", "each response has the form of its request, and tells the truth", body.Error == GroupError.None
+            ? IsTrue(step, request, body)
+            : HasForm(request, body) && (request == step.Input || IsTrueLateError(step, request, body.Error)),
+            () => $"{Print.Of(request)} gets {Print.Of(body)}");
         Reach(Deleted, request is DeleteRequested && body.Error == GroupError.None);
+    }
 
-        bool IsTrueLateError() => body.Error switch
+    private static bool HasForm(GroupInput request, GroupAnswer error) => request switch
+    {
+        JoinRequested join => error is JoinAnswer { Generation: -1 } answer
+            && answer.Member == (error.Error == GroupError.MemberIdRequired ? join.NewMember : answer.Member),
+        SyncRequested => error is SyncAnswer,
+        LeaveRequested leave => (error as LeaveAnswer)?.Members.Length == leave.Members.Length,
+        _ => true,
+    };
+
+    private bool IsTrue(Step step, GroupInput request, GroupAnswer success)
+    {
+        var (group, isStored) = (GroupOf(request), step.Input is Appended && step.Token == TokenOf(request));
+        return (request, success) switch
         {
-            _ when isStored && request is not SyncRequested => step.Input is AppendFailed failed
-                ? body.Error == failed.Error
-                : step.Before.FaultsOf(request).Contains((body.Error, true)),
-            GroupError.NotCoordinator => _phase != CoordinatorPhase.Active,
-            GroupError.RebalanceInProgress => member == MemberOf(step.Input) || (request is SyncRequested sync
-                && (group.Phase, group.Generation) != (GroupPhase.CompletingRebalance, sync.Generation)),
-            GroupError.UnknownMemberId or GroupError.FencedInstanceId =>
-                member is not null && !group.Members.ContainsKey(member)
-                && step.Input is LeaveRequested == (body.Error == GroupError.UnknownMemberId),
-            _ => false,
+            // While several members leave in one step, a generation can begin and end.
+            (JoinRequested, JoinAnswer a) => a.Member == MemberOf(request)
+                && (step.Input is LeaveRequested { Members.Length: > 1 } || Describes(a, group)),
+            (SyncRequested sync, SyncAnswer a) => IsStoredAssignment(a.Assignment, sync, group),
+            (OffsetsRequested fetch, OffsetsAnswer a) => AreOffsets(a, fetch),
+            (DescribeRequested, DescribeAnswer a) => a.Group == (Exists(group.Name) ? group : null),
+            (ListRequested, ListAnswer a) => a.Groups.Zip(a.Phases).SequenceEqual(
+                Names.Where(Exists).Select(Shown).Select(g => ((g.Name, g.ProtocolType ?? ""), g.Phase))),
+            (OffsetDeletionRequested deletion, OffsetDeletionAnswer a) =>
+                isStored || deletion.Partitions.All(partition => a.TopicsInUse.Contains(partition.Topic)),
+            (DeleteRequested, _) => isStored && !Exists(group.Name),
+            (CommitRequested commit, _) => isStored || commit.Offsets.IsEmpty,
+            (TransactionalCommitRequested commit, _) => isStored || commit.Offsets.IsEmpty,
+            (MarkerRequested, _) => isStored,
+            _ => request is HeartbeatReceived or LeaveRequested && HasForm(request, success),
         };
     }
 
-    private void CheckWaiting()
+    private bool IsTrueLateError(Step step, GroupInput request, GroupError error)
     {
-        foreach (var request in _open)
+        var (group, member) = (GroupOf(request), MemberOf(request));
+        if (step.Token == TokenOf(request) && request is not SyncRequested)
+            return step.Input is AppendFailed f ? error == f.Error
+                : step.Before.FaultsOf(request).Contains((error, true));
+        return error switch
         {
-            var group = Shown((request as GroupRequest)?.Group ?? "");
-            var isMember = MemberOf(request) is { } id && group.Members.ContainsKey(id)
-                && _open.Count(other => MemberOf(other) == id) == 1;
-            Require("GROUP-LIVE-1", "a request waits only for the log, for other members or for the group leader",
-                request switch
-                {
-                    SyncRequested sync =>
-                        isMember && (group.Phase, group.Generation) == (GroupPhase.CompletingRebalance,
-                        sync.Generation)
-                        && (sync.Member != group.Leader
-                            || _appends.Any(a => a.Group == group.Name && GenerationIn(a) == sync.Generation)),
-                    _ => _appends.Any(a => a.Token == TokenOf(request))
-                        || (isMember && group.Phase == GroupPhase.PreparingRebalance),
-                }, () => $"{Print.Of(request)} still waits");
-        }
+            GroupError.NotCoordinator => _phase != CoordinatorPhase.Active,
+            GroupError.RebalanceInProgress => member == MemberOf(step.Input) || (request is SyncRequested sync
+                && (group.Phase, group.Generation) != (GroupPhase.CompletingRebalance, sync.Generation)),
+            _ => member is not null && !group.Members.ContainsKey(member)
+                && error == (step.Input is LeaveRequested ? GroupError.UnknownMemberId : GroupError.FencedInstanceId),
+        };
+    }
+
+    private bool HasReasonToWait(GroupInput request)
+    {
+        var (group, id) = (GroupOf(request), MemberOf(request));
+        var isMember = id is not null && group.Members.ContainsKey(id) && _open.Count(r => MemberOf(r) == id) == 1;
+        if (request is not SyncRequested sync)
+            return _appends.Any(append => append.Token == TokenOf(request))
+                || (isMember && group.Phase == GroupPhase.PreparingRebalance);
+        return isMember && (group.Phase, group.Generation) == (GroupPhase.CompletingRebalance, sync.Generation)
+            && (id != group.Leader || _appends.Any(a => a.Group == group.Name && GenerationIn(a) == sync.Generation));
     }
 }

@@ -133,9 +133,19 @@ internal sealed partial class CoordinatorWorld(Rules rules) : RandomWorld<Coordi
         CheckWrites(step);
         foreach (var answer in effects.OfType<Answer>()) CheckAnswer(step, answer);
         foreach (var name in Names) CheckGroup(step, name);
-        CheckWaiting();
+        foreach (var request in _open)
+            Require("GROUP-LIVE-1", "a request waits only for the log, for other members or for the group leader",
+                HasReasonToWait(request), () => $"{Print.Of(request)} still waits");
     }
 
-    private sealed record Step(CoordinatorWorld Before, GroupInput Input, ImmutableArray<GroupEffect> Effects,
-        Write? Stored);
+    private sealed record Step(
+        CoordinatorWorld Before, GroupInput Input, ImmutableArray<GroupEffect> Effects, Write? Stored)
+    {
+        /// <summary>The request that the step serves: its input, or the one whose write has ended.</summary>
+        public long? Token => TokenOf(Input) ?? Stored?.Token;
+
+        /// <summary>The error with which the step refuses its input.</summary>
+        public GroupError Error =>
+            Effects.OfType<Answer>().FirstOrDefault(a => a.Token == TokenOf(Input))?.Body.Error ?? GroupError.None;
+    }
 }
