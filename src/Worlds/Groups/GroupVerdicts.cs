@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Checking.Observed;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
 using static Reference.Worlds.Groups.GroupText;
@@ -29,7 +30,23 @@ internal sealed class GroupVerdicts(int coordinator)
             "The coordinator's response lacked the commit, so the member will process records again.", m + 1,
             OffsetName(partition, returned)));
 
-    public static Verdict TwoOwners(int one, int other, int generation, TopicPartition partition) => new(
+    /// <summary>Returns a verdict if two members own a partition in the same generation.</summary>
+    /// <param name="owner">Returns the state of a member, or null if it doesn't count as an owner.</param>
+    public static Verdict? OfOwners(int members, Func<int, ConsumerState?> owner)
+    {
+        var seen = SeenGroup.None;
+        for (var m = 0; m < members; m++)
+            foreach (var partition in owner(m) is { Generation: >= 0 } state ? state.Owned : [])
+            {
+                var (generation, name, earlier) = (owner(m)!.Generation, $"{partition}", seen.Owners);
+                seen = seen.Assign($"{m}", generation, name, out var violation);
+                if (violation is not null)
+                    return TwoOwners(int.Parse(earlier[(name, generation)], null), m, generation, partition);
+            }
+        return null;
+    }
+
+    private static Verdict TwoOwners(int one, int other, int generation, TopicPartition partition) => new(
         "Two members own the same partition.",
         new($"Member {one + 1} owns {PartitionNames(partition)} in generation {generation}.",
             "In one generation, a partition may have only one owner.", one + 1, PartitionNames(partition)),

@@ -38,7 +38,7 @@ public sealed partial record GroupWorld
         {
             Poll => Act($"Member {node} polls, and asks to join the group", isRoutine: true),
             Heartbeat => Act($"Member {node} sends a heartbeat", isRoutine: true),
-            Read => Act($"Member {node} asks for the committed offsets", isRoutine: _acknowledged.IsEmpty),
+            Read => Act($"Member {node} asks for the committed offsets", isRoutine: _seen.Committed.IsEmpty),
             Commit => Act($"Member {node} commits offset {NextOffset(move)} of partition {move.Detail}"),
             Store => Act($"The coordinator stores {Contents(_appends[0])} in its log",
                 isRoutine: _appends[0].Records is [GenerationRecord]),

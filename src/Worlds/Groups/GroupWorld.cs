@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Checking.Observed;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
 using Reference.Worlds.Ensembles;
@@ -98,8 +99,7 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
     private CoordinatorState _coordinator, _log;
     private Sequence<Append> _appends = [];
     private ImmutableArray<GroupWorldMember> _members;
-    private ImmutableSortedDictionary<TopicPartition, long> _acknowledged =
-        ImmutableSortedDictionary<TopicPartition, long>.Empty;
+    private SeenGroup _seen = SeenGroup.None;
     private int _commits, _crashes, _failovers, _stalls;
 
     /// <summary>Creates the simulation. The coordinator is ready, and no member has polled for records yet.</summary>
@@ -202,12 +202,7 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
             foreach (var record in append.Records) Add(ref f, record);
         f.Add(_appends.Count);
         foreach (var member in _members) f.Add(member);
-        foreach (var (partition, offset) in _acknowledged)
-        {
-            f.Add(partition);
-            f.Add(offset);
-        }
-        f.Add(_acknowledged.Count);
+        f.Add(_seen);
         f.Add(_commits);
         f.Add(_crashes);
         f.Add(_failovers);
@@ -416,12 +411,8 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
                     var isStale = answer.Body.Error is GroupError.IllegalGeneration or GroupError.UnknownMemberId;
                     return world with { Reached = Reached | (isStale ? Refused : 0) };
                 }
-                var highest = Math.Max(pending.Offset, _acknowledged.GetValueOrDefault(pending.Partition));
-                return world with
-                {
-                    _acknowledged = _acknowledged.SetItem(pending.Partition, highest),
-                    Reached = Reached | Committed,
-                };
+                var seen = _seen.Commit($"{pending.Partition}", pending.Offset);
+                return world with { _seen = seen, Reached = Reached | Committed };
             case FetchToken when answer.Body is OffsetsAnswer { Error: GroupError.None } offsets:
                 var positions = member.Positions.SetItems(
                     offsets.Offsets.Select(o => KeyValuePair.Create(o.Partition, o.Offset?.Offset ?? 0)));
@@ -501,37 +492,27 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
         if (Broken is not null) return this;
         foreach (var invariant in CoordinatorState.Invariants)
             if (IsViolated(invariant, _coordinator)) return WithViolation(invariant, Verdicts.Of(invariant, Group!));
-        for (var a = 0; a < _members.Length; a++)
-            for (var b = a + 1; b < _members.Length; b++)
-                if (IsViolated(OneOwnerPerPartition, (Ownership(a), Ownership(b))))
-                    return WithViolation(OneOwnerPerPartition, GroupVerdicts.TwoOwners(
-                        a, b, Ownership(a).Generation, Ownership(a).Owned.Intersect(Ownership(b).Owned).Min));
-        return this;
+        return IsChecked(OneOwnerPerPartition) && GroupVerdicts.OfOwners(_members.Length, Owner) is { } verdict
+            ? WithViolation(OneOwnerPerPartition, verdict) : this;
 
-        (int Generation, ImmutableSortedSet<TopicPartition> Owned) Ownership(int m) =>
-            _members[m] is { IsUp: true, State: { Phase: ConsumerPhase.Stable } state }
-                ? (state.Generation, state.Owned) : (-1, []);
+        ConsumerState? Owner(int m) =>
+            _members[m] is { IsUp: true, State: { Phase: ConsumerPhase.Stable } state } ? state : null;
     }
 
-    /// <summary>Checks the committed offsets that the coordinator returns to a group member. No offset may be lower
-    /// than the last one whose commit was acknowledged.</summary>
     private GroupWorld CheckOffsets(int m, OffsetsAnswer answer)
     {
         foreach (var (partition, offset) in answer.Offsets)
-        {
-            var (acknowledged, returned) = (_acknowledged.GetValueOrDefault(partition), offset?.Offset ?? 0);
-            if (IsViolated(CommittedOffsetsAreReturned, (acknowledged, returned)))
+            if (IsChecked(CommittedOffsetsAreReturned) && _seen.Fetch($"{partition}", offset?.Offset ?? -1) is not null)
                 return WithViolation(CommittedOffsetsAreReturned,
-                    Verdicts.OffsetForgotten(m, partition, acknowledged, returned));
-        }
+                    Verdicts.OffsetForgotten(m, partition, _seen.Committed[$"{partition}"], offset?.Offset ?? 0));
         return this;
     }
 
-    /// <summary>Returns whether the given invariant is violated. Always returns false if the invariant is disabled, or
-    /// if the run has already recorded a violation.</summary>
-    private bool IsViolated<T>(Invariant<T> invariant, T of) =>
-        Broken is null && (_setup.CheckedIds.IsEmpty || _setup.CheckedIds.Contains(invariant.Rule))
-        && !invariant.Holds(of);
+    /// <summary>An invariant is checked if it is enabled, until the run's first violation.</summary>
+    private bool IsChecked<T>(Invariant<T> invariant) =>
+        Broken is null && (_setup.CheckedIds.IsEmpty || _setup.CheckedIds.Contains(invariant.Rule));
+
+    private bool IsViolated<T>(Invariant<T> invariant, T of) => IsChecked(invariant) && !invariant.Holds(of);
 
     private GroupWorld WithViolation<T>(Invariant<T> invariant, Verdict verdict) => this with
     {

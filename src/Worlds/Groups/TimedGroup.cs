@@ -374,28 +374,17 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
             && g.Members.Values.Any(m => m.IsWaiting)
             && IsViolated(RebalancesEnd, (-g.SinceMs, _setup.LongestRebalanceMs)))
             return WithViolation(RebalancesEnd, Verdicts.EndlessRebalance(g, _setup.LongestRebalanceMs));
-        return CheckOwners();
+        return IsChecked(OneOwnerPerPartition) && GroupVerdicts.OfOwners(_members.Length, Owner) is { } verdict
+            ? WithViolation(OneOwnerPerPartition, verdict) : this;
+
+        ConsumerState? Owner(int m) => _members[m].IsUp ? _members[m].State : null;
     }
 
-    /// <summary>Checks that each partition has at most one owner in each generation.</summary>
-    private TimedGroup CheckOwners()
-    {
-        for (var a = 0; a < _members.Length; a++)
-            for (var b = a + 1; b < _members.Length; b++)
-                if (IsViolated(OneOwnerPerPartition, (Ownership(a), Ownership(b))))
-                    return WithViolation(OneOwnerPerPartition, GroupVerdicts.TwoOwners(
-                        a, b, Ownership(a).Generation, Ownership(a).Owned.Intersect(Ownership(b).Owned).Min));
-        return this;
+    /// <summary>An invariant is checked if it is enabled, until the run's first violation.</summary>
+    private bool IsChecked<T>(Invariant<T> invariant) =>
+        Broken is null && (_setup.CheckedIds.IsEmpty || _setup.CheckedIds.Contains(invariant.Rule));
 
-        (int Generation, ImmutableSortedSet<TopicPartition> Owned) Ownership(int m) =>
-            _members[m] is { IsUp: true, State: var state } ? (state.Generation, state.Owned) : (-1, []);
-    }
-
-    /// <summary>Returns whether the given invariant is enabled and violated. Always returns false once the simulation
-    /// has recorded its first violation.</summary>
-    private bool IsViolated<T>(Invariant<T> invariant, T of) =>
-        Broken is null && (_setup.CheckedIds.IsEmpty || _setup.CheckedIds.Contains(invariant.Rule))
-        && !invariant.Holds(of);
+    private bool IsViolated<T>(Invariant<T> invariant, T of) => IsChecked(invariant) && !invariant.Holds(of);
 
     private TimedGroup WithViolation<T>(Invariant<T> invariant, Verdict verdict) => this with
     {
