@@ -62,7 +62,8 @@ public sealed record Api<TRequest, TResponse>(ApiKey Key, short First, short Las
     private T Read<T>(ref WireReader reader, short version) where T : Message, IMessage<T>, new()
     {
         var message = T.Layout.For(version, Flexible.Contains(version)).Read(ref reader);
-        reader.ExpectEnd();
+        // When librdkafka asks for all topics, it writes their compact count as four bytes. Kafka ignores the rest.
+        if (Key != ApiKey.Metadata || !Flexible.Contains(version)) reader.ExpectEnd();
         return message;
     }
 
