@@ -76,7 +76,7 @@ public partial class Coordinator
     }
 
     private Step Expire(CoordinatorState s, string group, ImmutableArray<TopicPartition> offsets, bool isLast) =>
-        Append(s, new StoreExpiry(group, offsets),
+        Append(s, new StoreExpiry(group, offsets) { KeepsGroup = !isLast },
             [.. TombstonesOf(group, offsets), .. isLast ? (GroupRecord[])[new GenerationRecord(group, null)] : []]);
 
     private bool IsExpired(Group group, CommittedOffset offset, long nowMs) =>
@@ -90,7 +90,7 @@ public partial class Coordinator
     {
         var next = group with { Offsets = group.Offsets.RemoveRange(p.Offsets) };
         var isGone = next is { Phase: GroupPhase.Empty, Offsets.IsEmpty: true, Pending.IsEmpty: true }
-            && !s.IsAppending(group.Name);
+            && !s.IsAppending(group.Name) && (!p.KeepsGroup || group is { Generation: 0, ProtocolType: null });
         return new(isGone ? s with { Groups = s.Groups.Remove(group.Name) } : s.With(next), []);
     }
 

@@ -115,7 +115,12 @@ public sealed partial record StoreOffsetDeletion(string Group, long Token, Immut
 
 /// <summary>A pending write that records the removal of offsets that have expired, or whose topic is deleted. If no
 /// offsets remain, the group is deleted too.</summary>
-public sealed partial record StoreExpiry(string Group, ImmutableArray<TopicPartition> Offsets) : PendingAppend(Group);
+public sealed partial record StoreExpiry(string Group, ImmutableArray<TopicPartition> Offsets) : PendingAppend(Group)
+{
+    /// <summary>Whether the write leaves the group's own record in the log. The group must then stay in memory too, or
+    /// no expiry would ever delete that record.</summary>
+    public bool KeepsGroup { get; init; }
+}
 
 /// <summary>The phases of a coordinator.</summary>
 public enum CoordinatorPhase

@@ -40,6 +40,20 @@ public class CoordinatorForgettingTests
     }
 
     [Fact, Trait("Rule", "GROUP-TOPIC-1")]
+    public void A_group_that_empties_while_its_last_topic_is_deleted_leaves_the_log_too()
+    {
+        var g = SmallGroup.Stable("a");
+        g.Commit("a", g.Group.Generation, 5);
+        g.Leave(("a", null));
+        g.Take(Deletion);
+        g.Commit();
+        g.Take(new ExpiryDue(g.Now));
+        g.Commit();
+        g.Lead(2);
+        Assert.Empty(g.State.Groups);
+    }
+
+    [Fact, Trait("Rule", "GROUP-TOPIC-1")]
     public void A_coordinator_that_is_loading_remembers_a_deletion()
     {
         var g = WithOffsets(null);
