@@ -223,7 +223,11 @@ public static class ExploredWorlds
             "ZAB with clocks: 3 servers",
             () => LivenessWorlds.Timed3(servers: 3, crashes: 0, breaks: 0, proposals: 0,
                 setup: new(InitLimit: 4, 2, 0, 0, 0, LongestPause: 12))),
+        .. TransactionWorlds.Explored,
     ];
+
+    /// <summary>The simulations in which the protocol of Kafka 3.9 is known to break an invariant.</summary>
+    public static ImmutableArray<ExploredWorld> Flawed => [.. TransactionWorlds.Flawed];
 
     /// <summary>The simulations that take at most a few minutes to explore.</summary>
     public static ImmutableArray<ExploredWorld> Short => [.. All.Where(w => !w.IsLong)];

@@ -60,6 +60,7 @@ public static class WorldCatalog
             2, v => new LoadWorld((me, lag) => v.Rules.New<Replica>(me, lag), 16, isChecked: true),
             typeof(Replica)) with { Proof = Proof.AllStates },
         .. ServiceWorlds.All.Keys.Select(Service),
+        .. TransactionWorlds.Walked,
     ];
 
     /// <summary>Returns the simulation that has the given name, or null if there is none.</summary>

@@ -15,7 +15,8 @@ public sealed record Variant(
 public static class Areas
 {
     public const string Zab = "ZAB", Service = "Coordination service", Replicas = "Partition replicas",
-        Producers = "Producers", Controllers = "Controllers", Groups = "Consumer groups";
+        Producers = "Producers", Controllers = "Controllers", Groups = "Consumer groups",
+        Transactions = "Transactions";
 }
 
 /// <summary>Says how much we can conclude when an exhaustive search of a simulation finds no invariant

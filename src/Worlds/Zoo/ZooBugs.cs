@@ -8,7 +8,7 @@ public static partial class ZooBugs
     /// <summary>One list of known bugs for each protocol. Each list is created on first use, so a web page about ZAB
     /// doesn't load the code of the other protocols.</summary>
     private static readonly Lazy<ZooBug[]>[] ByProtocol =
-        [new(Zab), new(Service), new(Replication), new(Controllers), new(Groups)];
+        [new(Zab), new(Service), new(Replication), new(Controllers), new(Groups), new(Transactions)];
 
     public static ImmutableArray<ZooBug> All => [.. Each];
 

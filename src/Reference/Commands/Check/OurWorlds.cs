@@ -11,7 +11,8 @@ namespace Reference.Commands;
 /// <c>replay</c>.</summary>
 internal static class OurWorlds
 {
-    public static ImmutableArray<ExploredWorld> ForExplorer() => ExploredWorlds.All.Add(ProgressChecks.Livelock);
+    public static ImmutableArray<ExploredWorld> ForExplorer() =>
+        [.. ExploredWorlds.All, ProgressChecks.Livelock, .. ExploredWorlds.Flawed];
 
     public static ImmutableArray<Stage> ForRandomRuns()
     {

@@ -1,0 +1,108 @@
+using Reference.Checking;
+using Reference.Checking.Observed;
+using Reference.Replication.Transactions;
+
+namespace Reference.Worlds.Transactions;
+
+/// <summary>Simulates brokers that give out producer ids, and the znode in which they reserve them. A write's response
+/// may be lost, whether or not the write has succeeded, and a broker may restart.</summary>
+internal sealed partial record ProducerIdWorld : IWorld<ProducerIdWorld>
+{
+    private const int Ask = 0, Serve = 1, LoseResponse = 2, Restart = 3;
+    private const int Brokers = 2, Ids = 6, FaultLimit = 2;
+    private const ulong Given = 1, Overtaken = 2;
+
+    [Rule("TXN-INV-14")]
+    private static readonly Property IdsAreUnique = new("TXN-INV-14", "no two producers get the same producer id");
+
+    [NotInFingerprint("the same in every state of a run")]
+    private readonly ProducerIdAllocator _allocator;
+    private ImmutableArray<Broker> _brokers = [.. new Broker[Brokers]];
+    private ImmutableSortedSet<long> _given = [];
+    private long _lastReserved = -1;
+    private int _version, _faults;
+
+    public ProducerIdWorld(Rules rules) => _allocator = rules.New<ProducerIdAllocator>(2);
+
+    public static IReadOnlyList<string> Kinds { get; } = ["ask", "serve", "!lose a response", "!restart"];
+
+    public static IReadOnlyList<string> Goals { get; } = ["an id is given", "another broker reserves first"];
+
+    public static string About => $"producer ids: {Brokers} brokers give out {Ids} ids from blocks of 2, "
+        + $"{FaultLimit} restarts or lost responses";
+
+    [NotInFingerprint("a run ends when an invariant is broken")]
+    public Broken? Broken { get; private init; }
+
+    [NotInFingerprint("it says how a state was reached, not what may come next")]
+    public ulong Reached { get; private init; }
+
+    [NotInFingerprint("text for people")]
+    public IReadOnlyList<string> Trail { get; private init; } = [];
+
+    public void Moves(List<Move> moves)
+    {
+        foreach (var (at, broker) in _brokers.Index())
+        {
+            if (broker.Request is not null) moves.Add(new(Serve, at));
+            else if (_given.Count + _brokers.Count(b => b.Request is not null) < Ids) moves.Add(new(Ask, at));
+            if (_faults == FaultLimit) continue;
+            moves.Add(new(Restart, at));
+            if (broker.Request is WriteReservation)
+                moves.AddRange(new Move(LoseResponse, at), new Move(LoseResponse, at, 0, 1));
+        }
+    }
+
+    public ProducerIdWorld? After(Move move)
+    {
+        List<Move> possible = [];
+        Moves(possible);
+        if (!possible.Contains(move)) return null;
+        var (at, faulty) = (move.Owner, this with { _faults = _faults + 1 });
+        return (move.Kind, _brokers[at].Request) switch
+        {
+            (Ask, _) => Take(at, new ProducerIdWanted()),
+            (Restart, _) => faulty with { _brokers = _brokers.SetItem(at, default), Trail = ["restarts"] },
+            (LoseResponse, WriteReservation w) =>
+                (move.Detail == 1 ? faulty.Writing(w) : faulty).Take(at, new ReservationFailed(w.FirstId, w.LastId)),
+            (_, WriteReservation w) when w.Version == _version =>
+                Writing(w).Take(at, new ReservationWritten(w.FirstId, w.LastId)),
+            (_, WriteReservation w) =>
+                (this with { Reached = Reached | Overtaken }).Take(at, new ReservationFailed(w.FirstId, w.LastId)),
+            _ => Take(at, new ReservationRead(_lastReserved, _version)),
+        };
+    }
+
+    public ulong Fingerprint(ulong seed)
+    {
+        var f = new Fingerprint(seed);
+        f.AddAll(_brokers);
+        foreach (var id in _given) f.Add(id);
+        f.Add(_lastReserved);
+        f.Add(_version);
+        f.Add(_faults);
+        return f.Value;
+    }
+
+    private ProducerIdWorld Writing(WriteReservation write) =>
+        write.Version == _version ? this with { _lastReserved = write.LastId, _version = _version + 1 } : this;
+
+    private ProducerIdWorld Take(int at, ProducerIdInput input)
+    {
+        var step = _allocator.Take(_brokers[at].Block, input);
+        var effect = step.Effects[0];
+        var next = this with
+        {
+            _brokers = _brokers.SetItem(at, new(step.State, effect is GiveProducerId ? null : effect)),
+            Trail = [$"{input}", $"{effect}"],
+        };
+        return effect is not GiveProducerId { Id: var id } ? next : next with
+        {
+            _given = _given.Add(id),
+            Reached = Reached | Given,
+            Broken = _given.Contains(id) ? IdsAreUnique.Broken(Harm.Duplicated, $"{id} is given twice").Broken : null,
+        };
+    }
+
+    private readonly partial record struct Broker(ProducerIdBlock Block, ProducerIdEffect? Request) : IFingerprinted;
+}

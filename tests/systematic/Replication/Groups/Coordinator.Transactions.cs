@@ -1,0 +1,98 @@
+using Reference.Replication.Groups;
+
+namespace Reference.Systematic.Replication.Groups;
+
+/// <summary>Tests offsets in transactions, for the group "g" without members.</summary>
+public sealed class OffsetsInTransactions
+{
+    private static readonly TopicPartition P = new("t", 0);
+
+    private readonly Coordinator _core = new(new(OffsetsRetentionMs: 1));
+    private CoordinatorState _state = CoordinatorState.Start;
+
+    public OffsetsInTransactions() => Take(new Elected(0), new LogRead(0, 0));
+
+    [Theory, InlineData(true, 5), InlineData(false, 1), Trait("Rule", "TXN-OFFSETS-2"), Trait("Rule", "TXN-OFFSETS-4")]
+    public void An_offset_is_unstable_from_its_request_to_its_marker(bool commit, long offset)
+    {
+        Store(Plain(1));
+        Take(InTransaction(producer: 7, 5));
+        Assert.Equal((1, true), Fetch());
+        Take(new Appended(_state.LastAppend, 0), new ExpiryDue(100));
+        Store(Marker(producer: 8, commit));
+        Assert.Equal((1, true), Fetch());
+
+        Store(Marker(producer: 7, commit));
+        Assert.Equal((offset, false), Fetch());
+    }
+
+    [Theory, InlineData(7, 8), InlineData(8, 7), Trait("Rule", "TXN-OFFSETS-3")]
+    public void The_later_record_wins_whichever_marker_comes_first(long first, long second)
+    {
+        Store(InTransaction(producer: 7, 5), InTransaction(producer: 8, 6), Marker(first, true), Marker(second, true));
+        Assert.Equal((6, false), Fetch());
+
+        Take(new Elected(1), new RecordsRead(1,
+        [
+            new PendingOffsetRecord("g", P, At(5)[P], 7), new PendingOffsetRecord("g", P, At(6)[P], 8),
+            new MarkerRecord(first, true), new MarkerRecord(second, true),
+        ]), new LogRead(1, 0));
+        Assert.Equal((6, false), Fetch());
+    }
+
+    [Theory, InlineData(true), InlineData(false), Trait("Rule", "TXN-OFFSETS-3")]
+    public void A_pending_offset_goes_with_its_topic_or_its_group(bool isTopic)
+    {
+        Store(Plain(1), InTransaction(producer: 7, 5));
+        Store(isTopic ? new TopicsDeleted(["t"]) : new DeleteRequested(0, "g", 0), Marker(producer: 7, commit: true));
+
+        Assert.Equal((null, false), Fetch());
+    }
+
+    [Fact, Trait("Rule", "TXN-OFFSETS-1")]
+    public void A_transaction_that_names_a_consumer_must_name_a_member()
+    {
+        var named = InTransaction(producer: 7, 5) with { Generation = 1, Member = "m" };
+        Assert.Equal(new Answer(0, new(GroupError.IllegalGeneration)), Assert.Single(Take(named)));
+        Store(Plain(1));
+        Assert.Equal(new Answer(0, new(GroupError.UnknownMemberId)), Assert.Single(Take(named)));
+    }
+
+    [Fact, Trait("Rule", "TXN-OFFSETS-2")]
+    public void A_coordinator_that_resigns_refuses_markers_and_answers_those_that_wait()
+    {
+        var refused = new Answer(0, new(GroupError.NotCoordinator));
+        Assert.Equal([refused, refused],
+            Take(InTransaction(producer: 7, 5), Marker(7, true), new Resigned(0)).ToList());
+        Assert.Equal(refused, Assert.Single(Take(Marker(7, true))));
+    }
+
+    private static ImmutableSortedDictionary<TopicPartition, CommittedOffset> At(long offset) =>
+        ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty.Add(P, new(offset, -1, "", 0));
+
+    private static CommitRequested Plain(long offset) => new(0, "g", -1, "", null, At(offset), 0);
+
+    private static TransactionalCommitRequested InTransaction(long producer, long offset) =>
+        new(0, "g", -1, "", null, "x", new(producer, 0), At(offset), 0);
+
+    private static MarkerRequested Marker(long producer, bool commit) => new(0, new(new(producer, 0), commit, 0));
+
+    private (long? Offset, bool IsUnstable) Fetch()
+    {
+        var answer =
+            (OffsetsAnswer)((Answer)Take(new OffsetsRequested(0, "g", [P], 0) { RequiresStable = true })[0]).Body;
+        return (answer.Offsets[0].Offset?.Offset, answer.Unstable.Contains(P));
+    }
+
+    private void Store(params GroupInput[] inputs)
+    {
+        foreach (var input in inputs) Take(input, new Appended(_state.LastAppend + 1, 0));
+    }
+
+    private ImmutableArray<GroupEffect> Take(params GroupInput[] inputs)
+    {
+        ImmutableArray<GroupEffect> effects = [];
+        foreach (var input in inputs) (_state, effects, _) = _core.Take(_state, input);
+        return effects;
+    }
+}

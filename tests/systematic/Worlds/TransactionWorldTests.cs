@@ -1,0 +1,109 @@
+using Reference.Checking;
+using Reference.Checking.Fairness;
+using Reference.Replication.Groups;
+using Reference.Replication.Transactions;
+using Reference.Worlds.Catalog;
+using Reference.Worlds.Transactions;
+using Reference.Worlds.Zoo;
+
+namespace Reference.Systematic.Worlds;
+
+public sealed class TransactionWorldTests
+{
+    private static readonly Bounds OneThread = new(Workers: 1);
+
+    public static TheoryData<string> Small => [.. TransactionWorlds.Exhausted.Keys];
+
+    [Theory, MemberData(nameof(Small)), Trait("Tier", "Full")]
+    public void A_small_world_reaches_a_fixpoint(string name) =>
+        AssertClean(Explore(TransactionWorlds.Exhausted[name], Rules.Correct));
+
+    [Theory, InlineData("txn"), InlineData("txn39"), InlineData("txn-group")]
+    public void Random_runs_of_a_large_world_break_nothing(string name)
+    {
+        var result = WorldCatalog.Find(name)!.Unguarded(new(Rules.Correct, [])).Simulate(seed: 1, runs: 400);
+
+        Assert.True(result.Found is null, $"{result.Found}");
+        if (name == "txn") Assert.DoesNotContain(result.Reached, goal => goal.Value == 0);
+    }
+
+    [Theory, InlineData(Lateness.Batches), InlineData(Lateness.Ends), InlineData(Lateness.Others)]
+    [Trait("Rule", "TXN-END-2")]
+    internal void A_late_message_hits_the_next_transaction_unless_each_has_an_epoch(Lateness late)
+    {
+        Assert.NotNull(Explore(TransactionWorlds.Late(late, raisesEpoch: false), Rules.Correct).Violation);
+        AssertClean(Explore(TransactionWorlds.Late(late, raisesEpoch: true), Rules.Correct));
+    }
+
+    /// <summary>The worlds judge progress where nothing is left to do, which is enough only if every run gets
+    /// there.</summary>
+    [Theory, InlineData(true), InlineData(false)]
+    public void No_run_goes_on_forever(bool raisesEpoch)
+    {
+        var setup = new TransactionSetup(1, 1, 1, raisesEpoch)
+        {
+            Faults = new() { Failovers = 1, LateMessages = 1, Stalls = 1 },
+        };
+        var rests = new ProgressProperty<TransactionWorld>("REST", "the run ends", world => !HasMoves(world));
+
+        AssertClean(FairCycles.Explore(
+            new WorldModel<TransactionWorld>(() => TransactionWorld.Start(setup, Rules.Correct)), rests));
+    }
+
+    [Theory, Trait("Tier", "Full")]
+    [InlineData(null), InlineData("F1"), InlineData("F2"), InlineData("F6"), InlineData("F9"), InlineData("F11")]
+    [InlineData("F12")]
+    public void The_reductions_change_no_verdict(string? bug)
+    {
+        var rules = bug is null ? Rules.Correct : ZooBugs.Find(bug)!.AddTo(Rules.Correct);
+        var setup = new TransactionSetup(2, 1, bug == "F1" ? 2 : 1, RaisesEpoch: bug == "F1")
+        {
+            Faults = new() { Failovers = bug == "F1" ? 0 : 1, LateMessages = 1 },
+        };
+
+        Assert.All([true, false], reduced =>
+            Assert.Equal(bug is null, Explore(setup with { Reduced = reduced }, rules).Violation is null));
+    }
+
+    [Fact, Trait("Rule", "REPL-IDEM-7")]
+    public void Producer_ids_are_unique_unless_a_broker_uses_a_block_that_it_failed_to_reserve()
+    {
+        AssertClean(Explore(() => new ProducerIdWorld(Rules.Correct)));
+        Assert.NotNull(Explore(() => new ProducerIdWorld(Rules.Correct.With(typeof(UsesAnyBlock)))).Violation);
+    }
+
+    [Fact, Trait("Rule", "GROUP-TOPIC-1"), Trait("Rule", "GROUP-TOPIC-2"), Trait("Tier", "Full")]
+    public void Offsets_follow_their_topic_unless_complete_metadata_is_taken_for_a_change()
+    {
+        AssertClean(Explore(() => new TopicIdWorld(Rules.Correct)));
+        Assert.NotNull(Explore(() => new TopicIdWorld(Rules.Correct.With(typeof(DoubtsNothing)))).Violation);
+    }
+
+    private static bool HasMoves(TransactionWorld world)
+    {
+        List<Move> moves = [];
+        world.Moves(moves);
+        return moves.Exists(move => !TransactionWorld.Kinds[move.Kind].StartsWith('!'));
+    }
+
+    private static void AssertClean(Exploration found) =>
+        Assert.True(found is { Fixpoint: true, Violation: null }, $"{found}");
+
+    private static Exploration Explore(TransactionSetup setup, Rules rules) =>
+        Explore(() => TransactionWorld.Start(setup, rules));
+
+    private static Exploration Explore<T>(Func<T> start) where T : class, IWorld<T> =>
+        Explorer.Run(new WorldModel<T>(start), OneThread);
+
+    private sealed class UsesAnyBlock(int size) : ProducerIdAllocator(size)
+    {
+        protected override Step<ProducerIdBlock, ProducerIdEffect> OnReservationFailed(
+            ProducerIdBlock s, ReservationFailed i) => Take(s, new ReservationWritten(i.FirstId, i.LastId));
+    }
+
+    private sealed class DoubtsNothing : TopicTracker
+    {
+        protected override Step<TrackedTopics, TopicTrackerEffect> OnAllListed(TopicsListed i) =>
+            base.OnAllListed(i) with { Effects = [] };
+    }
+}
