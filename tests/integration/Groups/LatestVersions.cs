@@ -67,5 +67,6 @@ public sealed class LatestVersions : TransactionalBroker
         }, 5);
 
     private async Task<IEnumerable<string>> List(ListGroupsRequest request) =>
-        (await Broker.Send(Apis.ListGroups, request, 5)).Groups.Select(g => $"{g.GroupId} {g.GroupState} {g.GroupType}");
+        (await Broker.Send(Apis.ListGroups, request, 5)).Groups.Select(g =>
+            $"{g.GroupId} {g.GroupState} {g.GroupType}");
 }

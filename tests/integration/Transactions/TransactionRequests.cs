@@ -148,7 +148,8 @@ public sealed class TransactionRequests : TransactionalBroker
     [Trait("Setting", "transaction.remove.expired.transaction.cleanup.interval.ms")]
     public async Task An_unused_id_expires_for_good()
     {
-        await Begin("transactional.id.expiration.ms=1", "transaction.remove.expired.transaction.cleanup.interval.ms=10");
+        await Begin("transactional.id.expiration.ms=1",
+            "transaction.remove.expired.transaction.cleanup.interval.ms=10");
         var producer = await Init();
 
         await Until(async () => (await Describe()).Error == TransactionalIdNotFound);
@@ -192,7 +193,8 @@ public sealed class TransactionRequests : TransactionalBroker
 
         Assert.Equal("0000" + "000178", Convert.ToHexString(TransactionRecords.KeyOf("x")));
         Assert.Equal("0000" + "0000000000000007" + "0002" + "00000009" + "01" + "00000001" + "000174" + "00000001"
-            + "00000003" + "0000000000000005" + "0000000000000004", Convert.ToHexString(TransactionRecords.ValueOf(open)));
+            + "00000003" + "0000000000000005" + "0000000000000004",
+                Convert.ToHexString(TransactionRecords.ValueOf(open)));
     }
 
     private async Task<ErrorCode> CommitOffset(InitProducerIdResponse producer) =>

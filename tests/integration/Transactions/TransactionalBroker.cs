@@ -30,7 +30,8 @@ public abstract class TransactionalBroker : ConfiguredCluster
         await UntilCoordinating();
     }
 
-    private protected Task<InitProducerIdResponse> Init(int timeoutMs = 60_000, InitProducerIdResponse? current = null) =>
+    private protected Task<InitProducerIdResponse> Init(int timeoutMs = 60_000, InitProducerIdResponse? current =
+        null) =>
         Broker.Send(Apis.InitProducerId, new InitProducerIdRequest
         {
             TransactionalId = Id,
@@ -54,7 +55,8 @@ public abstract class TransactionalBroker : ConfiguredCluster
     {
         using var batch = new BatchBuilder(100);
         batch.Add(null, Encoding.UTF8.GetBytes($"{sequence}"), [], Clock.WallMs);
-        var bytes = batch.SealTransactional(Compression.None, new(producer.ProducerId, producer.ProducerEpoch, sequence));
+        var bytes = batch.SealTransactional(Compression.None,
+            new(producer.ProducerId, producer.ProducerEpoch, sequence));
         return (await Broker.Send(Apis.Produce, new ProduceRequest
         {
             TransactionalId = Id,
