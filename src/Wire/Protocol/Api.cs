@@ -24,7 +24,7 @@ public abstract record Api(ApiKey Key, short First, short Last, Versions Flexibl
     public bool FlexibleResponseHeader(short version) => Key != ApiKey.ApiVersions && Flexible.Contains(version);
 
     /// <summary>Reads the body of a request, which follows the header.</summary>
-    /// <exception cref="MalformedRequestException">The bytes aren't exactly one request of this version.</exception>
+    /// <exception cref="MalformedRequestException">The bytes aren't a request of this version.</exception>
     public abstract Message ReadRequest(ref WireReader reader, short version);
 
     /// <summary>Writes the body of a response, which follows the header.</summary>
@@ -56,14 +56,15 @@ public sealed record Api<TRequest, TResponse>(ApiKey Key, short First, short Las
     public void WriteRequest(WireWriter writer, TRequest request, short version) => Write(writer, request, version);
 
     /// <summary>Reads the body of a response, which follows the header.</summary>
-    /// <exception cref="MalformedRequestException">The bytes aren't exactly one response of this version.</exception>
+    /// <exception cref="MalformedRequestException">The bytes aren't a response of this version.</exception>
     public TResponse ReadResponse(ref WireReader reader, short version) => Read<TResponse>(ref reader, version);
 
     private T Read<T>(ref WireReader reader, short version) where T : Message, IMessage<T>, new()
     {
         var message = T.Layout.For(version, Flexible.Contains(version)).Read(ref reader);
-        // When librdkafka asks for all topics, it writes their compact count as four bytes. Kafka ignores the rest.
-        if (Key != ApiKey.Metadata || !Flexible.Contains(version)) reader.ExpectEnd();
+        // Kafka ignores bytes after a message, so clients' flexible encoders send some unnoticed. For example,
+        // librdkafka writes the count of a null list of topics as four bytes.
+        if (!Flexible.Contains(version)) reader.ExpectEnd();
         return message;
     }
 

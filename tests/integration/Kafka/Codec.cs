@@ -66,6 +66,17 @@ public sealed class Codec
         "02 000102030405060708090a0b0c0d0e0f 00 00 01 00 00");
 
     [Fact]
+    public void The_padded_Metadata_12_of_librdkafka_asks_for_all_topics()
+    {
+        var reader = new WireReader(Convert.FromHexString("00000000" + "00" + "00" + "00"));
+        Assert.Null(Apis.Metadata.ReadRequest(ref reader, 12).Topics);
+    }
+
+    [Fact]
+    public void A_compact_string_is_no_longer_than_a_classic_one() => Assert.Throws<MalformedRequestException>(() =>
+        new WireReader((byte[])[0x81, 0x80, 0x02, .. new byte[short.MaxValue + 1]]).String(compact: true));
+
+    [Fact]
     public void Fetch_15_names_the_follower_in_a_tagged_structure() => AssertBytes(Apis.Fetch, 15,
         new FetchRequest { Replica = new() { ReplicaId = 2, BrokerEpoch = 3 } },
         "00000000 00000000 7fffffff 00 00000000 ffffffff 01 01 01 01 01 0d 00000002 0000000000000003 00");
