@@ -11,9 +11,10 @@ internal sealed record Core(string Name, string Folder, params string[] WorldFol
     [
         new("zab", "Zab", "Ensembles"),
         new("coordination", "Coordination", "Services"),
-        new("replicas", "Replication", "Partitions", "Clusters"),
+        new("replicas", "Replication", "Partitions", "Clusters", "Transactions"),
         new("controllers", "Replication/Controllers", "Clusters"),
-        new("groups", "Replication/Groups", "Groups"),
+        new("groups", "Replication/Groups", "Groups", "Transactions"),
+        new("transactions", "Replication/Transactions", "Transactions"),
     ];
 
     public string Project => Folder.Split('/')[0];

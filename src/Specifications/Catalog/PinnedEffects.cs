@@ -20,6 +20,7 @@ internal sealed record PinnedEffects(string Core, ImmutableArray<WorldEntry> Wor
     [
         new("zab", EnsembleChecks.All), new("coordination", ServiceChecks.All), new("replicas", PartitionChecks.All),
         new("controllers", ClusterChecks.All), new("groups", GroupChecks.All),
+        new("transactions", [.. WorldCatalog.All.Where(world => world.Area == Areas.Transactions)]),
     ];
 
     public string FileIn(string repository) => Path.Combine(repository, Folder, $"{Core}.txt");

@@ -12,9 +12,11 @@ public static class MutateCommand
     {
         var core = new Argument<string>("CORE")
         {
-            Description = "The protocol to change. The name replication stands for replicas, controllers and groups.",
+            Description = "The protocol to change. The name replication stands for replicas, controllers, groups and "
+                + "transactions.",
             DefaultValueFactory = _ => "all",
-        }.AcceptOnlyFromAmong("all", "zab", "coordination", "replication", "replicas", "controllers", "groups");
+        }.AcceptOnlyFromAmong("all", "zab", "coordination", "replication", "replicas", "controllers", "groups",
+            "transactions");
         var seed = new Option<ulong>("--seed")
         {
             Description = "The same seed chooses the same mutants.",
