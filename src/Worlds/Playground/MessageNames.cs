@@ -8,6 +8,16 @@ public static class MessageNames
     /// wins.</summary>
     private static readonly (string Patterns, string Meaning)[] All =
     [
+        // Transactions, whose markers ZAB's COMMIT would match
+        ("*(late)", "The producer has given up on this request, but it was still on its way."),
+        ("=COMMIT|COMMIT of|ABORT", "A marker, which ends the producer's open transaction in this partition."),
+        ("InitProducerId", "The producer asks for a new epoch, which locks out its earlier instances."),
+        ("OffsetFetch", "The producer asks where its group has stopped reading the input."),
+        ("add ", "AddPartitionsToTxn: the producer announces where its transaction will write."),
+        ("commit |abort ", "EndTxn: the producer asks the coordinator to end its transaction in this way."),
+        ("verify ", "The partition asks the coordinator whether this write belongs to an open transaction."),
+        ("take |refuse ", "The coordinator says whether this write belongs to an open transaction."),
+
         // ZAB
         ("*from memory", "The sender confirms data that isn't on its disk yet, so a power failure can undo it."),
         ("PING", "The leader's heartbeat. A follower that hears nothing for too long starts an election."),
@@ -95,7 +105,7 @@ public static class MessageNames
         ("“wrong generation”|“unknown member”", "The group has gone on without this member, which must join anew."),
         ("“try again later”", "The coordinator isn't ready, for example because it still reads its log."),
         ("“nothing is committed”|*offset ", "The coordinator says where the group has stopped reading."),
-        ("P|partition|no partitions", "The partitions that this member reads in the new generation."),
+        ("P0|P1|P2|P3|P4|P5|partition|no partitions", "The partitions that this member reads in the new generation."),
         ("the error|error ", "The request has failed with this error."),
         ("OK", "The request has succeeded."),
     ];
@@ -117,5 +127,11 @@ public static class MessageNames
             '*' => name.Contains(pattern[1..], StringComparison.Ordinal),
             '=' => name == pattern[1..],
             _ => name.StartsWith(pattern, StringComparison.Ordinal),
-        })).Meaning;
+        })).Meaning ?? name switch
+        {
+            [>= 'A' and <= 'Z', >= '1' and <= '9'] => "A record of a transaction, named by it and by its partition.",
+            [>= 'A' and <= 'Z', ..] when name.All(char.IsAsciiLetter) && name.Any(char.IsLower) =>
+                "The request has failed with this error.",
+            _ => null,
+        };
 }
