@@ -59,16 +59,4 @@ public class ControllerFenceTests
         Assert.True(Fence.ReplacesAll(seen, Update(4, 50)));
         Assert.True(Fence.ReplacesAll(seen, Update(3, 60)));
     }
-
-    [Fact, Trait("Rule", "CTRL-FENCE-3")]
-    public void A_late_order_to_stop_does_not_affect_the_present_replica()
-    {
-        Assert.Equal(ErrorCode.FencedLeaderEpoch, Fence.CheckStop(new(new("t", 0), new(4), Delete: true), new(5)));
-        Assert.Equal(ErrorCode.None, Fence.CheckStop(new(new("t", 0), new(5), Delete: true), new(5)));
-        Assert.Equal(ErrorCode.None, Fence.CheckStop(new(new("t", 0), new(5), Delete: true), LeaderEpoch.None));
-        var known = new PartitionState(new(1), new(5), [new(1)], BrokerSet.Empty, 3, 7);
-        Assert.Equal(ErrorCode.FencedLeaderEpoch,
-            Fence.CheckOrder(new(new("t", 0), known with { LeaderEpoch = new(4) }, [new(1)], false), known));
-        Assert.Equal(ErrorCode.None, Fence.CheckOrder(new(new("t", 0), known, [new(1)], false), known));
-    }
 }

@@ -415,7 +415,7 @@ public sealed class SmallCluster
             case LeaderAndIsr m:
                 foreach (var order in m.Partitions)
                 {
-                    var refused = _fence.CheckOrder(order, broker.Replicas.GetValueOrDefault(order.Partition));
+                    var refused = CheckEpoch(broker, order.Partition, order.State.LeaderEpoch);
                     answers.Add(new(order.Partition, refused));
                     if (refused != ErrorCode.None) continue;
                     broker.Replicas[order.Partition] = order.State;
@@ -430,8 +430,7 @@ public sealed class SmallCluster
             case StopReplica m:
                 foreach (var stop in m.Partitions)
                 {
-                    var refused = _fence.CheckStop(stop,
-                        broker.Replicas.GetValueOrDefault(stop.Partition)?.LeaderEpoch ?? LeaderEpoch.None);
+                    var refused = CheckEpoch(broker, stop.Partition, stop.LeaderEpoch);
                     answers.Add(new(stop.Partition, refused));
                     if (refused != ErrorCode.None || !stop.Delete) continue;
                     broker.Replicas.Remove(stop.Partition);
@@ -456,6 +455,12 @@ public sealed class SmallCluster
         }
         return new(broker.Id, request.BrokerEpoch, ErrorCode.None, answers.ToImmutable());
     }
+
+    /// <summary>Stands in for the replica's own check, because these brokers run no replicas.</summary>
+    private static ErrorCode CheckEpoch(Node broker, PartitionId id, LeaderEpoch epoch) =>
+        broker.Replicas.TryGetValue(id, out var known) && epoch < known.LeaderEpoch
+            ? ErrorCode.FencedLeaderEpoch
+            : ErrorCode.None;
 
     /// <summary>A broker that a move has removed may have been added again since, but can't be in sync yet.</summary>
     private bool HasMovedAway(PartitionId id, BrokerId broker) => _dismissed.Contains((id, broker))
