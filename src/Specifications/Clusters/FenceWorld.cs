@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Replicas = Reference.Replication.Replicas;
 using Reference.Specifications.Events;
 
 namespace Reference.Specifications.Clusters;
@@ -84,12 +85,20 @@ public sealed class FenceWorld(Rules rules) : RandomWorld<FenceWorld>, IWorld<Fe
 
     private void ReceiveCommand()
     {
-        var (id, known, sent) = (new PartitionId("t", 0), Dice.OneIn(4) ? null : AnyState(), AnyState());
+        var (known, sent) = (Dice.OneIn(4) ? null : AnyState(), AnyState());
         Note(() => $"a replica with the state '{known}' gets commands with the state '{sent}'");
-        var isStale = (ErrorCode.FencedLeaderEpoch, sent.LeaderEpoch.Value < known?.LeaderEpoch.Value);
-        var stop = new StopOrder(id, sent.LeaderEpoch, Delete: Dice.OneIn(2));
-        RequireReason("CTRL-FENCE-3", _fence.CheckOrder(new(id, sent, [], IsNew: Dice.OneIn(2)), known), isStale);
-        RequireReason("CTRL-FENCE-3", _fence.CheckStop(stop, known?.LeaderEpoch ?? LeaderEpoch.None), isStale);
+        var replica = new Replicas.Replica(new(1), lagTimeMaxMs: 1000);
+        var state = replica.Recover(Replicas.ReplicaLog.Empty, new(1), cleanly: true);
+        if (known is not null) state = replica.Take(state, new Replicas.LeaderAndIsrReceived(known, [], 0)).State;
+        Replicas.ReplicaInput[] commands =
+        [
+            new Replicas.LeaderAndIsrReceived(sent, [], 0),
+            new Replicas.StopReplicaReceived(sent.LeaderEpoch, Delete: Dice.OneIn(2)),
+        ];
+        foreach (var command in commands)
+            Require("CTRL-FENCE-3", "a replica refuses exactly the commands of earlier leader epochs",
+                replica.Take(state, command).Effects.Any(effect => effect is Replicas.RefuseOrder)
+                == sent.LeaderEpoch.Value < known?.LeaderEpoch.Value);
     }
 
     private PartitionState AnyState() => new(BrokerId.None, new(Dice.Below(3)), [], [], Dice.Below(3), Dice.Below(3));
