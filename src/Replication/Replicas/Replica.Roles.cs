@@ -36,7 +36,7 @@ public partial class Replica
 
     /// <summary>Returns whether a command from the controller is out of date, because the replica already knows a later
     /// leader epoch.</summary>
-    [Rule("REPL-ROLE-2")]
+    [Rule("REPL-ROLE-2"), Rule("CTRL-FENCE-3")]
     protected virtual bool IsStale(ReplicaState s, LeaderEpoch epoch) => epoch < s.EnteredEpoch;
 
     /// <summary>Returns whether a stored log belongs to an earlier topic with the commanded topic's name. A controller

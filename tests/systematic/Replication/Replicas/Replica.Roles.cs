@@ -17,7 +17,7 @@ public class ReplicaRolesTests
         Assert.NotNull(leader.Take(new LeaderAndIsrReceived(State(2, 3, All, version: 8), All, 2000)).Ignored);
     }
 
-    [Fact, Trait("Rule", "REPL-ROLE-2")]
+    [Fact, Trait("Rule", "REPL-ROLE-2"), Trait("Rule", "CTRL-FENCE-3")]
     public void An_order_of_an_earlier_epoch_is_refused()
     {
         Assert.Equal(ReplicaError.StaleControllerEpoch,
