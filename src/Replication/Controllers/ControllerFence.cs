@@ -83,7 +83,7 @@ public class ControllerFence
     /// <param name="order">The controller's command for one partition.</param>
     /// <param name="known">The partition state that the replica has obeyed, or null if the broker has no such
     /// replica.</param>
-    [Rule("CTRL-FENCE-3")]
+    [Obsolete("No broker calls this. Replica.Take refuses the commands of earlier leader epochs.")]
     public virtual ErrorCode CheckOrder(PartitionOrder order, PartitionState? known) =>
         known is not null && order.State.LeaderEpoch < known.LeaderEpoch ? ErrorCode.FencedLeaderEpoch : ErrorCode.None;
 
@@ -92,7 +92,7 @@ public class ControllerFence
     /// <param name="stop">The controller's command for one partition.</param>
     /// <param name="known">The replica's leader epoch, or <see cref="LeaderEpoch.None"/> if the broker has no such
     /// replica.</param>
-    [Rule("CTRL-FENCE-3")]
+    [Obsolete("No broker calls this. Replica.Take refuses the commands of earlier leader epochs.")]
     public virtual ErrorCode CheckStop(StopOrder stop, LeaderEpoch known) =>
         stop.LeaderEpoch < known ? ErrorCode.FencedLeaderEpoch : ErrorCode.None;
 }
