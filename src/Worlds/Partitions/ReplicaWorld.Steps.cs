@@ -17,7 +17,9 @@ public sealed partial record ReplicaWorld
             var producers = Setup.Replicas[i].ProducersIn(SimulatedProducer.BatchesIn(Brokers[i].Records));
             return Step(i, new ProducersRead(producers, read.Waiting), line);
         }
-        var world = With(i, Brokers[i] with { State = step.State }) with
+        // A late response to an earlier request doesn't end the wait for the latest, which can still time out.
+        var awaiting = input is FetchAnswered or EpochEndAnswered && step.Ignored is null ? null : Brokers[i].Awaiting;
+        var world = With(i, Brokers[i] with { State = step.State, Awaiting = awaiting }) with
         {
             Trail = [step.Ignored is null ? line : $"{line} (ignored: {step.Ignored})"],
         };
@@ -139,9 +141,9 @@ public sealed partial record ReplicaWorld
                 var reply = new EpochEndReply(new(ask.Epoch, ask.Asked, answer.Error, answer.End));
                 return world with { Links = links.Send(i, other, reply), Trail = [line] };
             case FetchReply given:
-                return world.StopAwaiting(i, given.Answer.LeaderEpoch).Step(i, given.Answer, line, given.Records);
+                return world.Step(i, given.Answer, line, given.Records);
             case EpochEndReply given:
-                return world.StopAwaiting(i, given.Answer.LeaderEpoch).Step(i, given.Answer, line);
+                return world.Step(i, given.Answer, line);
             default:
                 throw new InvalidOperationException($"a broker can't handle {message}");
         }

@@ -20,6 +20,9 @@ public sealed record ReplicaSetup(int Brokers, int MinInSync, int Kills, int Pow
     /// <summary>The initial state of the simulated idempotent producer.</summary>
     public SimulatedProducer Producer { get; init; } = new(Epoch: 0, Arrivals: 30, Renewals: 1);
 
+    /// <summary>Whether a replica counts for a record once it has appended it, or only once it has flushed it.</summary>
+    internal AcknowledgementPoint Acknowledges { get; init; } = AcknowledgementPoint.Appended;
+
     /// <summary>Returns whether the simulation checks the invariant with the given id.</summary>
     public bool Checks(string invariant) => CheckedIds.IsEmpty || CheckedIds.Contains(invariant);
 
@@ -145,13 +148,18 @@ public sealed partial record ReplicaWorld(
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail { get; private init; } = [];
 
+    /// <summary>Two copies survive one loss, so a further one waits until all replicas have recovered.</summary>
+    private bool MayLosePower => PowerLosses > 0 && (PowerLosses == Setup.PowerLosses
+        || (Stored.Isr.Count == Brokers.Length
+            && Brokers.All(b => b is { KeptTail: true, State.MayLackRecords: false })));
+
     /// <summary>Creates the simulation's initial state: one partition with all replicas in the ISR. Broker 1 has been
     /// chosen as the leader.</summary>
     public static ReplicaWorld Start(ReplicaSetup setup)
     {
         var stored = new PartitionState(new(1), LeaderEpoch.First, setup.AllBrokers, BrokerSet.Empty, 1, 0);
         var brokers = setup.Replicas.Select((r, i) => new ReplicaBroker(
-            r.Recover(ReplicaLog.Empty, new(setup.MinInSync), cleanly: true), [],
+            r.Recover(ReplicaLog.Empty, new(setup.MinInSync, setup.Acknowledges), cleanly: true), [],
             true, i + 1, true, true, [stored], [], [], 0, -1, null));
         return new(setup, [.. brokers], Links.None(setup.Brokers), stored, 0, setup.Brokers, setup.Kills,
             setup.PowerLosses, setup.Expiries, setup.Elections, setup.Breaks, setup.Records, setup.Producer,
@@ -212,7 +220,7 @@ public sealed partial record ReplicaWorld(
                 moves.Add(new(Kill, i, 0));
                 moves.Add(new(Kill, i, 1));
             }
-            if (PowerLosses > 0)
+            if (MayLosePower)
                 for (var kept = broker.State.Log.Flushed; kept <= broker.State.Log.End; kept++)
                     moves.Add(new(PowerLoss, i, 0, (int)kept));
         }
@@ -300,7 +308,7 @@ public sealed partial record ReplicaWorld(
             case Kill when Kills > 0:
                 return CrashBroker(i, broker, (int)broker.State.Log.End, keepSent: move.Other == 1, losesPower: false)
                     .CheckInvariants(this);
-            case PowerLoss when PowerLosses > 0 && move.Detail >= broker.State.Log.Flushed
+            case PowerLoss when MayLosePower && move.Detail >= broker.State.Log.Flushed
                 && move.Detail <= broker.State.Log.End:
                 return CrashBroker(i, broker, move.Detail, keepSent: false, losesPower: true).CheckInvariants(this);
             default:

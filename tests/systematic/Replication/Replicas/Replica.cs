@@ -1,41 +1,36 @@
+using Reference.Checking;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Partitions;
 
 namespace Reference.Systematic.Replication.Replicas;
 
 public class ReplicaTests
 {
-    private const int Seeds = 600, Steps = 500;
+    internal const int Runs = 600, Steps = 500;
 
     [Theory, Trait("Rule", "REPL-INV-10")]
     [InlineData(AcknowledgementPoint.Appended)]
     [InlineData(AcknowledgementPoint.Flushed)]
-    public void Simulated_runs_keep_every_invariant_and_reach_every_goal(AcknowledgementPoint acknowledges)
+    public void Long_runs_keep_every_invariant_reach_every_goal_and_recover(AcknowledgementPoint acknowledges)
     {
-        var reached = new SortedDictionary<string, int>();
-        for (var seed = 0; seed < Seeds; seed++)
-        {
-            var world = new SmallWorld(seed, minInSync: 2, acknowledges, me => new Replica(me, 50));
-            var broken = world.Run(Steps);
-            Assert.True(broken is null, $"seed {seed}: {broken}\n{world.Trace}");
-            foreach (var (goal, count) in world.Reached) reached[goal] = reached.GetValueOrDefault(goal) + count;
-            Assert.True(world.TryHeal(), $"seed {seed}: the replicas are not in sync again\n{world.Trace}");
-        }
-        Assert.All(PartitionHistory.Goals,
-            goal => Assert.True(reached.ContainsKey(goal.Name), $"no run reached the goal {goal.Name}"));
+        var result = SimulatedRuns.Run("long", () => LongRun(Rules.Correct, acknowledges), 1, Runs, stepsPerRun: Steps);
+        var healed = SimulatedRuns.Run("long", () => LongRun(Rules.Correct, acknowledges).WithRecovery(), 1, Runs / 3,
+            stepsPerRun: Steps);
+
+        Assert.Null(result.Found?.Broken);
+        Assert.All(PartitionHistory.Goals, goal => Assert.NotEqual(0, result.Reached[goal.Name]));
+        Assert.Null(healed.Found?.Broken);
+        Assert.NotEqual(0, healed.Reached["recovered"]);
     }
 
     [Fact, Trait("Rule", "REPL-INV-10")]
     public void The_same_seed_gives_the_same_run()
     {
-        SmallWorld first = new(7, 2, AcknowledgementPoint.Appended, me => new Replica(me, 50)),
-            second = new(7, 2, AcknowledgementPoint.Appended, me => new Replica(me, 50));
-        for (var n = 0; n < 50; n++)
-        {
-            first.Run(10);
-            second.Run(10);
-            Assert.Equal(first.Fingerprint, second.Fingerprint);
-        }
-        Assert.Equal(first.Trace, second.Trace);
+        Assert.Equal(Chain(7), Chain(7));
+        Assert.NotEqual(Chain(7), Chain(8));
+
+        static ulong Chain(ulong seed) =>
+            SimulatedRuns.Run("long", () => LongRun(Rules.Correct), seed, runs: 2, chain: true).Chain;
     }
 
     [Fact, Trait("Rule", "REPL-HW-5")]
@@ -48,4 +43,11 @@ public class ReplicaTests
             step.State.Take(new AlarmFired(ReplicaAlarm.Checkpoint, 2000)).Effects.ToArray());
         Assert.Equal(5, Given.Recovered(step.State.Log).HighWatermark);
     }
+
+    /// <summary>Three replicas with many more records, elections and faults than the world <c>partition3</c>.</summary>
+    internal static ReplicaWorld LongRun(
+        Rules rules, AcknowledgementPoint acknowledges = AcknowledgementPoint.Appended) =>
+        ReplicaWorld.Start(new(3, MinInSync: 2, Kills: 6, PowerLosses: 3, Expiries: 4, Elections: 12, Breaks: 8,
+            Records: 40, me => rules.New<Replica>(me, ReplicaSetup.LagMs))
+        { Acknowledges = acknowledges });
 }
