@@ -51,7 +51,7 @@ internal sealed class Moves(LocalCluster cluster, KafkaConnection controller)
         var batch = builder.Seal(Compression.None);
         var request = new ProduceRequest
         {
-            Acks = -1,
+            Acks = 1,
             TimeoutMs = 60_000,
             Topics = [new() { Name = Topic, Partitions = [new() { Records = new(batch) }] }],
         };
@@ -74,9 +74,9 @@ internal sealed class Moves(LocalCluster cluster, KafkaConnection controller)
             .Where(path => Path.GetFileName(Path.GetDirectoryName(path)) == $"{Topic}-0").ToList();
         var megabytes = files.Sum(path => new FileInfo(path).Length) / 1e6;
         var copies = files.Select(path => Path.Combine(scratch, Path.GetFileName(path))).ToList();
-        var clock = Stopwatch.StartNew();
+        var (clock, own) = (Stopwatch.StartNew(), Environment.CpuUsage.TotalTime);
         foreach (var (file, copy) in files.Zip(copies)) File.Copy(file, copy);
-        var copied = clock.Elapsed.TotalSeconds;
+        var (copied, copyCpu) = (clock.Elapsed.TotalSeconds, (Environment.CpuUsage.TotalTime - own).TotalSeconds);
         copies.ForEach(File.Delete);
 
         var (to, cpu) = (3 - from, Measurement.CpuSeconds(cluster.Brokers));
@@ -89,8 +89,8 @@ internal sealed class Moves(LocalCluster cluster, KafkaConnection controller)
         Check(response.Error == ErrorCode.None ? response.Topics[0].Partitions[0].Error : response.Error);
         await Until(partition => partition.LeaderId == to);
         var moved = clock.Elapsed.TotalSeconds;
-        Console.WriteLine($"{megabytes:F0} MB: copied in {copied:F2} s, moved in {moved:F2} s, for which the brokers "
-            + $"used {Measurement.CpuSeconds(cluster.Brokers) - cpu:F2} s of CPU time");
+        Console.WriteLine($"{megabytes:F0} MB: copied in {copied:F2} s with {copyCpu:F2} s of CPU time, "
+            + $"moved in {moved:F2} s with {Measurement.CpuSeconds(cluster.Brokers) - cpu:F2} s");
         await Until(partition => partition.Replicas.Length == 1);
         return copied / moved;
     }

@@ -82,9 +82,8 @@ public sealed partial record CheckpointHighWatermark(long Offset) : ReplicaEffec
     public override string ToString() => $"checkpoint hw {Offset}";
 }
 
-/// <summary>A request to scan the partition's log for the latest sequence numbers of idempotent producers. The leader
-/// needs these numbers to tell whether a produce request is a duplicate. The broker replies with a
-/// <see cref="ProducersRead"/> message.</summary>
+/// <summary>The leader asks what its log knows about producers, which it needs to check a batch or a marker. The broker
+/// replies with <see cref="ProducersRead"/>.</summary>
 /// <param name="Waiting">The produce request whose sequence numbers the leader can't check yet.</param>
 /// <remarks>The replica gets no other input until the broker replies. Otherwise, a later batch could overtake the
 /// waiting batch.</remarks>

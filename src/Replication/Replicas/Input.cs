@@ -59,8 +59,7 @@ public sealed partial record ProduceReceived(long Token, int Records, Acks Acks,
         $"PRODUCE #{Token} {Records} records acks {Acks}{(Idempotent is { } batch ? $" of {batch}" : "")}";
 }
 
-/// <summary>The result of scanning a partition's log for the latest sequence numbers of idempotent producers. With
-/// these numbers, the leader can tell whether a waiting produce request is a duplicate.</summary>
+/// <summary>What a partition's log knows about producers. With it, the leader can check the waiting request.</summary>
 /// <param name="Producers">The result of <see cref="Replica.ProducersIn"/> for all batches in the log.</param>
 /// <param name="Waiting">The producer's request that <see cref="ReadProducers"/> named.</param>
 public sealed partial record ProducersRead(Producers Producers, ProduceReceived Waiting) : ReplicaInput

@@ -158,6 +158,10 @@ public class ProducerRules
     public virtual Producers Of(IEnumerable<ProducerBatch> log) =>
         log.Aggregate(Producers.None, (known, batch) => known.With(batch));
 
+    /// <summary>Returns what a new leader knows about producers: all that its log does.</summary>
+    [Rule("REPL-IDEM-6")]
+    public virtual Producers Adopt(Producers inLog) => inLog;
+
     /// <summary>Decides what the leader does with a producer's batch: append the batch, refuse it, or report that the
     /// log already contains it.</summary>
     /// <param name="producers">The producers that the log already contains.</param>

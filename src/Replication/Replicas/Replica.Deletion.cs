@@ -24,7 +24,7 @@ public partial class Replica
     /// <summary>Returns the lowest offset that a member of the ISR may still have, or −1 if one hasn't said.</summary>
     [Rule("REPL-READ-4")]
     public virtual long LowWatermarkOf(ReplicaState s) => Retention.LowWatermark(
-        s.Log.Start, me, MaximalIsr(s), s.Lead!.Followers.ToDictionary(f => f.Broker, f => f.LogStart));
+        s.Log.Start, me, MaximalIsr(s), s.Lead!.Followers.ToImmutableSortedDictionary(f => f.Broker, f => f.LogStart));
 
     /// <summary>A DeleteRecords request has timed out. The records stay deleted on the leader.</summary>
     [Rule("REPL-READ-4")]

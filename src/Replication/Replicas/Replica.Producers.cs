@@ -16,7 +16,7 @@ public partial class Replica
     /// log.</summary>
     [Rule("REPL-IDEM-6")]
     protected virtual Step OnProducersRead(ReplicaState s, ProducersRead i) =>
-        OnProduceReceived(s with { Lead = s.Lead! with { Producers = i.Producers } }, i.Waiting);
+        OnProduceReceived(s with { Lead = s.Lead! with { Producers = producers.Adopt(i.Producers) } }, i.Waiting);
 
     /// <summary>Handles a batch from an idempotent producer. The leader appends the batch, refuses it, or recognises it
     /// as a duplicate. If necessary, the broker first loads the producers' sequence numbers from the log.</summary>
