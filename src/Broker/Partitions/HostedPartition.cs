@@ -239,7 +239,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
             case RefuseOrder e: RunRefuse(e); break;
             case SetAlarm e: host.SetAlarm(this, e.Alarm); break;
             case DeleteLog: RunDelete(); break;
-            case AnswerDelete e: WaitingDeletes.First(request => request.Awaits(e.Token)).Answer(e); break;
+            case AnswerDelete e: RunAnswerDelete(e); break;
             case VerifyTransaction e: host.Verify(this, e, _held[e.Token].TransactionalId); break;
             default: throw new InvalidOperationException($"{id}: no host runs the effect {effect}");
         }
@@ -300,6 +300,8 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         Future?.NoteTruncation(0);
         host.MarkChanged(this);
     }
+
+    private void RunAnswerDelete(AnswerDelete e) => WaitingDeletes.First(request => request.Awaits(e.Token)).Answer(e);
 
     private void RunRefuse(RefuseOrder e)
     {

@@ -19,7 +19,7 @@ public partial class Replica
         OnProduceReceived(s with { Lead = s.Lead! with { Producers = producers.Adopt(i.Producers) } }, i.Waiting);
 
     /// <summary>Handles a batch from an idempotent producer. The leader appends the batch, refuses it, or recognises it
-    /// as a duplicate. If necessary, the broker first loads the producers' sequence numbers from the log.</summary>
+    /// as a duplicate. A new leader first asks what its log knows about producers.</summary>
     private Step OnIdempotentBatch(ReplicaState s, ProduceReceived i, ProducerBatch batch)
     {
         if (s.Lead!.Producers is null) return new(s, [new ReadProducers(i)]);

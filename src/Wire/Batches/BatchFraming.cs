@@ -22,7 +22,7 @@ public static class BatchFraming
         if (bytes.Length <= RecordBatch.MagicAt) return Corrupt($"{bytes.Length} bytes are too few for a batch");
         var magic = (sbyte)bytes[RecordBatch.MagicAt];
         if (magic is 0 or 1)
-            return BatchVerdict.Bad(BatchFault.UnsupportedForMessageFormat, "only message format 2 is supported");
+            return BatchVerdict.Bad(BatchFault.UnsupportedForMessageFormat, "a batch must have format 2");
         if (magic != RecordBatch.CurrentMagic) return Corrupt($"message format {magic} is unknown");
         if (bytes.Length < RecordBatch.HeaderSize) return Corrupt($"{bytes.Length} bytes are too few for a batch");
         var size = (long)RecordBatch.LengthEnd + BinaryPrimitives.ReadInt32BigEndian(bytes[RecordBatch.LengthAt..]);

@@ -96,7 +96,12 @@ internal sealed class DownConversion(byte magic, long from, int maxRecordBytes)
         var attributes = (byte)((byte)batch.Compression | TimestampBitOf(batch));
         new OldMessage
         {
-            Offset = last, Magic = magic, Attributes = attributes, Timestamp = latest, HasValue = true, Value = value,
+            Offset = last,
+            Magic = magic,
+            Attributes = attributes,
+            Timestamp = latest,
+            HasValue = true,
+            Value = value,
         }.Write(to);
     }
 
