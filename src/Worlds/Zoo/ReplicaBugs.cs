@@ -170,7 +170,7 @@ public class OutOfOrderSequenceTaken : ProducerRules
 public class ProducerStateForgotten : ProducerRules
 {
     /// <inheritdoc/>
-    public override Producers Of(IEnumerable<ProducerBatch> log) => Producers.None;
+    public override Producers Adopt(Producers inLog) => Producers.None;
 }
 
 /// <summary>Bug D18: a follower counts as caught up only if it has every record that the leader has at this moment.
