@@ -149,17 +149,10 @@ public class ControllerTests
         Assert.Equal(ErrorCode.NotController, Assert.IsType<AnswerShutdown>(cluster.Answers[new(99)]).Error);
     }
 
-    /// <summary>A controller with a bug: after a new controller has taken over, the old controller can still change
-    /// partitions (bug E1 of the command <c>zoo</c>).</summary>
-    private sealed class UnfencedWrites(ControllerSettings settings) : Controller(settings)
-    {
-        protected override ImmutableArray<MetadataOperation> Fence(ControllerState s) => [];
-    }
-
     [Fact, Trait("Rule", "CTRL-FENCE-1")]
     public void Without_the_version_check_an_old_controller_breaks_an_invariant()
     {
-        var cluster = Started(s => new UnfencedWrites(s));
+        var cluster = Started(s => new TwoControllers(s));
         cluster.Create(SmallCluster.Topic("t", MinIsrTwo, 1, 2, 3));
         var old = cluster.Active;
         cluster.Write(0, new RemoveEntry(MetadataKey.Controller));

@@ -1,5 +1,6 @@
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Replication.Controllers;
 
@@ -7,13 +8,6 @@ namespace Reference.Systematic.Replication.Controllers;
 public class ControllerMutantTests
 {
     private const int MaxRuns = 100;
-
-    /// <summary>A controller with a deliberate bug: it reads a znode before it sets the watch, so it can miss a change.
-    /// Our collection of known bugs lists this bug as E4.</summary>
-    private sealed class WatchAfterRead(ControllerSettings settings) : Controller(settings)
-    {
-        protected override ImmutableArray<Effect> WatchAndRead(Watch watch, Effect read) => [read, watch];
-    }
 
     /// <summary>A controller with a bug: it keeps a replica in the ISR although the replica may lack acknowledged
     /// records (bug D13 of the command <c>zoo</c>).</summary>
@@ -46,7 +40,7 @@ public class ControllerMutantTests
     }
 
     [Fact, Trait("Rule", "CTRL-STORE-1")]
-    public void The_checks_find_a_watch_that_is_set_after_the_read() => AssertFound(s => new WatchAfterRead(s));
+    public void The_checks_find_a_watch_that_is_set_after_the_read() => AssertFound(s => new WatchThenRead(s));
 
     [Fact, Trait("Rule", "CTRL-REBOOT-1")]
     public void The_checks_find_a_rebooted_replica_that_stays_in_the_isr() =>
