@@ -98,7 +98,7 @@ public class HealingTests
     }
 
     public static TheoryData<string> Broken =>
-        [nameof(VotesByIdOnly), nameof(LeadsOnOldVotes), nameof(FollowsACandidate)];
+        [nameof(VoteByIdOnly), nameof(LeadsOnOldVotes), nameof(FollowsACandidate)];
 
     [Theory, Trait("Rule", "ZAB-LIVE-1"), MemberData(nameof(Broken))]
     public void The_check_finds_a_core_that_cannot_recover_and_describes_the_run(string name)
@@ -118,7 +118,7 @@ public class HealingTests
 
     private static Peer Mutant(string name, PeerSettings settings) => name switch
     {
-        nameof(VotesByIdOnly) => new VotesByIdOnly(settings),
+        nameof(VoteByIdOnly) => new VoteByIdOnly(settings),
         nameof(LeadsOnOldVotes) => new LeadsOnOldVotes(settings),
         _ => new FollowsACandidate(settings),
     };

@@ -4,22 +4,6 @@ using Step = Reference.Kernel.Step<Reference.Zab.NodeState, Reference.Zab.Effect
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>A bug: the servers always elect the server with the greatest id, even if another server has more recent
-/// data.</summary>
-public class VotesByIdOnly(PeerSettings settings) : Peer(settings)
-{
-    /// <inheritdoc/>
-    protected override bool IsBetter(Vote vote, Vote other) => vote.Candidate > other.Candidate;
-}
-
-/// <summary>A bug: a leader continues to lead although it no longer hears from a quorum of the servers.</summary>
-public class LeadsWithoutAQuorum(PeerSettings settings) : Peer(settings)
-{
-    /// <inheritdoc/>
-    protected override Step OnQuorumCheck(NodeState s) =>
-        s.IsEstablished ? new(s, [new SetAlarm(Alarm.QuorumCheck)]) : base.OnQuorumCheck(s);
-}
-
 /// <summary>A bug: a server ignores the timeout of the discovery phase. So a follower waits forever if its leader stops
 /// responding during discovery.</summary>
 public class IgnoresDiscoveryTimeout(PeerSettings settings) : Peer(settings)

@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Worlds.Catalog;
 using Reference.Worlds.Ensembles;
+using Reference.Worlds.Zoo;
 using Reference.Zab;
 
 namespace Reference.Systematic.Worlds;
@@ -47,7 +48,7 @@ public class TimedTests
 
     public static TheoryData<string, string> Broken => new()
     {
-        { nameof(LeadsWithoutAQuorum), "ZAB-TIME-2" }, { nameof(FollowsSilentLeader), "ZAB-TIME-3" },
+        { nameof(LeaderWithoutAQuorum), "ZAB-TIME-2" }, { nameof(FollowsSilentLeader), "ZAB-TIME-3" },
         { nameof(IgnoresDiscoveryTimeout), "ZAB-TIME-3" }, { nameof(FollowsUnconfirmedLeader), "ZAB-TIME-3" },
         { nameof(CountsOldLeadersPings), "ZAB-TIME-3" }, { nameof(SendsNoPong), "ZAB-TIME-1" },
     };
@@ -64,7 +65,7 @@ public class TimedTests
 
     private static Peer Mutant(string name, PeerSettings settings) => name switch
     {
-        nameof(LeadsWithoutAQuorum) => new LeadsWithoutAQuorum(settings),
+        nameof(LeaderWithoutAQuorum) => new LeaderWithoutAQuorum(settings),
         nameof(FollowsSilentLeader) => new FollowsSilentLeader(settings),
         nameof(IgnoresDiscoveryTimeout) => new IgnoresDiscoveryTimeout(settings),
         nameof(FollowsUnconfirmedLeader) => new FollowsUnconfirmedLeader(settings),
