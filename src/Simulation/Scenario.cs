@@ -10,7 +10,7 @@ internal sealed record Scenario(string Name, string Summary, Func<Run, Task> Pla
     public static readonly ImmutableArray<Scenario> All =
     [
         new("failover", "Leaders die while records are in flight.", Failover.PlayAsync,
-            "D1", "D10", "D12", "early-broker-ack"),
+            "D1", "D12", "E2", "early-broker-ack"),
         new("epoch", "A replaced leader or controller goes on in its old epoch.", Epoch.PlayAsync,
             "B3", "D8", "E1", "unflushed-epoch"),
         new("heartbeat", "A member, a broker or the ensemble's leader falls silent.", Heartbeat.PlayAsync,

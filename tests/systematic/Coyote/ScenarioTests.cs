@@ -13,9 +13,9 @@ public class ClusterScenarioTests
     private static readonly Lazy<ScheduleSearch> Shared = new(() => new([.. PlantedBug.All]));
 
     [Theory, Trait("Tier", "Full")]
-    [InlineData("failover", "D1", "pct", "CTRL-INV-13", "REPL-INV-10")]
-    [InlineData("failover", "D10", "pct", "REPL-INV-15", "REPL-INV-10")]
-    [InlineData("failover", "D12", "delay", "HOST-LOST", "REPL-INV-11")]
+    [InlineData("failover", "D1", "delay", "CTRL-INV-13", "REPL-INV-10")]
+    [InlineData("failover", "E2", "pct", "CTRL-INV-13", "HOST-HEAL", "REPL-INV-10")]
+    [InlineData("failover", "D12", "pct", "HOST-LOST", "REPL-INV-11")]
     [InlineData("failover", "early-broker-ack", "pct", "HOST-LOST", "REPL-INV-10", "REPL-INV-11")]
     [InlineData("epoch", "B3", "delay", "ZAB-INV-7", "ZAB-INV-14")]
     [InlineData("epoch", "D8", "pct", "CTRL-INV-2", "REPL-INV-17")]
