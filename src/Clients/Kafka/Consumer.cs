@@ -51,8 +51,11 @@ public sealed record ConsumerSettings
     /// <summary>Called with the partition, the old offset and the new one after each such reset.</summary>
     public Action<TopicPartition, long, long>? WasReset { get; init; }
 
-    /// <summary>Whether to fail at a record of a transaction. The consumer can't tell whether it was aborted.</summary>
+    /// <summary>Whether to fail at a record of a transaction.</summary>
     public bool RefusesTransactions { get; init; }
+
+    /// <summary>Whether to wait for open transactions and skip aborted ones (<c>isolation.level</c>).</summary>
+    public bool ReadsCommitted { get; init; }
 }
 
 /// <summary>Reads records from partitions that the caller assigns. The consumer finds out which brokers lead these
@@ -149,6 +152,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
                 MaxWaitMs = settings.MaxWaitMs,
                 MinBytes = settings.FetchMinBytes,
                 MaxBytes = settings.FetchMaxBytes,
+                IsolationLevel = (sbyte)(settings.ReadsCommitted ? 1 : 0),
                 Topics = [.. leader.GroupBy(p => p.Topic).Select(topic => new FetchTopic
                 {
                     Name = topic.Key,
@@ -213,6 +217,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
         if (partition.Error != ErrorCode.None)
             throw new KafkaException(partition.Error, $"fetch of {topic}-{partition.Index} at offset {position}");
         _highWatermarks[(topic, partition.Index)] = partition.HighWatermark;
+        var aborted = partition.AbortedTransactions is [_, ..] listed ? new AbortedBatches(listed) : null;
         for (var rest = partition.Records.Memory.Span; BatchFraming.Check(rest) is var fault;)
         {
             // The last batch may be incomplete, because a response has a limited size. The next response has all of it.
@@ -221,9 +226,10 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
                 throw new InvalidDataException(
                     $"{topic}-{partition.Index} at offset {position}: damaged batch ({fault})");
             var batch = new RecordBatch(rest);
+            var isAborted = aborted?.Contains(batch) ?? false;
             if (batch.NextOffset > position)
             {
-                if (!batch.IsControl) Read(topic, partition.Index, position, batch, records);
+                if (!batch.IsControl && !isAborted) Read(topic, partition.Index, position, batch, records);
                 position = batch.NextOffset;
             }
             rest = rest[batch.Size..];
