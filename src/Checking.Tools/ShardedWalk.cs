@@ -43,7 +43,7 @@ internal sealed record ShardedWalk(Stage Stage, ulong Seed, long Runs, int Steps
         var walk = new ShardedWalk(stage, (ulong)given["seed"]!, (long)given["runs"]!, (int)given["steps"]!);
         var failed = all.Items.Where(block => (bool)block.Value["failed"]!).Select(block => (long?)block.Key).Min();
         var found = failed is null ? null : walk.Simulate(failed.Value).Found
-            ?? throw new InvalidDataException("A shard's run has failed, but doesn't in this program. Use the same one.");
+            ?? throw new InvalidDataException("A shard's failed run passes here. Merge with the shards' program.");
         return (walk, Sum([.. all.Items.Where(block => !(block.Key > failed)).Select(block => block.Value)], found));
     }
 

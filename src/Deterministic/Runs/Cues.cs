@@ -14,7 +14,8 @@ internal sealed class Cues
     public async Task<int> AwaitAsync(Fault fault)
     {
         if (fault.Cue is null) return fault.Machine;
-        var entry = (fault.Cue, Taker: new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously));
+        var entry =
+            (fault.Cue, Taker: new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously));
         _waiting.Add(entry);
         Process.Running.After(MaxWaitUs, () => entry.Taker.TrySetResult(fault.Machine));
         var machine = await entry.Taker.Task;

@@ -6,7 +6,7 @@ namespace Reference.Deterministic.Runs;
 /// <c>write</c>.</summary>
 internal sealed class MachineLog(Action<string, string> write, string source = "") : ILoggerFactory, ILogger
 {
-    /// <summary>Receives an exception that the server has survived by closing a connection, but didn't expect.</summary>
+    /// <summary>Receives an unexpected exception that the server has survived by closing a connection.</summary>
     public Action<Exception> Failed { get; init; } = _ => { };
 
     public ILogger CreateLogger(string categoryName) => new MachineLog(write, categoryName) { Failed = Failed };

@@ -25,7 +25,7 @@ internal sealed class CarelessProducer(Visit visit) : Visitor(visit)
         var end = await new AdminClient(Cluster).OffsetAsync(Topic, 0, -1);
         consumer.Assign(Topic, 0, 0);
         while (log.Count < end)
-            log.AddRange((await consumer.PollAsync()).Select(record => new RecordId(0, BitConverter.ToInt32(record.Value))));
+            foreach (var record in await consumer.PollAsync()) log.Add(new(0, BitConverter.ToInt32(record.Value)));
         Judge(new Rereading(_records).Check(Log, log));
     }
 
@@ -42,7 +42,8 @@ internal sealed class CarelessProducer(Visit visit) : Visitor(visit)
             (_epochs, _next) = (_epochs.Begin(Topic, next.ProducerEpoch), next.After(1));
             Successes++;
             if (!OneIn(30)) return;
-            (_next, _endOfLastEpoch) = (new(next.ProducerId, (short)(next.ProducerEpoch + 1), 0), next.FirstSequence + 1);
+            _endOfLastEpoch = next.FirstSequence + 1;
+            _next = new(next.ProducerId, (short)(next.ProducerEpoch + 1), 0);
         }
     }
 

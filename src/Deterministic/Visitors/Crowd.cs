@@ -29,12 +29,13 @@ internal sealed class Crowd(Visit visit, Visiting kinds)
         Start(Visiting.Impostor, new Impostor(visit), 400);
         Start(Visiting.CarelessProducer, new CarelessProducer(visit), 300);
         for (var i = 1; i <= 3; i++)
-            Start(Visiting.CarelessMembers, new CarelessMember(visit, group, $"member {i}", i == 3 ? "static" : null), 400);
+            Start(Visiting.CarelessMembers,
+                new CarelessMember(visit, group, $"member {i}", i == 3 ? "static" : null), 400);
         Start(Visiting.ZooKeeperFuzzer, new ZooKeeperFuzzer(visit), 300);
         Start(Visiting.SessionMover, new SessionMover(visit), 2000);
     }
 
-    /// <summary>Demands that each visitor gets through its protocol once more, then stops them and reads back.</summary>
+    /// <summary>Demands that each visitor gets through its protocol once more, then stops it and reads back.</summary>
     public async Task FinishAsync(TimeSpan timeout)
     {
         var (clock, before) = (visit.Access.Clock, _running.ToDictionary(r => r.Visitor, r => r.Visitor.Successes));

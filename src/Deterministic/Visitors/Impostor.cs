@@ -75,8 +75,8 @@ internal sealed class Impostor(Visit visit) : Visitor(visit)
     private async Task ReadAsync(string topic)
     {
         await Cluster.RefreshAsync([topic]);
-        if (Cluster.Topic(topic)?.Partitions is not [_, ..] partitions || Any(partitions) is not { LeaderId: > 0 } known)
-            return;
+        if (Cluster.Topic(topic)?.Partitions is not [_, ..] partitions
+            || Any(partitions) is not { LeaderId: > 0 } known) return;
         var (leader, index, log) = (known.LeaderId, known.Index, $"{topic}-{known.Index}");
         var latest = (await Ask(leader, Apis.ListOffsets, new()
         {

@@ -6,7 +6,7 @@ using Reference.Wire.Protocol;
 namespace Reference.Deterministic.Visitors;
 
 /// <summary>Fills every field of any Kafka request, mostly with values that make sense and sometimes with others.
-/// Names and ids are never those of the other clients, so whatever happens to their data is the cluster's fault.</summary>
+/// Names and ids are never those of the other clients, so any harm to their data is the cluster's fault.</summary>
 internal sealed class OddRequests(Random random, Func<long> wallMs)
 {
     /// <summary>The beginning of every topic, group and transactional id that these requests can change.</summary>
@@ -104,7 +104,8 @@ internal sealed class OddRequests(Random random, Func<long> wallMs)
     private long NumberOf(string name, long usual) => name switch
     {
         // With a right one, the request would be a broker's or another producer's.
-        "BrokerEpoch" or "ProducerId" => Any(Invented, long.MaxValue, usual < 0 && name == "ProducerId" ? -1 : Invented),
+        "BrokerEpoch" => Any(Invented, long.MaxValue, Invented),
+        "ProducerId" => Any(Invented, long.MaxValue, usual < 0 ? -1 : Invented),
         // Without a response, the client couldn't tell whose the next one is.
         "Acks" => IsWild ? Any(2, -2) : Any(1, -1),
         "PartitionCount" or "Count" => IsWild ? Any(-2, -1, 0, int.MaxValue) : Any(1, 2, 3),

@@ -4,7 +4,7 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Deterministic.Visitors;
 
-/// <summary>Names every request that the servers offer, from their own tables, so that visitors cover new ones.</summary>
+/// <summary>Names every request that the servers offer, from their own tables, so that new ones are covered.</summary>
 internal static class OfferedRequests
 {
     /// <summary>The others only name transactions.</summary>

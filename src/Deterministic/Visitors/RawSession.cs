@@ -37,7 +37,8 @@ internal sealed class RawSession : IDisposable
         LastZxidSeen = SeenZxid,
     };
 
-    public static ConnectRequest New(int timeoutMs) => new() { TimeOutMs = timeoutMs, Password = Blob.Of(new byte[16]) };
+    public static ConnectRequest New(int timeoutMs) =>
+        new() { TimeOutMs = timeoutMs, Password = Blob.Of(new byte[16]) };
 
     /// <summary>Connects to a random server.</summary>
     public static async Task<RawSession> OpenAsync(ClusterAccess access, Random random, ConnectRequest handshake)
@@ -48,7 +49,8 @@ internal sealed class RawSession : IDisposable
         var session = new RawSession(await timer.WithTimeout(connecting, TimeoutMs), timer);
         session.Write(handshake, default(EmptyRecord));
         var response = await session.ReadFrameAsync();
-        (session.Granted, session.SeenZxid) = (new JuteReader(response).Read<ConnectResponse>(), handshake.LastZxidSeen);
+        session.Granted = new JuteReader(response).Read<ConnectResponse>();
+        session.SeenZxid = handshake.LastZxidSeen;
         return session;
     }
 

@@ -76,7 +76,8 @@ internal sealed class SessionMover(Visit visit) : Visitor(visit)
     }
 
     private static async Task LogInAsync(RawSession session, string credentials) => Expect(await session.AskAsync(
-        Opcode.Auth, new AuthPacket { Scheme = "digest", Credentials = Blob.Of(Encoding.ASCII.GetBytes(credentials)) }));
+        Opcode.Auth,
+        new AuthPacket { Scheme = "digest", Credentials = Blob.Of(Encoding.ASCII.GetBytes(credentials)) }));
 
     private async Task CreateAsync(RawSession session, string path, CreateMode mode, AclList acl)
     {

@@ -37,6 +37,7 @@ internal static class SlowConsumer
             await access.Clock.Delay(HeartbeatMs / 3, default);
         }
 
-        async Task<bool> IsMemberAsync() => (await new AdminClient(cluster).DescribeGroupAsync(Group)).Members.Length > 0;
+        async Task<bool> IsMemberAsync() =>
+            (await new AdminClient(cluster).DescribeGroupAsync(Group)).Members.Length > 0;
     }
 }

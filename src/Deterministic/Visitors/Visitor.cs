@@ -17,7 +17,7 @@ internal abstract class Visitor(Visit visit)
 {
     protected const int TimeoutMs = 4000;
 
-    /// <summary>How often the visitor has got through its protocol. This must grow once the faults have ended.</summary>
+    /// <summary>How often the visitor has got through its protocol. This must grow after the last fault.</summary>
     public int Successes { get; protected set; }
 
     protected Visit Visit => visit;

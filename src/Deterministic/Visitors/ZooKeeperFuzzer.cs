@@ -115,7 +115,8 @@ internal sealed class ZooKeeperFuzzer(Visit visit) : Visitor(visit)
 
         public void String(ref string? value) => value = random.Next(20) > 0
             ? root + Any("", "", "/a", "/a", "/b", "/a/c")
-            : Any(null, "", "odd", $"{root}/", $"{root}//a", $"{root}/..", $"{root}/\0", $"{root}/ü", "/zookeeper/odd/a");
+            : Any(null, "", "odd", $"{root}/", $"{root}//a", $"{root}/..", $"{root}/\0", $"{root}/ü",
+                "/zookeeper/odd/a");
 
         public void Buffer(ref Blob value) => value = Any(Blob.None, Blob.Of([]), Blob.Of([(byte)random.Next(256)]));
 

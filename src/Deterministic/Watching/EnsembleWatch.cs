@@ -10,7 +10,8 @@ namespace Reference.Deterministic.Watching;
 internal sealed class EnsembleWatch(int servers, Action<Broken> report) : Watch(report)
 {
     private readonly Dictionary<int, Service.ServerState> _services = [];
-    private EnsembleHistory _broadcast = EnsembleHistory.New([.. Enumerable.Range(1, servers).Select(i => new NodeId(i))]);
+    private EnsembleHistory _broadcast =
+        EnsembleHistory.New([.. Enumerable.Range(1, servers).Select(i => new NodeId(i))]);
     private Service.ServiceHistory _service = Service.ServiceHistory.New;
     private long _lastZxid;
 

@@ -109,7 +109,8 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
             if (now.Partition.Isr.Contains(copy.Broker) && HasCommitted(before) && !HasCommitted(now))
                 watch.Report(ClusterInvariants.TrustedReplicasHaveAcknowledgedRecords,
                     $"{Last}, but broker {copy.Broker} removed it when it took {input}");
-            if (Math.Min(now.HighWatermark, _committer.HighWatermark) - 1 is var offset && !Has(now, _committer, offset))
+            var offset = Math.Min(now.HighWatermark, _committer.HighWatermark) - 1;
+            if (!Has(now, _committer, offset))
                 watch.Report(PartitionHistory.LogsAgreeBelowTheHighWatermarks,
                     $"{Last}, but broker {copy.Broker} has another record at offset {offset}");
         }

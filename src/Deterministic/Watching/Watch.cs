@@ -11,5 +11,6 @@ internal abstract class Watch(Action<Broken> report)
             if (!invariant.Holds(value)) Report(invariant, $"{server} took {input}");
     }
 
-    protected void Report<T>(Invariant<T> invariant, string facts) => report(new(invariant.Rule, invariant.Claim, facts));
+    protected void Report<T>(Invariant<T> invariant, string facts) =>
+        report(new(invariant.Rule, invariant.Claim, facts));
 }

@@ -1,5 +1,7 @@
 using System.Text.Json.Nodes;
+using Reference.Checking.Tools;
 using Reference.Checking.Tools.Sharding;
+using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Deterministic;
 
@@ -46,6 +48,20 @@ public sealed class ShardingTests : IDisposable
         var path = Save(0);
         File.WriteAllText(path, text);
         Refused("isn't the result of a shard", path);
+    }
+
+    [Fact]
+    public void Merged_shards_of_a_walk_end_at_the_same_failed_run_as_one_walk()
+    {
+        var walk = new ShardedWalk(ZooBugs.Find("D1")!.Stage, Seed: 1, Runs: 10_000, Steps: 250);
+        string[] files = [.. Enumerable.Range(0, 2).Select(index => Path.Combine(_folder.FullName, $"{index}.json"))];
+        foreach (var (index, file) in files.Index()) walk.Run(new(index, files.Length), budget: null, file);
+
+        var merged = ShardedWalk.Merge(ShardFile.Merge(files), [walk.Stage]).Result;
+
+        var whole = walk.Stage.Simulate(walk.Seed, walk.Runs);
+        Assert.Equal((whole.Runs, whole.Steps, whole.Found!.Seed), (merged.Runs, merged.Steps, merged.Found!.Seed));
+        Assert.Equal(whole.Reached, merged.Reached);
     }
 
     private static void Refused(string why, params string[] files) =>

@@ -37,8 +37,8 @@ public static class SimulateCommand
         {
             HelpName = "BUG",
             Description = "Put a bug into the servers, to show that the checks find it: an id from the command zoo, "
-                + $"such as B3, or one of the following. {WholeZoo}: each bug of the zoo in turn, to count how many are "
-                + "found. " + string.Join(' ', PlantedBug.All.Select(b => $"{b.Name}: {b.Description}")),
+                + $"such as B3, or one of the following. {WholeZoo}: each bug of the zoo in turn, to count how many "
+                + "are found. " + string.Join(' ', PlantedBug.All.Select(b => $"{b.Name}: {b.Description}")),
         };
         var only = new Option<string[]>("--only")
         {
@@ -62,11 +62,12 @@ public static class SimulateCommand
         {
             var (name, ids) = (parsed.GetValue(bug), parsed.GetValue(only) ?? []);
             Option[] unused = name == WholeZoo ? [minutes, shard, json] : [only, seconds];
-            if (unused.FirstOrDefault(option => parsed.GetResult(option) is OptionResult { Implicit: false }) is { } odd)
+            if (unused.FirstOrDefault(one => parsed.GetResult(one) is OptionResult { Implicit: false }) is { } odd)
                 throw new UserError($"{odd.Name} {(name == WholeZoo ? "doesn't go with" : "needs")} --bug {WholeZoo}.");
             var zoo = name == WholeZoo ? ids.Length == 0 ? [.. ZooBugs.All] : ids.Select(ZooBugOf).ToList() : null;
             if (zoo is null && name is not null && PlantedBug.Named(name) is []) name = ZooBugOf(name).Id;
-            if (!SimulationRuntime.IsConfigured) return SimulationRuntime.Run(parsed.Tokens.Select(token => token.Value));
+            if (!SimulationRuntime.IsConfigured)
+                return SimulationRuntime.Run(parsed.Tokens.Select(token => token.Value));
             var chosen = parsed.GetValue(seed) ?? Random.Shared.Next(100_000);
             Screen.Line($"seed {chosen}: simulating three ensemble servers, three brokers and their clients", "bold");
             return zoo is not null ? SimulatedZoo.Measure(chosen, zoo, parsed.GetValue(seconds))
@@ -89,7 +90,10 @@ public static class SimulateCommand
 
     private static ZooBug ZooBugOf(string name) =>
         ZooBugs.Each.FirstOrDefault(bug => name.Equals(bug.Id, StringComparison.OrdinalIgnoreCase) || name == bug.Name)
-        ?? throw new UserError($"There is no bug {name}. See zoo --list and simulate --help.");
+        ?? throw new UserError($"There is no bug {name}. Choose from: {string.Join(' ', Bugs)}.");
+
+    private static IEnumerable<string> Bugs =>
+        PlantedBug.All.Select(bug => bug.Name).Concat(ZooBugs.Each.Select(bug => bug.Id));
 
     private static int Search(int seed, int minutes, string? bug, Shard? shard, string? json)
     {
@@ -108,7 +112,8 @@ public static class SimulateCommand
         return finding is null ? 0 : 1;
     }
 
-    private static int Conclude(Simulator simulator, int seed, string? bug, List<Outcome> runs, string? json, string took)
+    private static int Conclude(Simulator simulator, int seed, string? bug, List<Outcome> runs, string? json,
+        string took)
     {
         var covered = runs.SelectMany(run => run.Covered).ToHashSet();
         var report = Report.Of(seed, bug, runs) with
