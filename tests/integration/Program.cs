@@ -1,8 +1,12 @@
 using Reference.Integration.Clients.Groups;
+using Reference.Integration.Transactions;
 
 return args switch
 {
     [ConfluentMember.Command, var bootstrap, var group, var topic] => ConfluentMember.Run(bootstrap, group, topic),
+    [Processors.Confluent, var bootstrap, var name, var instance] => Processors.RunConfluent(bootstrap, name, instance),
+    [Processors.Streamiz, var bootstrap, var name, var instance] =>
+        await Processors.RunStreamizAsync(bootstrap, name, instance),
     _ => throw new ArgumentException(
         $"{ConfluentMember.Command} BOOTSTRAP GROUP TOPIC; the tests themselves are run by dotnet test"),
 };
