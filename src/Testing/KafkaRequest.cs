@@ -42,6 +42,18 @@ public enum KafkaRequest
     /// <summary>Deletes topics.</summary>
     DeleteTopics = 20,
 
-    /// <summary>Gets the id of an idempotent producer.</summary>
+    /// <summary>Gets the id of an idempotent or transactional producer.</summary>
     InitProducerId = 22,
+
+    /// <summary>Adds partitions to a transaction. Only a producer's request can get an error.</summary>
+    AddPartitionsToTxn = 24,
+
+    /// <summary>Adds a group's offsets to a transaction.</summary>
+    AddOffsetsToTxn = 25,
+
+    /// <summary>Commits or aborts a transaction.</summary>
+    EndTxn = 26,
+
+    /// <summary>Commits a group's offsets as part of a transaction.</summary>
+    TxnOffsetCommit = 28,
 }

@@ -18,9 +18,22 @@ internal static class Refusals
             Topics = [.. topics.Select(t => new MetadataTopic { Name = t.Name, Error = error })],
         },
         OffsetCommitRequest r => new OffsetCommitResponse { Topics = [.. r.Topics.Select(t => Of(t, error))] },
-        OffsetFetchRequest r =>
-            new OffsetFetchResponse { Error = error, Topics = [.. (r.Topics ?? []).Select(t => Of(t, error))] },
-        FindCoordinatorRequest => new FindCoordinatorResponse { Error = error },
+        OffsetFetchRequest r => new OffsetFetchResponse
+        {
+            Error = error,
+            Topics = [.. (r.Topics ?? []).Select(t => Of(t, error))],
+            Groups = [.. r.Groups.Select(g => new OffsetFetchGroupResult
+            {
+                GroupId = g.GroupId,
+                Error = error,
+                Topics = [.. (g.Topics ?? []).Select(t => Of(t, error))],
+            })],
+        },
+        FindCoordinatorRequest r => new FindCoordinatorResponse
+        {
+            Error = error,
+            Coordinators = [.. r.Keys.Select(key => new FoundCoordinator { Key = key, Error = error })],
+        },
         JoinGroupRequest r => new JoinGroupResponse { Error = error, MemberId = r.MemberId },
         HeartbeatRequest => new HeartbeatResponse { Error = error },
         LeaveGroupRequest => new LeaveGroupResponse { Error = error },
@@ -34,7 +47,21 @@ internal static class Refusals
             Topics = [.. r.Names.Select(name => new DeletableTopicResult { Name = name, Error = error })],
         },
         InitProducerIdRequest => new InitProducerIdResponse { Error = error },
+        AddPartitionsToTxnRequest { Topics.Length: > 0 } r =>
+            new AddPartitionsToTxnResponse { Topics = [.. r.Topics.Select(t => Of(t.Name, t.Partitions, error))] },
+        AddOffsetsToTxnRequest => new AddOffsetsToTxnResponse { Error = error },
+        EndTxnRequest => new EndTxnResponse { Error = error },
+        TxnOffsetCommitRequest r => new TxnOffsetCommitResponse
+        {
+            Topics = [.. r.Topics.Select(t => Of(t.Name, t.Partitions.Select(p => p.Index), error))],
+        },
         _ => null,
+    };
+
+    private static TopicErrors Of(string topic, IEnumerable<int> partitions, ErrorCode error) => new()
+    {
+        Name = topic,
+        Partitions = [.. partitions.Select(index => new PartitionResult { Index = index, Error = error })],
     };
 
     private static ProduceTopicResult Of(ProduceTopic topic, ErrorCode error) => new()
