@@ -29,8 +29,24 @@ internal sealed class UnitTests(string folder)
         var method = type.GetMethod(check.Name[(dot + 1)..])!;
         var rows = method.GetCustomAttributes<DataAttribute>().SelectMany(data => data.GetData(method));
         var types = method.GetParameters().Select(parameter => parameter.ParameterType).ToArray();
-        foreach (var row in rows.DefaultIfEmpty([]))
+        foreach (var row in rows.DefaultIfEmpty([]).Select(row => ArgumentsOf(method.GetParameters(), row)))
             (method.Invoke(Activator.CreateInstance(type), Reflector.ConvertArguments(row, types)) as Task)?.Wait();
         return new();
+    }
+
+    /// <summary>Adds the defaults of optional parameters, and packs the last values into a params array.</summary>
+    private static object?[] ArgumentsOf(ParameterInfo[] parameters, object?[] row) =>
+    [
+        .. parameters.Select((parameter, at) =>
+            parameter.IsDefined(typeof(ParamArrayAttribute)) && row.ElementAtOrDefault(at) is not Array
+                ? ArrayOf(parameter.ParameterType, [.. row.Skip(at)])
+                : at < row.Length ? row[at] : parameter.DefaultValue),
+    ];
+
+    private static Array ArrayOf(Type type, object?[] values)
+    {
+        var array = Array.CreateInstanceFromArrayType(type, values.Length);
+        Array.Copy(values, array, values.Length);
+        return array;
     }
 }
