@@ -38,8 +38,8 @@ internal sealed class DataWorld : RandomWorld<DataWorld>, IWorld<DataWorld>
     protected override void Take(Move move)
     {
         var (history, any) = (_disk.History, Dice.ZxidIn(_disk.History));
-        var (near, next) = (Dice.ZxidNear(any),
-            history.Last.Next(Math.Max(1, history.Last.Epoch + Dice.AnyOf(0, 0, 0, 1, 2))));
+        var near = Dice.ZxidNear(any);
+        var next = history.Last.Next(Math.Max(1, history.Last.Epoch + Dice.AnyOf(0, 0, 0, 1, 2)));
         switch ((Kind)move.Kind)
         {
             case Kind.Append: Append(new(next.Value + (Dice.OneIn(8) ? 1 : 0))); break;
@@ -75,11 +75,10 @@ internal sealed class DataWorld : RandomWorld<DataWorld>, IWorld<DataWorld>
     private void Search(History history, Zxid wanted)
     {
         Note(() => $"searches for {wanted} in {history}");
-        Report(Searches.Same((_zxids.Contains(wanted.Value), _zxids[1..].Count(zxid => zxid <= wanted.Value),
-            _zxids[^1]),
-                (history.Contains(wanted), history.IndexAfter(wanted), history.Last.Value))
-            ?? Searches.SameItems(_zxids.GroupBy(zxid => zxid >> 32, (_, epoch) => new Zxid(epoch.Max())),
-                history.EpochEnds()));
+        var epochEnds = _zxids.GroupBy(zxid => zxid >> 32, (_, epoch) => new Zxid(epoch.Max()));
+        Report(Searches.Same(_zxids.Contains(wanted.Value), history.Contains(wanted))
+            ?? Searches.Same(_zxids[1..].Count(zxid => zxid <= wanted.Value), history.IndexAfter(wanted))
+            ?? Searches.Same(_zxids[^1], history.Last.Value) ?? Searches.SameItems(epochEnds, history.EpochEnds()));
         Reach(ManyEpochs, history.EpochEnds().Length > 2);
     }
 

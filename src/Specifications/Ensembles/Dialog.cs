@@ -41,6 +41,8 @@ internal sealed record Dialog(long HeardMs, long AliveMs, long SaidMs)
 
     public bool AwaitsLeader => Turn is 1 or 3 or 6;
 
+    public bool MayPromise => Votes && Report?.Promised != false;
+
     public bool HasEntered => Turn >= 6;
 
     /// <summary>Returns whether the protocol lets the observed server send or receive this message now.</summary>

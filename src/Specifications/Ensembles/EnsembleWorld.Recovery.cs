@@ -47,9 +47,8 @@ internal sealed partial class EnsembleWorld
     {
         var ms = calm.Min(node => _servers[node].IdleMs);
         foreach (var node in calm) Wait(node, ms);
-        if (calm.Where(node => _servers[node].DueAlarm is not null).ToArray() is [_, ..] due
-            && Dice.AnyIn(due) is var first)
-            Give(first, _servers[first].DueAlarm!);
+        var due = calm.RemoveAll(node => _servers[node].DueAlarm is null);
+        if (!due.IsEmpty && Dice.AnyIn(due) is var first) Give(first, _servers[first].DueAlarm!);
         Settle(calm);
         return ms;
     }
@@ -61,10 +60,10 @@ internal sealed partial class EnsembleWorld
             Report(Rest.Check(events < MaxEventsWithoutTime, () => StatusOf(calm)));
             Take(Dice.AnyIn(work));
         }
-        foreach (var leader in calm.Select(node => _servers[node]).Where(server => server.State.IsEstablished))
+        var servers = calm.Select(node => _servers[node]);
+        foreach (var leader in servers.Where(server => server.State.IsEstablished))
         {
-            var term = calm.Select(node => _servers[node]).Where(server =>
-                server.State.Leader == leader.Self).ToArray();
+            var term = servers.Where(server => server.State.Leader == leader.Self).ToArray();
             Report(Finished.Check(2 * term.Count(server => server.Disk.HasVote) <= _servers.Length
                 || term.All(server => server.Service == (leader.Written.History.Last, true) && server.Disk.HasVote),
                 () => StatusOf(calm)));

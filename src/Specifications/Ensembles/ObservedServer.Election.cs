@@ -53,6 +53,8 @@ internal sealed partial class ObservedServer
         Require(Truthful, vote == own || Disk.HasVote && isKnown && isBetter);
         Require(Final, !HasLeft ? !IsBelow(round, vote, before.Round, before.Vote)
             : round > before.Round || round == before.Round && before.Epoch == 0);
+        Require(Stays, round == before.Round || HasLeft || Last.Input is Started or Connected
+            || heard?.Round == round || heard?.Vote.Candidate == Self || !IsEligible(before.Vote.Candidate));
         var claim = Links.GetValueOrDefault(vote.Candidate)?.News;
         Require(Decides, !(CouldLead && AllVotersSupport(link => link.News))
             && (claim?.Standing, claim?.Round) != (Standing.Leading, round));

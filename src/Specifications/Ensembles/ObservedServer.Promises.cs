@@ -9,15 +9,18 @@ internal sealed partial class ObservedServer
 {
     private static readonly Requirement
         Honest = new("ZAB-INV-23", "a server tells the truth about its history, and promises only what is on its disk"),
-        Careful = new("ZAB-INV-23", "a leader picks an epoch above those of a quorum, and no zxid beyond the last. A "
-            + "server that lost its data votes again only after a new commit"),
+        Careful = new("ZAB-INV-23", "a leader picks an epoch above those of a quorum, and enters it with a quorum's "
+            + "promises. A server that lost its data votes again only after a new commit"),
         Served = new("ZAB-INV-24", "a service gets each commit once and in order, and serves only when up to date"),
         Obeys = new("ZAB-INV-25", "a server does what its leader or its service asks, or ends its term"),
         Status = new("ZAB-INV-26", "the status of a server agrees with its messages, its writes and its service"),
-        Answers = new("ZAB-LIVE-4", "a follower without unfinished writes, and an established leader, owe no answer"),
-        Stays = new("ZAB-TIME-4", "a server ends a term or a link only for a reason, and never before its timeout");
+        Answers = new("ZAB-LIVE-4", "a server answers, acknowledges, commits or gives up as soon as it can"),
+        Stays = new("ZAB-TIME-4", "a server ends a term, a round or a link only for a reason, and never too early");
 
-    /// <summary>What each voter has acknowledged to this leader, even if its link broke later.</summary>
+    /// <summary>Who has promised this leader's epoch, even if the link broke later.</summary>
+    private ImmutableHashSet<NodeId> _promised = [];
+
+    /// <summary>What each voter has acknowledged to this leader, even if the link broke later.</summary>
     private ImmutableDictionary<NodeId, Zxid> _acked = [];
 
     private History Log => Written.History;
@@ -50,6 +53,7 @@ internal sealed partial class ObservedServer
     {
         AcceptEpoch w when State.Leader == Self && !HasLeft =>
             IsQuorumWith(link => link.Votes) && Links.Values.All(link => link.Accepted < w.Epoch),
+        EnterEpoch when State.Leader == Self => 2 * (1 + _promised.Count) > setup.Members.Count,
         Append w when State.Leader == Self => w.Zxid.Counter <= setup.MaxCounter,
         GainVote => !Written.HasVote && (ToLeader is { } link ? Service.Applied > link.Target : IsNew),
         _ => true,
@@ -89,9 +93,10 @@ internal sealed partial class ObservedServer
     {
         AlarmFired => HasWaitedLongEnough(),
         Received { Message: Notification } => !IsQuorumWith(link => link.Votes),
-        Received { Message: CEpoch m } => m.AcceptedEpoch > Last.Before.Epoch,
-        Received { Message: AckEpoch } r => IsAhead(Links[r.From]) || Written.CurrentEpoch < Last.Before.Epoch
-            && Links.Values.Any(link => link is { Votes: true, Report.Promised: false }),
+        Received { Message: CEpoch m } =>
+            m.AcceptedEpoch > Last.Before.Epoch && m.AcceptedEpoch == State.Durable.AcceptedEpoch,
+        Received { Message: AckEpoch } r => IsAhead(Links[r.From])
+            || Written.CurrentEpoch < Last.Before.Epoch && !IsQuorumWith(link => link.MayPromise),
         _ => Log.Last == Zxid.Of(Last.Before.Epoch, setup.MaxCounter),
     };
 
@@ -110,7 +115,7 @@ internal sealed partial class ObservedServer
     {
         if (ToLeader is { } own && Pending.IsEmpty)
             Require(Answers, !own.AwaitsFollower && (!own.HasEntered || !Disk.HasVote || own.Acked == Log.Last));
-        if (Service.Serves && State.Leader == Self) Require(Answers, !Links.Values.Any(link => link.AwaitsLeader));
+        if (State.Leader == Self) Require(Answers, Service.Serves ? !KeepsAnybodyWaiting() : !WaitsInVain());
 
         Require(Status, State.Durable with { History = Log } == Written && State.LastZxid == Log.Last);
         Require(Status, (State.Delivered, State.Phase == Phase.Broadcast) == Service && State.HasVote == Disk.HasVote);
@@ -120,13 +125,24 @@ internal sealed partial class ObservedServer
                 && (link.Turn == 0 || link.Follows || State.Leader == Self));
     }
 
+    /// <remarks>A follower that lost its data needs a commit beyond the history that it has copied.</remarks>
+    private bool KeepsAnybodyWaiting() =>
+        Links.Values.Any(link => link.AwaitsLeader || link.HasEntered && !link.Votes && link.Target == Log.Last)
+        || Service.Applied < Log.Last && IsOnQuorum(Log.Entries[Log.IndexAfter(Service.Applied)].Zxid,
+            Links.Values.Select(link => link.Acked));
+
+    /// <summary>Returns whether discovery goes on, although the last voter of a quorum has answered NEWEPOCH.</summary>
+    private bool WaitsInVain() => Last is { Input: Received { Message: AckEpoch }, Step.Ignored: null }
+        && Written.CurrentEpoch < State.Epoch && IsQuorumWith(link => link.Votes)
+        && Links.Values.All(link => !link.Votes || link.Report is not null);
+
     private bool IsOnDisk(Zxid zxid) => zxid <= Disk.History.Last && zxid <= Log.Last;
 
     /// <summary>Returns whether a quorum is known to have this leader's epoch and a transaction on disk.</summary>
-    private bool IsOnQuorum(Zxid zxid)
+    private bool IsOnQuorum(Zxid zxid, IEnumerable<Zxid>? acked = null)
     {
         var own = Disk.CurrentEpoch == Last.Before.Epoch && IsOnDisk(zxid) ? 1 : 0;
-        return 2 * (own + _acked.Values.Count(acked => acked >= zxid)) > setup.Members.Count;
+        return 2 * (own + (acked ?? _acked.Values).Count(end => end >= zxid)) > setup.Members.Count;
     }
 
     /// <summary>Returns whether a voter has reported a more recent history than this leader has.</summary>

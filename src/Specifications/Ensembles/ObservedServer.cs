@@ -76,7 +76,7 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         foreach (var effect in step.Effects) CarryOut(effect);
 
         Require(Obeys, isStale || HasLeft || HasObeyed(input));
-        if (HasLeft) _acked = [];
+        if (HasLeft) (_promised, _acked) = ([], []);
         CheckElection();
         CheckDebts();
         Broken ??= Requirement.FirstBroken(NodeState.Invariants, State, this)
@@ -115,6 +115,7 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         if (message is CEpoch) link = link with { SaidMs = NowMs };
         if (message is not Notification || Last.Before.Leader is null) link = link with { AliveMs = NowMs };
         Links = Links.SetItem(from, link = link.After(message, isSent: false));
+        if (message is AckEpoch { Promised: true }) _promised = _promised.Add(from);
         if (message is Ack or AckNewLeader && link.Votes) _acked = _acked.SetItem(from, link.Acked);
         return true;
     }

@@ -101,9 +101,16 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
         Give(new Started());
     }
 
+    /// <summary>Lets time pass while some peers go on sending heartbeats, and the others are silent.</summary>
     private void WaitInSilence(long untilMs)
     {
-        while (Broken is null && _server.NowMs < untilMs) Wait(untilMs - _server.NowMs);
+        var alive = Dice.SomeOf(_server.Links.Keys);
+        while (Broken is null && _server.NowMs < untilMs)
+        {
+            Wait(Math.Min(untilMs - _server.NowMs, _setup.PingMs));
+            Message heartbeat = _server.State.Leading is null ? new Ping() : new Pong();
+            foreach (var peer in alive) Give(new Received(peer, heartbeat));
+        }
     }
 
     private void Wait(long ms)

@@ -8,7 +8,7 @@ internal sealed partial class SpecifiedService
 {
     private static readonly Requirement
         Expires = new("COORD-TIME-2", "a silent session ends within its timeout and three heartbeats"),
-        Punctual = new("COORD-TIME-3", "timers wait as the settings say, and an emptied container is deleted in time");
+        Punctual = new("COORD-TIME-3", "timers run as the settings say, and each check deletes the emptied containers");
 
     /// <summary>For each session, the latest sign of life that the leader must honour.</summary>
     private ImmutableDictionary<SessionId, long> _heardMs = [];
@@ -31,6 +31,10 @@ internal sealed partial class SpecifiedService
         Store(node, _servers[node] with { Timers = TimersExcept(node, e.Alarm).Add((e.Alarm, _nowMs + e.InMs)) });
     }
 
+    private void CheckTimers(SimulatedServer server) => Require(Punctual,
+        server.Leader is null || server.Timers.Any(set => set.Alarm == Alarm.Heartbeat)
+            && (!server.Leads || server.Timers.Any(set => set.Alarm == Alarm.Containers)), "a timer isn't set");
+
     private ImmutableArray<(Alarm, long)> TimersExcept(int node, Alarm alarm) =>
         _servers[node].Timers.RemoveAll(set => set.Alarm == alarm);
 
@@ -46,7 +50,13 @@ internal sealed partial class SpecifiedService
     private void Fire(int node, Alarm alarm)
     {
         Store(node, _servers[node] with { Timers = TimersExcept(node, alarm) });
+        var emptied = EmptiedIn(AppliedAt(node)).Intersect(EmptiedIn(_log[^1]));
         Give(node, new AlarmFired(alarm, Now));
+        if (alarm == Alarm.Containers && _servers[node].Leads)
+            Require(Punctual, !emptied.Any(_log[^1].Data.Znodes.ContainsKey), _log[^1].Data);
+
+        static IEnumerable<string> EmptiedIn(LogEntry entry) =>
+            entry.Data.Znodes.Where(znode => IsEmptied(znode.Value)).Select(znode => znode.Key);
     }
 
     /// <summary>Lets timers be exact and messages take no time, until all sessions have ended. One client pings just in
@@ -57,9 +67,8 @@ internal sealed partial class SpecifiedService
         Note(() => "timers are exact, and the clients fall silent");
         DeliverAll();
         var (startMs, lastPingMs, pings) = (_nowMs, _nowMs, Dice.Below(3));
-        var emptied = _log[^1].Data.Znodes.Where(znode => IsEmptied(znode.Value)).Select(znode => znode.Key).ToList();
         var pinger = _clients.IsEmpty ? null : Dice.AnyIn(_clients);
-        while (Broken is null && (!_log[^1].Sessions.IsEmpty || ContainersRemain()))
+        while (Broken is null && !_log[^1].Sessions.IsEmpty)
         {
             var (node, alarm, dueMs) = NextTimer();
             if (pings > 0 && pinger is not null && TryPing(pinger, dueMs)) (lastPingMs, pings) = (_nowMs, pings - 1);
@@ -69,18 +78,15 @@ internal sealed partial class SpecifiedService
                 var silentMs = _nowMs - (id == pinger?.Session ? lastPingMs : startMs);
                 Require(Expires, silentMs <= session.TimeoutMs + 3 * _settings.HeartbeatMs, id);
             }
-            Require(Punctual, _nowMs - startMs <= _settings.ContainerCheckMs || !ContainersRemain(), _log[^1].Data);
             Fire(node, alarm);
             if (!_recentSessions.IsEmpty && Dice.OneIn(8)) ContinueSession(node, Hello(node), isWrong: true);
             DeliverAll();
         }
-
-        bool ContainersRemain() => emptied.Any(_log[^1].Data.Znodes.ContainsKey);
     }
 
     private (int Node, Alarm Alarm, long DueMs) NextTimer() =>
         Nodes.SelectMany(node => _servers[node].Timers.Select(set => (node, set.Alarm, set.DueMs)))
-            .OrderBy(timer => (timer.DueMs, Dice.Below(2))).FirstOrDefault((0, Alarm.Heartbeat, long.MaxValue));
+            .OrderBy(timer => (timer.DueMs, Dice.Below(2))).First();
 
     /// <summary>Sends a request in the last millisecond in which a session is safe, unless a timer is due
     /// before.</summary>
@@ -89,8 +95,8 @@ internal sealed partial class SpecifiedService
         if (Find(client.Node, client.Id) is null || !_log[^1].Sessions.ContainsKey(client.Session)) return false;
         if (SafeUntil(client.Session) - 1 is var lastMs && (lastMs < _nowMs || lastMs > nextTimerMs)) return false;
         _nowMs = lastMs;
-        var request = Dice.AnyOf<Request>(new PingRequest(), new SyncRequest("/"), new ExistsRequest("/", Watch: false),
-            new AuthRequest(KnownCaller.Digest, Dice.Credentials()));
+        var request = Dice.AnyOf<Request>(new PingRequest(), new SyncRequest("/"),
+            new RandomRequests(Dice, _log[^1].Data, client).Read());
         Give(client.Node, new Requested(client.Id, ++_requests, request, Now));
         Hear([client.Session]);
         Reach(ServiceGoals.LastMoment);

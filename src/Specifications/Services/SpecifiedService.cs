@@ -130,6 +130,7 @@ internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<Specif
         if (Broken is not null) return;
 
         CheckDebts(node);
+        CheckTimers(_servers[node]);
         CheckStatus(node, before);
         RequireAll(Invariants.OfSteps, (before, step.State));
         if (Dice.OneIn(8)) RequireAll(Invariants.OfServers, step.State);
