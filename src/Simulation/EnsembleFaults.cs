@@ -51,12 +51,26 @@ internal sealed class EnsembleFaults(Run run, HostSetup setup)
         foreach (var fault in faults)
         {
             await run.AnyMoment(StepsPerServer * setup.Servers / run.OneOf(1, 2, 4));
-            fault(run.OneOf<Machine>(_cluster.Servers));
+            // Half of the faults hit a leader that has just begun to serve, and so has writes in flight.
+            if (run.Below(2) == 0) await AwaitLeader();
+            var victim = (run.Below(2) == 0 ? _cluster.EnsembleLeader : null) ?? run.OneOf<Machine>(_cluster.Servers);
+            if (run.Below(2) == 0)
+            {
+                _cluster.Stall(victim, 2 * TickMs);
+                await run.AnyMoment(StepsPerServer);
+            }
+            fault(victim);
             if (run.Below(2) == 0) await run.AnyMoment(StepsPerServer * setup.Servers / 4);
             if (run.Below(4) > 0) foreach (var server in _cluster.Servers) _cluster.Restart(server);
         }
         await _cluster.HealAsync();
         await client.FinishAsync();
+    }
+
+    private async Task AwaitLeader()
+    {
+        for (var left = StepsPerServer; left > 0 && _cluster.EnsembleLeader is null; left--)
+            await run.AnyMoment(maxSteps: 10);
     }
 
     private IEnumerable<Action<Machine>> Some(int max, Action<Machine> fault) =>
