@@ -19,7 +19,7 @@ public class ClusterScenarioTests
     [InlineData("failover", "early-broker-ack", "pct", "HOST-LOST", "REPL-INV-10", "REPL-INV-11")]
     [InlineData("epoch", "B3", "delay", "ZAB-INV-7", "ZAB-INV-14")]
     [InlineData("epoch", "D8", "pct", "CTRL-INV-2", "REPL-INV-17")]
-    [InlineData("epoch", "E1", "pct", "CTRL-INV-8")]
+    [InlineData("epoch", "E1", "pct", "CTRL-INV-8", "HOST-HEAL")]
     [InlineData("epoch", "unflushed-epoch", "delay", "HOST-DISK")]
     [InlineData("heartbeat", "C5", "pct", "ZAB-INV-18")]
     [InlineData("heartbeat", "E5", "delay", "GROUP-INV-7")]
