@@ -55,7 +55,7 @@ internal sealed partial record TransactionWorld : IPlayable<TransactionWorld>, I
         Delay => Delayed(Deciding(move.Owner, move.Detail).Request(move.Owner, _setup),
             _clients[move.Owner].Stage == ClientStage.Writing && move.Detail == Aborts ? "gives up" : "will repeat it"),
         DelayMarker => Delayed(InFlight(move), "will repeat it"),
-        FailWrite => Cause.At(CoordinatorNode, "the coordinator", "sees its write fail",
+        FailWrite => Cause.At(CoordinatorNode, "the coordinator", $"sees its write{OfProducer(move.Other)} fail",
             move.Detail == 1 ? ", although the log has the record" : "", ChoiceKind.OtherFault),
         EndHolding => AtCoordinator("stops holding a request", ChoiceKind.OtherFault),
         FailLeader => AtPartition(move,
@@ -91,12 +91,20 @@ internal sealed partial record TransactionWorld : IPlayable<TransactionWorld>, I
             + (m.Kind == MessageKind.Marker && m.CoordinatorEpoch < _coordinator.Epoch ? " that was replaced" : ""));
 
     private Cause Delayed(Message m, string reaction) => Cause.At(SenderOf(m), NameOfNode(SenderOf(m)),
-        $"times out on “{Describe(m)}”", $", which is still on its way, and {reaction}", ChoiceKind.OtherFault);
+        $"times out on “{Describe(m)}”",
+        $", which is still on its way to {NameOfNode(ReceiverOf(m))}, and {reaction}", ChoiceKind.OtherFault);
 
     private string SurvivorsOf(Move move)
     {
-        var lost = OnFailOver(move.Detail)._logs.Index().Where(one => one.Item.Committed != _logs[one.Index].Latest);
-        return string.Concat(lost.Select(one => $", and the log still says {Describe(one.Index, one.Item.Committed)}"));
+        var (kept, text) = (move.Detail, "");
+        foreach (var (id, log) in _logs.Index())
+        {
+            (kept, var writes) = Math.DivRem(kept, log.Uncommitted.Length + 1);
+            if (writes == log.Uncommitted.Length) continue;
+            text += $", and without {Words.Count(log.Uncommitted.Length - writes, "write")} the log says "
+                + Describe(id, log.Keeping(writes).Committed);
+        }
+        return text;
     }
 
     private Cause AtCoordinator(string does, ChoiceKind kind = ChoiceKind.Act) =>
