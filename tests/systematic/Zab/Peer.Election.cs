@@ -200,6 +200,21 @@ public class PeerElectionTests
         Assert.Equal(Three, step.State.Vote.Candidate);
     }
 
+    [Fact, Trait("Rule", "ZAB-ELECT-7")]
+    public void Without_a_limit_a_server_keeps_its_candidate_until_the_link_breaks() => Assert.Equal(Three,
+        Server(1).After(Looking(Server(1)), Three.Votes(Three), Resend, Resend, Resend).State.Vote.Candidate);
+
+    [Fact, Trait("Rule", "ZAB-ELECT-9")]
+    public void A_leader_that_steps_down_forgets_the_votes_on_the_links_that_it_closes()
+    {
+        var peer = new Peer(new(Three, [One, Two, Three, new(4), new(5)]));
+        var joined = peer.After(Leading(peer), One.Sends(new CEpoch(0))).State;
+
+        var step = peer.After(joined, Two.Votes(new(5)));
+
+        Assert.Equal((Phase.Election, false), (step.State.Phase, step.State.Ballots.ContainsKey(One)));
+    }
+
     private static Input Resend => new AlarmFired(Alarm.ElectionResend);
 
     /// <summary>Server 1, whose <c>syncLimit</c> of 300 ms ends during the second repetition of its vote.</summary>
