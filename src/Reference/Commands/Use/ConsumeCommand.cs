@@ -53,7 +53,7 @@ public static class ConsumeCommand
     private static readonly Option<bool> SkipErrors =
         new("--skip-message-on-error") { Description = "Go on after a record that a deserializer can't read." };
     private static readonly Option<string?> Isolation = Valued<string?>("--isolation-level", "level",
-        "read_uncommitted or read_committed. Without transactions, they are equal.");
+        "read_uncommitted, or read_committed to wait for open transactions and skip aborted ones.");
     private static readonly Option<string?> Group =
         Valued<string?>("--group", "name", "Read as a member of this consumer group, and commit offsets.");
     private static readonly Option<string[]> ConsumerProperty = new("--consumer-property")

@@ -74,7 +74,7 @@ public static class GroupProperties
         MaxWaitMs = properties.Int("fetch.max.wait.ms", usual.MaxWaitMs),
         RequestTimeoutMs = properties.Int("request.timeout.ms", usual.RequestTimeoutMs, min: 1),
         RetryBackoffMs = properties.Int("retry.backoff.ms", usual.RetryBackoffMs),
-        RefusesTransactions =
+        ReadsCommitted =
             properties.OneOf("isolation.level", "", "read_uncommitted", "read_committed") == "read_committed",
         ResetTo = reset,
         WasReset = (partition, from, to) =>

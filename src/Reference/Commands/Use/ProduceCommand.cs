@@ -112,7 +112,7 @@ internal sealed class ProduceCommand
     {
         UnusedClientSettings.RefuseClasses(properties, "interceptor.classes", "partitioner.class");
         if (properties.Text("transactional.id") is not null)
-            throw properties.Invalid("transactional.id", "transactions aren't supported");
+            throw properties.Invalid("transactional.id", "this command doesn't write transactions");
         var defaults = new ProducerSettings();
         var acks = properties.OneOf(Acks, "all", "0", "1", "all", "-1");
         var retries = properties.Int("retries", defaults.Retries);

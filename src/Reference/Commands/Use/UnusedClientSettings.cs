@@ -18,7 +18,7 @@ internal static class UnusedClientSettings
         ("compression.gzip.level compression.lz4.level compression.zstd.level", "each codec has a fixed level"),
         ("partitioner.adaptive.partitioning.enable partitioner.availability.timeout.ms",
             "records without a key go to all partitions in turn"),
-        ("transaction.timeout.ms", "there are no transactions"),
+        ("transaction.timeout.ms", "this command doesn't write transactions"),
         ("key.serializer value.serializer", "the bytes of each line are sent as they are"),
         ("key.deserializer value.deserializer", "use --key-deserializer and --value-deserializer of consume"),
         ("check.crcs", "checksums are always checked"),
