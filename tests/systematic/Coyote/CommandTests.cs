@@ -16,7 +16,7 @@ public sealed class CommandTests : IDisposable
         var replayed = await Run(1, "coyote heartbeat --replay counterexamples/coyote-heartbeat-C5.json");
 
         var story = found.Split('\n').Where(line => line.Contains(" s  ") || line.StartsWith("BROKEN  ZAB-INV-18"));
-        Assert.Equal(story, replayed.Split('\n').Intersect(story));
+        Assert.Equal(story.Distinct(), replayed.Split('\n').Intersect(story));
         Assert.Contains("BROKEN  ZAB-INV-18", replayed);
         Assert.Contains("[ensemble]", replayed);
     }
