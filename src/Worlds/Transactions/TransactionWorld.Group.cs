@@ -84,8 +84,7 @@ internal sealed partial record TransactionWorld
     private TransactionWorld OnCommitPlainly() =>
         AskGroup(new(MessageKind.PlainCommit, Owner, 0, _setup.Partitions, ProducerIdentity.None)
         {
-            Value =
-            PlainOffset
+            Value = PlainOffset,
         });
 
     /// <summary>The consumer of producer 1 is removed without noticing it, and that of producer 2 joins.</summary>
