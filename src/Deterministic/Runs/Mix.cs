@@ -79,7 +79,11 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
         for (var burst = 0; burst < minutes * bursts; burst++)
         {
             var at = burst / bursts * Plan.MinuteMs + burst % bursts * burstMs;
-            for (var faults = random.Next(1, 7); faults > 0; faults--)
+            // Only the loss of all copies at once shows whether an acknowledgement has waited for the disk.
+            var isBlackout = random.Next(6) == 0;
+            for (var machine = first; isBlackout && machine <= last; machine++)
+                yield return new(at, random.Next(burstMs / 4), FaultKind.PowerLoss, machine);
+            for (var faults = isBlackout ? 0 : random.Next(1, 7); faults > 0; faults--)
             {
                 var (kind, machine) = (Any(random, kinds), random.Next(first, last + 1));
                 var other = kind == FaultKind.OneWayLink ? (machine + random.Next(Plan.Servers)) % Plan.Clients + 1 : 0;
