@@ -43,7 +43,7 @@ public sealed partial class Player
     /// <summary>The conditions of the search that has found the run, or none.</summary>
     public IReadOnlyList<Condition> Found { get; private set; } = [];
 
-    /// <summary>The example of a failure to which the start page links.</summary>
+    /// <summary>The failure whose curve the build has computed.</summary>
     public static Address Example => new(Scenario.OfBug(Lessons.OnHomePage.Bug).World, Lessons.OnHomePage.Bug,
         MoveText.Write(Lessons.OnHomePage.Moves));
 
@@ -83,11 +83,12 @@ public sealed partial class Player
     public void OpenStory(string text)
     {
         var values = Address.Parameters(text);
-        var story = Lessons.All.FirstOrDefault(lesson => lesson.Name == values.GetValueOrDefault("name"))
+        var story = Lessons.All.Add(Lessons.TransactionCommits)
+            .FirstOrDefault(lesson => lesson.Name == values.GetValueOrDefault("name"))
             ?? throw new InvalidDataException("there is no story with this name");
         var step = int.TryParse(values.GetValueOrDefault("step"), out var number) ? number : 0;
         var moves = step < story.AnswerStep ? story.Moves.Take(story.AnswerStep - 1) : story.Moves;
-        Show(new(Enter(Scenario.OfBug(story.Bug)).After(moves)));
+        Show(new(Enter(story.World is { } world ? new(world) : Scenario.OfBug(story.Bug)).After(moves)));
         (Story, At) = (story, step);
     }
 

@@ -16,7 +16,7 @@ public sealed record Lesson(string Name, string Title, string Summary, string Ru
     /// <summary>The text that explains the tutorial's initial state to a user who doesn't know the protocol.</summary>
     public required string Opening { get; init; }
 
-    /// <summary>The steps of the tutorial. The last one breaks an invariant.</summary>
+    /// <summary>The steps of the tutorial. With a bug, the last one breaks an invariant.</summary>
     public required ImmutableArray<LessonStep> Steps { get; init; }
 
     /// <summary>Asks the reader which event does the harm.</summary>
@@ -31,6 +31,9 @@ public sealed record Lesson(string Name, string Title, string Summary, string Ru
 
     /// <summary>The number of the step that answers <see cref="Question"/>. By default, it is the last one.</summary>
     public int AnswerStep { get => field > 0 ? field : Steps.Length; init; }
+
+    /// <summary>The simulation of a story that has no bug, or null.</summary>
+    public string? World { get; init; }
 
     /// <summary>The last node before a cut in the network that lasts for the whole story, or 0.</summary>
     public int CutAfter { get; init; }

@@ -61,6 +61,18 @@ public class PlayingTests
     }
 
     [Fact]
+    public void The_story_of_a_transaction_shows_its_records_only_after_their_markers()
+    {
+        var story = Lessons.TransactionCommits;
+        var path = Moment.First(new Scenario(story.World!).Stage()).After(story.Moves).Path();
+
+        Assert.Equal(story.Steps.Length + 1, path.Length);
+        Assert.All(path[1..], AssertDrawable);
+        Assert.Empty(path[^3].Picture.Nodes[^1].Memory);
+        Assert.Equal(["read A1", "read A2"], path[^1].Picture.Nodes[^1].Memory.Select(block => block.Text));
+    }
+
+    [Fact]
     public void No_two_stories_ask_the_same_question_or_give_the_same_hint()
     {
         Assert.Distinct(Lessons.All.Select(story => story.Question.Split(". ")[^1]));
