@@ -51,8 +51,8 @@ public sealed partial class ControllerWorld
 
     private void Unregister(BrokerId id)
     {
-        if (CanServe(id)) _remembered =
-            _remembered.SetItem(id, _remembered[id] with { TailKept = true, Lost = new([]) });
+        if (CanServe(id))
+            _remembered = _remembered.SetItem(id, _remembered[id] with { TailKept = true, Lost = new([]) });
         Remove(MetadataKey.Broker(id));
         _isDisturbed = true;
     }
@@ -134,8 +134,8 @@ public sealed partial class ControllerWorld
         var (error, seen) = _fence.Check(broker.Seen, request, ++_lastCorrelation, EpochOf(id), StoredEpoch);
         if (error == ErrorCode.None) broker = broker.Obey(request, _fence);
         if (error == ErrorCode.None && request is LeaderAndIsr roles)
-            foreach (var order in roles.Partitions.Where(p => p.State.Leader == id)) NoteLeading(order.Partition,
-                order.State);
+            foreach (var order in roles.Partitions.Where(p => p.State.Leader == id))
+                NoteLeading(order.Partition, order.State);
         _brokers = _brokers.SetItem(id.Value, broker with { Seen = seen });
         return error;
     }

@@ -55,6 +55,7 @@ public sealed partial class ControllerWorld
         NoteTopicRequests(input, effects);
         NoteOperatorRequests(input, effects);
         _wasDenied |= denied is not null;
+        AllowFailedElections();
         Allow(ErrorCode.None, wish => wish.IsFulfilled!(this));
         Allow(ErrorCode.NotController, _ => effects.Any(effect => effect is Resign));
         Allow(ErrorCode.RequestTimedOut, wish => input is AlarmFired { Alarm: CallDue due } && due.Call == wish.Call);
@@ -107,7 +108,7 @@ public sealed partial class ControllerWorld
         var isStale = request == input && request.BrokerEpoch.Value != HeardBroker(request.Broker)?.Czxid;
         RequireReason("CTRL-SHUTDOWN-1", answer.Error, (ErrorCode.NotController, !_isActive || resigns),
             (ErrorCode.StaleBrokerEpoch, isStale));
-        var own = HeardPartitions().Where(p => p.Replicas.Contains(request.Broker) && !_doomed.Contains(p.Id.Topic))
+        var own = KeptPartitions().Where(p => p.Replicas.Contains(request.Broker))
             .ToList();
         if (answer.Error == ErrorCode.None)
             Require("CTRL-SHUTDOWN-1",

@@ -119,8 +119,8 @@ public sealed partial class ControllerWorld
         var winner = AnyBroker();
         Put(MetadataKey.Controller, new ControllerZnode(winner), $"broker {winner}");
         Put(MetadataKey.ControllerEpoch, new ControllerEpochZnode(StoredEpoch + 1), $"broker {winner}");
-        foreach (var id in Dice.SomeOf(Registered)) Receive(id,
-            new UpdateMetadata(winner, StoredEpoch, EpochOf(id), [], []));
+        foreach (var id in Dice.SomeOf(Registered))
+            Receive(id, new UpdateMetadata(winner, StoredEpoch, EpochOf(id), [], []));
     }
 
     private void SuspectController()
@@ -147,8 +147,8 @@ public sealed partial class ControllerWorld
             effects.LastOrDefault(e => e is Watch or Read or List) is not Watch);
         Require("CTRL-SEAT-1", "a broker acts as the controller only in an epoch that it has won",
             effects.OfType<Activate>().All(active => active.ControllerEpoch == _wonEpoch));
-        if (input is ConnectionRefused refused && !_isActive) (_suspected, _duties) = (_suspected.Add(refused.Broker),
-            []);
+        if (input is ConnectionRefused refused && !_isActive)
+            (_suspected, _duties) = (_suspected.Add(refused.Broker), []);
     }
 
     private void CheckWrite(Write write, Input input)
@@ -156,8 +156,8 @@ public sealed partial class ControllerWorld
         _writes = _writes.Add((write, [.. HeardBrokers.Select(HeardEpoch)]));
         var changes = write.Operations.Where(operation => operation.Key.Kind == MetadataKind.Partition).ToList();
         Require("CTRL-LEAD-6", "a write fits into ZooKeeper's limit", changes.Count <= Settings.PartitionsPerWrite);
-        foreach (var change in changes) CheckElection(change,
-            write.Operations.Select(ValueIn).OfType<TopicAssignment>().FirstOrDefault());
+        foreach (var change in changes)
+            CheckElection(change, write.Operations.Select(ValueIn).OfType<TopicAssignment>().FirstOrDefault());
         foreach (var operation in write.Operations)
             if (operation is SetEntry { Value: BrokerRegistration } clearing) CheckClearing(clearing);
             else if (operation is SetEntry { Value: TopicAssignment next } set) CheckAssignment(set, next, write);

@@ -29,8 +29,8 @@ public sealed partial class ControllerWorld
 
     private MetadataNode? Heard(MetadataKey key) => _heard.GetValueOrDefault(key);
 
-    private MetadataNode? HeardBroker(BrokerId id) => Heard(MetadataKey.Broker(id)) is { } n && !IsOverwritten(n) ? n
-        : null;
+    private MetadataNode? HeardBroker(BrokerId id) =>
+        Heard(MetadataKey.Broker(id)) is { } node && !IsOverwritten(node) ? node : null;
 
     private long HeardEpoch(BrokerId id) => HeardBroker(id)?.Czxid ?? -1;
 
@@ -39,6 +39,8 @@ public sealed partial class ControllerWorld
     private bool IsStopping(BrokerId id) => _stopping.Contains(HeardEpoch(id));
 
     private IEnumerable<Partition> HeardPartitions() => HeardTopics.SelectMany(topic => PartitionsOf(topic, Heard));
+
+    private IEnumerable<Partition> KeptPartitions() => HeardPartitions().Where(p => !_doomed.Contains(p.Id.Topic));
 
     private Partition? HeardPartition(PartitionId id) => PartitionsOf(id.Topic, Heard).ElementAtOrDefault(id.Partition);
 
@@ -93,7 +95,8 @@ public sealed partial class ControllerWorld
         foreach (var key in _heard.Keys.Where(key => MetadataStore.FolderOf(key) == listed.Folder))
             if (!listed.Names.Contains(key.Kind == MetadataKind.Broker ? $"{key.Number}" : key.Name)) Hear(key, null);
         if (listed.Folder.Kind is not (MetadataKind.Topics or MetadataKind.Deletions)) return;
-        foreach (var key in listed.Names.Select(name => new MetadataKey(listed.Folder.Kind + 1, name)))
+        var kind = listed.Folder == MetadataKey.Topics ? MetadataKind.Topic : MetadataKind.Deletion;
+        foreach (var key in listed.Names.Select(name => new MetadataKey(kind, name)))
             if (!_heard.ContainsKey(key)) Hear(key, Unread);
     }
 
@@ -102,23 +105,23 @@ public sealed partial class ControllerWorld
         var (write, brokers) = _writes[0];
         _writes = _writes.RemoveAt(0);
         foreach (var (index, operation) in write.Operations.Index())
-        {
-            var (key, old) = (operation.Key, Heard(operation.Key));
-            if (result?.Error != MetadataError.None) NoteFailure(operation, index == result?.FailedIndex);
-            else if (operation is RemoveEntry && key.Kind is MetadataKind.Topic or MetadataKind.Deletion) Hear(key,
-                null);
-            else if (operation is CreateEntry && key.Kind == MetadataKind.Topic && old is null) Hear(key, Unread);
-            else if (operation is CreateEntry create && key.Kind == MetadataKind.Partition)
-                Hear(key, new(create.Value, 0, result.Zxid, 0, result.Zxid));
-            else if (operation is SetEntry set && key.Kind is MetadataKind.Partition or MetadataKind.Broker
-                && old is not null)
-                Hear(key, old with { Value = set.Value, Version = set.Version + 1, Mzxid = result.Zxid });
-            else if (operation is SetEntry { Value: TopicAssignment next } rewrite
-                && HeardAssignment(key.Name)?.Partitions.Length == next.Partitions.Length)
-                Hear(key, old! with { Value = next, Version = rewrite.Version + 1 });
-            if (result?.Error == MetadataError.None && key.Kind == MetadataKind.Partition)
-                _judged = _judged.Union(brokers.Select(epoch => (key.PartitionId, epoch)));
-        }
+            if (result?.Error == MetadataError.None) HearSuccess(operation, result.Zxid, brokers);
+            else NoteFailure(operation, isCause: index == result?.FailedIndex);
+    }
+
+    /// <summary>New partitions and settings count as heard only once they have been read.</summary>
+    private void HearSuccess(MetadataOperation operation, long zxid, long[] brokers)
+    {
+        var (key, old, value) = (operation.Key, Heard(operation.Key), ValueIn(operation));
+        var isRewrite = value is PartitionEntry or BrokerRegistration
+            || (value is TopicAssignment next
+                && next.Partitions.Length == HeardAssignment(key.Name)?.Partitions.Length);
+        if (operation is RemoveEntry && key.Kind is MetadataKind.Topic or MetadataKind.Deletion) Hear(key, null);
+        if (operation is CreateEntry && value is TopicAssignment && old is null) Hear(key, Unread);
+        if (operation is CreateEntry && value is PartitionEntry) Hear(key, new(value, 0, zxid, 0, zxid));
+        if (operation is SetEntry set && isRewrite && old is not null)
+            Hear(key, old with { Value = set.Value, Version = set.Version + 1, Mzxid = zxid });
+        if (value is PartitionEntry) _judged = _judged.Union(brokers.Select(epoch => (key.PartitionId, epoch)));
     }
 
     private void EndTerm()

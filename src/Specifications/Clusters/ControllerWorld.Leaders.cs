@@ -96,11 +96,11 @@ public sealed partial class ControllerWorld
 
     private void CheckFirstState(Partition p, PartitionState first)
     {
-        var best = p.Replicas.Where(IsLive).GroupBy(r => (IsStopping(r), ReportsLoss(HeardBroker(r)))).MinBy(r =>
-            r.Key);
+        var best = p.Replicas.Where(IsLive)
+            .GroupBy(r => (IsStopping(r), MayLack: ReportsLoss(HeardBroker(r)))).MinBy(alike => alike.Key);
         Require("CTRL-LEAD-2", "the first ISR has all the fittest replicas, but at most one that may lack records",
             best is not null && first.Leader == best.First() && first.Elr.IsEmpty
-            && first.Isr.Equals(BrokerSet.Of(best.Take(best.Key.Item2 ? 1 : int.MaxValue))));
+            && first.Isr.Equals(BrokerSet.Of(best.Take(best.Key.MayLack ? 1 : int.MaxValue))));
     }
 
     private void CheckSuccession(Partition p, PartitionState old, PartitionState next)
@@ -110,10 +110,10 @@ public sealed partial class ControllerWorld
         Require("CTRL-REBOOT-1", "only replicas with all committed records stay in sync or eligible, beside the leader",
             next.Isr.Remove(next.Leader).IsSubsetOf(inSync.Contains(next.Leader) || !hasLeader ? inSync : [])
             && next.Elr.IsSubsetOf(complete.Contains(next.Leader) || !hasLeader ? complete.Except(next.Isr) : []));
-        if (!AllowsUnclean(p) && !_mayBeUnclean.Contains(p.Id)) RequireAll([ClusterInvariants.NewLeadersWereInSync],
-            (old, next.Leader));
-        if (!_failed.IsEmpty || (!suspects.IsEmpty && !_reports.IsSupersetOf(suspects.Select(HeardEpoch)))) _shaky =
-            _shaky.Add(p.Id);
+        if (!AllowsUnclean(p) && !_mayBeUnclean.Contains(p.Id))
+            RequireAll([ClusterInvariants.NewLeadersWereInSync], (old, next.Leader));
+        if (!_failed.IsEmpty || (!suspects.IsEmpty && !_reports.IsSupersetOf(suspects.Select(HeardEpoch))))
+            _shaky = _shaky.Add(p.Id);
         if (_unclear.Contains(p.Id)) return;
 
         Require("CTRL-LEAD-4", "the fittest live replica leads",
@@ -135,8 +135,8 @@ public sealed partial class ControllerWorld
     {
         var (id, node) = (new BrokerId(clearing.Key.Number), HeardBroker(new(clearing.Key.Number)));
         Require("CTRL-REBOOT-2", "a report of lost records is cleared only after the broker has left the ISRs",
-            ReportsLoss(node) && clearing.Version == node!.Version && !HeardPartitions().Any(p => p.State is { } state
-                && !_doomed.Contains(p.Id.Topic) && Candidates(state).Contains(id) && SuspectsOf(p).Contains(id)));
+            ReportsLoss(node) && clearing.Version == node!.Version && !KeptPartitions().Any(p => p.State is { } state
+                && Candidates(state).Contains(id) && SuspectsOf(p).Contains(id)));
         _reports = _reports.Remove(HeardEpoch(id));
     }
 

@@ -27,30 +27,31 @@ public sealed partial class ControllerWorld
     private void OperatorActs()
     {
         var (targets, timeoutMs) = (Random.Several(1 + Dice.Below(2), AnyTarget), Dice.AnyOf(0, 500));
-        if (_movesPartitions && Dice.OneIn(5)) Put(MetadataKey.Reassignments,
-            new TargetList(targets.RemoveAll(t => t.Cancels)));
+        var electsAll = _doomed.IsEmpty && Dice.OneIn(3);
+        if (_movesPartitions && Dice.OneIn(5))
+            Put(MetadataKey.Reassignments, new TargetList(targets.RemoveAll(target => target.Cancels)));
         else if (_movesPartitions && !Dice.OneIn(4)) Give(new MovePartitions(NewCall(), targets, timeoutMs));
         else if (Dice.OneIn(4)) Give(new DefaultsChanged(new(1 + Dice.Below(3), Dice.OneIn(3))));
-        else Give(new HoldElections(NewCall(), Random.Partitions(), _doomed.IsEmpty && Dice.OneIn(3), Dice.OneIn(2),
-            timeoutMs));
+        else Give(new HoldElections(NewCall(), Random.Partitions(), electsAll, Unclean: Dice.OneIn(2), timeoutMs));
     }
 
     private void NoteOperatorRequests(Input input, ImmutableArray<Effect> effects)
     {
         if (input is DefaultsChanged changed) _defaults = changed.Defaults;
-        if (input is Found { Entries: [.., { Node.Value: TargetList listed }] }) _targets =
-            _targets.AddRange(listed.Targets.Where(AreReplicas));
+        if (input is Found { Entries: [.., { Node.Value: TargetList listed }] })
+            _targets = _targets.AddRange(listed.Targets.Where(AreReplicas));
         if (input is MovePartitions moves)
         {
-            foreach (var copies in moves.Targets.GroupBy(t => t.Partition).OrderBy(copies => copies.Key)) Accept(moves,
-                copies.First(), copies.Count());
+            foreach (var copies in moves.Targets.GroupBy(t => t.Partition).OrderBy(copies => copies.Key))
+                Accept(moves, copies.First(), copies.Count());
             CheckTimer(moves.Call, moves.TimeoutMs, effects, isOptional: moves.TimeoutMs <= 0);
         }
-        if (input is not HoldElections elections) return;
-        var ids = elections.All && _isActive ? HeardPartitions().Select(p => p.Id).Where(id =>
-            !HasWantedLeader(id, elections.Unclean)) : elections.Partitions;
-        foreach (var id in ids.Order()) Accept(elections, id);
-        CheckTimer(elections.Call, elections.TimeoutMs, effects, isOptional: elections.TimeoutMs <= 0);
+        if (input is HoldElections elections)
+        {
+            var needed = HeardPartitions().Select(p => p.Id).Where(id => !HasWantedLeader(id, elections.Unclean));
+            foreach (var id in elections.All && _isActive ? needed : elections.Partitions) Accept(elections, id);
+            CheckTimer(elections.Call, elections.TimeoutMs, effects, isOptional: elections.TimeoutMs <= 0);
+        }
     }
 
     private void Accept(MovePartitions request, PartitionTarget target, int copies)
@@ -67,9 +68,9 @@ public sealed partial class ControllerWorld
         if (faults.IsEmpty) _targets = _targets.Add(target);
         Await(request.Call, id.Topic, $"{id}", faults.IsEmpty ? IsStored : null, faults.Union(excuses));
 
-        bool IsStored(ControllerWorld w) => target.Cancels ? w.MoveOf(id) is not { } move
-            || move.Target.SequenceEqual(move.Origin)
-            : (w.MoveOf(id)?.Target ?? w.HeardPartition(id)?.Replicas ?? []).SequenceEqual(target.Replicas);
+        bool IsStored(ControllerWorld w) => w.MoveOf(id) is { } move
+            ? move.Target.SequenceEqual(target.Cancels ? move.Origin : target.Replicas)
+            : target.Cancels || w.HeardPartition(id)?.Replicas.SequenceEqual(target.Replicas) == true;
     }
 
     private bool HasWantedLeader(PartitionId id, bool isUnclean) => HeardPartition(id) is { State.Leader: var leader } p
@@ -81,73 +82,88 @@ public sealed partial class ControllerWorld
             (ErrorCode.UnknownTopicOrPartition, HeardPartition(id) is null),
             (ErrorCode.ElectionNotNeeded, HasWantedLeader(id, request.Unclean)));
         Await(request.Call, id.Topic, $"{id}", faults.IsEmpty ? w => w.HasWantedLeader(id, request.Unclean) : null,
-            faults.Union(TopicTerms.Those((ErrorCode.InvalidTopic, _doomed.Contains(id.Topic)), (request.Unclean
-                ? ErrorCode.EligibleLeadersNotAvailable : ErrorCode.PreferredLeaderNotAvailable, faults.IsEmpty))));
+            _doomed.Contains(id.Topic) ? faults.Add(ErrorCode.InvalidTopic) : faults);
         if (!faults.IsEmpty) return;
-        if (!request.Unclean) WantPreferred(id);
-        else _mayBeUnclean = _mayBeUnclean.Add(id);
-        var old = HeardPartition(id)!.State;
-        Owe("CTRL-LEAD-9", "an unclean election gives a partition with a live replica a leader", w => !request.Unclean
-            || w.HeardPartition(id) is not { } p || !p.Replicas.Any(w.IsLive) || w._doomed.Contains(id.Topic)
-            || (p.State is { Leader.Value: >= 0 } led && (led != old || w.IsLive(led.Leader))));
+        if (request.Unclean) _mayBeUnclean = _mayBeUnclean.Add(id);
+        else WantPreferred(id);
+    }
+
+    /// <summary>An election may fail only if, at some moment, the replica that it wants couldn't lead.</summary>
+    private void AllowFailedElections()
+    {
+        if (_wishes.All(wish => wish.Subject == wish.Topic)) return;
+        var stored = StoredPartitions().Where(p => HeardPartition(p.Id)?.Replicas.SequenceEqual(p.Replicas) == true);
+        var preferable = stored.Where(p => p is { Replicas: [var first, ..], State: { } state }
+            && state.Isr.Contains(first) && IsHealthy(first) && !_unclear.Contains(p.Id)
+            && MoveOf(p.Id) is null && _targets.All(target => target.Partition != p.Id));
+        var electable = stored.Where(p => p.Replicas.Any(IsLive) && !_isDisturbed && _unreachable.IsEmpty);
+        Allow(ErrorCode.PreferredLeaderNotAvailable, wish => preferable.All(p => wish.Subject != $"{p.Id}"));
+        Allow(ErrorCode.EligibleLeadersNotAvailable, wish => electable.All(p => wish.Subject != $"{p.Id}"));
     }
 
     private void CheckAssignment(SetEntry set, TopicAssignment next, Write write)
     {
-        var (topic, old) = (set.Key.Name, HeardAssignment(set.Key.Name));
+        var old = HeardAssignment(set.Key.Name);
         Require("CTRL-ID-1", "the controller replaces only the assignment that it knows, and a topic keeps its id",
-            set.Version == Heard(set.Key)?.Version && old is not null
-                && (old.Id == TopicUuid.None || next.Id == old.Id));
-        foreach (var p in PartitionsOf(topic, Heard))
+            set.Version == Heard(set.Key)?.Version && (old?.Id == TopicUuid.None || next.Id == old?.Id));
+        foreach (var p in PartitionsOf(set.Key.Name, Heard))
         {
-            var (replicas, move) = (next.Partitions[p.Id.Partition], next.Moves.GetValueOrDefault(p.Id.Partition));
-            var (origin, target) = (MoveOf(p.Id)?.Origin ?? p.Replicas, move?.Target ?? replicas);
-            var (candidates, gone) = (p.State is { } s ? Candidates(s).Union(s.LastKnown) : [],
-                p.Replicas.Except(replicas).ToList());
-            Require("CTRL-MOVE-2",
-                "a partition moves only where an operator wants it, and keeps its origin until it has arrived",
-                (move is null || (move.Origin.SequenceEqual(origin)
-                    && replicas.Take(target.Length).SequenceEqual(target) && origin.All(replicas.Contains)))
-                && replicas.All(r => target.Contains(r) || origin.Contains(r) || candidates.Contains(r))
-                && (target.SequenceEqual(MoveOf(p.Id)?.Target ?? origin) || _targets.Any(t =>
-                    t.Partition == p.Id && target.SequenceEqual(t.Cancels ? origin : t.Replicas))));
-            Require("CTRL-MOVE-3", "replicas go only when enough of the others are in sync",
-                move is null ? MayEnd(p, origin, replicas) || (MoveOf(p.Id) is null && replicas.SequenceEqual(origin))
-                    : !gone.Any(candidates.Contains));
+            var (number, replicas) = (p.Id.Partition, next.Partitions[p.Id.Partition]);
+            var (gone, leftovers) = (p.Replicas.Except(replicas).ToList(),
+                next.Leftovers.GetValueOrDefault(number, []));
+            var undeleted = old!.Leftovers.GetValueOrDefault(number, []).Where(r => !_deleted.Contains((p.Id, r)));
+            CheckMove(p, replicas, next.Moves.GetValueOrDefault(number));
             Require("CTRL-MOVE-5", "new replicas get a new leader epoch in the same write", p.State is null
                 || replicas.SequenceEqual(p.Replicas) != write.Operations.Any(o =>
                     o.Key == MetadataKey.Partition(p.Id)));
-            var leftovers = next.Leftovers.GetValueOrDefault(p.Id.Partition, []);
             Require("CTRL-MOVE-6", "a former replica is remembered until it has deleted its log",
-                !leftovers.Any(replicas.Contains)
-                && gone.Concat(old!.Leftovers.GetValueOrDefault(p.Id.Partition,
-                    []).Where(r => !_deleted.Contains((p.Id, r)))).Except(replicas).All(leftovers.Contains));
+                gone.Concat(undeleted).Except(replicas).All(leftovers.Contains) && !leftovers.Any(replicas.Contains));
             _deleted = _deleted.Except(gone.Select(broker => (p.Id, broker)));
         }
     }
+
+    private void CheckMove(Partition p, ImmutableArray<BrokerId> replicas, PartitionMove? move)
+    {
+        var (old, target) = (MoveOf(p.Id), move?.Target ?? replicas);
+        var origin = old?.Origin ?? p.Replicas;
+        Require("CTRL-MOVE-1", "a partition moves only where an operator wants it",
+            target.SequenceEqual(old?.Target ?? origin)
+            || _targets.Any(t => t.Partition == p.Id && target.SequenceEqual(t.Cancels ? origin : t.Replicas)));
+        if (move is null)
+            Require("CTRL-MOVE-3", "a move ends only when enough of its target is in sync",
+                MayEnd(p, origin, replicas) || (old is null && replicas.SequenceEqual(origin)));
+        else
+            Require("CTRL-MOVE-2", "a moving partition has its target first, its origin, and whoever may have to lead",
+                move.Origin.SequenceEqual(origin) && replicas.Take(target.Length).SequenceEqual(target)
+                && replicas.ToHashSet().SetEquals([.. target, .. origin, .. p.Replicas.Where(Hopes(p).Contains)]));
+    }
+
+    /// <summary>The replicas that could lead without an unclean election.</summary>
+    private static BrokerSet Hopes(Partition p) => p.State is { } state ? Candidates(state).Union(state.LastKnown) : [];
 
     /// <summary>A move may end when its target is in sync. A return may also end if it loses no candidate, or when
     /// enough of the origin is in sync.</summary>
     private bool MayEnd(Partition p, ImmutableArray<BrokerId> origin, ImmutableArray<BrokerId> target)
     {
         var inSync = p.State is { Leader.Value: >= 0 } led ? target.Count(led.Isr.Contains) : 0;
-        return inSync == target.Length || (BrokerSet.Of(origin).Equals(BrokerSet.Of(target))
-            && (inSync >= MinInSync(p) || p.State is not { } s
-                || Candidates(s).Union(s.LastKnown).All(target.Contains)));
+        var returns = origin.ToHashSet().SetEquals(target);
+        return inSync == target.Length || (returns && (inSync >= MinInSync(p) || Hopes(p).All(target.Contains)));
     }
 
     private void CheckMovesAtCalm()
     {
+        if (_wasDenied) return;
         var listed = (_ensemble[MetadataKey.Reassignments]?.Value as TargetList)?.Targets;
-        Require("CTRL-MOVE-7", "the znode of an operator's moves lists only those that are under way",
-            _wasDenied || listed is null
-            || (listed is not [] && listed.Value.DistinctBy(t => t.Partition).All(t =>
-                MoveOf(t.Partition)?.Target.SequenceEqual(t.Replicas) == true)));
-        foreach (var p in HeardPartitions().Where(p => !_wasDenied && !_doomed.Contains(p.Id.Topic)))
-            Require("CTRL-LIVE-9", "each topic gets an id, and a move ends as soon as it can",
-                HeardAssignment(p.Id.Topic)!.Id != TopicUuid.None
-                && !(MoveOf(p.Id) is { } move && MayEnd(p, move.Origin, move.Target)),
-                    () => $"{p.Id} stays at {MoveOf(p.Id)}, {p.State}");
-        _targets = [.. listed ?? [], .. _wasDenied ? _targets : []];
+        _targets = listed ?? [];
+        Require("CTRL-MOVE-7", "the znode of an operator's moves lists only those that are under way", listed is not []
+            && _targets.DistinctBy(t => t.Partition).All(t =>
+                MoveOf(t.Partition)?.Target.SequenceEqual(t.Replicas) == true));
+        foreach (var p in KeptPartitions())
+        {
+            Require("CTRL-ID-1", "each topic gets an id", HeardAssignment(p.Id.Topic)!.Id != TopicUuid.None);
+            Require("CTRL-LIVE-9", "a move ends as soon as it can",
+                MoveOf(p.Id) is not { } move || !MayEnd(p, move.Origin, move.Target),
+                    () => $"{p.Id} stays at {p.State}");
+        }
     }
 }

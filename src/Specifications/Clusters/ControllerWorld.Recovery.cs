@@ -33,9 +33,8 @@ public sealed partial class ControllerWorld
         RunEnsemble(RoundsToRecover);
         if (StoredEpoch == int.MaxValue || !_ensemble.IsConnected) Connect();
         if (!HoldsSeat) Remove(MetadataKey.Controller);
-        foreach (var id in RandomTopics.Brokers.Where(id => ZnodeOf(id) is null ? id == Me
-            : _brokers[id.Value].NeedsRestart))
-            Register(id);
+        foreach (var id in RandomTopics.Brokers)
+            if (ZnodeOf(id) is null ? id == Me : _brokers[id.Value].NeedsRestart) Register(id);
         for (var round = 0; round < RoundsToRecover && (round == 0 || !IsIdle) && Broken is null; round++) CatchUp();
         Require("CTRL-LIVE-1", "after the faults stop, a controller is elected and finishes its work",
             IsIdle && _isActive);
@@ -44,9 +43,9 @@ public sealed partial class ControllerWorld
 
     private void CheckCalm()
     {
-        Require("CTRL-LIVE-1", "some broker holds the seat, and acts as the controller exactly while its session does",
-            _isActive == HoldsSeat && (Seat is null ? StoredEpoch == int.MaxValue : HoldsSeat || HolderOf(Seat) != Me
-                || StoredEpoch == 0));
+        Require("CTRL-SEAT-1", "a broker is the controller exactly while it holds the seat", _isActive == HoldsSeat);
+        Require("CTRL-LIVE-1", "the seat is neither empty nor held by an earlier session of this broker",
+            Seat is null ? StoredEpoch == int.MaxValue : HoldsSeat || HolderOf(Seat) != Me || StoredEpoch == 0);
         foreach (var (rule, claim, _) in _duties) Require(rule, claim, false);
         if (_isActive) CheckZnodes();
         if (_isActive && CanServe(Me) && !Registered.Any(id => IsOverwritten(ZnodeOf(id)))) CheckBrokers();
@@ -60,7 +59,7 @@ public sealed partial class ControllerWorld
             HeardPartitions().Select(Kept).SequenceEqual(StoredPartitions().Select(Kept))
             && HeardTopics.All(t => Heard(MetadataKey.TopicSettings(t)) == _ensemble[MetadataKey.TopicSettings(t)])
             && _connections.Select(b => b.Epoch).Order().SequenceEqual(registered.Select(EpochOf).Order()));
-        foreach (var p in HeardPartitions().Where(p => !_doomed.Contains(p.Id.Topic)))
+        foreach (var p in KeptPartitions())
             Require("CTRL-LIVE-2", "the fittest live replica leads, and no dead or stopping follower holds up commits",
                 IsSettled(p), () => $"{p.Id} on [{string.Join(',', p.Replicas)}] stays at {p.State}");
         Require("CTRL-ISR-1",
@@ -91,14 +90,13 @@ public sealed partial class ControllerWorld
                     !HeardAssignment(topic)!.Leftovers.Values.Any(left => left.Contains(id))));
             Require("CTRL-DOUBT-2", "a broker that has refused a connection is asked again", IsLive(id));
             Require("CTRL-SHUTDOWN-1", "a broker's replicas run, unless it is stopping and they are outside the ISR",
-                HeardPartitions().Where(p => p.Replicas.Contains(id) && p.State is not null
-                    && !_doomed.Contains(p.Id.Topic))
+                KeptPartitions().Where(p => p.Replicas.Contains(id) && p.State is not null)
                     .All(p => broker.Stopped.Contains(p.Id) ? IsStopping(id) && !p.State!.Isr.Contains(id)
                         : !IsStopping(id) || p.State!.Isr.Contains(id) || IsWrittenByLeader(p)));
         }
         if (idle.Count < Registered.Count()) return;
-        if (!_wasDenied && _doomed.All(topic =>
-            HeardAssignment(topic)!.Moves.IsEmpty)) Expect(ControllerProgress.DeletionsEnd, _ensemble.Store);
+        if (!_wasDenied && _doomed.All(topic => HeardAssignment(topic)!.Moves.IsEmpty))
+            Expect(ControllerProgress.DeletionsEnd, _ensemble.Store);
         Expect(ControllerProgress.ClientsAreAnswered,
             _wishes.GroupBy(wish => wish.Call).Count(call => call.All(IsOver)));
 

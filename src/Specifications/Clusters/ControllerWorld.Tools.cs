@@ -68,8 +68,8 @@ public sealed partial class ControllerWorld
 
         var replicas = Dice.OneIn(EmptyPartitionRarity) ? [] : Random.Replicas(Dice.AnyOf(1, 2, 3, 3, 4));
         Put(MetadataKey.Topic(name), (AssignmentOf(name) ?? new([])) with { Partitions = old.Add(replicas) });
-        if (!Dice.OneIn(3)) Put(MetadataKey.Partition(new(name, old.Length)),
-            new PartitionEntry(Random.State(replicas)));
+        if (!Dice.OneIn(3))
+            Put(MetadataKey.Partition(new(name, old.Length)), new PartitionEntry(Random.State(replicas)));
     }
 
     private void ChangeAddress(BrokerId id)

@@ -9,9 +9,9 @@ public sealed partial class ControllerWorld
     /// <summary>The requests for more partitions that the controller has put off.</summary>
     private ImmutableArray<CreatePartitions> _deferred = [];
 
-    /// <param name="Asked">A <see cref="NewTopic"/>, a <see cref="NewPartitions"/>, or the id of a topic to
-    /// delete.</param>
-    private sealed record Change(CallId Call, string Name, object Asked, bool OnlyValidates, int TimeoutMs);
+    /// <summary>One topic of a client's request.</summary>
+    /// <param name="Asked">A <see cref="NewTopic"/>, a <see cref="NewPartitions"/>, or the id to delete.</param>
+    private sealed record Change(string Name, object Asked, bool OnlyValidates = false);
 
     private TopicAssignment? HeardAssignment(string topic) => Heard(MetadataKey.Topic(topic))?.Value as TopicAssignment;
 
@@ -21,101 +21,104 @@ public sealed partial class ControllerWorld
         var (timeoutMs, onlyValidates) = (Dice.OneIn(4) ? (int)Dice.Near(0) : Dice.AnyOf(500, 30_000), Dice.OneIn(3));
         var ids = Dice.SomeOf(names.Distinct().Except(_doomed)).ToImmutableSortedDictionary(name => name, name =>
             HeardAssignment(name)?.Id is { Low: not 0 } id && !Dice.OneIn(3) ? id : new(1, 1), StringComparer.Ordinal);
+        var growths = names.Select(name => Random.Growth(name, AssignmentOf(name)));
+        var largest = names.Select(name => new NewPartitions(name, Settings.MaxPartitions, []));
         Give(Dice.Below(_deletesTopics ? 6 : 5) switch
         {
             0 or 1 => new CreateTopics(call, [.. names.Select(Random.Topic)], timeoutMs, onlyValidates),
-            2 or 3 => new CreatePartitions(call, [.. names.Select(n => Random.Growth(n, AssignmentOf(n)))], timeoutMs,
-                onlyValidates),
-            4 => new CreatePartitions(call, [.. names.Select(n => new NewPartitions(n, Settings.MaxPartitions, []))], 0,
-                true),
+            2 or 3 => new CreatePartitions(call, [.. growths], timeoutMs, onlyValidates),
+            4 => new CreatePartitions(call, [.. largest], timeoutMs, ValidateOnly: true),
             _ => new DeleteTopics(call, names, timeoutMs) { Ids = ids },
         });
     }
 
     private void NoteTopicRequests(Input input, ImmutableArray<Effect> effects)
     {
-        if (input is CreateTopics c) Accept(c.Topics.Select(t =>
-            new Change(c.Call, t.Name, t, c.ValidateOnly, c.TimeoutMs)), effects);
-        if (input is DeleteTopics d)
-            Accept(d.Topics.Distinct().Select(name =>
-                new Change(d.Call, name, d.Ids.GetValueOrDefault(name), false, d.TimeoutMs)), effects);
+        if (input is CreateTopics c)
+            Accept(c.Call, c.TimeoutMs, effects, c.Topics.Select(t => new Change(t.Name, t, c.ValidateOnly)));
+        if (input is DeleteTopics { Ids: var ids } d)
+            Accept(d.Call, d.TimeoutMs, effects,
+                d.Topics.Distinct().Select(t => new Change(t, ids.GetValueOrDefault(t))));
         if (input is CreatePartitions growth) _deferred = _deferred.Add(growth);
+
         // The effects of a request that was put off end with its response or its timer.
         for (var (from, at) = (0, 0); at < effects.Length; at++)
         {
             var call = (effects[at] as AnswerTopics)?.Call ?? ((effects[at] as SetAlarm)?.Alarm as CallDue)?.Call;
             if (_deferred.FirstOrDefault(request => request.Call == call) is not { } g) continue;
             var own = effects[from..(at + 1)].AddRange(effects.OfType<Resign>());
-            Accept(g.Topics.Select(t => new Change(g.Call, t.Name, t, g.ValidateOnly, g.TimeoutMs)), own);
+            Accept(g.Call, g.TimeoutMs, own, g.Topics.Select(t => new Change(t.Name, t, g.ValidateOnly)));
             (_deferred, from) = (_deferred.Remove(g), at + 1);
         }
     }
 
-    private void Accept(IEnumerable<Change> changes, ImmutableArray<Effect> effects)
+    private void Accept(CallId call, int timeoutMs, ImmutableArray<Effect> effects, IEnumerable<Change> changes)
     {
-        var creations = _writes.SelectMany(w => w.Write.Operations).Where(o =>
-            o is CreateEntry { Value: TopicAssignment }).ToList();
-        var replicas = HeardPartitions().Select(p => p.Replicas).Concat(creations.SelectMany(c => RowsIn(c)))
-            .SelectMany(row => row).ToList();
-        var terms = new TopicTerms(Settings, [.. HeardBrokers], [.. HeardTopics, .. creations.Select(c => c.Key.Name)],
-            0);
+        var creations = _writes.SelectMany(pending => pending.Write.Operations)
+            .Where(operation => operation is CreateEntry { Value: TopicAssignment }).ToList();
+        List<BrokerId> load = [.. HeardPartitions().SelectMany(p => p.Replicas), .. creations.SelectMany(ReplicasIn)];
+        TopicTerms terms = new(Settings, [.. HeardBrokers], [.. HeardTopics, .. creations.Select(c => c.Key.Name)], 0);
         var written = effects.OfType<Write>().SelectMany(write => write.Operations).ToList();
+        var answer = effects.OfType<AnswerTopics>().FirstOrDefault(one => one.Call == call);
         foreach (var copies in changes.GroupBy(change => change.Name))
         {
-            var (change, name, asked) = (copies.First(), copies.Key, copies.First().Asked);
+            var (name, asked, onlyValidates) = copies.First();
             var old = asked is NewPartitions ? HeardAssignment(name)?.Partitions ?? [] : [];
             var count = asked switch { NewTopic t => terms.CountOf(t), NewPartitions p => p.Count, _ => 0 };
+            var granted = terms with { Earlier = terms.Earlier + count - old.Length };
             var faults = !_isActive || effects.Any(effect => effect is Resign) ? [ErrorCode.NotController]
-                : copies.Count() > 1 ? [ErrorCode.InvalidRequest] : FaultsOf(change, terms, old);
-
-            // The controller may also refuse a topic that is about to go or to move, or that could overload a broker.
-            var mostLoad = replicas.CountBy(id => id).Select(load => load.Value).DefaultIfEmpty().Max();
-            var excuses =
-                TopicTerms.Those((ErrorCode.UnknownTopicOrPartition, asked is NewPartitions && _doomed.Contains(name)),
-                (ErrorCode.ReassignmentInProgress,
-                    asked is NewPartitions && _targets.Any(t => t.Partition.Topic == name)),
-                (ErrorCode.InvalidPartitions,
-                    count > 0 && mostLoad + terms.Earlier + count - old.Length > Settings.MaxReplicasPerBroker));
-            var write = written.Find(o => o.Key.Name == name && (count == 0
-                ? o is CreateEntry { Key.Kind: MetadataKind.Deletion } : RowsIn(o).Length == count
-                && count > old.Length));
+                : copies.Count() > 1 ? [ErrorCode.InvalidRequest] : FaultsOf(name, asked, terms);
+            var errors = faults.Union(ExcusesFor(name, asked, load, granted.Earlier));
+            var write = written.Find(o => o.Key.Name == name && (count > old.Length
+                ? RowsIn(o).Length == count : asked is TopicUuid && o is CreateEntry { Value: EmptyEntry }));
             Require("CTRL-TOPIC-2", "each valid change of a topic is written, and no other",
-                write is null ? change.OnlyValidates || !faults.IsEmpty || !excuses.IsEmpty
-                    : faults.IsEmpty && !change.OnlyValidates);
-            Await(change.Call, name, name, write is null ? null : w => w.IsReady(name, count),
-                write is not null ? change.TimeoutMs > 0 ? [] : [ErrorCode.RequestTimedOut]
-                : faults.IsEmpty && change.OnlyValidates ? excuses.Add(ErrorCode.None) : faults.Union(excuses));
+                write is null ? onlyValidates || !errors.IsEmpty : faults.IsEmpty && !onlyValidates);
+            if (write is null)
+            {
+                Await(call, name, name, null, faults.IsEmpty && onlyValidates ? errors.Add(ErrorCode.None) : errors);
+                if (answer?.Topics.Contains(new(name, ErrorCode.None)) == true) terms = granted;
+                continue;
+            }
+            Await(call, name, name, w => w.IsReady(name, count), timeoutMs > 0 ? [] : [ErrorCode.RequestTimedOut]);
+            if (count == 0) continue;
 
-            var isValid = effects.OfType<AnswerTopics>().Any(a =>
-                a.Call == change.Call && a.Topics.Contains(new(name, ErrorCode.None)));
-            if (write is not null || isValid) terms = terms with { Earlier = terms.Earlier + count - old.Length };
-            if (write is null || count == 0) continue;
-            replicas.AddRange(RowsIn(write).Skip(old.Length).SelectMany(row => row));
-            terms = terms with { Names = terms.Names.Add(name) };
+            var added = RowsIn(write).Skip(old.Length).SelectMany(row => row).ToList();
+            var settings = written.Where(o => o.Key.Name == name).Select(ValueIn).OfType<TopicOverrides>();
+            (terms, load) = (granted with { Names = terms.Names.Add(name) }, [.. load, .. added]);
             Require("CTRL-SPREAD", TopicTerms.GoodPlacement, terms.IsPlaced(asked, old, RowsIn(write), _racks));
-            Require("CTRL-TOPIC-8", "no broker gets more replicas than it can hold", RowsIn(write).Skip(old.Length)
-                .All(row => row.All(id => replicas.Count(other => other == id) <= Settings.MaxReplicasPerBroker)));
+            Require("CTRL-TOPIC-8", "no broker gets more replicas than it can hold",
+                added.TrueForAll(id => load.Count(other => other == id) <= Settings.MaxReplicasPerBroker));
             Require("CTRL-TOPIC-2", "a topic is stored with its settings",
-                asked is not NewTopic topic || written.Exists(o =>
-                o is CreateEntry { Value: TopicOverrides stored } && o.Key.Name == name
-                    && stored.Values.SequenceEqual(topic.Settings!)));
+                asked is not NewTopic topic || settings.Any(stored => stored.Values.SequenceEqual(topic.Settings!)));
         }
-        CheckTimer(changes.First().Call, changes.First().TimeoutMs, effects);
+        CheckTimer(call, timeoutMs, effects);
     }
 
     private static ImmutableArray<ImmutableArray<BrokerId>> RowsIn(MetadataOperation operation) =>
         (ValueIn(operation) as TopicAssignment)?.Partitions ?? [];
 
-    private ImmutableHashSet<ErrorCode> FaultsOf(Change change, TopicTerms terms,
-        ImmutableArray<ImmutableArray<BrokerId>> old) => change.Asked switch
+    private static IEnumerable<BrokerId> ReplicasIn(MetadataOperation creation) => RowsIn(creation).SelectMany(r => r);
+
+    private ImmutableHashSet<ErrorCode> FaultsOf(string name, object asked, TopicTerms terms) => asked switch
     {
         NewTopic topic => terms.FaultsOf(topic),
-        NewPartitions growth => terms.FaultsOf(growth, old)
-            .Union(TopicTerms.Those((ErrorCode.ReassignmentInProgress, HeardAssignment(change.Name)?.Moves.Count > 0))),
+        NewPartitions growth => terms.FaultsOf(growth, HeardAssignment(name)?.Partitions ?? [])
+            .Union(TopicTerms.Those((ErrorCode.ReassignmentInProgress, HeardAssignment(name)?.Moves.Count > 0))),
         var id => TopicTerms.Those((ErrorCode.TopicDeletionDisabled, !Settings.DeleteTopics),
-            (ErrorCode.UnknownTopicOrPartition, !HeardTopics.Contains(change.Name)),
-            (ErrorCode.UnknownTopicId, !id.Equals(TopicUuid.None) && !id.Equals(HeardAssignment(change.Name)?.Id))),
+            (ErrorCode.UnknownTopicOrPartition, !HeardTopics.Contains(name)),
+            (ErrorCode.UnknownTopicId, !id.Equals(TopicUuid.None) && !id.Equals(HeardAssignment(name)?.Id))),
     };
+
+    /// <summary>The controller may also refuse a topic that is about to go or to move, or that could overload a broker.
+    /// </summary>
+    private ImmutableHashSet<ErrorCode> ExcusesFor(string name, object asked, List<BrokerId> load, long partitions)
+    {
+        var (grows, most) =
+            (asked is NewPartitions, load.CountBy(id => id).Select(n => n.Value).DefaultIfEmpty().Max());
+        return TopicTerms.Those((ErrorCode.UnknownTopicOrPartition, grows && _doomed.Contains(name)),
+            (ErrorCode.ReassignmentInProgress, grows && _targets.Any(target => target.Partition.Topic == name)),
+            (ErrorCode.InvalidPartitions, asked is not TopicUuid && most + partitions > Settings.MaxReplicasPerBroker));
+    }
 
     /// <summary>Whether a topic has this many partitions that all brokers know of. With 0, whether it is
     /// gone.</summary>

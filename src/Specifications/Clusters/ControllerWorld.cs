@@ -111,8 +111,8 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
         var step = _controller.Take(_state, input);
         Pin(input, step.Effects);
         RequireAll(ControllerState.Invariants, step.State);
-        if (step.Effects.Any(effect => effect is Write)) RequireAll(ControllerState.StepInvariants,
-            (_state, step.State));
+        if (step.Effects.Any(effect => effect is Write))
+            RequireAll(ControllerState.StepInvariants, (_state, step.State));
         _state = step.State;
 
         var denied = input is Denied { IsWrite: true } ? _writes[0].Write : null;

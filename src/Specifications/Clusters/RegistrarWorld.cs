@@ -191,8 +191,8 @@ public sealed class RegistrarWorld(Rules rules) : RandomWorld<RegistrarWorld>, I
         if (_ensemble[OwnKey] is { Value: BrokerRegistration old, Czxid: var epoch })
             Change(OwnKey, Dice.OneIn(2) ? null
                 : old with { TailKept = true, Lost = new([]), ClearedFor = new(Dice.AnyOf(epoch, epoch, epoch - 1)) });
-        else if (Dice.OneIn(4)) Change(OwnKey,
-            new BrokerRegistration(_settings.Endpoints, Directory: Dice.AnyOf("", "other")));
+        else if (Dice.OneIn(4))
+            Change(OwnKey, new BrokerRegistration(_settings.Endpoints, Directory: Dice.AnyOf("", "other")));
     }
 
     private void Change(MetadataKey key, MetadataValue? value)

@@ -85,8 +85,8 @@ internal sealed partial class OneReplicaWorld
     private void CheckCommand(ReplicaInput input, ImmutableArray<ReplicaEffect> effects, bool isStale)
     {
         var error = effects.OfType<RefuseOrder>().FirstOrDefault()?.Error ?? ReplicaError.None;
-        if (input is StopReplicaReceived) RequireReason("REPL-ROLE-4", error,
-            (ReplicaError.FencedLeaderEpoch, isStale));
+        if (input is StopReplicaReceived)
+            RequireReason("REPL-ROLE-4", error, (ReplicaError.FencedLeaderEpoch, isStale));
         if (input is LeaderAndIsrReceived { State: var state })
             RequireReason("REPL-LEAD-2", error, (ReplicaError.StaleControllerEpoch, state.LeaderEpoch < _epoch),
                 (ReplicaError.StorageError, !isStale && state.Leader == Me && _mayLackRecords

@@ -96,8 +96,8 @@ internal sealed partial class OneReplicaWorld
         if (input is ProduceReceived request)
             Require("REPL-PRODUCE-1", "the broker learns whether a batch is refused",
                 IsRefused(request, effects, ref end, isVerified: false) == step.Ignored is not null);
-        if (input is ProducersIdle idle) _batches =
-            _batches.RemoveAll(batch => LogOf(batch.ProducerId).HasExpired(idle));
+        if (input is ProducersIdle idle)
+            _batches = _batches.RemoveAll(batch => LogOf(batch.ProducerId).HasExpired(idle));
         foreach (var (question, isOutdated) in _questions)
         {
             var held = HeldWith(question.ProducerId, question.Epoch).ToList();

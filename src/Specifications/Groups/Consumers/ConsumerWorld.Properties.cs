@@ -74,8 +74,8 @@ internal sealed partial class ConsumerWorld
 
         Hear(input, error, isOut, forgetsId: leaves || error == GroupError.UnknownMemberId, isCutOff && !isOverdue);
         var mayJoin = input is Released or CoordinatorFound or Polled || error == GroupError.MemberIdRequired;
-        foreach (var effect in effects) CarryOut(effect,
-            mayJoin && (!s.IsAssigned || s.IsToldToRejoin || s.Awaited is Revoke), input);
+        foreach (var effect in effects)
+            CarryOut(effect, mayJoin && (!s.IsAssigned || s.IsToldToRejoin || s.Awaited is Revoke), input);
         (s, _seen) = (_seen, _seen with { IsClosed = fails || input is Closing });
         if (input is SyncAnswered synced && error == GroupError.None)
             Require("GROUP-MEMBER-7", "a member reads exactly the partitions of its assignment",

@@ -64,8 +64,8 @@ internal sealed partial class CoordinatorWorld
         if (!isStale && input is Resigned resigned) BeginTerm(CoordinatorPhase.Idle, resigned.Epoch);
         if (!isStale && input is LogRead) Restore();
         foreach (var effect in step.Effects)
-            if (effect is SetSessionAlarm session) _timers = _timers.SetItem((session.Group, session.Member),
-                session.AtMs);
+            if (effect is SetSessionAlarm session)
+                _timers = _timers.SetItem((session.Group, session.Member), session.AtMs);
             else if (effect is SetRebalanceAlarm group) _timers = _timers.SetItem((group.Group, ""), group.AtMs);
     }
 

@@ -32,8 +32,8 @@ internal sealed partial class CoordinatorWorld
 
     private GroupInput NextInProtocol(Group group)
     {
-        if (PromisedIn(group).FirstOrDefault() is { } id && Dice.OneIn(2)) return Join(group, (id, null),
-            AnyProtocols());
+        if (PromisedIn(group).FirstOrDefault() is { } id && Dice.OneIn(2))
+            return Join(group, (id, null), AnyProtocols());
         if (group.Members.Values.Where(member => !Waits(member.Id)).ToList() is not [_, ..] idle) return Routine(group);
         var m = Dice.AnyIn(idle);
         return group.Phase == GroupPhase.PreparingRebalance ? Join(group, (m.Id, m.Instance), m.Protocols)
