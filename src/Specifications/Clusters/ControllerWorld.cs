@@ -137,7 +137,8 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
             case Write write: CheckWrite(write, input); break;
             case SetAlarm set: SetTimer(set); break;
             case AnswerTopics a: CheckAnswer(a.Call, [.. a.Topics.Select(t => (t.Topic, t.Error))]); break;
-            case AnswerPartitions a: CheckAnswer(a.Call,
+            case AnswerPartitions a:
+                CheckAnswer(a.Call,
                 [.. a.Partitions.Select(p => ($"{p.Partition}", p.Error))]); break;
             case AnswerShutdown answer: CheckAnswer(answer, input, resigns); break;
             case ConnectBroker connect: Disconnect(connect.Broker.Id, connect.Broker); break;

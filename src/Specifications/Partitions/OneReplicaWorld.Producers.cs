@@ -36,10 +36,10 @@ internal sealed partial class OneReplicaWorld
         var (acks, batch) = (Dice.AnyOf(Acks.All, Acks.All, Acks.Leader, Acks.Leader, Acks.None), AnyBatch());
         var isInternal = batch.ProducerId == InternalProducer;
         if (isInternal || (_hasTransactions && !Dice.OneIn(8))) batch = batch with { Kind = BatchKind.Transactional };
+        var coordinatorEpoch = (int)Math.Max(0, Dice.Near(LogOf(batch.ProducerId).CoordinatorEpoch));
+        var epoch = (short)(batch.Epoch + Usually(0, 1));
         if (_hasTransactions && Dice.OneIn(4))
-            batch = ProducerBatch.Marker(batch.ProducerId, Usually(batch.Epoch, (short)(batch.Epoch + 1)),
-                Dice.OneIn(2),
-                (int)Math.Max(0, Dice.Near(LogOf(batch.ProducerId).CoordinatorEpoch)));
+            batch = ProducerBatch.Marker(batch.ProducerId, epoch, commits: Dice.OneIn(2), coordinatorEpoch);
         return new(++_lastToken, batch.Records, acks, Dice.OneIn(6) ? null : batch)
         {
             FollowsRefusal = Dice.AnyOf<bool?>(null, false, false, true),
@@ -101,11 +101,13 @@ internal sealed partial class OneReplicaWorld
         foreach (var (question, isOutdated) in _questions)
         {
             var held = HeldWith(question.ProducerId, question.Epoch).ToList();
-            var error = !Leads ? ReplicaError.NotLeader
-                : input is ProduceExpired due && held.Exists(one => one.Token == due.Token)
-                ? ReplicaError.RequestTimedOut
-                : input is TransactionVerified verdict && verdict.Token == question.Token ? verdict.Error
-                : (ReplicaError?)null;
+            var error = input switch
+            {
+                _ when !Leads => ReplicaError.NotLeader,
+                ProduceExpired due when held.Exists(one => one.Token == due.Token) => ReplicaError.RequestTimedOut,
+                TransactionVerified verdict when verdict.Token == question.Token => verdict.Error,
+                _ => (ReplicaError?)null,
+            };
             if (error is null) continue;
             (_questions, _held) = (_questions.Remove((question, isOutdated)), _held.RemoveRange(held));
             if (error != ReplicaError.None) foreach (var one in held) CheckRefusal(one, effects, (error.Value, true));

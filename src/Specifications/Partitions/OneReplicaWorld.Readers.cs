@@ -23,7 +23,7 @@ internal sealed partial class OneReplicaWorld
             var refusal = answers.Find(a => a.Token == request.Token && a.Error != ReplicaError.None);
             RequireReason("REPL-READ-3", refusal?.Error ?? ReplicaError.None, (ReplicaError.NotLeader, !Leads),
                 (ReplicaError.PolicyViolation, !request.IsAllowed),
-                    (ReplicaError.OffsetOutOfRange, offset < 0 || offset > Committed));
+                (ReplicaError.OffsetOutOfRange, offset < 0 || offset > Committed));
             if (!answers.Remove(refusal!)) (wanted, _deletions) = (offset, _deletions.Add((request.Token, offset)));
         }
         Require("REPL-READ-3", "a leader deletes the requested records, and only committed ones",
@@ -94,9 +94,9 @@ internal sealed partial class OneReplicaWorld
         Require("REPL-READ-6", "a consumer is sent to the in-sync replica in its rack that can give it the most",
             replica.PreferredReplica(_host.State, offset, rack.Contains)
                 == (near.MaxBy(f => f.End)?.Broker ?? BrokerId.None));
-        Require("REPL-THROTTLE-2", "a throttle slows exactly the followers that no producer waits for",
-            Others.All(broker =>
-            replica.MaySlow(_host.State, broker) ? !Stored.Isr.Contains(broker) : Stored.Isr.Contains(broker)
-                || _storeRequest is not null));
+        foreach (var (isInSync, maySlow) in Others.Select(b =>
+            (Stored.Isr.Contains(b), replica.MaySlow(_host.State, b))))
+            Require("REPL-THROTTLE-2", "a throttle slows exactly the followers that no producer waits for",
+                maySlow ? !isInSync : isInSync || _storeRequest is not null);
     }
 }
