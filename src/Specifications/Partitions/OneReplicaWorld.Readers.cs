@@ -8,8 +8,9 @@ internal sealed partial class OneReplicaWorld
 {
     private ImmutableArray<(long Token, long Offset)> _deletions = [];
 
-    private ReplicaInput Deletion() =>
-        Dice.AnyOf<ReplicaInput>(new LogStartMoved(Offset()), new DeleteExpired(_lastToken),
+    private ReplicaInput Deletion() => Dice.AnyOf<ReplicaInput>(
+        new LogStartMoved(Offset()),
+        new DeleteExpired(_deletions.IsEmpty ? _lastToken : Dice.AnyIn(_deletions).Token),
         new DeleteRecordsReceived(++_lastToken, Usually(Offset(), -1 - Dice.Below(2)), IsAllowed: !Dice.OneIn(8)));
 
     private void CheckDeletions(ReplicaInput input, ImmutableArray<ReplicaEffect> effects, long oldStart)
@@ -77,6 +78,9 @@ internal sealed partial class OneReplicaWorld
             end.End == (end.Error == ReplicaError.None ? Disk.ToModel().Enter(_epoch).AnswerFor(asked)
                 : EpochEnd.Undefined));
         if (Leads) CheckTraffic(offset, rack: [.. Dice.SomeOf(Others.Add(Me))]);
+        if (Follows)
+            Require("REPL-THROTTLE-2", "a follower pauses only if it lacks committed records, or isn't known in sync",
+                replica.MayPause(s, offset) == (offset < 0 ? !_known!.Isr.Contains(Me) : Disk.End < offset));
         if (Broken is not null) Note(() => $"a client in epoch {epoch} reads {offset}, and asks where {asked} ends");
 
         void CheckRead(Fetchable read, bool serves)

@@ -43,6 +43,7 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
         new("a replica stays eligible", e => e is WriteIsr { Elr.IsEmpty: false }),
         new("a transaction is verified", e => e is VerifyTransaction),
         new("a deletion is confirmed", e => e is AnswerDelete { Error: ReplicaError.None }),
+        new("a deletion times out", e => e is AnswerDelete { Error: ReplicaError.RequestTimedOut }),
         new("the leader reads the stored state", e => e is ReadState),
         new("the replica refuses to lead", e => e is RefuseOrder { Error: ReplicaError.StorageError }),
         new("the log is truncated", e => e is Truncate),
