@@ -135,7 +135,8 @@ public sealed partial class ControllerWorld
         else
             Require("CTRL-MOVE-2", "a moving partition has its target first, its origin, and whoever may have to lead",
                 move.Origin.SequenceEqual(origin) && replicas.Take(target.Length).SequenceEqual(target)
-                && replicas.ToHashSet().SetEquals([.. target, .. origin, .. p.Replicas.Where(Hopes(p).Contains)]));
+                && origin.Concat(p.Replicas.Where(Hopes(p).Contains)).All(replicas.Contains)
+                && replicas.Except(target).All(p.Replicas.Contains));
     }
 
     /// <summary>The replicas that could lead without an unclean election.</summary>

@@ -89,7 +89,7 @@ internal sealed partial class CoordinatorWorld
     {
         List<string> gone = [];
         if (step.Input is not LeaveRequested leave || leave.Group != old.Name) return gone;
-        if (step.Effects[^1] is not Answer { Body: LeaveAnswer { Error: GroupError.None } answer }) return gone;
+        if (step.Effects is not [.., Answer { Body: LeaveAnswer { Error: GroupError.None } answer }]) return gone;
         foreach (var ((named, instance), error) in leave.Members.Zip(answer.Members))
         {
             var rest = old with { Members = old.Members.RemoveRange(gone) };

@@ -130,6 +130,7 @@ internal sealed partial class CoordinatorWorld(Rules rules) : RandomWorld<Coordi
         var step = new Step(before, input, effects, stored);
         CheckTerm(step);
         CheckRequest(step);
+        if (Broken is not null) return;
         CheckWrites(step);
         foreach (var answer in effects.OfType<Answer>()) CheckAnswer(step, answer);
         foreach (var name in Names) CheckGroup(step, name);
