@@ -65,7 +65,8 @@ internal sealed partial record TransactionWorld : IPlayable<TransactionWorld>, I
         ExpireIds => AtCoordinator("forgets unused ids", ChoiceKind.OtherFault),
         ExpireProducers => AtPartition(move, "looks for idle producers", true),
         Clean => AtPartition(move,
-            $"removes {Describe(move.Other, _partitions[move.Other].Log[move.Detail])} by compaction", true),
+            $"removes {Describe(move.Other, _partitions[move.Other].Log[move.Detail])}, "
+            + $"its entry {move.Detail + 1}, by compaction", true),
         Rebalance => AtPartition(move, "gives its input to producer 2", true),
         _ => AtPartition(move, $"gets offset {PlainOffset} outside a transaction", true),
     };
