@@ -4,7 +4,7 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Specifications.Partitions;
 
-/// <summary>Checks retention, compaction, watermarks, transactions and throttles on small random logs with random
+/// <summary>Checks retention, compaction, watermarks and throttles on small random logs with random
 /// settings.
 /// Each step of the simulation generates a new log.</summary>
 internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWorld>
@@ -22,10 +22,10 @@ internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWo
         LowestStartCounts = new("REPL-READ-4", "DeleteRecords reports the lowest log start in the ISR"),
         LowestEndCounts = new("REPL-HW-1", "the high watermark is the lowest log end in the ISR");
 
-    private enum Event { Start, Retain, ChooseSegments, CompactRecords, FindWatermarks, ReadTransactions, Throttle }
+    private enum Event { Start, Retain, ChooseSegments, CompactRecords, FindWatermarks, Throttle }
 
     public static IReadOnlyList<string> Kinds { get; } =
-        ["start", "retain", "choose segments", "compact records", "find watermarks", "read transactions", "throttle"];
+        ["start", "retain", "choose segments", "compact records", "find watermarks", "throttle"];
 
     public static IReadOnlyList<string> Goals { get; } = [Deleted, Compacted, TombstoneRemoved];
 
@@ -46,7 +46,6 @@ internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWo
             case Event.ChooseSegments: ChooseSegments(AnySegments(), committed, nowMs); break;
             case Event.CompactRecords: CompactRecords(nowMs); break;
             case Event.FindWatermarks: FindWatermarks(); break;
-            case Event.ReadTransactions: ReadTransactions(committed); break;
             case Event.Throttle: SendAtFullSpeed(); break;
         }
     }
@@ -139,40 +138,6 @@ internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWo
         var known = reported.Select(report => new Follower(report.Key, default, report.Value, 0, 0, 0));
         Report(LowestStartCounts.Same(specified, Retention.LowWatermark(own, leader, isr, reported)));
         Report(LowestEndCounts.Same(specified, HighWatermark.Of(own, leader, isr, [.. known])));
-    }
-
-    private void ReadTransactions(long committed)
-    {
-        var log = Enumerable.Range(0, 2 * Small).Select(offset => new ProducerBatch(Dice.Below(3), 0, 0, 1, offset)
-        {
-            Kind = Dice.AnyOf(BatchKind.Transactional, (BatchKind)Dice.Below(4)),
-        }).ToList();
-        var (start, replica) = (Dice.Below((int)committed + 1), new Replica(ReplicaHost.Me, ReplicaHost.MaxLagMs));
-        var s = replica.Recover(new(LeaderEpochs.Of(new EpochStart(new(0), start)), start, log.Count, 0, committed),
-            new(1), cleanly: true);
-        var (index, from) = (TransactionIndex.Of(log).Trim(start, committed - Dice.Below(2)), start + Dice.Below(3));
-        var read = replica.ResumeRead(s, index, new(from, 0, 0, HasWaited: false));
-        Note(() => $"a consumer reads {read} from a log that starts at {start}: {string.Join(", ", log)}");
-
-        var stable = log.FindIndex(b => b.BaseOffset >= committed
-            || (MarkerOf(b) is { } marker && marker.BaseOffset >= committed));
-        Require("REPL-TXN-6",
-            "consumers and compaction get all records before the first transaction without a committed marker",
-            read == new StableRead(from, Math.Max(start, stable), committed, HasWaited: true)
-                && replica.CompactableUpTo(s, index) == read.UpTo);
-        read = read with { UpTo = read.UpTo - Dice.Below(3) };
-        var aborted = replica.AbortedIn(index, read);
-        Require("REPL-TXN-7", "a consumer drops exactly the records of aborted transactions",
-            aborted.All(a => a.FirstOffset < read.UpTo && from <= a.LastOffset)
-                && log.Where(b => from <= b.BaseOffset && b.BaseOffset < read.UpTo && !b.IsMarker).All(b =>
-                index.IsAborted(b) == (MarkerOf(b)?.Kind == BatchKind.Abort)
-                    && (b.Kind == BatchKind.Idempotent || index.IsAborted(b)
-                    == aborted.Any(a => a.ProducerId == b.ProducerId && a.FirstOffset <= b.BaseOffset
-                        && b.BaseOffset < a.LastOffset))));
-
-        ProducerBatch? MarkerOf(ProducerBatch batch) => batch.Kind != BatchKind.Transactional ? null
-            : log.Skip((int)batch.BaseOffset).FirstOrDefault(b => b.IsMarker && b.ProducerId == batch.ProducerId,
-                batch with { BaseOffset = long.MaxValue });
     }
 
     /// <summary>Sends as fast as a throttle allows, after a pause or after a burst that it couldn't slow.</summary>

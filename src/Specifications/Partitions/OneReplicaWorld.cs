@@ -28,6 +28,7 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
         new("!restart", w => w.Restart()),
         new("!failed write", w => w.FailDuring(w.Leads ? w.Produce() : w.LeadersResponse(w._asked is null))),
         new("coordinator responds", w => w.Give(w.Verdict()), w => !w._questions.IsEmpty),
+        new("!read transactions", w => w.ReadTransactions(w.Dice.Below(TransactionalRecords))),
         new("!producers expire", w => w.Give(new ProducersIdle(w.Offset(), w.Offset() - 2))),
     ];
 

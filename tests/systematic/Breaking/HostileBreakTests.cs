@@ -10,8 +10,8 @@ namespace Reference.Systematic.Breaking;
 /// even of those that <c>break</c> misses.</summary>
 public class HostileBreakTests
 {
-    /// <summary>Rules that answer a host's questions about its files, which <c>spec-replica</c> doesn't ask.</summary>
-    private static readonly string[] Queries = ["REPL-TXN-6", "REPL-TXN-7", "REPL-TXN-8", "LOG-ID-1"];
+    /// <summary>A question of the host about its folders, which <c>spec-replica</c> doesn't ask.</summary>
+    private static readonly string[] Queries = ["LOG-ID-1"];
 
     [Theory, Trait("Tier", "Full")]
     [InlineData("spec-replica"), InlineData("spec-controller"), InlineData("spec-registrar")]
