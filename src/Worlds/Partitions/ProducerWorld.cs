@@ -118,7 +118,7 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
         },
         FailOver when _failovers > 0 => PromoteFollower(),
         Restart when _restarts > 0 && !_log.IsEmpty =>
-            this with { _restarts = _restarts - 1, _known = _setup.Rules.Of(_log), Reached = Reached | Reloaded },
+            this with { _restarts = _restarts - 1, _known = KnownFrom(_log), Reached = Reached | Reloaded },
         Renew when _renewals > 0 && _next > 0 => ReplaceProducer(),
         DeliverFormer when !_former.IsEmpty => (this with { _former = _former.RemoveAt(0) })
             .DeliverBatch((short)(_epoch - 1), _former[0], isAwaited: false),
@@ -265,7 +265,7 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
     {
         _failovers = _failovers - 1,
         _log = _log[.._copied],
-        _known = _setup.Rules.Of(_log[.._copied]),
+        _known = KnownFrom(_log[.._copied]),
         _inFlight = UnacknowledgedBelow(_next),
         _late = [],
         _uncommitted = [],
@@ -293,4 +293,7 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
         (_setup.CheckedIds.IsEmpty || _setup.CheckedIds.Contains(invariant.Rule)) && !invariant.Holds(seen);
 
     private ProducerVerdicts Explanations => new(Leader, Producer, Logged, Saved);
+
+    /// <summary>What a new leader knows about producers.</summary>
+    private Producers KnownFrom(IEnumerable<ProducerBatch> log) => _setup.Rules.Adopt(_setup.Rules.Of(log));
 }

@@ -106,7 +106,10 @@ public static partial class ZooBugs
             [typeof(MoveEndsEarly)], Entries.Cluster("move", rules => MoveWorlds.Drain(rules, crashes: 0)), ByExplorer,
             "CTRL-INV-17"),
         new("E18", "CTRL-MOVE-4", "Cancelling a move drops the only replica that is in sync.",
-            [typeof(CancelDropsTheIsr)], Entries.Cluster("move-cancel", MoveWorlds.Cancel), ByExplorer, "CTRL-INV-17"),
+            [typeof(CancelDropsTheIsr)], Entries.Cluster("move-cancel", MoveWorlds.Cancel), ByExplorer, "CTRL-INV-17")
+        {
+            HeadStart = 10,
+        },
         new("E19", "CTRL-MOVE-6", "A new controller doesn't tell former replicas to delete their logs.",
             [typeof(LeftoverForgotten)],
             Entries.Cluster("move-ousted", rules => MoveWorlds.Failover(rules, records: 0)), ByExplorer,

@@ -1,7 +1,9 @@
 using System.Text;
 using Reference.Coordination;
 using Reference.Replication.Controllers;
+using Reference.Replication.Groups;
 using Reference.Replication.Replicas;
+using Reference.Replication.Transactions;
 using Reference.Zab;
 using Stateless;
 
@@ -22,6 +24,8 @@ public static class PhaseDiagrams
         Draw(page, "A replica of a partition", ReplicaPhases.Machine(default));
         Draw(page, "The controller", ControllerPhases.Machine(default));
         Draw(page, "The registration of a broker", RegistrarPhases.Machine(default));
+        Draw(page, "A consumer group", GroupPhases.Machine(default));
+        Draw(page, "A transaction", TransactionPhases.Machine(default));
         return page.ToString();
     }
 
