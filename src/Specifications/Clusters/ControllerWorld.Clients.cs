@@ -95,7 +95,8 @@ public sealed partial class ControllerWorld
             wishes.Length == results.Count
             && wishes.Zip(results).All(p => p.First.Subject == p.Second.Subject
                 && p.First.Results.Contains(p.Second.Error)),
-            () => $"{call} could get {string.Join("; ", wishes.Select(w => $"{w.Subject} {string.Join('/', w.Results.Order())}"))}");
+            () => $"{call} could get "
+                + string.Join("; ", wishes.Select(w => $"{w.Subject} {string.Join('/', w.Results.Order())}")));
         _wishes = _wishes.RemoveRange(wishes);
     }
 

@@ -158,7 +158,8 @@ internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWo
         Require("REPL-THROTTLE-1",
             "bytes flow at the rate, with at most 250 ms of credit and 11 s of debt for other traffic",
             Math.Abs(nowMs + throttle.WaitMs(rate, nowMs) - Math.Max(nowMs, dueMs)) <= 1.001,
-            () => $"{sent} bytes at {rate} a second leave {throttle}, after a burst of {burst} s and a pause of {pauseMs} ms");
+            () => $"{sent} bytes at {rate} a second leave {throttle}, "
+                + $"after a burst of {burst} s and a pause of {pauseMs} ms");
     }
 
     private List<T> Some<T>(Func<T> make) => [.. Enumerable.Range(0, Dice.Below(Small)).Select(_ => make())];

@@ -9,10 +9,11 @@ internal sealed partial class OneReplicaWorld
 
     private void ReadTransactions(long committed)
     {
-        var log = Enumerable.Range(0, TransactionalRecords).Select(offset => new ProducerBatch(Dice.Below(3), 0, 0, 1, offset)
-        {
-            Kind = Dice.AnyOf(BatchKind.Transactional, (BatchKind)Dice.Below(4)),
-        }).ToList();
+        var log = Enumerable.Range(0, TransactionalRecords)
+            .Select(offset => new ProducerBatch(Dice.Below(3), 0, 0, 1, offset)
+            {
+                Kind = Dice.AnyOf(BatchKind.Transactional, (BatchKind)Dice.Below(4)),
+            }).ToList();
         var start = Dice.Below((int)committed + 1);
         var s = replica.Recover(new(LeaderEpochs.Of(new EpochStart(new(0), start)), start, log.Count, 0, committed),
             new(1), cleanly: true);

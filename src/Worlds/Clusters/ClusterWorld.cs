@@ -281,6 +281,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
 public sealed record StoreView(
     [NotInFingerprint("only the czxid of a broker's registration becomes an epoch", Part = "Entries.Value.Czxid")]
     [NotInFingerprint("only the mzxid of a partition's state becomes an epoch", Part = "Entries.Value.Mzxid")]
+    [NotInFingerprint("a simulated ensemble has no clock, so it is always 0", Part = "Entries.Value.CreatedMs")]
     MetadataStore Store) : IFingerprinted
 {
     /// <summary>Adds the ensemble's znodes to the hash that identifies a state of the simulation. A znode's zxid is

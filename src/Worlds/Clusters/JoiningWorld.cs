@@ -8,7 +8,7 @@ namespace Reference.Worlds.Clusters;
 /// <remarks>A broker without partitions may give a second ensemble the same cluster id. If that one has a topic with
 /// the old name, or the broker is running, the check can't tell them apart, and only topic ids protect the logs. This
 /// world leaves those steps out.</remarks>
-internal sealed partial record JoiningWorld : IWorld<JoiningWorld>, IFingerprinted
+internal sealed partial record JoiningWorld : IWorld<JoiningWorld>
 {
     private const int Start = 0, Stop = 1, Reconnect = 2, CreateTopic = 3, Switch = 4, EmptyEnsemble = 5,
         EmptyFolder = 6, Found = 7, FoundAgain = 8;
@@ -88,7 +88,17 @@ internal sealed partial record JoiningWorld : IWorld<JoiningWorld>, IFingerprint
         };
     }
 
-    public ulong Fingerprint(ulong seed) => Kernel.Fingerprint.Of(this, seed);
+    public ulong Fingerprint(ulong seed)
+    {
+        var f = new Fingerprint(seed);
+        f.Add(Faults);
+        f.Add(Near);
+        f.Add(Far);
+        f.Add(IsUp);
+        f.Add(Cluster);
+        f.Add(HasPartitions);
+        return f.Value;
+    }
 
     private JoiningWorld Join(EnsembleVerdict verdict)
     {

@@ -10,7 +10,7 @@ namespace Reference.Worlds.Clusters;
 /// <remarks>A controller sends one request at a time, and repeats it if its connection breaks. The old copy may still
 /// arrive. A later controller starts with the complete metadata. It may also have moved the partition away and replaced
 /// the topic, while the broker heard nothing.</remarks>
-internal sealed partial record OrderWorld : IWorld<OrderWorld>, IFingerprinted
+internal sealed partial record OrderWorld : IWorld<OrderWorld>
 {
     private const int Send = 0, Arrive = 1, Work = 2, BeginWrite = 3, EndWrite = 4, Break = 5, Elect = 6, Replace = 7,
         Forge = 8;
@@ -124,7 +124,26 @@ internal sealed partial record OrderWorld : IWorld<OrderWorld>, IFingerprinted
         return world.Check(Responsiveness, (!world.InFlight.IsEmpty || !world.Pending.IsEmpty, world.Awaited != 0));
     }
 
-    public ulong Fingerprint(ulong seed) => Kernel.Fingerprint.Of(this, seed);
+    public ulong Fingerprint(ulong seed)
+    {
+        var f = new Fingerprint(seed);
+        f.Add(Faults);
+        f.Add(Epoch);
+        f.Add(Sent);
+        f.Add(Topic);
+        f.Add((int)Next);
+        f.Add(IsIntroduced);
+        f.Add(Awaited);
+        f.AddAll(InFlight);
+        f.Add(State);
+        f.AddAll(Pending);
+        f.Add(LastEpoch);
+        f.Add(LastNumber);
+        f.Add(Leads);
+        f.Add(Writing);
+        f.Add(HasWritten);
+        return f.Value;
+    }
 
     private OrderWorld Post(int epoch, Job job)
     {

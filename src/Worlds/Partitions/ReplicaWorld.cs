@@ -20,7 +20,7 @@ public sealed record ReplicaSetup(int Brokers, int MinInSync, int Kills, int Pow
     /// <summary>The initial state of the simulated idempotent producer.</summary>
     public SimulatedProducer Producer { get; init; } = new(Epoch: 0, Arrivals: 30, Renewals: 1);
 
-    /// <summary>Whether a replica counts for a record once it has appended it, or only once it has flushed it.</summary>
+    /// <summary>Whether a replica counts for a record once it has appended it, or only after the flush.</summary>
     internal AcknowledgementPoint Acknowledges { get; init; } = AcknowledgementPoint.Appended;
 
     /// <summary>Returns whether the simulation checks the invariant with the given id.</summary>
