@@ -77,11 +77,15 @@ internal sealed partial record SimulatedPartition(
     }
 
     /// <summary>Returns whether compaction may remove an entry, if it has waited long enough.</summary>
+    /// <remarks>Like a broker's compaction, it keeps each producer's last marker among the entries that it may change.
+    /// A new leader finds the epochs there. No producer of a world is idle long enough to lose that marker.</remarks>
     public bool MayClean(Replica replica, int offset)
     {
         var (entry, index) = (Log[offset], TransactionIndex.Of(Batches));
-        if (entry.IsRemoved || entry.IsPlain || offset >= replica.CompactableUpTo(State, index)) return false;
+        var upTo = replica.CompactableUpTo(State, index);
+        if (entry.IsRemoved || entry.IsPlain || offset >= upTo) return false;
         if (entry.IsRecord) return index.IsAborted(entry.Batch);
+        if (MarkerAfter(offset) is not { } next || next.Batch.BaseOffset >= upTo) return false;
         var hasBatches = Enumerable.Range(0, offset)
             .Any(at => Log[at] is { IsRecord: true, IsRemoved: false } && MarkerAfter(at) == entry);
         return replica.MayRemoveMarker(hasBatches, isExpired: true);

@@ -18,6 +18,7 @@ internal sealed partial record TransactionWorld
         {
             IsInternal = m.Partition == _setup.Partitions,
             RaisesEpoch = m.EndsEarlierEpoch,
+            FollowsRefusal = false,     // a producer has one batch under way, which so overtakes none
         };
 
     private TransactionWorld Produce(Message m)

@@ -1,8 +1,10 @@
 using Reference.Checking;
 using Reference.Checking.Fairness;
+using Reference.Checking.Playing;
 using Reference.Replication.Groups;
 using Reference.Replication.Transactions;
 using Reference.Worlds.Catalog;
+using Reference.Worlds.Playground;
 using Reference.Worlds.Transactions;
 using Reference.Worlds.Zoo;
 
@@ -34,6 +36,26 @@ public sealed class TransactionWorldTests
         Assert.NotNull(Explore(TransactionWorlds.Late(late, raisesEpoch: false), Rules.Correct).Violation);
         AssertClean(Explore(TransactionWorlds.Late(late, raisesEpoch: true), Rules.Correct));
     }
+
+    /// <summary>A partition has the marker of a new coordinator and gets a new leader. The old coordinator's marker is
+    /// still on its way, and only the log can tell the leader to refuse it.</summary>
+    [Fact, Trait("Rule", "REPL-TXN-8"), Trait("Rule", "TXN-INV-9")]
+    public void Compaction_keeps_the_marker_from_which_a_new_leader_learns_the_coordinator_epoch()
+    {
+        const string UntilNewLeader = "0_2.3_0.1_2.3.1_9.3_2.3.1_2.3_1.4.0.7_4.4_6.3.0.1_1.4.0.69639_4.4_12.4";
+        const string RemoveMarker = "16.4.0.1", DeliverOldMarker = "1.4.0.4103";
+
+        var (broken, possible) = new Scenario("txn39", "").Stage()
+            .Replay(MoveText.Read($"{UntilNewLeader}_{RemoveMarker}_{DeliverOldMarker}"));
+
+        Assert.Null(broken);
+        Assert.Equal(MoveText.Read($"{UntilNewLeader}_{DeliverOldMarker}").ToList(), possible.ToList());
+    }
+
+    [Fact, Trait("Rule", "REPL-TXN-8")]
+    public void Compaction_with_a_new_coordinator_and_a_new_leader_breaks_nothing() => AssertClean(Explore(
+        new(1, 1, 2, RaisesEpoch: false) { Faults = new() { Failovers = 1, LeaderFailovers = 1, Cleanings = 2 } },
+        Rules.Correct));
 
     /// <summary>The worlds judge progress where nothing is left to do, which is enough only if every run gets
     /// there.</summary>
