@@ -20,6 +20,7 @@ public static class NarrowInvariants
         "REPL-INV-17", "REPL-INV-22",
         "CTRL-INV-8", "CTRL-INV-9", "CTRL-INV-10", "CTRL-INV-11", "CTRL-INV-14",
         "GROUP-INV-8", "GROUP-INV-9", "GROUP-INV-10",
+        "TXN-INV-9", "TXN-INV-10", "TXN-INV-11",
     ];
 
     /// <summary>Returns whether the test for a known bug checks a narrow invariant: one that was written to detect just
@@ -45,6 +46,9 @@ public static class NarrowInvariants
         "E10" => bug.In(Recovery("heal-group"), BySimulation, "GROUP-LIVE-1"),
         "E13" => bug.In(ZooBugs.Find("E2")!.Simulation, ByExplorer, "CTRL-INV-13"),
         "E14" => bug with { Invariants = ["CTRL-INV-12"] },
+        "F8" => bug.In(WorldCatalog.Find("txn39-small")!, ByExplorer, "TXN-LIVE-3"),
+        "F10" => bug with { Invariants = ["TXN-INV-5"] },
+        "F14" => bug with { Invariants = ["TXN-INV-12"] },
         _ => bug,
     };
 
