@@ -61,12 +61,14 @@ public sealed class TransactionRequests : TransactionalBroker
         Assert.Equal([InvalidProducerIdMapping], await Add(new() { ProducerId = 77, ProducerEpoch = 0 }, Topic));
     }
 
-    [Theory, InlineData(true, InvalidTxnState), InlineData(false, None)]
+    [Theory, InlineData(true, 10, InvalidTxnState), InlineData(true, 11, TransactionAbortable)]
+    [InlineData(false, 11, None)]
     [Trait("Rule", "TXN-VERIFY-1"), Trait("Setting", "transaction.partition.verification.enable")]
-    public async Task A_batch_for_a_partition_outside_the_transaction_is_refused(bool verifies, ErrorCode error)
+    public async Task A_batch_for_a_partition_outside_the_transaction_is_refused(
+        bool verifies, short version, ErrorCode error)
     {
         await Begin($"transaction.partition.verification.enable={verifies}");
-        Assert.Equal(error, await Write(await Init()));
+        Assert.Equal(error, await Write(await Init(), version: version));
     }
 
     [Fact, Trait("Rule", "TXN-MARK-1")]

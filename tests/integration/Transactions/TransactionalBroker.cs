@@ -51,7 +51,7 @@ public abstract class TransactionalBroker : ConfiguredCluster
         })).Topics.Select(topic => topic.Partitions[0].Error),
     ];
 
-    private protected async Task<ErrorCode> Write(InitProducerIdResponse producer, int sequence = 0)
+    private protected async Task<ErrorCode> Write(InitProducerIdResponse producer, int sequence = 0, short version = 11)
     {
         using var batch = new BatchBuilder(100);
         batch.Add(null, Encoding.UTF8.GetBytes($"{sequence}"), [], Clock.WallMs);
@@ -63,7 +63,7 @@ public abstract class TransactionalBroker : ConfiguredCluster
             Acks = -1,
             TimeoutMs = 60_000,
             Topics = [new() { Name = Topic, Partitions = [new() { Records = new(bytes.ToArray()) }] }],
-        })).Topics[0].Partitions[0].Error;
+        }, version)).Topics[0].Partitions[0].Error;
     }
 
     private protected async Task<ErrorCode> End(InitProducerIdResponse producer, bool commit, short version = 4) =>
