@@ -171,6 +171,18 @@ public class TransactionLogTests : LogOnDisk
         log.Dispose();
     }
 
+    [Fact, Trait("Rule", "REPL-TXN-8")]
+    public async Task The_last_marker_of_a_known_producer_stays_even_without_batches()
+    {
+        var log = Open(Tiny);
+        Append(log, [Marker(7, commits: false), Marker(7, commits: false)]);
+        Append(log, [.. Enumerable.Range(0, 5).Select(n => Records(8, n, $"k{n}")), Marker(8, commits: true)]);
+        for (var nowMs = 0; nowMs < 400; nowMs += 40) await Compact(log, nowMs);
+
+        Assert.Equal(1, Assert.Single(log.IdempotentBatches(), batch => batch.ProducerId == 7).BaseOffset);
+        log.Dispose();
+    }
+
     [Fact, Trait("Rule", "LOG-TXN-1")]
     public void A_folder_in_Kafkas_format_opens_with_its_transactions()
     {
