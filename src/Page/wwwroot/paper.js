@@ -81,7 +81,9 @@ function shiftsOf(parent, box, mark, edge) {
   if (parent.matches('.spot')) {
     const left = -box.width - 22, sides = box.left + left < edge.left ? [0]
       : mark.left < edge.left + edge.width * 0.4 ? [left, 0] : [0, left];
-    return [0, 6, 12, -8, 18, 28].flatMap(y => sides.map(x => [x, y]));
+    // A story's step ends at its last note, so there is no room below that.
+    const heights = parent.closest('.course') ? [0, 6, -8, -18, -28] : [0, 6, 12, -8, 18, 28];
+    return heights.flatMap(y => sides.map(x => [x, y]));
   }
   const way = parent.matches('.back') ? -1 : 1, room = Math.max(0, 0.5 - (box.width / 2 + 14) / mark.width);
   const parts = parent.matches('.lost') ? [-0.25, -0.15] : [0, -0.12, 0.12, -0.25, 0.25, -0.36, 0.36];

@@ -18,7 +18,7 @@ internal sealed partial record TransactionWorld
     [
         .. _clients.Select((client, at) => new NodePicture(NameOfClient(at), $"P{client.Id + 1}",
             client.Stage is ClientStage.Absent or ClientStage.Stopped ? NodeRole.Down : NodeRole.Client, StatusOf(at))),
-        new("the coordinator", "T", NodeRole.Leader, $"has coordinator epoch {_coordinator.Epoch}")
+        new("the coordinator", "T", NodeRole.Leader, $"has epoch {_coordinator.Epoch}")
         {
             Memory = [.. _logs.SelectMany((log, id) => log.Uncommitted.Select(w => BlockOf(id, w.Record.Value)))],
             Disk = [.. _logs.Select((log, id) => BlockOf(id, log.Committed))],
