@@ -57,11 +57,14 @@ internal sealed partial record TransactionWorld
         };
     }
 
+    private TransactionWorld Took(TransactionInput input, ImmutableArray<TransactionEffect> effects) =>
+        this with { _steps = _steps.Push((input, effects)) };
+
     private TransactionWorld Coordinate(TransactionInput input)
     {
         var step = _cores.Coordinator.Take(_coordinator, input);
         var world = (this with { _coordinator = step.State, _lastProducerId = _lastProducerId + SpareIdsIn(input) })
-            .JudgeStep(_coordinator);
+            .Took(input, step.Effects).JudgeStep(_coordinator);
         foreach (var effect in step.Effects)
             world = effect switch
             {
@@ -131,12 +134,13 @@ internal sealed partial record TransactionWorld
 
     private TransactionWorld OnVerify(Message question)
     {
-        var reply = _cores.Coordinator.Take(_coordinator, RequestOf(question)).Effects.OfType<Reply>().FirstOrDefault();
-        if (reply is null) return this;
+        var request = RequestOf(question);
+        var effects = _cores.Coordinator.Take(_coordinator, request).Effects;
+        if (effects.OfType<Reply>().FirstOrDefault() is not { } reply) return this;
         var error = reply.Error == TransactionError.ProducerFenced
             ? (short)ReplicaError.InvalidProducerEpoch
             : (short)reply.Error;
-        return Sending(question with { Kind = MessageKind.Verified, Error = error });
+        return Took(request, effects).Sending(question with { Kind = MessageKind.Verified, Error = error });
     }
 
     private TransactionWorld OnDelayMarker(Message marker) =>

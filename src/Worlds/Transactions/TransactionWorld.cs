@@ -46,6 +46,8 @@ internal sealed partial record TransactionWorld : IWorld<TransactionWorld>
     private ImmutableArray<SimulatedPartition> _partitions;
     [NotInFingerprint("text for people")]
     private ImmutableList<DiagramRow>? _rows;
+    [NotInFingerprint("it says how a state was reached, not what may come next")]
+    private ImmutableStack<(TransactionInput, ImmutableArray<TransactionEffect>)> _steps = [];
     private ImmutableArray<SimulatedPartition> _compared;
     private ImmutableArray<SimulatedClient> _clients;
     private ImmutableArray<Message> _inFlight = [];
@@ -75,6 +77,9 @@ internal sealed partial record TransactionWorld : IWorld<TransactionWorld>
 
     [NotInFingerprint("it says how a state was reached, not what may come next")]
     public ulong Reached { get; private init; }
+
+    /// <summary>What the transaction coordinator did in the latest event.</summary>
+    public IEnumerable<(TransactionInput Input, ImmutableArray<TransactionEffect> Effects)> Steps => _steps.Reverse();
 
     /// <remarks>The list is empty, because <see cref="Tell"/> describes each event on demand.</remarks>
     public IReadOnlyList<string> Trail => [];
@@ -202,7 +207,7 @@ internal sealed partial record TransactionWorld : IWorld<TransactionWorld>
 
     private TransactionWorld Apply(Move move)
     {
-        var next = this with { Breach = null, _rows = _rows?.Clear(), _faults = Spent(move.Kind) };
+        var next = this with { Breach = null, _rows = _rows?.Clear(), _steps = [], _faults = Spent(move.Kind) };
         return (move.Kind switch
         {
             Send => next.OnSend(move.Owner, move.Detail),
