@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Worlds.Transactions;
 
 namespace Reference.Specifications.Catalog;
 
@@ -47,7 +48,7 @@ internal sealed record PinnedRun(string World, int Seed, ImmutableArray<(PinnedS
                 var move = dice.AnyIn(moves);
                 while (TWorld.Kinds[move.Kind][0] == '!' && !dice.OneIn(WeightOfNormalEvents)) move = dice.AnyIn(moves);
                 world = world.After(move)!;
-                PinnedStep[] steps = [.. (world as IHasPinnedSteps)?.Steps ?? []];
+                PinnedStep[] steps = [.. StepsOf(world)];
                 foreach (var step in steps) step.AddTo(ref hash);
                 events.Add((steps, hash.Value));
                 moves.Clear();
@@ -55,5 +56,12 @@ internal sealed record PinnedRun(string World, int Seed, ImmutableArray<(PinnedS
             }
             return [.. events];
         }
+
+        private static IEnumerable<PinnedStep> StepsOf(object world) => world switch
+        {
+            IHasPinnedSteps hostile => hostile.Steps,
+            TransactionWorld cluster => cluster.Steps.Select(step => new PinnedStep(step.Input, step.Effects)),
+            _ => [],
+        };
     }
 }

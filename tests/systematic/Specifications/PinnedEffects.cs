@@ -15,8 +15,10 @@ public class PinnedEffectsTests
         var pins = PinnedEffects.All.Single(pins => pins.Core == core);
         var lines = File.ReadLines(pins.FileIn(RuleIndex.Root()));
 
-        var difference = PinnedEffects.Difference(pins.Run(Rules.Correct), lines);
+        var runs = pins.Run(Rules.Correct);
+        var difference = PinnedEffects.Difference(runs, lines);
 
+        Assert.NotEmpty(runs);
         Assert.True(difference is null, $"{difference}\nIf you intended this change, accept it with: pin --renew");
     }
 
