@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
 using Reference.Hosting;
 
 namespace Reference.Simulation;
@@ -19,6 +20,10 @@ internal sealed record SearchReport(Trial Trial, string Strategy, uint Seed, int
         RespectRequiredConstructorParameters = true,
         RespectNullableAnnotations = true,
     };
+
+    public static T FromJson<T>(JsonNode json) => json.Deserialize<T>(Format)!;
+
+    public static JsonObject ToJson<T>(T value) => JsonSerializer.SerializeToNode(value, Format)!.AsObject();
 
     [System.Text.Json.Serialization.JsonPropertyOrder(-1)]
     public string Command => Name;

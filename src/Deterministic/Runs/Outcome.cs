@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 
 namespace Reference.Deterministic.Runs;
@@ -18,6 +20,10 @@ public sealed record Outcome(Plan Plan, string? Problem, IReadOnlyList<string> F
     /// <summary>The rules that ran, and the requests that were answered.</summary>
     [JsonInclude]
     internal IReadOnlyList<string> Covered { get; init; } = [];
+
+    internal static Outcome? FromJson(JsonNode? json) => json?.Deserialize<Outcome>();
+
+    internal JsonNode ToJson() => JsonSerializer.SerializeToNode(this)!;
 }
 
 /// <summary>Counts what happened in one simulated minute.</summary>

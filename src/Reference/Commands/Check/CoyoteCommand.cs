@@ -82,8 +82,8 @@ internal sealed class CoyoteCommand
     /// <summary>Prints the result of all shards, as one run would have.</summary>
     public static int Merged(ShardFile shards, string? json)
     {
-        var report = shards.Arguments.Deserialize<SearchReport>(SearchReport.Format)!;
-        var batches = shards.Items.ToDictionary(i => i.Key, i => i.Value.Deserialize<Tally>(SearchReport.Format)!);
+        var report = SearchReport.FromJson<SearchReport>(shards.Arguments);
+        var batches = shards.Items.ToDictionary(i => i.Key, i => SearchReport.FromJson<Tally>(i.Value));
         CoyoteOutput.Introduce(report.Trial);
         return CoyoteOutput.Conclude(report with { Result = ScheduleSearch.Total(batches) }, json);
     }
@@ -146,12 +146,11 @@ internal sealed class CoyoteCommand
         var exitCode =
             CoyoteOutput.Conclude(asked with { Result = ScheduleSearch.Total(batches) }, shard is null ? json : null);
         if (shard is { } part)
-            new ShardFile(SearchReport.Name, part, Json(asked),
-                batches.ToImmutableSortedDictionary(batch => batch.Key, JsonNode (batch) => Json(batch.Value)))
+            new ShardFile(SearchReport.Name, part, SearchReport.ToJson(asked),
+                batches.ToImmutableSortedDictionary(
+                    batch => batch.Key, JsonNode (batch) => SearchReport.ToJson(batch.Value)))
                 .Save(json!);
         return exitCode;
-
-        static JsonObject Json<T>(T value) => JsonSerializer.SerializeToNode(value, SearchReport.Format)!.AsObject();
     }
 
     private void RefuseWhatExhaustiveLacks(ParseResult parsed, string scenario)

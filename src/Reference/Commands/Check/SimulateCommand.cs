@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
 using System.Diagnostics;
-using System.Text.Json;
 using System.Text.Json.Nodes;
 using Reference.Checking.Tools.Sharding;
 using Reference.Deterministic;
@@ -83,7 +82,7 @@ public static class SimulateCommand
         List<Outcome> runs = [];
         for (var count = Plan.Draw(seed, (int)all.Arguments["minutes"]!).Count();
             runs.Count < count && runs is not [.., { HasFailed: true }];)
-            runs.Add(all.Items.GetValueOrDefault(runs.Count)?.Deserialize<Outcome>()
+            runs.Add(Outcome.FromJson(all.Items.GetValueOrDefault(runs.Count))
                 ?? throw new InvalidDataException($"No shard has run {runs.Count}. Run its shard again."));
         return Conclude(new(PlantedBug.Named(bug)), seed, bug, runs, json, took: "");
     }
@@ -106,7 +105,7 @@ public static class SimulateCommand
 
         new ShardFile("simulate", part, new JsonObject { ["seed"] = seed, ["minutes"] = minutes, ["bug"] = bug },
             plans.Zip(runs).ToImmutableSortedDictionary(
-                run => run.First.Number, run => JsonSerializer.SerializeToNode(run.Second)!)).Save(json!);
+                run => run.First.Number, run => run.Second.ToJson())).Save(json!);
         var finding = runs.SelectMany(run => run.Findings).FirstOrDefault();
         Screen.Line($"shard {part}: {runs.Count} runs, {finding ?? "no broken promise"}");
         return finding is null ? 0 : 1;
