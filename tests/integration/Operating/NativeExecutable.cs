@@ -28,7 +28,7 @@ public sealed class NativeExecutable(NativeBuild build) : IDisposable
         await cluster.UntilItPrints("^bootstrap: ");
 
         var page = await cluster.UntilItPrints("(?<=live view: )[^#]+");
-        Assert.Contains("can be lost", await Operator.Http.GetStringAsync(page));
+        Assert.Contains("Kafka replicate", await Operator.Http.GetStringAsync(page));
         Assert.Contains("broker 3", await Operator.Http.GetStringAsync(page + "live/state"));
 
         string[] topic = ["-b", layout.Bootstrap, "-t", "numbers"];

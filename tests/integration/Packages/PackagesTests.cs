@@ -42,7 +42,7 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
         Assert.Matches(@"\A.*needs the source.*\n\z", mutate.StandardError);
 
         await using var page = new BackgroundProcess(tool, "page", "--port", "0");
-        Assert.Contains("can be lost", await Operator.Http.GetStringAsync(await page.UntilItPrints(@"http://\S+")));
+        Assert.Contains("Kafka replicate", await Operator.Http.GetStringAsync(await page.UntilItPrints(@"http://\S+")));
 
         var layout = LocalCluster.OnFreePorts(feed.At("cluster"));
         await using var cluster = new BackgroundProcess(tool, "cluster", "--dir", layout.Folder,
