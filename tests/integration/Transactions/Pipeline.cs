@@ -50,7 +50,9 @@ internal sealed class Pipeline : IAsyncDisposable
         _read.Order(StringComparer.Ordinal));
 
     public override string ToString() =>
-        $"{Name}: {_fed} in, {Outputs} out, {_starts} starts\n{string.Join('\n', _diagnostics.TakeLast(15))}";
+        $"{Name}: {_fed} in, {Outputs} out, {_starts} starts, "
+        + $"{_diagnostics.Count(line => line == ProducerWatchdog.Verdict)} stuck in the client\n"
+        + string.Join('\n', _diagnostics.TakeLast(15));
 
     public async ValueTask DisposeAsync()
     {

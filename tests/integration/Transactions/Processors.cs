@@ -1,24 +1,22 @@
-using System.Diagnostics;
 using Confluent.Kafka;
 using Microsoft.Extensions.Logging;
 using Streamiz.Kafka.Net;
+using Streamiz.Kafka.Net.Kafka;
 using Streamiz.Kafka.Net.SerDes;
 
 namespace Reference.Integration.Transactions;
 
 /// <summary>Programs that copy the topic NAME-in to NAME-out exactly once, and add "!" to each value. They exit at any
-/// error from which their client doesn't recover.</summary>
+/// error from which their client doesn't recover, and when <see cref="ProducerWatchdog"/> finds it stuck.</summary>
 internal static class Processors
 {
     public const string Confluent = "confluent-processor", Streamiz = "streamiz-processor";
-
-    private const int StuckMs = 5000;
 
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     public static int RunConfluent(string bootstrap, string name, string instance)
     {
-        using var producer = new ProducerBuilder<string, string>(new ProducerConfig
+        using var producer = ProducerWatchdog.Builder<string, string>(new ProducerConfig
         {
             BootstrapServers = bootstrap,
             TransactionalId = $"{name}-{instance}",
@@ -42,10 +40,6 @@ internal static class Processors
             {
                 // A rebalance happens only inside Consume, so each transaction has the record of one call.
                 var read = consumer.Consume();
-                // If the group's coordinator has just died, librdkafka 2.16 can wait in SendOffsetsToTransaction beyond
-                // its timeout, without sending any request.
-                using var watchdog =
-                    new Timer(_ => Process.GetCurrentProcess().Kill(), null, StuckMs, Timeout.Infinite);
                 producer.BeginTransaction();
                 producer.Produce($"{name}-out", new() { Key = read.Message.Key, Value = $"{read.Message.Value}!" });
                 producer.SendOffsetsToTransaction(
@@ -79,7 +73,8 @@ internal static class Processors
         };
         var builder = new StreamBuilder();
         builder.Stream<string, string>($"{name}-in").MapValues((value, _) => $"{value}!").To($"{name}-out");
-        var stream = new KafkaStream(builder.Build(), config);
+        var clients = new DefaultKafkaClientSupplier(new(config), config, new WatchedClients());
+        var stream = new KafkaStream(builder.Build(), config, clients);
         var failed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         stream.StateChanged += (_, state) =>
         {
@@ -88,5 +83,11 @@ internal static class Processors
         await stream.StartAsync();
         await failed.Task;
         return 1;
+    }
+
+    private sealed class WatchedClients : DefaultKafkaClientBuilder
+    {
+        public override ProducerBuilder<byte[], byte[]> GetProducerBuilder(ProducerConfig config) =>
+            ProducerWatchdog.Builder<byte[], byte[]>(config);
     }
 }
