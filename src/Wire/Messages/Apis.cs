@@ -101,6 +101,15 @@ public static class Apis
     public static readonly Api<TxnOffsetCommitRequest, TxnOffsetCommitResponse> TxnOffsetCommit =
         new(ApiKey.TxnOffsetCommit, "0-5", flexible: "3+", lastByDefault: 4);
 
+    public static readonly Api<DescribeAclsRequest, DescribeAclsResponse> DescribeAcls =
+        new(ApiKey.DescribeAcls, "0-3", flexible: "2+");
+
+    public static readonly Api<CreateAclsRequest, CreateAclsResponse> CreateAcls =
+        new(ApiKey.CreateAcls, "0-3", flexible: "2+");
+
+    public static readonly Api<DeleteAclsRequest, DeleteAclsResponse> DeleteAcls =
+        new(ApiKey.DeleteAcls, "0-3", flexible: "2+");
+
     public static readonly Api<DescribeConfigsRequest, DescribeConfigsResponse> DescribeConfigs =
         new(ApiKey.DescribeConfigs, "0-4", flexible: "4+");
 
@@ -151,11 +160,13 @@ public static class Apis
     [
         Produce, Fetch, ListOffsets, Metadata, LeaderAndIsr, StopReplica, UpdateMetadata, ControlledShutdown,
         OffsetCommit, OffsetFetch, FindCoordinator, JoinGroup, Heartbeat, LeaveGroup, SyncGroup, DescribeGroups,
-        ListGroups, ApiVersions, CreateTopics, DeleteTopics, DeleteRecords, InitProducerId, OffsetForLeaderEpoch,
-        AddPartitionsToTxn, AddOffsetsToTxn, EndTxn, WriteTxnMarkers, TxnOffsetCommit, DescribeConfigs, AlterConfigs,
-        AlterReplicaLogDirs, DescribeLogDirs, CreatePartitions, DeleteGroups, ElectLeaders, IncrementalAlterConfigs,
-        AlterPartitionReassignments, ListPartitionReassignments, OffsetDelete, DescribeCluster, DescribeProducers,
-        DescribeTransactions, ListTransactions,
+        ListGroups,
+        ApiVersions, CreateTopics, DeleteTopics, DeleteRecords, InitProducerId, OffsetForLeaderEpoch,
+        AddPartitionsToTxn, AddOffsetsToTxn, EndTxn, WriteTxnMarkers, TxnOffsetCommit, DescribeAcls, CreateAcls,
+        DeleteAcls, DescribeConfigs, AlterConfigs, AlterReplicaLogDirs, DescribeLogDirs,
+        CreatePartitions, DeleteGroups, ElectLeaders, IncrementalAlterConfigs, AlterPartitionReassignments,
+        ListPartitionReassignments, OffsetDelete,
+        DescribeCluster, DescribeProducers, DescribeTransactions, ListTransactions,
     ];
 
     /// <summary>All APIs that brokers serve, ordered by their keys.</summary>
