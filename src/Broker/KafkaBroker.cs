@@ -67,6 +67,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     private const int FilesPerReplica = 3;       // the last segment and its two indexes
 
     private readonly ILogger _log = logs.CreateLogger("broker");
+    private readonly AuditLog _audit = new(logs, clock);
     private readonly CancellationTokenSource _closing = new();
     private readonly List<Task> _running = [];
     private readonly ElectionCounter _elections = new();
@@ -279,6 +280,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
             new BrokerMonitor(_cluster, _session, _partitions, _groups, _controller, _elections, _registrar, _server)
             {
                 Transactions = _transactions,
+                Audit = _audit,
             };
         _session.Add(_registrar.Listener);
         _cluster.Configs.Changed += _partitions.OnClusterChanged;

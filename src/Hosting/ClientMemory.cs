@@ -115,6 +115,9 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
         /// <inheritdoc/>
         public System.Net.IPEndPoint Remote => _connection.Remote;
 
+        /// <inheritdoc/>
+        public string? CertificateSubject => _connection.CertificateSubject;
+
         /// <summary>The time when this client last sent or read something.</summary>
         public long LastActiveMs => Math.Max(Volatile.Read(ref _readsSinceMs), Volatile.Read(ref _wroteMs));
 

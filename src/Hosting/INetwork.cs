@@ -42,6 +42,10 @@ public interface IConnection : IDisposable
     /// <summary>The address and port of the process at the other side of the connection.</summary>
     IPEndPoint Remote { get; }
 
+    /// <summary>The subject of the certificate that the other side has proven with TLS, as Java writes it (RFC 2253).
+    /// Null if it has shown none.</summary>
+    string? CertificateSubject => null;
+
     /// <summary>Waits until bytes arrive, and copies them to the buffer. Returns their number, or 0 if the other side
     /// has closed the connection.</summary>
     /// <exception cref="IOException">The connection broke.</exception>

@@ -20,6 +20,12 @@ public readonly record struct Caller(
     ClientMemory.Client Memory,
     CancellationToken Closed)
 {
+    /// <summary>The principal of a client that has neither logged in nor shown a certificate.</summary>
+    internal const string Anonymous = "User:ANONYMOUS";
+
     /// <summary>The name of the listener that the client came by, or null if it has no name.</summary>
     public string? Listener { get; init; }
+
+    /// <summary>Who the client has proven to be, such as <c>User:alice</c>.</summary>
+    public string Principal { get => field ?? Anonymous; init; }
 }

@@ -22,6 +22,8 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
 
     internal TransactionHost? Transactions { get; init; }
 
+    internal AuditLog? Audit { get; init; }
+
     /// <inheritdoc/>
     /// <remarks>A broker is ready only after its replicas have caught up. If a rolling restart waits until each broker
     /// is ready, no ISR loses two replicas at once.</remarks>
@@ -59,6 +61,7 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
             .. Transactions is null
                 ? []
                 : TransactionViews.Metrics(await Transactions.ReportAsync().ConfigureAwait(false)),
+            .. Audit is null ? [] : (Metric[])[Audit.Refusals],
             .. ProcessMetrics.Read(),
         ];
     }
