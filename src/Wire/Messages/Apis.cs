@@ -68,6 +68,9 @@ public static class Apis
     public static readonly Api<ListGroupsRequest, ListGroupsResponse> ListGroups =
         new(ApiKey.ListGroups, "0-5", flexible: "3+");
 
+    public static readonly Api<SaslHandshakeRequest, SaslHandshakeResponse> SaslHandshake =
+        new(ApiKey.SaslHandshake, "0-1", flexible: "2+");
+
     public static readonly Api<ApiVersionsRequest, ApiVersionsResponse> ApiVersions =
         new(ApiKey.ApiVersions, "0-4", flexible: "3+");
 
@@ -122,6 +125,9 @@ public static class Apis
     public static readonly Api<DescribeLogDirsRequest, DescribeLogDirsResponse> DescribeLogDirs =
         new(ApiKey.DescribeLogDirs, "0-4", flexible: "2+");
 
+    public static readonly Api<SaslAuthenticateRequest, SaslAuthenticateResponse> SaslAuthenticate =
+        new(ApiKey.SaslAuthenticate, "0-2", flexible: "2+");
+
     public static readonly Api<CreatePartitionsRequest, CreatePartitionsResponse> CreatePartitions =
         new(ApiKey.CreatePartitions, "0-3", flexible: "2+");
 
@@ -143,6 +149,12 @@ public static class Apis
     public static readonly Api<OffsetDeleteRequest, OffsetDeleteResponse> OffsetDelete =
         new(ApiKey.OffsetDelete, "0", flexible: "1+");
 
+    public static readonly Api<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>
+        DescribeUserScramCredentials = new(ApiKey.DescribeUserScramCredentials, "0", flexible: "0+");
+
+    public static readonly Api<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>
+        AlterUserScramCredentials = new(ApiKey.AlterUserScramCredentials, "0", flexible: "0+");
+
     public static readonly Api<DescribeClusterRequest, DescribeClusterResponse> DescribeCluster =
         new(ApiKey.DescribeCluster, "0-1", flexible: "0+");
 
@@ -160,13 +172,12 @@ public static class Apis
     [
         Produce, Fetch, ListOffsets, Metadata, LeaderAndIsr, StopReplica, UpdateMetadata, ControlledShutdown,
         OffsetCommit, OffsetFetch, FindCoordinator, JoinGroup, Heartbeat, LeaveGroup, SyncGroup, DescribeGroups,
-        ListGroups,
-        ApiVersions, CreateTopics, DeleteTopics, DeleteRecords, InitProducerId, OffsetForLeaderEpoch,
-        AddPartitionsToTxn, AddOffsetsToTxn, EndTxn, WriteTxnMarkers, TxnOffsetCommit, DescribeAcls, CreateAcls,
-        DeleteAcls, DescribeConfigs, AlterConfigs, AlterReplicaLogDirs, DescribeLogDirs,
-        CreatePartitions, DeleteGroups, ElectLeaders, IncrementalAlterConfigs, AlterPartitionReassignments,
-        ListPartitionReassignments, OffsetDelete,
-        DescribeCluster, DescribeProducers, DescribeTransactions, ListTransactions,
+        ListGroups, SaslHandshake, ApiVersions, CreateTopics, DeleteTopics, DeleteRecords, InitProducerId,
+        OffsetForLeaderEpoch, AddPartitionsToTxn, AddOffsetsToTxn, EndTxn, WriteTxnMarkers, TxnOffsetCommit,
+        DescribeAcls, CreateAcls, DeleteAcls, DescribeConfigs, AlterConfigs, AlterReplicaLogDirs, DescribeLogDirs,
+        SaslAuthenticate, CreatePartitions, DeleteGroups, ElectLeaders, IncrementalAlterConfigs,
+        AlterPartitionReassignments, ListPartitionReassignments, OffsetDelete, DescribeUserScramCredentials,
+        AlterUserScramCredentials, DescribeCluster, DescribeProducers, DescribeTransactions, ListTransactions,
     ];
 
     /// <summary>All APIs that brokers serve, ordered by their keys.</summary>
