@@ -34,6 +34,7 @@ public sealed partial class BrokerCluster : ICluster
     {
         (_settings, _session, _network, _clock, _log, _closing) = (settings, session, network, clock, log, closing);
         Troubles = new(clock, log);
+        Entities = new(this);
         Configs = new(settings, ReadConfig)
         {
             Warn = (topic, warning) => log.LogWarning("topic {Topic}: {Warning}", topic, warning),
@@ -67,6 +68,8 @@ public sealed partial class BrokerCluster : ICluster
 
     /// <summary>This broker's current settings, and its cache of topic settings.</summary>
     public TopicConfigs Configs { get; }
+
+    internal EntityConfigs Entities { get; }
 
     internal WritesInFlight Writes { get; } = new();
 

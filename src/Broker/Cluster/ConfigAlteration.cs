@@ -1,6 +1,4 @@
 using System.Globalization;
-using System.Text;
-using System.Text.Json;
 using Reference.Broker.Settings;
 using Reference.Clients.ZooKeeper;
 using Reference.Coordination;
@@ -131,12 +129,10 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
         var path = BrokerCluster.ConfigPath(kind, name);
         while (true)
         {
-            var (current, version) = await ReadAsync(client, path).ConfigureAwait(false);
+            var (current, version) = await ConfigZnodes.ReadAsync(client, path).ConfigureAwait(false);
             var outcome = change(current, kind);
             if (outcome.Error != Replication.Controllers.ErrorCode.None || validateOnly) return outcome;
             var data = Blob.Wrap(ZnodeJson.Write(outcome.Settings, 0));
-            var note = new CreateOperation($"{ConfigWatch.Path}/config_change_", Blob.Wrap(NotificationOf(kind, name)),
-                CreateMode.PersistentSequential);
             try
             {
                 var owner = kind == ConfigKind.Topic ? MetadataKey.Topic(name).Path : "/config/brokers";
@@ -144,8 +140,7 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
                 Clients.ZooKeeper.Operation store = version is { } v
                     ? new SetDataOperation(path, data, v)
                     : new CreateOperation(path, data);
-                var made = await client.MultiWithinLimitAsync(exists, store, note).ConfigureAwait(false);
-                await RemoveOlderNotifications(client, made[^1].Path).ConfigureAwait(false);
+                await ConfigZnodes.StoreAsync(client, path["/config/".Length..], exists, store).ConfigureAwait(false);
                 return outcome;
             }
             catch (ZooKeeperMultiException e) when (e is { Error: ZooKeeperError.NoNode, FailedIndex: 0 })
@@ -159,41 +154,5 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
                 // another client has just changed the settings
             }
         }
-    }
-
-    private static async Task<(TopicOverrides Settings, int? Version)> ReadAsync(ZooKeeperClient client, string path)
-    {
-        try
-        {
-            var (data, stat) = await client.GetDataAsync(path).ConfigureAwait(false);
-            return (ConfigWatch.SettingsIn(data.Memory), stat.Version);
-        }
-        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
-        {
-            return (TopicOverrides.None, null);
-        }
-    }
-
-    /// <summary>Deletes old notifications about changed settings from ZooKeeper. Brokers need only the newest one,
-    /// because any notification makes them reread all settings.</summary>
-    private static async Task RemoveOlderNotifications(ZooKeeperClient client, string? newest)
-    {
-        try
-        {
-            var names = await client.GetChildrenAsync(ConfigWatch.Path).ConfigureAwait(false);
-            var older = names.Where(name => string.CompareOrdinal($"{ConfigWatch.Path}/{name}", newest) < 0);
-            var deletions = older.Select(name => client.DeleteAsync($"{ConfigWatch.Path}/{name}"));
-            await Task.WhenAll([.. deletions]).ConfigureAwait(false);
-        }
-        catch (ZooKeeperException)
-        {
-            // the next change removes what is left
-        }
-    }
-
-    private static byte[] NotificationOf(ConfigKind kind, string name)
-    {
-        var path = JsonEncodedText.Encode($"{(kind == ConfigKind.Topic ? "topics" : "brokers")}/{name}");
-        return Encoding.UTF8.GetBytes($$"""{"version":2,"entity_path":"{{path}}"}""");
     }
 }

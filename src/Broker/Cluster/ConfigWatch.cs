@@ -37,7 +37,7 @@ public sealed class ConfigWatch(BrokerCluster cluster, Action changed) : ISessio
     {
         try
         {
-            return (TopicOverrides)ZnodeJson.Read(MetadataKey.TopicSettings(""), bytes, 0);
+            return ConfigZnodes.Parse(bytes);
         }
         catch (InvalidDataException)
         {
@@ -63,6 +63,7 @@ public sealed class ConfigWatch(BrokerCluster cluster, Action changed) : ISessio
         {
             await cluster.Insist("watch for changes of settings", WatchAsync).ConfigureAwait(false);
             if (await cluster.Configs.ReadAllAgain().ConfigureAwait(false)) changed();
+            await cluster.Entities.RefreshAsync().ConfigureAwait(false);
         }
     }
 

@@ -29,6 +29,12 @@ public abstract record Api(ApiKey Key, short First, short Last, Versions Flexibl
 
     /// <summary>Writes the body of a response, which follows the header.</summary>
     public abstract void WriteResponse(WireWriter writer, Message response, short version);
+
+    /// <summary>Makes a response tell its client to wait at least this long, if it has a field for that.</summary>
+    internal virtual void Throttle(Message response, int ms)
+    {
+        // Only an API that knows the type of its response can find the field.
+    }
 }
 
 /// <summary>An API of Kafka's protocol, with the types of its request and its response.</summary>
@@ -51,6 +57,13 @@ public sealed record Api<TRequest, TResponse>(ApiKey Key, short First, short Las
     /// <inheritdoc/>
     public override void WriteResponse(WireWriter writer, Message response, short version) =>
         Write(writer, (TResponse)response, version);
+
+    internal override void Throttle(Message response, int ms)
+    {
+        if (TResponse.Layout.ThrottleTime is not { } timeOf) return;
+        ref var time = ref timeOf((TResponse)response);
+        time = Math.Max(time, ms);
+    }
 
     /// <summary>Writes the body of a request, which follows the header.</summary>
     public void WriteRequest(WireWriter writer, TRequest request, short version) => Write(writer, request, version);

@@ -37,6 +37,11 @@ public static class FieldTypes
 
     public static readonly FieldType<long> Long = Fixed(8, static (ref r) => r.Int64(), static (w, v) => w.Int64(v));
 
+    /// <summary>Eight bytes in the format of IEEE 754.</summary>
+    internal static readonly FieldType<double> Real = Fixed(8,
+        static (ref r) => BitConverter.Int64BitsToDouble(r.Int64()),
+        static (w, v) => w.Int64(BitConverter.DoubleToInt64Bits(v)));
+
     /// <summary>Sixteen bytes, the most significant first. All zeros mean that there is no id.</summary>
     public static readonly FieldType<Guid> Uuid = Fixed(16, static (ref r) => r.Uuid(), static (w, v) => w.Uuid(v));
 

@@ -55,9 +55,15 @@ public sealed class Layout<T> : IEnumerable<Field> where T : class, new()
         Add(type, fieldRef, versions, type.MayBeNull ? Versions.Parse(versions) : Versions.None, tag, name);
 
     private void Add<V>(FieldType<V> type, FieldRef<T, V> fieldRef, string versions, Versions nullable, int tag,
-        string name) =>
+        string name)
+    {
         _fields.Add(new(name[(name.LastIndexOf('.') + 1)..], Versions.Parse(versions), nullable, tag,
             format => new FieldRefCodec<V>(fieldRef, type.Reader(format), type.Writer(format), type.MinBytes(format))));
+        if (_fields[^1].Name == "ThrottleTimeMs") ThrottleTime = fieldRef as FieldRef<T, int>;
+    }
+
+    /// <summary>The field in which a response tells its client to wait, or null if there is none.</summary>
+    internal FieldRef<T, int>? ThrottleTime { get; private set; }
 
     /// <summary>Returns the codec for one version of an API.</summary>
     public Codec<T> For(short version, bool flexible)

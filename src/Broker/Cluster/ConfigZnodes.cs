@@ -1,0 +1,62 @@
+using System.Text;
+using System.Text.Json;
+using Reference.Clients.ZooKeeper;
+using Reference.Coordination;
+using Reference.Replication.Controllers;
+using Operation = Reference.Clients.ZooKeeper.Operation;
+
+namespace Reference.Broker.Cluster;
+
+/// <summary>Reads and writes the znodes below <c>/config</c>.</summary>
+internal static class ConfigZnodes
+{
+    /// <exception cref="InvalidDataException">The data aren't settings.</exception>
+    public static TopicOverrides Parse(ReadOnlyMemory<byte> data) =>
+        (TopicOverrides)ZnodeJson.Read(MetadataKey.TopicSettings(""), data, 0);
+
+    /// <summary>Returns the settings in a znode, and its version, which is null if the znode doesn't exist.</summary>
+    public static async Task<(TopicOverrides Settings, int? Version)> ReadAsync(ZooKeeperClient client, string path)
+    {
+        try
+        {
+            var (data, stat) = await client.GetDataAsync(path).ConfigureAwait(false);
+            return (ConfigWatch.SettingsIn(data.Memory), stat.Version);
+        }
+        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
+        {
+            return (TopicOverrides.None, null);
+        }
+    }
+
+    /// <summary>Carries out the operations in one transaction with a notification, so that no broker can miss
+    /// them.</summary>
+    /// <param name="client">The session.</param>
+    /// <param name="entity">The changed znode, as a path below <c>/config</c>.</param>
+    /// <param name="operations">The change and its conditions.</param>
+    /// <exception cref="ZooKeeperMultiException">An operation has failed, and nothing has changed.</exception>
+    public static async Task StoreAsync(ZooKeeperClient client, string entity, params Operation[] operations)
+    {
+        var note = Encoding.UTF8.GetBytes($$"""{"version":2,"entity_path":"{{JsonEncodedText.Encode(entity)}}"}""");
+        var notify =
+            new CreateOperation($"{ConfigWatch.Path}/config_change_", Blob.Wrap(note), CreateMode.PersistentSequential);
+        var made = await client.MultiWithinLimitAsync([.. operations, notify]).ConfigureAwait(false);
+        await RemoveOlderNotifications(client, made[^1].Path).ConfigureAwait(false);
+    }
+
+    /// <summary>Deletes old notifications about changed settings from ZooKeeper. Brokers need only the newest one,
+    /// because any notification makes them reread all settings.</summary>
+    private static async Task RemoveOlderNotifications(ZooKeeperClient client, string? newest)
+    {
+        try
+        {
+            var names = await client.GetChildrenAsync(ConfigWatch.Path).ConfigureAwait(false);
+            var older = names.Where(name => string.CompareOrdinal($"{ConfigWatch.Path}/{name}", newest) < 0);
+            var deletions = older.Select(name => client.DeleteAsync($"{ConfigWatch.Path}/{name}"));
+            await Task.WhenAll([.. deletions]).ConfigureAwait(false);
+        }
+        catch (ZooKeeperException)
+        {
+            // the next change removes what is left
+        }
+    }
+}
