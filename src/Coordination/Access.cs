@@ -4,7 +4,7 @@ using Org.BouncyCastle.Crypto.Digests;
 namespace Reference.Coordination;
 
 /// <summary>Checks whether a client is allowed to read or change a znode. ACLs can use ZooKeeper's schemes
-/// <c>world</c>, <c>auth</c>, <c>digest</c> and <c>ip</c>.</summary>
+/// <c>world</c>, <c>auth</c>, <c>digest</c>, <c>ip</c>, <c>sasl</c> and <c>x509</c>.</summary>
 public static class Access
 {
     /// <summary>The identity of a client that has every permission. No ACL can name it, and no client can claim
@@ -20,8 +20,7 @@ public static class Access
             if ((entry.Permissions & wanted) == 0) continue;
             if (entry.Scheme == "world") return true;
             foreach (var caller in callers)
-                if (caller.Scheme == entry.Scheme
-                    && (entry.Scheme == "ip" ? IpPrefix.Contains(entry.Id, caller.Id) : caller.Id == entry.Id))
+                if (caller.Scheme == entry.Scheme && Matches(entry, caller.Id))
                     return true;
         }
         return callers.Contains(Super);
@@ -47,7 +46,7 @@ public static class Access
             var proven = false;
             foreach (var caller in callers)
             {
-                if (caller.Scheme != "digest") continue;
+                if (caller.Scheme is not ("digest" or "sasl" or "x509")) continue;
                 proven = true;
                 AddOnce(entries, new(entry.Permissions, caller.Scheme, caller.Id));
             }
@@ -88,11 +87,18 @@ public static class Access
     /// <summary>Returns the user name in a <c>digest</c> identity, which is the part before the first colon.</summary>
     public static string UserOf(string id) => id.IndexOf(':') is >= 0 and var colon ? id[..colon] : id;
 
+    /// <summary>As in ZooKeeper, the SASL user <c>super</c> matches every entry of its scheme.</summary>
+    private static bool Matches(Acl entry, string id) => entry.Scheme == "ip"
+        ? IpPrefix.Contains(entry.Id, id)
+        : id == entry.Id || entry.Scheme == "sasl" && id == "super";
+
     private static bool IsValid(Acl entry) => entry.Scheme switch
     {
         "world" => entry.Id == "anyone",
         "digest" => entry.Id.TrimEnd(':').Split(':').Length == 2,
         "ip" => IpPrefix.IsValid(entry.Id),
+        "sasl" => entry.Id.Count(c => c == '@') <= 1,
+        "x509" => entry.Id.IndexOf('=') > 0,
         _ => false,
     };
 

@@ -18,7 +18,7 @@ public partial class Server
 
         var caller = new Connection(
             i.Connection, ConnectionPhase.Opening, i.Session, i.Password, 0, i.LastZxidSeen,
-            WithPrivileges(new("ip", i.Address)), Sequence<Pending>.Empty);
+            [.. WithPrivileges(new("ip", i.Address)).Union(i.Certified)], Sequence<Pending>.Empty);
         if (i.Session != SessionId.None)
             return Send(With(s, caller), s.Leader, new Revalidate(i.Connection, i.Session, i.Password), i.At);
 
@@ -72,6 +72,20 @@ public partial class Server
     [Rule("COORD-MOVE-3")]
     protected virtual Step OnMoved(ServerState s, ServerId from, Moved m) =>
         new(s, [], "the old connection of a session stays open until it writes");
+
+    /// <summary>Gives a connection the identities that its <see cref="SessionGate"/> has checked, or closes it if the
+    /// gate has turned the client away.</summary>
+    [Rule("SEC-ZK-6")]
+    private Step OnChecked(ServerState s, Connection c, int xid, AuthOutcome outcome)
+    {
+        if (outcome.Error != ErrorCode.Ok)
+            return new(Without(s, c),
+                [Reply(s, c, xid, new ErrorResult(outcome.Error)), new Close(c.Id, "the client's login has failed")]);
+
+        var proven = outcome.Proven.SelectMany(one => one.Scheme == "digest" ? WithPrivileges(one) : [one]);
+        s = With(s, c with { Identities = [.. c.Identities.Union(proven)] });
+        return new(s, [Reply(s, c, xid, DoneResult.Instance)]);
+    }
 
     /// <summary>Forgets a connection that has ended. The session stays open, because the client can connect
     /// again.</summary>

@@ -1,0 +1,7 @@
+using Reference.Coordination;
+
+namespace Reference.Wire.Traces;
+
+[AddedInFormat(5, typeof(AuthRequest), nameof(AuthRequest.Outcome))]
+[AddedInFormat(5, typeof(ConnectRequested), nameof(ConnectRequested.Certified))]
+public sealed partial class TraceCodec;
