@@ -205,6 +205,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     {
         await _cluster!.Configs.ReadBroker().ConfigureAwait(false);
         await _cluster.Configs.ReadUncached(topics).ConfigureAwait(false);
+        await _cluster.Entities.RefreshAsync().ConfigureAwait(false);
         var log = logs.CreateLogger("log");
         var assigned = Dirs.NeedsAssignment ? await _cluster.ReadAssigned().ConfigureAwait(false) : [];
         _folders = LogFolders.Open(

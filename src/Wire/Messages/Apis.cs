@@ -155,6 +155,12 @@ public static class Apis
     public static readonly Api<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>
         AlterUserScramCredentials = new(ApiKey.AlterUserScramCredentials, "0", flexible: "0+");
 
+    public static readonly Api<DescribeClientQuotasRequest, DescribeClientQuotasResponse> DescribeClientQuotas =
+        new(ApiKey.DescribeClientQuotas, "0-1", flexible: "1+");
+
+    public static readonly Api<AlterClientQuotasRequest, AlterClientQuotasResponse> AlterClientQuotas =
+        new(ApiKey.AlterClientQuotas, "0-1", flexible: "1+");
+
     public static readonly Api<DescribeClusterRequest, DescribeClusterResponse> DescribeCluster =
         new(ApiKey.DescribeCluster, "0-1", flexible: "0+");
 
@@ -176,7 +182,7 @@ public static class Apis
         OffsetForLeaderEpoch, AddPartitionsToTxn, AddOffsetsToTxn, EndTxn, WriteTxnMarkers, TxnOffsetCommit,
         DescribeAcls, CreateAcls, DeleteAcls, DescribeConfigs, AlterConfigs, AlterReplicaLogDirs, DescribeLogDirs,
         SaslAuthenticate, CreatePartitions, DeleteGroups, ElectLeaders, IncrementalAlterConfigs,
-        AlterPartitionReassignments, ListPartitionReassignments, OffsetDelete, DescribeUserScramCredentials,
+        AlterPartitionReassignments, ListPartitionReassignments, OffsetDelete, DescribeClientQuotas, AlterClientQuotas, DescribeUserScramCredentials,
         AlterUserScramCredentials, DescribeCluster, DescribeProducers, DescribeTransactions, ListTransactions,
     ];
 
