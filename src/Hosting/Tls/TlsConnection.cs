@@ -1,0 +1,91 @@
+using System.Net;
+using System.Net.Security;
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
+
+namespace Reference.Hosting.Tls;
+
+/// <summary>A connection whose TLS handshake has succeeded.</summary>
+internal sealed class TlsConnection(
+    IConnection connection, RecordStream records, SslStream tls, X509Certificate2? peer, bool isClient) : IConnection
+{
+    /// <summary>In TLS 1.3, a client's handshake ends before the server has judged its certificate.</summary>
+    private volatile bool _mayYetBeRefused = isClient;
+
+    public IPEndPoint Remote => connection.Remote;
+
+    /// <summary>The subject of the peer's certificate. A server may replace it by the name that it maps to.</summary>
+    public string? CertificateSubject { get; set; } = peer is null ? null : JavaName.Of(peer.SubjectName);
+
+    /// <summary>The peer's certificate, which the trust store has accepted, or null if it has shown none.</summary>
+    public X509Certificate2? Certificate => peer;
+
+    public SslProtocols Protocol { get; } = tls.SslProtocol;
+
+    public TlsCipherSuite CipherSuite { get; } = tls.NegotiatedCipherSuite;
+
+    /// <summary>Returns whether the peer's certificate is for a host name or an address.</summary>
+    public bool PeerIs(string host) => peer is not null && Certificates.IsFor(peer, host);
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+    {
+        int count;
+        try
+        {
+            count = await tls.ReadAsync(buffer, cancellation).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            throw Broken(e);
+        }
+        if (!_mayYetBeRefused) return count;
+        if (count == 0) throw Broken(null);
+        _mayYetBeRefused = false;
+        return count;
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    {
+        try
+        {
+            while (bytes.Length > 0)
+            {
+                var next = Math.Min(bytes.Length, RecordStream.GatherBytes);
+                if (MemoryMarshal.TryGetArray(bytes[..next], out var part)) tls.Write(part.Array!, part.Offset, next);
+                else tls.Write(bytes.Span[..next]);
+                await records.SendGatheredAsync(cancellation).ConfigureAwait(false);
+                bytes = bytes[next..];
+            }
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            throw Broken(e);
+        }
+    }
+
+    public void SetPartialFrameBytes(long bytes) => connection.SetPartialFrameBytes(bytes);
+
+    public void KeepAlive(int seconds) => connection.KeepAlive(seconds);
+
+    public void Abort()
+    {
+        _mayYetBeRefused = false;
+        connection.Abort();
+    }
+
+    public void Dispose()
+    {
+        _mayYetBeRefused = false;
+        connection.Dispose();
+        tls.Dispose();
+    }
+
+    private IOException Broken(Exception? e) => new(_mayYetBeRefused
+        ? $"{Remote} closed the connection right after the TLS handshake. It may need a client certificate, or "
+            + "refuse this one: its log has the cause"
+        : $"the TLS connection with {Remote} broke: {e?.GetBaseException().Message}", e);
+}

@@ -1,0 +1,140 @@
+using System.Net;
+using System.Net.Security;
+using Microsoft.Extensions.Logging;
+
+namespace Reference.Hosting.Tls;
+
+/// <summary>Turns connections into TLS connections, as a client or as a server. Each handshake uses the stores as they
+/// are on disk at that moment, so certificates can be replaced without a restart. Any thread may call it.</summary>
+internal sealed class TlsContext
+{
+    private readonly IClock _clock;
+    private readonly WatchedStore<KeyStore>? _keys;
+    private readonly WatchedStore<TrustStore>? _trust;
+    private readonly CipherSuitesPolicy? _suites;
+
+    /// <exception cref="UserError">A store can't be used. The message names it.</exception>
+    public TlsContext(TlsSettings settings, IClock clock, ILogger log)
+    {
+        (Settings, _clock) = (settings, clock);
+        if (settings.Trust is { } trust) _trust = new(TrustStore.Kind, trust, TrustStore.Of, log);
+        if (!settings.CipherSuites.IsEmpty && !OperatingSystem.IsWindows()) _suites = new(settings.CipherSuites);
+        if (settings.Keys is not { } keys) return;
+        _keys = new(KeyStore.Kind, keys, KeyStore.Of, log) { Objection = RefuseSuccessor, Describe = Describe };
+        if (Certificates.WhyOutOfDate(_keys.Current.Certificate, Now) is { } why)
+            log.LogWarning("the certificate in the key store {Store} {Why}, so others will refuse it", keys.Name, why);
+    }
+
+    public TlsSettings Settings { get; }
+
+    /// <summary>How long a handshake may take. Otherwise silent strangers could keep connections for ever.</summary>
+    public long HandshakeMs { get; init; } = 10_000;
+
+    /// <summary>The own certificate, or null if there is none.</summary>
+    public KeyStore? Keys => _keys?.Current;
+
+    private DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(_clock.WallMs);
+
+    /// <summary>Returns a network whose outgoing connections use TLS. It opens no ports.</summary>
+    public INetwork Over(INetwork network) => new Network(this, network);
+
+    /// <summary>Shakes hands as a client. If that fails, it disposes the connection.</summary>
+    /// <exception cref="TlsException">One side refuses the other.</exception>
+    /// <exception cref="IOException">The connection broke.</exception>
+    public Task<TlsConnection> ConnectAsync(IConnection connection, string host, CancellationToken cancellation) =>
+        LimitAsync(connection, () => NewHandshake(connection).AsClientAsync(host), cancellation);
+
+    /// <summary>Shakes hands as a server. If that fails, it disposes the connection. Call this in the connection's own
+    /// task, so that a slow client delays no other.</summary>
+    /// <exception cref="TlsException">One side refuses the other.</exception>
+    /// <exception cref="IOException">The client left without a word, as a health check does.</exception>
+    public Task<TlsConnection> AcceptAsync(IConnection accepted, CancellationToken cancellation) =>
+        LimitAsync(accepted, async () =>
+        {
+            var peeked = await PeekedConnection.OfAsync(accepted).ConfigureAwait(false);
+            if (!peeked.IsTls) throw new TlsException("it sent plaintext to a port that needs TLS");
+            return await NewHandshake(peeked).AsServerAsync().ConfigureAwait(false);
+        }, cancellation);
+
+    /// <summary>Like <see cref="AcceptAsync"/>, but lets a client that begins with plaintext go on without
+    /// TLS.</summary>
+    public Task<IConnection> AcceptEitherAsync(IConnection accepted, CancellationToken cancellation) =>
+        LimitAsync<IConnection>(accepted, async () =>
+        {
+            var peeked = await PeekedConnection.OfAsync(accepted).ConfigureAwait(false);
+            return peeked.IsTls ? await NewHandshake(peeked).AsServerAsync().ConfigureAwait(false) : peeked;
+        }, cancellation);
+
+    /// <summary>Tests whether other stores could replace the present ones.</summary>
+    /// <exception cref="UserError">They can't.</exception>
+    public void Check(StoreSource? keys, StoreSource? trust)
+    {
+        if (keys is not null) _keys?.Check(keys);
+        if (trust is not null) _trust?.Check(trust);
+    }
+
+    /// <summary>Takes the stores from other sources. One that can't be used is logged, and the old one stays.</summary>
+    public void Follow(StoreSource? keys, StoreSource? trust)
+    {
+        if (keys is not null) _keys?.Follow(keys);
+        if (trust is not null) _trust?.Follow(trust);
+    }
+
+    private Handshake NewHandshake(IConnection connection) =>
+        new(connection, Settings, Keys, _trust?.Current ?? TrustStore.OfSystem, _suites);
+
+    private async Task<T> LimitAsync<T>(IConnection connection, Func<Task<T>> shake, CancellationToken cancellation)
+    {
+        var isLate = false;
+        using var deadline = new Deadline(_clock, HandshakeMs, () =>
+        {
+            Volatile.Write(ref isLate, true);
+            connection.Abort();
+        });
+        using var cancelled = cancellation.Register(connection.Abort);
+        try
+        {
+            return await Task.Run(shake, CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (IOException)
+        {
+            connection.Dispose();
+            cancellation.ThrowIfCancellationRequested();
+            if (!Volatile.Read(ref isLate)) throw;
+            throw new TlsException($"it didn't finish the TLS handshake within {HandshakeMs} ms");
+        }
+    }
+
+    private string? RefuseSuccessor(KeyStore old, KeyStore next)
+    {
+        if (Certificates.WhyOutOfDate(next.Certificate, Now) is { } why) return $"its certificate {why}";
+        var (before, after) = (JavaName.Of(old.Certificate.SubjectName), JavaName.Of(next.Certificate.SubjectName));
+        if (!Settings.AllowsNewSubject && before != after)
+            return $"its subject is {after} instead of {before}, which needs ssl.allow.dn.changes=true";
+        return !Settings.AllowsFewerHosts && old.Hosts.Except(next.Hosts).FirstOrDefault() is { } lost
+            ? $"its certificate lacks the name {lost}, which needs ssl.allow.san.changes=true"
+            : null;
+    }
+
+    private static string Describe(KeyStore keys) =>
+        $": {Certificates.Show(keys.Certificate)}, valid until {Certificates.Show(keys.Certificate.NotAfter)}";
+
+    private sealed class Network(TlsContext tls, INetwork plain) : INetwork
+    {
+        public IListener Listen(IPEndPoint endpoint) =>
+            throw new NotSupportedException("a server shakes hands itself, with TlsContext.AcceptAsync");
+
+        public async Task<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation)
+        {
+            var connection = await plain.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
+            try
+            {
+                return await tls.ConnectAsync(connection, host, cancellation).ConfigureAwait(false);
+            }
+            catch (TlsException e)
+            {
+                throw new TlsException($"can't use TLS with {Addresses.Join(host, port)}: {e.Message}");
+            }
+        }
+    }
+}
