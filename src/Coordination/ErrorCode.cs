@@ -37,6 +37,8 @@ public enum ErrorCode
     NotReadOnly = -119,
     /// <summary>The client has no watch of this type on this path.</summary>
     NoWatcher = -121,
+    /// <summary>The server serves only clients that have logged in.</summary>
+    AuthRequired = -124,
     /// <summary>The write would exceed a quota.</summary>
     QuotaExceeded = -125,
 }

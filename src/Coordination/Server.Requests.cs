@@ -33,6 +33,7 @@ public partial class Server
     [Rule("COORD-ACL-3")]
     protected virtual Step OnAuth(ServerState s, Connection c, int xid, AuthRequest request)
     {
+        if (request.Outcome is { } outcome) return OnChecked(s, c, xid, outcome);
         if (Access.Authenticate(request.Scheme, request.Credentials, c.Address) is not { } identity)
             return new(Without(s, c),
             [

@@ -41,7 +41,7 @@ public class AccessTests
     {
         Assert.Null(Reference.Coordination.Access.Resolve(AclList.Empty, []));
         Assert.Null(Reference.Coordination.Access.Resolve(List(new Acl(Permissions.All, "world", "someone")), []));
-        Assert.Null(Reference.Coordination.Access.Resolve(List(new Acl(Permissions.All, "x509", "CN=a")), []));
+        Assert.Null(Reference.Coordination.Access.Resolve(List(new Acl(Permissions.All, "kerberos", "a")), []));
         Assert.Null(Reference.Coordination.Access.Resolve(List(new Acl(Permissions.All, "digest", "alice")), []));
         Assert.Null(Reference.Coordination.Access.Resolve(List(new Acl(Permissions.All, "ip", "10.1.0.0/33")), []));
         var twice = new Acl(Permissions.Read, "ip", "10.1.2.3");
