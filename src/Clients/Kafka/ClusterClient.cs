@@ -80,7 +80,7 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
                 StoreMetadata(response, all: topics is null);
                 return response;
             }
-            catch (IOException e)
+            catch (IOException e) when (e is not LoginRefusedException)
             {
                 Disconnect(address);
                 last = e;
@@ -115,7 +115,7 @@ public sealed class ClusterClient(INetwork network, IClock clock, IReadOnlyList<
         foreach (var address in Candidates())
         {
             try { return await ConnectionTo(address).ConfigureAwait(false); }
-            catch (IOException e) { last = e; }
+            catch (IOException e) when (e is not LoginRefusedException) { last = e; }
         }
         throw new IOException($"no broker responds: {last?.Message}", last);
     }

@@ -10,7 +10,7 @@ namespace Reference.Clients.Kafka;
 /// a request must not change until its response arrives. If the connection breaks, or the broker sends an unexpected
 /// response, all current and later requests fail with an <see cref="IOException"/>. This class is
 /// thread-safe.</remarks>
-public sealed class KafkaConnection : IDisposable
+public sealed partial class KafkaConnection : IDisposable
 {
     private const int MaxFrameBytes = 256 * 1024 * 1024;
 
@@ -30,6 +30,7 @@ public sealed class KafkaConnection : IDisposable
     private KafkaConnection(IConnection connection, string clientId, Func<int>? nextCorrelationId)
     {
         _connection = connection;
+        _login = connection as SaslConnection;
         _clientId = clientId;
         _nextCorrelationId = nextCorrelationId ?? (() => _correlation++);
         _ = ReceiveAllAsync();
@@ -129,40 +130,45 @@ public sealed class KafkaConnection : IDisposable
     }
 
     private void Enqueue<TRequest, TResponse>(Api<TRequest, TResponse> api, TRequest request, short version,
-        Pending? pending)
+        Pending? pending, bool isOfLogin = false)
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
     {
+        bool renews;
         lock (_gate)
         {
             if (_failure is not null) throw new IOException(_failure.Message, _failure);
-            var correlation = _nextCorrelationId();
-            WriteFrame(api, request, new(api.Key, version, correlation, _clientId));
+            renews = _held is null && _login is { IsRenewalDue: true };
+            var held = renews ? new Held() : isOfLogin ? null : _held;
+            var correlation = isOfLogin ? ILoginChannel.Correlation : _nextCorrelationId();
+            WriteFrame(held?.Frames ?? _filling, api, request, new(api.Key, version, correlation, _clientId));
             if (pending is not null)
             {
                 pending.CorrelationId = correlation;
-                _pending.Enqueue(pending);
+                (held?.Pending ?? _pending).Enqueue(pending);
             }
-            if (_isSending) return;
-            _isSending = true;
+            if (renews) _held = held;
+            else if (held is not null || _isSending) return;
+            else _isSending = true;
         }
-        _ = SendAllAsync();
+        _ = renews ? RenewAsync() : SendAllAsync();
     }
 
-    private void WriteFrame<TRequest, TResponse>(Api<TRequest, TResponse> api, TRequest request, RequestHeader header)
+    private static void WriteFrame<TRequest, TResponse>(
+        WireWriter writer, Api<TRequest, TResponse> api, TRequest request, RequestHeader header)
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
     {
-        _filling.BeginFrame();
+        writer.BeginFrame();
         try
         {
-            header.Write(_filling, api.FlexibleRequestHeader(header.Version));
-            api.WriteRequest(_filling, request, header.Version);
+            header.Write(writer, api.FlexibleRequestHeader(header.Version));
+            api.WriteRequest(writer, request, header.Version);
         }
         catch
         {
-            _filling.DropFrame();
+            writer.DropFrame();
             throw;
         }
-        _filling.EndFrame();
+        writer.EndFrame();
     }
 
     /// <summary>Sends all waiting requests. Requests that are added during a write are sent together in the next
@@ -192,6 +198,7 @@ public sealed class KafkaConnection : IDisposable
                 return true;
             }
             _isSending = false;
+            if (_held is not null) return false;
             (drained, _drained) = (_drained, null);
         }
         drained?.SetResult();
@@ -203,7 +210,7 @@ public sealed class KafkaConnection : IDisposable
         lock (_gate)
         {
             if (_failure is not null) return Task.FromException(_failure);
-            if (!_isSending) return Task.CompletedTask;
+            if (!_isSending && _held is null) return Task.CompletedTask;
             return (_drained ??= new(TaskCreationOptions.RunContinuationsAsynchronously)).Task;
         }
     }
@@ -249,8 +256,9 @@ public sealed class KafkaConnection : IDisposable
         {
             if (_failure is not null) return;
             _failure = why;
-            pending = [.. _pending];
+            pending = [.. _pending, .. _held?.Pending ?? []];
             _pending.Clear();
+            _held = null;
             (drained, _drained) = (_drained, null);
         }
         _closed.TrySetResult();
