@@ -65,6 +65,8 @@ public class Purity
         "System.Environment", "System.Collections.ICollection", "System.Collections.IList", "System.RuntimeFieldHandle",
         // ZooKeeper's digest scheme identifies a user by this hash, which is a pure function.
         "Org.BouncyCastle.Crypto.Digests.Sha1Digest", "Org.BouncyCastle.Crypto.Digests.GeneralDigest",
+        // SCRAM's hashes and signatures, and the comparison in constant time, are pure functions too.
+        "System.Security.Cryptography.CryptographicOperations", "System.Security.Cryptography.HashAlgorithmName",
     ];
 
     public static TheoryData<string> Cores =>
