@@ -1,3 +1,4 @@
+using Reference.Broker.Quotas;
 using Reference.Hosting;
 
 namespace Reference.Broker.Connections;
@@ -28,4 +29,13 @@ public readonly record struct Caller(
 
     /// <summary>Who the client has proven to be, such as <c>User:alice</c>.</summary>
     public string Principal { get => field ?? Anonymous; init; }
+
+    /// <summary>The size of the request on the wire.</summary>
+    internal int RequestBytes { get; init; }
+
+    /// <summary>Lets a quota hold back the connection's further requests.</summary>
+    internal ConnectionPause? Pause { get; init; }
+
+    /// <summary>Whether the client is beyond its quota of bytes, so that a fetch gets no records.</summary>
+    internal bool IsThrottled { get; init; }
 }

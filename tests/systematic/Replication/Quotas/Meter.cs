@@ -1,0 +1,52 @@
+using CsCheck;
+using Reference.Replication.Quotas;
+
+namespace Reference.Systematic.Replication.Quotas;
+
+public sealed class MeterTests
+{
+    private static readonly Windows Kafkas = new(11, 1000);
+
+    [Fact, Trait("Rule", "SEC-QUOTA-2")]
+    public void A_burst_of_ten_windows_is_free_and_the_rest_is_paid_at_the_rate()
+    {
+        Assert.Equal(0, Meter.Unused.After(1000, Kafkas, 5).WaitMs(100, Kafkas, 5));
+        Assert.Equal(2500, Meter.Unused.After(1250, Kafkas, 5).WaitMs(100, Kafkas, 5));
+        Assert.Equal(0, Meter.Unused.After(1250, Kafkas, 5).WaitMs(100, Kafkas, 11_005));
+        Assert.Equal(int.MaxValue, Meter.Unused.After(1, Kafkas, 5).WaitMs(0, Kafkas, 5));
+    }
+
+    [Fact, Trait("Rule", "SEC-QUOTA-2")]
+    public void A_client_below_its_rate_never_waits() => Gen.Int[1, 5000].Array[1, 300].Sample(gaps =>
+    {
+        var (meter, now) = (Meter.Unused, 0L);
+        foreach (var gapMs in gaps)
+        {
+            meter = meter.After(gapMs / 2.0, Kafkas, now += gapMs);
+            Assert.Equal(0, meter.WaitMs(1000, Kafkas, now));
+            Assert.InRange(meter.Used.Length, 1, Kafkas.Count);
+        }
+    }, seed: "0000000000aa", threads: 1);
+
+    [Theory, Trait("Rule", "SEC-QUOTA-2")]
+    [InlineData(10), InlineData(300), InlineData(1000), InlineData(4000)]
+    public void A_greedy_client_that_waits_gets_about_its_rate(int requestBytes)
+    {
+        var (meter, now, sent) = (Meter.Unused, 0L, 0L);
+        for (; now < 600_000; sent += requestBytes)
+        {
+            meter = meter.After(requestBytes, Kafkas, now);
+            now += Math.Max(meter.WaitMs(1000, Kafkas, now), 1);
+        }
+        Assert.InRange(sent * 1000.0 / now, 900, 1250);
+    }
+
+    [Fact, Trait("Rule", "SEC-QUOTA-5")]
+    public void A_debt_outlasts_the_windows_and_a_refund_earns_no_credit()
+    {
+        var debt = default(Debt).After(111, rate: 1, nowMs: 0);
+
+        Assert.Equal([100_000, 50_000, 0], new[] { 0, 50_000, 100_000 }.Select(now => debt.WaitMs(1, Kafkas, now)));
+        Assert.Equal(1000, debt.After(-500, 1, 0).After(12, 1, 0).WaitMs(1, Kafkas, 0));
+    }
+}
