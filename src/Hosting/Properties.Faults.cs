@@ -70,8 +70,10 @@ public sealed partial class Properties
 
     /// <summary>Compares the file's keys with a table. It refuses those that ask for a protection that we lack, and
     /// warns of those that are unknown or have no meaning.</summary>
+    /// <param name="table">The known keys.</param>
+    /// <param name="whyUnused">Returns why an obeyed key has no effect in this file, or null if it has one.</param>
     /// <returns>The keys that the table knows and that have no effect.</returns>
-    internal IReadOnlyList<string> Check(SettingTable table)
+    internal IReadOnlyList<string> Check(SettingTable table, Func<string, string?>? whyUnused = null)
     {
         List<(string Key, string Why)> ignored = [];
         var unknown = 0;
@@ -82,6 +84,9 @@ public sealed partial class Properties
             {
                 case null when ++unknown <= MaxUnknownKeys:
                     Warn(key, DescribeUnknown(key, table.Nearest(key), "it has no effect, and "));
+                    break;
+                case { Treatment: Treatment.Obeyed } when whyUnused?.Invoke(key) is { } why:
+                    ignored.Add((key, why));
                     break;
                 case { Treatment: Treatment.Obeyed, MayBeEmpty: false } when entry.Value.Length == 0:
                     Warn(key, $"{Shown(key)} has no value, so its default applies");

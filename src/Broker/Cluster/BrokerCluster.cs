@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Reference.Broker.Connections;
 using Reference.Broker.Partitions;
 using Reference.Broker.Settings;
 using Reference.Clients.Kafka;
@@ -19,7 +20,6 @@ public sealed partial class BrokerCluster : ICluster
 
     private readonly BrokerSettings _settings;
     private readonly EnsembleSession _session;
-    private readonly INetwork _network;
     private readonly IClock _clock;
     private readonly ILogger _log;
     private readonly CancellationToken _closing;
@@ -32,7 +32,7 @@ public sealed partial class BrokerCluster : ICluster
     public BrokerCluster(BrokerSettings settings, EnsembleSession session, INetwork network, IClock clock, ILogger log,
         CancellationToken closing)
     {
-        (_settings, _session, _network, _clock, _log, _closing) = (settings, session, network, clock, log, closing);
+        (_settings, _session, _clock, _log, _closing) = (settings, session, clock, log, closing);
         Troubles = new(clock, log);
         Entities = new(this);
         Configs = new(settings, ReadConfig)
@@ -40,7 +40,14 @@ public sealed partial class BrokerCluster : ICluster
             Warn = (topic, warning) => log.LogWarning("topic {Topic}: {Warning}", topic, warning),
             WarnOfBroker = warning => log.LogWarning("{Warning}", warning),
         };
+        Tls = new(settings, clock, log);
+        Dialer = new(settings, network, Tls);
+        Configs.Changed += () => Tls.Follow(() => Configs.Broker.Own);
     }
+
+    internal BrokerTls Tls { get; }
+
+    internal BrokerDialer Dialer { get; }
 
     /// <summary>Raised with the metadata before and after each UpdateMetadata request, and with whether the request
     /// replaced all metadata. The broker confirms the request afterwards. A handler must not block.</summary>
@@ -149,10 +156,13 @@ public sealed partial class BrokerCluster : ICluster
     {
         if (!View.Brokers.TryGetValue(broker.Value, out var address))
             throw new IOException($"broker {broker} isn't registered");
+        // While the brokers move to another listener, the other's first address may have another protocol.
+        if (address.Listeners?.TryGetValue(Dialer.Listener, out var ours) == true)
+            address = address with { Host = ours.Host, Port = ours.Port };
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing);
         var late = _clock.Delay(ConnectMs, giveUp.Token);
         var connecting =
-            KafkaConnection.ConnectAsync(_network, address.Host, address.Port, $"broker-{Self}", giveUp.Token);
+            Dialer.ConnectAsync(Dialer.Listener, address.Host, address.Port, $"broker-{Self}", giveUp.Token);
         try
         {
             if (await Task.WhenAny([connecting, late]).ConfigureAwait(false) == connecting)

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Reference.Broker.Connections;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Replication;
@@ -34,19 +35,22 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
     /// use among themselves.</summary>
     internal string? ControlPlane { get; set; }
 
+    /// <summary>Opens the connections. Without it, they are plain ones.</summary>
+    internal BrokerDialer? Dialer { get; set; }
+
     /// <summary>Lets the controller send requests to a newly registered broker. If the broker was registered before,
     /// its old connection is closed.</summary>
     public void Add(RegisteredBroker broker)
     {
         Remove(broker.Id);
         var endpoints = broker.Registration.Endpoints;
-        var endpoint = endpoints.FirstOrDefault(e => e.Listener == ControlPlane) ?? endpoints[0];
+        var endpoint = endpoints.FirstOrDefault(e => e.Listener == ControlPlane)
+            ?? endpoints.FirstOrDefault(e => e.Listener == Dialer?.Listener) ?? endpoints[0];
         var probe = new BrokerProbe(Connect, () => answer(new ConnectionRefused(broker.Id, broker.Epoch)), clock);
         _links[broker.Id] = new(broker, endpoint, probe);
         Background.Run(probe.Completion);
 
-        Task<KafkaConnection> Connect(CancellationToken cancellation) =>
-            KafkaConnection.ConnectAsync(network, endpoint.Host, endpoint.Port, clientId, cancellation);
+        Task<KafkaConnection> Connect(CancellationToken cancellation) => DialAsync(endpoint, cancellation);
     }
 
     /// <summary>Closes the controller's connection to a broker. Unanswered requests are dropped without notifying the
@@ -142,8 +146,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         if (link.Connection is { IsBroken: false } connection) return connection;
         using var giveUp = new CancellationTokenSource();
         var endpoint = link.Endpoint;
-        var connecting = KafkaConnection.ConnectAsync(network, endpoint.Host, endpoint.Port, clientId, giveUp.Token,
-            () => Interlocked.Increment(ref _correlation));
+        var connecting = DialAsync(endpoint, giveUp.Token, () => Interlocked.Increment(ref _correlation));
         try
         {
             connection = await WithTimeout(connecting, link, ConnectMs).ConfigureAwait(false);
@@ -159,6 +162,10 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         link.SetConnection(connection);
         return connection;
     }
+
+    private Task<KafkaConnection> DialAsync(Endpoint to, CancellationToken cancellation, Func<int>? nextId = null) =>
+        Dialer?.ConnectAsync(to.Listener, to.Host, to.Port, clientId, cancellation, nextId)
+        ?? KafkaConnection.ConnectAsync(network, to.Host, to.Port, clientId, cancellation, nextId);
 
     private async Task<T> WithTimeout<T>(Task<T> task, Link link, long ms)
     {

@@ -1,5 +1,6 @@
 using Reference.Clients.Kafka;
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 
 namespace Reference.Broker.Cluster;
 
@@ -11,6 +12,7 @@ public sealed class BrokerProbe : IDisposable
 {
     private const int RetryMs = 20;
     private const int RetryAfterRefusalMs = 200;
+    private const int RetryAfterHandshakeMs = 1000;
 
     private readonly Func<CancellationToken, Task<KafkaConnection>> _connect;
     private readonly Action _refused;
@@ -60,9 +62,9 @@ public sealed class BrokerProbe : IDisposable
             if (!_ended.IsCancellationRequested) _refused();
             return RetryAfterRefusalMs;
         }
-        catch (IOException)
+        catch (IOException e)
         {
-            return RetryMs;
+            return e is TlsException || e.InnerException is TlsException ? RetryAfterHandshakeMs : RetryMs;
         }
     }
 }

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Reference.Broker.Connections;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Replication;
@@ -52,6 +53,13 @@ public sealed partial class ControllerHost
     {
         get => _links.ControlPlane;
         init => _links.ControlPlane = value;
+    }
+
+    /// <inheritdoc cref="BrokerLinks.Dialer"/>
+    internal BrokerDialer? Dialer
+    {
+        get => _links.Dialer;
+        init => _links.Dialer = value;
     }
 
     /// <summary>Why this broker can't work as the controller, or null if it can.</summary>

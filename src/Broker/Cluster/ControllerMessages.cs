@@ -1,3 +1,4 @@
+using Reference.Hosting.Tls;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Wire.Messages;
@@ -10,8 +11,6 @@ namespace Reference.Broker.Cluster;
 /// protocol.</summary>
 public static class ControllerMessages
 {
-    private const short Plaintext = 0;
-
     public static LeaderAndIsrRequest Of(LeaderAndIsr order) => new()
     {
         ControllerId = order.Controller.Value,
@@ -74,7 +73,7 @@ public static class ControllerMessages
                 Host = e.Host,
                 Port = e.Port,
                 Listener = e.Listener,
-                SecurityProtocol = Plaintext,
+                SecurityProtocol = (short)SecurityProtocols.Parse(e.Protocol).GetValueOrDefault(),
             })],
         })],
     };

@@ -126,9 +126,10 @@ public static partial class ZnodeJson
         w.WriteEndArray();
         if (registration.Rack is not null) w.WriteString("rack", registration.Rack);
         w.WriteNumber("jmx_port", registration.JmxPort);
-        w.WriteString("host", registration.Endpoints[0].Host);
+        var plain = registration.Endpoints.FirstOrDefault(e => e.Protocol == "PLAINTEXT");
+        w.WriteString("host", plain?.Host);
         w.WriteString("timestamp", Text(registration.TimestampMs));
-        w.WriteNumber("port", registration.Endpoints[0].Port);
+        w.WriteNumber("port", plain?.Port ?? -1);
         w.WriteNumber("version", 4);
         if (!registration.TailKept) w.WriteBoolean("tail_kept", false);
         if (registration.Directory.Length > 0) w.WriteString("directory", registration.Directory);

@@ -1,6 +1,7 @@
 using System.Net;
 using Reference.Broker.Settings;
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 using Endpoint = Reference.Replication.Controllers.Endpoint;
 
 namespace Reference.Broker.Connections;
@@ -18,8 +19,8 @@ internal sealed record BrokerPorts(ImmutableDictionary<string, IPEndPoint> Bound
         var advertised = ImmutableArray.CreateBuilder<Endpoint>();
         foreach (var listener in listeners)
             if (listener.Advertised is var (host, port))
-                advertised.Add(new(
-                    listener.Name, "PLAINTEXT", host.Trim('[', ']'), port == 0 ? bound[listener.Name].Port : port));
+                advertised.Add(new(listener.Name, listener.Protocol.Name(), host.Trim('[', ']'),
+                    port == 0 ? bound[listener.Name].Port : port));
         return new(bound, advertised.ToImmutable());
     }
 
@@ -39,6 +40,8 @@ internal sealed record BrokerPorts(ImmutableDictionary<string, IPEndPoint> Bound
 
     private static IPEndPoint Open(KafkaServer server, BrokerListener listener)
     {
+        if (listener.Protocol.UsesTls() && server.Tls?.Listeners.IsUsedBy(listener.Name) != true)
+            throw new InvalidOperationException($"the listener {listener.Name} needs TLS, but has no stores");
         var setting = $"listeners={BrokerListener.Spell(listener.Name, listener.Host, listener.Port)}";
         var address = new IPEndPoint(AddressOf(listener.Host, setting), listener.Port);
         try

@@ -1,6 +1,8 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Reference.Hosting;
+using Reference.Hosting.Monitoring;
+using Reference.Hosting.Tls;
 
 namespace Reference.Broker.Connections;
 
@@ -41,6 +43,9 @@ public sealed class KafkaServer(
     /// <summary>The limits on the number of connections, or null if there are none.</summary>
     internal ConnectionLimits? Limits { get; init; }
 
+    /// <summary>The TLS of the listeners that have it, and the log of failed handshakes.</summary>
+    internal (BrokerTls Listeners, AuditLog Audit)? Tls { get; init; }
+
     public int ConnectionCount
     {
         get
@@ -74,6 +79,8 @@ public sealed class KafkaServer(
         while (await acceptor.AcceptAsync().ConfigureAwait(false) is { } accepted)
         {
             if (Limits?.TryAdd(accepted.Remote.Address, name) == false) accepted.Dispose();
+            else if (name is not null && Tls?.Listeners.IsUsedBy(name) == true)
+                _background.Run(ServeTlsAsync(accepted, name));
             else _background.Run(ServeAsync(accepted, name));
         }
     }
@@ -108,6 +115,23 @@ public sealed class KafkaServer(
         {
             // The server was disposed.
         }
+    }
+
+    private async Task ServeTlsAsync(IConnection accepted, string listener)
+    {
+        var (tls, audit) = Tls!.Value;
+        IConnection secured;
+        try
+        {
+            secured = await tls.AcceptAsync(accepted, listener, _disposed.Token).ConfigureAwait(false);
+        }
+        catch (IOException e)
+        {
+            Limits?.Remove(accepted.Remote.Address);
+            if (e is TlsException) audit.Refuse(RefusalKind.Tls, $"{accepted.Remote} on {listener}", e.Message);
+            return;
+        }
+        await ServeAsync(secured, listener).ConfigureAwait(false);
     }
 
     private async Task ServeAsync(IConnection accepted, string? listener)

@@ -27,6 +27,7 @@ internal static class BrokerFile
         var hasRun = settings.LogDirs.Any(folder => File.Exists(Path.Combine(folder, "meta.properties")));
         Objection objection = hasRun ? p.Warn : p.Report;
         settings = new ListenerReader(p, objection).Read(settings);
+        settings = settings with { Tls = ListenerTls.ReadAll(p, settings) };
         CheckId(p, settings, objection);
         CheckTimes(p, settings, objection);
         RefuseVariables(p);
@@ -35,13 +36,17 @@ internal static class BrokerFile
             ZooKeeperConnect = ReadEnsemble(p),
             MaxConnectionsPerIpOverrides = ReadConnectionLimits(p, settings),
             AdminAddress = AdminSettings.Read(p),
-            IgnoredKeys = p.Check(BrokerKeys.Table),
+            IgnoredKeys = p.Check(BrokerKeys.Table, key => WhyUnused(key, settings)),
             Warnings = [.. p.Warnings],
             FileValues = p.Keys.Where(key => BrokerKeys.Table.Find(key) is not null)
                 .Where(key => p.Find(key) is not null || BrokerKeys.Table.Find(key)!.MayBeEmpty)
                 .ToImmutableSortedDictionary(key => key, key => ValueToShow(p, key), StringComparer.Ordinal),
         };
     }
+
+    /// <summary>Returns why a key that brokers obey has no effect beside the file's other keys, or null.</summary>
+    private static string? WhyUnused(string key, BrokerSettings settings) =>
+        ListenerTls.WhyUnused(key, settings.Tls.Keys);
 
     /// <summary>A pattern matches the keys of plugins, and nobody knows which of those are secret.</summary>
     private static string? ValueToShow(Properties p, string key) =>
@@ -133,7 +138,7 @@ internal static class BrokerFile
     private static void RefuseVariables(Properties p)
     {
         var starts = p.List("config.providers", "").Select(provider => $"${{{provider}:").ToList();
-        foreach (var key in ObeyedKeys.All.Select(key => key.Name))
+        foreach (var key in p.Keys.Where(key => BrokerKeys.Table.Find(key)?.Treatment == Treatment.Obeyed))
             if (starts.Any(start => p.Text(key, "").Contains(start, StringComparison.Ordinal)))
                 p.Report(key, $"{key} has a variable of config.providers, which this server doesn't replace: "
                     + "write the value itself, or give it with --override");

@@ -23,10 +23,7 @@ internal static class BrokerKeys
         Plugin("create.topic.policy.class.name", "a policy that checks new topics"),
         Plugin("alter.config.policy.class.name", "a policy that checks changes of settings"),
         Plugin("client.quota.callback.class", "quotas for clients"),
-        Setting.Protection("security.inter.broker.protocol", "TLS or SASL between brokers (security)",
-            value => !value.Equals("PLAINTEXT", StringComparison.OrdinalIgnoreCase)) with { Default = "PLAINTEXT" },
-        ClientCertificates("ssl.client.auth"),
-        ClientCertificates("listener.name.*.ssl.client.auth"),
+        Plugin("ssl.engine.factory.class", "TLS from a Java class"),
         Switch("zookeeper.set.acl", "ACLs on the brokers' znodes (security)"),
         Switch("zookeeper.ssl.client.enable", "TLS to the ensemble (security)"),
         Switch("remote.log.storage.system.enable", "tiered storage"),
@@ -40,9 +37,4 @@ internal static class BrokerKeys
 
     private static Setting Switch(string name, string protection) =>
         Setting.Protection(name, protection, Setting.IsTrue) with { Default = "false", Form = SettingForm.Flag };
-
-    private static Setting ClientCertificates(string name) =>
-        Setting.Protection(name, "authentication with TLS (security)",
-            value => value.ToLowerInvariant() is not ("none" or "requested")) with
-        { Default = "none" };
 }

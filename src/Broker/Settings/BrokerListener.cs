@@ -1,4 +1,5 @@
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 
 namespace Reference.Broker.Settings;
 
@@ -11,6 +12,8 @@ namespace Reference.Broker.Settings;
 /// stands for the port that the listener got.</param>
 public sealed record BrokerListener(string Name, string Host, int Port, (string Host, int Port)? Advertised)
 {
+    internal SecurityProtocol Protocol { get; init; }
+
     /// <summary>Spells an address as the key <c>listeners</c> does.</summary>
     internal static string Spell(string name, string host, int port) =>
         $"{name}://{Addresses.Join(host.Trim('[', ']'), port)}";

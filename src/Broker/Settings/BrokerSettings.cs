@@ -1,5 +1,6 @@
 using System.Net;
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 
 namespace Reference.Broker.Settings;
 
@@ -37,11 +38,24 @@ public sealed record BrokerSettings
     /// <summary>All listeners (<c>listeners</c> and <c>advertised.listeners</c>). The first is the one that brokers use
     /// among themselves.</summary>
     public ImmutableArray<BrokerListener> Listeners =>
-        [new(InterBrokerListenerName, Listener.Host, Listener.Port, Advertised), .. OtherListeners];
+    [
+        .. OtherListeners.Prepend(new(InterBrokerListenerName, Listener.Host, Listener.Port, Advertised))
+            .Select(listener => listener with { Protocol = ProtocolOf(listener.Name) }),
+    ];
 
     /// <summary>The listener for the controller's commands (<c>control.plane.listener.name</c>), or null if they come
     /// by <see cref="Listener"/>.</summary>
     public string? ControlPlaneListenerName { get; init; }
+
+    /// <summary>The protocol of each listener, by name. One that is missing has no protection.</summary>
+    internal ImmutableSortedDictionary<string, SecurityProtocol> Protocols { get; init; } =
+        ImmutableSortedDictionary<string, SecurityProtocol>.Empty;
+
+    /// <summary>The settings of each listener that uses TLS, by name.</summary>
+    internal ImmutableSortedDictionary<string, ListenerTls> Tls { get; init; } =
+        ImmutableSortedDictionary<string, ListenerTls>.Empty;
+
+    internal SecurityProtocol ProtocolOf(string listener) => Protocols.GetValueOrDefault(listener);
 
     /// <summary>The first directory in which the broker stores its partition logs.</summary>
     public required string LogDir { get; init; }

@@ -49,13 +49,14 @@ public static class DynamicSettings
 
     /// <summary>Returns the values that a running broker accepts for a setting, or null if it accepts none.</summary>
     internal static SettingForm? FormOf(string name) =>
-        IsDynamic(name) || Tolerated.Contains(name) ? BrokerKeys.Table.Find(name)!.Form : null;
+        IsDynamic(name) || Tolerated.Contains(name) ? BrokerKeys.Table.Find(name)!.Form : DynamicStores.FormOf(name);
 
     /// <summary>Returns why a value from ZooKeeper has no effect, or null if it has one.</summary>
     internal static string? Warning(string name, string value)
     {
-        if (IsDynamic(name) && Read(name, value) is not null) return null;
-        var why = IsDynamic(name) ? $"Its value must be {FormOf(name)!.Allowed}." : WhyNot(name);
+        var hasEffect = IsDynamic(name) || DynamicStores.FormOf(name) is not null;
+        if (hasEffect && Read(name, value) is not null) return null;
+        var why = hasEffect ? $"Its value must be {FormOf(name)!.Allowed}." : WhyNot(name);
         return $"the broker ignores the dynamic setting {Properties.Shown(name)}. {why}";
     }
 
@@ -72,6 +73,7 @@ public static class DynamicSettings
         null => $"No setting has this name. The nearest is {BrokerKeys.Table.Nearest(name)?.Name}.",
         { Treatment: Treatment.Meaningless } row => $"It has no effect here, because {row.Note}.",
         { Treatment: Treatment.Protection } row => $"It asks for {row.Note}, which this broker doesn't have.",
+        _ when ListenerTls.WhyUnused(name, []) is not null => DynamicStores.WhyNotOthers,
         _ => "Change it in the broker's file, and restart the broker. Only these settings can change while a broker "
             + $"runs: {string.Join(", ", ObeyedKeys.All.Where(key => key.IsDynamic).Select(key => key.Name))}.",
     };

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 
 namespace Reference.Broker.Settings;
 
@@ -13,7 +14,7 @@ internal sealed class ListenerReader(Properties p, BrokerFile.Objection objectio
 
     private const string Bound = "listeners", Told = "advertised.listeners", Map = "listener.security.protocol.map";
     private const string InterBroker = "inter.broker.listener.name", ControlPlane = "control.plane.listener.name";
-    private const string Plain = "PLAINTEXT";
+    private const string ByProtocol = "security.inter.broker.protocol", Plain = "PLAINTEXT";
     private const int MaxNameLength = 255;
 
     private sealed record Address(string Name, string Host, int Port);
@@ -30,12 +31,15 @@ internal sealed class ListenerReader(Properties p, BrokerFile.Objection objectio
         foreach (var stray in told.ExceptBy(bound.Select(b => b.Name), t => t.Name))
             p.Report(Told,
                 $"{Told} names {stray.Name}, but {Bound} has only {Names(bound)}: add it there, or remove it");
-        var interBroker = ReadName(InterBroker, Plain, told);
+        var interBroker = ReadName(InterBroker, ReadInterBrokerProtocol(), told);
         var controlPlane = ReadName(ControlPlane, null, told);
         if (controlPlane == interBroker)
             p.Report(ControlPlane, $"{ControlPlane} must differ from the listener between brokers, {interBroker}");
-        if (p.Find(InterBroker) is not null && p.Find("security.inter.broker.protocol") is not null)
-            p.Report(InterBroker, $"only one of {InterBroker} and security.inter.broker.protocol may be set");
+        if (p.Find(InterBroker) is not null && p.Find(ByProtocol) is not null)
+            p.Report(InterBroker, $"only one of {InterBroker} and {ByProtocol} may be set");
+        else if (p.Find(ByProtocol) is not null && protocols?.GetValueOrDefault(interBroker!) is { } has
+            && has != interBroker)
+            p.Report(ByProtocol, $"{ByProtocol} asks for {interBroker}, but {Map} gives that listener {has}");
 
         var all = bound.Select(b => new BrokerListener(b.Name, b.Host, b.Port,
             told.Find(t => t.Name == b.Name) is { } t ? (HostToTell(t), t.Port) : null)).ToList();
@@ -47,7 +51,18 @@ internal sealed class ListenerReader(Properties p, BrokerFile.Objection objectio
             Advertised = advertised,
             OtherListeners = [.. all.Where(l => l != first)],
             ControlPlaneListenerName = controlPlane,
+            Protocols = all.ToImmutableSortedDictionary(l => l.Name,
+                l => SecurityProtocols.Parse(protocols?.GetValueOrDefault(l.Name) ?? Plain)!.Value),
         };
+    }
+
+    /// <summary>Kafka takes the name of the protocol between brokers for the name of their listener.</summary>
+    private string ReadInterBrokerProtocol()
+    {
+        var value = p.Text(ByProtocol, Plain);
+        if (SecurityProtocols.Parse(value) is { } protocol) return protocol.Name();
+        p.Report(p.Invalid(ByProtocol, value, $"one of {string.Join(", ", SecurityProtocols.Names)}"));
+        return Plain;
     }
 
     /// <summary>Returns the protocol of each listener name, or null if the map is malformed.</summary>
@@ -102,11 +117,9 @@ internal sealed class ListenerReader(Properties p, BrokerFile.Objection objectio
         if (!protocols.TryGetValue(name, out var protocol))
             p.Report(Bound,
                 $"{Bound} has the listener {name}, but {Map} gives it no protocol: add {name}:{Plain} there");
-        else if (protocol != Plain)
+        else if (protocol is not (Plain or "SSL"))
             p.Report(Bound, $"{Bound} is refused: its listener {name} has the protocol {protocol}, and so asks for "
-                + protocol switch { "SSL" => "TLS", "SASL_SSL" => "TLS and SASL", _ => "SASL" }
-                + " (security), which this server doesn't have. Use PLAINTEXT only if you can do without that "
-                + "protection");
+                + "SASL (security), which this server doesn't have");
     }
 
     /// <summary>Two listeners can share a port only if one has an IPv4 address and the other an IPv6 address.</summary>
@@ -127,6 +140,8 @@ internal sealed class ListenerReader(Properties p, BrokerFile.Objection objectio
         if (name is null || told.Exists(t => t.Name == name)) return name;
         if (p.Find(key) is { } value)
             p.Report(p.Invalid(key, value, $"one of the advertised listeners: {Names(told)}"));
+        else if (key == InterBroker && p.Find(ByProtocol) is not null)
+            p.Report(ByProtocol, $"{ByProtocol} needs an advertised listener named {name}, but has only {Names(told)}");
         else
             p.Report(key, $"{key} is missing, and no advertised listener is named {name}: choose from {Names(told)}");
         return name;

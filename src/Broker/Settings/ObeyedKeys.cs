@@ -1,5 +1,6 @@
 using System.Globalization;
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 using static Reference.Broker.Settings.BrokerKey;
 using static Reference.Kernel.SettingForm;
 
@@ -66,9 +67,12 @@ internal static class ObeyedKeys
                 select BrokerListener.Spell(l.Name, l.Advertised!.Value.Host, l.Advertised.Value.Port)),
             "The addresses that others are told, by default `listeners`. No host stands for the machine's name."),
         Joint("listener.security.protocol.map", null,
-            "Pairs `NAME:PROTOCOL`. A listener whose protocol isn't PLAINTEXT is refused.", ListenerReader.DefaultMap),
+            "Pairs `NAME:PROTOCOL`, which say whether a listener uses TLS and SASL.", ListenerReader.DefaultMap),
+        Joint("security.inter.broker.protocol", s => s.ProtocolOf(s.InterBrokerListenerName).Name(),
+            "Chooses the listener between brokers by its protocol, which must also be its name."),
         Joint("inter.broker.listener.name", s => s.InterBrokerListenerName, "The listener that other brokers use."),
         Joint("control.plane.listener.name", s => s.ControlPlaneListenerName, "The listener that the controller uses."),
+        .. ListenerTls.Rows.Select(row => new BrokerKey(row, null, null)),
         Number("max.connections", Int(0), s => s.MaxConnections, (s, n) => s with { MaxConnections = (int)n },
             "The most connections that the broker has open.") with { IsDynamic = true },
         Number("max.connections.per.ip", Int(0), s => s.MaxConnectionsPerIp,

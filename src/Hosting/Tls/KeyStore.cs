@@ -11,12 +11,14 @@ internal sealed class KeyStore
 
     private KeyStore(X509Certificate2 own, X509Certificate2Collection chain)
     {
-        Certificate = own;
+        (Certificate, Chain) = (own, chain);
         Context = SslStreamCertificateContext.Create(
             own, chain, offline: true, SslCertificateTrust.CreateForX509Collection(chain));
     }
 
     public X509Certificate2 Certificate { get; }
+
+    public X509Certificate2Collection Chain { get; }
 
     public SslStreamCertificateContext Context { get; }
 

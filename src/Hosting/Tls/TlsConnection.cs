@@ -84,8 +84,8 @@ internal sealed class TlsConnection(
         tls.Dispose();
     }
 
-    private IOException Broken(Exception? e) => new(_mayYetBeRefused
-        ? $"{Remote} closed the connection right after the TLS handshake. It may need a client certificate, or "
-            + "refuse this one: its log has the cause"
-        : $"the TLS connection with {Remote} broke: {e?.GetBaseException().Message}", e);
+    private IOException Broken(Exception? e) => _mayYetBeRefused
+        ? new TlsException($"{Remote} closed the connection right after the TLS handshake. It may need a client "
+            + "certificate, or refuse this one: its log has the cause")
+        : new IOException($"the TLS connection with {Remote} broke: {e?.GetBaseException().Message}", e);
 }

@@ -6,34 +6,18 @@ namespace Reference.Hosting.Tls;
 
 /// <summary>Turns connections into TLS connections, as a client or as a server. Each handshake uses the stores as they
 /// are on disk at that moment, so certificates can be replaced without a restart. Any thread may call it.</summary>
-internal sealed class TlsContext
+/// <exception cref="UserError">A store can't be used. The message names it.</exception>
+internal sealed class TlsContext(TlsSettings settings, IClock clock, ILogger log)
 {
-    private readonly IClock _clock;
-    private readonly WatchedStore<KeyStore>? _keys;
-    private readonly WatchedStore<TrustStore>? _trust;
-    private readonly CipherSuitesPolicy? _suites;
+    private readonly CipherSuitesPolicy? _suites =
+        settings.CipherSuites.IsEmpty || OperatingSystem.IsWindows() ? null : new(settings.CipherSuites);
 
-    /// <exception cref="UserError">A store can't be used. The message names it.</exception>
-    public TlsContext(TlsSettings settings, IClock clock, ILogger log)
-    {
-        (Settings, _clock) = (settings, clock);
-        if (settings.Trust is { } trust) _trust = new(TrustStore.Kind, trust, TrustStore.Of, log);
-        if (!settings.CipherSuites.IsEmpty && !OperatingSystem.IsWindows()) _suites = new(settings.CipherSuites);
-        if (settings.Keys is not { } keys) return;
-        _keys = new(KeyStore.Kind, keys, KeyStore.Of, log) { Objection = RefuseSuccessor, Describe = Describe };
-        if (Certificates.WhyOutOfDate(_keys.Current.Certificate, Now) is { } why)
-            log.LogWarning("the certificate in the key store {Store} {Why}, so others will refuse it", keys.Name, why);
-    }
+    public TlsSettings Settings => settings;
 
-    public TlsSettings Settings { get; }
+    public TlsStores Stores { get; } = new(settings, clock, log);
 
     /// <summary>How long a handshake may take. Otherwise silent strangers could keep connections for ever.</summary>
     public long HandshakeMs { get; init; } = 10_000;
-
-    /// <summary>The own certificate, or null if there is none.</summary>
-    public KeyStore? Keys => _keys?.Current;
-
-    private DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(_clock.WallMs);
 
     /// <summary>Returns a network whose outgoing connections use TLS. It opens no ports.</summary>
     public INetwork Over(INetwork network) => new Network(this, network);
@@ -65,28 +49,16 @@ internal sealed class TlsContext
             return peeked.IsTls ? await NewHandshake(peeked).AsServerAsync().ConfigureAwait(false) : peeked;
         }, cancellation);
 
-    /// <summary>Tests whether other stores could replace the present ones.</summary>
-    /// <exception cref="UserError">They can't.</exception>
-    public void Check(StoreSource? keys, StoreSource? trust)
+    private Handshake NewHandshake(IConnection connection)
     {
-        if (keys is not null) _keys?.Check(keys);
-        if (trust is not null) _trust?.Check(trust);
+        var (keys, trust) = Stores.Current;
+        return new(connection, settings, keys, trust, _suites);
     }
-
-    /// <summary>Takes the stores from other sources. One that can't be used is logged, and the old one stays.</summary>
-    public void Follow(StoreSource? keys, StoreSource? trust)
-    {
-        if (keys is not null) _keys?.Follow(keys);
-        if (trust is not null) _trust?.Follow(trust);
-    }
-
-    private Handshake NewHandshake(IConnection connection) =>
-        new(connection, Settings, Keys, _trust?.Current ?? TrustStore.OfSystem, _suites);
 
     private async Task<T> LimitAsync<T>(IConnection connection, Func<Task<T>> shake, CancellationToken cancellation)
     {
         var isLate = false;
-        using var deadline = new Deadline(_clock, HandshakeMs, () =>
+        using var deadline = new Deadline(clock, HandshakeMs, () =>
         {
             Volatile.Write(ref isLate, true);
             connection.Abort();
@@ -104,20 +76,6 @@ internal sealed class TlsContext
             throw new TlsException($"it didn't finish the TLS handshake within {HandshakeMs} ms");
         }
     }
-
-    private string? RefuseSuccessor(KeyStore old, KeyStore next)
-    {
-        if (Certificates.WhyOutOfDate(next.Certificate, Now) is { } why) return $"its certificate {why}";
-        var (before, after) = (JavaName.Of(old.Certificate.SubjectName), JavaName.Of(next.Certificate.SubjectName));
-        if (!Settings.AllowsNewSubject && before != after)
-            return $"its subject is {after} instead of {before}, which needs ssl.allow.dn.changes=true";
-        return !Settings.AllowsFewerHosts && old.Hosts.Except(next.Hosts).FirstOrDefault() is { } lost
-            ? $"its certificate lacks the name {lost}, which needs ssl.allow.san.changes=true"
-            : null;
-    }
-
-    private static string Describe(KeyStore keys) =>
-        $": {Certificates.Show(keys.Certificate)}, valid until {Certificates.Show(keys.Certificate.NotAfter)}";
 
     private sealed class Network(TlsContext tls, INetwork plain) : INetwork
     {

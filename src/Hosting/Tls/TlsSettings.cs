@@ -39,6 +39,10 @@ internal sealed record TlsSettings
     /// <summary>Whether a certificate that replaces the own one may lack some of its hosts.</summary>
     public bool AllowsFewerHosts { get; init; } = true;
 
+    /// <summary>Whether the trust store must accept the own certificate, as between servers that share their
+    /// settings.</summary>
+    public bool MustTrustItself { get; init; }
+
     /// <summary>Reads Kafka's <c>ssl.*</c> keys, and reports stores that can't be opened.</summary>
     /// <param name="p">The file.</param>
     /// <param name="prefixes">What may stand before <c>ssl.</c>. The first prefix that has a key gives its

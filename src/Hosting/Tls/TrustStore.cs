@@ -65,6 +65,15 @@ internal sealed class TrustStore
             + (_trusted is null ? "the system doesn't trust, and no trust store is set" : "isn't in the trust store");
     }
 
+    /// <summary>Returns why a client with this store wouldn't trust a server with the given keys, or null.</summary>
+    public string? Refuse(KeyStore keys)
+    {
+        using var chain = new X509Chain { ChainPolicy = PolicyFor(peerIsServer: true) };
+        chain.ChainPolicy.ExtraStore.AddRange(keys.Chain);
+        chain.Build(keys.Certificate);
+        return Refuse(chain);
+    }
+
     private bool IsAnchor(X509Certificate2 certificate) =>
         _trusted?.Any(trusted => trusted.RawDataMemory.Span.SequenceEqual(certificate.RawDataMemory.Span)) == true;
 

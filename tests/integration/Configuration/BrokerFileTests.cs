@@ -31,7 +31,7 @@ public sealed class BrokerFileTests : IDisposable
             With($"{TwoNames}listeners=a://127.0.0.1:1, b://[::1]:1\nadvertised.listeners=B://b.example:2").Listeners);
 
     [Theory]
-    [InlineData("listeners=PLAINTEXT://h:1,SSL://h:2", "asks for TLS")]
+    [InlineData("listeners=PLAINTEXT://h:1,SSL://h:2", "has no key store")]
     [InlineData("listeners=PLAINTEXT://h:1\nlistener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT", "asks for SASL")]
     [InlineData("listeners=PLAINTEXT://h:1,OUT://h:2", "add OUT:PLAINTEXT")]
     [InlineData("listeners=PLAINTEXT://h:1,PLAINTEXT://h:2", "a name of its own")]
@@ -46,7 +46,7 @@ public sealed class BrokerFileTests : IDisposable
     [InlineData("listener.security.protocol.map=PLAINTEXT", "a list of pairs")]
     [InlineData("control.plane.listener.name=PLAINTEXT", "must differ")]
     [InlineData("inter.broker.listener.name=PLAINTEXT\nsecurity.inter.broker.protocol=PLAINTEXT", "only one of")]
-    [InlineData("security.inter.broker.protocol=SSL", "asks for TLS or SASL")]
+    [InlineData("security.inter.broker.protocol=SSL", "needs an advertised listener named SSL")]
     [InlineData("authorizer.class.name=kafka.security.authorizer.AclAuthorizer", "asks for authorization")]
     [InlineData("zookeeper.set.acl=True", "asks for ACLs")]
     [InlineData("process.roles=broker,controller", "set zookeeper.connect")]

@@ -68,7 +68,7 @@ public sealed class SettingsInRequests : ConfiguredCluster
         (sbyte Type, string Key, string Value, string Reason)[] cases =
         [
             (Broker, "queued.max.requests", "4", "no effect here"),
-            (Broker, "ssl.key.password", "hunter2", "no listener uses TLS"),
+            (Broker, "ssl.key.password", "hunter2", "needs the old passwords"),
             (Broker, "log.retension.ms", "4", "The nearest is log.retention.ms"),
             (Broker, "num.partitions", "4", "restart the broker"),
             (Topic, "remote.storage.enable", "true", "no tiered storage"),

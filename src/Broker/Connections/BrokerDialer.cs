@@ -1,0 +1,31 @@
+using Reference.Broker.Settings;
+using Reference.Clients.Kafka;
+using Reference.Hosting;
+
+namespace Reference.Broker.Connections;
+
+/// <summary>Opens each connection from this broker to another: those of the controller and its probes, of fetchers and
+/// of transactions.</summary>
+/// <remarks>This broker's own settings decide how a connection is protected. Otherwise a forged registration could make
+/// it send records, or its password, as plaintext.</remarks>
+internal sealed class BrokerDialer(BrokerSettings settings, INetwork network, BrokerTls tls)
+{
+    /// <summary>The name of the listener by which brokers reach each other.</summary>
+    public string Listener => settings.InterBrokerListenerName;
+
+    /// <param name="listener">The listener at that address. Unless it is the control plane, the settings of
+    /// <see cref="Listener"/> apply.</param>
+    /// <param name="host">The other broker's host.</param>
+    /// <param name="port">The other broker's port.</param>
+    /// <param name="clientId">The name of this broker in the other's log.</param>
+    /// <param name="cancellation">Cancels the attempt.</param>
+    /// <param name="nextCorrelationId">Returns the next correlation id. By default, the ids count from 0.</param>
+    /// <exception cref="IOException">The broker can't be reached, or one of the two refuses the other.</exception>
+    public Task<KafkaConnection> ConnectAsync(string listener, string host, int port, string clientId,
+        CancellationToken cancellation, Func<int>? nextCorrelationId = null)
+    {
+        if (listener != settings.ControlPlaneListenerName) listener = Listener;
+        return KafkaConnection.ConnectAsync(
+            tls.Over(network, listener), host, port, clientId, cancellation, nextCorrelationId);
+    }
+}

@@ -1,0 +1,99 @@
+using Reference.Hosting;
+using Reference.Hosting.Tls;
+using static Reference.Kernel.SettingForm;
+
+namespace Reference.Broker.Settings;
+
+/// <summary>The TLS settings of one listener. They also apply when this broker connects to that listener of another
+/// broker.</summary>
+internal sealed record ListenerTls(TlsSettings Tls, PrincipalRules Principals)
+{
+    private const string Prefix = "listener.name.", Auth = "ssl.client.auth", Rules = "ssl.principal.mapping.rules";
+
+    private static readonly ImmutableArray<Setting> General =
+    [
+        Setting.Obeyed("ssl.keystore.location", null, "The file with the certificate and its key: PEM, PKCS12 or JKS."),
+        Setting.Obeyed("ssl.keystore.password", null, "The password of the key store."),
+        Setting.Obeyed("ssl.keystore.type", "JKS", "JKS, PKCS12 or PEM. The content decides."),
+        Setting.Obeyed("ssl.keystore.key", null, "The key as PEM, instead of a file."),
+        Setting.Obeyed("ssl.keystore.certificate.chain", null, "The certificates of that key, as PEM."),
+        Setting.Obeyed("ssl.key.password", null, "The password of the key, by default that of its store."),
+        Setting.Obeyed("ssl.truststore.location", null, "The file with the trusted certificates."),
+        Setting.Obeyed("ssl.truststore.password", null, "The password of the trust store."),
+        Setting.Obeyed("ssl.truststore.type", "JKS", "JKS, PKCS12 or PEM. The content decides."),
+        Setting.Obeyed("ssl.truststore.certificates", null, "The trusted certificates as PEM, instead of a file."),
+        Setting.Obeyed(Auth, "none", "Whether a certificate is `required` or `requested` of clients."),
+        Setting.Obeyed(Rules, "DEFAULT", "How a certificate's subject becomes a user's name."),
+        Setting.Obeyed("ssl.endpoint.identification.algorithm", "https",
+            "If empty, the broker doesn't check the host names of other brokers.") with { MayBeEmpty = true },
+        Setting.Obeyed("ssl.enabled.protocols", "TLSv1.2,TLSv1.3", "The versions of TLS."),
+        Setting.Obeyed("ssl.cipher.suites", "", "The cipher suites, by default OpenSSL's.") with { MayBeEmpty = true },
+        Setting.Obeyed("ssl.allow.dn.changes", "false", "Whether a new certificate may have another subject.")
+            with { Form = Flag },
+        Setting.Obeyed("ssl.allow.san.changes", "false", "Whether a new certificate may lack a host of the old one.")
+            with { Form = Flag },
+    ];
+
+    public static IEnumerable<Setting> Rows =>
+    [
+        .. General,
+        Setting.Obeyed($"{Prefix}*.ssl.*", null, "One of these keys for one listener, with its name in small letters.")
+            with { MayBeEmpty = true },
+    ];
+
+    public static string PrefixOf(string listener) => $"{Prefix}{listener.ToLowerInvariant()}.";
+
+    /// <summary>Reads the settings of each listener that uses TLS.</summary>
+    public static ImmutableSortedDictionary<string, ListenerTls> ReadAll(Properties p, BrokerSettings settings)
+    {
+        var all = settings.Listeners.Select(l => l.Name).Where(name => settings.ProtocolOf(name).UsesTls())
+            .ToImmutableSortedDictionary(name => name, name => Read(p, settings, name), StringComparer.Ordinal);
+        foreach (var key in p.Keys.Where(key => key.EndsWith(Auth, StringComparison.Ordinal)))
+        {
+            if (p.Text(key, "none").ToLowerInvariant() is "none" or "requested") continue;
+            if (WhyUnused(key, all.Keys) is { } why)
+                p.Report(key, $"{Properties.Shown(key)} is refused: it asks for authentication with TLS, but {why}");
+        }
+        return all;
+    }
+
+    /// <summary>Returns why a key of TLS has no effect with these TLS listeners. Returns null if it has one, or is no
+    /// key of TLS.</summary>
+    public static string? WhyUnused(string key, IEnumerable<string> listeners)
+    {
+        if (General.Any(row => row.Name == key)) return listeners.Any() ? null : "no listener uses TLS";
+        if (!key.StartsWith(Prefix, StringComparison.Ordinal) || !key.Contains(".ssl.", StringComparison.Ordinal))
+            return null;
+        if (listeners.Any(name => General.Any(row => key == PrefixOf(name) + row.Name))) return null;
+        return General.Any(row => key.EndsWith($".{row.Name}", StringComparison.Ordinal))
+            ? "no listener of that name, in small letters, uses TLS"
+            : "listeners have no such setting";
+    }
+
+    private static ListenerTls Read(Properties p, BrokerSettings settings, string name)
+    {
+        var prefix = PrefixOf(name);
+        var keys = new TlsKeys(p, [prefix, ""]);
+        var tls = keys.ReadKafka() with
+        {
+            AllowsNewSubject = p.Bool(keys.Key("ssl.allow.dn.changes"), false),
+            AllowsFewerHosts = p.Bool(keys.Key("ssl.allow.san.changes"), false),
+            MustTrustItself = name == settings.InterBrokerListenerName,
+        };
+        if (tls.Keys is null)
+            p.Report("listeners", $"the listener {name} uses TLS, but has no key store: set ssl.keystore.location");
+        if (settings.ProtocolOf(name).UsesSasl() && tls.ClientAuth != ClientAuth.None && keys.Key(Auth) == Auth)
+        {
+            p.Warn(Auth, $"{Auth} doesn't apply to the listener {name}, which uses SASL. For that, set {prefix}{Auth}");
+            tls = tls with { ClientAuth = ClientAuth.None };
+        }
+        if (tls is { ClientAuth: not ClientAuth.None, Trust: null })
+            p.Warn(keys.Key(Auth), $"the listener {name} has no trust store, so it admits the certificates of every "
+                + "public authority: set ssl.truststore.location");
+
+        var text = p.Text(keys.Key(Rules), "DEFAULT");
+        var rules = PrincipalRules.Parse(text);
+        if (rules is null) p.Report(p.Invalid(keys.Key(Rules), text, PrincipalRules.Form));
+        return new(tls, rules ?? PrincipalRules.Default);
+    }
+}
