@@ -141,6 +141,8 @@ public sealed record BrokerSettings
 
     public int MaxConnectionsPerIp { get; init; } = int.MaxValue;
 
+    internal Quotas.QuotaSettings Quotas { get; init; } = new();
+
     /// <summary>The hosts that have a limit of their own instead of <see cref="MaxConnectionsPerIp"/>.</summary>
     public ImmutableSortedDictionary<string, int> MaxConnectionsPerIpOverrides { get; init; } =
         ImmutableSortedDictionary<string, int>.Empty;

@@ -28,7 +28,7 @@ internal static class ObeyedKeys
     public static readonly ImmutableArray<BrokerKey> All =
     [
         .. Identity().Concat(Network()).Concat(Topics()).Concat(Replication()).Concat(Logs()).Concat(Groups())
-            .Concat(Transactions())
+            .Concat(Transactions()).Concat(QuotaKeys.All())
             .Select(key => key.Row.Default is null && key.Of?.Invoke(Defaults) is { Length: > 0 } otherwise
                 ? key with { Row = key.Row with { Default = otherwise } }
                 : key),
@@ -269,7 +269,7 @@ internal static class ObeyedKeys
             "Whether a leader asks the coordinator before it appends a transaction's first batch."),
     ];
 
-    private static BrokerKey Number(string name, SettingForm form, Func<BrokerSettings, long> of,
+    public static BrokerKey Number(string name, SettingForm form, Func<BrokerSettings, long> of,
         Func<BrokerSettings, long, BrokerSettings> with, string meaning) =>
         new(Setting.Obeyed(name, null, meaning) with { Form = form }, s => Spell(of(s)), (s, v) => with(s, Parse(v)));
 
