@@ -45,6 +45,12 @@ public enum ServerMode
 
     /// <summary>The server is the only member of its ensemble.</summary>
     Standalone,
+
+    /// <summary>The server follows an established leader, but never counts in a quorum.</summary>
+    Observer,
+
+    /// <summary>The server has no leader, and serves reads to clients that accept stale data.</summary>
+    ReadOnly,
 }
 
 /// <summary>The status of an ensemble server, for the responses to four-letter commands.</summary>
