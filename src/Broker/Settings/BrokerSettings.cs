@@ -6,7 +6,7 @@ namespace Reference.Broker.Settings;
 
 /// <summary>Contains a broker's settings, which come from the file <c>server.properties</c>. Unless stated otherwise,
 /// each setting has the same meaning as in Kafka.</summary>
-public sealed record BrokerSettings
+public sealed partial record BrokerSettings
 {
     /// <summary>The broker's id (<c>broker.id</c>), or −1 if the broker takes the id from its data folder or generates
     /// one.</summary>
