@@ -221,6 +221,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
             [_elections, .. observers.Controller(controller, ControllerState.Initial)])
         {
             ControlPlane = settings.ControlPlaneListenerName,
+            Dialer = _cluster.Dialer,
         };
         _cluster.Configs.Changed += FollowDefaults;
         FollowDefaults();
@@ -244,6 +245,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         _server =
             new(network, handler, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock, log)
             {
+                Tls = (_cluster!.Tls, _audit),
                 Limits = new(settings, clock, log) { Current = () => _cluster!.Settings },
             };
         (Endpoints, var advertised) = BrokerPorts.Open(_server, settings.Listeners);
