@@ -9,7 +9,7 @@ public static class MetadataAnswer
 {
     private const int MaxTopicName = 249;
 
-    // Brokers have no authorizer, so a client may do everything. Bit n stands for Kafka's ACL operation n.
+    // Without an authorizer, a client may do everything. Bit n stands for Kafka's ACL operation n.
     internal const int AllOnTopic = 0b1101_1111_1000, AllOnCluster = 0b1_1111_1010_0000;
 
     private const sbyte BrokerEndpoints = 1, ControllerEndpoints = 2;

@@ -1,0 +1,98 @@
+using Reference.Replication.Access;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+using static Reference.Replication.Access.AclOperation;
+using static Reference.Replication.Access.ResourceType;
+
+namespace Reference.Broker.Access;
+
+/// <summary>The special cases of the requests about groups and transactions.</summary>
+internal static partial class Needs
+{
+    private const short FirstFindWithKeys = 4, FirstOffsetFetchWithGroups = 8, FirstAddPartitionsOfBrokers = 4;
+    private const sbyte TransactionKeyType = 1;
+
+    private static bool IsBatched(Rights rights) => rights.Version >= FirstFindWithKeys;
+
+    private static ResourceType TypeOfKeys(FindCoordinatorRequest r) =>
+        r.KeyType == TransactionKeyType ? TransactionalId : Group;
+
+    private static bool MayFind(FindCoordinatorRequest r, string key, Rights rights) =>
+        rights.Demand(Describe, TypeOfKeys(r), key);
+
+    private static bool MayBeIdempotent(Rights rights) =>
+        rights.MayOnSome(Write, Topic) || rights.DemandOnCluster(IdempotentWrite);
+
+    private static void ShowOperations(DescribeGroupsRequest r, DescribeGroupsResponse response, Rights rights)
+    {
+        foreach (var group in response.Groups.Where(g => r.IncludeAuthorizedOperations && g.Error == ErrorCode.None))
+            group.AuthorizedOperations = rights.OperationsOn(Group, group.GroupId);
+    }
+
+    private static void HideTopics(DescribeTransactionsRequest r, DescribeTransactionsResponse response, Rights rights)
+    {
+        foreach (var transaction in response.Transactions)
+            transaction.Topics = [.. transaction.Topics.Where(t => rights.May(Describe, Topic, t.Name))];
+    }
+
+    private static async Task<OffsetFetchResponse> FetchOffsetsAsync(OffsetFetchRequest r, Rights rights)
+    {
+        if (rights.Version < FirstOffsetFetchWithGroups)
+        {
+            var one = await FetchOffsetsAsync(r.GroupId, r.Topics, r.RequireStable, rights).ConfigureAwait(false);
+            return new() { Error = one.Error, Topics = one.Topics };
+        }
+        var groups = r.Groups.DistinctBy(g => g.GroupId)
+            .Select(g => FetchOffsetsAsync(g.GroupId, g.Topics, r.RequireStable, rights));
+        return new() { Groups = await Task.WhenAll([.. groups]).ConfigureAwait(false) };
+    }
+
+    /// <summary>Named topics that the client may not describe get an error, and a list of all omits them.</summary>
+    [Rule("SEC-ACL-6")]
+    private static async Task<OffsetFetchGroupResult> FetchOffsetsAsync(
+        string group, OffsetFetchTopic[]? asked, bool requireStable, Rights rights)
+    {
+        if (!rights.Demand(Describe, Group, group))
+            return new()
+            {
+                GroupId = group,
+                Error = Need.ErrorFor(Group),
+                // The first two versions have no place for the group's error.
+                Topics = Refusals.Each(rights.Version < 2 ? asked ?? [] : [], Need.ErrorFor(Group), Refusals.Of),
+            };
+        var named = (asked ?? []).ToLookup(t => MaySee(t.Name, rights));
+        OffsetFetchRequest request =
+            new() { GroupId = group, Topics = asked is null ? null : [.. named[true]], RequireStable = requireStable };
+        var found = await PassAsync<OffsetFetchResponse>(rights.Pass(request)).ConfigureAwait(false);
+        return new()
+        {
+            GroupId = group,
+            Error = found.Error,
+            Topics =
+            [
+                .. found.Topics.Where(t => asked is not null || rights.May(Describe, Topic, t.Name)),
+                .. Refusals.Each(named[false], Need.ErrorFor(Topic), Refusals.Of),
+            ],
+        };
+    }
+
+    /// <summary>One forbidden topic adds none.</summary>
+    private static Task<AddPartitionsToTxnResponse> AddPartitionsAsync(AddPartitionsToTxnRequest r, Rights rights)
+    {
+        if (rights.Version >= FirstAddPartitionsOfBrokers)
+            return rights.DemandOnCluster(ClusterAction)
+                ? Pass()
+                : Task.FromResult<AddPartitionsToTxnResponse>(new() { Error = Need.ErrorFor(ResourceType.Cluster) });
+        if (!rights.Demand(Write, TransactionalId, r.TransactionalId))
+            return Refuse(_ => Need.ErrorFor(TransactionalId));
+        var forbidden = r.Topics.Where(t => !rights.Demand(Write, Topic, t.Name)).ToHashSet();
+        return forbidden.Count == 0
+            ? Pass()
+            : Refuse(t => forbidden.Contains(t) ? Need.ErrorFor(Topic) : ErrorCode.OperationNotAttempted);
+
+        Task<AddPartitionsToTxnResponse> Pass() => PassAsync<AddPartitionsToTxnResponse>(rights.Pass(r));
+
+        Task<AddPartitionsToTxnResponse> Refuse(Func<TopicPartitions, ErrorCode> errorOf) => Task.FromResult(
+            new AddPartitionsToTxnResponse { Topics = [.. r.Topics.Select(t => Refusals.Of(t, errorOf(t)))] });
+    }
+}

@@ -1,0 +1,135 @@
+using Reference.Broker.Cluster;
+using Reference.Replication.Access;
+using Reference.Wire.Batches;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+using static Reference.Replication.Access.AclOperation;
+using static Reference.Replication.Access.ResourceType;
+
+namespace Reference.Broker.Access;
+
+/// <summary>The special cases of the requests about topics and their records.</summary>
+internal static partial class Needs
+{
+    private const short FirstMetadataWithCreationFlag = 4;
+
+    private static bool MayProduceAs(ProduceRequest r, Rights rights) =>
+        !HasTransactionalBatch(r) || rights.DemandToProduceAs(r.TransactionalId, hasTransactionalBatch: true);
+
+    /// <summary>A partition's first batch is enough, because a leader refuses records with a second one.</summary>
+    private static bool HasTransactionalBatch(ProduceRequest r)
+    {
+        foreach (var topic in r.Topics)
+            foreach (var partition in topic.Partitions)
+                if (partition.Records is { IsNull: false, Length: >= RecordBatch.HeaderSize } records
+                    && new RecordBatch(records.Memory.Span) is { Magic: >= RecordBatch.CurrentMagic } batch
+                    && batch.IsTransactional)
+                    return true;
+        return false;
+    }
+
+    private static bool MayFetchAs(FetchRequest r, Rights rights) =>
+        rights.DemandToFetchAs(Math.Max(r.ReplicaId, r.Replica?.ReplicaId ?? -1));
+
+    private static bool MayCreate(string topic, Rights rights) =>
+        rights.MayOnCluster(Create) || rights.Demand(Create, Topic, topic);
+
+    /// <summary>All settings but those of topics belong to the cluster.</summary>
+    private static bool MayConfigure(AclOperation operation, sbyte type, string name, Rights rights) =>
+        type == (sbyte)Topic ? rights.Demand(operation, Topic, name) : rights.DemandOnCluster(operation);
+
+    private static ErrorCode ErrorOf(sbyte configType) =>
+        Need.ErrorFor(configType == (sbyte)Topic ? Topic : ResourceType.Cluster);
+
+    private static AlterConfigsResult NotAltered(sbyte type, string name) =>
+        new() { Type = type, Name = name, Error = ErrorOf(type), ErrorMessage = Refusals.Text };
+
+    private static int OperationsOnCluster(bool isAsked, Rights rights) =>
+        isAsked ? rights.OperationsOn(ResourceType.Cluster, ResourcePattern.ClusterName) : int.MinValue;
+
+    /// <summary>The handler is first asked without creating anything. So no topic is created for a client without that
+    /// right, even if somebody deletes the topic meanwhile.</summary>
+    [Rule("SEC-ACL-6")]
+    private static async Task<MetadataResponse> DescribeTopicsAsync(MetadataRequest r, Rights rights)
+    {
+        var asked = rights.Version == 0 && r.Topics is [] ? null : r.Topics;
+        var hidden = (asked ?? []).Where(t => !IsById(t)).Select(t => t.Name).Distinct()
+            .Where(name => !MaySee(name, rights)).ToHashSet();
+        var response = await Ask(asked?.Where(t => IsById(t) || !hidden.Contains(t.Name)), create: false)
+            .ConfigureAwait(false);
+        var topics = asked is null
+            ? response.Topics.Where(t => rights.May(Describe, Topic, t.Name)).ToList()
+            : [.. response.Topics.Select(t => t.Name is null || MaySee(t.Name, rights) ? t : Nameless(t.TopicId))];
+
+        if (rights.Topics.CreatesMissing
+            && (rights.Version < FirstMetadataWithCreationFlag || r.AllowAutoTopicCreation))
+        {
+            var missing = topics.Where(IsMissing).ToLookup(t => MayCreate(t.Name, rights), t => t.Name);
+            topics.RemoveAll(IsMissing);
+            hidden.UnionWith(missing[false]);
+            if (missing[true].Any())
+                topics.AddRange((await Ask(missing[true].Select(name => new MetadataTopicName { Name = name }),
+                    create: true).ConfigureAwait(false)).Topics);
+        }
+        if (r.IncludeTopicAuthorizedOperations)
+            foreach (var topic in topics.Where(t => t.Name is not null))
+                topic.TopicAuthorizedOperations = rights.OperationsOn(Topic, topic.Name);
+        response.Topics = [.. topics, .. hidden.Select(name => MetadataAnswer.Missing(name, Need.ErrorFor(Topic)))];
+        response.ClusterAuthorizedOperations = OperationsOnCluster(r.IncludeClusterAuthorizedOperations, rights);
+        return response;
+
+        Task<MetadataResponse> Ask(IEnumerable<MetadataTopicName>? names, bool create) => PassAsync<MetadataResponse>(
+            rights.Pass(new MetadataRequest { Topics = names?.ToArray(), AllowAutoTopicCreation = create },
+                Math.Max(rights.Version, FirstMetadataWithCreationFlag)));
+
+        static bool IsById(MetadataTopicName t) => t.TopicId != Guid.Empty || t.Name is null;
+
+        static bool IsMissing(MetadataTopic t) => t.Error == ErrorCode.UnknownTopicOrPartition;
+
+        static MetadataTopic Nameless(Guid id) => new() { Name = null!, TopicId = id, Error = Need.ErrorFor(Topic) };
+    }
+
+    [Rule("SEC-ACL-6")]
+    private static void HideFromCreator(CreateTopicsRequest r, CreateTopicsResponse response, Rights rights)
+    {
+        foreach (var topic in response.Topics)
+        {
+            // The handler's message names the other topic.
+            if (topic.Error == ErrorCode.InvalidTopicException && MetadataAnswer.IsTopicName(topic.Name))
+                topic.ErrorMessage = $"Topic '{topic.Name}' can't be told from another name. Choose one that differs "
+                    + "in more than case, '.' and '_'.";
+            if (rights.May(DescribeConfigs, Topic, topic.Name)) continue;
+            (topic.Configs, topic.PartitionCount, topic.ReplicationFactor) = ([], -1, -1);
+            topic.ConfigError = Need.ErrorFor(Topic);
+        }
+    }
+
+    /// <summary>An id that the gate can't resolve isn't passed on, because the controller might.</summary>
+    [Rule("SEC-ACL-6")]
+    private static async Task<DeleteTopicsResponse> DeleteTopicsAsync(DeleteTopicsRequest r, Rights rights)
+    {
+        List<DeletableTopic> allowed = [];
+        List<DeletableTopicResult> refused = [];
+        foreach (var topic in r.Names.Select(name => new DeletableTopic { Name = name }).Concat(r.Topics))
+        {
+            var (name, error) = topic.Name is not null ? (topic.Name, ErrorCode.None)
+                : topic.TopicId == Guid.Empty ? (null, ErrorCode.InvalidRequest)
+                : await rights.Topics.FindAsync(topic.TopicId).ConfigureAwait(false);
+            if (name is null) refused.Add(new() { Name = null!, TopicId = topic.TopicId, Error = error });
+            else if (rights.Demand(Delete, Topic, name)) allowed.Add(topic);
+            else
+                refused.Add(new()
+                {
+                    Name = rights.May(Describe, Topic, name) ? name : topic.Name!,
+                    TopicId = topic.TopicId,
+                    Error = Need.ErrorFor(Topic),
+                    ErrorMessage = Refusals.Text,
+                });
+        }
+        (r.Names, r.Topics) = ([], [.. allowed]);
+        var response =
+            allowed.Count == 0 ? new() : await PassAsync<DeleteTopicsResponse>(rights.Pass(r)).ConfigureAwait(false);
+        response.Topics = [.. response.Topics, .. refused];
+        return response;
+    }
+}
