@@ -26,6 +26,8 @@ internal sealed class BroadcastHost : IDisposable
             () => new PeerPort(settings, network, clock, loop, loop.OnOpened, loggers.CreateLogger("peers")));
     }
 
+    public PeerPort Peers => _peers;
+
     /// <summary>Runs until the loop is stopped. If an error forces the server to stop, this method throws it at once,
     /// and doesn't wait for the disk.</summary>
     /// <param name="serve">Serves the service's clients, until it is told to stop.</param>

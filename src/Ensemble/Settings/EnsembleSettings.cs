@@ -6,7 +6,7 @@ namespace Reference.Ensemble.Settings;
 
 /// <summary>The settings of an ensemble server. They have the same names and meanings as in ZooKeeper's configuration
 /// file <c>zoo.cfg</c>.</summary>
-public sealed record EnsembleSettings
+public sealed partial record EnsembleSettings
 {
     /// <summary>The id of this server. It comes from the command line or from the file <c>myid</c> in the data
     /// folder.</summary>
