@@ -29,6 +29,7 @@ public sealed class ServerConnection(
     private readonly MessageQueue<Reply> _replies = new(int.MaxValue);
     private readonly RequestBudget _budget = new(MaxRequestsInFlight, MaxBytesInFlight);
     private readonly CancellationTokenSource _closed = new();
+    private readonly Quotas.ConnectionPause _pause = new();
     private readonly List<Reply> _sending = [];
     private readonly string _host = $"/{connection.Remote.Address}";
 
@@ -71,6 +72,7 @@ public sealed class ServerConnection(
         {
             while (await frames.ReadAsync().ConfigureAwait(false) is { } frame)
             {
+                if (_pause.IsOn) await _pause.WaitAsync(connection).ConfigureAwait(false);
                 Take(frame);
                 await _budget.WaitForRoomAsync().ConfigureAwait(false);
             }
@@ -125,15 +127,16 @@ public sealed class ServerConnection(
         var bytes = frame.Bytes.Length;
         if (request is ProduceRequest) request.Hold(frame);
         else frame.Dispose();
-        return new(api, header, IsReadOnly(api.Key) ? null : Handle(api, header, request), request, bytes, receivedUs);
+        return new(api, header, IsReadOnly(api.Key) ? null : Handle(api, header, request, bytes), request, bytes,
+            receivedUs);
     }
 
-    private ValueTask<Message?> Handle(Api api, RequestHeader header, Message request)
+    private ValueTask<Message?> Handle(Api api, RequestHeader header, Message request, int bytes)
     {
         var (version, correlation, client) = (header.Version, header.CorrelationId, header.ClientId);
         var caller =
             new Caller(number, version, correlation, client, _host, connection, _closed.Token) { Listener = Listener };
-        return handler.Handle(api, request, caller);
+        return handler.Handle(api, request, caller with { RequestBytes = bytes, Pause = _pause });
     }
 
     /// <summary>Returns whether requests of the given type only read data. The broker starts a read-only request only
@@ -159,7 +162,7 @@ public sealed class ServerConnection(
                     Release(reply);
                     continue;
                 }
-                var response = reply.Response ?? Handle(reply.Api, reply.Header, reply.Request!);
+                var response = reply.Response ?? Handle(reply.Api, reply.Header, reply.Request!, reply.Bytes);
                 var sendsFirst = !broken && writer.Length > 0 && !response.IsCompleted;
                 if (sendsFirst) broken = !await FlushAsync(writer).ConfigureAwait(false);
                 if (!await WriteAsync(writer, reply, response).ConfigureAwait(false)) broken = true;
