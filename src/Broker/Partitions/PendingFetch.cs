@@ -112,7 +112,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         var response = new FetchResponse { SessionId = _session.Id };
         var slices = new Slices(caller.Memory);
         var wanted = IsFollower ? request.MaxBytes : Math.Min(request.MaxBytes, host.Settings.FetchMaxBytes);
-        var limit = caller.Memory.Grant(Math.Max(wanted, 1), IsFollower);
+        var limit = caller.IsThrottled ? 0 : caller.Memory.Grant(Math.Max(wanted, 1), IsFollower);
         var bytes = Read(response, slices, limit, out var isUrgent);
         if (bytes < Math.Min(request.MinBytes, Math.Max(limit / 2, 1)) && !mustAnswer && !isUrgent)
         {
