@@ -20,7 +20,7 @@ public sealed class Znodes
         Check(MetadataKey.Broker(new(1)),
             new BrokerRegistration([new("A", "SSL", "h", 9092)]) { ClearedFor = new(5_000_000_000) },
             """{"listener_security_protocol_map":{"A":"SSL"},"endpoints":["A://h:9092"],"jmx_port":-1"""
-            + ""","host":"h","timestamp":"0","port":9092,"version":4,"cleared_for":5000000000}""");
+            + ""","host":null,"timestamp":"0","port":-1,"version":4,"cleared_for":5000000000}""");
         Check(MetadataKey.Topic("t"), new TopicAssignment([[new(2), new(1)], [new(1), new(2)]]),
             """{"version":2,"partitions":{"0":[2,1],"1":[1,2]},"adding_replicas":{},"removing_replicas":{}}""");
         var noSettings = ImmutableSortedDictionary.Create<string, string>(StringComparer.Ordinal);
