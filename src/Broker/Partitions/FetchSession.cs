@@ -45,6 +45,9 @@ public sealed class FetchedPartition(PartitionId id)
     /// <summary>How far the current request may read, if it is read_committed.</summary>
     internal StableRead? Stable { get; set; }
 
+    /// <summary>The ACLs under which the client was last allowed to read this partition.</summary>
+    internal object? ReadableUnder { get; set; }
+
     public void Update(FetchPartition wanted) =>
         (LeaderEpoch, Offset, LogStart, MaxBytes, LastEpoch) = (new(wanted.CurrentLeaderEpoch), wanted.FetchOffset,
             wanted.LogStartOffset, wanted.MaxBytes, new(Math.Max(wanted.LastFetchedEpoch, -1)));
@@ -71,6 +74,9 @@ public sealed class FetchSession(int id, bool isFollower, long nowMs)
 
     /// <summary>Whether the client names topics by id, which it must then do in all requests of the session.</summary>
     internal bool UsesIds { get; init; }
+
+    /// <summary>The client that has opened the session, or null if the broker has no authorizer.</summary>
+    internal string? Owner { get; init; }
 
     public long LastUsedMs { get; private set; } = nowMs;
 

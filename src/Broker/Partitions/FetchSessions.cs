@@ -17,25 +17,26 @@ public sealed class FetchSessions(int slots)
     public (FetchSession? Session, ErrorCode Error, bool IsFullFetch) FindOrCreate(FetchRequest request, long nowMs) =>
         FindOrCreate(request, nowMs, usesIds: false);
 
-    [Rule("FETCH-SESSION-1"), Rule("FETCH-SESSION-2")]
+    [Rule("FETCH-SESSION-1"), Rule("FETCH-SESSION-2"), Rule("SEC-ACL-9")]
     internal (FetchSession? Session, ErrorCode Error, bool IsFullFetch) FindOrCreate(FetchRequest request, long nowMs,
-        bool usesIds)
+        bool usesIds, string? owner = null)
     {
+        var session = _sessions.GetValueOrDefault(request.SessionId);
+        if (session?.Owner != owner) session = null;
         if (request.SessionEpoch is FinalEpoch or InitialEpoch)
         {
-            _sessions.Remove(request.SessionId);
+            if (session is not null) _sessions.Remove(session.Id);
             var isFollower = (request.Replica?.ReplicaId ?? request.ReplicaId) >= 0;
             var wantsSession = request.SessionEpoch == InitialEpoch
                 && request.Topics.Any(topic => topic.Partitions.Length > 0);
             var id = wantsSession && TryMakeRoom(isFollower, nowMs) ? NewId() : Sessionless;
-            var created = new FetchSession(id, isFollower, nowMs) { UsesIds = usesIds };
+            var created = new FetchSession(id, isFollower, nowMs) { UsesIds = usesIds, Owner = owner };
             created.Update(request, nowMs);
             if (created.Id != Sessionless) _sessions[created.Id] = created;
             return (created, ErrorCode.None, true);
         }
 
-        if (!_sessions.TryGetValue(request.SessionId, out var session))
-            return (null, ErrorCode.FetchSessionIdNotFound, false);
+        if (session is null) return (null, ErrorCode.FetchSessionIdNotFound, false);
         if (session.NextEpoch != request.SessionEpoch) return (null, ErrorCode.InvalidFetchSessionEpoch, false);
         if (session.UsesIds != usesIds) return (null, ErrorCode.FetchSessionTopicIdError, false);
         session.Update(request, nowMs);

@@ -16,8 +16,22 @@ public sealed partial class PendingFetch
     private bool MayReadFollower =>
         caller.Version >= FirstVersionWithRack && (request.RackId != "" || host.Settings.RackAwareFetch);
 
+    /// <summary>Asks again whenever the ACLs have changed, so a revocation also ends a session or a wait.</summary>
+    [Rule("SEC-ACL-9")]
+    private bool MayRead(FetchedPartition wanted, IFetchRights rights)
+    {
+        var acls = rights.Acls;
+        if (IsFollower || wanted.ReadableUnder == acls) return true;
+        if ((host.FindFetched(wanted)?.Id ?? host.NameOf(wanted)) is not { } id) return true;    // an unknown topic id
+        if (!rights.MayRead(id.Topic)) return false;
+        wanted.ReadableUnder = acls;
+        return true;
+    }
+
     private Offer OfferFor(FetchedPartition wanted)
     {
+        if (_rights is not null && !MayRead(wanted, _rights))
+            return new(null, new((ReplicaError)ErrorCode.TopicAuthorizationFailed, -1, -1, -1));
         if (host.FindFetched(wanted) is not { } partition)
             return new(null, new((ReplicaError)host.WhyNotFound(wanted), -1, -1, -1));
         var offer = IsFollower ? OfferToFollower(partition, wanted) : OfferToConsumer(partition, wanted);

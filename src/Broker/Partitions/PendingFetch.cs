@@ -18,6 +18,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     private readonly TaskCompletionSource<FetchResponse> _done =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<HostedPartition> _watched = [];
+    private readonly IFetchRights? _rights = host.RightsOf?.Invoke(caller);
     private FetchSession _session = null!;
     private bool _isFullFetch, _hasError;
     private int _throttledMs = int.MaxValue;        // how long a throttle holds back records
@@ -42,8 +43,8 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     /// <inheritdoc/>
     public override void Run()
     {
-        var (session, error, isFullFetch) =
-            host.Sessions.FindOrCreate(request, host.Clock.NowMs, usesIds: caller.Version >= FirstVersionWithIds);
+        var (session, error, isFullFetch) = host.Sessions.FindOrCreate(
+            request, host.Clock.NowMs, usesIds: caller.Version >= FirstVersionWithIds, _rights?.Owner);
         if (session is null)
         {
             Finish(new() { Error = error });
