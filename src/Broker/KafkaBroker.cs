@@ -237,16 +237,17 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         var dispatch = new RequestDispatch(_cluster!, _partitions!, _controller!, topics, new(settings, _cluster!),
             new(settings, _cluster!, _partitions!.OnClusterChanged), _producerIds = new(_cluster!),
             new(settings, _cluster!, _groups!, topics), new(_cluster!), _log);
+        dispatch.Route(Access.AclRequests.Disabled, Access.AclRequests.Keys);
         RoutePartitions(dispatch);
         StartCoordinators(dispatch, topics);
         var log = logs.CreateLogger("port");
         var memory = new ClientMemory(settings.QueuedMaxBytes, "queued.max.bytes", clock, log);
-        var handler = Intercept(dispatch);
+        var handler = Intercept(Metered(StartQuotas(dispatch)));
         _server =
             new(network, handler, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock, log)
             {
                 Tls = (_cluster!.Tls, _audit),
-                Limits = new(settings, clock, log) { Current = () => _cluster!.Settings },
+                Limits = NewConnectionLimits(),
             };
         (Endpoints, var advertised) = BrokerPorts.Open(_server, settings.Listeners);
         return advertised;
@@ -284,6 +285,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
             {
                 Transactions = _transactions,
                 Audit = _audit,
+                Quotas = _quotas,
             };
         _session.Add(_registrar.Listener);
         _cluster.Configs.Changed += _partitions.OnClusterChanged;

@@ -1,8 +1,10 @@
 using System.Text.Json.Nodes;
+using Reference.Broker.Access;
 using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
 using Reference.Broker.Groups;
 using Reference.Broker.Partitions;
+using Reference.Broker.Quotas;
 using Reference.Broker.Transactions;
 using Reference.Clients.Kafka;
 using Reference.Clients.ZooKeeper;
@@ -23,6 +25,10 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
     internal TransactionHost? Transactions { get; init; }
 
     internal AuditLog? Audit { get; init; }
+
+    internal AclWatch? Acls { get; init; }
+
+    internal QuotaAccounts? Quotas { get; init; }
 
     /// <inheritdoc/>
     /// <remarks>A broker is ready only after its replicas have caught up. If a rolling restart waits until each broker
@@ -62,6 +68,8 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
                 ? []
                 : TransactionViews.Metrics(await Transactions.ReportAsync().ConfigureAwait(false)),
             .. Audit is null ? [] : (Metric[])[Audit.Refusals],
+            .. Acls?.Metrics ?? [],
+            .. Quotas is null ? [] : (Metric[])[Quotas.Waits],
             .. ProcessMetrics.Read(),
         ];
     }

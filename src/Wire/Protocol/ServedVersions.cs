@@ -17,6 +17,7 @@ internal static partial class ServedVersions
         ApiKey.ApiVersions => "0-4",
         ApiKey.CreateTopics => "0-7",
         ApiKey.DeleteTopics => "0-6",
+        ApiKey.DescribeAcls or ApiKey.CreateAcls or ApiKey.DeleteAcls => "0-3",
         ApiKey.DescribeConfigs => "0-4",
         ApiKey.AlterConfigs => "0-2",
         ApiKey.CreatePartitions => "0-3",
@@ -24,6 +25,7 @@ internal static partial class ServedVersions
         ApiKey.IncrementalAlterConfigs => "0-1",
         ApiKey.AlterPartitionReassignments => "0",
         ApiKey.ListPartitionReassignments => "0",
+        ApiKey.DescribeClientQuotas or ApiKey.AlterClientQuotas => "0-1",
         ApiKey.DescribeCluster => "0-1",
         _ => null,
     };

@@ -16,7 +16,7 @@ public static class Areas
 {
     public const string Zab = "ZAB", Service = "Coordination service", Replicas = "Partition replicas",
         Producers = "Producers", Controllers = "Controllers", Groups = "Consumer groups",
-        Transactions = "Transactions";
+        Transactions = "Transactions", Security = "Security";
 }
 
 /// <summary>Says how much we can conclude when an exhaustive search of a simulation finds no invariant
