@@ -91,9 +91,10 @@ public sealed partial class AdminClient
     private static bool IsCoordinatorError(ErrorCode error) =>
         error is ErrorCode.NotCoordinator or ErrorCode.CoordinatorNotAvailable or ErrorCode.CoordinatorLoadInProgress;
 
-    private static void ThrowIfError(ErrorCode error, string what)
+    internal static void ThrowIfError(ErrorCode error, string what, string? reason = null)
     {
-        if (error != ErrorCode.None) throw new KafkaException(error, what);
+        if (error != ErrorCode.None)
+            throw new KafkaException(error, string.IsNullOrEmpty(reason) ? what : $"{what} ({reason})");
     }
 
     private async Task<TResponse> AskCoordinator<TRequest, TResponse>(string group, Api<TRequest, TResponse> api,

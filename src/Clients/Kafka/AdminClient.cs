@@ -73,7 +73,7 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
 
     /// <summary>Returns the settings of a broker.</summary>
     public Task<DescribeConfigsResult> DescribeBrokerAsync(int broker) =>
-        DescribeAsync(4, $"{broker}", () => cluster.ConnectionTo(broker));
+        DescribeAsync(BrokerResource, $"{broker}", () => cluster.ConnectionTo(broker));
 
     /// <summary>Returns the offset of the first record at or after a given time, or −1 if there is none. The special
     /// timestamp −1 asks for the end of the partition, and −2 for its start.</summary>
@@ -131,6 +131,9 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
             return response;
         }, isNotController);
 
+    /// <summary>Returns whether a failure would only repeat itself.</summary>
+    internal static bool IsFinal(IOException failure) => failure is NoCommonVersionException;
+
     /// <summary>Repeats a request until its result needs no retry, or until the time is up. Then returns the last
     /// result, or throws the last error.</summary>
     private async Task<T> Retry<T>(Func<Task<T>> attempt, Func<T, bool> needsRetry)
@@ -143,7 +146,7 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
                 var answer = await attempt().ConfigureAwait(false);
                 if (!needsRetry(answer) || cluster.Clock.NowMs > deadline) return answer;
             }
-            catch (IOException) when (cluster.Clock.NowMs <= deadline)
+            catch (IOException e) when (!IsFinal(e) && cluster.Clock.NowMs <= deadline)
             {
                 try { await cluster.RefreshAsync([]).ConfigureAwait(false); }
                 catch (IOException) when (cluster.Clock.NowMs <= deadline) { }

@@ -36,6 +36,8 @@ internal static class CommandList
             new("produce", "Send the lines of standard input to a topic.", ClientCommands.MakeProduce),
             new("consume", "Print the records of a topic.", ConsumeCommand.Make),
             new("groups", "List, describe, reset and delete consumer groups.", GroupsCommand.Make),
+            new("reassign", "Move partitions, or drain a broker to retire it.", ReassignCommand.Make),
+            new("transactions", "Show transactions, and abort one that hangs.", TransactionsCommand.Make),
         ]),
         ("Check the code",
         [
@@ -44,7 +46,7 @@ internal static class CommandList
             new("walk", "Take random runs through a larger world.", () => WalkCommand.Make(OurWorlds.ForRandomRuns())),
             new("simulate", "Run a whole cluster with faults, repeatably from one seed.",
                 () => RuntimeFeature.IsDynamicCodeSupported ? SimulateCommand.Make() : NeedsCompiler("simulate")),
-            new("coyote", "Let Coyote choose the order of events in a cluster that fails over.",
+            new("coyote", "Let Coyote order the events in a cluster that fails over.",
                 () => RuntimeFeature.IsDynamicCodeSupported ? CoyoteCommand.Make() : NeedsCompiler("coyote")),
             new("chaos", "Kill and pause real processes while clients write.", ChaosCommand.Make),
             new("replay", "Repeat a saved run, or the trace of a real process.", ReplayCommand.Make),

@@ -24,7 +24,7 @@ internal sealed class Help : SynchronousCommandLineAction
         foreach (var (title, commands) in CommandList.Groups)
         {
             output.WriteLine($"\n{title}:");
-            foreach (var command in commands) output.WriteLine($"  {command.Name,-10} {command.Summary}");
+            foreach (var command in commands) output.WriteLine($"  {command.Name,-12} {command.Summary}");
         }
         return ExitCodes.Success;
     }

@@ -19,7 +19,7 @@ public static class Root
         if (parsed.Errors.Count > 0)
         {
             Screen.Error($"{string.Join(' ', parsed.Errors.Select(e => OneLine(e.Message)))} "
-                + $"See {string.Join(' ', Names(parsed.CommandResult).Append("--help"))}.");
+                + $"See {string.Join(' ', Names(parsed.CommandResult).Reverse().Append("--help"))}.");
             return 2;
         }
         try

@@ -112,7 +112,7 @@ public sealed class KafkaTools(OneBrokerFixture broker) : IClassFixture<OneBroke
     [InlineData("topics --list --config a=b", "--config works only with --create or --alter")]
     [InlineData("topics --alter --topic t --partitions 2 --replication-factor 2", "--replication-factor works only")]
     [InlineData("topics --create --topic t --partitions 1 --replica-assignment 1", "can't be combined")]
-    [InlineData("topics --describe --topic-id x", "no ids")]
+    [InlineData("topics --describe --topic-id x", "must be 22 characters")]
     [InlineData("topics --list --topic (", "regular expression")]
     [InlineData("produce --topic t --producer-property security.protocol=SSL", "neither TLS nor SASL")]
     [InlineData("produce --topic t --property parse.keys=true", "parse.keys: unknown setting")]

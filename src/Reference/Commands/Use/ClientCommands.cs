@@ -103,6 +103,11 @@ public static class ClientCommands
         {
             return await run(cluster);
         }
+        catch (CommandFailure e)
+        {
+            Screen.Error(e.Message);
+            return 1;
+        }
         catch (Exception e) when (e is KafkaException or InvalidDataException)
         {
             Screen.Error(Printable.Of(e.Message));

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.CommandLine;
 using System.Globalization;
 using Reference.Broker.Cluster;
@@ -13,8 +14,7 @@ internal sealed class TopicsCommand
 {
     private const sbyte Set = 0, Remove = 1;
 
-    private readonly Option<string> _bootstrap = ClientCommands.BootstrapOption();
-    private readonly Option<string?> _commandConfig = ClientCommands.CommandConfigOption();
+    private readonly AdminOptions _cluster = new();
     private readonly Option<bool> _create = new("--create") { Description = "Create a topic." };
     private readonly Option<bool> _list = new("--list") { Description = "List the names of topics." };
     private readonly Option<bool> _describe =
@@ -53,14 +53,15 @@ internal sealed class TopicsCommand
         new("--if-exists") { Description = "With --describe, --alter or --delete: succeed if no topic matches." };
     private readonly Option<bool> _excludeInternal =
         new("--exclude-internal") { Description = "With --list or --describe: leave out __consumer_offsets." };
-    private readonly Option<string?> _topicId = new("--topic-id") { Hidden = true };
+    private readonly Option<string?> _topicId =
+        new("--topic-id") { Description = "With --describe: the id of a topic, instead of its name.", HelpName = "id" };
     private readonly Option<string?> _sizeLimit = new("--partition-size-limit-per-response") { Hidden = true };
     private readonly TopicDescription _description = new();
 
     public Command Build() => ClientCommands.Make("topics",
         "Create, list, describe, change and delete topics. Example: topics --create --topic orders --partitions 3",
         [
-            _bootstrap, _commandConfig, _create, _list, _describe, _alter, _delete, _topic, _partitions, _factor,
+            .. _cluster.Options, _create, _list, _describe, _alter, _delete, _topic, _partitions, _factor,
             _assignment, _config, _deleteConfig, _ifNotExists, _ifExists, _excludeInternal, .. _description.Options,
             _topicId, _sizeLimit,
         ], RunAsync);
@@ -69,22 +70,17 @@ internal sealed class TopicsCommand
     {
         var action = parsed.OneOf(_create, _list, _describe, _alter, _delete);
         CheckOptions(parsed, action);
-        var properties = ClientProperties.From(parsed, _commandConfig);
-        var (bootstrap, connect) = properties.Cluster(parsed, _bootstrap);
-        var timeoutMs = ClientCommands.AdminTimeout(properties);
-        properties.ReportUnread(UnusedClientSettings.Why);
-        return ClientCommands.WithCluster(bootstrap, connect, async cluster =>
+        return _cluster.RunAsync(parsed, async (_, admin) =>
         {
-            await ClientCommands.FirstContactAsync(cluster, timeoutMs);
-            var admin = new AdminClient(cluster, timeoutMs ?? 30_000);
             if (action == _create) return await CreateAsync(parsed, admin);
 
             var metadata = await admin.MetadataAsync();
             var topics = Choose(parsed, action, metadata.Topics);
-            if (topics.Length == 0 && action != _list && parsed.Has(_topic))
+            if (topics.Length == 0 && action != _list
+                && (parsed.GetValue(_topic) ?? parsed.GetValue(_topicId)) is { } name)
                 return parsed.Has(_ifExists)
                     ? 0
-                    : Report(ErrorCode.UnknownTopicOrPartition, $"topic {parsed.GetValue(_topic)} doesn't exist", "");
+                    : Report(ErrorCode.UnknownTopicOrPartition, $"topic {name} doesn't exist", "");
             if (action == _describe) return await _description.ShowAsync(parsed, admin, metadata, topics);
             if (action == _alter) return await AlterAsync(parsed, admin, topics);
             if (action == _delete)
@@ -97,16 +93,16 @@ internal sealed class TopicsCommand
 
     private void CheckOptions(ParseResult parsed, Option action)
     {
-        if (parsed.Has(_topicId)) throw new UserError("--topic-id: the brokers give topics no ids, so use --topic");
+        parsed.NotWith(_topicId, "both name the topic", _topic);
         parsed.OnlyWith([_create], _factor, _ifNotExists);
         parsed.OnlyWith([_create, _alter], _partitions, _assignment, _config);
         parsed.OnlyWith([_alter], _deleteConfig);
         parsed.OnlyWith([_describe, _alter, _delete], _ifExists);
         parsed.OnlyWith([_list, _describe], _excludeInternal);
-        parsed.OnlyWith([_describe], [.. _description.Options, _sizeLimit]);
+        parsed.OnlyWith([_describe], [.. _description.Options, _sizeLimit, _topicId]);
         _description.Check(parsed);
         if (parsed.GetValue(_topic) is { } name) GivenOptions.Name(_topic.Name, name);
-        else if (action != _list && (action != _describe || parsed.Has(_ifExists)))
+        else if (action != _list && TopicId(parsed) is null && (action != _describe || parsed.Has(_ifExists)))
             throw new UserError("--topic is missing: name the topic");
         if (action == _create) parsed.NotWith(_assignment, "it says how many there are", _partitions, _factor);
         if (action == _alter && !parsed.Has(_partitions)
@@ -123,6 +119,7 @@ internal sealed class TopicsCommand
     {
         var topics = all.Where(t => !(t.IsInternal && parsed.Has(_excludeInternal)))
             .OrderBy(t => t.Name, StringComparer.Ordinal).ToArray();
+        if (TopicId(parsed) is { } id) return Array.FindAll(topics, t => t.TopicId == id);
         if (parsed.GetValue(_topic) is not { } text) return topics;
         var changes = action == _alter || action == _delete;
         var named = Array.FindAll(topics, t => t.Name == text);
@@ -135,6 +132,10 @@ internal sealed class TopicsCommand
             Screen.Warn($"the internal topic {topic.Name} is left alone: to change it, give its exact name");
         return Array.FindAll(topics, t => !t.IsInternal);
     }
+
+    private Guid? TopicId(ParseResult parsed) => parsed.GetValue(_topicId) is not { } text ? null
+        : Base64Url.IsValid(text, out var bytes) && bytes == 16 ? new(Base64Url.DecodeFromChars(text), bigEndian: true)
+        : throw new UserError(Printable.Of($"--topic-id {text}: must be 22 characters, as in partition.metadata"));
 
     private async Task<int> CreateAsync(ParseResult parsed, AdminClient admin)
     {

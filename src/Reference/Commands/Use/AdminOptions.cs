@@ -1,0 +1,36 @@
+using System.CommandLine;
+using Reference.Clients.Kafka;
+
+namespace Reference.Commands;
+
+/// <summary>Reports that the cluster is in a state in which a command can't succeed. The command prints the message,
+/// and ends with exit code 1. Names in the message must have gone through <see cref="Printable.Of"/>.</summary>
+internal sealed class CommandFailure(string message) : Exception(message);
+
+/// <summary>The options with which an administrator's command reaches a cluster.</summary>
+internal sealed class AdminOptions
+{
+    public Option<string> Bootstrap { get; } = ClientCommands.BootstrapOption();
+
+    public Option<string?> CommandConfig { get; } = ClientCommands.CommandConfigOption();
+
+    public Option[] Options => [Bootstrap, CommandConfig];
+
+    /// <summary>Runs a command once a broker responds.</summary>
+    /// <param name="parsed">The command line.</param>
+    /// <param name="run">The command.</param>
+    /// <param name="usualTimeoutMs">How long a request may take with its retries, unless a setting says it.</param>
+    public Task<int> RunAsync(ParseResult parsed, Func<ClusterClient, AdminClient, Task<int>> run,
+        int usualTimeoutMs = 30_000)
+    {
+        var properties = ClientProperties.From(parsed, CommandConfig);
+        var (bootstrap, connect) = properties.Cluster(parsed, Bootstrap);
+        var timeoutMs = ClientCommands.AdminTimeout(properties);
+        properties.ReportUnread(UnusedClientSettings.Why);
+        return ClientCommands.WithCluster(bootstrap, connect, async cluster =>
+        {
+            await ClientCommands.FirstContactAsync(cluster, timeoutMs);
+            return await run(cluster, new(cluster, timeoutMs ?? usualTimeoutMs));
+        });
+    }
+}

@@ -1,0 +1,135 @@
+using System.Text.Json;
+using Reference.Broker.Cluster;
+using Reference.Hosting;
+using Reference.Replication.Groups;
+
+namespace Reference.Commands;
+
+/// <summary>A replica, and the folder of <c>log.dirs</c> that shall hold it.</summary>
+internal sealed record FolderWish(int Broker, TopicPartition Partition, string Folder)
+{
+    public override string ToString() => $"{Partition}-{Broker}";
+}
+
+/// <summary>What a reassignment file asks for.</summary>
+internal sealed record MovePlan(SortedDictionary<TopicPartition, int[]> Targets, FolderWish[] Folders)
+{
+    public string[] Topics => [.. Targets.Keys.Select(p => p.Topic).Distinct()];
+}
+
+/// <summary>Reads and writes the JSON files of <c>kafka-reassign-partitions</c>.</summary>
+/// <remarks>Reading throws a <see cref="UserError"/> that names the file and the entry.</remarks>
+internal sealed class MoveFile
+{
+    private const string AnyFolder = "any";
+    private const string TopicsExample = """{"version":1,"topics":[{"topic":"orders"}]}""";
+    private const string PlanExample =
+        """{"version":1,"partitions":[{"topic":"orders","partition":0,"replicas":[1,2]}]}""";
+
+    private readonly string _option, _path;
+    private readonly HashSet<string> _unknownKeys = [];
+
+    private MoveFile(string option, string path) => (_option, _path) = (option, path);
+
+    public static string[] ReadTopics(string option, string path)
+    {
+        var file = new MoveFile(option, path);
+        var topics = file.Entries("topics", TopicsExample, ["topic"], file.TopicOf);
+        return Repeated(topics) is [var twice, ..] ? throw file.Wrong($"topic {twice} is listed twice") : topics;
+    }
+
+    public static MovePlan ReadPlan(string option, string path)
+    {
+        var file = new MoveFile(option, path);
+        var entries =
+            file.Entries("partitions", PlanExample, ["topic", "partition", "replicas", "log_dirs"], file.MoveOf);
+        if (Repeated(entries.Select(e => e.Partition)) is [var twice, ..])
+            throw file.Wrong($"partition {twice} is listed twice");
+        return new(new(entries.ToDictionary(e => e.Partition, e => e.Replicas)),
+            [.. entries.SelectMany(e => e.Folders).OrderBy(wish => wish.Broker).ThenBy(wish => wish.Partition)]);
+    }
+
+    /// <summary>Returns a reassignment file in one line.</summary>
+    public static string Write(IEnumerable<KeyValuePair<TopicPartition, int[]>> targets)
+    {
+        var entries = targets.OrderBy(t => t.Key).Select(t =>
+            $$"""{"topic":"{{JsonEncodedText.Encode(t.Key.Topic)}}","partition":{{t.Key.Partition}},"""
+            + $"\"replicas\":[{string.Join(',', t.Value)}],"
+            + $"\"log_dirs\":[{string.Join(',', t.Value.Select(_ => $"\"{AnyFolder}\""))}]}}");
+        return $$"""{"version":1,"partitions":[{{string.Join(',', entries)}}]}""";
+    }
+
+    private static T[] Repeated<T>(IEnumerable<T> items) where T : notnull =>
+        [.. items.CountBy(item => item).Where(count => count.Value > 1).Select(count => count.Key)];
+
+    private T[] Entries<T>(string list, string example, string[] keys, Func<JsonElement, string, T> read)
+    {
+        if (!File.Exists(_path)) throw Wrong("there is no such file");
+        try
+        {
+            using var document = JsonDocument.Parse(File.ReadAllText(_path));
+            var root = document.RootElement;
+            if (Member(root, list) is not { ValueKind: JsonValueKind.Array } entries || entries.GetArrayLength() == 0)
+                throw Wrong($"it lists no {list}, as this does: {example}");
+            if (Member(root, "version") is { } version && NumberIn(version) != 1) throw Wrong("its version must be 1");
+            WarnOfOthers(root, ["version", list]);
+            foreach (var entry in entries.EnumerateArray()) WarnOfOthers(entry, keys);
+            return [.. entries.EnumerateArray().Select((entry, at) => read(entry, $"entry {at + 1}"))];
+        }
+        catch (JsonException e)
+        {
+            throw Wrong($"it isn't JSON at line {e.LineNumber + 1}, byte {e.BytePositionInLine + 1}. "
+                + $"It must look like {example}");
+        }
+        catch (InvalidOperationException)
+        {
+            throw Wrong("one of its texts isn't valid Unicode");
+        }
+    }
+
+    private string TopicOf(JsonElement entry, string where) =>
+        TextIn(Member(entry, "topic")) is { } name && MetadataAnswer.IsTopicName(name)
+            ? name
+            : throw Wrong($"{where} needs \"topic\" with the name of a topic");
+
+    private (TopicPartition Partition, int[] Replicas, FolderWish[] Folders) MoveOf(JsonElement entry, string where)
+    {
+        var partition = new TopicPartition(TopicOf(entry, where),
+            NumberIn(Member(entry, "partition"))
+                ?? throw Wrong($"{where} needs \"partition\" with a number from 0 on"));
+        var replicas = ItemsIn(Member(entry, "replicas")).Select(id => NumberIn(id) ?? -1).ToArray();
+        if (replicas.Length == 0 || replicas.Contains(-1))
+            throw Wrong($"{partition} needs \"replicas\" with a list of broker ids, such as [1,2]");
+        if (Repeated(replicas) is [var twice, ..]) throw Wrong($"{partition} has broker {twice} twice in \"replicas\"");
+        if (Member(entry, "log_dirs") is not { } listed) return (partition, replicas, []);
+
+        var folders = ItemsIn(listed).Select(folder => TextIn(folder) ?? "").ToArray();
+        if (folders.Length != replicas.Length || folders.Contains(""))
+            throw Wrong($"\"log_dirs\" of {partition} needs a folder or \"any\" for each of its replicas");
+        var wishes = replicas.Zip(folders).Where(pair => pair.Second != AnyFolder).Select(pair =>
+            new FolderWish(pair.First, partition, Path.TrimEndingDirectorySeparator(pair.Second)));
+        return (partition, replicas, [.. wishes]);
+    }
+
+    private void WarnOfOthers(JsonElement element, string[] keys)
+    {
+        if (element.ValueKind != JsonValueKind.Object) return;
+        foreach (var member in element.EnumerateObject())
+            if (!keys.Contains(member.Name) && _unknownKeys.Add(member.Name))
+                Screen.Warn($"{_path}: \"{member.Name}\" has no effect: the keys there are {string.Join(", ", keys)}");
+    }
+
+    private static JsonElement? Member(JsonElement element, string name) =>
+        element.ValueKind == JsonValueKind.Object && element.TryGetProperty(name, out var member) ? member : null;
+
+    private static int? NumberIn(JsonElement? element) =>
+        element is { ValueKind: JsonValueKind.Number } value && value.TryGetInt32(out var n) && n >= 0 ? n : null;
+
+    private static string? TextIn(JsonElement? element) =>
+        element is { ValueKind: JsonValueKind.String } value ? value.GetString() : null;
+
+    private static JsonElement[] ItemsIn(JsonElement? element) =>
+        element is { ValueKind: JsonValueKind.Array } list ? [.. list.EnumerateArray()] : [];
+
+    private UserError Wrong(string why) => new(Printable.Of($"{_option} {_path}: {why}"));
+}
