@@ -309,6 +309,9 @@ public sealed partial record BrokerSettings
 
     public int OffsetMetadataMaxBytes { get; init; } = 4096;
 
+    /// <summary>How the broker applies ACLs, or null if it lets everybody do everything.</summary>
+    internal Replication.Access.AuthorizerSettings? Authorizer { get; init; }
+
     /// <summary>The path of the file to which the broker writes a trace of its protocol steps, or null for no
     /// trace.</summary>
     public string? Trace { get; init; }
