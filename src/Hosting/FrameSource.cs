@@ -52,6 +52,9 @@ public sealed class FrameSource(IConnection connection, int maximumLength) : IDi
     private Chunk _chunk = new(ChunkBytes);
     private int _start, _end;
 
+    /// <summary>The limit for the next frame. A server raises it once a client has logged in.</summary>
+    internal int MaximumLength { get; set; } = maximumLength;
+
     /// <summary>Returns the next frame, or null if the other side has closed the connection.</summary>
     /// <exception cref="MalformedFrameException">The length is negative or too great, or the connection ended within a
     /// frame.</exception>
@@ -61,8 +64,8 @@ public sealed class FrameSource(IConnection connection, int maximumLength) : IDi
         if (!await FillAsync(Prefix).ConfigureAwait(false)) return null;
         var length = BinaryPrimitives.ReadInt32BigEndian(_chunk.Bytes.AsSpan(_start));
         if (length < 0) throw new MalformedFrameException($"a frame has the negative length {length}");
-        if (length > maximumLength)
-            throw new MalformedFrameException($"a frame has {length} bytes, more than the {maximumLength} allowed");
+        if (length > MaximumLength)
+            throw new MalformedFrameException($"a frame has {length} bytes, more than the {MaximumLength} allowed");
         var isWhole = await FillAsync(Prefix + length).ConfigureAwait(false);
         if (length > ChunkBytes) connection.SetPartialFrameBytes(0);
         if (!isWhole) throw new MalformedFrameException($"the connection ended inside a frame of {length} bytes");

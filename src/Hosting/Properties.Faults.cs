@@ -173,6 +173,9 @@ public sealed partial class Properties
         throw new UserError(string.Join('\n', faults.Take(MaxFaults)) + more);
     }
 
+    /// <summary>Names a key with its file and line, as the start of a message.</summary>
+    internal string PlaceOf(string key) => $"{Where(key)}: {key}";
+
     private string Where(string key) => _entries.GetValueOrDefault(key) switch
     {
         null => Shown(_source),
