@@ -1,7 +1,8 @@
 using System.Net;
-using Microsoft.Extensions.Logging;
+using Reference.Broker.Quotas;
 using Reference.Broker.Settings;
 using Reference.Hosting;
+using Reference.Hosting.Monitoring;
 
 namespace Reference.Broker.Connections;
 
@@ -9,60 +10,62 @@ namespace Reference.Broker.Connections;
 /// <c>max.connections.per.ip</c>.</summary>
 internal sealed class ConnectionLimits
 {
-    private const long BetweenReportsMs = 60_000;
-
-    private readonly BrokerSettings _settings;
-    private readonly IClock _clock;
-    private readonly ILogger _log;
+    private readonly Func<BrokerSettings> _settings;
+    private readonly AuditLog _audit;
     private readonly Dictionary<IPAddress, int> _overrides = [], _open = [];
+    private readonly Dictionary<string, int> _ofListeners = [];
     private int _all;
-    private long _nextReportMs = long.MinValue;
 
+    /// <param name="settings">Returns the settings with the changes that an operator has made.</param>
+    /// <param name="rates">The limits on new connections.</param>
+    /// <param name="audit">Hears of each refused connection.</param>
     /// <exception cref="UserError">A host with a limit of its own has no address.</exception>
-    public ConnectionLimits(BrokerSettings settings, IClock clock, ILogger log)
+    public ConnectionLimits(Func<BrokerSettings> settings, ConnectionRates rates, AuditLog audit)
     {
-        (_settings, _clock, _log) = (settings, clock, log);
-        foreach (var (host, limit) in settings.MaxConnectionsPerIpOverrides)
+        (_settings, Rates, _audit) = (settings, rates, audit);
+        foreach (var (host, limit) in settings().MaxConnectionsPerIpOverrides)
             _overrides[BrokerPorts.AddressOf(host, "max.connections.per.ip.overrides")] = limit;
     }
 
-    /// <summary>Returns the settings with the changes that an operator has made while the broker runs.</summary>
-    public Func<BrokerSettings>? Current { get; init; }
+    public ConnectionRates Rates { get; }
+
+    /// <summary>Where brokers have a listener of their own, clients can't lock them out.</summary>
+    public static bool IsOnlyForBrokers(BrokerSettings settings, string? listener) => !settings.OtherListeners.IsEmpty
+        && (listener == settings.InterBrokerListenerName || listener == settings.ControlPlaneListenerName);
 
     /// <summary>Counts a new connection, unless it is beyond a limit. Returns whether it may stay.</summary>
+    [Rule("SEC-QUOTA-6")]
     public bool TryAdd(IPAddress client, string? listener)
     {
         lock (_open)
         {
-            var (count, limits) = (_open.GetValueOrDefault(client), Current?.Invoke() ?? _settings);
+            var (count, limits) = (_open.GetValueOrDefault(client), _settings());
+            var ofListener = _ofListeners.GetValueOrDefault(listener ?? "");
             if (count >= _overrides.GetValueOrDefault(client, limits.MaxConnectionsPerIp))
                 return Refuse(client, "max.connections.per.ip");
-            if (_all >= limits.MaxConnections && !IsOnlyForBrokers(listener))
-                return Refuse(client, "max.connections");
-            (_open[client], _all) = (count + 1, _all + 1);
+            if (_all >= limits.MaxConnections && !IsOnlyForBrokers(limits, listener))
+                return Refuse(client, QuotaSettings.ConnectionsKey);
+            if (ofListener >= limits.Quotas.LimitOf(listener, QuotaSettings.ConnectionsKey))
+                return Refuse(client, $"{QuotaSettings.ConnectionsKey} of the listener {listener}");
+            (_open[client], _ofListeners[listener ?? ""], _all) = (count + 1, ofListener + 1, _all + 1);
             return true;
         }
     }
 
-    public void Remove(IPAddress client)
+    public void Remove(IPAddress client, string? listener)
     {
         lock (_open)
         {
             _all--;
+            _ofListeners[listener ?? ""]--;
             if (--_open[client] == 0) _open.Remove(client);
         }
     }
 
-    /// <summary>Where brokers have a listener of their own, clients can't lock them out.</summary>
-    private bool IsOnlyForBrokers(string? listener) => !_settings.OtherListeners.IsEmpty
-        && (listener == _settings.InterBrokerListenerName || listener == _settings.ControlPlaneListenerName);
-
     private bool Refuse(IPAddress client, string key)
     {
-        if (_clock.NowMs < _nextReportMs) return false;
-        _nextReportMs = _clock.NowMs + BetweenReportsMs;
-        _log.LogWarning("{Client}: closed a new connection, because the limit {Key} is reached. Raise it, or close "
-            + "other connections. This line appears at most once a minute", client, key);
+        _audit.Refuse(RefusalKind.Limit, client.ToString(),
+            $"closed a new connection, because the limit {key} is reached. Raise it, or close other connections");
         return false;
     }
 }

@@ -78,11 +78,20 @@ public sealed class KafkaServer(
         var acceptor = new Acceptor(port, clock, log);
         while (await acceptor.AcceptAsync().ConfigureAwait(false) is { } accepted)
         {
+            if (Limits is not null) await Limits.Rates.PaceAsync(name).ConfigureAwait(false);
             if (Limits?.TryAdd(accepted.Remote.Address, name) == false) accepted.Dispose();
-            else if (name is not null && Tls?.Listeners.IsUsedBy(name) == true)
-                _background.Run(ServeTlsAsync(accepted, name));
-            else _background.Run(ServeAsync(accepted, name));
+            else _background.Run(AdmitAsync(accepted, name));
         }
+    }
+
+    private async Task AdmitAsync(IConnection accepted, string? listener)
+    {
+        var client = accepted.Remote.Address;
+        if (Limits is not null && !await Limits.Rates.AdmitAsync(client).ConfigureAwait(false)) accepted.Dispose();
+        else if (listener is not null && Tls?.Listeners.IsUsedBy(listener) == true)
+            await ServeTlsAsync(accepted, listener).ConfigureAwait(false);
+        else await ServeAsync(accepted, listener).ConfigureAwait(false);
+        Limits?.Remove(client, listener);
     }
 
     /// <inheritdoc/>
@@ -127,7 +136,6 @@ public sealed class KafkaServer(
         }
         catch (IOException e)
         {
-            Limits?.Remove(accepted.Remote.Address);
             if (e is TlsException) audit.Refuse(RefusalKind.Tls, $"{accepted.Remote} on {listener}", e.Message);
             return;
         }
@@ -136,7 +144,7 @@ public sealed class KafkaServer(
 
     private async Task ServeAsync(IConnection accepted, string? listener)
     {
-        var (client, number) = (accepted.Remote.Address, Interlocked.Increment(ref _next) - 1);
+        var number = Interlocked.Increment(ref _next) - 1;
         var connection = new ServerConnection(memory.Add(accepted), handler, number, requestMaxBytes, Times, log)
         {
             Listener = listener,
@@ -145,7 +153,6 @@ public sealed class KafkaServer(
         lock (_gate) isOpen = !_ended && _connections.Add(connection);
         if (!isOpen) connection.Abort();
         await connection.RunAsync().ConfigureAwait(false);
-        Limits?.Remove(client);
         lock (_gate) _connections.Remove(connection);
     }
 }
