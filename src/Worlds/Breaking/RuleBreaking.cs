@@ -60,7 +60,7 @@ public static partial class RuleBreaking
         static int Number(Group digits) => int.Parse(digits.Value, CultureInfo.InvariantCulture);
     }
 
-    [GeneratedRegex(@"\b([A-G])(\d+)(?: to [A-G](\d+))?\b")]
+    [GeneratedRegex(@"\b([A-H])(\d+)(?: to [A-H](\d+))?\b")]
     private static partial Regex Named();
 
     /// <summary>Returns the ids of the protocol rules that a known bug breaks. We inject a bug by overriding methods of
