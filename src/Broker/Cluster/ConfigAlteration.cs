@@ -131,6 +131,9 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
         {
             var (current, version) = await ConfigZnodes.ReadAsync(client, path).ConfigureAwait(false);
             var outcome = change(current, kind);
+            if (kind == ConfigKind.Broker && outcome.Error == Replication.Controllers.ErrorCode.None
+                && cluster.Tls.Refuse(outcome.Settings.Values, isOwn: name != TopicConfigs.AllBrokers) is { } why)
+                return new(Replication.Controllers.ErrorCode.InvalidConfig, why, TopicOverrides.None);
             if (outcome.Error != Replication.Controllers.ErrorCode.None || validateOnly) return outcome;
             var data = Blob.Wrap(ZnodeJson.Write(outcome.Settings, 0));
             try
