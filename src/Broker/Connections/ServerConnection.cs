@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Reference.Broker.Logins;
 using Reference.Broker.Partitions;
 using Reference.Hosting;
 using Reference.Wire.Messages;
@@ -26,25 +27,35 @@ public sealed class ServerConnection(
     /// size in bytes, the broker sends them immediately.</summary>
     private const int FlushBytes = 256 * 1024;
 
+    /// <summary>How long a client whose login has failed may take to read its last responses.</summary>
+    private const int FarewellMs = 5000;
+
     private readonly MessageQueue<Reply> _replies = new(int.MaxValue);
     private readonly RequestBudget _budget = new(MaxRequestsInFlight, MaxBytesInFlight);
     private readonly CancellationTokenSource _closed = new();
     private readonly Quotas.ConnectionPause _pause = new();
     private readonly List<Reply> _sending = [];
     private readonly string _host = $"/{connection.Remote.Address}";
+    private string _principal = connection.CertificateSubject is { } subject ? $"User:{subject}" : Caller.Anonymous;
 
     /// <inheritdoc cref="Caller.Listener"/>
     internal string? Listener { get; init; }
+
+    /// <summary>The logins of the listener, or null if it has no SASL.</summary>
+    internal LoginDesk? Logins { get; init; }
 
     /// <summary>Processes the client's requests until the connection ends. An invalid request closes the connection,
     /// but this method throws no exception.</summary>
     public async Task RunAsync()
     {
         var sending = SendAllAsync();
-        await ReceiveAllAsync().ConfigureAwait(false);
+        using var login = Logins is null ? null : new ConnectionLogin(Logins, connection, Answer);
+        await ReceiveAllAsync(login).ConfigureAwait(false);
         _replies.Close();
+        // An abort resets the connection, which could take the login's error with it.
+        var isDone = login is { IsDismissed: true } && await EndsSoonAsync(sending).ConfigureAwait(false);
         await _closed.CancelAsync().ConfigureAwait(false);
-        connection.Abort();
+        if (!isDone) connection.Abort();
         await sending.ConfigureAwait(false);
         connection.Dispose();
         _closed.Dispose();
@@ -65,21 +76,29 @@ public sealed class ServerConnection(
     /// <summary>Closes the connection immediately.</summary>
     public void Abort() => connection.Abort();
 
-    private async Task ReceiveAllAsync()
+    private async Task<bool> EndsSoonAsync(Task sending)
     {
-        using var frames = new FrameSource(connection, requestMaxBytes);
+        await Task.WhenAny([sending, Logins!.Clock.Delay(FarewellMs, _closed.Token)]).ConfigureAwait(false);
+        return sending.IsCompleted;
+    }
+
+    private async Task ReceiveAllAsync(ConnectionLogin? login)
+    {
+        using var frames = new FrameSource(connection, MaxFrameBytes(login));
         try
         {
-            while (await frames.ReadAsync().ConfigureAwait(false) is { } frame)
+            while (login is not { IsDismissed: true } && await frames.ReadAsync().ConfigureAwait(false) is { } frame)
             {
                 if (_pause.IsOn) await _pause.WaitAsync(connection).ConfigureAwait(false);
-                Take(frame);
+                if (login is null || await PassesAsync(login, frame).ConfigureAwait(false)) Take(frame);
+                else frames.MaximumLength = MaxFrameBytes(login);
                 await _budget.WaitForRoomAsync().ConfigureAwait(false);
             }
         }
         catch (Exception e) when (e is MalformedRequestException or MalformedFrameException)
         {
-            log.LogWarning("{Remote}: closed: {Reason}", connection.Remote, e.Message);
+            if (login is { IsComplete: false }) login.AuditMalformed(e.Message);
+            else log.LogWarning("{Remote}: closed: {Reason}", connection.Remote, e.Message);
         }
         catch (IOException e)
         {
@@ -89,6 +108,31 @@ public sealed class ServerConnection(
         {
             log.LogError(e, "{Remote}: closed, because a request couldn't be read", connection.Remote);
         }
+    }
+
+    private int MaxFrameBytes(ConnectionLogin? login) =>
+        Math.Min(requestMaxBytes, login?.MaxFrameBytes ?? int.MaxValue);
+
+    /// <summary>Shows a frame to the login, and disposes it unless it is a request that passes.</summary>
+    private async ValueTask<bool> PassesAsync(ConnectionLogin login, Frame frame)
+    {
+        var passes = false;
+        try
+        {
+            passes = await login.PassesAsync(frame.Bytes).ConfigureAwait(false);
+            if (passes) _principal = login.Principal!;
+            return passes;
+        }
+        finally
+        {
+            if (!passes) frame.Dispose();
+        }
+    }
+
+    private void Answer(LoginAnswer answer)
+    {
+        _budget.Take(0);
+        _replies.Post(new(answer.Api, answer.Header, new(answer.Message), null, 0, times.NowUs, IsBare: answer.IsBare));
     }
 
     private void Take(Frame frame)
@@ -134,9 +178,14 @@ public sealed class ServerConnection(
     private ValueTask<Message?> Handle(Api api, RequestHeader header, Message request, int bytes)
     {
         var (version, correlation, client) = (header.Version, header.CorrelationId, header.ClientId);
-        var caller =
-            new Caller(number, version, correlation, client, _host, connection, _closed.Token) { Listener = Listener };
-        return handler.Handle(api, request, caller with { RequestBytes = bytes, Pause = _pause });
+        var caller = new Caller(number, version, correlation, client, _host, connection, _closed.Token)
+        {
+            Listener = Listener,
+            Principal = _principal,
+            RequestBytes = bytes,
+            Pause = _pause,
+        };
+        return handler.Handle(api, request, caller);
     }
 
     /// <summary>Returns whether requests of the given type only read data. The broker starts a read-only request only
@@ -146,7 +195,8 @@ public sealed class ServerConnection(
         key is ApiKey.Fetch or ApiKey.ListOffsets or ApiKey.Metadata or ApiKey.OffsetFetch
             or ApiKey.OffsetForLeaderEpoch or ApiKey.DescribeGroups or ApiKey.ListGroups or ApiKey.DescribeConfigs
             or ApiKey.ApiVersions or ApiKey.DescribeLogDirs or ApiKey.DescribeCluster or ApiKey.DescribeProducers
-            or ApiKey.DescribeTransactions or ApiKey.ListTransactions or ApiKey.ListPartitionReassignments;
+            or ApiKey.DescribeTransactions or ApiKey.ListTransactions or ApiKey.ListPartitionReassignments
+            or ApiKey.DescribeAcls or ApiKey.DescribeClientQuotas or ApiKey.DescribeUserScramCredentials;
 
     private async Task SendAllAsync()
     {
@@ -201,9 +251,13 @@ public sealed class ServerConnection(
     private static void Write(WireWriter writer, Reply reply, Message answer)
     {
         writer.BeginFrame();
-        writer.Int32(reply.Header.CorrelationId);
-        if (reply.Api.FlexibleResponseHeader(reply.Header.Version)) writer.UnsignedVarint(0);
-        reply.Api.WriteResponse(writer, answer, reply.Header.Version);
+        if (reply.IsBare) writer.Raw(((SaslAuthenticateResponse)answer).AuthBytes);
+        else
+        {
+            writer.Int32(reply.Header.CorrelationId);
+            if (reply.Api.FlexibleResponseHeader(reply.Header.Version)) writer.UnsignedVarint(0);
+            reply.Api.WriteResponse(writer, answer, reply.Header.Version);
+        }
         writer.EndFrame();
     }
 
@@ -254,6 +308,7 @@ public sealed class ServerConnection(
     /// <param name="Bytes">The size of the request in bytes.</param>
     /// <param name="ReceivedUs">When the request arrived, in microseconds.</param>
     /// <param name="Answer">The response, or null while it isn't ready.</param>
+    /// <param name="IsBare">Whether only the response's token is sent, as in a login after handshake 0.</param>
     private sealed record Reply(
         Api Api,
         RequestHeader Header,
@@ -261,5 +316,6 @@ public sealed class ServerConnection(
         Message? Request,
         int Bytes,
         long ReceivedUs,
-        Message? Answer = null);
+        Message? Answer = null,
+        bool IsBare = false);
 }

@@ -1,0 +1,62 @@
+using Microsoft.Extensions.Logging;
+using Reference.Broker.Cluster;
+using Reference.Hosting;
+using Reference.Hosting.Monitoring;
+using Reference.Replication.Logins;
+
+namespace Reference.Broker.Logins;
+
+/// <summary>What the logins of one listener share.</summary>
+internal sealed record LoginDesk(
+    string Listener, ListenerLogins Settings, IAccounts Accounts, AuditLog Audit, IClock Clock)
+{
+    public Login Core { get; } = new(Settings.Offer);
+
+    public BearerCheck? Bearer { get; private init; }
+
+    /// <exception cref="UserError">The keys for bearer tokens can't be read.</exception>
+    public static async Task<ImmutableDictionary<string, LoginDesk>> OpenAllAsync(
+        LoginSettings settings, BrokerCluster cluster, AuditLog audit, IClock clock, ILogger log)
+    {
+        var desks = ImmutableDictionary.CreateBuilder<string, LoginDesk>();
+        foreach (var (name, logins) in settings.Listeners)
+        {
+            var desk = new LoginDesk(name, logins, new StoredAccounts(logins, cluster), audit, clock);
+            desks[name] = await desk.OpenAsync(log).ConfigureAwait(false);
+        }
+        return desks.ToImmutable();
+    }
+
+    /// <summary>Returns the desk with its keys for bearer tokens.</summary>
+    /// <exception cref="UserError">The keys can't be read.</exception>
+    public async Task<LoginDesk> OpenAsync(ILogger log)
+    {
+        // If the machine's cryptography is missing, the start must fail, and not the first stranger's login.
+        SaslText.AreSameSecret("", "");
+        if (Settings.Bearer is not { } bearer) return this;
+        var keys = new SigningKeys(bearer, Clock, log);
+        try
+        {
+            await keys.LoadAsync().ConfigureAwait(false);
+        }
+        catch (IOException e)
+        {
+            throw new UserError($"{LoginKeys.Jwks.Name}: {e.Message}");
+        }
+        return this with { Bearer = new(bearer, keys, Clock) };
+    }
+
+    private sealed class StoredAccounts(ListenerLogins settings, BrokerCluster cluster) : IAccounts
+    {
+        /// <summary>The cluster's id is random, and a client learns it only after its login.</summary>
+        public string Seed => cluster.ClusterId;
+
+        public string? PasswordOf(string user) => settings.Passwords.GetValueOrDefault(user);
+
+        public ScramCredential? CredentialOf(string user, ScramMechanism mechanism) =>
+            cluster.Entities.Current.GetValueOrDefault(CredentialRequests.EntityOf(user))
+                ?.GetValueOrDefault(mechanism.Name) is { } text
+                ? ScramCredential.Parse(mechanism, text)
+                : null;
+    }
+}
