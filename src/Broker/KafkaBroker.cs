@@ -137,6 +137,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         var check = await JoinEnsemble().ConfigureAwait(false);
         Monitored = new StartingBroker(settings.BrokerId, "opening its logs");
         await OpenLogs(check.Topics).ConfigureAwait(false);
+        await LoadAclsAsync().ConfigureAwait(false);
         var endpoints = Listen();
         await Register(check.Cluster, endpoints).ConfigureAwait(false);
         _session!.CheckLaterSessions((check with { Cluster = _cluster!.ClusterId }).BeforeSessionAsync);
@@ -237,12 +238,12 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         var dispatch = new RequestDispatch(_cluster!, _partitions!, _controller!, topics, new(settings, _cluster!),
             new(settings, _cluster!, _partitions!.OnClusterChanged), _producerIds = new(_cluster!),
             new(settings, _cluster!, _groups!, topics), new(_cluster!), _log);
-        dispatch.Route(Access.AclRequests.Disabled, Access.AclRequests.Keys);
+        RouteAcls(dispatch);
         RoutePartitions(dispatch);
         StartCoordinators(dispatch, topics);
         var log = logs.CreateLogger("port");
         var memory = new ClientMemory(settings.QueuedMaxBytes, "queued.max.bytes", clock, log);
-        var handler = Intercept(Metered(StartQuotas(dispatch)));
+        var handler = Intercept(Metered(Guard(StartQuotas(dispatch))));
         _server =
             new(network, handler, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock, log)
             {
@@ -285,6 +286,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
             {
                 Transactions = _transactions,
                 Audit = _audit,
+                Acls = _acls,
                 Quotas = _quotas,
             };
         _session.Add(_registrar.Listener);

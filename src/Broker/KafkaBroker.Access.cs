@@ -1,0 +1,39 @@
+using Reference.Broker.Access;
+using Reference.Broker.Connections;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Broker;
+
+/// <summary>Loads the ACLs, and puts their gate before all handlers.</summary>
+public sealed partial class KafkaBroker
+{
+    private AclWatch? _acls;
+
+    private Task LoadAclsAsync() => settings.Authorizer is null
+        ? Task.CompletedTask
+        : (_acls = new(_cluster!, clock, _closing.Token)).StartAsync(_session!);
+
+    private void RouteAcls(RequestDispatch dispatch) => dispatch.Route(
+        _acls is null ? AclRequests.Disabled : new AclRequests(_acls, new(_acls, clock, _closing.Token)),
+        AclRequests.Keys);
+
+    /// <summary>Without an authorizer, there is no gate.</summary>
+    private IRequestHandler Guard(IRequestHandler handler)
+    {
+        if (settings.Authorizer is not { } authorizer) return handler;
+        TopicFacts topics = new(settings.AutoCreateTopicsEnable, FindTopicAsync);
+        var gate = new AccessGate(handler, new(authorizer), () => _acls!.Acls, topics, _audit);
+        _partitions!.RightsOf = caller => new Rights(gate, Apis.Fetch, caller);
+        return gate;
+    }
+
+    /// <summary>The controller knows a new topic before the broker's metadata has it.</summary>
+    private async Task<(string? Name, ErrorCode Error)> FindTopicAsync(Guid id)
+    {
+        var view = _cluster!.View;
+        var name = view.NameOf(id) ?? (await _controller!.StateAsync().ConfigureAwait(false)).Topics
+            .FirstOrDefault(topic => topic.Value.Id.ToGuid() == id).Key;
+        return (name, view.Controller == settings.BrokerId ? ErrorCode.UnknownTopicId : ErrorCode.NotController);
+    }
+}
