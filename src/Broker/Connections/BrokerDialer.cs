@@ -8,7 +8,7 @@ namespace Reference.Broker.Connections;
 /// of transactions.</summary>
 /// <remarks>This broker's own settings decide how a connection is protected. Otherwise a forged registration could make
 /// it send records, or its password, as plaintext.</remarks>
-internal sealed class BrokerDialer(BrokerSettings settings, INetwork network, BrokerTls tls)
+internal sealed class BrokerDialer(BrokerSettings settings, INetwork network, BrokerTls tls, IClock clock)
 {
     /// <summary>The name of the listener by which brokers reach each other.</summary>
     public string Listener => settings.InterBrokerListenerName;
@@ -25,7 +25,8 @@ internal sealed class BrokerDialer(BrokerSettings settings, INetwork network, Br
         CancellationToken cancellation, Func<int>? nextCorrelationId = null)
     {
         if (listener != settings.ControlPlaneListenerName) listener = Listener;
-        return KafkaConnection.ConnectAsync(
-            tls.Over(network, listener), host, port, clientId, cancellation, nextCorrelationId);
+        var secured = tls.Over(network, listener);
+        if (settings.Logins.Own.TryGetValue(listener, out var login)) secured = new SaslNetwork(secured, login, clock);
+        return KafkaConnection.ConnectAsync(secured, host, port, clientId, cancellation, nextCorrelationId);
     }
 }

@@ -43,6 +43,8 @@ internal sealed record BrokerPorts(ImmutableDictionary<string, IPEndPoint> Bound
         if (listener.Protocol.UsesTls() && server.Tls?.Listeners.IsUsedBy(listener.Name) != true)
             throw new InvalidOperationException($"the listener {listener.Name} needs TLS, but has no stores");
         var setting = $"listeners={BrokerListener.Spell(listener.Name, listener.Host, listener.Port)}";
+        if (listener.Protocol.UsesSasl() && !server.Logins.ContainsKey(listener.Name))
+            throw new UserError($"{setting} uses SASL, but has no mechanisms: set sasl.enabled.mechanisms");
         var address = new IPEndPoint(AddressOf(listener.Host, setting), listener.Port);
         try
         {

@@ -46,6 +46,9 @@ public sealed class KafkaServer(
     /// <summary>The TLS of the listeners that have it, and the log of failed handshakes.</summary>
     internal (BrokerTls Listeners, AuditLog Audit)? Tls { get; init; }
 
+    /// <summary>The logins of the listeners that have SASL.</summary>
+    internal ImmutableDictionary<string, Logins.LoginDesk> Logins { get; init; } = [];
+
     public int ConnectionCount
     {
         get
@@ -148,6 +151,7 @@ public sealed class KafkaServer(
         var connection = new ServerConnection(memory.Add(accepted), handler, number, requestMaxBytes, Times, log)
         {
             Listener = listener,
+            Logins = listener is null ? null : Logins.GetValueOrDefault(listener),
         };
         bool isOpen;
         lock (_gate) isOpen = !_ended && _connections.Add(connection);

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 
 namespace Reference.Broker.Settings;
 
@@ -28,6 +29,12 @@ internal static class BrokerFile
         Objection objection = hasRun ? p.Warn : p.Report;
         settings = new ListenerReader(p, objection).Read(settings);
         settings = settings with { Tls = ListenerTls.ReadAll(p, settings) };
+        settings = settings with
+        {
+            Logins = Logins.LoginReader.Read(p,
+                [.. settings.Listeners.Where(l => l.Protocol.UsesSasl()).Select(l => l.Name)],
+                [settings.InterBrokerListenerName, settings.ControlPlaneListenerName]),
+        };
         CheckId(p, settings, objection);
         CheckTimes(p, settings, objection);
         RefuseVariables(p);
@@ -47,7 +54,7 @@ internal static class BrokerFile
 
     /// <summary>Returns why a key that brokers obey has no effect beside the file's other keys, or null.</summary>
     private static string? WhyUnused(string key, BrokerSettings settings) =>
-        ListenerTls.WhyUnused(key, settings.Tls.Keys);
+        ListenerTls.WhyUnused(key, settings.Tls.Keys) ?? settings.Logins.WhyUnused(key);
 
     /// <summary>A pattern matches the keys of plugins, and nobody knows which of those are secret.</summary>
     private static string? ValueToShow(Properties p, string key) =>

@@ -55,6 +55,8 @@ public sealed partial record BrokerSettings
     internal ImmutableSortedDictionary<string, ListenerTls> Tls { get; init; } =
         ImmutableSortedDictionary<string, ListenerTls>.Empty;
 
+    internal Logins.LoginSettings Logins { get; init; } = new();
+
     internal SecurityProtocol ProtocolOf(string listener) => Protocols.GetValueOrDefault(listener);
 
     /// <summary>The first directory in which the broker stores its partition logs.</summary>

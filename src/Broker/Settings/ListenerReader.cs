@@ -113,13 +113,9 @@ internal sealed class ListenerReader(Properties p, BrokerFile.Objection objectio
 
     private void CheckProtocol(string name, Dictionary<string, string>? protocols)
     {
-        if (protocols is null) return;
-        if (!protocols.TryGetValue(name, out var protocol))
+        if (protocols?.ContainsKey(name) == false)
             p.Report(Bound,
                 $"{Bound} has the listener {name}, but {Map} gives it no protocol: add {name}:{Plain} there");
-        else if (protocol is not (Plain or "SSL"))
-            p.Report(Bound, $"{Bound} is refused: its listener {name} has the protocol {protocol}, and so asks for "
-                + "SASL (security), which this server doesn't have");
     }
 
     /// <summary>Two listeners can share a port only if one has an IPv4 address and the other an IPv6 address.</summary>
