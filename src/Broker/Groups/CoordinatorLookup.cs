@@ -33,7 +33,8 @@ internal sealed class CoordinatorLookup(BrokerCluster cluster, TopicCreation top
             TransactionKeyType => InternalTopics.TransactionState,
             _ => null,
         };
-        var isWanted = request.Key.Length > 0 || request.Keys.Any(key => key.Length > 0);
+        // A group with the empty id can't have members, but it can have offsets.
+        var isWanted = request.KeyType == GroupKeyType || request.Keys.Append(request.Key).Any(key => key.Length > 0);
         var creation = topic is not null && isWanted ? await EnsureAsync(topic).ConfigureAwait(false) : default;
         var view = listener is null ? cluster.View : cluster.View.On(listener);
         var one = Find(request.Key);
@@ -51,10 +52,8 @@ internal sealed class CoordinatorLookup(BrokerCluster cluster, TopicCreation top
         {
             if (topic is null)
                 return Refused(key, ErrorCode.InvalidRequest, "Only groups and transactions have coordinators.");
-            if (key.Length == 0)
-                return request.KeyType == GroupKeyType
-                    ? Refused(key, ErrorCode.InvalidGroupId, "The id of a group can't be empty.")
-                    : Refused(key, ErrorCode.InvalidRequest, "A transactional id can't be empty.");
+            if (key.Length == 0 && request.KeyType == TransactionKeyType)
+                return Refused(key, ErrorCode.InvalidRequest, "A transactional id can't be empty.");
             if (PartitionOf(view, topic, key) is not { } partition)
                 return Refused(key, ErrorCode.CoordinatorNotAvailable, WhyMissing(topic, creation));
             var leader = LeaderOf(view, partition) ?? -1;

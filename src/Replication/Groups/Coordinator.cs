@@ -52,7 +52,8 @@ public partial class Coordinator(GroupSettings settings)
     {
         CoordinatorPhase.Idle => GroupError.NotCoordinator,
         CoordinatorPhase.Loading => GroupError.LoadInProgress,
-        _ when i.Group.Length == 0 && i is not (CommitRequested or OffsetsRequested or DescribeRequested) =>
+        _ when i.Group.Length == 0
+            && i is not (CommitRequested or OffsetsRequested or DescribeRequested or DeleteRequested) =>
             GroupError.InvalidGroupId,
         _ when s.Groups.TryGetValue(i.Group, out var group) && group.Deleting => GroupError.LoadInProgress,
         _ => null,

@@ -12,7 +12,7 @@ public sealed class LatestVersions : TransactionalBroker
     {
         await Begin();
         var found = await Broker.Send(Apis.FindCoordinator, new FindCoordinatorRequest { Keys = ["a", "", "b"] }, 6);
-        Assert.Equal([("a", 1, ErrorCode.None), ("", -1, ErrorCode.InvalidGroupId), ("b", 1, ErrorCode.None)],
+        Assert.Equal([("a", 1, ErrorCode.None), ("", 1, ErrorCode.None), ("b", 1, ErrorCode.None)],
             found.Coordinators.Select(c => (c.Key, c.NodeId, c.Error)));
 
         await Commit("a");
