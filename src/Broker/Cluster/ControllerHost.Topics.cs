@@ -81,11 +81,15 @@ public sealed partial class ControllerHost
 
     public async Task<CreatePartitionsResponse> CreatePartitionsAsync(CreatePartitionsRequest request)
     {
+        // To the controller, an empty assignment is none.
+        var isEmpty = request.Topics.ToLookup(t => t.Assignments is []);
         var answer = (AnswerTopics)await Call(
             call => new CreatePartitions(
-                call, [.. request.Topics.Select(NewPartitions)], request.TimeoutMs, request.ValidateOnly),
-            call => new AnswerTopics(call, NotController(request.Topics.Select(t => t.Name)))).ConfigureAwait(false);
-        var results = answer.Topics.Select(t =>
+                call, [.. isEmpty[false].Select(NewPartitions)], request.TimeoutMs, request.ValidateOnly),
+            call => new AnswerTopics(call, NotController(isEmpty[false].Select(t => t.Name)))).ConfigureAwait(false);
+        var refused = isEmpty[true].Select(t => new TopicResult(t.Name, ControlError.InvalidReplicaAssignment,
+            "The assignment is empty. List the replicas of each new partition, or give no assignment."));
+        var results = answer.Topics.Concat(refused).Select(t =>
             new CreatePartitionsResult { Name = t.Topic, Error = (WireError)t.Error, ErrorMessage = t.Message });
         return new() { Results = [.. results] };
     }
