@@ -48,7 +48,7 @@ public sealed partial class HostedPartition
         if (result.IsDiskFull)
         {
             host.LogWarning($"{id}: the log can't be compacted, because the disk has no room for the compacted copy. "
-                + $"The log stays as it was, and the broker tries again in {host.Settings.LogCleanerBackoffMs} ms. "
+                + $"The log stays as it was, and the broker tries again in {host.Live.LogCleanerBackoffMs} ms. "
                 + "Free some space, because the broker ends when it can't append records");
             return;
         }

@@ -48,6 +48,7 @@ public sealed partial class HostedPartitions
     /// <inheritdoc/>
     public void OnClusterChanged() => Post(Work.Of(() =>
     {
+        FollowPeriods();
         foreach (var (id, partition) in _partitions)
         {
             var topic = _cluster.ConfigOf(id.Topic);

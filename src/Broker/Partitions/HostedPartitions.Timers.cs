@@ -7,6 +7,9 @@ namespace Reference.Broker.Partitions;
 /// the expiry of producers.</summary>
 public sealed partial class HostedPartitions
 {
+    private long? _compactionPauseMs;       // null during a round of compactions
+    private int _producerExpiryPeriodMs;
+
     /// <summary>Starts the timeout of a waiting request. If the request is still waiting after this time,
     /// <see cref="IDelayedRequest.Expire"/> is called.</summary>
     internal void StartTimeout(IDelayedRequest request, int ms)
@@ -38,6 +41,19 @@ public sealed partial class HostedPartitions
         _ => RetryMs,
     };
 
+    private void PauseCompaction() =>
+        _alarms.Set(HostAlarm.Compaction, (_compactionPauseMs = Live.LogCleanerBackoffMs).Value);
+
+    private void ScheduleProducerExpiry() =>
+        _alarms.Set(HostAlarm.ProducerExpiry, _producerExpiryPeriodMs = PeriodOf(HostAlarm.ProducerExpiry));
+
+    /// <summary>Sets the timers anew whose periods have changed, or a short period would wait for a long one.</summary>
+    private void FollowPeriods()
+    {
+        if (_compactionPauseMs is { } pause && pause != Live.LogCleanerBackoffMs) PauseCompaction();
+        if (_producerExpiryPeriodMs != PeriodOf(HostAlarm.ProducerExpiry)) ScheduleProducerExpiry();
+    }
+
     private void OnAlarm(HostAlarm alarm)
     {
         if (alarm == HostAlarm.Timeouts)
@@ -50,6 +66,8 @@ public sealed partial class HostedPartitions
 
         if (alarm == HostAlarm.Compaction)
         {
+            if (_compactionPauseMs is null) return;
+            _compactionPauseMs = null;
             Compact(new(_partitions.Values));
             return;
         }
@@ -64,7 +82,7 @@ public sealed partial class HostedPartitions
         {
             foreach (var partition in _partitions.Values)
                 partition.ExpireProducers(Live.ProducerIdExpirationMs, Live.TransactionalIdExpirationMs);
-            _alarms.Set(alarm, PeriodOf(alarm));
+            ScheduleProducerExpiry();
             return;
         }
 
@@ -100,7 +118,7 @@ public sealed partial class HostedPartitions
             });
             return;
         }
-        _alarms.Set(HostAlarm.Compaction, Settings.LogCleanerBackoffMs);
+        PauseCompaction();
     }
 
     /// <summary>The kinds of timer that the event loop sets. The replicas' state machines request the timers

@@ -38,7 +38,7 @@ public sealed partial class HostedPartitions
 
     private async Task VerifyAsync(HostedPartition partition, VerifyTransaction order, string transactionalId)
     {
-        var error = Verifier is { } verify
+        var error = Verifier is { } verify && Live.TransactionPartitionVerificationEnable
             ? await verify(transactionalId, order.ProducerId, order.Epoch, partition.Id).ConfigureAwait(false)
             : ErrorCode.None;
         Post(Work.Of(() => partition.Take(new TransactionVerified(order.Token, (ReplicaError)error))));

@@ -68,9 +68,9 @@ public sealed partial class HostedPartitions : IPartitions
         _moves = new(this, folders, new(clock, () => Live.AlterLogDirsRate));
         _loop = new("the partitions", Capacity, work => work.Run(), AfterBatch);
         _alarms = new(clock, alarm => _loop.Inbox.Post(Work.Of(() => OnAlarm(alarm))));
-        if (settings.LogCleanerEnable) _alarms.Set(HostAlarm.Compaction, settings.LogCleanerBackoffMs);
+        if (settings.LogCleanerEnable) PauseCompaction();
         _alarms.Set(HostAlarm.Retention, settings.LogRetentionCheckIntervalMs);
-        _alarms.Set(HostAlarm.ProducerExpiry, PeriodOf(HostAlarm.ProducerExpiry));
+        ScheduleProducerExpiry();
         foreach (var (id, partitionLog) in folders.Logs) Host(id, partitionLog, folders.TailKept);
         foreach (var (id, target) in folders.Interrupted) Post(Work.Of(() => _moves.Begin(_partitions[id], target)));
         Completion = Task.WhenAny(_failed.Task, _loop.RunAsync()).Unwrap();
