@@ -34,6 +34,7 @@ internal static class Installed
     public const string KafkaPythonCodecs = "python3-kafka with python3-snappy, python3-lz4 and python3-zstandard";
     public const string Node = "/usr/bin/node";
     public const string Kafkajs = "kafkajs";
+    public const string Platformatic = "tests/integration/Clients/Platformatic";
     public const string ApacheZooKeeper = "zookeeper";
     public const string Gcc = "/usr/bin/gcc";
     public const string Prometheus = "/usr/bin/prometheus";
@@ -53,6 +54,9 @@ internal static class Installed
         KubernetesSchemas => File.Exists(Node) && Directory.Exists(InRepository($"{client}/node_modules"))
             ? null
             : $"the schemas of Kubernetes aren't installed (npm install --no-package-lock --prefix {client})",
+        Platformatic => File.Exists(Node) && Directory.Exists(InRepository($"{client}/node_modules"))
+            ? null
+            : $"@platformatic/kafka isn't installed (npm install --no-package-lock --prefix {client})",
         Chromium => Bench.Chromium.Program is null ? "the package chromium isn't installed" : null,
         InterFont => Directory.Exists(InterFont) ? SkipReason(Chromium) : "the package fonts-inter isn't installed",
         ZkCli => File.Exists(ZkCli) ? null : "zkCli.sh isn't installed (package zookeeper)",

@@ -1,5 +1,7 @@
+using System.Diagnostics;
 using System.Text.RegularExpressions;
 using Reference.Integration.Clients.Groups;
+using Reference.Integration.Operating;
 
 namespace Reference.Integration.Clients;
 
@@ -54,6 +56,47 @@ public sealed class Kcat(LocalClusterFixture fixture)
         Assert.Equal(lines.Order(StringComparer.Ordinal), read.Order(StringComparer.Ordinal));
         foreach (var key in read.GroupBy(line => line.Split(':')[0]))
             Assert.Equal(key.Order(StringComparer.Ordinal), key);
+    }
+
+    [InstalledFact(Installed.Kcat)]
+    public async Task Kcat_commits_its_transaction_at_the_end_of_its_input_and_aborts_it_on_a_signal()
+    {
+        await fixture.EnsureServingAsync();
+        var topic = fixture.NewName("kcat-txn");
+        string[] produce = ["-b", fixture.Cluster.Bootstrap, "-P", "-t", topic, "-p", "0", "-m", "60",
+            "-X", $"transactional.id={topic}"];
+        await Commit("first");
+
+        var endless = new ProcessStartInfo(Installed.Kcat, produce)
+        {
+            RedirectStandardInput = true,
+            RedirectStandardError = true,
+        };
+        using var aborting = Process.Start(endless)!;
+        try
+        {
+            // Kcat reads its input in blocks of 1,024 bytes, and fails if the signal finds lines unsent.
+            await aborting.StandardInput.WriteAsync(string.Concat(Enumerable.Repeat("aborted\n", 128)));
+            await Operator.Until(async () => (await Read("read_uncommitted")).Length == 1 + 128);
+            Assert.Equal(["first"], await Read("read_committed"));
+            await Installed.Run("kill", "", "-TERM", $"{aborting.Id}");
+        }
+        finally
+        {
+            aborting.StandardInput.Close();
+        }
+        Assert.Contains("Aborting", await aborting.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
+        await Commit("last");
+
+        await Operator.Until(async () => (await Read("read_committed")).Contains("last"));
+        Assert.Equal(["first", "last"], await Read("read_committed"));
+
+        async Task Commit(string line) => Assert.Contains("Transaction successfully committed",
+            (await Installed.Run(Installed.Kcat, line + "\n", produce)).StandardError, StringComparison.Ordinal);
+
+        async Task<string[]> Read(string isolation) => (await Installed.Run(Installed.Kcat, "",
+                "-b", fixture.Cluster.Bootstrap, "-C", "-t", topic, "-e", "-q", "-X", $"isolation.level={isolation}"))
+            .StandardOutput.Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
     [InstalledFact(Installed.Kcat)]
