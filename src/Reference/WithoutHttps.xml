@@ -1,4 +1,4 @@
-<!-- No port of this program uses HTTPS. Without this method, the native executable contains no code for TLS. -->
+<!-- The admin port has the same TLS as the other ports (HttpsLayer), so the native executable needs none of Kestrel's. -->
 <linker>
   <assembly fullname="Microsoft.AspNetCore.Server.Kestrel.Core">
     <type fullname="Microsoft.AspNetCore.Server.Kestrel.Core.KestrelServer/SimpleHttpsConfigurationService">

@@ -21,6 +21,7 @@ internal sealed class BrokerDialer(BrokerSettings settings, INetwork network, Br
     /// <param name="cancellation">Cancels the attempt.</param>
     /// <param name="nextCorrelationId">Returns the next correlation id. By default, the ids count from 0.</param>
     /// <exception cref="IOException">The broker can't be reached, or one of the two refuses the other.</exception>
+    [Rule("SEC-TLS-5")]
     public Task<KafkaConnection> ConnectAsync(string listener, string host, int port, string clientId,
         CancellationToken cancellation, Func<int>? nextCorrelationId = null)
     {

@@ -28,9 +28,10 @@ internal static class BrokerFile
         var hasRun = settings.LogDirs.Any(folder => File.Exists(Path.Combine(folder, "meta.properties")));
         Objection objection = hasRun ? p.Warn : p.Report;
         settings = new ListenerReader(p, objection).Read(settings);
-        settings = settings with { Tls = ListenerTls.ReadAll(p, settings) };
         settings = settings with
         {
+            Tls = ListenerTls.ReadAll(p, settings),
+            AdminTls = AdminTls.OfBroker(p),
             Logins = Logins.LoginReader.Read(p,
                 [.. settings.Listeners.Where(l => l.Protocol.UsesSasl()).Select(l => l.Name)],
                 [settings.InterBrokerListenerName, settings.ControlPlaneListenerName]),
@@ -54,7 +55,7 @@ internal static class BrokerFile
 
     /// <summary>Returns why a key that brokers obey has no effect beside the file's other keys, or null.</summary>
     private static string? WhyUnused(string key, BrokerSettings settings) =>
-        ListenerTls.WhyUnused(key, settings.Tls.Keys) ?? settings.Logins.WhyUnused(key);
+        ListenerTls.WhyUnused(key, settings) ?? settings.Logins.WhyUnused(key);
 
     /// <summary>A pattern matches the keys of plugins, and nobody knows which of those are secret.</summary>
     private static string? ValueToShow(Properties p, string key) =>

@@ -324,6 +324,9 @@ public sealed partial record BrokerSettings
     /// <summary>The address of the admin port, or null if the admin port is turned off.</summary>
     public IPEndPoint? AdminAddress { get; init; }
 
+    /// <summary>The TLS of the admin port, or null if it has none.</summary>
+    internal AdminTls? AdminTls { get; init; }
+
     /// <summary>The names of the Kafka settings that appear in the broker's configuration file, but have no effect in
     /// this implementation. The broker lists them when it starts.</summary>
     public IReadOnlyList<string> IgnoredKeys { get; init; } = [];

@@ -57,6 +57,12 @@ internal sealed record ListenerTls(TlsSettings Tls, PrincipalRules Principals)
         return all;
     }
 
+    /// <summary>Like the other overload, but the admin port also uses the keys without a prefix.</summary>
+    public static string? WhyUnused(string key, BrokerSettings settings) =>
+        settings.AdminTls is not null && key.StartsWith("ssl.", StringComparison.Ordinal)
+            ? null
+            : WhyUnused(key, settings.Tls.Keys);
+
     /// <summary>Returns why a key of TLS has no effect with these TLS listeners. Returns null if it has one, or is no
     /// key of TLS.</summary>
     public static string? WhyUnused(string key, IEnumerable<string> listeners)

@@ -56,6 +56,7 @@ internal static class ObeyedKeys
         Joint("admin.enableServer", null, "Whether the admin port is open. Not a key of Kafka.", "true"),
         Joint("admin.serverAddress", null, "The address of the admin port. Not a key of Kafka.", "127.0.0.1"),
         Joint("admin.serverPort", null, "The admin port, or 0 for any free one. Not a key of Kafka.", "0"),
+        .. AdminTls.Rows.Select(row => Joint(row.Name, null, $"{row.Note} Not a key of Kafka.", row.Default)),
     ];
 
     private static BrokerKey[] Network() =>

@@ -72,6 +72,7 @@ internal sealed class Handshake(
         return _refusal is null;
     }
 
+    [Rule("SEC-TLS-2")]
     private static string? RefuseHost(X509Certificate2 peer, string host)
     {
         if (Certificates.IsFor(peer, host)) return null;

@@ -55,6 +55,7 @@ internal sealed class TlsContext(TlsSettings settings, IClock clock, ILogger log
         return new(connection, settings, keys, trust, _suites);
     }
 
+    [Rule("SEC-TLS-4")]
     private async Task<T> LimitAsync<T>(IConnection connection, Func<Task<T>> shake, CancellationToken cancellation)
     {
         var isLate = false;

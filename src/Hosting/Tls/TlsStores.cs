@@ -55,6 +55,7 @@ internal sealed class TlsStores
         lock (_gate) if (keys != _seenKeys.Source || trust != _seenTrust.Source) Reload(keys, trust);
     }
 
+    [Rule("SEC-TLS-3")]
     private void Reload(StoreSource? keySource, StoreSource? trustSource)
     {
         var (keys, trust) = (Seen.Of(keySource), Seen.Of(trustSource));

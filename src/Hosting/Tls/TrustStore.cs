@@ -46,6 +46,7 @@ internal sealed class TrustStore
     /// <summary>Returns why a peer's chain isn't trusted, or null if it is.</summary>
     /// <remarks>As in Java, each certificate of the store is an anchor, even if it isn't self-signed. So the chain
     /// counts only up to the first of them.</remarks>
+    [Rule("SEC-TLS-1")]
     public string? Refuse(X509Chain chain)
     {
         if (chain.ChainElements.Count == 0) return "its certificate can't be read";

@@ -25,15 +25,20 @@ public sealed class AdminPort : HttpPort
     private readonly ILogger _log;
     private readonly SemaphoreSlim _largePages = new(2);
 
-    private AdminPort(IPEndPoint address, Func<IMonitored> server, ILogger log) : base(address) =>
-        (_server, _log) = (server, log);
+    private AdminPort(IPEndPoint address, Func<IMonitored> server, ILogger log, HttpsLayer? https)
+        : base(address, https) => (_server, _log) = (server, log);
 
     /// <summary>Opens the admin port. If the address is null, this method opens no port and returns null.</summary>
     /// <exception cref="UserError">The process can't listen at this address.</exception>
-    public static async Task<AdminPort?> OpenAsync(IPEndPoint? address, Func<IMonitored> server, ILogger log)
+    public static Task<AdminPort?> OpenAsync(IPEndPoint? address, Func<IMonitored> server, ILogger log) =>
+        OpenAsync(address, server, log, https: null);
+
+    /// <inheritdoc cref="OpenAsync(IPEndPoint?, Func{IMonitored}, ILogger)"/>
+    internal static async Task<AdminPort?> OpenAsync(
+        IPEndPoint? address, Func<IMonitored> server, ILogger log, HttpsLayer? https)
     {
         if (address is null) return null;
-        var port = new AdminPort(address, server, log);
+        var port = new AdminPort(address, server, log, https);
         try
         {
             await port.ListenAsync();

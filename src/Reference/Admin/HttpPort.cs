@@ -16,22 +16,31 @@ public abstract class HttpPort : IHttpApplication<HttpContext>, IDisposable
     protected static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     private readonly KestrelServer _kestrel;
-    private readonly bool _isLocal;
+    private readonly bool _isLocal, _usesTls;
 
-    protected HttpPort(IPEndPoint address)
+    protected HttpPort(IPEndPoint address) : this(address, https: null)
     {
-        _isLocal = IPAddress.IsLoopback(address.Address);
+    }
+
+    private protected HttpPort(IPEndPoint address, HttpsLayer? https)
+    {
+        (_isLocal, _usesTls) = (IPAddress.IsLoopback(address.Address), https is not null);
         var options = new KestrelServerOptions { AddServerHeader = false };
         options.Limits.MaxRequestBodySize = 0;
         options.Limits.RequestHeadersTimeout = RequestTimeout;
-        options.Listen(address, listen => listen.Protocols = HttpProtocols.Http1);
+        options.Listen(address, listen =>
+        {
+            listen.Protocols = HttpProtocols.Http1;
+            if (https is not null) listen.Use(https.Before);
+        });
         var sockets = new SocketTransportFactory(
             Options.Create(new SocketTransportOptions { MaxReadBufferSize = 64 * 1024 }), NullLoggerFactory.Instance);
         _kestrel = new(Options.Create(options), new AdminConnections(sockets), NullLoggerFactory.Instance);
     }
 
     /// <summary>The base URL of this HTTP server, such as <c>http://127.0.0.1:8080</c>.</summary>
-    public string Url => _kestrel.Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.Single();
+    public string Url => _kestrel.Features.GetRequiredFeature<IServerAddressesFeature>().Addresses.Single()
+        .Replace("http:", _usesTls ? "https:" : "http:", StringComparison.Ordinal);
 
     /// <summary>Sends a response that consists of a status code and a plain text.</summary>
     protected static Task SendText(HttpContext context, int status, string text)

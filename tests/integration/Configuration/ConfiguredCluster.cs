@@ -1,4 +1,5 @@
 using System.Net;
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Broker;
 using Reference.Broker.Settings;
@@ -33,6 +34,8 @@ public abstract class ConfiguredCluster : IAsyncLifetime
     private protected IClock Clock { get; set; } = SystemClock.Instance;
 
     private protected BrokerObservers Observers { get; set; } = BrokerObservers.None;
+
+    private protected ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;
 
     public Task InitializeAsync()
     {
@@ -72,7 +75,7 @@ public abstract class ConfiguredCluster : IAsyncLifetime
     {
         var settings = BrokerSettings.From(Properties.Parse("server.properties", [.. FileOf(id), .. lines]));
         var disk = new FileDisk(settings.LogDir);
-        var broker = new KafkaBroker(settings, Network, disk, Clock, NullLoggerFactory.Instance, Observers);
+        var broker = new KafkaBroker(settings, Network, disk, Clock, Loggers, Observers);
         _brokers[id] = (broker, disk);
         await broker.StartAsync().WaitAsync(Limit);
         await Until(async () =>
@@ -93,7 +96,9 @@ public abstract class ConfiguredCluster : IAsyncLifetime
 
     private protected bool HasFailed(int id) => _brokers[id].Broker.Failed.IsFaulted;
 
-    private protected int PortOf(int id) => _brokers[id].Broker.Endpoint!.Port;
+    /// <summary>Returns the port of a listener. A broker without one of that name gives its first.</summary>
+    private protected int PortOf(int id, string listener = "PLAINTEXT") =>
+        (_brokers[id].Broker.Endpoints.GetValueOrDefault(listener) ?? _brokers[id].Broker.Endpoint!).Port;
 
     private protected async Task<KafkaConnection> Connect(int id)
     {

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Net;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Reference.Admin;
@@ -7,6 +8,8 @@ using Reference.Broker.Settings;
 using Reference.Ensemble;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
+using Reference.Hosting.Monitoring;
+using Reference.Hosting.Tls;
 
 namespace Reference.Commands;
 
@@ -52,7 +55,9 @@ public static class ServerCommands
         command.TreatUnmatchedTokensAsErrors = false;
         command.SetAction((parsed, _) => RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
         {
-            var settings = Read(parsed, loggers, file => EnsembleSettings.From(file, parsed.GetValue(id))) with
+            var (read, adminTls) = Read(parsed, loggers,
+                file => (EnsembleSettings.From(file, parsed.GetValue(id)), AdminTls.OfEnsemble(file)));
+            var settings = read with
             {
                 Trace = parsed.GetValue(Trace),
                 CheckInvariants = parsed.GetValue(CheckInvariants),
@@ -60,8 +65,7 @@ public static class ServerCommands
             TcpNetwork.CompleteInline();
             using var server = EnsembleServer.Open(
                 settings, TcpNetwork.Instance, new FileDisk(settings.DataDir), new SystemClock(), loggers);
-            using var admin =
-                await AdminPort.OpenAsync(settings.AdminAddress, () => server.Monitored, loggers.CreateLogger("admin"));
+            using var admin = await OpenAdminPort(settings.AdminAddress, adminTls, () => server.Monitored, loggers);
             var run = server.RunAsync();
             if (RuntimeFeature.IsDynamicCodeCompiled)
                 new Thread(() => JitWarmUp.Run())
@@ -97,12 +101,21 @@ public static class ServerCommands
             // Lock the folder first: if a broker is started twice, that error is clearer than "admin port in use".
             broker.LockLogDir();
             using var admin =
-                await AdminPort.OpenAsync(settings.AdminAddress, () => broker.Monitored, loggers.CreateLogger("admin"));
+                await OpenAdminPort(settings.AdminAddress, settings.AdminTls, () => broker.Monitored, loggers);
             await stop.Wait(broker.StartAsync());
+            Exposure.WarnOfListeners(settings, broker.Endpoints, loggers.CreateLogger("config"));
             if (!stop.Token.IsCancellationRequested) await stop.Wait(broker.Failed);
             await broker.StopAsync();
         }));
         return command;
+    }
+
+    private static Task<AdminPort?> OpenAdminPort(
+        IPEndPoint? address, AdminTls? tls, Func<IMonitored> server, ILoggerFactory loggers)
+    {
+        var log = loggers.CreateLogger("admin");
+        Exposure.WarnOfAdminPort(address, tls, log);
+        return AdminPort.OpenAsync(address, server, log, tls is null ? null : new(tls, loggers));
     }
 
     /// <summary>Reads the settings. It logs the warnings even if the file is refused, because a misspelt key explains
