@@ -44,6 +44,7 @@ internal static class BrokerFile
             ZooKeeperConnect = ReadEnsemble(p),
             MaxConnectionsPerIpOverrides = ReadConnectionLimits(p, settings),
             Quotas = settings.Quotas.WithListeners(p, settings.Listeners),
+            Authorizer = AuthorizerKeys.Read(p),
             AdminAddress = AdminSettings.Read(p),
             IgnoredKeys = p.Check(BrokerKeys.Table, key => WhyUnused(key, settings)),
             Warnings = [.. p.Warnings],

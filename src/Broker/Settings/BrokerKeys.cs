@@ -19,7 +19,6 @@ internal static class BrokerKeys
 
     private static Setting[] Protections() =>
     [
-        Plugin("authorizer.class.name", "authorization with ACLs (security)") with { Default = "" },
         Plugin("create.topic.policy.class.name", "a policy that checks new topics"),
         Plugin("alter.config.policy.class.name", "a policy that checks changes of settings"),
         Plugin("client.quota.callback.class", "quotas for clients"),

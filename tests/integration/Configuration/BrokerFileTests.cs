@@ -32,7 +32,7 @@ public sealed class BrokerFileTests : IDisposable
 
     [Theory]
     [InlineData("listeners=PLAINTEXT://h:1,SSL://h:2", "has no key store")]
-    [InlineData("listeners=PLAINTEXT://h:1\nlistener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT", "asks for SASL")]
+    [InlineData("listeners=PLAINTEXT://h:1\nlistener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT", "sasl.enabled.mechanisms")]
     [InlineData("listeners=PLAINTEXT://h:1,OUT://h:2", "add OUT:PLAINTEXT")]
     [InlineData("listeners=PLAINTEXT://h:1,PLAINTEXT://h:2", "a name of its own")]
     [InlineData($"{TwoNames}listeners=A://h:1,B://g:1", "a port of its own")]
@@ -47,7 +47,7 @@ public sealed class BrokerFileTests : IDisposable
     [InlineData("control.plane.listener.name=PLAINTEXT", "must differ")]
     [InlineData("inter.broker.listener.name=PLAINTEXT\nsecurity.inter.broker.protocol=PLAINTEXT", "only one of")]
     [InlineData("security.inter.broker.protocol=SSL", "needs an advertised listener named SSL")]
-    [InlineData("authorizer.class.name=kafka.security.authorizer.AclAuthorizer", "asks for authorization")]
+    [InlineData("authorizer.class.name=com.example.RangerAuthorizer", "asks for authorization")]
     [InlineData("zookeeper.set.acl=True", "asks for ACLs")]
     [InlineData("process.roles=broker,controller", "set zookeeper.connect")]
     [InlineData("broker.id=1001", "above reserved.broker.max.id")]
