@@ -128,7 +128,7 @@ internal static class ObeyedKeys
             s => s.RackAwareFetch ? RackSelector : null, (s, v) => s with { RackAwareFetch = v == RackSelector }),
         Number("producer.id.expiration.ms", Int(1), s => s.ProducerIdExpirationMs,
             (s, n) => s with { ProducerIdExpirationMs = (int)n },
-            "After how long a partition forgets a producer that writes nothing."),
+            "After how long a partition forgets a producer that writes nothing.") with { IsDynamic = true },
         Switch("auto.leader.rebalance.enable", s => s.AutoLeaderRebalanceEnable,
             (s, on) => s with { AutoLeaderRebalanceEnable = on },
             "Whether preferred leaders get their partitions back."),
@@ -210,7 +210,7 @@ internal static class ObeyedKeys
             "Whether the broker compacts logs at all."),
         Number("log.cleaner.backoff.ms", Long(0), s => s.LogCleanerBackoffMs,
             (s, n) => s with { LogCleanerBackoffMs = Math.Max(n, 1) },
-            "How often the broker looks for logs to compact."),
+            "How often the broker looks for logs to compact.") with { IsDynamic = true },
     ];
 
     private static BrokerKey[] Groups() =>
@@ -268,7 +268,7 @@ internal static class ObeyedKeys
             "How often the broker looks for such ids."),
         Switch("transaction.partition.verification.enable", s => s.TransactionPartitionVerificationEnable,
             (s, on) => s with { TransactionPartitionVerificationEnable = on },
-            "Whether a leader asks the coordinator before it appends a transaction's first batch."),
+            "Whether a leader asks the coordinator before a transaction's first batch.") with { IsDynamic = true },
     ];
 
     public static BrokerKey Number(string name, SettingForm form, Func<BrokerSettings, long> of,
