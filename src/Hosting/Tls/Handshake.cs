@@ -49,7 +49,7 @@ internal sealed class Handshake(
         catch (Exception e)
         {
             await tls.DisposeAsync().ConfigureAwait(false);
-            throw new TlsException(_refusal ?? Explain(e, isClient));
+            throw new TlsException(_refusal ?? Explain(e, isClient)) { IsVerdict = _refusal is not null };
         }
         records.EndHandshake();
         return new(connection, records, tls, _peer, isClient);

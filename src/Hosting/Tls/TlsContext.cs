@@ -92,7 +92,10 @@ internal sealed class TlsContext(TlsSettings settings, IClock clock, ILogger log
             }
             catch (TlsException e)
             {
-                throw new TlsException($"can't use TLS with {Addresses.Join(host, port)}: {e.Message}");
+                throw new TlsException($"can't use TLS with {Addresses.Join(host, port)}: {e.Message}")
+                {
+                    IsVerdict = e.IsVerdict,
+                };
             }
         }
     }
