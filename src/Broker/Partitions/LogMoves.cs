@@ -31,7 +31,8 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
             return Refuse(ErrorCode.LogDirNotFound, "that isn't in log.dirs");
         if (host.Find(id) is { } partition) return Begin(partition, target);
         folders.Prefer(id, target);
-        return ErrorCode.ReplicaNotAvailable;
+        var error = host.WhyMissing(id);
+        return error == ErrorCode.NotLeaderOrFollower ? ErrorCode.ReplicaNotAvailable : error;
 
         ErrorCode Refuse(ErrorCode error, string why)
         {
