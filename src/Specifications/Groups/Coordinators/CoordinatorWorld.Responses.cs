@@ -27,8 +27,8 @@ internal sealed partial class CoordinatorWorld
             return [(GroupError.LoadInProgress, true), (GroupError.NotCoordinator, input is MarkerRequested)];
         if (input is not GroupRequest request) return [];
 
-        var (group, needsName) =
-            (GroupOf(input), input is not (CommitRequested or OffsetsRequested or DescribeRequested));
+        var group = GroupOf(input);
+        var needsName = input is not (CommitRequested or OffsetsRequested or DescribeRequested or DeleteRequested);
         Faults faults =
         [
             (GroupError.InvalidGroupId, needsName && group.Name == ""),
