@@ -21,7 +21,7 @@ public sealed partial class KafkaBroker
             new(_groups!, new(_cluster!, _groups!, _markerLinks), GroupClock ?? clock, observers.Transactions.Invoke);
         var lookup = new CoordinatorLookup(_cluster!, topics);
         var apis = new TransactionApis(_cluster!, _transactions, _producerIds!, lookup, _verificationLinks);
-        if (settings.TransactionPartitionVerificationEnable) _partitions!.Verifier = apis.VerifyAsync;
+        _partitions!.Verifier = apis.VerifyAsync;
         var groups = new GroupApis(settings, _cluster!, _groups!, topics);
         dispatch.Route(
             new CoordinatorRequests(_cluster!, lookup, groups, apis, _transactions), CoordinatorRequests.Keys);
