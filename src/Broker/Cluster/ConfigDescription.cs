@@ -13,8 +13,15 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
     private const sbyte TopicType = 2, BrokerType = 4;
     private const sbyte FromTopic = 1, FromBroker = 2, FromAllBrokers = 3, FromFile = 4, FromDefault = 5;
 
+    private static readonly string[] Throttles =
+    [
+        "leader.replication.throttled.rate", "follower.replication.throttled.rate",
+        "replica.alter.log.dirs.io.max.bytes.per.second",
+    ];
+
     public async Task<DescribeConfigsResponse> DescribeAsync(DescribeConfigsRequest request)
     {
+        await cluster.CatchUpWithSettingsAsync().ConfigureAwait(false);
         var topics = request.Resources.Where(r => r.Type == TopicType && cluster.View.Topics.ContainsKey(r.Name));
         await cluster.Configs.ReadUncached(topics.Select(r => r.Name)).ConfigureAwait(false);
         DescribeConfigsResult[] results = [.. request.Resources.Select(r => Describe(r, request.IncludeSynonyms))];
@@ -57,6 +64,8 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
     {
         TopicType when cluster.View.Topics.ContainsKey(resource.Name) =>
             Found(resource, DescribeTopic(cluster.Configs.Of(resource.Name), synonyms)),
+        TopicType when !MetadataAnswer.IsTopicName(resource.Name) =>
+            Refused(resource, ErrorCode.InvalidTopicException, "No topic can have this name."),
         TopicType => Refused(resource, ErrorCode.UnknownTopicOrPartition, $"The topic {resource.Name} doesn't exist."),
         BrokerType when resource.Name.Length == 0 =>
             Found(resource,
@@ -97,6 +106,8 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
             var row = BrokerKeys.Table.Find(name)!;
             var sources = SourcesOf(name, row).ToList();
             var source = sources.FirstOrDefault()?.Source ?? FromDefault;
+            // Kafka lists a throttle only while it is set, and tools conclude from that whether one is left over.
+            if (source == FromDefault && Throttles.Contains(name)) continue;
             var isSecret = Secrets.IsSecret(name) || row.IsPattern;
             yield return new()
             {

@@ -53,7 +53,7 @@ public sealed class ConfigWatch(BrokerCluster cluster, Action changed) : ISessio
             if (_isReading) return;
             _isReading = true;
         }
-        cluster.Background.Run(ReadWhileDueAsync());
+        cluster.RunReadOfSettings(ReadWhileDueAsync());
     }
 
     private async Task ReadWhileDueAsync()
