@@ -9,8 +9,8 @@ namespace Reference.Bench;
 /// topic.</summary>
 public static class DataPaths
 {
-    /// <summary>Runs all measurements, and prints the results.</summary>
-    public static async Task<int> RunAsync(string? dir, TimeSpan time)
+    /// <summary>Runs the loads one after the other, and prints the results.</summary>
+    public static async Task<int> RunAsync(string? dir, IEnumerable<Load> loads, TimeSpan time)
     {
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-bench-").FullName;
         var cluster = LocalCluster.OnFreePorts(folder);
@@ -19,7 +19,7 @@ public static class DataPaths
             MeasureFdatasync(folder, time);
             cluster.Start();
             await ClusterProbe.WaitUntilServing(cluster, CancellationToken.None);
-            foreach (var load in Load.All)
+            foreach (var load in loads)
             {
                 await load.RunAsync(cluster, Load.WarmUp);
                 (await load.RunAsync(cluster, time)).Print(load.Name);

@@ -18,6 +18,8 @@ public sealed record Load(string Name, Func<LocalCluster, TimeSpan, Task<Measure
     /// servers.</summary>
     public static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(4);
 
+    private const int RecordsPerTransaction = 100;
+
     public static readonly ImmutableArray<Load> All =
     [
         .. from window in new[] { 1, 10, 100 }
@@ -28,6 +30,9 @@ public sealed record Load(string Name, Func<LocalCluster, TimeSpan, Task<Measure
            select new Load($"produce: {bytes} B records, codec {codec.ToString().ToLowerInvariant()}",
                (cluster, time) => Produce(cluster, codec, bytes, time)),
     ];
+
+    /// <summary>The last release has no transactions, so this load isn't among those that compare builds.</summary>
+    public static readonly Load Transactional = new($"transactions of {RecordsPerTransaction} × 1 KiB", Transactions);
 
     /// <summary>Measures how fast one client can write to a znode while connected to a follower. The parameter
     /// <c>window</c> is the number of requests that the client keeps in flight.</summary>
@@ -88,6 +93,47 @@ public sealed record Load(string Name, Func<LocalCluster, TimeSpan, Task<Measure
         measured.Stop();
         await admin.DeleteTopicsAsync(topic);
         return measured;
+    }
+
+    /// <summary>Measures how many transactions one Confluent.Kafka producer commits, one after the other. Each writes
+    /// to three partitions.</summary>
+    private static async Task<Measurement> Transactions(LocalCluster cluster, TimeSpan time)
+    {
+        var (topic, limit) = ($"bench-{Guid.NewGuid():N}", TimeSpan.FromSeconds(30));
+        using var client = ClusterProbe.Client(cluster.Bootstrap, "bench");
+        var admin = new AdminClient(client);
+        await admin.CreateTopicsAsync(new CreatableTopic { Name = topic, PartitionCount = 3, ReplicationFactor = 3 });
+        var settings = new ProducerConfig
+        {
+            BootstrapServers = cluster.Bootstrap,
+            TransactionalId = topic,
+            LingerMs = 5,
+            SocketNagleDisable = true,
+            AllowAutoCreateTopics = false,
+        };
+        using var producer = new ProducerBuilder<Null, byte[]>(settings).Build();
+        var values = SampleRecords.Of(1024);
+        producer.InitTransactions(limit);
+        Commit();
+
+        var measured = new Measurement(RecordsPerTransaction * 1024, cluster.Brokers);
+        while (measured.Elapsed < time)
+        {
+            var start = Stopwatch.GetTimestamp();
+            Commit();
+            measured.Record(start);
+        }
+        measured.Stop();
+        await admin.DeleteTopicsAsync(topic);
+        return measured;
+
+        void Commit()
+        {
+            producer.BeginTransaction();
+            for (var i = 0; i < RecordsPerTransaction; i++)
+                producer.Produce(new Confluent.Kafka.TopicPartition(topic, i % 3), new() { Value = values[i] });
+            producer.CommitTransaction(limit);
+        }
     }
 
     private static void KeepQueueFull(IProducer<Null, byte[]> producer, string topic, byte[][] values,

@@ -8,10 +8,17 @@ var dir = new Option<string?>("--dir")
     Recursive = true,
 };
 var seconds = new Option<double>("--seconds") { Description = "Seconds per benchmark.", DefaultValueFactory = _ => 5 };
-var paths =
-    new Command("paths", "Measure writes to the ensemble and to a topic, and fdatasync on the same disk.") { seconds };
-paths.SetAction((parsed, _) =>
-    DataPaths.RunAsync(parsed.GetValue(dir), TimeSpan.FromSeconds(parsed.GetValue(seconds))));
+var only = new Option<string>("--only")
+{
+    Description = "Run only the benchmarks whose names contain this text, such as zstd.",
+    DefaultValueFactory = _ => "",
+};
+var paths = new Command("paths", "Measure writes to the ensemble and to a topic, and fdatasync on the same disk.")
+{
+    only, seconds,
+};
+paths.SetAction((parsed, _) => DataPaths.RunAsync(parsed.GetValue(dir),
+    Chosen(Load.All.Add(Load.Transactional), parsed), TimeSpan.FromSeconds(parsed.GetValue(seconds))));
 var times = new Option<int>("--times") { Description = "How many times each test runs.", DefaultValueFactory = _ => 5 };
 var takeovers = new Command("takeovers", "Measure how long clients can't write after kill -9 of a leader.") { times };
 takeovers.SetAction((parsed, _) => Takeovers.RunAsync(parsed.GetValue(dir), parsed.GetValue(times)));
@@ -56,11 +63,6 @@ var program = new Option<string>("--program")
     Description = "The executable to measure.",
     DefaultValueFactory = _ => ClusterProcess.OwnProgram,
 };
-var only = new Option<string>("--only")
-{
-    Description = "Run only the benchmarks whose names contain this text, such as zstd.",
-    DefaultValueFactory = _ => "",
-};
 var scrape = new Option<bool>("--scrape") { Description = "Request the new build's metrics during each of its turns." };
 var pairs = new Command("pairs", "Compare the speed of two builds in turns.")
 {
@@ -68,7 +70,7 @@ var pairs = new Command("pairs", "Compare the speed of two builds in turns.")
 };
 pairs.SetAction((parsed, _) => Pairs.RunAsync(parsed.GetValue(dir),
     [parsed.GetValue(program)!, .. parsed.GetValue(old)!],
-    Load.All.Where(load => load.Name.Contains(parsed.GetValue(only)!, StringComparison.Ordinal)),
+    Chosen(Load.All, parsed),
     parsed.GetValue(rounds), TimeSpan.FromSeconds(parsed.GetValue(seconds)), parsed.GetValue(scrape)));
 var footprint = new Command("footprint", "Measure how fast a cluster starts, and what an idle cluster uses.")
 {
@@ -106,3 +108,6 @@ var root = new RootCommand("Measures how fast a cluster writes, and how fast it 
 };
 root.Options.Add(dir);
 return await root.Parse(args).InvokeAsync();
+
+IEnumerable<Load> Chosen(IEnumerable<Load> loads, ParseResult parsed) =>
+    loads.Where(load => load.Name.Contains(parsed.GetValue(only)!, StringComparison.Ordinal));
