@@ -102,9 +102,16 @@ var moves = new Command("moves", "Compare moving a partition to another broker w
 };
 moves.SetAction((parsed, _) =>
     Moves.RunAsync(parsed.GetValue(dir), parsed.GetValue(megabytes), parsed.GetValue(times)));
+var neighbours = new Command("neighbours", "Measure how much a producer beyond its quota delays another.")
+{
+    times, seconds,
+};
+neighbours.SetAction((parsed, _) =>
+    Neighbours.RunAsync(parsed.GetValue(dir), parsed.GetValue(times), TimeSpan.FromSeconds(parsed.GetValue(seconds))));
 var root = new RootCommand("Measures how fast a cluster writes, and how fast it recovers from failures.")
 {
     paths, pairs, zooKeeper, footprint, takeovers, groups, disks, starts, page, testCluster, moves,
+    neighbours,
 };
 root.Options.Add(dir);
 return await root.Parse(args).InvokeAsync();

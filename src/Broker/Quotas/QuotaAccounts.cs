@@ -50,7 +50,7 @@ internal sealed class QuotaAccounts(QuotaSettings settings, IClock clock, AuditL
             if (kind == QuotaKind.Mutations)
                 return (account.Debt = account.Debt.After(amount, quota.Rate, now))
                     .WaitMs(quota.Rate, settings.OfMutations, now);
-            if (amount > 0) account.Meter = account.Meter.After(amount, settings.OfClients, now);
+            if (amount > 0) account.Meter = account.Meter.After(amount, quota.Rate, settings.OfClients, now);
             return account.Meter.WaitMs(quota.Rate, settings.OfClients, now);
         }
     }

@@ -8,18 +8,26 @@ internal readonly record struct Windows(int Count, long Ms)
 
 /// <summary>Measures how much one account has used of late.</summary>
 /// <param name="Used">What was used in each window, the oldest first.</param>
-internal sealed record Meter(ImmutableArray<(long StartMs, double Sum)> Used)
+/// <param name="PacedUntilMs">Until when the account may have no bursts, because it has had to wait.</param>
+/// <param name="Paced">What it has used meanwhile, less what the rate has paid.</param>
+internal sealed record Meter(ImmutableArray<(long StartMs, double Sum)> Used, long PacedUntilMs, Debt Paced)
 {
-    public static readonly Meter Unused = new([]);
+    public static readonly Meter Unused = new([], long.MinValue, default);
 
     /// <summary>Adds to the current window, and forgets those that are too old.</summary>
     [Rule("SEC-QUOTA-2")]
-    public Meter After(double amount, Windows windows, long nowMs)
+    public Meter After(double amount, double rate, Windows windows, long nowMs)
     {
         var recent = Recent(windows, nowMs);
-        return recent is [.. var older, var last] && nowMs - last.StartMs < windows.Ms
-            ? new([.. older, (last.StartMs, last.Sum + amount)])
-            : new([.. recent, (nowMs, amount)]);
+        var next = this with
+        {
+            Used = recent is [.. var older, var last] && nowMs - last.StartMs < windows.Ms
+                ? [.. older, (last.StartMs, last.Sum + amount)]
+                : [.. recent, (nowMs, amount)],
+            Paced = nowMs < PacedUntilMs ? Paced.After(amount, rate, nowMs) : default,
+        };
+        var waitMs = next.WaitMs(rate, windows, nowMs);
+        return waitMs == 0 ? next : next with { PacedUntilMs = nowMs + waitMs + windows.AllMs };
     }
 
     /// <summary>Returns how much more the account may use now. It is negative beyond the quota.</summary>
@@ -30,10 +38,9 @@ internal sealed record Meter(ImmutableArray<(long StartMs, double Sum)> Used)
         var ageMs = recent.IsEmpty ? 0 : nowMs - recent[0].StartMs;
 
         // A young meter counts as if it had been idle before. Otherwise its first request would be an endless rate.
-        var spanMs = Math.Max(ageMs, Math.Max(windows.AllMs - windows.Ms, windows.Ms));
-        var room = rate * spanMs / 1000;
+        var room = rate * Math.Max(ageMs, Math.Max(windows.AllMs - windows.Ms, windows.Ms)) / 1000;
         foreach (var window in recent) room -= window.Sum;
-        return room;
+        return nowMs < PacedUntilMs ? Math.Min(room, (rate * windows.Ms / 1000) - Paced.At(rate, nowMs)) : room;
     }
 
     /// <summary>Returns the time in which the rate pays for what the account has used beyond its quota.</summary>
@@ -41,7 +48,7 @@ internal sealed record Meter(ImmutableArray<(long StartMs, double Sum)> Used)
     public int WaitMs(double rate, Windows windows, long nowMs) =>
         Room(rate, windows, nowMs) is < 0 and var room ? Time.ToPay(-room, rate) : 0;
 
-    public bool IsIdle(Windows windows, long nowMs) => Recent(windows, nowMs).IsEmpty;
+    public bool IsIdle(Windows windows, long nowMs) => nowMs >= PacedUntilMs && Recent(windows, nowMs).IsEmpty;
 
     private ReadOnlySpan<(long StartMs, double Sum)> Recent(Windows windows, long nowMs)
     {
@@ -51,8 +58,8 @@ internal sealed record Meter(ImmutableArray<(long StartMs, double Sum)> Used)
     }
 }
 
-/// <summary>The debt of an account that uses its quota in rare, large amounts, which a <see cref="Meter"/> would forget
-/// before they are paid for. The default value has none.</summary>
+/// <summary>What an account has used and its rate hasn't paid for yet. Unlike a window, it is never forgotten. The
+/// default value has no debt.</summary>
 internal readonly record struct Debt(double Amount, long AtMs)
 {
     /// <summary>Adds an amount, which is negative for a refund.</summary>

@@ -5,15 +5,15 @@ namespace Reference.Systematic.Replication.Quotas;
 
 public sealed class MeterTests
 {
-    private static readonly Windows Kafkas = new(11, 1000);
+    private static readonly Reference.Replication.Quotas.Windows Kafkas = new(11, 1000);
 
     [Fact, Trait("Rule", "SEC-QUOTA-2")]
     public void A_burst_of_ten_windows_is_free_and_the_rest_is_paid_at_the_rate()
     {
-        Assert.Equal(0, Meter.Unused.After(1000, Kafkas, 5).WaitMs(100, Kafkas, 5));
-        Assert.Equal(2500, Meter.Unused.After(1250, Kafkas, 5).WaitMs(100, Kafkas, 5));
-        Assert.Equal(0, Meter.Unused.After(1250, Kafkas, 5).WaitMs(100, Kafkas, 11_005));
-        Assert.Equal(int.MaxValue, Meter.Unused.After(1, Kafkas, 5).WaitMs(0, Kafkas, 5));
+        Assert.Equal(0, Meter.Unused.After(1000, 100, Kafkas, 5).WaitMs(100, Kafkas, 5));
+        Assert.Equal(2500, Meter.Unused.After(1250, 100, Kafkas, 5).WaitMs(100, Kafkas, 5));
+        Assert.Equal(0, Meter.Unused.After(1250, 100, Kafkas, 5).WaitMs(100, Kafkas, 11_005));
+        Assert.Equal(int.MaxValue, Meter.Unused.After(1, 0, Kafkas, 5).WaitMs(0, Kafkas, 5));
     }
 
     [Fact, Trait("Rule", "SEC-QUOTA-2")]
@@ -22,23 +22,24 @@ public sealed class MeterTests
         var (meter, now) = (Meter.Unused, 0L);
         foreach (var gapMs in gaps)
         {
-            meter = meter.After(gapMs / 2.0, Kafkas, now += gapMs);
+            meter = meter.After(gapMs / 2.0, 1000, Kafkas, now += gapMs);
             Assert.Equal(0, meter.WaitMs(1000, Kafkas, now));
             Assert.InRange(meter.Used.Length, 1, Kafkas.Count);
         }
     }, seed: "0000000000aa", threads: 1);
 
     [Theory, Trait("Rule", "SEC-QUOTA-2")]
-    [InlineData(10), InlineData(300), InlineData(1000), InlineData(4000)]
-    public void A_greedy_client_that_waits_gets_about_its_rate(int requestBytes)
+    [InlineData(10), InlineData(300), InlineData(1000), InlineData(4000), InlineData(30_000)]
+    public void A_greedy_client_that_waits_gets_about_its_rate_and_evenly(int requestBytes)
     {
         var (meter, now, sent) = (Meter.Unused, 0L, 0L);
         for (; now < 600_000; sent += requestBytes)
         {
-            meter = meter.After(requestBytes, Kafkas, now);
+            meter = meter.After(requestBytes, 1000, Kafkas, now);
             now += Math.Max(meter.WaitMs(1000, Kafkas, now), 1);
+            if (now > 60_000) Assert.All(meter.Used, window => Assert.InRange(window.Sum, 0, 2000 + requestBytes));
         }
-        Assert.InRange(sent * 1000.0 / now, 900, 1250);
+        Assert.InRange(sent * 1000.0 / now, 900, 1050);
     }
 
     [Fact, Trait("Rule", "SEC-QUOTA-5")]

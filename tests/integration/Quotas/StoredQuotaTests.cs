@@ -1,0 +1,82 @@
+using System.Text;
+using Reference.Coordination;
+using Reference.Integration.Kafka;
+using Reference.Wire.Messages;
+using ErrorCode = Reference.Wire.Protocol.ErrorCode;
+
+namespace Reference.Integration.Quotas;
+
+/// <summary>Tests the requests that set and describe quotas, and their znodes.</summary>
+public sealed class StoredQuotaTests
+{
+    [Fact, Trait("Rule", "SEC-QUOTA-1")]
+    public async Task Quotas_are_stored_in_Kafkas_znodes_and_found_by_filters()
+    {
+        await using var it = await QuotaBroker.StartAsync();
+        await using var session = await ClusterSteps.OperatorOf(it.Ensemble);
+        await session.Client.CreateAsync("/config/users/a",
+            Blob.Wrap("""{"version":1,"config":{"other":"kept","consumer_byte_rate":"7"}}"""u8.ToArray()));
+        await session.Client.CreateAsync("/config/users/broken", Blob.Wrap("hunter2"u8.ToArray()));
+
+        await it.SetAsync("user=a", "producer_byte_rate", 1e12);
+        await it.SetAsync("user=CN=b/* ü,client-id", "request_percentage", 0.5);
+        await it.SetAsync("client-id=<default>", "controller_mutation_rate", 2);
+        await it.SetAsync("ip=0:0:0:0:0:0:0:1", "connection_creation_rate", 3);
+        await it.SetAsync("user=never", "producer_byte_rate", 1, validate: true);
+        await it.SetAsync("user=gone", "producer_byte_rate", 1);
+        await it.SetAsync("user=gone", "producer_byte_rate", null);
+
+        const string A = "user=a producer_byte_rate=1000000000000 consumer_byte_rate=7";
+        const string B = "user=CN=b/* ü,client-id request_percentage=0.5";
+        const string C = "client-id=<default> controller_mutation_rate=2", Ip = "ip=::1 connection_creation_rate=3";
+        Assert.Equal([C, Ip, B, A], await Find(strict: false));
+        Assert.Empty(await Find(strict: true));
+        Assert.Equal([B, A], await Find(strict: false, ("user", QuotaComponent.Any, null)));
+        Assert.Equal([A], await Find(strict: true, ("user", QuotaComponent.Any, null)));
+        Assert.Equal([B], await Find(strict: false, ("client-id", QuotaComponent.Default, null)));
+        Assert.Equal([Ip], await Find(strict: true, ("ip", QuotaComponent.Exact, "0::1")));
+        Assert.Equal("""{"version":1,"config":{"request_percentage":"0.5"}}""",
+            await Read("/config/users/CN%3Db%2F%2A%20%C3%BC/clients/<default>"));
+        Assert.Contains("\"other\":\"kept\"", await Read("/config/users/a"));
+        Assert.DoesNotContain("hunter2", await it.Warnings.NextWithAsync("/config/users/broken"));
+
+        async Task<string> Read(string path) =>
+            Encoding.UTF8.GetString((await session.Client.GetDataAsync(path)).Data.Memory.Span);
+
+        async Task<string[]> Find(bool strict, params (string Type, sbyte How, string? Name)[] filter)
+        {
+            var components =
+                filter.Select(c => new QuotaComponent { EntityType = c.Type, MatchType = c.How, Match = c.Name });
+            var found =
+                await it.Admin.Send(Apis.DescribeClientQuotas, new() { Strict = strict, Components = [.. components] });
+            return [.. found.Entries!.Select(QuotaBroker.Spell)];
+        }
+    }
+
+    [Fact]
+    public async Task A_wrong_quota_is_refused_with_its_cause_and_changes_nothing()
+    {
+        await using var it = await QuotaBroker.StartAsync();
+        (string Entity, string Key, double Value, string Cause)[] cases =
+        [
+            ("", "producer_byte_rate", 1, "empty"), ("group=g", "producer_byte_rate", 1, "client-id"),
+            ("user=a,user=b", "producer_byte_rate", 1, "once"), ("user=", "producer_byte_rate", 1, "characters"),
+            ("user=..", "producer_byte_rate", 1, "characters"), ("user=a,ip", "producer_byte_rate", 1, "combined"),
+            ("ip=broker.example", "connection_creation_rate", 1, "host names"),
+            ("ip", "producer_byte_rate", 1, "connection_creation_rate"), ("user=a", "SCRAM-SHA-256", 1, "Invalid"),
+            ("user=a", "producer_byte_rate", 0, "greater"), ("user=a", "request_percentage", double.NaN, "greater"),
+            ("user=a", "producer_byte_rate", 1.5, "whole"),
+        ];
+
+        foreach (var (entity, key, value, cause) in cases)
+        {
+            var result = await it.SetAsync(entity, key, value);
+            Assert.Equal(ErrorCode.InvalidRequest, result.Error);
+            Assert.Contains(cause, result.ErrorMessage);
+        }
+
+        Assert.Empty((await it.Admin.Send(Apis.DescribeClientQuotas, new())).Entries!);
+        var nameless = new DescribeClientQuotasRequest { Components = [new() { EntityType = "user" }] };
+        Assert.Equal(ErrorCode.InvalidRequest, (await it.Admin.Send(Apis.DescribeClientQuotas, nameless)).Error);
+    }
+}
