@@ -29,6 +29,7 @@ internal static class Navigation
         ("Models", "specifications/replicas.md", "Model of a replica"),
         ("Models", "specifications/controllers.md", "Model of the controller"),
         ("Models", "specifications/groups.md", "Model of a group"),
+        ("Models", "specifications/transactions.md", "Model of transactions"),
         ("From the code", "generated/normal-run.md", "A run without faults"),
         ("From the code", "generated/phases.md", "Phases"),
         ("From the code", "generated/rules.md", "Code and tests"),

@@ -4,6 +4,7 @@ using Reference.Specifications.Ensembles;
 using Reference.Specifications.Groups;
 using Reference.Specifications.Partitions;
 using Reference.Specifications.Services;
+using Reference.Specifications.Transactions;
 using Reference.Worlds.Catalog;
 
 namespace Reference.Specifications.Catalog;
@@ -20,7 +21,7 @@ internal sealed record PinnedEffects(string Core, ImmutableArray<WorldEntry> Wor
     [
         new("zab", EnsembleChecks.All), new("coordination", ServiceChecks.All), new("replicas", PartitionChecks.All),
         new("controllers", ClusterChecks.All), new("groups", GroupChecks.All),
-        new("transactions", [.. WorldCatalog.All.Where(world => world.Area == Areas.Transactions)]),
+        new("transactions", [.. WorldCatalog.All.Where(w => w.Area == Areas.Transactions), .. TransactionChecks.All]),
     ];
 
     public string FileIn(string repository) => Path.Combine(repository, Folder, $"{Core}.txt");

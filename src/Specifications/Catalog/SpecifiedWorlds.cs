@@ -3,6 +3,7 @@ using Reference.Specifications.Ensembles;
 using Reference.Specifications.Groups;
 using Reference.Specifications.Partitions;
 using Reference.Specifications.Services;
+using Reference.Specifications.Transactions;
 using Reference.Worlds.Catalog;
 
 namespace Reference.Specifications.Catalog;
@@ -14,5 +15,6 @@ public static class SpecifiedWorlds
     public static ImmutableArray<WorldEntry> All { get; } =
     [
         .. EnsembleChecks.All, .. ServiceChecks.All, .. PartitionChecks.All, .. ClusterChecks.All, .. GroupChecks.All,
+        .. TransactionChecks.All,
     ];
 }
