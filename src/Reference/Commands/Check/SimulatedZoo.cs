@@ -9,30 +9,34 @@ internal static class SimulatedZoo
 {
     private const int MinutesAtMost = 1_000_000;
 
-    /// <summary>Searches for each bug on one thread, until it is found or its CPU time is used up.</summary>
+    /// <summary>Gives each bug one run after another, on one thread, until it is found or its CPU time is used up. The
+    /// bugs take turns, so those that are easy to find come first, and the count so far is a lower bound.</summary>
     public static int Measure(int seed, IReadOnlyList<ZooBug> bugs, double seconds)
     {
         var (simulator, found) = (new Simulator(), 0);
-        foreach (var bug in bugs)
+        var hidden = bugs.Select(bug => bug.Id).Distinct().ToDictionary(id => id, _ => 0.0);
+        var (all, plans) = (hidden.Count, Plan.Draw(seed, MinutesAtMost).TakeWhile(_ => hidden.Count > 0));
+        foreach (var plan in plans)
         {
-            var began = Environment.CpuUsage.TotalTime;
-            var failed = Plan.Draw(seed, MinutesAtMost).TakeWhile(_ => Used() < seconds)
-                .Select(plan => simulator.Run(plan with { Bug = bug.Id }))
-                .FirstOrDefault(run => run.HasFailed && Used() < seconds);
-            // A run that fails without the bug proves nothing about the bug.
-            var used = Used();
-            if (failed is not null && simulator.Run(failed.Plan with { Bug = null }) is { HasFailed: true } defect)
+            Outcome? withoutBug = null;
+            foreach (var id in hidden.Keys.ToList())
             {
-                Screen.Line($"simulate --seed {seed} fails without any bug: {defect.Findings[0]}", "bold red");
-                return 1;
+                var began = Environment.CpuUsage.TotalTime;
+                var run = simulator.Run(plan with { Bug = id });
+                var used = hidden[id] += (Environment.CpuUsage.TotalTime - began).TotalSeconds;
+                // A run that fails without the bug proves nothing about the bug.
+                if (run.HasFailed && (withoutBug ??= simulator.Run(plan)).HasFailed)
+                {
+                    Screen.Line($"simulate --seed {seed} fails without any bug: {withoutBug.Findings[0]}", "bold red");
+                    return 1;
+                }
+                if (used >= seconds) Screen.Line($"{id,-4} {used,5:F1} s  not found", "yellow");
+                else if (run.HasFailed)
+                    Screen.Line($"{id,-4} {used,5:F1} s  {++found} of {all}: {run.Findings[0].Split('\n')[0]}");
+                if (used >= seconds || run.HasFailed) hidden.Remove(id);
             }
-            if (failed is not null) found++;
-            Screen.Line($"{bug.Id,-4} {used,5:F1} s  {failed?.Findings[0].Split('\n')[0] ?? "not found"}",
-                failed is null ? "yellow" : "default");
-
-            double Used() => (Environment.CpuUsage.TotalTime - began).TotalSeconds;
         }
-        Screen.Line($"found {found} of {bugs.Count} bugs, within {seconds} CPU seconds each", "bold");
+        Screen.Line($"found {found} of {all} bugs, within {seconds} CPU seconds each", "bold");
         return 0;
     }
 }
