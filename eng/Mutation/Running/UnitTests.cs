@@ -15,7 +15,7 @@ internal sealed class UnitTests(string folder)
     public IEnumerable<Check> Of(Core core) =>
         from type in _tests.ExportedTypes
         where core.Owns($"src{type.FullName![Sources.TestAssembly.Length..].Replace('.', '/')}")
-        where !type.Name.EndsWith("MutantTests", StringComparison.Ordinal) && type.Name != "MutationTests"
+        where !type.Name.EndsWith("MutantTests", StringComparison.Ordinal)
         from method in type.GetMethods()
         where method.GetCustomAttribute<FactAttribute>() is { Skip: null }
         select new Check(Method.UnitTest, $"{type.FullName}.{method.Name}");

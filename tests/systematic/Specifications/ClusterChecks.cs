@@ -24,6 +24,21 @@ public class ClusterChecksTests
         Assert.Null(found.Exception);
     }
 
+    [Theory, Trait("Rule", "CTRL-STORE-1"), Trait("Rule", "CTRL-REBOOT-1"), Trait("Rule", "CTRL-REBOOT-2")]
+    [Trait("Rule", "CTRL-LEAD-7"), Trait("Rule", "CTRL-DELETE-2")]
+    [InlineData(typeof(WatchThenRead)), InlineData(typeof(RebootedReplicaStaysInIsr))]
+    [InlineData(typeof(ServesTooEarly)), InlineData(typeof(SameEpochAgain))]
+    [InlineData(typeof(DeletionSkipsDeadBrokers))]
+    public void A_property_finds_a_wrong_rule_of_the_controller(Type wrong)
+    {
+        var world = ClusterChecks.All.Single(world => world.Name == "spec-controller");
+
+        var found = world.Unguarded(new(Rules.Correct.With(wrong), [])).Simulate(seed: 1, runs: 300).Found;
+
+        Assert.NotNull(found);
+        Assert.Null(found.Exception);
+    }
+
     [Theory, InlineData(typeof(ElectsAnyLiveReplica), "CTRL-INV-15"), InlineData(typeof(KeepsOldIsr), "CTRL-INV-16")]
     public void The_comparison_with_the_stored_partition_state_finds_a_wrong_controller(Type wrong, string invariant)
     {
@@ -33,6 +48,28 @@ public class ClusterChecksTests
         var found = stage.Simulate(seed: 1, runs: 1000, budget: null, stepsPerRun: 250).Found;
 
         Assert.Equal(invariant, found?.Broken.Invariant);
+    }
+
+    private sealed class RebootedReplicaStaysInIsr(ControllerSettings settings) : Controller(settings)
+    {
+        protected override (BrokerSet Isr, BrokerSet Elr, BrokerSet LastKnown) WithoutSuspects(
+            PartitionView view, PartitionState current) => (current.Isr, current.Elr, current.LastKnown);
+    }
+
+    private sealed class ServesTooEarly(ControllerSettings settings) : Controller(settings)
+    {
+        protected override bool MayServe(RegisteredBroker broker) => true;
+    }
+
+    private sealed class SameEpochAgain(ControllerSettings settings) : Controller(settings)
+    {
+        protected override LeaderEpoch EpochAfter(PartitionState current) => current.LeaderEpoch;
+    }
+
+    private sealed class DeletionSkipsDeadBrokers(ControllerSettings settings) : Controller(settings)
+    {
+        protected override bool IsDeleted(ControllerState s, string name) =>
+            !s.Writes.Any(w => w is RemoveTopic m && m.Topic == name);
     }
 
     private sealed class ElectsAnyLiveReplica(ControllerSettings settings)

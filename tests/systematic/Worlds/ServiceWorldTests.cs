@@ -4,6 +4,7 @@ using Reference.Checking.Tools.Coyote;
 using Reference.Coordination;
 using Reference.Worlds.Catalog;
 using Reference.Worlds.Services;
+using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Worlds;
 
@@ -26,6 +27,26 @@ public class ServiceWorldTests
             seed: 1, runs: 500);
         AssertNoBug(result);
         Assert.Empty(result.Reached.Where(goal => goal.Value == 0).Select(goal => goal.Key));
+    }
+
+    [Fact]
+    public void Nested_znodes_containers_and_lasting_watches_break_no_invariant()
+    {
+        string[] paths = ["/a", "/a/x", "/c"];
+        var requests = paths.SelectMany(path => new Request[]
+        {
+            Requests.Create(path), Requests.Create(path, CreateMode.Container),
+            Requests.Create(path, CreateMode.Ephemeral), new DeleteRequest(path, 0), Requests.Set(path, "e", 1),
+            Requests.Multi(Requests.Create(path), Requests.Set(path, "f", 0), new CheckRequest("/a", 0)),
+            new SetAclRequest(path, AclList.Open, 0), new GetChildrenRequest(path, true, false),
+            new AddWatchRequest(path, WatchMode.PersistentRecursive), new RemoveWatchesRequest(path, WatcherType.Any),
+        });
+        var kinds = ServiceWorlds.Large.RequestKinds.AddRange(requests.Select(r => new RequestKind($"{r}", _ => r)));
+        // The invariants from COORD-INV-19 on know only the watches of the usual requests.
+        var start = ServiceWorlds.Start(ServiceWorlds.Large with { RequestKinds = kinds }, Rules.Correct,
+            [.. Enumerable.Range(1, 18).Select(number => $"COORD-INV-{number}")]);
+
+        AssertNoBug(SimulatedRuns.Run("service", () => start, seed: 1, runs: 150));
     }
 
     [Fact]
@@ -74,9 +95,12 @@ public class ServiceWorldTests
         foreach (var goal in goals) Assert.True(found.Reached[goal] > 0, $"no run reached '{goal}'");
     }
 
-    /// <summary>Injects a made-up bug, and tests that the given invariant detects it. This test covers invariants that
-    /// no known real-world bug violates.</summary>
+    /// <summary>Covers the invariants for which the zoo has no bug of their own.</summary>
     [Theory]
+    [InlineData(typeof(MultiHalfApplied), "COORD-INV-6")]
+    [InlineData(typeof(VersionCheckAtApply), "COORD-INV-7")]
+    [InlineData(typeof(ReadOvertakesWrite), "COORD-INV-13")]
+    [InlineData(typeof(WatchLostOnMove), "COORD-INV-15")]
     [InlineData(typeof(SyncAnsweredLocally), "COORD-INV-18")]
     [InlineData(typeof(RefusalAnsweredAsDone), "COORD-INV-18")]
     [InlineData(typeof(ReadsWhatIsProposed), "COORD-INV-19")]
@@ -85,12 +109,19 @@ public class ServiceWorldTests
     {
         var setup = invariant == "COORD-INV-22"
             ? ServiceWorlds.TwoTimed with { MaxRequests = 6, Ticks = 8, Epochs = 0, RequestKinds = [RequestKind.Ping] }
-            : ServiceWorlds.Large;
+            : invariant == "COORD-INV-7" ? ServiceWorlds.Two : ServiceWorlds.Large;
         var result = SimulatedRuns.Run("service",
             () => ServiceWorlds.Start(setup, Rules.Correct.With(mutant), [invariant]), seed: 1, runs: 3_000);
         Assert.Equal(invariant, result.Found?.Broken.Invariant);
         AssertNoBug(SimulatedRuns.Run("service", () => ServiceWorlds.Start(setup, Rules.Correct, [invariant]),
             seed: 1, runs: result.Runs));
+    }
+
+    /// <summary>A bug: a server responds to a read before the same client's earlier write.</summary>
+    public sealed class ReadOvertakesWrite(Settings settings) : Server(settings)
+    {
+        /// <inheritdoc/>
+        protected override bool MustWait(Connection c) => false;
     }
 
     /// <summary>A bug: a server responds to a sync request immediately, without waiting for the leader.</summary>

@@ -712,7 +712,7 @@ public class ControllerTests
         cluster.Start(Three);
         while (!cluster.Active.Sent.ContainsKey(Three)) Assert.True(cluster.Step());
         Assert.IsType<UpdateMetadata>(cluster.Active.Sent[Three].Request);
-        cluster.Break(cluster.Active, Three, lost: true);
+        cluster.Break(cluster.Active, Three);
         while (!cluster.Active.Sent.ContainsKey(Three)) Assert.True(cluster.Step() || cluster.Retry());
         Assert.IsType<UpdateMetadata>(cluster.Active.Sent[Three].Request);
     }
@@ -766,7 +766,7 @@ public class ControllerTests
         var controller = cluster.Active;
         cluster.WriteIsr(new("t", 0), [Two, Three], BrokerSet.Empty);
         while (!controller.Sent.ContainsKey(One)) Assert.True(cluster.Step());
-        cluster.Break(controller, One, lost: true);
+        cluster.Break(controller, One);
         cluster.WriteIsr(new("t", 0), [Three], [Two]);
         cluster.Run(retry: false);
         Assert.Equal("leader 3 epoch 0 isr [1,2,3] controller 1 v0", MetadataOf(cluster.Nodes[One]));

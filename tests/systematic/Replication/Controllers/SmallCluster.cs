@@ -4,24 +4,21 @@ using Control = Reference.Replication.Controllers;
 
 namespace Reference.Systematic.Replication.Controllers;
 
-/// <summary>Simulates a few brokers and the znodes that they use. One of the brokers is the controller.</summary>
+/// <summary>A few brokers and their znodes, for tests that script each fault. One broker is the controller.</summary>
 /// <remarks>All invariants are checked after every step. The ensemble serves the requests of a session in order, but
 /// reads only one znode at a time. Events and responses arrive in order. A request to a broker arrives, or its
-/// connection breaks. Without a seed, the order of the steps is always the same. With a seed, it is random.</remarks>
+/// connection breaks. The order of the steps is always the same: the worlds search the others.</remarks>
 public sealed class SmallCluster
 {
-    private readonly Random? _random;
     private readonly Func<BrokerId, Controller> _controllerOf;
     private readonly ControllerFence _fence = new();
-    private readonly HashSet<string> _reached = [];
     private readonly HashSet<(PartitionId, BrokerId)> _dismissed = [];
     private int _correlation;
     private long _calls;
 
-    public SmallCluster(int brokers = 3, int? seed = null, Func<ControllerSettings, Controller>? controller = null,
+    public SmallCluster(int brokers = 3, Func<ControllerSettings, Controller>? controller = null,
         Func<ControllerSettings, ControllerSettings>? settings = null)
     {
-        _random = seed is { } s ? new Random(s) : null;
         _controllerOf = id =>
             (controller ?? (c => new Controller(c)))((settings ?? (c => c))(new ControllerSettings(id)));
         for (var id = 1; id <= brokers; id++) Nodes.Add(new(id), new Node(new(id)));
@@ -30,8 +27,6 @@ public sealed class SmallCluster
     public MetadataStore Store { get; private set; } = MetadataStore.Empty;
 
     public SortedDictionary<BrokerId, Node> Nodes { get; } = [];
-
-    public IReadOnlySet<string> Reached => _reached;
 
     public List<string> Log { get; } = [];
 
@@ -64,7 +59,6 @@ public sealed class SmallCluster
         public Queue<(bool? ForController, Input Input)> Replies { get; } = new();
         public List<(bool ForController, MetadataKey Key)> Watches { get; } = [];
         public Dictionary<BrokerId, (ControllerRequest Request, int Correlation)> Sent { get; } = [];
-        public List<(ControllerRequest Request, int Correlation)> LateRequests { get; } = [];
         public SortedDictionary<string, (bool ForController, Alarm Alarm)> Alarms { get; } =
             new(StringComparer.Ordinal);
         public ControllerSeen Seen { get; set; } = ControllerSeen.None;
@@ -148,7 +142,6 @@ public sealed class SmallCluster
         node.IsUp = false;
         DropConnection(node);
         node.Sent.Clear();
-        node.LateRequests.Clear();
         node.Alarms.Clear();
         node.State = ControllerState.Initial;
         node.Metadata.Clear();
@@ -161,13 +154,8 @@ public sealed class SmallCluster
     {
         var node = Nodes[id];
         EndSession(node.Session);
-        EndOldSessions(id);
-    }
-
-    public void EndOldSessions(BrokerId id)
-    {
-        foreach (var session in Nodes[id].OldSessions) EndSession(session);
-        Nodes[id].OldSessions.Clear();
+        foreach (var session in node.OldSessions) EndSession(session);
+        node.OldSessions.Clear();
     }
 
     private void EndSession(long session)
@@ -243,15 +231,12 @@ public sealed class SmallCluster
     /// left.</summary>
     public bool Step()
     {
-        var possible = new List<Action>();
-        foreach (var node in Nodes.Values.Where(n => n.IsUp && !n.IsPaused))
-        {
-            if (node.Replies.Count > 0) possible.Add(() => DeliverReply(node));
-            if (node.Requests.Count > 0) possible.Add(() => Serve(node));
-            foreach (var to in node.Sent.Keys.ToArray()) possible.Add(() => DeliverRequest(node, to));
-        }
-        if (possible.Count == 0) return false;
-        possible[_random?.Next(possible.Count) ?? 0]();
+        var node = Nodes.Values.FirstOrDefault(n =>
+            n.IsUp && !n.IsPaused && n.Replies.Count + n.Requests.Count + n.Sent.Count > 0);
+        if (node is null) return false;
+        if (node.Replies.Count > 0) DeliverReply(node);
+        else if (node.Requests.Count > 0) Serve(node);
+        else DeliverRequest(node, node.Sent.Keys.First());
         return true;
     }
 
@@ -370,13 +355,10 @@ public sealed class SmallCluster
         Take(from, true, answer);
     }
 
-    /// <summary>Breaks the connection between a controller and a broker. If the parameter <c>lost</c> is true, the
-    /// request in flight is dropped. Otherwise, the request reaches the broker late.</summary>
-    public void Break(Node from, BrokerId id, bool lost)
+    /// <summary>Breaks the connection between a controller and a broker, which loses the request in flight.</summary>
+    public void Break(Node from, BrokerId id)
     {
-        if (!from.Sent.Remove(id, out var sent)) return;
-        if (Nodes[id].IsUp && !lost) Nodes[id].LateRequests.Add(sent);
-        Take(from, true, new Unanswered(id, sent.Request.BrokerEpoch));
+        if (from.Sent.Remove(id, out var sent)) Take(from, true, new Unanswered(id, sent.Request.BrokerEpoch));
     }
 
     /// <summary>Tells the other running brokers that broker <c>id</c> has refused a connection. A broker that is
@@ -388,16 +370,6 @@ public sealed class SmallCluster
             if (node.State.Phase == ControllerPhase.Standby || node.State.Brokers.ContainsKey(id))
                 Take(node, true, new ConnectionRefused(id,
                     node.State.Brokers.TryGetValue(id, out var broker) ? broker.Epoch : BrokerEpoch.Unknown));
-    }
-
-    /// <summary>Delivers a delayed request to a broker. A controller sent this request on a connection that has since
-    /// broken.</summary>
-    public void DeliverLate(Node broker)
-    {
-        if (broker.LateRequests.Count == 0) return;
-        var (request, correlation) = broker.LateRequests[0];
-        broker.LateRequests.RemoveAt(0);
-        Log.Add($"{broker.Id} reads late: {request}: {Obey(broker, request, correlation).Error}");
     }
 
     /// <summary>Lets a broker carry out or refuse a controller's request, and returns the broker's response.</summary>
@@ -482,7 +454,6 @@ public sealed class SmallCluster
             Assert.True(invariant.Holds(step.State), WithLog(invariant.ToString()));
         foreach (var invariant in ControllerState.StepInvariants)
             Assert.True(invariant.Holds((before, step.State)), WithLog(invariant.ToString()));
-        foreach (var goal in ControllerState.Goals.Where(g => g.Reached(step.State))) _reached.Add(goal.Name);
         foreach (var effect in step.Effects) Run(node, forController: true, effect);
     }
 
