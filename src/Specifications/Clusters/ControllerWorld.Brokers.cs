@@ -18,6 +18,9 @@ public sealed partial class ControllerWorld
     /// state.</summary>
     private ImmutableDictionary<(PartitionId, long Czxid, LeaderEpoch), BrokerEpoch> _ledBy = [];
 
+    /// <summary>The partitions for which a registration has confirmed a role.</summary>
+    private ImmutableHashSet<(PartitionId, BrokerEpoch)> _hosted = [];
+
     private ImmutableHashSet<(PartitionId Id, BrokerId Broker)> _deleted = [];
     private ImmutableArray<RegisteredBroker> _connections = [];
     private ImmutableArray<Send> _sent = [];
@@ -109,6 +112,8 @@ public sealed partial class ControllerWorld
             var error = isLost && Dice.OneIn(2) ? ErrorCode.None : Receive(id, request);
             _sent = _sent.Remove(send);
             if (isLost || error != ErrorCode.None) _retrying = _retrying.Add(request.BrokerEpoch.Value);
+            else if (request is LeaderAndIsr roles)
+                _hosted = _hosted.Union(roles.Partitions.Select(order => (order.Partition, request.BrokerEpoch)));
             if (!isLost) _unreachable = _unreachable.Remove(request.BrokerEpoch.Value);
             Give(isLost ? new Unanswered(id, request.BrokerEpoch) : new Answered(id, request.BrokerEpoch, error,
                 [.. SimulatedBroker.CommandsIn(request).Where(_ => error == ErrorCode.None)

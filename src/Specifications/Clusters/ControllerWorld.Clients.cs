@@ -13,8 +13,14 @@ public sealed partial class ControllerWorld
     /// <summary>What a waiting request asks of one topic or partition.</summary>
     /// <param name="IsFulfilled">Null if the request can only be refused, or has nothing to wait for.</param>
     /// <param name="Results">The results that would be true by now.</param>
-    private sealed record Wish(CallId Call, string Topic, string Subject, Func<ControllerWorld, bool>? IsFulfilled,
-        ImmutableHashSet<ErrorCode> Results);
+    private sealed record Wish(CallId Call, string Topic, Func<ControllerWorld, bool>? IsFulfilled,
+        ImmutableHashSet<ErrorCode> Results, PartitionId? Partition = null, bool IsMove = false)
+    {
+        public string Subject => Partition?.ToString() ?? Topic;
+
+        /// <summary>The write that serves a wish for a topic.</summary>
+        public MetadataOperation? Write { get; init; }
+    }
 
     private CallId NewCall() => new(++_lastCall);
 
@@ -61,7 +67,10 @@ public sealed partial class ControllerWorld
         Allow(ErrorCode.RequestTimedOut, wish => input is AlarmFired { Alarm: CallDue due } && due.Call == wish.Call);
         Allow(ErrorCode.UnknownServerError, wish => denied?.Operations.Any(o => o.Key.Name == wish.Topic) == true);
         Allow(ErrorCode.UnknownTopicOrPartition,
-            wish => wish.Subject != wish.Topic && (_doomed.Contains(wish.Topic) || !HeardTopics.Contains(wish.Topic)));
+            wish => wish.Partition is not null && (_doomed.Contains(wish.Topic) || !HeardTopics.Contains(wish.Topic)));
+        // A wish whose write is denied has nothing left to wait for.
+        foreach (var wish in _wishes.Where(wish => denied?.Operations.Any(o => ReferenceEquals(o, wish.Write)) == true))
+            _wishes = _wishes.Replace(wish, wish with { IsFulfilled = null });
     }
 
     private void NoteFailure(MetadataOperation operation, bool isCause)
@@ -73,9 +82,13 @@ public sealed partial class ControllerWorld
                 wish => wish.Topic == operation.Key.Name);
     }
 
-    private void Await(CallId call, string topic, string subject, Func<ControllerWorld, bool>? isFulfilled,
-        ImmutableHashSet<ErrorCode> results) =>
-        _wishes = _wishes.Add(new(call, topic, subject, isFulfilled, results));
+    private void Await(CallId call, string topic, Func<ControllerWorld, bool>? isFulfilled,
+        ImmutableHashSet<ErrorCode> results, MetadataOperation? write = null) =>
+        _wishes = _wishes.Add(new(call, topic, isFulfilled, results) { Write = write });
+
+    private void Await(CallId call, PartitionId id, Func<ControllerWorld, bool>? isFulfilled,
+        ImmutableHashSet<ErrorCode> results, bool isMove = false) =>
+        _wishes = _wishes.Add(new(call, id.Topic, isFulfilled, results, id, isMove));
 
     private void Allow(ErrorCode result, Func<Wish, bool> isTrue) => _wishes = [.. _wishes.Select(wish =>
         wish.IsFulfilled is not null && isTrue(wish) ? wish with { Results = wish.Results.Add(result) } : wish)];

@@ -48,7 +48,8 @@ public sealed partial class ControllerWorld
         || !p.Replicas.Contains(broker) || stop.LeaderEpoch < state.LeaderEpoch;
 
     private bool Lists(ImmutableArray<RegisteredBroker> listed, IEnumerable<BrokerId> brokers) =>
-        listed.Select(b => (b.Id, b.Epoch.Value)).SequenceEqual(brokers.Select(id => (id, HeardEpoch(id))));
+        listed.Select(b => (b.Id, b.Epoch.Value, b.Registration.Endpoints[0])).SequenceEqual(
+            brokers.Select(id => (id, HeardEpoch(id), ((BrokerRegistration)HeardBroker(id)!.Value).Endpoints[0])));
 
     private void CheckState(PartitionOrder order)
     {
@@ -65,18 +66,26 @@ public sealed partial class ControllerWorld
     {
         CheckState(order);
         Require("CTRL-SEND-1", "only a replica gets a role", order.Replicas.Contains(to));
+        if (!_everDoomed.Contains(order.Partition.Topic) && !_removedByHand.Contains(order.Partition.Topic))
+            Require("CTRL-SEND-1", "a replica hears that its partition is new when it is, and never once it has a log",
+                order.State.Version == 0 ? order.IsNew || !_judged.Contains((order.Partition, epoch.Value))
+                    : !order.IsNew || !_hosted.Contains((order.Partition, epoch)));
         Require("CTRL-BROKER-4", "a broker that has registered again never leads in an epoch that it has led before",
             order.State.Leader != to || IsFirstToLead(order.Partition, Heard(MetadataKey.Partition(order.Partition)),
                 order.State, epoch));
     }
 
-    private void CheckRemoval(string topic) =>
+    private void CheckRemoval(string topic, Write write)
+    {
+        Require("CTRL-DELETE-2", "a topic's settings go with it, so that no successor inherits them",
+            write.Operations.Contains(new RemoveEntry(MetadataKey.TopicSettings(topic))));
         Require("CTRL-DELETE-2",
             "a topic's znodes go only on request, when no replica has a log and no broker lists it",
             _doomed.Contains(topic)
                 && PartitionsOf(topic, Heard).All(p => p.Replicas.All(r => _deleted.Contains((p.Id, r)))
                 && !_sent.Any(send => send.Request is UpdateMetadata update
                     && update.Partitions.Any(o => o.Partition == p.Id))));
+    }
 
     /// <summary>The brokers that the controller's requests reach, as far as it can know.</summary>
     private IEnumerable<SimulatedBroker> Listeners => _connections

@@ -48,6 +48,7 @@ public sealed partial class ControllerWorld
             var (before, seat, epoch, request) = (_ensemble.Store, Seat, StoredEpoch, _ensemble.Requests.Peek());
             _ensemble = _ensemble.Serve();
             if (_ensemble.Store.Zxid == before.Zxid) continue;
+            RequireAll(MetadataStore.Invariants, _ensemble.Store);
             RequireAll(MetadataStore.StepInvariants, (before, _ensemble.Store));
             if (seat is null && Seat is not null) _wonEpoch = StoredEpoch;
             else if (seat is not null && Seat is null)
@@ -162,7 +163,7 @@ public sealed partial class ControllerWorld
             if (operation is SetEntry { Value: BrokerRegistration } clearing) CheckClearing(clearing);
             else if (operation is SetEntry { Value: TopicAssignment next } set) CheckAssignment(set, next, write);
             else if (operation is RemoveEntry { Key: { Kind: MetadataKind.Topic } topic }
-                && input is not Wrote { FailedIndex: >= 0 }) CheckRemoval(topic.Name);
+                && input is not Wrote { FailedIndex: >= 0 }) CheckRemoval(topic.Name, write);
             else if (operation is RemoveEntry { Key.Kind: MetadataKind.Controller } && input is not Denied)
                 Require("CTRL-SEAT-5", "a broker removes no controller that seems alive",
                     HolderOf(Heard(operation.Key)) is { } holder && (holder == Me || _suspected.Contains(holder)));

@@ -21,6 +21,9 @@ public sealed partial class ControllerWorld
     /// <summary>The topics whose deletion is under way, and all whose deletion was ever requested.</summary>
     private ImmutableHashSet<string> _doomed = [], _everDoomed = [];
 
+    /// <summary>The topics that the controller has seen disappear in its present term.</summary>
+    private ImmutableHashSet<string> _vanished = [];
+
     private sealed record Partition(PartitionId Id, ImmutableArray<BrokerId> Replicas, PartitionState? State);
 
     private IEnumerable<BrokerId> HeardBrokers => RandomTopics.Brokers.Where(id => HeardBroker(id) is not null);
@@ -37,6 +40,8 @@ public sealed partial class ControllerWorld
     private bool IsLive(BrokerId id) => HeardBroker(id) is { } node && !_unreachable.Contains(node.Czxid);
 
     private bool IsStopping(BrokerId id) => _stopping.Contains(HeardEpoch(id));
+
+    private bool IsMarked(string topic) => Settings.DeleteTopics && _heard.ContainsKey(MetadataKey.Deletion(topic));
 
     private IEnumerable<Partition> HeardPartitions() => HeardTopics.SelectMany(topic => PartitionsOf(topic, Heard));
 
@@ -74,8 +79,7 @@ public sealed partial class ControllerWorld
         }
         // An operator may remove a topic's marker together with the topic.
         _doomed = [.. HeardTopics.Where(topic =>
-            (Settings.DeleteTopics && _heard.ContainsKey(MetadataKey.Deletion(topic)))
-            || (_doomed.Contains(topic) && AssignmentOf(topic) is null))];
+            IsMarked(topic) || (_doomed.Contains(topic) && AssignmentOf(topic) is null))];
         _everDoomed = _everDoomed.Union(_doomed);
     }
 
@@ -83,6 +87,8 @@ public sealed partial class ControllerWorld
     {
         var isOfTopic = key.Kind is MetadataKind.Topic or MetadataKind.TopicSettings or MetadataKind.Partition;
         if (isOfTopic && node != Unread && !_heard.ContainsKey(MetadataKey.Topic(key.Name))) return;
+        if (node is null && key.Kind == MetadataKind.Topic && _isActive && HeardAssignment(key.Name) is not null)
+            _vanished = _vanished.Add(key.Name);
         _heard = node is null ? _heard.Remove(key) : _heard.SetItem(key, node);
         if (node is not null || key.Kind != MetadataKind.Topic) return;
         _heard = _heard.RemoveRange(_heard.Keys.Where(k => k.Name == key.Name && k.Kind != MetadataKind.Deletion));
@@ -127,6 +133,6 @@ public sealed partial class ControllerWorld
     private void EndTerm()
     {
         (_isActive, _wasDenied, _connections, _sent, _duties) = (false, false, [], [], []);
-        (_unreachable, _stopping, _retrying, _deleted) = ([], [], [], []);
+        (_unreachable, _stopping, _retrying, _deleted, _vanished) = ([], [], [], [], []);
     }
 }

@@ -42,8 +42,10 @@ public sealed partial class ControllerWorld
             _targets = _targets.AddRange(listed.Targets.Where(AreReplicas));
         if (input is MovePartitions moves)
         {
-            foreach (var copies in moves.Targets.GroupBy(t => t.Partition).OrderBy(copies => copies.Key))
-                Accept(moves, copies.First(), copies.Count());
+            var (load, first) = (Load(), _wishes.Length);
+            foreach (var copies in moves.Targets.GroupBy(t => t.Partition))
+                Accept(moves, copies.First(), copies.Count(), load);
+            _wishes = [.. _wishes[..first], .. _wishes[first..].OrderBy(wish => wish.Partition)];
             CheckTimer(moves.Call, moves.TimeoutMs, effects, isOptional: moves.TimeoutMs <= 0);
         }
         if (input is HoldElections elections)
@@ -54,19 +56,28 @@ public sealed partial class ControllerWorld
         }
     }
 
-    private void Accept(MovePartitions request, PartitionTarget target, int copies)
+    /// <param name="load">A broker's id for each replica that it holds, or has been granted by this request.</param>
+    private void Accept(MovePartitions request, PartitionTarget target, int copies, List<BrokerId> load)
     {
         var (id, p) = (target.Partition, HeardPartition(target.Partition));
         var isNew = !target.Cancels && MoveOf(id)?.Target.SequenceEqual(target.Replicas) != true;
+        var added = target.Replicas.Except(p?.Replicas ?? []).ToList();
         var faults = TopicTerms.Those((ErrorCode.NotController, !_isActive), (ErrorCode.InvalidRequest, copies > 1),
-            (ErrorCode.UnknownTopicOrPartition, p is null),
-            (ErrorCode.InvalidReplicaAssignment,
-                isNew && !(AreReplicas(target) && target.Replicas.Except(p?.Replicas ?? []).All(IsLive))));
+            (ErrorCode.UnknownTopicOrPartition, p is null || (isNew && IsMarked(id.Topic))),
+            (ErrorCode.InvalidReplicaAssignment, isNew && !(AreReplicas(target) && added.TrueForAll(broker =>
+                IsLive(broker) && load.Count(other => other == broker) < Settings.MaxReplicasPerBroker))));
+        var isUnderWay = MoveOf(id) is not null || _wishes.Any(wish => wish is { IsMove: true, Results.IsEmpty: true }
+            && wish.Partition == id);
         var excuses = TopicTerms.Those((ErrorCode.UnknownTopicOrPartition, _doomed.Contains(id.Topic)),
-            (ErrorCode.NoReassignmentInProgress, target.Cancels && MoveOf(id) is null),
-            (ErrorCode.InvalidReplicaAssignment, isNew && Settings.MaxReplicasPerBroker < int.MaxValue));
+            (ErrorCode.NoReassignmentInProgress, target.Cancels && !isUnderWay),
+            // A topic that was removed by hand may or may not have got the room that this one needs.
+            (ErrorCode.InvalidReplicaAssignment, isNew && _doomed.Any(topic => !IsMarked(topic))));
         if (faults.IsEmpty) _targets = _targets.Add(target);
-        Await(request.Call, id.Topic, $"{id}", faults.IsEmpty ? IsStored : null, faults.Union(excuses));
+        if (faults.IsEmpty && !_doomed.Contains(id.Topic)) load.AddRange(added);
+        Await(request.Call, id, faults.IsEmpty ? IsStored : null, faults.Union(excuses), isMove: true);
+        if (faults.IsEmpty && excuses.IsEmpty)
+            Owe("CTRL-MOVE-1", "an accepted move is stored, even if its request times out",
+                w => IsStored(w) || w._wasDenied || w.HeardPartition(id) is null);
 
         bool IsStored(ControllerWorld w) => w.MoveOf(id) is { } move
             ? move.Target.SequenceEqual(target.Cancels ? move.Origin : target.Replicas)
@@ -81,24 +92,36 @@ public sealed partial class ControllerWorld
         var faults = TopicTerms.Those((ErrorCode.NotController, !_isActive),
             (ErrorCode.UnknownTopicOrPartition, HeardPartition(id) is null),
             (ErrorCode.ElectionNotNeeded, HasWantedLeader(id, request.Unclean)));
-        Await(request.Call, id.Topic, $"{id}", faults.IsEmpty ? w => w.HasWantedLeader(id, request.Unclean) : null,
+        Await(request.Call, id, faults.IsEmpty ? IsAnnounced : null,
             _doomed.Contains(id.Topic) ? faults.Add(ErrorCode.InvalidTopic) : faults);
         if (!faults.IsEmpty) return;
-        if (request.Unclean) _mayBeUnclean = _mayBeUnclean.Add(id);
+        if (request.Unclean) WantAnyLeader(id);
         else WantPreferred(id);
+
+        bool IsAnnounced(ControllerWorld w) => w.HasWantedLeader(id, request.Unclean) && w.Listeners.All(broker =>
+            broker.Cache.GetValueOrDefault(id)?.Leader == w.HeardPartition(id)!.State!.Leader);
+    }
+
+    private void WantAnyLeader(PartitionId id)
+    {
+        var live = HeardPartition(id)!.Replicas.Where(IsLive).Select(HeardEpoch).ToList();
+        _mayBeUnclean = _mayBeUnclean.Add(id);
+        Owe("CTRL-LEAD-9", "an unclean election finds a leader if a replica stays live", w =>
+            w.HasWantedLeader(id, isUnclean: true) || w._doomed.Contains(id.Topic) || live.Count == 0
+            || live.Except(w.HeardPartition(id)?.Replicas.Where(w.IsLive).Select(w.HeardEpoch) ?? []).Any());
     }
 
     /// <summary>An election may fail only if, at some moment, the replica that it wants couldn't lead.</summary>
     private void AllowFailedElections()
     {
-        if (_wishes.All(wish => wish.Subject == wish.Topic)) return;
+        if (_wishes.All(wish => wish.Partition is null)) return;
         var stored = StoredPartitions().Where(p => HeardPartition(p.Id)?.Replicas.SequenceEqual(p.Replicas) == true);
         var preferable = stored.Where(p => p is { Replicas: [var first, ..], State: { } state }
             && state.Isr.Contains(first) && IsHealthy(first) && !_unclear.Contains(p.Id)
             && MoveOf(p.Id) is null && _targets.All(target => target.Partition != p.Id));
         var electable = stored.Where(p => p.Replicas.Any(IsLive) && !_isDisturbed && _unreachable.IsEmpty);
-        Allow(ErrorCode.PreferredLeaderNotAvailable, wish => preferable.All(p => wish.Subject != $"{p.Id}"));
-        Allow(ErrorCode.EligibleLeadersNotAvailable, wish => electable.All(p => wish.Subject != $"{p.Id}"));
+        Allow(ErrorCode.PreferredLeaderNotAvailable, wish => preferable.All(p => wish.Partition != p.Id));
+        Allow(ErrorCode.EligibleLeadersNotAvailable, wish => electable.All(p => wish.Partition != p.Id));
     }
 
     private void CheckAssignment(SetEntry set, TopicAssignment next, Write write)
@@ -126,9 +149,14 @@ public sealed partial class ControllerWorld
     {
         var (old, target) = (MoveOf(p.Id), move?.Target ?? replicas);
         var origin = old?.Origin ?? p.Replicas;
-        Require("CTRL-MOVE-1", "a partition moves only where an operator wants it",
-            target.SequenceEqual(old?.Target ?? origin)
-            || _targets.Any(t => t.Partition == p.Id && target.SequenceEqual(t.Cancels ? origin : t.Replicas)));
+        if (!target.SequenceEqual(old?.Target ?? origin))
+        {
+            var (at, wanted) = _targets.Index().FirstOrDefault(t =>
+                t.Item.Partition == p.Id && target.SequenceEqual(t.Item.Cancels ? origin : t.Item.Replicas));
+            Require("CTRL-MOVE-1", "a partition moves only where operators want it, in the order of their requests",
+                wanted is not null);
+            _targets = [.. _targets.Where((t, index) => index >= at || t.Partition != p.Id)];
+        }
         if (move is null)
             Require("CTRL-MOVE-3", "a move ends only when enough of its target is in sync",
                 MayEnd(p, origin, replicas) || (old is null && replicas.SequenceEqual(origin)));

@@ -82,7 +82,8 @@ public sealed partial class ControllerWorld
         {
             var broker = _brokers[id.Value];
             var gone = broker.Cache.Keys.Where(p => _doomed.Contains(p.Topic)
-                || (_removedByHand.Contains(p.Topic) && HeardPartition(p)?.State is null));
+                || (_removedByHand.Contains(p.Topic) && HeardPartition(p)?.State is null
+                    && (HeardTopics.Contains(p.Topic) || !_vanished.Contains(p.Topic))));
             Expect(ControllerProgress.BrokersLearnTheStoredState,
                 (new(id, broker.Brokers, broker.Cache.RemoveRange(gone), broker.Commands), _ensemble.Store));
             Require("CTRL-LIVE-10", "a registered broker deletes the log of a partition that has moved away", _wasDenied
@@ -94,13 +95,14 @@ public sealed partial class ControllerWorld
                     .All(p => broker.Stopped.Contains(p.Id) ? IsStopping(id) && !p.State!.Isr.Contains(id)
                         : !IsStopping(id) || p.State!.Isr.Contains(id) || IsWrittenByLeader(p)));
         }
-        if (idle.Count < Registered.Count()) return;
-        if (!_wasDenied && _doomed.All(topic => HeardAssignment(topic)!.Moves.IsEmpty))
+        // No client waits for a broker whose last request has failed.
+        if (_sent.IsEmpty)
+            Expect(ControllerProgress.ClientsAreAnswered,
+                _wishes.GroupBy(wish => wish.Call).Count(call => call.All(IsOver)));
+        if (idle.Count == Registered.Count() && !_wasDenied && _doomed.All(t => HeardAssignment(t)!.Moves.IsEmpty))
             Expect(ControllerProgress.DeletionsEnd, _ensemble.Store);
-        Expect(ControllerProgress.ClientsAreAnswered,
-            _wishes.GroupBy(wish => wish.Call).Count(call => call.All(IsOver)));
 
-        bool IsOver(Wish wish) => wish.IsFulfilled is null || wish.Subject != wish.Topic
+        bool IsOver(Wish wish) => wish.IsFulfilled is null || wish.Partition is not null
             || (wish.IsFulfilled(this) && PartitionsOf(wish.Topic, Heard).All(p => p.State is not null));
 
         bool IsWrittenByLeader(Partition p) =>

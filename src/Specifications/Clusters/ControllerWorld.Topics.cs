@@ -13,6 +13,9 @@ public sealed partial class ControllerWorld
     /// <param name="Asked">A <see cref="NewTopic"/>, a <see cref="NewPartitions"/>, or the id to delete.</param>
     private sealed record Change(string Name, object Asked, bool OnlyValidates = false);
 
+    private IEnumerable<MetadataOperation> Creations => _writes.SelectMany(pending => pending.Write.Operations)
+        .Where(operation => operation is CreateEntry { Value: TopicAssignment });
+
     private TopicAssignment? HeardAssignment(string topic) => Heard(MetadataKey.Topic(topic))?.Value as TopicAssignment;
 
     private void AskAboutTopics()
@@ -54,10 +57,8 @@ public sealed partial class ControllerWorld
 
     private void Accept(CallId call, int timeoutMs, ImmutableArray<Effect> effects, IEnumerable<Change> changes)
     {
-        var creations = _writes.SelectMany(pending => pending.Write.Operations)
-            .Where(operation => operation is CreateEntry { Value: TopicAssignment }).ToList();
-        List<BrokerId> load = [.. HeardPartitions().SelectMany(p => p.Replicas), .. creations.SelectMany(ReplicasIn)];
-        TopicTerms terms = new(Settings, [.. HeardBrokers], [.. HeardTopics, .. creations.Select(c => c.Key.Name)], 0);
+        var load = Load();
+        TopicTerms terms = new(Settings, [.. HeardBrokers], [.. HeardTopics, .. Creations.Select(c => c.Key.Name)], 0);
         var written = effects.OfType<Write>().SelectMany(write => write.Operations).ToList();
         var answer = effects.OfType<AnswerTopics>().FirstOrDefault(one => one.Call == call);
         foreach (var copies in changes.GroupBy(change => change.Name))
@@ -75,11 +76,11 @@ public sealed partial class ControllerWorld
                 write is null ? onlyValidates || !errors.IsEmpty : faults.IsEmpty && !onlyValidates);
             if (write is null)
             {
-                Await(call, name, name, null, faults.IsEmpty && onlyValidates ? errors.Add(ErrorCode.None) : errors);
+                Await(call, name, null, faults.IsEmpty && onlyValidates ? errors.Add(ErrorCode.None) : errors);
                 if (answer?.Topics.Contains(new(name, ErrorCode.None)) == true) terms = granted;
                 continue;
             }
-            Await(call, name, name, w => w.IsReady(name, count), timeoutMs > 0 ? [] : [ErrorCode.RequestTimedOut]);
+            Await(call, name, w => w.IsReady(name, count), timeoutMs > 0 ? [] : [ErrorCode.RequestTimedOut], write);
             if (count == 0) continue;
 
             var added = RowsIn(write).Skip(old.Length).SelectMany(row => row).ToList();
@@ -97,7 +98,9 @@ public sealed partial class ControllerWorld
     private static ImmutableArray<ImmutableArray<BrokerId>> RowsIn(MetadataOperation operation) =>
         (ValueIn(operation) as TopicAssignment)?.Partitions ?? [];
 
-    private static IEnumerable<BrokerId> ReplicasIn(MetadataOperation creation) => RowsIn(creation).SelectMany(r => r);
+    /// <summary>Returns a broker's id once for each replica that it holds, or gets from a creation under way.</summary>
+    private List<BrokerId> Load() =>
+        [.. HeardPartitions().Select(p => p.Replicas).Concat(Creations.SelectMany(c => RowsIn(c))).SelectMany(r => r)];
 
     private ImmutableHashSet<ErrorCode> FaultsOf(string name, object asked, TopicTerms terms) => asked switch
     {

@@ -47,7 +47,7 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
         new("a controller resigns", e => e is Resign),
         new("no controller can be elected", e => e is CannotElect),
         new("a dead controller is removed", e => Writes<RemoveEntry>(e, MetadataKind.Controller)),
-        new("a topic is created", e => Writes<CreateEntry>(e, MetadataKind.Topic)),
+        new("a client creates a topic", e => Writes<CreateEntry>(e, MetadataKind.Topic)),
         new("a topic grows", e => Writes<SetEntry>(e, MetadataKind.Topic)),
         new("a topic is deleted", e => Writes<RemoveEntry>(e, MetadataKind.Topic)),
         new("leftover settings are overwritten", e => Writes<SetEntry>(e, MetadataKind.TopicSettings)),
@@ -72,7 +72,8 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
 
     public static IReadOnlyList<string> Kinds { get; } = Events.Kinds();
 
-    public static IReadOnlyList<string> Goals { get; } = [Recovered, .. RareEffects.Select(goal => goal.Name)];
+    public static IReadOnlyList<string> Goals { get; } =
+        [Recovered, .. RareEffects.Select(goal => goal.Name), .. ControllerState.Goals.Select(goal => goal.Name)];
 
     private RandomTopics Random => new(Dice, OddValueRarity);
 
@@ -114,6 +115,7 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
         if (step.Effects.Any(effect => effect is Write))
             RequireAll(ControllerState.StepInvariants, (_state, step.State));
         _state = step.State;
+        if (IsCalm) foreach (var goal in ControllerState.Goals) Reach(goal.Name, goal.Reached(_state));
 
         var denied = input is Denied { IsWrite: true } ? _writes[0].Write : null;
         Hear(input);

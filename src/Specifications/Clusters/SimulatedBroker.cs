@@ -6,6 +6,9 @@ namespace Reference.Specifications.Clusters;
 /// <summary>A broker that obeys the controller's requests, but stores no records.</summary>
 internal sealed record SimulatedBroker
 {
+    /// <summary>The leader by which every Kafka broker recognizes a deleted partition.</summary>
+    private const int Deleted = -2;
+
     public ControllerSeen Seen { get; init; } = ControllerSeen.None;
 
     /// <summary>The partition states in the broker's metadata cache.</summary>
@@ -36,7 +39,8 @@ internal sealed record SimulatedBroker
 
         var cache = fence.ReplacesAll(Seen, update) ? Cache.Clear() : Cache;
         foreach (var order in update.Partitions)
-            cache = order.IsDeletion ? cache.Remove(order.Partition) : cache.SetItem(order.Partition, order.State);
+            cache = order.State.Leader.Value == Deleted ? cache.Remove(order.Partition)
+                : cache.SetItem(order.Partition, order.State);
         return this with { Cache = cache, Brokers = [.. update.Brokers.Select(broker => broker.Id)] };
     }
 

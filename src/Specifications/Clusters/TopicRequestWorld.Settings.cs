@@ -5,6 +5,9 @@ namespace Reference.Specifications.Clusters;
 /// <summary>Random requests that change the settings of a topic or a broker.</summary>
 public sealed partial class TopicRequestWorld
 {
+    /// <summary>Two settings of which the first must not exceed the second.</summary>
+    private static readonly string[] Lags = ["min.compaction.lag.ms", "max.compaction.lag.ms"];
+
     private TopicOverrides _overrides = TopicOverrides.None;
 
     private void CheckSetting()
@@ -27,6 +30,8 @@ public sealed partial class TopicRequestWorld
     {
         var (replacesAll, isOfBroker, changes) = (Dice.OneIn(5), Dice.OneIn(5),
             Random.Several(Dice.Below(3), AnyChange));
+        if (Dice.OneIn(8))
+            changes = [.. Lags.Select(name => new ConfigChange(name, ConfigOperation.Set, $"{Dice.Near(2)}"))];
         var (old, defaultList) = (replacesAll ? TopicOverrides.None : _overrides, replacesAll || Dice.OneIn(2) ? null
             : "delete");
         Func<string, string?, string?>? refuse = isOfBroker ? (n, v) => BrokerAllows(n, v) ? null : "forbidden" : null;
@@ -47,8 +52,7 @@ public sealed partial class TopicRequestWorld
             (ErrorCode.InvalidConfig, changes.Any(c => c.Operation is ConfigOperation.Append or ConfigOperation.Subtract
                 ? !TopicSettingRules.Lists.Contains(c.Name)
                 : !isOfBroker && !TopicSettingRules.Names.Contains(c.Name))),
-            (ErrorCode.InvalidConfig,
-                !isOfBroker && Number("min.compaction.lag.ms") > Number("max.compaction.lag.ms")));
+            (ErrorCode.InvalidConfig, !isOfBroker && Number(Lags[0]) > Number(Lags[1])));
         if (error != ErrorCode.None) return;
         Require("CTRL-CONFIG", "a request changes exactly the settings that it names",
             wanted.Keys.SequenceEqual(next.Values.Keys)
@@ -89,7 +93,7 @@ public sealed partial class TopicRequestWorld
         if (TopicSettingRules.Choices.TryGetValue(name, out var choices)) return [null, "", "other", .. choices];
         if (name == TopicSettingRules.DirtyRatio) return [null, "other", "-0.1", "0", "0.5", "1", "1.01"];
         if (name == TopicSettingRules.GzipLevel) return [null, "-2", "-1", "0", "1", "9", "10"];
-        if (name == TopicSettingRules.FormatVersion) return [null, "", "other", "3.9", "0.10.2"];
+        if (name == TopicSettingRules.FormatVersion) return [null, "", "other", "3.9", "0.10.2", "0.11.0"];
         return [null, "", "delete", "compact", "compact, delete", "delete,", "delete,other", "*", "0:1, 1:2"];
     }
 }

@@ -40,7 +40,7 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
         }
         if (!_server.Links.IsEmpty) AddAll(Kind.AnyMessage, Kind.DoubtfulMessage, Kind.Disconnect);
         if (!_server.Pending.IsEmpty) Add(Kind.Disk);
-        if (_server.State.IsEstablished) Add(Kind.Propose);
+        if (_server.State.IsEstablished) AddAll(Kind.Propose, Kind.Silence, Kind.Silence);
         if (_server.Service.Serves || _server.NextSnapshotInput is SnapshotTaken) Add(Kind.Snapshot);
         AddAll(Kind.Alarm, Kind.OddInput, Kind.Restart, Kind.Silence);
 
@@ -101,14 +101,17 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
         Give(new Started());
     }
 
-    /// <summary>Lets time pass while some peers go on sending heartbeats, and the others are silent.</summary>
+    /// <summary>Lets time pass while some peers go on sending heartbeats, and the others are silent. The peers of
+    /// a busy leader may only acknowledge, because its pings are queued behind its proposals.</summary>
     private void WaitInSilence(long untilMs)
     {
-        var alive = Dice.SomeOf(_server.Links.Keys);
+        var (alive, isBusy) = (Dice.SomeOf(_server.Links.Keys), Dice.OneIn(3));
         while (Broken is null && _server.NowMs < untilMs)
         {
             Wait(Math.Min(untilMs - _server.NowMs, _setup.PingMs));
             Message heartbeat = _server.State.Leading is null ? new Ping() : new Pong();
+            if (isBusy && _server.State.IsEstablished) Give(new Proposed(Dice.Payload()));
+            if (isBusy && _server.State.IsEstablished) heartbeat = new Ack(_server.Written.History.Last);
             foreach (var peer in alive) Give(new Received(peer, heartbeat));
         }
     }

@@ -154,6 +154,9 @@ internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWo
                 sent + bytes);
             Require("REPL-THROTTLE-1", "one transfer takes at most a second", bytes > 0 && bytes <= rate);
         }
+        Require("REPL-THROTTLE-1", "a rate of 0 stops everything, and no limit stops nothing",
+            throttle.WaitMs(0, nowMs + pauseMs) == int.MaxValue && throttle.WaitMs(Throttle.Unlimited, nowMs) == 0
+            && throttle.After(sent, canBeSlowed: true, Throttle.Unlimited, nowMs).WaitMs(rate, nowMs) == 0);
         var dueMs = Math.Max(Math.Min(burst, 11) * 1000, pauseMs - 250) + (sent * 1000.0 / rate);
         Require("REPL-THROTTLE-1",
             "bytes flow at the rate, with at most 250 ms of credit and 11 s of debt for other traffic",

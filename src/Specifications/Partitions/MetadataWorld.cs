@@ -81,6 +81,14 @@ internal sealed class MetadataWorld : RandomWorld<MetadataWorld>, IWorld<Metadat
         Report(IdsAreNumbers.Same(a + 1, e.Next.Value));
         Report(IdsAreNumbers.Same(topicA == topicB ? order.Sign : Math.Sign(topicA[0] - topicB[0]),
             Math.Sign(new PartitionId(topicA, a).CompareTo(new(topicB, b)))));
+
+        var id = new TopicUuid(Dice.Below(int.MaxValue) * -0x1234567L, b);
+        Require("LOG-ID-1", "a topic id is written as Kafka writes it, and only such a text is read",
+            TopicUuid.Parse($"{id}") == id && TopicUuid.Parse($"{id}"[..Dice.Below(22)]) is null
+            && $"{new TopicUuid(-0x41L << 52, 1)}" == "-_AAAAAAAAAAAAAAAAAAAQ");
+        Require("CTRL-ID-1", "a derived id is recognizable, and differs from that of any other znode",
+            TopicUuid.Derive(topicA, a + 1, b) is { IsDerived: true } derived && !new TopicUuid(0x4000, b).IsDerived
+            && derived == TopicUuid.Derive(topicB, b + 1, b) == ((topicA, a) == (topicB, b)));
     }
 
     private ImmutableArray<EpochStart> AnyEpochFile() =>

@@ -69,6 +69,21 @@ internal sealed partial class OneReplicaWorld
         CheckFiles(null);
     }
 
+    /// <summary>Makes up the past of a folder. Its topic may have been replaced, and controllers of older releases may
+    /// have dropped the id from the znode, so that the next one has derived another, or may send none.</summary>
+    private void CompareTopicIds()
+    {
+        var (isReplaced, none, kafkas) = (Dice.OneIn(2), TopicUuid.None, new TopicUuid(0x4000, 1));
+        var (derived, isNew) = (TopicUuid.Derive("t", czxid: 1, createdMs: 1), isReplaced && Dice.OneIn(2));
+        var stored = Dice.AnyOf(none, kafkas, derived);
+        var commanded = isReplaced ? Dice.AnyOf(none, kafkas with { Low = 2 }, TopicUuid.Derive("t", 2, 1))
+            : Dice.AnyOf(none, derived, stored == none ? kafkas : stored);
+        Note(() => $"a folder has the id {stored}, and its {(isReplaced ? "successor" : "topic")} has {commanded}");
+        var looksKept = stored == none || commanded == none || (stored == kafkas && commanded.Low != 2 && !isNew);
+        Require("LOG-ID-1", "a log is set aside only if its topic is gone, and always if the ids prove that",
+            replica.IsOfEarlierTopic(stored, commanded, isNew) == (isReplaced && !looksKept));
+    }
+
     private ReplicaSettings AnySettings() =>
         new(Dice.AnyOf(1, 1, 2, 2, 3), Dice.OneIn(3) ? AcknowledgementPoint.Flushed : AcknowledgementPoint.Appended);
 

@@ -13,6 +13,9 @@ internal sealed partial class OneReplicaWorld
 
     private int MinCopies => Math.Min(_settings.MinInSync, _replicas.Count);
 
+    /// <summary>The ISR of a write that may still reach ZooKeeper.</summary>
+    private BrokerSet Joining => _write?.LeaderEpoch == _epoch ? _write.Isr : [];
+
     private FollowerModel? FollowerOn(BrokerId broker) => _followers.FirstOrDefault(f => f.Broker == broker);
 
     private bool Has(BrokerId broker, long end) => (broker == Me ? Durable : FollowerOn(broker)?.End) >= end;
@@ -68,7 +71,7 @@ internal sealed partial class OneReplicaWorld
         var stored = Stored;
         if (Leads && Committed > before)
             Require("REPL-HW-1", "a record is committed only when enough replicas have it, and all that may lead next",
-                Candidates(stored).Union(_write?.LeaderEpoch == _epoch ? _write.Isr : []).All(b => Has(b, Committed))
+                Candidates(stored).Union(Joining).All(b => Has(b, Committed))
                 && _replicas.Count(broker => Has(broker, Committed)) >= MinCopies);
         Require("REPL-HW-2", "waiting consumers hear of each commit, and only of a commit",
             (effects.OfType<HighWatermarkAdvanced>().LastOrDefault()?.Offset ?? before) == (Leads ? Committed

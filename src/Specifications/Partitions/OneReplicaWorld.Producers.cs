@@ -57,9 +57,17 @@ internal sealed partial class OneReplicaWorld
         var next = first with { Epoch = log.Epoch, FirstSequence = log.NextSequence };
         var repeated = Dice.AnyIn([.. log.Latest(ProducerLog.MaxInFlight + 1), next]) with { BaseOffset = 0 };
         var (epoch, sequence) = ((short)Math.Max(0, Dice.Near(log.Epoch)), Dice.Near(log.NextSequence));
+        if (Dice.OneIn(8)) return next with { Epoch = (short)(log.Epoch + 1), FirstSequence = 0 };
         return !Dice.OneIn(5) ? Dice.AnyOf(next, next, repeated) : Dice.AnyOf(
             repeated with { Records = next.Records }, repeated with { Epoch = epoch }, first with { Epoch = epoch },
             next with { FirstSequence = (int)Math.Clamp(sequence, 0, int.MaxValue) });
+    }
+
+    /// <summary>Only a producer's next batch shows whether the leader has forgotten it.</summary>
+    private void ExpireProducers()
+    {
+        Give(new ProducersIdle(Dice.AnyOf(Offset(), Disk.End), Dice.AnyOf(Offset() - 2, Disk.End)));
+        if (Leads) Give(Produce());
     }
 
     private TransactionVerified Verdict() => new(Usually(Dice.AnyIn(_questions).Question.Token, _lastToken),

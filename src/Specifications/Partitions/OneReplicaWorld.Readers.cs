@@ -30,7 +30,8 @@ internal sealed partial class OneReplicaWorld
         Require("REPL-READ-3", "a leader deletes the requested records, and only committed ones",
             (!Leads || Disk.Start == Math.Max(oldStart, wanted)) && replica.DeletableUpTo(_host.State) == Committed);
 
-        var low = !Leads ? -1 : Stored.Isr.Min(broker => broker == Me ? Disk.Start : FollowerOn(broker)?.Start ?? -1);
+        var low = !Leads ? -1
+            : Stored.Isr.Union(Joining).Min(broker => broker == Me ? Disk.Start : FollowerOn(broker)?.Start ?? -1);
         foreach (var answer in answers)
         {
             var waiting = _deletions.FirstOrDefault(deletion => deletion.Token == answer.Token);

@@ -29,7 +29,10 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
         new("!failed write", w => w.FailDuring(w.Leads ? w.Produce() : w.LeadersResponse(w._asked is null))),
         new("coordinator responds", w => w.Give(w.Verdict()), w => !w._questions.IsEmpty),
         new("!read transactions", w => w.ReadTransactions(w.Dice.Below(TransactionalRecords))),
-        new("!producers expire", w => w.Give(new ProducersIdle(w.Offset(), w.Offset() - 2))),
+        new("!producers expire", w => w.ExpireProducers()),
+        new("!compare topic ids", w => w.CompareTopicIds()),
+        new("something changes while a request waits", w => w.ChangeMeanwhile(),
+            w => w.Leads && (!w._held.IsEmpty || !w._deletions.IsEmpty || w._storeRequest is not null)),
     ];
 
     private static readonly ImmutableArray<Reachable<ReplicaEffect>> EffectGoals =
@@ -143,6 +146,17 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
         Give(Dice.OneIn(3) && IsStale(late) ? late
             : Dice.AnyOf(Produce(), AnyFetch(), new DeleteRecordsReceived(++_lastToken, Offset()),
                 LeadersResponse(toFetch: false), LeadersResponse(toFetch: true)));
+    }
+
+    /// <summary>Whatever a leader has checked before it began to wait may be false when the wait ends.</summary>
+    private void ChangeMeanwhile()
+    {
+        var change = Dice.Below(6);
+        if (change == 0) Give(Store(Me, Latest.LeaderEpoch.Next));
+        else if (change == 1) Give(new SettingsChanged(_settings = AnySettings()));
+        else if (change == 2) Give(Deletion());
+        else if (change == 3 && _storeRequest is not null) Store(Dice.AnyIn(Others), Latest.LeaderEpoch.Next);
+        else if (!_questions.IsEmpty) Give(Verdict());
     }
 
     private T Usually<T>(T usual, T rare) => Dice.OneIn(8) ? rare : usual;

@@ -68,6 +68,9 @@ internal sealed partial record OrderWorld : IWorld<OrderWorld>
 
     private long Awaited { get; init; }
 
+    /// <summary>How many requests have arrived, and have no response yet.</summary>
+    private int Unanswered { get; init; }
+
     private ImmutableArray<ArrivedOrder> InFlight { get; init; } = [];
 
     private GateState State { get; init; } = GateState.Initial;
@@ -110,7 +113,7 @@ internal sealed partial record OrderWorld : IWorld<OrderWorld>
         world = move.Kind switch
         {
             Send => world.Post(Epoch, IsIntroduced ? Next : Job.Metadata) with { Awaited = Sent + 1 },
-            Arrive => (world with { InFlight = InFlight.RemoveAt(move.Detail) })
+            Arrive => (world with { InFlight = InFlight.RemoveAt(move.Detail), Unanswered = Unanswered + 1 })
                 .Take(new OrderArrived(InFlight[move.Detail])),
             Work => (world with { Pending = Pending.RemoveAt(move.Detail) }).Run(Pending[move.Detail]),
             BeginWrite => world with { Writing = Leads, HasWritten = true },
@@ -121,7 +124,7 @@ internal sealed partial record OrderWorld : IWorld<OrderWorld>
             Replace => deposed with { Topic = Second, Next = Job.Done, HasWritten = true },
             _ => world.Post(Forged, Job.Delete),
         };
-        return world.Check(Responsiveness, (!world.InFlight.IsEmpty || !world.Pending.IsEmpty, world.Awaited != 0));
+        return world.Check(Responsiveness, (!world.Pending.IsEmpty, world.Unanswered != 0));
     }
 
     public ulong Fingerprint(ulong seed)
@@ -134,6 +137,7 @@ internal sealed partial record OrderWorld : IWorld<OrderWorld>
         f.Add((int)Next);
         f.Add(IsIntroduced);
         f.Add(Awaited);
+        f.Add(Unanswered);
         f.AddAll(InFlight);
         f.Add(State);
         f.AddAll(Pending);
@@ -195,7 +199,7 @@ internal sealed partial record OrderWorld : IWorld<OrderWorld>
     private OrderWorld Hear(Respond response)
     {
         var isAwaited = response.Order.Number == Awaited;
-        var world = Check(Availability, (isAwaited, response.Error));
+        var world = Check(Availability, (isAwaited, response.Error)) with { Unanswered = Unanswered - 1 };
         if (response.Error != ErrorCode.None) return world with { Reached = Reached | Refused };
         if (!isAwaited) return world;
         world = world with { Awaited = 0 };

@@ -9,11 +9,14 @@ namespace Reference.Worlds.Transactions;
 internal sealed partial record ProducerIdWorld : IWorld<ProducerIdWorld>
 {
     private const int Ask = 0, Serve = 1, LoseResponse = 2, Restart = 3;
-    private const int Brokers = 2, Ids = 6, FaultLimit = 2;
+    private const int Brokers = 2, Ids = 6, BlockSize = 2, FaultLimit = 2;
     private const ulong Given = 1, Overtaken = 2;
 
     [Rule("TXN-INV-14")]
     private static readonly Property IdsAreUnique = new("TXN-INV-14", "no two producers get the same producer id");
+
+    private static readonly Property ProducersGetIds = new("REPL-IDEM-7",
+        "a broker gives out the ids that it has reserved, and asks for the next block when it has none left");
 
     [NotInFingerprint("the same in every state of a run")]
     private readonly ProducerIdAllocator _allocator;
@@ -22,14 +25,14 @@ internal sealed partial record ProducerIdWorld : IWorld<ProducerIdWorld>
     private long _lastReserved = -1;
     private int _version, _faults;
 
-    public ProducerIdWorld(Rules rules) => _allocator = rules.New<ProducerIdAllocator>(2);
+    public ProducerIdWorld(Rules rules) => _allocator = rules.New<ProducerIdAllocator>(BlockSize);
 
     public static IReadOnlyList<string> Kinds { get; } = ["ask", "serve", "!lose a response", "!restart"];
 
     public static IReadOnlyList<string> Goals { get; } = ["an id is given", "another broker reserves first"];
 
-    public static string About => $"producer ids: {Brokers} brokers give out {Ids} ids from blocks of 2, "
-        + $"{FaultLimit} restarts or lost responses";
+    public static string About => $"producer ids: {Brokers} brokers give out {Ids} ids from blocks of "
+        + $"{BlockSize}, {FaultLimit} restarts or lost responses";
 
     [NotInFingerprint("a run ends when an invariant is broken")]
     public Broken? Broken { get; private init; }
@@ -90,19 +93,32 @@ internal sealed partial record ProducerIdWorld : IWorld<ProducerIdWorld>
     private ProducerIdWorld Take(int at, ProducerIdInput input)
     {
         var step = _allocator.Take(_brokers[at].Block, input);
-        var effect = step.Effects[0];
+        var effect = step.Effects.FirstOrDefault();
+        var left = input is ReservationWritten block ? new(block.FirstId, block.LastId + 1) : _brokers[at].Reserved;
+        var isProgress = effect switch
+        {
+            GiveProducerId give => give.Id == left.Next && left.Next < left.End,
+            WriteReservation w => input == new ReservationRead(w.FirstId - 1, w.Version)
+                && w.LastId + 1 - w.FirstId == BlockSize,
+            _ => effect is ReadReservation && input is not ReservationRead && left.Next == left.End,
+        };
         var next = this with
         {
-            _brokers = _brokers.SetItem(at, new(step.State, effect is GiveProducerId ? null : effect)),
+            _brokers = _brokers.SetItem(at, effect is GiveProducerId
+                ? new(step.State, null, left with { Next = left.Next + 1 }) : new(step.State, effect, left)),
             Trail = [$"{input}", $"{effect}"],
+            Broken = isProgress ? null : ProducersGetIds.Broken(Harm.Skipped, $"it has {left}, yet: {effect}").Broken,
         };
         return effect is not GiveProducerId { Id: var id } ? next : next with
         {
             _given = _given.Add(id),
             Reached = Reached | Given,
-            Broken = _given.Contains(id) ? IdsAreUnique.Broken(Harm.Duplicated, $"{id} is given twice").Broken : null,
+            Broken = _given.Contains(id) ? IdsAreUnique.Broken(Harm.Duplicated, $"{id} is given twice").Broken
+                : next.Broken,
         };
     }
 
-    private readonly partial record struct Broker(ProducerIdBlock Block, ProducerIdEffect? Request) : IFingerprinted;
+    /// <param name="Reserved">The ids that the ensemble has granted to the broker, and that no producer has.</param>
+    private readonly partial record struct Broker(
+        ProducerIdBlock Block, ProducerIdEffect? Request, ProducerIdBlock Reserved) : IFingerprinted;
 }

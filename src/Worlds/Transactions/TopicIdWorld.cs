@@ -122,9 +122,16 @@ internal sealed partial record TopicIdWorld : IWorld<TopicIdWorld>
             .Track(new TopicsLookedUp(lookup.Number, Group.ByName<TopicFact>().Add(Topic, fact)));
     }
 
-    private TopicIdWorld OnCommit() => (this with { _committed = _reading }).Coordinate(new CommitRequested(
-        0, GroupName, -1, "", null, ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty
-            .Add(Partition, new(_reading, -1, "", 0) { TopicId = _tracked.IdOf(Topic) }), 0));
+    private TopicIdWorld OnCommit()
+    {
+        var id = _tracked.IdOf(Topic);
+        // Without its topic's id, an offset would outlive a deletion that the broker misses.
+        var broken = id == new TopicId(0, _reading) ? null : OffsetsFollowTheirTopic
+            .Broken(Harm.Skipped, $"an offset for the topic with id {_reading} is logged for '{id}'").Broken;
+        return (this with { _committed = _reading, Broken = broken }).Coordinate(new CommitRequested(
+            0, GroupName, -1, "", null, ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty
+                .Add(Partition, new(_reading, -1, "", 0) { TopicId = id }), 0));
+    }
 
     private TopicIdWorld OnFetch()
     {

@@ -98,7 +98,8 @@ internal sealed class AssignmentWorld : RandomWorld<AssignmentWorld>, IWorld<Ass
 
     private void SendAssignment(ImmutableSortedSet<TopicPartition> sent)
     {
-        var bytes = ConsumerProtocol.Write(sent).Bytes;
+        // All versions of an assignment have the same fields, and other clients send any of them.
+        var bytes = ConsumerProtocol.Write(sent).Bytes.SetItem(1, (byte)Dice.Below(4));
         Note(() => $"the group leader assigns {Print.List(sent)}");
         CheckBytes(bytes, bytes.Length - sizeof(int), Print.List(sent),
             read => ConsumerProtocol.ReadAssignment(read) is { } a ? Print.List(a) : null);

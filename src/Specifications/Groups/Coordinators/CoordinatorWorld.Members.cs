@@ -60,6 +60,11 @@ internal sealed partial class CoordinatorWorld
             group.Members.Keys.All(id => Waits(id) || HasTimer(name, id, SessionEnd(id)))
             && PromisedIn(group).All(id => HasTimer(name, id, _promised[(name, id)])));
         CheckStored(step, old, group);
+        // Few runs wait for the last moment of a session, so each renewed one is tried on a copy.
+        foreach (var id in group.Members.Keys.Where(id => _heardMs[id] != step.Before._heardMs.GetValueOrDefault(id)))
+            Require("GROUP-BEAT-2", "a member keeps its seat for a whole session after each sign of life",
+                _coordinator.Take(_state, new SessionDue(name, id, SessionEnd(id) - 1)).State.Groups[name].Members
+                    .ContainsKey(id));
     }
 
     /// <param name="isDue">Whether the step is the timeout of the group's rebalance.</param>
