@@ -15,7 +15,6 @@ internal sealed class SmallService
     private readonly SortedDictionary<(int From, int To), Queue<Input>> _links = [];
     private readonly SortedDictionary<int, int> _delivered = [];
     private readonly List<Delivered> _log = [];
-    private readonly string? _onlyInvariant;
     private int _epoch;
     private uint _counter;
     private int[] _cutOff = [];
@@ -23,11 +22,9 @@ internal sealed class SmallService
 
     /// <param name="count">The number of servers.</param>
     /// <param name="make">Creates a server, perhaps with a wrong rule. By default, all rules are correct.</param>
-    /// <param name="only">The number of the only invariant to check, or null to check all of them.</param>
-    public SmallService(int count = 3, Func<Settings, Server>? make = null, string? only = null)
+    public SmallService(int count = 3, Func<Settings, Server>? make = null)
     {
         _make = make ?? (s => new Server(s));
-        _onlyInvariant = only;
         for (var i = 1; i <= count; i++)
         {
             _cores[i] = _make(new(new(i))
@@ -45,8 +42,6 @@ internal sealed class SmallService
     }
 
     public ServiceHistory ServiceHistory { get; private set; }
-
-    public SortedDictionary<string, int> Reached { get; } = [];
 
     /// <summary>The first invariant that a step has broken, or null if no invariant is broken.</summary>
     public string? Broken { get; private set; }
@@ -89,14 +84,6 @@ internal sealed class SmallService
         foreach (var id in members)
             if (id != leader) Take(id, new Activated(_epoch, new(leader), Now));
         return this;
-    }
-
-    /// <summary>Disconnects a follower from its leader, and connects the follower again in the same epoch.</summary>
-    public void Rejoin(int id)
-    {
-        Leave(id);
-        CatchUp(id);
-        Take(id, new Activated(_epoch, new(Leader), Now));
     }
 
     /// <summary>Restarts a follower from a snapshot. The follower then receives some transactions that the snapshot
@@ -195,16 +182,10 @@ internal sealed class SmallService
     private void Check(int id, ServerState before, Input input, ServerState after)
     {
         if (Broken is not null) return;
-        Broken = Invariants.OfServers.Where(i => IsChecked(i.Rule) && !i.Holds(after)).Select(i => i.ToString())
-            .Concat(Invariants.OfSteps.Where(i => IsChecked(i.Rule) && !i.Holds((before, after)))
-                .Select(i => i.ToString()))
-            .Concat(ServiceHistory.Invariants.Where(i => IsChecked(i.Rule) && !i.Holds(ServiceHistory))
-                .Select(i => i.ToString()))
+        Broken = Invariants.OfServers.Where(i => !i.Holds(after)).Select(i => i.ToString())
+            .Concat(Invariants.OfSteps.Where(i => !i.Holds((before, after))).Select(i => i.ToString()))
+            .Concat(ServiceHistory.Invariants.Where(i => !i.Holds(ServiceHistory)).Select(i => i.ToString()))
             .Select(invariant => $"{invariant} (server {id}, {input})").FirstOrDefault();
-        foreach (var goal in ServiceHistory.Goals.Where(g => g.Reached(ServiceHistory)))
-            Reached[goal.Name] = Reached.GetValueOrDefault(goal.Name) + 1;
-
-        bool IsChecked(string rule) => _onlyInvariant is null || rule == _onlyInvariant;
     }
 }
 
