@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging;
 using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
 using Reference.Broker.Groups;
+using Reference.Broker.Logins;
 using Reference.Broker.Monitoring;
 using Reference.Broker.Partitions;
 using Reference.Broker.Settings;
@@ -138,7 +139,9 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         Monitored = new StartingBroker(settings.BrokerId, "opening its logs");
         await OpenLogs(check.Topics).ConfigureAwait(false);
         await LoadAclsAsync().ConfigureAwait(false);
-        var endpoints = Listen();
+        var logins =
+            await LoginDesk.OpenAllAsync(settings.Logins, _cluster!, _audit, clock, _log).ConfigureAwait(false);
+        var endpoints = Listen(logins);
         await Register(check.Cluster, endpoints).ConfigureAwait(false);
         _session!.CheckLaterSessions((check with { Cluster = _cluster!.ClusterId }).BeforeSessionAsync);
         _log.LogInformation("broker {Id} of cluster {Cluster} serves clients at {Endpoints}",
@@ -232,13 +235,14 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     }
 
     /// <summary>Opens the broker's ports, and returns the addresses to advertise.</summary>
-    private ImmutableArray<Endpoint> Listen()
+    private ImmutableArray<Endpoint> Listen(ImmutableDictionary<string, LoginDesk> logins)
     {
         var topics = new TopicCreation(settings, _cluster!, _controller!, clock, _log);
         var dispatch = new RequestDispatch(_cluster!, _partitions!, _controller!, topics, new(settings, _cluster!),
             new(settings, _cluster!, _partitions!.OnClusterChanged), _producerIds = new(_cluster!),
             new(settings, _cluster!, _groups!, topics), new(_cluster!), _log);
         RouteAcls(dispatch);
+        dispatch.Route(new CredentialRequests(_cluster!.Entities), CredentialRequests.Keys);
         RoutePartitions(dispatch);
         StartCoordinators(dispatch, topics);
         var log = logs.CreateLogger("port");
@@ -248,6 +252,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
             new(network, handler, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock, log)
             {
                 Tls = (_cluster!.Tls, _audit),
+                Logins = logins,
                 Limits = NewConnectionLimits(),
             };
         (Endpoints, var advertised) = BrokerPorts.Open(_server, settings.Listeners);

@@ -26,6 +26,9 @@ internal static partial class ServedVersions
         ApiKey.AlterPartitionReassignments => "0",
         ApiKey.ListPartitionReassignments => "0",
         ApiKey.DescribeClientQuotas or ApiKey.AlterClientQuotas => "0-1",
+        ApiKey.SaslHandshake => "0-1",
+        ApiKey.SaslAuthenticate => "0-2",
+        ApiKey.DescribeUserScramCredentials or ApiKey.AlterUserScramCredentials => "0",
         ApiKey.DescribeCluster => "0-1",
         _ => null,
     };
