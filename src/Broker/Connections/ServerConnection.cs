@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Reference.Broker.Logins;
 using Reference.Broker.Partitions;
+using Reference.Broker.Quotas;
 using Reference.Hosting;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -33,7 +34,7 @@ public sealed class ServerConnection(
     private readonly MessageQueue<Reply> _replies = new(int.MaxValue);
     private readonly RequestBudget _budget = new(MaxRequestsInFlight, MaxBytesInFlight);
     private readonly CancellationTokenSource _closed = new();
-    private readonly Quotas.ConnectionPause _pause = new();
+    private readonly ConnectionPause _pause = new();
     private readonly List<Reply> _sending = [];
     private readonly string _host = $"/{connection.Remote.Address}";
     private string _principal = connection.CertificateSubject is { } subject ? $"User:{subject}" : Caller.Anonymous;
