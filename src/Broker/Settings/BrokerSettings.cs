@@ -1,4 +1,5 @@
 using System.Net;
+using Reference.Broker.Quotas;
 using Reference.Hosting;
 using Reference.Hosting.Tls;
 
@@ -143,7 +144,7 @@ public sealed partial record BrokerSettings
 
     public int MaxConnectionsPerIp { get; init; } = int.MaxValue;
 
-    internal Quotas.QuotaSettings Quotas { get; init; } = new();
+    internal QuotaSettings Quotas { get; init; } = new();
 
     /// <summary>The hosts that have a limit of their own instead of <see cref="MaxConnectionsPerIp"/>.</summary>
     public ImmutableSortedDictionary<string, int> MaxConnectionsPerIpOverrides { get; init; } =
