@@ -32,7 +32,7 @@ internal static class BrokerFile
         {
             Tls = ListenerTls.ReadAll(p, settings),
             AdminTls = AdminTls.OfBroker(p),
-            Logins = Logins.LoginReader.Read(p,
+            Logins = LoginReader.Read(p,
                 [.. settings.Listeners.Where(l => l.Protocol.UsesSasl()).Select(l => l.Name)],
                 [settings.InterBrokerListenerName, settings.ControlPlaneListenerName]),
         };

@@ -56,7 +56,7 @@ public sealed partial record BrokerSettings
     internal ImmutableSortedDictionary<string, ListenerTls> Tls { get; init; } =
         ImmutableSortedDictionary<string, ListenerTls>.Empty;
 
-    internal Logins.LoginSettings Logins { get; init; } = new();
+    internal LoginSettings Logins { get; init; } = new();
 
     internal SecurityProtocol ProtocolOf(string listener) => Protocols.GetValueOrDefault(listener);
 
