@@ -1,4 +1,5 @@
 using Reference.Broker.Connections;
+using Reference.Hosting;
 using Reference.Hosting.Monitoring;
 using Reference.Replication.Access;
 using Reference.Wire.Protocol;

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Reference.Broker.Connections;
 using Reference.Broker.Partitions;
+using Reference.Hosting;
 using Reference.Hosting.Monitoring;
 using Reference.Replication.Access;
 using Reference.Wire.Protocol;
