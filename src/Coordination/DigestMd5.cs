@@ -27,7 +27,7 @@ internal sealed class DigestMd5(Func<byte[], byte[]> md5)
         public override string ToString() => "a DIGEST-MD5 response";
     }
 
-    public static string NonceOf(Blob random) => Convert.ToBase64String(random.Span);
+    public static string NonceOf(Blob random) => Convert.ToBase64String(random.Span.ToArray());
 
     public static Blob Challenge(string nonce) =>
         BlobOf($"realm=\"{Realm}\",nonce=\"{nonce}\",charset=utf-8,algorithm=md5-sess");

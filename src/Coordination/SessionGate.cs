@@ -47,7 +47,7 @@ internal class SessionGate(GateSettings settings, DigestMd5 digest)
     [Rule("SEC-ZK-5")]
     protected virtual GateStep OnRequest(GateState s, Request request) => s.IsAdmitted
         ? new(s, request)
-        : Refuse(s, (ErrorCode)(-124),
+        : Refuse(s, ErrorCode.AuthRequired,
             $"the client must first log in with {string.Join(" or ", settings.RequiredSchemes)}");
 
     [Rule("SEC-ZK-5")]
@@ -114,7 +114,7 @@ internal class SessionGate(GateSettings settings, DigestMd5 digest)
     protected virtual GateStep Fail(GateState s, string why)
     {
         s = s with { Sasl = SaslStage.Over, Nonce = "" };
-        if (settings.RequiredSchemes.Contains("sasl")) return Refuse(s, (ErrorCode)(-124), why);
+        if (settings.RequiredSchemes.Contains("sasl")) return Refuse(s, ErrorCode.AuthRequired, why);
         return settings.KeepsFailedClients
             ? Accept(s, []) with { Complaint = why }
             : Refuse(s, ErrorCode.AuthFailed, why);

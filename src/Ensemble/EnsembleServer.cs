@@ -27,13 +27,15 @@ public sealed class EnsembleServer : IDisposable
         _trace = settings.Trace is { } path ? TraceWriter.Create(path) : null;
         _loop = new EnsembleLoop(settings, recovered, clock, _trace, hooks?.Steps, loggers.CreateLogger("ensemble"));
         _host = new(_loop.Broadcast, settings, folders.Disk, recovered, network, clock, loggers);
+        var (log, audit) = (loggers.CreateLogger("clients"), new AuditLog(loggers, clock));
+        _host.Peers.Audit = audit;
         try
         {
             var portSettings =
                 new ClientPortSettings { Ensemble = settings, ConnectTimeoutMs = settings.SessionlessCnxnTimeout };
             var nextRandom = hooks?.NextRandom ?? SecureRandom.Next;
             _clients = BroadcastHost.OpenPort(settings.ClientAddress.Port,
-                () => new ClientPort(portSettings, network, clock, _loop, nextRandom, loggers.CreateLogger("clients")));
+                () => new ClientPort(portSettings, network, clock, _loop, nextRandom, log, audit));
         }
         catch (UserError)
         {
@@ -41,11 +43,18 @@ public sealed class EnsembleServer : IDisposable
             throw;
         }
         _loop.Attach(_loop.Broadcast.Storage, _clients);
-        loggers.CreateLogger("clients").LogInformation("listening for clients on {Address}", _clients.Local);
+        if (_clients.PlainAddress is { } plain) log.LogInformation("listening for clients on {Address}", plain);
+        if (SecureClientAddress is { } tls) log.LogInformation("listening for clients with TLS on {Address}", tls);
+        foreach (var warning in
+            ExposedPorts.Warnings(settings.Security, _clients.PlainAddress, SecureClientAddress, _host.Peers.Local))
+            log.LogWarning("{Warning}", warning);
     }
 
     /// <summary>The address where clients connect.</summary>
     public System.Net.IPEndPoint ClientAddress => _clients.Local;
+
+    /// <summary>The address of <c>secureClientPort</c>, or null if the server has none.</summary>
+    public System.Net.IPEndPoint? SecureClientAddress => _clients.SecureAddress;
 
     /// <summary>The server's current status.</summary>
     public ServerStatus Status => _loop.Status;

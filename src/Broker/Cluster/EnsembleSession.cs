@@ -77,13 +77,19 @@ public sealed class EnsembleSession(ZooKeeperClientSettings settings, INetwork n
         if (client is not null) await client.DisposeAsync().ConfigureAwait(false);
     }
 
-    private void Open()
+    private void Open(int afterMs = 0)
     {
         var client = new ZooKeeperClient(settings, network, clock, log);
         client.StateChanged += state => OnState(client, state);
         lock (_gate) (_client, _unchecked) = (client, _check is null ? null : client);
+        _background.Run(RunAsync(client, afterMs));
+    }
+
+    private async Task RunAsync(ZooKeeperClient client, int afterMs)
+    {
+        if (afterMs > 0) await clock.Delay(afterMs, default).ConfigureAwait(false);
         client.Start();
-        _background.Run(client.Completion);
+        await client.Completion.ConfigureAwait(false);
     }
 
     private void OnState(ZooKeeperClient client, ClientState state)
@@ -94,6 +100,8 @@ public sealed class EnsembleSession(ZooKeeperClientSettings settings, INetwork n
             if (state == ClientState.Connected && client == _unchecked) _background.Run(CheckAsync(client));
             else Notify(client, state);
             if (state == ClientState.Expired) Open();
+            // A session whose login is refused is given up, so that other brokers take over.
+            if (state == ClientState.AuthFailed) Open(EnsembleTroubles.RetryMs);
         }
     }
 
@@ -103,7 +111,7 @@ public sealed class EnsembleSession(ZooKeeperClientSettings settings, INetwork n
         {
             if (state == ClientState.Connected) listener.OnConnected(client);
             else if (state == ClientState.Disconnected) listener.OnDisconnected();
-            else if (state == ClientState.Expired) listener.OnExpired();
+            else if (state is ClientState.Expired or ClientState.AuthFailed) listener.OnExpired();
         }
     }
 

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Reference.Broker.Settings;
 using Reference.Clients.ZooKeeper;
+using Reference.Coordination;
 using Reference.Hosting;
 
 namespace Reference.Broker.Cluster;
@@ -10,15 +11,16 @@ internal sealed class EnsembleStart(BrokerSettings settings, INetwork network, I
 {
     private const int RetryMs = 50;
 
-    // The list of a znode's children has no limit, and a client that refused it would ask again for ever.
-    private const int MaxResponseBytes = 256 * 1024 * 1024;
+    private const string CheckLogin = "Check the section Client of the JAAS file that java.security.auth.login.config "
+        + "names, or the certificate in zookeeper.ssl.keystore.location";
 
-    private readonly ZooKeeperClientSettings _client = new()
+    private readonly ZooKeeperClientSettings _client = settings.EnsembleAccess.ApplyTo(new()
     {
         Connect = settings.ZooKeeperConnect,
         SessionTimeoutMs = settings.ZooKeeperSessionTimeoutMs,
-        MaxFrameBytes = MaxResponseBytes,
-    };
+        MaxFrameBytes = KafkaZnodeAcls.MaxResponseBytes,
+        DefaultAcl = settings.ZooKeeperSetAcl ? KafkaZnodeAcls.Of : _ => AclList.Open,
+    }, clock, log);
 
     /// <summary>Returns a session that hasn't been opened yet.</summary>
     public EnsembleSession NewSession() => new(_client, network, clock, log);
@@ -32,28 +34,41 @@ internal sealed class EnsembleStart(BrokerSettings settings, INetwork network, I
         session.Start();
         while (true)
         {
+            var (client, leftMs) = (session.Client, (int)Math.Max(1, deadline - clock.NowMs));
             try
             {
-                var (client, leftMs) = (session.Client, (int)Math.Max(1, deadline - clock.NowMs));
                 await client.WaitConnectedAsync(leftMs).ConfigureAwait(false);
                 await check.BeforeStartAsync(client).ConfigureAwait(false);
                 await EnsembleFolders.CreateChrootAsync(settings.ZooKeeperConnect, _client, network, clock, log, leftMs)
                     .ConfigureAwait(false);
                 await EnsembleFolders.CreateAsync(client).ConfigureAwait(false);
+                if (settings.ZooKeeperSetAcl && await KafkaZnodeAcls.AreSecretsOpenAsync(client).ConfigureAwait(false))
+                    log.LogWarning("zookeeper.set.acl protects only new znodes, and anybody can read the old ones. "
+                        + "Once all brokers have it, run zookeeper-security-migration --zookeeper.acl secure");
                 return settings.BrokerId >= 0
                     ? settings.BrokerId
                     : await BrokerIdentity.GenerateIdAsync(client, settings).ConfigureAwait(false);
+            }
+            catch (ZooKeeperException) when (client.State == ClientState.AuthFailed)
+            {
+                throw new UserError($"the ensemble at zookeeper.connect={settings.ZooKeeperConnect} doesn't let this "
+                    + $"broker in: {client.Refusal}. {CheckLogin}");
             }
             catch (ZooKeeperException e) when (EnsembleTroubles.IsConnectionLost(e))
             {
                 if (clock.NowMs >= deadline)
                     throw new UserError($"the ensemble at zookeeper.connect={settings.ZooKeeperConnect} doesn't "
                         + $"respond within {settings.ZooKeeperConnectionTimeoutMs} ms. Start the ensemble, or correct "
-                        + "the address");
+                        + $"the address{TlsAdvice(client)}");
                 // ZooKeeper may still be starting, or the first session may have expired on a busy machine. The session
                 // object then opens a new session itself.
                 await clock.Delay(RetryMs, closing).ConfigureAwait(false);
             }
         }
     }
+
+    private string TlsAdvice(ZooKeeperClient client) =>
+        client.Refusal is { } why ? $". There is {why}"
+        : _client.Tls is not null ? ". If it refuses this broker's certificate, its log says why"
+        : "";
 }

@@ -30,7 +30,8 @@ internal sealed class EnsembleTroubles(IClock clock, ILogger log)
 
     /// <summary>Returns whether a request failed only because its connection or session has ended.</summary>
     public static bool IsConnectionLost(ZooKeeperException e) =>
-        e.Error is ZooKeeperError.ConnectionLoss or ZooKeeperError.SessionExpired or ZooKeeperError.SessionMoved;
+        e.Error is ZooKeeperError.ConnectionLoss or ZooKeeperError.SessionExpired or ZooKeeperError.SessionMoved
+            or ZooKeeperError.AuthFailed or ZooKeeperError.AuthRequired;
 
     /// <summary>Returns whether a request failed for a reason that only an operator can remove.</summary>
     public static bool IsDenial(Exception e) =>
@@ -40,8 +41,11 @@ internal sealed class EnsembleTroubles(IClock clock, ILogger log)
     public static string Explain(Exception e) => (e as ZooKeeperException)?.Error switch
     {
         null => $"{e.Message.TrimEnd('.')}. Correct the znode's data",
-        ZooKeeperError.NoAuth => $"{e.Message}. Brokers have no credentials for the ensemble, so allow them everything "
-            + "on this znode and its parent, for example with zkCli's setAcl PATH world:anyone:cdrwa",
+        ZooKeeperError.NoAuth => $"{e.Message}. Give all brokers the same login to the ensemble, and allow it "
+            + "everything on this znode and its parent. For brokers without one, use zkCli's "
+            + "setAcl PATH world:anyone:cdrwa",
+        ZooKeeperError.InvalidAcl => $"{e.Message}. zookeeper.set.acl needs an ensemble that knows who this broker is: "
+            + "give it an authProvider for SASL, or let it ask for certificates with ssl.clientAuth",
         ZooKeeperError.QuotaExceeded => $"{e.Message}. Raise the ensemble's quota for this path",
         ZooKeeperError.NoNode => $"{e.Message}. Restore this znode and its parents, or restart the broker",
         ZooKeeperError.TooLarge => $"{e.Message}. Brokers write at most {EnsembleWrites.MaxBytes} bytes at once, the "

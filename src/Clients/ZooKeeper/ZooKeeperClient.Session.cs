@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using Reference.Coordination;
+using Reference.Hosting.Tls;
 using Reference.Wire.Jute;
 
 namespace Reference.Clients.ZooKeeper;
@@ -123,6 +124,10 @@ public sealed partial class ZooKeeperClient
                 if (await HandshakeAsync(link).ConfigureAwait(false)) return link;
             }
         }
+        catch (TlsException e)
+        {
+            NoteRefusal($"no TLS connection to {host}:{port}: {e.Message}");
+        }
         catch (IOException e)
         {
             _log.LogDebug("{Host}:{Port} doesn't serve session 0x{Session:x}: {Why}",
@@ -167,7 +172,9 @@ public sealed partial class ZooKeeperClient
         if (answer.TimeOutMs > 0)
         {
             (SessionId, Password, TimeoutMs) = (answer.SessionId, answer.Password, answer.TimeOutMs);
+            if (_settings.Login is { } login && !await LogInAsync(link, login).ConfigureAwait(false)) return false;
             link.LastHeardMs = _clock.NowMs;
+            _refusals.Clear();
             return true;
         }
 
@@ -267,6 +274,7 @@ public sealed partial class ZooKeeperClient
         // More events up to the zxid of an event or of an auth reply may follow, so these zxids don't count as seen.
         if (header.Xid is not (SpecialXid.WatchEvent or SpecialXid.Auth)) _lastZxid = Math.Max(_lastZxid, header.Zxid);
         var error = (ZooKeeperError)header.Error;
+        if (error == ZooKeeperError.AuthRequired) EndRefused($"{link.Server} serves only clients that have logged in");
         switch (header.Xid)
         {
             case SpecialXid.Ping: break;
@@ -302,8 +310,7 @@ public sealed partial class ZooKeeperClient
             return;
         }
 
-        _log.LogWarning("{Server} refused the client's credentials", link.Server);
-        Become(ClientState.AuthFailed);
+        EndRefused($"{link.Server} refused the client's credentials");
         call?.Fail(error);
         link.Abort();
     }

@@ -38,6 +38,7 @@ public sealed partial class ZooKeeperClient : IAsyncDisposable
     public ZooKeeperClient(ZooKeeperClientSettings settings, INetwork network, IClock clock, ILogger log)
     {
         (_settings, _network, _clock, _log, _watches) = (settings, network, clock, log, new(_scope));
+        if (settings.Tls is { } tls) _network = tls.Over(network);
         (var servers, _chroot) = ConnectionString.Parse(settings.Connect);
         _servers = Shuffle(servers, settings.NextRandom);
         _auths = settings.Auth;
@@ -172,7 +173,7 @@ public sealed partial class ZooKeeperClient : IAsyncDisposable
     /// <exception cref="ZooKeeperMultiException">An operation failed, so none was carried out.</exception>
     /// <exception cref="ZooKeeperException">The request failed for another reason.</exception>
     public Task<ImmutableArray<OperationResult>> MultiAsync(params ImmutableArray<Operation> operations) =>
-        Ask(Opcode.Multi, null, new MultiRecord { Operations = [.. operations.Select(o => o.Encode(_chroot))] },
+        Ask(Opcode.Multi, null, new MultiRecord { Operations = [.. operations.Select(Encode)] },
             (ref JuteReader r) => Translate.Results(operations, r.Read<MultiReply>(), _chroot));
 
     /// <summary>Waits until the client's server knows all changes that were committed before this call. Later reads of
@@ -253,9 +254,13 @@ public sealed partial class ZooKeeperClient : IAsyncDisposable
     {
         Path = _chroot.ToServerPath(path),
         Data = data,
-        Acl = AclRecord.Of(acl ?? AclList.Open),
+        Acl = AclRecord.Of(acl ?? _settings.DefaultAcl(path)),
         Flags = (int)mode,
     };
+
+    private MultiOperationRecord Encode(Operation operation) =>
+        (operation is CreateOperation { Acl: null } c ? c with { Acl = _settings.DefaultAcl(c.Path) } : operation)
+        .Encode(_chroot);
 
     private ReadRecord ReadRecordOf(string path, Action<WatchedEvent>? watcher) =>
         new() { Path = _chroot.ToServerPath(path), Watch = watcher is not null };

@@ -1,3 +1,6 @@
+using Reference.Coordination;
+using Reference.Hosting.Tls;
+
 namespace Reference.Clients.ZooKeeper;
 
 public sealed record ZooKeeperClientSettings
@@ -23,4 +26,14 @@ public sealed record ZooKeeperClientSettings
     /// <summary>A function that returns a random number from 0 to n − 1 for the argument n. The client uses it to try
     /// the servers in random order.</summary>
     public Func<int, int> NextRandom { get; init; } = Random.Shared.Next;
+
+    /// <summary>The SASL login for each connection, or null for none. If a server refuses it, the client ends in the
+    /// state <see cref="ClientState.AuthFailed"/>.</summary>
+    public ZooKeeperLogin? Login { get; init; }
+
+    /// <summary>The stores for connections with TLS, or null for plain connections.</summary>
+    internal TlsContext? Tls { get; init; }
+
+    /// <summary>Returns the ACL for a new znode at a path, if the request names none.</summary>
+    internal Func<string, AclList> DefaultAcl { get; init; } = _ => AclList.Open;
 }

@@ -58,6 +58,9 @@ public enum ZooKeeperError
     /// <summary>The client wants to remove a watch that doesn't exist.</summary>
     NoWatcher = -121,
 
+    /// <summary>The server serves only clients that have logged in. The client has ended.</summary>
+    AuthRequired = -124,
+
     /// <summary>The write would exceed a quota for bytes or znodes.</summary>
     QuotaExceeded = -125,
 

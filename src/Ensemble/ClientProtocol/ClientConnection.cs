@@ -1,7 +1,10 @@
+using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Net;
+using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Coordination;
 using Reference.Hosting;
+using Reference.Hosting.Monitoring;
 using Reference.Wire.Jute;
 
 namespace Reference.Ensemble.ClientProtocol;
@@ -34,8 +37,15 @@ public sealed class ClientConnection : IDisposable
         IClock clock,
         IClientPortBackend backend,
         Action<ClientConnection, string> broken)
+        : this(id, connection, settings, clock, backend, broken,
+            new(ClientPort.GateOf(settings), connection, new(NullLoggerFactory.Instance, clock)))
     {
-        Id = id;
+    }
+
+    internal ClientConnection(ConnectionId id, ClientMemory.Client connection, ClientPortSettings settings,
+        IClock clock, IClientPortBackend backend, Action<ClientConnection, string> broken, ConnectionLogin login)
+    {
+        (Id, Login) = (id, login);
         OpenedMs = clock.WallMs;
         (_clock, _backend) = (clock, backend);
         _connection = connection;
@@ -71,6 +81,8 @@ public sealed class ClientConnection : IDisposable
     /// uses this property.</summary>
     public bool IsDirty { get; set; }
 
+    internal ConnectionLogin Login { get; }
+
     /// <summary>Returns the first four bytes that the client sends, or null if the client disconnects
     /// earlier.</summary>
     public async ValueTask<ReadOnlyMemory<byte>?> FirstBytesAsync() =>
@@ -89,7 +101,7 @@ public sealed class ClientConnection : IDisposable
     /// <exception cref="MalformedFrameException">The frame isn't a valid connect request.</exception>
     public async Task<ConnectRequest?> ReadConnectRequestAsync()
     {
-        if (!await _reader.ReadAsync().ConfigureAwait(false) || !_reader.TryRead(out var frame)) return null;
+        if (!await ReadBeforeLoginAsync().ConfigureAwait(false) || !_reader.TryRead(out var frame)) return null;
         var request = new JuteReader(frame.Span).Read<ConnectRequest>();
         if (request.ProtocolVersion != 0)
             throw new MalformedFrameException(
@@ -105,6 +117,7 @@ public sealed class ClientConnection : IDisposable
     public async Task ReadRequestsAsync()
     {
         await _established.Task.ConfigureAwait(false);      // the response to the connect request comes first
+        if (!Login.IsAdmitted && !await ReadLoginAsync().ConfigureAwait(false)) return;
         while (await _reader.ReadAsync().ConfigureAwait(false))
         {
             await RoomAsync().ConfigureAwait(false);
@@ -178,11 +191,47 @@ public sealed class ClientConnection : IDisposable
     /// <summary>Frees the memory for received data. Call this method only after the last request was read.</summary>
     public void ReleaseReadBuffer() => _reader.Dispose();
 
+    /// <summary>Reads until the client has logged in, for a limited time. Returns false if it leaves first.</summary>
+    [Rule("SEC-ZK-9")]
+    private async Task<bool> ReadLoginAsync()
+    {
+        using var deadline = new Deadline(_clock, _settings.ConnectTimeoutMs,
+            () => CutOff($"the client hasn't logged in within {_settings.ConnectTimeoutMs} ms"));
+        while (!Login.IsAdmitted)
+        {
+            if (!await ReadBeforeLoginAsync().ConfigureAwait(false)) return false;
+            await RoomAsync().ConfigureAwait(false);
+            await _backend.RoomAsync().ConfigureAwait(false);
+            if (_closing) return false;
+            AddBufferedRequests(new Moment(_clock.NowMs, _clock.WallMs));
+            _backend.Wake();
+        }
+        return true;
+    }
+
+    /// <summary>Waits for a frame, which must be short if the client has yet to log in.</summary>
+    [Rule("SEC-ZK-9")]
+    private async Task<bool> ReadBeforeLoginAsync()
+    {
+        if (Login.IsAdmitted || !await _reader.FillAsync(sizeof(int)).ConfigureAwait(false)
+            || BinaryPrimitives.ReadInt32BigEndian(_reader.Buffered.Span) <= ConnectionLogin.MaxFrameBytes)
+            return await _reader.ReadAsync().ConfigureAwait(false);
+        CutOff($"a frame has more than the {ConnectionLogin.MaxFrameBytes} bytes that are allowed before the login");
+        return false;
+    }
+
+    private void CutOff(string why)
+    {
+        if (!_closing) Login.Report(RefusalKind.Limit, why);
+        Abort();
+    }
+
     private void AddBufferedRequests(Moment now)
     {
         while (_outstanding < _settings.MaxOutstanding && _reader.TryRead(out var frame))
         {
-            var request = RequestReading.Read(frame.Span, out var xid);
+            if (Login.Pass(RequestReading.Read(frame.Span, out var xid), frame.Span, ref xid) is not { } request)
+                continue;
             if (xid >= 0) _inFlight.Enqueue((xid, request, now.NowMs));
             Interlocked.Increment(ref _outstanding);
             Stats.CountReceived();
@@ -220,7 +269,8 @@ public sealed class ClientConnection : IDisposable
     {
         var nowMs = _clock.NowMs;
         var request = TakeInFlight(reply.Xid, nowMs, out var receivedMs);
-        ReplyWriting.Write(frames, reply, request);
+        if (reply.Xid == SpecialXid.Auth) Login.Write(frames, reply);
+        else ReplyWriting.Write(frames, reply, request);
         Stats.CountReply(reply.Xid, reply.Zxid, RequestType.Of(request, reply.Xid), nowMs, nowMs - receivedMs);
         if (Interlocked.Decrement(ref _outstanding) <= _settings.MaxOutstanding / 2) FreeRoom();
     }

@@ -1,6 +1,8 @@
 using System.Buffers.Binary;
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Net;
+using System.Security.Cryptography;
 using Microsoft.Extensions.Logging;
 using Reference.Coordination;
 using Reference.Hosting;
@@ -14,20 +16,23 @@ namespace Reference.Ensemble.ClientProtocol;
 /// <remarks><see cref="RunAsync"/> accepts connections, and each connection then reads its own requests. The server's
 /// loop calls <see cref="Run"/> and <see cref="Flush"/>. A connection sends all replies of one batch in one
 /// write.</remarks>
-public sealed class ClientPort : IDisposable
+public sealed partial class ClientPort : IDisposable
 {
     // Ids start from the current time, so that a restarted server doesn't repeat them.
     private const int ConnectionIdBits = 20;
 
-    // A session that has moved lives on, so only a probe ends the connection that its client has left behind.
-    private const int ProbeSeconds = 60;
+    private const int TlsHandshake = 0x1603;
+
+    [SuppressMessage("Security", "CA5351", Justification = "ZooKeeper has no other SASL mechanism for passwords.")]
+    private static readonly DigestMd5 Digest = new(bytes => MD5.HashData(bytes));
 
     private readonly ClientPortSettings _settings;
     private readonly IClientPortBackend _backend;
     private readonly IClock _clock;
     private readonly Func<ulong> _nextRandom;
     private readonly ILogger _log;
-    private readonly IListener _listener;
+    private readonly AuditLog _audit;
+    private readonly SessionGate _gate;
     private readonly FourLetterWords _words;
     private readonly ConcurrentDictionary<long, ClientConnection> _connections = new();
     private readonly Dictionary<IPAddress, int> _perAddress = [];
@@ -48,20 +53,27 @@ public sealed class ClientPort : IDisposable
     /// <exception cref="AddressInUseException">Another process listens on this port.</exception>
     public ClientPort(ClientPortSettings settings, INetwork network, IClock clock, IClientPortBackend backend,
         Func<ulong> nextRandom, ILogger log)
+        : this(settings, network, clock, backend, nextRandom, log, new(new OneLog(log), clock))
+    {
+    }
+
+    internal ClientPort(ClientPortSettings settings, INetwork network, IClock clock, IClientPortBackend backend,
+        Func<ulong> nextRandom, ILogger log, AuditLog audit)
     {
         (_settings, _backend, _clock, _nextRandom, _log) = (settings, backend, clock, nextRandom, log);
         _lastId = clock.WallMs << ConnectionIdBits;
         _memory = new(settings.Ensemble.QueuedMaxBytes, "queuedMaxBytes", clock, log);
         _words = new FourLetterWords(settings.Ensemble, this, backend);
-        _listener = network.ListenForClients(settings.Address);
+        (_audit, _gate) = (audit, GateOf(settings));
+        if (settings.Ensemble.Security.ClientTls is { } tls) _tls = new(tls, clock, log);
+        Listen(network);
     }
-
-    /// <summary>The address and port number where clients connect.</summary>
-    public IPEndPoint Local => _listener.Local;
 
     internal IEnumerable<ClientConnection> Connections => _connections.Values;
 
     internal int Count => _connections.Count;
+
+    internal static SessionGate GateOf(ClientPortSettings settings) => new(settings.Ensemble.Security.Logins, Digest);
 
     /// <summary>Returns statistics about all client connections together, including closed connections.</summary>
     internal ConnectionStats Stats()
@@ -76,32 +88,14 @@ public sealed class ClientPort : IDisposable
     }
 
     /// <summary>Returns the metrics about the connections and requests of clients.</summary>
-    internal Metric[] Metrics() => ClientMetrics.Of(Stats(), Count, Connections.Sum(c => c.Outstanding));
+    internal Metric[] Metrics() =>
+        [.. ClientMetrics.Of(Stats(), Count, Connections.Sum(c => c.Outstanding)), _audit.Refusals];
 
     /// <summary>Resets the statistics about all client connections, including closed connections.</summary>
     internal void ResetStats()
     {
         lock (_closedStats) _closedStats.Reset();
         foreach (var connection in _connections.Values) connection.Stats.Reset();
-    }
-
-    /// <summary>Accepts connections from clients until the port is closed.</summary>
-    public async Task RunAsync()
-    {
-        var acceptor = new Acceptor(_listener, _clock, _log);
-        while (await acceptor.AcceptAsync().ConfigureAwait(false) is { } accepted)
-        {
-            if ((_disposed ? "the server is stopping" : AcquireSlot(accepted.Remote.Address)) is { } why)
-            {
-                if (!_disposed) _log.LogWarning("refused {Remote}: {Why}", accepted.Remote, why);
-                accepted.Abort();
-                continue;
-            }
-
-            accepted.KeepAlive(ProbeSeconds);
-            var id = new ConnectionId(++_lastId);
-            _ = ServeAsync(new(id, _memory.Add(accepted), _settings, _clock, _backend, Broken));
-        }
     }
 
     /// <summary>Carries out <c>effect</c> if it concerns a client, and otherwise does nothing. Such an effect sends a
@@ -147,7 +141,7 @@ public sealed class ClientPort : IDisposable
     public void Dispose()
     {
         _disposed = true;
-        _listener.Dispose();
+        StopListening();
         foreach (var connection in _connections.Values) connection.Dispose();
     }
 
@@ -163,8 +157,11 @@ public sealed class ClientPort : IDisposable
         return connection;
     }
 
-    private async Task ServeAsync(ClientConnection connection)
+    private async Task ServeAsync(IConnection accepted)
     {
+        var id = new ConnectionId(Interlocked.Increment(ref _lastId));
+        var connection = new ClientConnection(
+            id, _memory.Add(accepted), _settings, _clock, _backend, Broken, new(_gate, accepted, _audit));
         var ms = _settings.ConnectTimeoutMs;
         using var deadline =
             new Deadline(_clock, ms, () => Abort(connection, $"the client sent no connect request within {ms} ms"));
@@ -176,6 +173,12 @@ public sealed class ClientPort : IDisposable
                 // A response can take milliseconds, and this thread also reads the sockets of other servers.
                 await Task.Yield();
                 await connection.AnswerTextAsync(_words.Answer(word, connection)).ConfigureAwait(false);
+                return;
+            }
+
+            if (BinaryPrimitives.ReadInt16BigEndian(first.Span) == TlsHandshake)
+            {
+                connection.Login.Report(RefusalKind.Tls, "the client speaks TLS, but this port doesn't");
                 return;
             }
 
@@ -205,7 +208,10 @@ public sealed class ClientPort : IDisposable
         _backend.Add(new ConnectRequested(
             connection.Id, connection.Remote.Address.ToString(), request.LastZxidSeen, request.TimeOutMs,
             new SessionId(request.SessionId), request.Password,
-            _nextRandom(), _nextRandom(), new Moment(_clock.NowMs, _clock.WallMs)));
+            _nextRandom(), _nextRandom(), new Moment(_clock.NowMs, _clock.WallMs))
+        {
+            Certified = connection.Login.Proven,
+        });
         _backend.Wake();
         await connection.ReadRequestsAsync().ConfigureAwait(false);
     }
@@ -290,6 +296,19 @@ public sealed class ClientPort : IDisposable
         {
             _slots--;
             if (--_perAddress[address] == 0) _perAddress.Remove(address);
+        }
+    }
+
+    /// <summary>Gives every category the same log.</summary>
+    internal sealed class OneLog(ILogger log) : ILoggerFactory
+    {
+        public ILogger CreateLogger(string categoryName) => log;
+
+        public void AddProvider(ILoggerProvider provider) => throw new NotSupportedException();
+
+        public void Dispose()
+        {
+            // The log belongs to the caller.
         }
     }
 }

@@ -2,13 +2,15 @@ using System.Net;
 using Microsoft.Extensions.Logging;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
+using Reference.Hosting.Monitoring;
+using Reference.Hosting.Tls;
 using Reference.Zab;
 
 namespace Reference.Ensemble.Peers;
 
 /// <summary>Connects this server with all other servers of the ensemble. In each pair of servers, the server with the
 /// higher id opens the connection, and opens a new connection if the old one is lost.</summary>
-public sealed class PeerPort : IDisposable
+public sealed partial class PeerPort : IDisposable
 {
     private const long FirstPauseMs = 10, MaxPauseMs = 100;
     private const int ReadAhead = 64 * 1024;
@@ -44,6 +46,7 @@ public sealed class PeerPort : IDisposable
         _self = new(settings.MyId);
         _members = [.. settings.Servers.Keys.Select(id => new NodeId(id))];
         _incarnation = clock.WallMs;
+        if (settings.Security.PeerTls is { } tls) _tls = new(tls, clock, logger);
         if (_members.Count > 1) _listener = Listen();
     }
 
@@ -120,10 +123,11 @@ public sealed class PeerPort : IDisposable
                 wasOpened = true;
                 await link.RunAsync().ConfigureAwait(false);
             }
-            catch (MalformedFrameException e)
+            catch (IOException e) when (e is MalformedFrameException or TlsException)
             {
                 if (IsNews($"{peer} {e.Message}"))
                     _logger.LogWarning("no link to server {Peer} at {Address}: {Reason}", peer, address, e.Message);
+                if (_settings.Security.DialsWithTls) await PauseAsync(PauseAfterHandshakeMs).ConfigureAwait(false);
             }
             catch (Exception e) when (e is IOException or OperationCanceledException)
             {
@@ -138,7 +142,8 @@ public sealed class PeerPort : IDisposable
     {
         using var tooLong = CancellationTokenSource.CreateLinkedTokenSource(_ended.Token);
         using var deadline = new Deadline(_clock, _settings.SyncLimit * _settings.TickTime, tooLong.Cancel);
-        return await _network.ConnectAsync(host, port, tooLong.Token).ConfigureAwait(false);
+        var network = _settings.Security.DialsWithTls ? _tls!.Over(_network) : _network;
+        return await network.ConnectAsync(host, port, tooLong.Token).ConfigureAwait(false);
     }
 
     private async Task<PeerLink> StartHandshakeAsync(NodeId peer, IConnection connection)
@@ -146,10 +151,9 @@ public sealed class PeerPort : IDisposable
         using var deadline = new Deadline(_clock, _settings.SyncLimit * _settings.TickTime, connection.Abort);
         await SendHelloAsync(connection, peer).ConfigureAwait(false);
         var reader = NewReader(connection);
-        if (!await reader.ReadAsync().ConfigureAwait(false) || !reader.TryRead(out var frame))
-            throw new MalformedFrameException("the other server refused the link: its log says why. If that is the "
+        var hello = await ReadHelloAsync(reader).ConfigureAwait(false)
+            ?? throw new MalformedFrameException("the other server refused the link: its log says why. If that is the "
                 + $"version of the protocol, the server is too old. {Hello.FullRestart}");
-        var hello = Hello.Read(frame);
         if (RefusalOf(hello) is { } why) throw new MalformedFrameException(why);
         if (hello.From != peer) throw new MalformedFrameException($"this address belongs to server {hello.From}");
         return LinkTo(hello, connection, reader);
@@ -161,22 +165,33 @@ public sealed class PeerPort : IDisposable
         using var end = AbortWhenPortCloses(connection);
         try
         {
-            var link = await AcceptHandshakeAsync(connection).ConfigureAwait(false);
+            AddStranger(connection);
+            using var secured = await SecureAsync(connection).ConfigureAwait(false);
+            if (await AcceptHandshakeAsync(secured).ConfigureAwait(false) is not { } link) return;
+            RemoveStranger(connection);
             _opened(link);
             await link.RunAsync().ConfigureAwait(false);
+        }
+        catch (TlsException e)
+        {
+            Refuse(RefusalKind.Tls, connection.Remote, e.Message);
         }
         catch (MalformedFrameException e)
         {
             if (IsNews($"{connection.Remote.Address} {e.Message}"))
                 _logger.LogWarning("refused a link from {Remote}: {Reason}", connection.Remote, e.Message);
         }
-        catch (IOException e)
+        catch (Exception e) when (e is IOException or OperationCanceledException)
         {
             _logger.LogDebug("{Remote} left without a greeting: {Reason}", connection.Remote, e.Message);
         }
         catch (Exception e)
         {
             _logger.LogError(e, "closed the link from {Remote} because of a bug in this server", connection.Remote);
+        }
+        finally
+        {
+            RemoveStranger(connection);
         }
     }
 
@@ -186,14 +201,17 @@ public sealed class PeerPort : IDisposable
     private AbortRegistration AbortWhenPortCloses(IConnection connection) =>
         new(_ended.Token.Register(connection.Abort));
 
-    private async Task<PeerLink> AcceptHandshakeAsync(IConnection connection)
+    private async Task<PeerLink?> AcceptHandshakeAsync(IConnection connection)
     {
         using var deadline = new Deadline(_clock, _settings.SyncLimit * _settings.TickTime, connection.Abort);
         var reader = NewReader(connection);
-        if (!await reader.ReadAsync().ConfigureAwait(false) || !reader.TryRead(out var frame))
-            throw new IOException("it sent nothing");
-        var hello = Hello.Read(frame);
+        var hello = await ReadHelloAsync(reader).ConfigureAwait(false) ?? throw new IOException("it sent nothing");
         if (RefusalOf(hello) is { } why) throw new MalformedFrameException(why);
+        if (MismatchOf(hello, connection) is { } mismatch)
+        {
+            Refuse(RefusalKind.Tls, connection.Remote, mismatch);
+            return null;
+        }
         if (hello.From < _self)
             throw new MalformedFrameException($"server {hello.From} tries to connect to server {_self}, but only the "
                 + $"server with the higher id may connect");

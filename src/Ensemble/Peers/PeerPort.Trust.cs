@@ -1,0 +1,85 @@
+using System.Buffers.Binary;
+using System.Net;
+using Microsoft.Extensions.Logging;
+using Reference.Hosting;
+using Reference.Hosting.Monitoring;
+using Reference.Hosting.Tls;
+
+namespace Reference.Ensemble.Peers;
+
+/// <summary>This part decides whom the port believes, and limits what others can make it hold.</summary>
+public sealed partial class PeerPort
+{
+    private const int MaxHelloBytes = 16 * 1024, MaxStrangers = 64;
+    private const long PauseAfterHandshakeMs = 1000;
+
+    private readonly TlsContext? _tls;
+
+    /// <summary>The connections that haven't greeted yet, the oldest first.</summary>
+    private readonly List<IConnection> _strangers = [];
+
+    /// <summary>Gets the refusals of certificates. Without it, they go to the port's own log.</summary>
+    internal AuditLog? Audit { get; set; }
+
+    /// <summary>The address where other servers connect, or null if there are none.</summary>
+    internal IPEndPoint? Local => _listener?.Local;
+
+    private async Task<IConnection> SecureAsync(IConnection accepted) =>
+        _tls is null ? accepted
+        : _settings.Security.AcceptsPlainPeers
+            ? await _tls.AcceptEitherAsync(accepted, _ended.Token).ConfigureAwait(false)
+            : await _tls.AcceptAsync(accepted, _ended.Token).ConfigureAwait(false);
+
+    /// <summary>Returns why a certificate doesn't belong to the server that its holder claims to be, or null.</summary>
+    [Rule("SEC-ZK-8")]
+    private string? MismatchOf(Hello hello, IConnection connection)
+    {
+        if (connection is not TlsConnection secured || !_settings.Security.PeerTls!.ChecksHostName) return null;
+        var host = _settings.Servers[hello.From.Value].Host;
+        return secured.PeerIs(host) ? null : $"it claims to be server.{_settings.ConfiguredIdOf(hello.From.Value)}, "
+            + $"but its certificate {secured.CertificateSubject} doesn't name the host {host}";
+    }
+
+    /// <summary>Reads the first message. Returns null if the other side leaves without one.</summary>
+    [Rule("SEC-ZK-9")]
+    private static async Task<Hello?> ReadHelloAsync(FrameReader reader)
+    {
+        if (await reader.FillAsync(sizeof(int)).ConfigureAwait(false)
+            && BinaryPrimitives.ReadInt32BigEndian(reader.Buffered.Span) is > MaxHelloBytes and var length)
+            throw new MalformedFrameException(length >> 16 is 0x1503 or 0x1603
+                ? "the other side speaks TLS: set portUnification=true on all servers before sslQuorum=true on any"
+                : $"a frame has {length} bytes, more than the {MaxHelloBytes} allowed for a greeting");
+        return await reader.ReadAsync().ConfigureAwait(false) && reader.TryRead(out var frame)
+            ? Hello.Read(frame)
+            : null;
+    }
+
+    /// <summary>Makes room by closing the oldest stranger. Refusing the newest would let idle connections keep the
+    /// members out.</summary>
+    [Rule("SEC-ZK-9")]
+    private void AddStranger(IConnection connection)
+    {
+        IConnection oldest;
+        lock (_strangers)
+        {
+            _strangers.Add(connection);
+            if (_strangers.Count <= MaxStrangers + _members.Count) return;
+            oldest = _strangers[0];
+            _strangers.RemoveAt(0);
+        }
+        Refuse(RefusalKind.Limit, oldest.Remote, "too many connections to the port for servers haven't greeted");
+        oldest.Abort();
+    }
+
+    private void RemoveStranger(IConnection connection)
+    {
+        lock (_strangers) _strangers.Remove(connection);
+    }
+
+    private void Refuse(RefusalKind kind, IPEndPoint remote, string why)
+    {
+        if (!IsNews($"{remote.Address} {why}")) return;
+        if (Audit is { } audit) audit.Refuse(kind, $"a link from {remote}", why);
+        else _logger.LogWarning("refused a link from {Remote}: {Reason}", remote, why);
+    }
+}
