@@ -22,7 +22,7 @@ internal static class BrokerFile
             var value = key.Row.MayBeEmpty && p.FindEvenEmpty(key.Name) is "" ? "" : p.Find(key.Name, key.Row.Form!);
             if (value is not null) settings = key.With!(settings, value);
         }
-        settings = ReadFolders(p, settings);
+        settings = EnsembleLinkKeys.Read(p, ReadFolders(p, settings));
 
         // An upgrade must not stop a broker that has data, so it only gets a warning.
         var hasRun = settings.LogDirs.Any(folder => File.Exists(Path.Combine(folder, "meta.properties")));

@@ -28,7 +28,7 @@ internal static class ObeyedKeys
     public static readonly ImmutableArray<BrokerKey> All =
     [
         .. Identity().Concat(Network()).Concat(Topics()).Concat(Replication()).Concat(Logs()).Concat(Groups())
-            .Concat(Transactions()).Concat(QuotaKeys.All()).Concat(AuthorizerKeys.All())
+            .Concat(Transactions()).Concat(QuotaKeys.All()).Concat(AuthorizerKeys.All()).Concat(EnsembleLinkKeys.All())
             .Concat(LoginKeys.Table.Rows.Select(row => new BrokerKey(row, null, null)))
             .Select(key => key.Row.Default is null && key.Of?.Invoke(Defaults) is { Length: > 0 } otherwise
                 ? key with { Row = key.Row with { Default = otherwise } }

@@ -8,6 +8,7 @@ using Reference.Broker.Settings;
 using Reference.Ensemble;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
+using Reference.Hosting.Jaas;
 using Reference.Hosting.Monitoring;
 using Reference.Hosting.Tls;
 
@@ -55,7 +56,7 @@ public static class ServerCommands
         command.TreatUnmatchedTokensAsErrors = false;
         command.SetAction((parsed, _) => RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
         {
-            var (read, adminTls) = Read(parsed, loggers,
+            var (read, adminTls) = Read(parsed, loggers, JavaSettings.AddToEnsemble,
                 file => (EnsembleSettings.From(file, parsed.GetValue(id)), AdminTls.OfEnsemble(file)));
             var settings = read with
             {
@@ -90,7 +91,7 @@ public static class ServerCommands
         command.TreatUnmatchedTokensAsErrors = false;
         command.SetAction((parsed, _) => RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
         {
-            var settings = Read(parsed, loggers, BrokerSettings.From) with
+            var settings = Read(parsed, loggers, JavaSettings.AddToBroker, BrokerSettings.From) with
             {
                 Trace = parsed.GetValue(Trace),
                 CheckInvariants = parsed.GetValue(CheckInvariants),
@@ -120,7 +121,8 @@ public static class ServerCommands
 
     /// <summary>Reads the settings. It logs the warnings even if the file is refused, because a misspelt key explains
     /// why another is missing.</summary>
-    private static T Read<T>(ParseResult parsed, ILoggerFactory loggers, Func<Properties, T> read)
+    private static T Read<T>(ParseResult parsed, ILoggerFactory loggers,
+        Action<Properties, Func<string, string?>> addJavaOptions, Func<Properties, T> read)
     {
         RefuseWrongArguments(parsed);
         var file = Properties.ReadFile(parsed.GetValue(Config)!);
@@ -129,6 +131,7 @@ public static class ServerCommands
             return file.Gather(() =>
             {
                 foreach (var assignment in parsed.GetValue(Override) ?? []) file.Override(assignment);
+                addJavaOptions(file, Environment.GetEnvironmentVariable);
                 return read(file);
             });
         }
