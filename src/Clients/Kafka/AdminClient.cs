@@ -131,9 +131,6 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
             return response;
         }, isNotController);
 
-    /// <summary>Returns whether a failure would only repeat itself.</summary>
-    internal static bool IsFinal(IOException failure) => failure is NoCommonVersionException;
-
     /// <summary>Repeats a request until its result needs no retry, or until the time is up. Then returns the last
     /// result, or throws the last error.</summary>
     private async Task<T> Retry<T>(Func<Task<T>> attempt, Func<T, bool> needsRetry)
@@ -146,10 +143,10 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
                 var answer = await attempt().ConfigureAwait(false);
                 if (!needsRetry(answer) || cluster.Clock.NowMs > deadline) return answer;
             }
-            catch (IOException e) when (!IsFinal(e) && cluster.Clock.NowMs <= deadline)
+            catch (IOException e) when (!e.IsFinal() && cluster.Clock.NowMs <= deadline)
             {
                 try { await cluster.RefreshAsync([]).ConfigureAwait(false); }
-                catch (IOException) when (cluster.Clock.NowMs <= deadline) { }
+                catch (IOException again) when (!again.IsFinal() && cluster.Clock.NowMs <= deadline) { }
             }
             await cluster.Clock.Delay(RetryMs, default).ConfigureAwait(false);
         }

@@ -103,7 +103,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
             if (_outOfRange.Count > 0) await ResetOffsets().ConfigureAwait(false);
             await SendFetches().ConfigureAwait(false);
         }
-        catch (IOException)
+        catch (IOException e) when (!e.IsFinal())
         {
             await cluster.Clock.Delay(settings.RetryBackoffMs, default).ConfigureAwait(false);
             return [];
@@ -192,7 +192,7 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
                     isFresh &= Take(topic.Name, partition, records);
             return isFresh;
         }
-        catch (IOException)
+        catch (IOException e) when (!e.IsFinal())
         {
             cluster.Disconnect(broker);
             return false;
@@ -276,8 +276,16 @@ public sealed class Consumer(ClusterClient cluster, ConsumerSettings settings)
     private async Task Refresh()
     {
         await cluster.Clock.Delay(settings.RetryBackoffMs, default).ConfigureAwait(false);
-        try { await cluster.RefreshAsync([.. _positions.Keys.Select(p => p.Topic).Distinct()]).ConfigureAwait(false); }
-        catch (IOException) { await cluster.Clock.Delay(settings.RetryBackoffMs, default).ConfigureAwait(false); }
+        try
+        {
+            var asked = cluster.RefreshAsync([.. _positions.Keys.Select(p => p.Topic).Distinct()]);
+            foreach (var topic in (await asked.ConfigureAwait(false)).Topics)
+                topic.Error.ThrowIfMissingRight($"topic {topic.Name}");
+        }
+        catch (IOException e) when (!e.IsFinal())
+        {
+            await cluster.Clock.Delay(settings.RetryBackoffMs, default).ConfigureAwait(false);
+        }
     }
 
     /// <summary>A fetch request that is in flight, with the offset that it asks for in each partition.</summary>

@@ -197,7 +197,7 @@ public sealed class GroupReader : IAsyncDisposable
         {
             answer = await ask().ConfigureAwait(false);
         }
-        catch (IOException)
+        catch (IOException e) when (!e.IsFinal())
         {
             _coordination.Disconnect(_coordinator);
             answer = new CoordinatorLost(NowMs);
@@ -301,6 +301,7 @@ public sealed class GroupReader : IAsyncDisposable
                 var connection = await _coordination.AnyConnection().ConfigureAwait(false);
                 var asked = connection.Send(Apis.FindCoordinator, new FindCoordinatorRequest { Key = _group });
                 var found = await _coordination.WithTimeout(asked, _membership.SessionTimeoutMs).ConfigureAwait(false);
+                found.Error.ThrowIfMissingRight($"group {_group}");
                 if (found.Error == ErrorCode.None)
                 {
                     if (!_coordination.Brokers.ContainsKey(found.NodeId))
@@ -310,7 +311,7 @@ public sealed class GroupReader : IAsyncDisposable
                     return;
                 }
             }
-            catch (IOException)
+            catch (IOException e) when (!e.IsFinal())
             {
                 // The next attempt asks another broker.
             }
@@ -419,7 +420,7 @@ public sealed class GroupReader : IAsyncDisposable
                     .ConfigureAwait(false);
             }
             catch (Exception e)
-                when (e is IOException || e is KafkaException { Error: var error } && error.IsRetriable())
+                when (e is IOException io ? !io.IsFinal() : e is KafkaException kafka && kafka.Error.IsRetriable())
             {
                 await _cluster.Clock.Delay(RetryMs, _ended.Token).ConfigureAwait(false);
             }
@@ -453,13 +454,16 @@ public sealed class GroupReader : IAsyncDisposable
                 var fetched = await _coordination
                     .WithTimeout(connection.Send(Apis.OffsetFetch, request), _membership.SessionTimeoutMs)
                     .ConfigureAwait(false);
+                fetched.Error.ThrowIfMissingRight($"group {_group}");
+                foreach (var topic in fetched.Topics)
+                    foreach (var one in topic.Partitions) one.Error.ThrowIfMissingRight($"topic {topic.Name}");
                 if (fetched.Error == ErrorCode.None)
                     return fetched.Topics
                         .SelectMany(t => t.Partitions.Select(p => (new TopicPartition(t.Name, p.Index), p.Offset)))
                         .ToDictionary();
                 if (fetched.Error == ErrorCode.NotCoordinator) Take(new CoordinatorLost(NowMs));
             }
-            catch (IOException)
+            catch (IOException e) when (!e.IsFinal())
             {
                 _coordination.Disconnect(_coordinator);
                 Take(new CoordinatorLost(NowMs));

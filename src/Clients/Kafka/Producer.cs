@@ -217,7 +217,7 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
                 error = (await cluster.RefreshAsync([topic], create: true).ConfigureAwait(false)).Topics[0].Error;
                 if (cluster.Topic(topic) is { Partitions.Length: > 0 } known) return known.Partitions.Length;
             }
-            catch (IOException) when (cluster.Clock.NowMs < until) { }
+            catch (IOException e) when (!e.IsFinal() && cluster.Clock.NowMs < until) { }
             if (!(error.IsRetriable() || error == ErrorCode.InvalidReplicationFactor) || cluster.Clock.NowMs >= until)
                 throw new KafkaException(error, $"topic {topic}");
             await cluster.Clock.Delay(settings.RetryBackoffMs, _ended.Token).ConfigureAwait(false);
@@ -241,16 +241,21 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         }
         catch (Exception e)
         {
-            lock (_gate)
-            {
-                _failure ??= ExceptionDispatchInfo.Capture(e);
-                _idle?.SetException(e);
-                _bufferFreed?.SetException(e);
-                (_idle, _bufferFreed) = (null, null);
-            }
-            Dispose();
-            FailAll();
+            StopBecauseOf(e);
         }
+    }
+
+    private void StopBecauseOf(Exception e)
+    {
+        lock (_gate)
+        {
+            _failure ??= ExceptionDispatchInfo.Capture(e);
+            _idle?.SetException(e);
+            _bufferFreed?.SetException(e);
+            (_idle, _bufferFreed) = (null, null);
+        }
+        Dispose();
+        FailAll();
     }
 
     /// <summary>Runs the producer's background loop, which sends batches of records to the brokers. The loop sleeps
@@ -292,7 +297,7 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         }
         if (stale.Length == 0) return;
         try { await cluster.RefreshAsync(stale).ConfigureAwait(false); }
-        catch (IOException)
+        catch (IOException e) when (!e.IsFinal())
         {
             lock (_gate) _staleTopics.UnionWith(stale);
         }
@@ -313,11 +318,12 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
             var asked = connection.Send(Apis.InitProducerId, new InitProducerIdRequest());
             response = await cluster.WithTimeout(asked, ProducerIdTimeoutMs).ConfigureAwait(false);
         }
-        catch (IOException)
+        catch (IOException e) when (!e.IsFinal())
         {
             // The loop asks again after retry.backoff.ms, until the batches reach their delivery timeouts.
             return;
         }
+        response.Error.ThrowIfMissingRight("an id for an idempotent producer, which needs Write on some topic");
         if (response.Error != ErrorCode.None) return;
         lock (_gate)
         {
@@ -410,6 +416,7 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
         {
             // Close the connection before the retry, so that this client can't send the old request after the new one.
             cluster.Disconnect(leader);
+            if (e is IOException failure && failure.IsFinal()) StopBecauseOf(e);
         }
         foreach (var (queue, batch) in unanswered.Values) CompleteOrRetry(queue, batch, ErrorCode.NetworkException, -1);
         Wake();
@@ -429,7 +436,7 @@ public sealed class Producer(ClusterClient cluster, ProducerSettings settings) :
                 await cluster.RefreshAsync([.. batches.Select(b => b.Queue.Topic).Distinct()], askLast: leader)
                     .ConfigureAwait(false);
             }
-            catch (IOException)
+            catch (IOException e) when (!e.IsFinal())
             {
                 continue;
             }

@@ -38,6 +38,8 @@ internal static class CommandList
             new("groups", "List, describe, reset and delete consumer groups.", GroupsCommand.Make),
             new("reassign", "Move partitions, or drain a broker to retire it.", ReassignCommand.Make),
             new("transactions", "Show transactions, and abort one that hangs.", TransactionsCommand.Make),
+            new("users", "Set the passwords and quotas of users.", UsersCommand.Make),
+            new("acls", "Grant, list and revoke rights.", AclsCommand.Make),
         ]),
         ("Check the code",
         [

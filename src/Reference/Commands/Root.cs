@@ -18,8 +18,8 @@ public static class Root
             : root.Parse(arguments, new() { ResponseFileTokenReplacer = null });
         if (parsed.Errors.Count > 0)
         {
-            Screen.Error($"{string.Join(' ', parsed.Errors.Select(e => OneLine(e.Message)))} "
-                + $"See {string.Join(' ', Names(parsed.CommandResult).Reverse().Append("--help"))}.");
+            var command = Names(parsed.CommandResult).Reverse().Append("--help");
+            Screen.Error($"{Mistakes(parsed, arguments)} See {string.Join(' ', command)}.");
             return 2;
         }
         try
@@ -46,6 +46,13 @@ public static class Root
         root.Options.OfType<HelpOption>().Single().Action = new Help();
         return root;
     }
+
+    /// <summary>The parser quotes the arguments that it doesn't understand, and one may be a password, or the part of
+    /// it behind a blank.</summary>
+    private static string Mistakes(ParseResult parsed, string[] arguments) => arguments.Any(Secrets.IsAssignedIn)
+        ? "An argument is wrong, and isn't shown because it may be part of a secret. Check the names of the options, "
+            + "and put quotes around each value that has blanks."
+        : string.Join(' ', parsed.Errors.Select(e => OneLine(e.Message)));
 
     private static string OneLine(string text) =>
         string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));

@@ -114,7 +114,7 @@ public sealed class KafkaTools(OneBrokerFixture broker) : IClassFixture<OneBroke
     [InlineData("topics --create --topic t --partitions 1 --replica-assignment 1", "can't be combined")]
     [InlineData("topics --describe --topic-id x", "must be 22 characters")]
     [InlineData("topics --list --topic (", "regular expression")]
-    [InlineData("produce --topic t --producer-property security.protocol=SSL", "neither TLS nor SASL")]
+    [InlineData("produce --topic t --producer-property security.protocol=TLS", "must be one of PLAINTEXT")]
     [InlineData("produce --topic t --property parse.keys=true", "parse.keys: unknown setting")]
     [InlineData("produce --topic t --timeout soon", "--timeout soon: must be a whole number")]
     [InlineData("consume --topic t --group a --consumer-property group.id=b", "differs from --group")]

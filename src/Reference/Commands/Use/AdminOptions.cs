@@ -16,6 +16,15 @@ internal sealed class AdminOptions
 
     public Option[] Options => [Bootstrap, CommandConfig];
 
+    /// <summary>Returns the cluster for a command that has timeouts of its own.</summary>
+    public ClientTarget Target(ParseResult parsed, string clientId)
+    {
+        var properties = ClientProperties.From(parsed, CommandConfig);
+        var target = properties.Target(parsed, Bootstrap, clientId);
+        properties.ReportUnread(UnusedClientSettings.Why);
+        return target;
+    }
+
     /// <summary>Runs a command once a broker responds.</summary>
     /// <param name="parsed">The command line.</param>
     /// <param name="run">The command.</param>
@@ -24,12 +33,12 @@ internal sealed class AdminOptions
         int usualTimeoutMs = 30_000)
     {
         var properties = ClientProperties.From(parsed, CommandConfig);
-        var (bootstrap, connect) = properties.Cluster(parsed, Bootstrap);
+        var target = properties.Target(parsed, Bootstrap);
         var timeoutMs = ClientCommands.AdminTimeout(properties);
         properties.ReportUnread(UnusedClientSettings.Why);
-        return ClientCommands.WithCluster(bootstrap, connect, async cluster =>
+        return ClientCommands.WithCluster(target, async cluster =>
         {
-            await ClientCommands.FirstContactAsync(cluster, timeoutMs);
+            await target.FirstContactAsync(cluster, timeoutMs);
             return await run(cluster, new(cluster, timeoutMs ?? usualTimeoutMs));
         });
     }

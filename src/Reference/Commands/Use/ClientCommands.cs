@@ -4,14 +4,13 @@ using System.Reflection;
 using System.Text.RegularExpressions;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
+using Reference.Wire.Protocol;
 
 namespace Reference.Commands;
 
 /// <summary>What the commands that act as Kafka clients have in common.</summary>
 public static class ClientCommands
 {
-    private const int FirstContactMs = 15_000, RetryMs = 100;
-
     public static Command MakeTopics() => new TopicsCommand().Build();
 
     public static Command MakeProduce() => new ProduceCommand().Build();
@@ -40,7 +39,7 @@ public static class ClientCommands
 
     internal static Option<string?> CommandConfigOption() => new("--command-config")
     {
-        Description = "A file with settings of Kafka's admin client, such as client.id.",
+        Description = "A file with settings of Kafka's Java clients, such as those for TLS and SASL.",
         HelpName = "file",
     };
 
@@ -70,35 +69,22 @@ public static class ClientCommands
         return properties.Int(Whole, 0, min: 1);
     }
 
-    /// <summary>Waits until a broker responds. The wait is long enough for a cluster that is starting, and short enough
-    /// for a user who has mistyped the address.</summary>
-    /// <exception cref="IOException">No broker has responded in time.</exception>
-    internal static async Task FirstContactAsync(ClusterClient cluster, int? timeoutMs)
-    {
-        for (var deadline = cluster.Clock.NowMs + (timeoutMs ?? FirstContactMs); ; await Task.Delay(RetryMs))
-        {
-            try
-            {
-                await cluster.RefreshAsync([]);
-                return;
-            }
-            catch (IOException) when (cluster.Clock.NowMs < deadline)
-            {
-                // Try again.
-            }
-        }
-    }
+    /// <summary>Returns what a user can do about an error, as the end of a message.</summary>
+    internal static string Advice(ErrorCode error) =>
+        error.IsMissingRight() ? ". The broker's log names the right that is missing, and acls --add grants it"
+        : error == ErrorCode.SecurityDisabled ? ". ACLs need the brokers' setting authorizer.class.name"
+        : "";
 
     /// <summary>Runs a command with a Kafka client. If the cluster refuses a request, prints the reason in one line and
     /// returns exit code 1.</summary>
-    internal static Task<int> WithCluster(string bootstrap, Func<ClusterClient, Task<int>> run) =>
-        WithCluster(bootstrap, () => ClusterProbe.Client(bootstrap), run);
+    internal static Task<int> WithCluster(string bootstrap, Func<ClusterClient, Task<int>> run) => WithCluster(
+        new ClientTarget(bootstrap, ClusterProbe.ParseAddresses(bootstrap, "--bootstrap-server"), default,
+            TcpNetwork.Instance, "reference"), run);
 
     /// <inheritdoc cref="WithCluster(string, Func{ClusterClient, Task{int}})"/>
-    internal static async Task<int> WithCluster(string bootstrap, Func<ClusterClient> connect,
-        Func<ClusterClient, Task<int>> run)
+    internal static async Task<int> WithCluster(ClientTarget target, Func<ClusterClient, Task<int>> run)
     {
-        using var cluster = connect();
+        using var cluster = target.Connect();
         try
         {
             return await run(cluster);
@@ -110,13 +96,14 @@ public static class ClientCommands
         }
         catch (Exception e) when (e is KafkaException or InvalidDataException)
         {
-            Screen.Error(Printable.Of(e.Message));
+            Screen.Error(Printable.Of(e.Message + (e is KafkaException refused ? Advice(refused.Error) : "")));
             return 1;
         }
         catch (IOException e) when (e is not (FileNotFoundException or DirectoryNotFoundException))
         {
-            Screen.Error(Printable.Of(
-                $"{e.Message}. Check that the cluster is running, and that --bootstrap-server {bootstrap} is right"));
+            var refusal = FinalErrors.RefusalIn(e);
+            Screen.Error(Printable.Of(refusal?.Message ?? $"{e.Message}. Check that the cluster is running, and that "
+                + $"--bootstrap-server {target.Bootstrap} is right"));
             return 1;
         }
         catch (RegexMatchTimeoutException e)

@@ -13,6 +13,7 @@ internal sealed class ClientProperties
 {
     private readonly SortedDictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _read = new(StringComparer.Ordinal);
+    private Properties? _file;
 
     public static ClientProperties From(ParseResult parsed, Option<string?> file, Option<string[]>? pairs = null)
     {
@@ -20,7 +21,7 @@ internal sealed class ClientProperties
         if (parsed.GetValue(file) is { } path)
         {
             if (!File.Exists(path)) throw new UserError($"{file.Name} {path}: there is no such file");
-            var stored = Properties.ReadFile(path);
+            var stored = properties._file = Properties.ReadFile(path);
             foreach (var key in stored.Keys)
                 properties._entries[key] = new(stored.Untrimmed(key)!, $"{path}: {key}", Source.File);
         }
@@ -88,9 +89,22 @@ internal sealed class ClientProperties
             ?? throw Invalid(key, $"must be one of {string.Join(", ", allowed)}")
         : otherwise;
 
-    public UserError Invalid(string key, string why) => new(_entries.GetValueOrDefault(key) is { } entry
-        ? Printable.Of($"{entry.Name}{(entry.Source == Source.Option ? ' ' : '=')}{entry.Value}: {why}")
-        : $"{key}: {why}");
+    /// <summary>Shows the value, unless a stray backslash has joined the line of a secret to it.</summary>
+    public UserError Invalid(string key, string why) => new(_entries.GetValueOrDefault(key) is not { } entry
+        ? $"{key}: {why}"
+        : Secrets.IsAssignedIn(entry.Value) ? Printable.Of($"{entry.Name}: {why}")
+        : Printable.Of($"{entry.Name}{(entry.Source == Source.Option ? ' ' : '=')}{entry.Value}: {why}"));
+
+    /// <summary>Returns all settings in the form that the servers' readers take, and counts some keys as
+    /// read.</summary>
+    public Properties ForReaderOf(IEnumerable<string> keys)
+    {
+        _read.UnionWith(keys);
+        var all = _file ?? Properties.Parse("the command line", []);
+        foreach (var (key, entry) in _entries.Where(e => e.Value.Source != Source.File))
+            all.Override($"{key}={entry.Value}");
+        return all;
+    }
 
     /// <summary>Warns about those of the settings that the user has given.</summary>
     public void WithoutEffect(string why, params IEnumerable<string> keys)
@@ -100,16 +114,16 @@ internal sealed class ClientProperties
                 Screen.Warn($"{entry.Name} has no effect: {why}");
     }
 
-    /// <summary>Returns the function that makes clients for the cluster that the settings name.</summary>
-    public (string Bootstrap, Func<ClusterClient> Connect) Cluster(ParseResult parsed, Option<string> bootstrap)
+    /// <summary>Returns the cluster that the settings name, and how to connect to it.</summary>
+    public ClientTarget Target(ParseResult parsed, Option<string> bootstrap, string clientId = "reference")
     {
-        const string Servers = "bootstrap.servers", Protocol = "security.protocol";
-        if (Text(Protocol)?.ToUpperInvariant() is not (null or "PLAINTEXT"))
-            throw Invalid(Protocol, "these commands have neither TLS nor SASL, so it must be PLAINTEXT");
+        const string Servers = "bootstrap.servers";
+        var (protocol, network) = ClientSecurity.Read(this);
         Add(parsed, bootstrap, Servers);
-        var (servers, id) = (Text(Servers) ?? parsed.GetValue(bootstrap)!, Name("client.id") ?? "reference");
-        ClusterProbe.ParseAddresses(servers, _entries.GetValueOrDefault(Servers)?.Name ?? bootstrap.Name);
-        return (servers, () => ClusterProbe.Client(servers, id));
+        var servers = Text(Servers) ?? parsed.GetValue(bootstrap)!;
+        var source = _entries.GetValueOrDefault(Servers)?.Name ?? bootstrap.Name;
+        return new(servers, ClusterProbe.ParseAddresses(servers, source, protocol), protocol, network,
+            Name("client.id") ?? clientId);
     }
 
     /// <summary>Refuses, or warns about, each setting that nobody has read.</summary>
@@ -121,11 +135,19 @@ internal sealed class ClientProperties
         var known = string.Join(", ", _read);
         foreach (var (key, entry) in _entries.Where(e => !_read.Contains(e.Key)))
         {
-            if (whyUnused(key) is { } why) Screen.Warn($"{entry.Name} has no effect: {why}");
+            if (MayBeSecret(key, entry))
+                Screen.Warn(@"a line has no effect, and isn't shown because it may be part of a secret. Write "
+                    + @"name=value, and end a line with \ if its value goes on");
+            else if (whyUnused(key) is { } why) Screen.Warn($"{entry.Name} has no effect: {why}");
             else if (entry.Source == Source.File) Screen.Warn($"{entry.Name} has no effect: unknown setting");
             else throw new UserError(Printable.Of($"{entry.Name}: unknown setting: the settings are {known}"));
         }
     }
+
+    /// <summary>A secret that spans lines without backslashes turns into keys that look like no setting.</summary>
+    private bool MayBeSecret(string key, Entry entry) =>
+        entry.Source == Source.File && _entries.Keys.Any(Secrets.IsSecret) && UnusedClientSettings.Why(key) is null
+        && (entry.Value is "" || !key.Contains('.') || !key.All(c => char.IsAsciiLetterLower(c) || c == '.'));
 
     private enum Source { File, Pair, Option }
 

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Text;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 using Reference.Wire.Messages;
 
 namespace Reference.Commands;
@@ -82,7 +83,12 @@ public static class ClusterProbe
 
     /// <summary>Parses addresses such as <c>host:port,[::1]:port</c>. As in Kafka, an address may begin with the name
     /// of a listener, such as <c>PLAINTEXT://</c>.</summary>
-    public static IReadOnlyList<(string Host, int Port)> ParseAddresses(string text, string option)
+    public static IReadOnlyList<(string Host, int Port)> ParseAddresses(string text, string option) =>
+        ParseAddresses(text, option, SecurityProtocol.Plaintext);
+
+    /// <summary>Refuses an address whose prefix promises a protection that the connections won't have.</summary>
+    internal static IReadOnlyList<(string Host, int Port)> ParseAddresses(string text, string option,
+        SecurityProtocol protocol)
     {
         var addresses = new List<(string, int)>();
         foreach (var part in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
@@ -92,8 +98,10 @@ public static class ClusterProbe
             if (colon <= 0 || !IsHost(address[..colon]) || !int.TryParse(address[(colon + 1)..], out var port)
                 || port is < 1 or > 65535)
                 throw new UserError(Printable.Of($"{option} {text}: '{part}' must be host:port"));
-            if (part.Split("://")[0].ToUpperInvariant() is "SSL" or "SASL_SSL" or "SASL_PLAINTEXT")
-                throw new UserError(Printable.Of($"{option} {text}: these commands have neither TLS nor SASL"));
+            if (SecurityProtocols.Parse(part.Split("://")[0]) is { } named
+                && ((named.UsesTls() && !protocol.UsesTls()) || (named.UsesSasl() && !protocol.UsesSasl())))
+                throw new UserError(Printable.Of(
+                    $"{option} {text}: this needs security.protocol={named.Name()} in the file of --command-config"));
             addresses.Add((address[..colon], port));
         }
         return addresses.Count > 0 ? addresses : throw new UserError($"{option}: name at least one host:port");

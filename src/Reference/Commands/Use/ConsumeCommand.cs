@@ -62,8 +62,11 @@ public static class ConsumeCommand
         HelpName = "name=value",
         AllowMultipleArgumentsPerToken = true,
     };
-    private static readonly Option<string?> ConsumerConfig =
-        Valued<string?>("--consumer.config", "file", "A file with settings of Kafka's consumer.");
+    private static readonly Option<string?> ConsumerConfig = new("--consumer.config", "--command-config")
+    {
+        Description = "A file with settings of Kafka's consumer, such as those for TLS and SASL.",
+        HelpName = "file",
+    };
     private static readonly Option<int?> Processing =
         GivenOptions.Number("--processing-time-ms", "ms", 0, "With a group: wait this long after each record.");
     private static readonly Option<string?> Trace =
@@ -86,17 +89,17 @@ public static class ConsumeCommand
         var properties = ClientProperties.From(parsed, ConsumerConfig, ConsumerProperty);
         properties.Add(parsed, Isolation, "isolation.level");
         UnusedClientSettings.RefuseClasses(properties, "interceptor.classes");
-        var (bootstrap, connect) = properties.Cluster(parsed, Bootstrap);
+        var target = properties.Target(parsed, Bootstrap);
         var (choice, format) = (ReadChoice(parsed, properties), ReadFormat(parsed));
         var read = GroupOf(parsed, properties) is { } group
-            ? InGroup(parsed, properties, group, connect)
+            ? InGroup(parsed, properties, group, target.Connect)
             : WithoutGroup(parsed, properties);
         var adminMs = properties.Int("default.api.timeout.ms", 30_000, min: 1);
         var (maxRecords, timeoutMs) = (Limit(parsed, MaxMessages), Limit(parsed, Timeout));
         properties.ReportUnread(UnusedClientSettings.Why);
-        return await ClientCommands.WithCluster(bootstrap, connect, async cluster =>
+        return await ClientCommands.WithCluster(target, async cluster =>
         {
-            await ClientCommands.FirstContactAsync(cluster, properties.Has("default.api.timeout.ms") ? adminMs : null);
+            await target.FirstContactAsync(cluster, properties.Has("default.api.timeout.ms") ? adminMs : null);
             using var stop = new StopSignal(untilStdinEnds: false);
             var output = new RecordOutput(format, maxRecords, timeoutMs, parsed.Has(SkipErrors), stop.Token);
             await read(cluster, new(cluster, new(cluster, adminMs), choice, output));

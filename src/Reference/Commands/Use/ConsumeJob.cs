@@ -125,7 +125,10 @@ internal sealed class ConsumeJob(ClusterClient cluster, AdminClient admin, Topic
             _refresh = cluster.RefreshAsync(choice.Topic is { } name ? [name] : null);
         if (_refresh is not { IsCompleted: true } done) return null;
         (_refresh, _lookedMs) = (null, cluster.Clock.NowMs);
-        return done.Exception?.InnerException is IOException ? null : Chosen(done.GetAwaiter().GetResult());
+        if (done.Exception?.InnerException is IOException failure && !failure.IsFinal()) return null;
+        var topics = Chosen(done.GetAwaiter().GetResult());
+        foreach (var topic in topics) topic.Error.ThrowIfMissingRight($"topic {topic.Name}");
+        return topics;
     }
 
     private MetadataTopic[] Chosen(MetadataResponse metadata) => [.. metadata.Topics

@@ -71,13 +71,12 @@ public sealed class GroupsCommand
         CheckOptions(parsed, action);
         var properties = ClientProperties.From(parsed, _commandConfig);
         properties.Add(parsed, _timeout, "default.api.timeout.ms");
-        var (bootstrap, connect) = properties.Cluster(parsed, _bootstrap);
+        var target = properties.Target(parsed, _bootstrap);
         var timeoutMs = ClientCommands.AdminTimeout(properties) ?? parsed.GetValue(_timeout);
         properties.ReportUnread(UnusedClientSettings.Why);
-        return ClientCommands.WithCluster(bootstrap, connect, async cluster =>
+        return ClientCommands.WithCluster(target, async cluster =>
         {
-            // A wrong address is reported at once, without retries.
-            await cluster.RefreshAsync([]);
+            await target.FirstContactAsync(cluster, ClientTarget.AtOnce);
             var admin = new AdminClient(cluster, timeoutMs);
             string[] names =
                 parsed.Has(_group) ? [.. parsed.GetValue(_group)!.Distinct()] : await admin.ListGroupsAsync();

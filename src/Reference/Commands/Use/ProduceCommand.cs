@@ -49,8 +49,11 @@ internal sealed class ProduceCommand
         Description = "A setting of Kafka's producer. You can repeat this option.",
         HelpName = "name=value",
     };
-    private readonly Option<string?> _producerConfig =
-        Text("--producer.config", "file", "A file with settings of Kafka's producer.");
+    private readonly Option<string?> _producerConfig = new("--producer.config", "--command-config")
+    {
+        Description = "A file with settings of Kafka's producer, such as those for TLS and SASL.",
+        HelpName = "file",
+    };
     private readonly Option<string[]> _property = new("--property")
     {
         Description = "How to split a line: parse.key, key.separator, parse.headers, "
@@ -81,15 +84,15 @@ internal sealed class ProduceCommand
         properties.Add(parsed, _codec, "compression.type", bare: "gzip");
         properties.Add(parsed, _idempotence, Idempotence);
         foreach (var (option, key) in _shortcuts) properties.Add(parsed, option, key);
-        var (bootstrap, connect) = properties.Cluster(parsed, _bootstrap);
+        var target = properties.Target(parsed, _bootstrap);
         var maxBytes = properties.Int("max.request.size", int.MaxValue, min: 1);
         if (parsed.Has(_sync)) properties.WithoutEffect("with --sync, no batch waits for more records", "linger.ms");
         var settings = ReadSettings(properties, maxBytes, parsed.Has(_sync));
         var job = new Job(topic, format, parsed.Has(_sync), maxBytes, properties.Long("metadata.max.age.ms", 300_000));
         properties.ReportUnread(UnusedClientSettings.Why);
-        return ClientCommands.WithCluster(bootstrap, connect, async cluster =>
+        return ClientCommands.WithCluster(target, async cluster =>
         {
-            await ClientCommands.FirstContactAsync(cluster, settings.MaxBlockMs);
+            await target.FirstContactAsync(cluster, settings.MaxBlockMs);
             using var producer = new Producer(cluster, settings);
             return await job.RunAsync(cluster, producer);
         });
@@ -159,12 +162,18 @@ internal sealed class ProduceCommand
             }
             catch (Exception e) when (e is InvalidDataException or KafkaException)
             {
-                problem = $"stopped at line {_lines + 1}: {e.Message}";
+                problem = $"stopped at line {_lines + 1}: {e.Message}"
+                    + (e is KafkaException refused ? ClientCommands.Advice(refused.Error) : "");
             }
-            await producer.FlushAsync();
-            if (problem is not null) Screen.Error(Printable.Of(problem));
-            var failures = _failed > 0 ? $", failed {_failed} (first error: {_firstError})" : "";
-            Screen.Error($"delivered {_delivered}{failures}");
+            finally
+            {
+                await producer.FlushAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (problem is not null) Screen.Error(Printable.Of(problem));
+                var failures = $", failed {_failed} (first error: {_firstError}){ClientCommands.Advice(_firstError)}";
+                Screen.Error($"delivered {_delivered}{(_failed > 0 ? failures : "")}");
+            }
+            // This throws what has stopped the producer itself, such as a refused login.
+            if (problem is null) await producer.FlushAsync();
             return _failed == 0 && problem is null ? 0 : 1;
         }
 
@@ -173,7 +182,7 @@ internal sealed class ProduceCommand
             await using var input = Console.OpenStandardInput();
             var (lines, refreshedMs) = (new LineReader(input), cluster.Clock.NowMs);
             Action<Delivery> count = delivery => Count(delivery.Error);
-            for (; await lines.ReadAsync() is { } line; _lines++)
+            for (; !_firstError.IsMissingRight() && await lines.ReadAsync() is { } line; _lines++)
             {
                 if (cluster.Clock.NowMs - refreshedMs > metadataAgeMs)
                 {

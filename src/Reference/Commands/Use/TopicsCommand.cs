@@ -76,6 +76,9 @@ internal sealed class TopicsCommand
 
             var metadata = await admin.MetadataAsync();
             var topics = Choose(parsed, action, metadata.Topics);
+            // The list of all topics omits those that the user may not see, but a question by name tells why.
+            if (topics.Length == 0 && parsed.GetValue(_topic) is { } text && MetadataAnswer.IsTopicName(text))
+                (await admin.MetadataAsync([text])).Topics[0].Error.ThrowIfMissingRight($"topic {text}");
             if (topics.Length == 0 && action != _list
                 && (parsed.GetValue(_topic) ?? parsed.GetValue(_topicId)) is { } name)
                 return parsed.Has(_ifExists)
@@ -217,7 +220,9 @@ internal sealed class TopicsCommand
     private static int Report(ErrorCode error, string? message, string success)
     {
         if (error == ErrorCode.None) Screen.Line(Printable.Of(success));
-        else Screen.Error(Printable.Of($"{error}{(string.IsNullOrEmpty(message) ? "" : $": {message}")}"));
+        else
+            Screen.Error(Printable.Of($"{error}{(string.IsNullOrEmpty(message) ? "" : $": {message}")}")
+                + ClientCommands.Advice(error));
         return error == ErrorCode.None ? 0 : 1;
     }
 }

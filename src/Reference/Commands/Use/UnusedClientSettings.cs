@@ -6,7 +6,10 @@ internal static class UnusedClientSettings
     /// <summary>A name that ends with a dot stands for all names that begin with it.</summary>
     private static readonly (string Names, string Why)[] Table =
     [
-        ("ssl. sasl. security.providers", "the connections have neither TLS nor SASL"),
+        ("ssl.protocol", "the newest version of ssl.enabled.protocols is used"),
+        ("ssl. security.providers", "TLS comes from the system's library, and not from Java's providers"),
+        ("sasl.kerberos.", "the commands have no Kerberos"),
+        ("sasl.", "the chosen mechanism doesn't use it"),
         ("metrics. metric.reporters auto.include.jmx.reporter enable.metrics.push", "the commands report no metrics"),
         ("send.buffer.bytes receive.buffer.bytes", "the operating system chooses the size of socket buffers"),
         ("reconnect. retry.backoff.max.ms socket.connection. connections.max.idle.ms client.dns.lookup",

@@ -102,7 +102,7 @@ internal sealed class Drain(ClusterClient cluster, AdminClient admin, DrainSetti
         }
 
         static bool IsTemporary(Exception e) =>
-            (e is IOException io && !AdminClient.IsFinal(io))
+            (e is IOException io && !io.IsFinal())
             || (e is KafkaException kafka && kafka.Error.IsRetriable());
     }
 

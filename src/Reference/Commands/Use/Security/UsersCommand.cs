@@ -1,0 +1,168 @@
+using System.CommandLine;
+using System.Globalization;
+using Reference.Clients.Kafka;
+using Reference.Hosting;
+using Reference.Replication.Logins;
+using Reference.Wire.Messages;
+
+namespace Reference.Commands;
+
+/// <summary>The command <c>users</c> manages SCRAM credentials and quotas. It has the options and the output that
+/// Kafka's tool <c>kafka-configs</c> has for users, clients and addresses.</summary>
+internal sealed class UsersCommand
+{
+    private readonly AdminOptions _cluster = new();
+    private readonly EntityOptions _entity = new();
+    private readonly Option<bool> _describe =
+        new("--describe") { Description = "Show quotas, and the mechanisms for which users have a password." };
+    private readonly Option<bool> _alter = new("--alter") { Description = "Set or delete passwords and quotas." };
+    private readonly Option<string[]> _add = new("--add-config")
+    {
+        Description = "With --alter: SCRAM-SHA-256=[password=…] or SCRAM-SHA-512=[iterations=8192,password=…], and the "
+            + $"quotas {string.Join(", ", UserChanges.ClientQuotas)} or, for an address, {UserChanges.AddressQuota}.",
+        HelpName = "name=value,…",
+    };
+    private readonly Option<string?> _addFile = new("--add-config-file")
+    {
+        Description = "The same from a file or from /dev/stdin, which hides passwords from the list of processes.",
+        HelpName = "file",
+    };
+    private readonly Option<string[]> _delete =
+        new("--delete-config") { Description = "With --alter: what to delete.", HelpName = "name,…" };
+    private readonly Option<string?> _ensemble = new("--zookeeper")
+    {
+        Description = "Instead of brokers: their zookeeper.connect. This stores a password before any broker runs.",
+        HelpName = "addresses",
+    };
+    // Kafka's tool has these for other entities. All settings are shown anyway, and nothing asks for a confirmation.
+    private readonly Option<bool> _all = new("--all") { Hidden = true }, _force = new("--force") { Hidden = true };
+
+    public static Command Make() => new UsersCommand().Build();
+
+    private Command Build() => ClientCommands.Make("users",
+        "Set and show the passwords of users, and the quotas of users, clients and addresses. "
+            + "Example: users --alter --user alice --add-config 'SCRAM-SHA-256=[password=secret]'",
+        [
+            .. _cluster.Options, _describe, _alter, .. _entity.Options, _add, _addFile, _delete, _ensemble,
+            _all, _force,
+        ], RunAsync);
+
+    /// <summary>Prints the mechanisms of a user.</summary>
+    public static void ShowCredentials(string user, IEnumerable<(string Mechanism, int Iterations)> credentials) =>
+        Screen.Line(Printable.Of($"SCRAM credential configs for user-principal '{user}' are "
+            + string.Join(", ", credentials.Select(one => $"{one.Mechanism}=iterations={one.Iterations}"))));
+
+    private Task<int> RunAsync(ParseResult parsed)
+    {
+        var action = parsed.OneOf(_describe, _alter);
+        parsed.OnlyWith([_alter], _add, _addFile, _delete);
+        parsed.NotWith(_ensemble, "it talks to no broker", _cluster.Options);
+        var entity = _entity.Read(parsed);
+        var changes = action == _alter ? ReadChanges(parsed, entity) : null;
+        if (parsed.GetValue(_ensemble) is not { } connect)
+            return _cluster.RunAsync(parsed,
+                (_, admin) => changes is null ? DescribeAsync(admin, entity) : AlterAsync(admin, entity, changes));
+        if (!HasCredentials(entity) || changes?.Quotas.Count > 0)
+            throw new UserError("--zookeeper is only for the passwords of users: for quotas, use --bootstrap-server");
+        return new StoredUsers(connect).RunAsync(entity[0].Match, changes);
+    }
+
+    private static bool HasCredentials(QuotaComponent[] entity) =>
+        entity is [{ EntityType: QuotaEntityPart.User, MatchType: not QuotaComponent.Default }];
+
+    private UserChanges ReadChanges(ParseResult parsed, QuotaComponent[] entity)
+    {
+        if (entity.Any(part => part.MatchType == QuotaComponent.Any))
+            throw new UserError("--alter needs --entity-name or --entity-default for each --entity-type, or --user");
+        var changes = new UserChanges();
+        if (parsed.GetValue(_addFile) is { } path) changes.AddFile(_addFile.Name, path);
+        foreach (var list in parsed.GetValue(_add) ?? []) changes.AddList(_add.Name, list);
+        foreach (var list in parsed.GetValue(_delete) ?? []) changes.DeleteList(_delete.Name, list);
+        if (changes.Passwords.Count + changes.Quotas.Count == 0)
+            throw new UserError("--alter needs a setting in --add-config, --add-config-file or --delete-config");
+        if (changes.Passwords.Count > 0 && !HasCredentials(entity))
+            throw new UserError("a password belongs to one user: name nothing but that user");
+        var isAddress = entity[0].EntityType == QuotaEntityPart.Ip;
+        if (changes.Quotas.Find(quota => (quota.Key == UserChanges.AddressQuota) != isAddress) is { } wrong)
+            throw new UserError($"{wrong.Key} doesn't apply here: {UserChanges.AddressQuota} is the only quota of an "
+                + "address, and of nothing else");
+        return changes;
+    }
+
+    private static async Task<int> DescribeAsync(AdminClient admin, QuotaComponent[] entity)
+    {
+        var quotas = await admin.DescribeQuotasAsync(entity);
+        foreach (var one in quotas)
+            Screen.Line(Printable.Of($"Quota configs for {Spell(one.Entity)} are "
+                + string.Join(", ", one.Values.Select(quota => $"{quota.Key}={JavaDouble(quota.Value)}"))));
+        var users = HasCredentials(entity) ? await admin.DescribeCredentialsAsync(entity[0].Match) : [];
+        foreach (var user in users.OrderBy(user => user.User, StringComparer.Ordinal))
+            ShowCredentials(user.User, user.CredentialInfos.Select(
+                info => (ScramMechanism.Find(info.Mechanism)?.Name ?? "UNKNOWN", info.Iterations)));
+        if (quotas.Length + users.Length == 0) Screen.Error("nothing is set");
+        return ExitCodes.Success;
+    }
+
+    /// <summary>Quotas and credentials need a request each. So the quotas are checked first and stored last.</summary>
+    private static async Task<int> AlterAsync(AdminClient admin, QuotaComponent[] entity, UserChanges changes)
+    {
+        var quotas = new QuotaAlteration
+        {
+            Entity = [.. entity.Select(p => new QuotaEntityPart { EntityType = p.EntityType, EntityName = p.Match })],
+            Ops = [.. changes.Quotas],
+        };
+        if (quotas.Ops.Any(op => op.Remove))
+        {
+            var existing = (await admin.DescribeQuotasAsync(entity)).SelectMany(one => one.Values, (_, q) => q.Key);
+            if (quotas.Ops.Where(op => op.Remove).Select(op => op.Key).Except(existing).ToArray() is [_, ..] missing)
+                throw new CommandFailure(Printable.Of(
+                    $"Invalid config(s): {string.Join(',', missing)}, which {Spell(quotas.Entity)} doesn't have"));
+        }
+        if (changes.Passwords.Count > 0)
+        {
+            if (quotas.Ops.Length > 0) await admin.AlterQuotasAsync(quotas, validateOnly: true);
+            await admin.AlterCredentialsAsync(CredentialsOf(entity[0].Match!, changes));
+        }
+        if (quotas.Ops.Length > 0) await admin.AlterQuotasAsync(quotas, validateOnly: false);
+
+        var noun = entity[0].EntityType == QuotaEntityPart.ClientId ? "client" : entity[0].EntityType;
+        Screen.Line(entity[0].Match is { } name
+            ? $"Completed updating config for {noun} {Printable.Of(name)}."
+            : $"Completed updating default config for {noun}s in the cluster.");
+        return ExitCodes.Success;
+    }
+
+    private static AlterUserScramCredentialsRequest CredentialsOf(string user, UserChanges changes) => new()
+    {
+        Deletions =
+        [
+            .. from change in changes.Passwords
+               where change.Value is null
+               select new ScramCredentialDeletion { Name = user, Mechanism = change.Key.Code },
+        ],
+        Upsertions =
+        [
+            .. from change in changes.Passwords
+               where change.Value is not null
+               let salt = SecureRandom.Bytes(ScramCredential.SaltBytes)
+               select new ScramCredentialUpsertion
+               {
+                   Name = user,
+                   Mechanism = change.Key.Code,
+                   Iterations = change.Value!.Iterations,
+                   Salt = salt,
+                   SaltedPassword = ScramPasswords.Salted(change.Key, change.Value.Text, salt, change.Value.Iterations),
+               },
+        ],
+    };
+
+    private static string Spell(QuotaEntityPart[] entity) => string.Join(", ",
+        from part in entity
+        orderby part.EntityType != QuotaEntityPart.User
+        let type = part.EntityType == QuotaEntityPart.User ? "user-principal" : part.EntityType
+        select part.EntityName is null ? $"the default {type}" : $"{type} '{part.EntityName}'");
+
+    /// <summary>Spells a number as Java does: 1024.0, but 1.048576E7.</summary>
+    private static string JavaDouble(double number) => number.ToString(
+        number is >= 1e-3 and < 1e7 ? "0.0##############" : "0.0##############E0", CultureInfo.InvariantCulture);
+}
