@@ -138,8 +138,8 @@ public sealed class FourLetterWords
 
     private void Conf(StringBuilder text, ServerStatus status)
     {
-        Line(text, $"clientPort={_port.Local.Port}");
-        Line(text, $"secureClientPort=-1");
+        Line(text, $"clientPort={_port.PlainAddress?.Port ?? -1}");
+        Line(text, $"secureClientPort={_port.SecureAddress?.Port ?? -1}");
         Line(text, $"dataDir={_settings.DataDir}/version-2");
         Line(text, $"dataDirSize={status.DiskBytes.Snapshots + status.DiskBytes.Log}");
         Line(text, $"dataLogDir={_settings.DataLogDir ?? _settings.DataDir}/version-2");

@@ -53,6 +53,7 @@ internal static class ZooCfg
             Whitelist = ["srvr", .. p.List("4lw.commands.whitelist", "")],      // ZooKeeper's scripts need srvr.
             SuperDigest = p.Find("DigestAuthenticationProvider.superDigest"),
             SkipAcl = SkipsAcls(p),
+            Security = EnsembleSecurity.Read(p, members.Own),
             AdminAddress = AdminSettings.Read(p),
             IgnoredKeys = p.Check(ZooKeeperKeys.Table),
         };
@@ -63,6 +64,7 @@ internal static class ZooCfg
     private static IPEndPoint ClientAddress(Properties p, Membership members)
     {
         const string PortKey = "clientPort", HostKey = "clientPortAddress";
+        if (EnsembleSecurity.OnlyAddress(p, members.Own) is { } secure) return secure;
         var (line, port) = (members.Own, p.Int(PortKey, UseDefault, 0, ushort.MaxValue));
         var address = p.Find(HostKey) is { } host
             ? Resolve(p, HostKey, host is ['[', .. var inner, ']'] ? inner : host)

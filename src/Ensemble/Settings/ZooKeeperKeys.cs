@@ -8,7 +8,8 @@ namespace Reference.Ensemble.Settings;
 /// properties are keys too.</remarks>
 internal static class ZooKeeperKeys
 {
-    public static readonly SettingTable Table = new([.. ObeyedKeys(), .. Protections(), .. MeaninglessKeys()]);
+    public static readonly SettingTable Table =
+        new([.. ObeyedKeys(), .. SecurityKeys.All(), .. Protections(), .. MeaninglessKeys()]);
 
     private static Setting[] ObeyedKeys() =>
     [
@@ -46,16 +47,10 @@ internal static class ZooKeeperKeys
 
     private static IEnumerable<Setting> Protections() =>
     [
-        .. Asking("TLS for clients", IsSet, "secureClientPort secureClientPortAddress"),
-        .. Asking("TLS for clients", IsTrue, "client.portUnification"),
-        .. Asking("TLS between servers", IsTrue, "sslQuorum portUnification"),
-        .. Asking("TLS on the admin port", IsTrue, "admin.forceHttps admin.needClientAuth admin.portUnification"),
-        .. Asking("authentication by SASL or a plug-in", IsSet, "authProvider.* requireClientAuthScheme"),
-        .. Asking("a duty of clients to authenticate", IsTrue, "sessionRequireClientSASLAuth enforce.auth.enabled"),
         .. Asking("SASL between servers", IsTrue,
-            "quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl"),
+            "quorum.auth.enableSasl quorum.auth.learnerRequireSasl quorum.auth.serverRequireSasl")
+            .Select(row => row with { Advice = "Use sslQuorum=true instead, with a certificate for each server" }),
         Protection("ensembleAuthName", "a check that clients mean this ensemble", IsSet),
-        Protection("DigestAuthenticationProvider.enabled", "a ban on digest authentication", IsFalse),
         Protection("DigestAuthenticationProvider.digestAlg", "a password hash other than SHA-1",
             value => value.ToUpperInvariant() is not ("SHA1" or "SHA-1" or "SHA")),
         Protection("audit.enable", "an audit log", IsTrue),
@@ -68,15 +63,11 @@ internal static class ZooKeeperKeys
 
     private static IEnumerable<Setting> MeaninglessKeys() =>
     [
-        .. Because("there is no TLS", """
-            ssl.* sslQuorumReloadCertFiles client.certReload client.secure fips-mode
-            X509AuthenticationProvider.superUser
-            """),
-        .. Because("there is no SASL", """
-            kerberos.* quorum.auth.* sasl.* superUser superUser.* SASLAuthenticationProvider.superPassword
-            allowSaslFailedClients letAnySaslUserDoX requireKerberosConfig security.auth_to_local kinit jaasLoginRenew
-            enforce.auth.schemes
-            """),
+        .. Because("they are for Java's client", "client.secure fips-mode sasl.* clientCnxnSocket"),
+        .. Because("there is no Kerberos",
+            "kerberos.* requireKerberosConfig security.auth_to_local kinit jaasLoginRenew"),
+        .. Because("servers recognise each other by certificates", "quorum.auth.*"),
+        .. Because("an ACL entry admits only the user that it names", "letAnySaslUserDoX"),
         .. Because("old snapshots are deleted after each new one", "autopurge.purgeInterval"),
         .. Because("every write is synced", "forceSync"),
         .. Because("the server sizes and formats its files itself", """
