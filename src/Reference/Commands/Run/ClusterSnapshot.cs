@@ -93,7 +93,7 @@ public sealed record ClusterSnapshot(ServerSnapshot[] Servers, MetadataResponse?
         {
             return await asked;
         }
-        catch (Exception e) when (e is IOException or KafkaException)
+        catch (Exception e) when (e is IOException failure ? !failure.IsFinal() : e is KafkaException)
         {
             return null;
         }

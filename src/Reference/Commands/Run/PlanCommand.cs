@@ -10,7 +10,7 @@ namespace Reference.Commands;
 /// <summary>The command <c>plan</c> measures a cluster, and says how many partitions a topic needs.</summary>
 public sealed class PlanCommand
 {
-    private readonly Option<string> _bootstrap = ClientCommands.BootstrapOption();
+    private readonly AdminOptions _cluster = new();
     private readonly Option<string> _acks = ClientCommands.AcksOption();
     private readonly Option<string> _codec = ClientCommands.CodecOption("--codec");
     private readonly Option<double> _throughput = new("--throughput")
@@ -63,14 +63,18 @@ public sealed class PlanCommand
         var command = new Command("plan", "Put a cluster under full load, and say how many partitions a topic needs. "
             + "Example: plan --throughput 200MB. Exit code 1: the cluster is too small.")
         {
-            _bootstrap, _throughput, _recordSize, _batchSize, _factor, _acks, _codec, _seconds, _sweep, _svg,
+            _cluster.Bootstrap, _cluster.CommandConfig, _throughput, _recordSize, _batchSize, _factor, _acks, _codec,
+            _seconds, _sweep, _svg,
         };
         command.SetAction((parsed, _) =>
-            ClientCommands.WithCluster(parsed.GetValue(_bootstrap)!, cluster => RunAsync(parsed, cluster)));
+        {
+            var target = _cluster.Target(parsed, "plan");
+            return ClientCommands.WithCluster(target, cluster => RunAsync(parsed, target, cluster));
+        });
         return command;
     }
 
-    private async Task<int> RunAsync(ParseResult parsed, ClusterClient cluster)
+    private async Task<int> RunAsync(ParseResult parsed, ClientTarget target, ClusterClient cluster)
     {
         using var stop = new StopSignal(untilStdinEnds: false);
         var load = new PlannedLoad(
@@ -84,13 +88,14 @@ public sealed class PlanCommand
         if (counts.Any(count => count is < 1 or > 10_000)) throw new UserError("--sweep: give numbers from 1 to 10000");
         if (svg is "" || Directory.Exists(svg) || !Directory.Exists(Path.GetDirectoryName(Path.GetFullPath(svg))))
             throw new UserError($"--svg {svg}: must name a file in a folder that exists");
+        await target.FirstContactAsync(cluster, ClientTarget.AtOnce);
         var brokers = (await cluster.RefreshAsync([])).Brokers.Length;
         if (load.ReplicationFactor > brokers)
             throw new UserError($"{load.ReplicationFactor} replicas need as many brokers, but the cluster has "
                 + $"{brokers}: choose a smaller --replication-factor");
 
         var plan = await PartitionPlan.FindAsync(parsed.GetValue(_throughput), brokers,
-            partitions => MeasureAsync(parsed, load, partitions, stop.Token));
+            partitions => MeasureAsync(parsed, target, load, partitions, stop.Token));
         var sentences = plan.Explain().ToArray();
         if (counts.Length > 0 && await CostSweep.RunAsync(counts, load, stop.Token) is [_, ..] costs) Show(costs, svg);
         Screen.Line("");
@@ -105,13 +110,12 @@ public sealed class PlanCommand
         return plan.IsReached ? 0 : 1;
     }
 
-    private async Task<Throughput> MeasureAsync(ParseResult parsed, PlannedLoad load, int partitions,
-        CancellationToken stop)
+    private async Task<Throughput> MeasureAsync(ParseResult parsed, ClientTarget target, PlannedLoad load,
+        int partitions, CancellationToken stop)
     {
         Screen.Error($"measuring the throughput of {PartitionPlan.CountText(partitions)}");
         var time = TimeSpan.FromSeconds(parsed.GetValue(_seconds));
-        await using var topic = await TrialTopic.CreateAsync(
-            () => ClusterProbe.Client(parsed.GetValue(_bootstrap)!, "plan"), load, partitions, stop);
+        await using var topic = await TrialTopic.CreateAsync(target.Connect, load, partitions, stop);
         // The first records are slow, because the clients and the brokers still allocate buffers and compile code.
         if (partitions == 1) await topic.ThroughputAsync(TimeSpan.FromSeconds(Math.Min(time.TotalSeconds, 1.5)));
         var trial = await topic.ThroughputAsync(time);

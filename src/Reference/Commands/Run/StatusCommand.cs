@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Reference.Wire.Messages;
+using Reference.Clients.Kafka;
 
 namespace Reference.Commands;
 
@@ -8,7 +8,7 @@ public static class StatusCommand
 {
     public static Command Make()
     {
-        var bootstrap = ClientCommands.BootstrapOption();
+        var cluster = new AdminOptions();
         var ensemble = new Option<string>("--ensemble")
         {
             Description = "The addresses of the ensemble servers: host:port,host:port.",
@@ -20,26 +20,24 @@ public static class StatusCommand
         };
         var command = new Command("status", "Show the state of the ensemble, of the brokers and of the partitions.")
         {
-            bootstrap, ensemble, watch,
+            cluster.Bootstrap, cluster.CommandConfig, ensemble, watch,
         };
-        command.SetAction((parsed, cancellation) => parsed.GetValue(watch)
-            ? StatusWatch.RunAsync(parsed.GetValue(bootstrap)!, parsed.GetValue(ensemble)!)
-            : RunAsync(parsed.GetValue(bootstrap)!, parsed.GetValue(ensemble)!, cancellation));
+        command.SetAction((parsed, _) =>
+        {
+            var (target, servers) = (cluster.Target(parsed, "status"), parsed.GetValue(ensemble)!);
+            return ClientCommands.WithCluster(target, client => parsed.GetValue(watch)
+                ? StatusWatch.RunAsync(target, client, servers)
+                : RunAsync(target, client, servers));
+        });
         return command;
     }
 
-    private static async Task<int> RunAsync(string bootstrap, string ensemble, CancellationToken cancellation)
+    private static async Task<int> RunAsync(ClientTarget target, ClusterClient client, string ensemble)
     {
         Screen.Table(ServerSnapshot.Headings, [.. (await ServerSnapshot.TakeAsync(ensemble)).Select(s => s.Row)]);
 
-        MetadataResponse? metadata = null;
-        foreach (var (host, port) in ClusterProbe.ParseAddresses(bootstrap, "--bootstrap-server"))
-            metadata ??= await ClusterProbe.Metadata($"{host}:{port}", null, cancellation);
-        if (metadata is null)
-        {
-            Screen.Error($"no broker responds at {bootstrap}: check that the cluster is running");
-            return 1;
-        }
+        await target.FirstContactAsync(client, ClientTarget.AtOnce);
+        var metadata = await client.RefreshAsync(null);
         var brokers = metadata.Brokers.OrderBy(b => b.NodeId).Select(b =>
             new[] { $"{b.NodeId}", $"{b.Host}:{b.Port}", b.NodeId == metadata.ControllerId ? "controller" : "" });
         Screen.Table(["broker", "address", "role"], [.. brokers]);

@@ -1,3 +1,4 @@
+using Reference.Clients.Kafka;
 using Spectre.Console;
 using Line = (string Text, string Style);
 
@@ -11,12 +12,32 @@ public static class StatusWatch
 
     public static async Task<int> RunAsync(string bootstrap, string ensemble)
     {
+        using var cluster = ClusterProbe.Client(bootstrap, "status");
+        return await ShowAsync(cluster, bootstrap, ensemble);
+    }
+
+    /// <summary>A cluster that is down is worth watching, but one that refuses this client isn't.</summary>
+    internal static async Task<int> RunAsync(ClientTarget target, ClusterClient cluster, string ensemble)
+    {
+        try
+        {
+            await target.FirstContactAsync(cluster, ClientTarget.AtOnce);
+        }
+        catch (IOException e) when (FinalErrors.RefusalIn(e) is null)
+        {
+            // The view says so.
+        }
+        return await ShowAsync(cluster, target.Bootstrap, ensemble);
+    }
+
+    private static async Task<int> ShowAsync(ClusterClient cluster, string bootstrap, string ensemble)
+    {
         using var stop = new StopSignal(untilStdinEnds: false);
         if (!Screen.IsTerminal)
-            await WatchAsync(bootstrap, ensemble, Print, stop.Token);
+            await WatchAsync(cluster, bootstrap, ensemble, Print, stop.Token);
         else
-            await AnsiConsole.Live(Text.Empty).StartAsync(live =>
-                WatchAsync(bootstrap, ensemble, lines => live.UpdateTarget(new Rows(lines.Select(Fit))), stop.Token));
+            await AnsiConsole.Live(Text.Empty).StartAsync(live => WatchAsync(cluster, bootstrap, ensemble,
+                lines => live.UpdateTarget(new Rows(lines.Select(Fit))), stop.Token));
         return 0;
 
         static void Print(IEnumerable<Line> lines) =>
@@ -26,10 +47,9 @@ public static class StatusWatch
             new(line.Text[..Math.Min(line.Text.Length, AnsiConsole.Profile.Width - 1)] + " ", Style.Parse(line.Style));
     }
 
-    private static async Task WatchAsync(string bootstrap, string ensemble, Action<IEnumerable<Line>> show,
-        CancellationToken stop)
+    private static async Task WatchAsync(ClusterClient cluster, string bootstrap, string ensemble,
+        Action<IEnumerable<Line>> show, CancellationToken stop)
     {
-        using var cluster = ClusterProbe.Client(bootstrap, "status");
         ClusterSnapshot? before = null;
         string[] events = [];
         while (!stop.IsCancellationRequested)
