@@ -101,7 +101,7 @@ public sealed record IsrStep(IsrBroker Next, FetchReply? Response, ImmutableArra
                     answered.Add(answer);
                     break;
                 case AnswerFetch answer:
-                    response = ResponseOf(next, answer);
+                    response = Answers.ToFetch(answer, next.Records, logStart: 0);
                     break;
                 case WriteIsr order:
                     write = order;
@@ -160,26 +160,6 @@ public sealed record IsrStep(IsrBroker Next, FetchReply? Response, ImmutableArra
             return s with { Lead = lead with { Followers = [.. cleared] } };
         }
         return s;
-    }
-
-    /// <summary>Creates a leader's response to a fetch request. The response has a separate batch for each leader
-    /// epoch, like a real response.</summary>
-    private static FetchReply ResponseOf(IsrBroker leader, AnswerFetch answer)
-    {
-        var records = Sequence<HistoryRecord>.Empty;
-        var batches = ImmutableArray.CreateBuilder<Batch>();
-        if (answer.Error == ReplicaError.None)
-            for (var offset = answer.From; offset < answer.UpTo; offset++)
-            {
-                var record = leader.Records[(int)offset];
-                records = records.Add(record);
-                if (batches.Count > 0 && batches[^1].Epoch == record.Epoch)
-                    batches[^1] = batches[^1] with { LastOffset = offset };
-                else batches.Add(new(record.Epoch, offset, offset));
-            }
-        var answered = new FetchAnswered(answer.LeaderEpoch, answer.From, answer.Error, answer.HighWatermark,
-            answer.LogStart, batches.ToImmutable());
-        return new(answered, records);
     }
 
     private static Breach? CheckInvariants(IsrSetup setup, int i, ReplicaState before, ReplicaState after)

@@ -255,32 +255,7 @@ public sealed partial record IsrWorld
     /// <c>loseAnswer</c> is true, the broker doesn't learn whether the request succeeded.</summary>
     private IsrWorld ServeStoreRequest(int i, IsrBroker broker, bool loseAnswer)
     {
-        var stored = Stored;
-        ReplicaInput answer;
-        switch (broker.ToStore[0])
-        {
-            // version −1 replaces any version
-            case WriteIsr write when write.ExpectedVersion == Stored.Version || write.ExpectedVersion == -1:
-                stored = Stored with
-                {
-                    Isr = write.Isr,
-                    Elr = write.Elr,
-                    ControllerEpoch = write.ControllerEpoch,
-                    LeaderEpoch = write.LeaderEpoch,
-                    Version = Stored.Version + 1,
-                };
-                answer = loseAnswer ? new IsrWriteFailed(write.LeaderEpoch)
-                    : new IsrWritten(write.LeaderEpoch, stored.Version);
-                break;
-            case WriteIsr write:
-                answer = new IsrWriteFailed(write.LeaderEpoch);
-                break;
-            case ReadState read:
-                answer = new StateRead(read.LeaderEpoch, Stored);
-                break;
-            default:
-                throw new InvalidOperationException($"the ensemble can't handle {broker.ToStore[0]}");
-        }
+        var (stored, answer) = Answers.OfEnsemble(Stored, broker.ToStore[0], loseAnswer);
         var next = broker with
         {
             ToStore = broker.ToStore.RemoveFirst(1),

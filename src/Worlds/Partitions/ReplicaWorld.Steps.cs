@@ -71,7 +71,8 @@ public sealed partial record ReplicaWorld
             case AnswerProduce { Error: ReplicaError.InvalidProducerEpoch }:
                 return WithGoal(SimulatedProducer.FormerRefused);
             case AnswerFetch answer:
-                return this with { Links = Links.Send(i, answer.Replica.Value - 1, ResponseOf(i, answer)) };
+                var reply = Answers.ToFetch(answer, Brokers[i].Records, Brokers[i].State.Log.Start);
+                return this with { Links = Links.Send(i, answer.Replica.Value - 1, reply) };
             case Fetch fetch:
                 return SendRequest(i, fetch.Leader, fetch.LeaderEpoch,
                     new FollowerFetch(fetch.LeaderEpoch, fetch.From, new(broker.BrokerEpoch)));
@@ -102,26 +103,6 @@ public sealed partial record ReplicaWorld
         {
             Links = Links.Send(i, leader.Value - 1, request),
         };
-
-    /// <summary>Creates a leader's response to a fetch request. The response has a separate batch for each leader
-    /// epoch, like a real response.</summary>
-    private FetchReply ResponseOf(int i, AnswerFetch answer)
-    {
-        var records = Sequence<HistoryRecord>.Empty;
-        var batches = ImmutableArray.CreateBuilder<Batch>();
-        if (answer.Error == ReplicaError.None)
-            for (var offset = answer.From; offset < answer.UpTo; offset++)
-            {
-                var record = Brokers[i].Records[(int)(offset - Brokers[i].State.Log.Start)];
-                records = records.Add(record);
-                if (batches.Count > 0 && batches[^1].Epoch == record.Epoch)
-                    batches[^1] = batches[^1] with { LastOffset = offset };
-                else batches.Add(new(record.Epoch, offset, offset));
-            }
-        var answered = new FetchAnswered(answer.LeaderEpoch, answer.From, answer.Error, answer.HighWatermark,
-            answer.LogStart, batches.ToImmutable());
-        return new(answered, records);
-    }
 
     private ReplicaWorld DeliverPacket(int i, int other)
     {
@@ -197,32 +178,7 @@ public sealed partial record ReplicaWorld
     private ReplicaWorld ServeStoreRequest(int i, ReplicaBroker broker, bool loseAnswer)
     {
         var asked = broker.ToStore[0];
-        var stored = Stored;
-        ReplicaInput answer;
-        switch (asked)
-        {
-            // version −1 replaces any version
-            case WriteIsr write when write.ExpectedVersion == Stored.Version || write.ExpectedVersion == -1:
-                stored = Stored with
-                {
-                    Isr = write.Isr,
-                    Elr = write.Elr,
-                    ControllerEpoch = write.ControllerEpoch,
-                    LeaderEpoch = write.LeaderEpoch,
-                    Version = Stored.Version + 1,
-                };
-                answer = new IsrWritten(write.LeaderEpoch, stored.Version);
-                break;
-            case WriteIsr write:
-                answer = new IsrWriteFailed(write.LeaderEpoch);
-                break;
-            case ReadState read:
-                answer = new StateRead(read.LeaderEpoch, Stored);
-                break;
-            default:
-                throw new InvalidOperationException($"the ensemble can't handle {asked}");
-        }
-        if (loseAnswer) answer = asked is WriteIsr w ? new IsrWriteFailed(w.LeaderEpoch) : answer;
+        var (stored, answer) = Answers.OfEnsemble(Stored, asked, loseAnswer);
         var next = broker with
         {
             ToStore = broker.ToStore.RemoveFirst(1),
