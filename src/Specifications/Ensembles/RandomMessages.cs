@@ -58,7 +58,10 @@ internal sealed class RandomMessages(Dice dice, ObservedServer receiver, NodeId 
 
     private Message FromFollower() => dice.Below(4) switch
     {
-        0 => new CEpoch(dice.NumberNear(dice.NumberNear(_accepted))) { HasVote = !dice.OneIn(5) },
+        0 => new CEpoch(dice.NumberNear(dice.NumberNear(_accepted)))
+        {
+            HasVote = !dice.OneIn(_state.IsEstablished ? 2 : 5),
+        },
         1 => Report(dice.OneIn(2) ? dice.Log(_accepted) : _log.TruncatedTo(RecentZxid())),
         2 => new AckNewLeader(dice.NumberNear(_state.Epoch),
             receiver.Links.GetValueOrDefault(sender) is { Turn: >= 5 } link ? link.Target : RecentZxid()),

@@ -106,6 +106,7 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
     private void WaitInSilence(long untilMs)
     {
         var (alive, isBusy) = (Dice.SomeOf(_server.Links.Keys), Dice.OneIn(3));
+        if (Dice.OneIn(3)) alive = [.. _server.Links.Keys.Where(peer => !_server.Links[peer].Votes)];
         while (Broken is null && _server.NowMs < untilMs)
         {
             Wait(Math.Min(untilMs - _server.NowMs, _setup.PingMs));
