@@ -18,7 +18,8 @@ internal sealed class WorkerProcess(string program, params string[] arguments) :
         process.StandardInput.WriteLine(JsonSerializer.Serialize(new Order(check, mutant)));
         var answer = process.StandardOutput.ReadLineAsync();
         while (!answer.Wait(millisecondsTimeout: 100))
-            if (CpuSeconds(process) > limit) return Abandon(Fate.Hang, $"no result after {limitSeconds:F0} s");
+            // The limit comes from a measured time, so the text leaves it out: shards must report as one run does.
+            if (CpuSeconds(process) > limit) return Abandon(Fate.Hang, "no result in time");
         return answer.Result is { } line ? JsonSerializer.Deserialize<Outcome>(line)!
             : Abandon(Fate.Exception, $"the process crashed: {_errors.Result.Split('\n')[0]}");
     }
