@@ -1,7 +1,6 @@
 using System.CommandLine;
 using System.Text.Json;
 using System.Text.Json.Nodes;
-using Reference.Checking;
 using Reference.Checking.Tools.Coyote;
 using Reference.Checking.Tools.Sharding;
 using Reference.Deterministic.Rewriting;
@@ -116,7 +115,7 @@ internal sealed class CoyoteCommand
         if (name is null || PlantedBug.Named(name).Length > 0) return name;
         var bug = ZooBugs.Find(name.ToUpperInvariant()) ?? ZooBugs.Each.FirstOrDefault(b => b.Name == name)
             ?? throw new UserError($"There is no bug '{name}'. The command coyote without arguments suggests some.");
-        return bug.Classes.All(wrong => Rules.CoreOf(wrong.Type).Assembly != typeof(ZooBugs).Assembly) ? bug.Id
+        return SimulatedZoo.RunsInServers(bug) ? bug.Id
             : throw new UserError($"Bug {bug.Id} is in a model of the controller, which no server runs. "
                 + $"To see it found: zoo {bug.Id}");
     }

@@ -1,3 +1,4 @@
+using Reference.Checking;
 using Reference.Deterministic;
 using Reference.Deterministic.Runs;
 using Reference.Worlds.Zoo;
@@ -15,8 +16,10 @@ internal static class SimulatedZoo
     {
         var (simulator, found) = (new Simulator(), 0);
         var hidden = bugs.Select(bug => bug.Id).Distinct().ToDictionary(id => id, _ => 0.0);
-        var (all, plans) = (hidden.Count, Plan.Draw(seed, MinutesAtMost).TakeWhile(_ => hidden.Count > 0));
-        foreach (var plan in plans)
+        var all = hidden.Count;
+        foreach (var bug in bugs.Where(bug => !RunsInServers(bug) && hidden.Remove(bug.Id)))
+            Screen.Line($"{bug.Id,-4} {0,5:F1} s  not found: it is in a model, which no server runs", "yellow");
+        foreach (var plan in Plan.Draw(seed, MinutesAtMost).TakeWhile(_ => hidden.Count > 0))
         {
             Outcome? withoutBug = null;
             foreach (var id in hidden.Keys.ToList())
@@ -39,4 +42,7 @@ internal static class SimulatedZoo
         Screen.Line($"found {found} of {all} bugs, within {seconds} CPU seconds each", "bold");
         return 0;
     }
+
+    public static bool RunsInServers(ZooBug bug) =>
+        bug.Classes.All(wrong => Rules.CoreOf(wrong.Type).Assembly != typeof(ZooBugs).Assembly);
 }
