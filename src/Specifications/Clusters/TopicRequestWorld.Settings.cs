@@ -8,7 +8,8 @@ public sealed partial class TopicRequestWorld
     /// <summary>Two settings of which the first must not exceed the second.</summary>
     private static readonly string[] Lags = ["min.compaction.lag.ms", "max.compaction.lag.ms"];
 
-    private TopicOverrides _overrides = TopicOverrides.None;
+    /// <summary>Kept apart, because a broker may hold values that no topic can have.</summary>
+    private TopicOverrides _ofTopic = TopicOverrides.None, _ofBroker = TopicOverrides.None;
 
     private void CheckSetting()
     {
@@ -32,8 +33,8 @@ public sealed partial class TopicRequestWorld
             Random.Several(Dice.Below(3), AnyChange));
         if (Dice.OneIn(8))
             changes = [.. Lags.Select(name => new ConfigChange(name, ConfigOperation.Set, $"{Dice.Near(2)}"))];
-        var (old, defaultList) = (replacesAll ? TopicOverrides.None : _overrides, replacesAll || Dice.OneIn(2) ? null
-            : "delete");
+        var old = replacesAll ? TopicOverrides.None : isOfBroker ? _ofBroker : _ofTopic;
+        var defaultList = replacesAll || Dice.OneIn(2) ? null : "delete";
         Func<string, string?, string?>? refuse = isOfBroker ? (n, v) => BrokerAllows(n, v) ? null : "forbidden" : null;
         var (error, _, next) = replacesAll ? ConfigChanges.Replace(changes, refuse)
             : ConfigChanges.Apply(old, changes, defaultList is null ? null : _ => defaultList, refuse);
@@ -60,7 +61,8 @@ public sealed partial class TopicRequestWorld
                 TopicSettingRules.Items(pair.Value).SequenceEqual(TopicSettingRules.Items(next.Values[pair.Key]))
                 || (pair.Key, pair.Value[0], next.Values[pair.Key]) == ("retention.bytes", '-', "-1")));
         Reach(Altered, !changes.IsEmpty);
-        _overrides = next;
+        if (isOfBroker) _ofBroker = next;
+        else _ofTopic = next;
 
         long? Number(string name) => long.TryParse(wanted.GetValueOrDefault(name), out var number) ? number : null;
 
