@@ -15,7 +15,13 @@ internal sealed record Core(string Name, string Folder, params string[] WorldFol
         new("controllers", "Replication/Controllers", "Clusters"),
         new("groups", "Replication/Groups", "Groups", "Transactions"),
         new("transactions", "Replication/Transactions", "Transactions"),
+        new("security", "Replication/Access", "Access", "Logins", "Security")
+        {
+            MoreFolders = ["Replication/Logins", "Replication/Quotas"],
+        },
     ];
+
+    private string[] MoreFolders { get; init; } = [];
 
     public string Project => Folder.Split('/')[0];
 
@@ -27,8 +33,8 @@ internal sealed record Core(string Name, string Folder, params string[] WorldFol
 
     /// <summary>Returns whether a source file belongs to this protocol, and not to another protocol in a
     /// subfolder.</summary>
-    public bool Owns(string file) =>
-        this == All.LastOrDefault(core => file.StartsWith($"src/{core.Folder}/", StringComparison.Ordinal));
+    public bool Owns(string file) => this == All.LastOrDefault(core =>
+        core.MoreFolders.Append(core.Folder).Any(f => file.StartsWith($"src/{f}/", StringComparison.Ordinal)));
 
     /// <summary>Returns whether the simulations in the given subfolder of <c>src/Worlds</c> might run this protocol's
     /// code. A subfolder that isn't assigned to any protocol might run every protocol.</summary>

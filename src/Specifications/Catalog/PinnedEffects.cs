@@ -3,6 +3,7 @@ using Reference.Specifications.Clusters;
 using Reference.Specifications.Ensembles;
 using Reference.Specifications.Groups;
 using Reference.Specifications.Partitions;
+using Reference.Specifications.Security;
 using Reference.Specifications.Services;
 using Reference.Specifications.Transactions;
 using Reference.Worlds.Catalog;
@@ -22,6 +23,7 @@ internal sealed record PinnedEffects(string Core, ImmutableArray<WorldEntry> Wor
         new("zab", EnsembleChecks.All), new("coordination", ServiceChecks.All), new("replicas", PartitionChecks.All),
         new("controllers", ClusterChecks.All), new("groups", GroupChecks.All),
         new("transactions", [.. WorldCatalog.All.Where(w => w.Area == Areas.Transactions), .. TransactionChecks.All]),
+        new("security", SecurityChecks.All),
     ];
 
     public string FileIn(string repository) => Path.Combine(repository, Folder, $"{Core}.txt");

@@ -2,6 +2,7 @@ using Reference.Specifications.Clusters;
 using Reference.Specifications.Ensembles;
 using Reference.Specifications.Groups;
 using Reference.Specifications.Partitions;
+using Reference.Specifications.Security;
 using Reference.Specifications.Services;
 using Reference.Specifications.Transactions;
 using Reference.Worlds.Catalog;
@@ -15,6 +16,6 @@ public static class SpecifiedWorlds
     public static ImmutableArray<WorldEntry> All { get; } =
     [
         .. EnsembleChecks.All, .. ServiceChecks.All, .. PartitionChecks.All, .. ClusterChecks.All, .. GroupChecks.All,
-        .. TransactionChecks.All,
+        .. TransactionChecks.All, .. SecurityChecks.All,
     ];
 }

@@ -12,11 +12,11 @@ public static class MutateCommand
     {
         var core = new Argument<string>("CORE")
         {
-            Description = "The protocol to change. The name replication stands for replicas, controllers, groups and "
-                + "transactions.",
+            Description = "The protocol to change. The name replication stands for replicas, controllers, groups, "
+                + "transactions and security.",
             DefaultValueFactory = _ => "all",
         }.AcceptOnlyFromAmong("all", "zab", "coordination", "replication", "replicas", "controllers", "groups",
-            "transactions");
+            "transactions", "security");
         var seed = new Option<ulong>("--seed")
         {
             Description = "The same seed chooses the same mutants.",
