@@ -19,7 +19,7 @@ public sealed class ServerConnection(
     long number,
     int requestMaxBytes,
     RequestTimes times,
-    ILogger log)
+    ILogger log) : ILoginAnswers
 {
     private const int MaxRequestsInFlight = 100;
     private const int MaxBytesInFlight = 16 * 1024 * 1024;
@@ -50,7 +50,7 @@ public sealed class ServerConnection(
     public async Task RunAsync()
     {
         var sending = SendAllAsync();
-        using var login = Logins is null ? null : new ConnectionLogin(Logins, connection, Answer);
+        using var login = Logins is null ? null : new ConnectionLogin(Logins, connection, this);
         await ReceiveAllAsync(login).ConfigureAwait(false);
         _replies.Close();
         // An abort resets the connection, which could take the login's error with it.
@@ -130,7 +130,13 @@ public sealed class ServerConnection(
         }
     }
 
-    private void Answer(LoginAnswer answer)
+    void ILoginAnswers.TellVersions(RequestHeader request) => Send(Apis.ApiVersions.Serves(request.Version)
+        ? new(Apis.ApiVersions, request, ApiVersionsAnswer.All())
+        : new(Apis.ApiVersions, request with { Version = 0 }, ApiVersionsAnswer.Unsupported()));
+
+    void ILoginAnswers.Send(LoginAnswer answer) => Send(answer);
+
+    private void Send(LoginAnswer answer)
     {
         _budget.Take(0);
         _replies.Post(new(answer.Api, answer.Header, new(answer.Message), null, 0, times.NowUs, IsBare: answer.IsBare));

@@ -1,5 +1,6 @@
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
+using Reference.Broker.Settings;
 using Reference.Hosting;
 using Reference.Replication.Logins;
 

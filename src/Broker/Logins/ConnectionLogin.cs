@@ -1,5 +1,5 @@
 using System.Buffers.Binary;
-using Reference.Broker.Connections;
+using Reference.Broker.Settings;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Hosting.Monitoring;
@@ -16,21 +16,29 @@ namespace Reference.Broker.Logins;
 /// <param name="IsBare">Whether only its token is sent.</param>
 internal sealed record LoginAnswer(Api Api, RequestHeader Header, Message Message, bool IsBare = false);
 
+/// <summary>Sends a login's responses, after those of earlier requests.</summary>
+internal interface ILoginAnswers
+{
+    void Send(LoginAnswer answer);
+
+    void TellVersions(RequestHeader request);
+}
+
 /// <summary>Hosts the <see cref="Login"/> of one connection. Only the task that reads the connection uses it.</summary>
 internal sealed class ConnectionLogin : IDisposable
 {
     private readonly LoginDesk _desk;
     private readonly IConnection _connection;
-    private readonly Action<LoginAnswer> _answer;
+    private readonly ILoginAnswers _answers;
     private readonly Deadline _deadline;
     private LoginState _state = LoginState.Initial;
 
     /// <param name="desk">The listener's logins.</param>
     /// <param name="connection">The connection, which is aborted if its login takes too long.</param>
-    /// <param name="answer">Sends a response, after those of earlier requests.</param>
-    public ConnectionLogin(LoginDesk desk, IConnection connection, Action<LoginAnswer> answer)
+    /// <param name="answers">Where the responses go.</param>
+    public ConnectionLogin(LoginDesk desk, IConnection connection, ILoginAnswers answers)
     {
-        (_desk, _connection, _answer) = (desk, connection, answer);
+        (_desk, _connection, _answers) = (desk, connection, answers);
         _deadline = new(desk.Clock, desk.Settings.TimeoutMs, OnTimeout);
     }
 
@@ -54,7 +62,7 @@ internal sealed class ConnectionLogin : IDisposable
         if (effects is [Pass]) return new(true);
         var wasBare = _state.AwaitsBareToken;
         _state = state;
-        return CarryOutAsync(effects, wasBare ? null : HeaderOf(frame));
+        return CarryOutAsync(effects, frame, wasBare ? null : HeaderOf(frame));
     }
 
     /// <summary>Logs that the connection ends because a frame can't be read.</summary>
@@ -72,7 +80,7 @@ internal sealed class ConnectionLogin : IDisposable
     private void Audit(string cause, RefusalKind kind = RefusalKind.Login) =>
         _desk.Audit.Refuse(kind, $"{_connection.Remote} on {_desk.Listener}", Properties.Shown(cause));
 
-    /// <summary>Reads the body only of a login's own requests, so that a stranger reaches no other parser.</summary>
+    /// <summary>Reads the body only of a login's own requests.</summary>
     private LoginInput Read(ReadOnlyMemory<byte> frame)
     {
         var nowMs = _desk.Clock.NowMs;
@@ -81,14 +89,19 @@ internal sealed class ConnectionLogin : IDisposable
         if (key is not (ApiKey.SaslHandshake or ApiKey.SaslAuthenticate))
             return new RequestArrived(nowMs, key == ApiKey.ApiVersions);
 
-        var reader = new WireReader(frame);
-        var (api, version) = (Apis.Of(key)!, RequestHeader.Read(ref reader).Version);
-        if (!api.Serves(version)) throw new MalformedRequestException($"{key} {version} isn't supported");
-        if (api.FlexibleRequestHeader(version)) RequestHeader.SkipTags(ref reader);
-        var request = api.ReadRequest(ref reader, version);
+        var request = BodyOf(frame, Apis.Of(key)!);
         return request is SaslAuthenticateRequest token
             ? new TokenArrived(nowMs, token.AuthBytes, ScramPasswords.Nonce())
-            : new HandshakeArrived(nowMs, ((SaslHandshakeRequest)request).Mechanism, version);
+            : new HandshakeArrived(nowMs, ((SaslHandshakeRequest)request).Mechanism, HeaderOf(frame).Version);
+    }
+
+    private static Message BodyOf(ReadOnlyMemory<byte> frame, Api api)
+    {
+        var reader = new WireReader(frame);
+        var version = RequestHeader.Read(ref reader).Version;
+        if (!api.Serves(version)) throw new MalformedRequestException($"{api.Key} {version} isn't supported");
+        if (api.FlexibleRequestHeader(version)) RequestHeader.SkipTags(ref reader);
+        return api.ReadRequest(ref reader, version);
     }
 
     private static RequestHeader HeaderOf(ReadOnlyMemory<byte> frame)
@@ -98,18 +111,20 @@ internal sealed class ConnectionLogin : IDisposable
     }
 
     /// <param name="effects">The effects of a frame.</param>
-    /// <param name="header">The frame's header, or null for a bare token.</param>
-    private async ValueTask<bool> CarryOutAsync(ImmutableArray<LoginEffect> effects, RequestHeader? header)
+    /// <param name="frame">The frame.</param>
+    /// <param name="header">Its header, or null for a bare token.</param>
+    private async ValueTask<bool> CarryOutAsync(
+        ImmutableArray<LoginEffect> effects, ReadOnlyMemory<byte> frame, RequestHeader? header)
     {
         foreach (var effect in effects)
         {
             switch (effect)
             {
                 case TellVersions:
-                    AnswerVersions(header!.Value);
+                    _answers.TellVersions(header!.Value);
                     break;
                 case AcceptHandshake:
-                    _answer(new(Apis.SaslHandshake, header!.Value, Offer(ErrorCode.None)));
+                    _answers.Send(new(Apis.SaslHandshake, header!.Value, Offer(ErrorCode.None)));
                     break;
                 case Challenge e:
                     AnswerToken(header, e.Token, 0);
@@ -122,48 +137,58 @@ internal sealed class ConnectionLogin : IDisposable
                 case CheckBearer e:
                     var verdict = await _desk.Bearer!.CheckAsync(e.Token).ConfigureAwait(false);
                     (_state, var next, _) = _desk.Core.Take(_state, verdict, _desk.Accounts);
-                    await CarryOutAsync(next, header).ConfigureAwait(false);
+                    await CarryOutAsync(next, frame, header).ConfigureAwait(false);
                     break;
                 case Audit e:
                     Audit(e.Cause);
                     break;
                 case Dismiss e:
-                    await DismissAsync(header, e).ConfigureAwait(false);
+                    await DismissAsync(frame, header, e).ConfigureAwait(false);
                     break;
             }
         }
         return false;
     }
 
-    private void AnswerVersions(RequestHeader header) => _answer(Apis.ApiVersions.Serves(header.Version)
-        ? new(Apis.ApiVersions, header, ApiVersionsAnswer.All())
-        : new(Apis.ApiVersions, header with { Version = 0 }, ApiVersionsAnswer.Unsupported()));
-
     private void AnswerToken(RequestHeader? header, string token, long lifetimeMs)
     {
         SaslAuthenticateResponse response =
             new() { AuthBytes = SaslText.Encode(token), SessionLifetimeMs = lifetimeMs };
-        _answer(new(Apis.SaslAuthenticate, header ?? default, response, IsBare: header is null));
+        _answers.Send(new(Apis.SaslAuthenticate, header ?? default, response, IsBare: header is null));
     }
 
     private SaslHandshakeResponse Offer(ErrorCode error) =>
         new() { Error = error, Mechanisms = [.. _desk.Settings.Offer.MaxLifetimesMs.Keys] };
 
     [Rule("SEC-SASL-10")]
-    private async Task DismissAsync(RequestHeader? request, Dismiss dismiss)
+    private async Task DismissAsync(ReadOnlyMemory<byte> frame, RequestHeader? request, Dismiss dismiss)
     {
         _deadline.Dispose();
         await _desk.Clock.Delay(_desk.Settings.FailureDelayMs, default).ConfigureAwait(false);
         if (dismiss.Error == LoginError.Silence || request is not { } header) return;
+        if (Apis.Of(header.Key) is not { } api || !api.Serves(header.Version)) return;
         var error = (ErrorCode)dismiss.Error;
         Message? response = header.Key switch
         {
             ApiKey.SaslHandshake => Offer(error),
             ApiKey.SaslAuthenticate => new SaslAuthenticateResponse { Error = error, ErrorMessage = dismiss.Message },
             ApiKey.ApiVersions => new ApiVersionsResponse { Error = error },
+            ApiKey.Metadata => Refusal(frame, error),
             _ => null,
         };
-        if (response is not null && Apis.Of(header.Key) is { } api && api.Serves(header.Version))
-            _answer(new(api, header, response));
+        if (response is not null) _answers.Send(new(api, header, response));
+    }
+
+    private static MetadataResponse? Refusal(ReadOnlyMemory<byte> frame, ErrorCode error)
+    {
+        try
+        {
+            var topics = ((MetadataRequest)BodyOf(frame, Apis.Metadata)).Topics ?? [];
+            return new() { Topics = [.. topics.Select(t => new MetadataTopic { Name = t.Name ?? "", Error = error })] };
+        }
+        catch (MalformedRequestException)
+        {
+            return null;    // the refusal has had its line in the log
+        }
     }
 }

@@ -1,10 +1,19 @@
 using Microsoft.Extensions.Logging;
-using Reference.Broker.Cluster;
+using Reference.Broker.Settings;
 using Reference.Hosting;
 using Reference.Hosting.Monitoring;
 using Reference.Replication.Logins;
 
 namespace Reference.Broker.Logins;
+
+/// <summary>The users that a cluster keeps in its ensemble.</summary>
+internal interface IStoredUsers
+{
+    string ClusterId { get; }
+
+    /// <summary>Returns a value of the user's znode, or null if there is none.</summary>
+    string? SettingOf(string user, string key);
+}
 
 /// <summary>What the logins of one listener share.</summary>
 internal sealed record LoginDesk(
@@ -16,7 +25,7 @@ internal sealed record LoginDesk(
 
     /// <exception cref="UserError">The keys for bearer tokens can't be read.</exception>
     public static async Task<ImmutableDictionary<string, LoginDesk>> OpenAllAsync(
-        LoginSettings settings, BrokerCluster cluster, AuditLog audit, IClock clock, ILogger log)
+        LoginSettings settings, IStoredUsers cluster, AuditLog audit, IClock clock, ILogger log)
     {
         var desks = ImmutableDictionary.CreateBuilder<string, LoginDesk>();
         foreach (var (name, logins) in settings.Listeners)
@@ -46,7 +55,7 @@ internal sealed record LoginDesk(
         return this with { Bearer = new(bearer, keys, Clock) };
     }
 
-    private sealed class StoredAccounts(ListenerLogins settings, BrokerCluster cluster) : IAccounts
+    private sealed class StoredAccounts(ListenerLogins settings, IStoredUsers cluster) : IAccounts
     {
         /// <summary>The cluster's id is random, and a client learns it only after its login.</summary>
         public string Seed => cluster.ClusterId;
@@ -54,9 +63,6 @@ internal sealed record LoginDesk(
         public string? PasswordOf(string user) => settings.Passwords.GetValueOrDefault(user);
 
         public ScramCredential? CredentialOf(string user, ScramMechanism mechanism) =>
-            cluster.Entities.Current.GetValueOrDefault(CredentialRequests.EntityOf(user))
-                ?.GetValueOrDefault(mechanism.Name) is { } text
-                ? ScramCredential.Parse(mechanism, text)
-                : null;
+            cluster.SettingOf(user, mechanism.Name) is { } text ? ScramCredential.Parse(mechanism, text) : null;
     }
 }

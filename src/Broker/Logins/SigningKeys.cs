@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.Tokens;
+using Reference.Broker.Settings;
 using Reference.Hosting;
 
 namespace Reference.Broker.Logins;

@@ -1,7 +1,7 @@
 using Reference.Clients.Kafka;
 using Reference.Replication.Logins;
 
-namespace Reference.Broker.Logins;
+namespace Reference.Broker.Settings;
 
 /// <summary>A broker's settings for SASL.</summary>
 internal sealed record LoginSettings

@@ -1,4 +1,3 @@
-using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
 using Reference.Clients.ZooKeeper;
 using Reference.Replication.Logins;
@@ -6,7 +5,7 @@ using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 using Config = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
 
-namespace Reference.Broker.Logins;
+namespace Reference.Broker.Cluster;
 
 /// <summary>Describes and changes SCRAM credentials, and answers the requests of a login where none is due.</summary>
 internal sealed class CredentialRequests(EntityConfigs entities) : IRequestHandler

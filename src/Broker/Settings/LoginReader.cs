@@ -3,9 +3,9 @@ using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Hosting.Jaas;
 using Reference.Replication.Logins;
-using static Reference.Broker.Logins.LoginKeys;
+using static Reference.Broker.Settings.LoginKeys;
 
-namespace Reference.Broker.Logins;
+namespace Reference.Broker.Settings;
 
 /// <summary>Reads the SASL settings of one listener. A key counts first with the prefix of the listener and the
 /// mechanism, then with the listener's, then alone.</summary>

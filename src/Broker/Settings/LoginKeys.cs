@@ -2,7 +2,7 @@ using System.Globalization;
 using Reference.Hosting;
 using static Reference.Kernel.SettingForm;
 
-namespace Reference.Broker.Logins;
+namespace Reference.Broker.Settings;
 
 /// <summary>The keys of <see cref="LoginSettings"/>.</summary>
 internal static class LoginKeys
