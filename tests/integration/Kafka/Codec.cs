@@ -228,6 +228,7 @@ public sealed class Codec
         if (type == typeof(ErrorCode)) return (ErrorCode)random.Next(-1, 90);
         if (type == typeof(int)) return random.Next();
         if (type == typeof(long)) return random.NextInt64() - random.NextInt64();
+        if (type == typeof(double)) return random.NextDouble() * random.Next();
         if (type == typeof(string)) return new string('ö', random.Next(200));
         if (type == typeof(byte[])) return Encoding.ASCII.GetBytes(new string('b', random.Next(5) * random.Next(3000)));
         if (type == typeof(Records))
