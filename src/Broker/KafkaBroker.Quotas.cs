@@ -22,5 +22,5 @@ public sealed partial class KafkaBroker
     private QuotaGate Metered(IRequestHandler handler) => new(handler, _quotas!, clock);
 
     private ConnectionLimits NewConnectionLimits() =>
-        new(() => _cluster!.Settings, new(() => _cluster!.Settings, _quotas!, clock, _audit), _audit);
+        new(() => _cluster!.Settings, new ConnectionRates(() => _cluster!.Settings, _quotas!, clock, _audit), _audit);
 }

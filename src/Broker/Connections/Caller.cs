@@ -1,4 +1,3 @@
-using Reference.Broker.Quotas;
 using Reference.Hosting;
 
 namespace Reference.Broker.Connections;

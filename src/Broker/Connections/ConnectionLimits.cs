@@ -1,8 +1,6 @@
 using System.Net;
-using Reference.Broker.Quotas;
 using Reference.Broker.Settings;
 using Reference.Hosting;
-using Reference.Hosting.Monitoring;
 
 namespace Reference.Broker.Connections;
 
@@ -20,14 +18,14 @@ internal sealed class ConnectionLimits
     /// <param name="rates">The limits on new connections.</param>
     /// <param name="audit">Hears of each refused connection.</param>
     /// <exception cref="UserError">A host with a limit of its own has no address.</exception>
-    public ConnectionLimits(Func<BrokerSettings> settings, ConnectionRates rates, AuditLog audit)
+    public ConnectionLimits(Func<BrokerSettings> settings, IConnectionRates rates, AuditLog audit)
     {
         (_settings, Rates, _audit) = (settings, rates, audit);
         foreach (var (host, limit) in settings().MaxConnectionsPerIpOverrides)
             _overrides[BrokerPorts.AddressOf(host, "max.connections.per.ip.overrides")] = limit;
     }
 
-    public ConnectionRates Rates { get; }
+    public IConnectionRates Rates { get; }
 
     /// <summary>Where brokers have a listener of their own, clients can't lock them out.</summary>
     public static bool IsOnlyForBrokers(BrokerSettings settings, string? listener) => !settings.OtherListeners.IsEmpty

@@ -1,5 +1,6 @@
 using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
+using Reference.Broker.Settings;
 using Reference.Hosting;
 using Reference.Hosting.Monitoring;
 using Reference.Replication.Quotas;

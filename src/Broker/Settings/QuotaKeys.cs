@@ -1,6 +1,5 @@
-using Reference.Broker.Quotas;
 using Reference.Hosting;
-using static Reference.Broker.Quotas.QuotaSettings;
+using static Reference.Broker.Settings.QuotaSettings;
 
 namespace Reference.Broker.Settings;
 

@@ -4,7 +4,6 @@ using Reference.Broker.Connections;
 using Reference.Broker.Quotas;
 using Reference.Broker.Settings;
 using Reference.Hosting;
-using Reference.Hosting.Monitoring;
 using Reference.Integration.Hosting;
 using Reference.Integration.Kafka;
 using Reference.Replication.Quotas;
@@ -82,6 +81,7 @@ public sealed class ConnectionQuotas
             "listener.security.protocol.map=INSIDE:PLAINTEXT,OUTSIDE:PLAINTEXT", "inter.broker.listener.name=INSIDE",
         ]));
         var audit = new AuditLog(NullLoggerFactory.Instance, _clock);
-        return new(() => settings, new(() => settings, new(settings.Quotas, _clock, audit), _clock, audit), audit);
+        var rates = new ConnectionRates(() => settings, new(settings.Quotas, _clock, audit), _clock, audit);
+        return new(() => settings, rates, audit);
     }
 }

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
+using Reference.Hosting.Monitoring;
 
-namespace Reference.Hosting.Monitoring;
+namespace Reference.Hosting;
 
 /// <summary>What a server refuses a client or a peer for.</summary>
 internal enum RefusalKind

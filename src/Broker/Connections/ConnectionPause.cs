@@ -1,6 +1,6 @@
 using Reference.Hosting;
 
-namespace Reference.Broker.Quotas;
+namespace Reference.Broker.Connections;
 
 /// <summary>The time until which the broker begins no request of a connection. It holds back clients that ignore the
 /// throttle time in their responses.</summary>

@@ -1,8 +1,7 @@
-using Reference.Broker.Settings;
 using Reference.Hosting;
 using Reference.Replication.Quotas;
 
-namespace Reference.Broker.Quotas;
+namespace Reference.Broker.Settings;
 
 /// <summary>The settings of <c>server.properties</c> for quotas and for rates of connections.</summary>
 internal sealed record QuotaSettings

@@ -1,20 +1,18 @@
 using System.Net;
-using Reference.Broker.Quotas;
+using Reference.Broker.Connections;
 using Reference.Broker.Settings;
 using Reference.Hosting;
-using Reference.Hosting.Monitoring;
 using Reference.Replication.Quotas;
 
-namespace Reference.Broker.Connections;
+namespace Reference.Broker.Quotas;
 
-/// <summary>Limits how fast a broker takes new connections, each of which can cost it a handshake and a
-/// login.</summary>
+/// <summary>Applies <c>max.connection.creation.rate</c> and the quotas of addresses.</summary>
 /// <param name="settings">Returns the settings with the changes that an operator has made.</param>
 /// <param name="accounts">Has the quotas of addresses.</param>
 /// <param name="clock">The broker's clock.</param>
 /// <param name="audit">Hears of connections that wait or are closed.</param>
 internal sealed class ConnectionRates(
-    Func<BrokerSettings> settings, QuotaAccounts accounts, IClock clock, AuditLog audit)
+    Func<BrokerSettings> settings, QuotaAccounts accounts, IClock clock, AuditLog audit) : IConnectionRates
 {
     private const string AllListeners = "";
     private const int MaxWaitMs = 1000, ReportEveryMs = 60_000;
@@ -22,8 +20,6 @@ internal sealed class ConnectionRates(
     private readonly Dictionary<string, Debt> _debts = [];
     private long _nextReportMs = long.MinValue;
 
-    /// <summary>Waits until a listener may take a connection that it has accepted. Meanwhile, further ones wait in the
-    /// operating system's queue.</summary>
     [Rule("SEC-QUOTA-6")]
     public Task PaceAsync(string? listener)
     {
@@ -34,8 +30,6 @@ internal sealed class ConnectionRates(
         return waitMs == 0 ? Task.CompletedTask : clock.Delay(waitMs, default);
     }
 
-    /// <summary>Returns whether an address may have one more connection. Beyond its quota, it waits for a
-    /// second first.</summary>
     [Rule("SEC-QUOTA-6")]
     public async ValueTask<bool> AdmitAsync(IPAddress address)
     {
