@@ -5,7 +5,7 @@ namespace Reference.Broker.Storage;
 /// <summary>Checks record batches from producers. An invalid batch is refused, and never reaches the log.</summary>
 public static class BatchCheck
 {
-    private const int MinDecompressionLimit = 64 * 1024 * 1024;
+    private const int MinDecompressionLimit = 64 * 1024 * 1024, MaxRefusedRecords = 1000;
 
     /// <summary>Returns the largest allowed size of a batch's records after decompression, in bytes.</summary>
     [Rule("LOG-BATCH-3")]
@@ -41,8 +41,18 @@ public static class BatchCheck
         BatchVerdict.Bad(BatchFault.MessageTooLarge,
             $"the batch has {bytes} bytes, but max.message.bytes is {topic.MaxMessageBytes}");
 
+    /// <summary>Lists the records of a batch that break a rule of the topic, so that a producer can tell them from
+    /// those that only shared their batch (KIP-467). The list ends at a thousand, or at an unreadable record.</summary>
+    internal static List<BatchVerdict> RefusedRecords(ReadOnlyMemory<byte> batch, LogSettings topic, long nowMs)
+    {
+        List<BatchVerdict> refused = [];
+        if (ValidateRecords(batch, topic, nowMs, refused) is { Record: >= 0 } last) refused.Add(last);
+        return refused;
+    }
+
     [Rule("LOG-BATCH-2"), Rule("LOG-COMPACT-6")]
-    private static BatchVerdict ValidateRecords(ReadOnlyMemory<byte> batch, LogSettings topic, long nowMs)
+    private static BatchVerdict ValidateRecords(
+        ReadOnlyMemory<byte> batch, LogSettings topic, long nowMs, List<BatchVerdict>? passedOver = null)
     {
         var (earliest, latest) = TimestampsAllowed(topic, nowMs);
         var greatest = -1L;
@@ -51,12 +61,15 @@ public static class BatchCheck
             using var record = new RecordScanner(batch, DecompressionLimit(topic), isStrict: true);
             while (record.MoveNext())
             {
-                if (topic.Compacts && !record.HasKey)
-                    return Invalid("each record of a compacted topic needs a key", record.Index);
-                var timestamp = record.Timestamp;
-                var isFar = timestamp < earliest || timestamp > latest;
-                if (isFar && timestamp != -1) return TooFar(timestamp, record.Index);
+                var (timestamp, lacksKey) = (record.Timestamp, topic.Compacts && !record.HasKey);
                 if (timestamp > greatest) greatest = timestamp;
+                var isFar = (timestamp < earliest || timestamp > latest) && timestamp != -1;
+                if (!lacksKey && !isFar) continue;
+                var refusal = lacksKey
+                    ? Invalid("each record of a compacted topic needs a key", record.Index)
+                    : TooFar(timestamp, record.Index);
+                if (passedOver is not { Count: < MaxRefusedRecords - 1 }) return refusal;
+                passedOver.Add(refusal);
             }
             return BatchVerdict.Good(greatest);
         }
