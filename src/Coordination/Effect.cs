@@ -19,9 +19,12 @@ public sealed partial record Propose(Transaction Transaction) : Effect
 public sealed partial record AnswerConnect(ConnectionId Connection, SessionId Session, int TimeoutMs, Blob Password)
     : Effect
 {
+    /// <summary>Whether the server serves only reads on this connection.</summary>
+    public bool IsReadOnly { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
-        $"{Connection} CONNECTED session {Session} timeout {TimeoutMs} ms");
+        $"{Connection} CONNECTED session {Session} timeout {TimeoutMs} ms{(IsReadOnly ? ", read-only" : "")}");
 }
 
 /// <summary>Sends a client the response to a request.</summary>

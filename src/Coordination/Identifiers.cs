@@ -48,7 +48,7 @@ public readonly partial record struct ConnectionId(long Value) : IComparable<Con
 /// <param name="NowMs">Milliseconds on a clock that never goes back. Session timeouts are measured on this
 /// clock.</param>
 /// <param name="WallMs">Milliseconds since 1970. The service uses this clock only for the creation and modification
-/// times of znodes.</param>
+/// times of znodes, and to tell their age.</param>
 public readonly partial record struct Moment(long NowMs, long WallMs) : IFingerprinted
 {
     /// <inheritdoc/>

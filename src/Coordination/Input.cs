@@ -54,6 +54,9 @@ public sealed partial record ConnectRequested(
     ConnectionId Connection, string Address, long LastZxidSeen, int TimeoutMs, SessionId Session, Blob Password,
     ulong RandomA, ulong RandomB, Moment At) : Input
 {
+    /// <summary>Whether the client is content with a read-only server.</summary>
+    public bool AcceptsReadOnly { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
         $"{Connection} CONNECT session {Session} seen 0x{LastZxidSeen:x} timeout {TimeoutMs} ms");
@@ -94,8 +97,11 @@ public enum Alarm
     /// <summary>Each server tells the leader which clients are active. The leader ends the sessions of clients that
     /// were silent for too long.</summary>
     Heartbeat,
-    /// <summary>The leader deletes empty containers.</summary>
+    /// <summary>The leader deletes empty containers, and znodes whose time to live is over.</summary>
     Containers,
+    /// <summary>A server without a leader becomes read-only. After that, it closes the connections of silent
+    /// clients.</summary>
+    ReadOnly,
 }
 
 /// <summary>A timer of the coordination service has fired. The service works correctly even if timers fire too early or
@@ -104,4 +110,12 @@ public sealed partial record AlarmFired(Alarm Alarm, Moment At) : Input
 {
     /// <inheritdoc/>
     public override string ToString() => $"RANG {Alarm} {At}";
+}
+
+/// <summary>The server has started, and has no leader yet. Only a server that may become read-only needs this
+/// input.</summary>
+public sealed partial record Launched : Input
+{
+    /// <inheritdoc/>
+    public override string ToString() => "LAUNCHED";
 }

@@ -59,6 +59,18 @@ public static class Invariants
             return expected.Hash == l.Proposed.Hash;
         });
 
+    [Rule("COORD-INV-28")]
+    public static readonly Invariant<ServerState> QuotasCountTheirSubtrees = new("COORD-INV-28",
+        "a quota's usage is the number of znodes in its subtree, and the size of their data",
+        s => s.Committed.Tree.Quotas.All(quota =>
+        {
+            var sizes = s.Committed.Tree.Nodes.Where(n => IsWithin(n.Key, quota.Key)).Select(n => n.Value.Data.Length);
+            return quota.Value.Used == new Amount(sizes.Count(), sizes.Sum(size => (long)size));
+
+            static bool IsWithin(string path, string root) =>
+                (path + "/").StartsWith(root + "/", StringComparison.Ordinal);
+        }));
+
     /// <summary>After each step of a server, every ephemeral znode still has an open session.</summary>
     [Rule("COORD-INV-1")]
     public static readonly Invariant<(ServerState Before, ServerState After)> EphemeralsKeepASession = new(
@@ -157,7 +169,7 @@ public static class Invariants
     public static readonly ImmutableArray<Invariant<ServerState>> OfServers =
     [
         EphemeralsHaveASession, EveryParentNamesItsChildren, NoClientIsAheadOfItsServer, SessionsAreAttachedOnce,
-        OnlyWritesBlockAConnection, ProposedStateIsUpToDate,
+        OnlyWritesBlockAConnection, ProposedStateIsUpToDate, QuotasCountTheirSubtrees,
     ];
 
     /// <summary>The invariants that compare a server's state before and after one step. They don't visit every znode,

@@ -9,6 +9,13 @@ public sealed partial class Node : IFingerprinted
     /// show 0 instead.</summary>
     public const long ContainerOwner = long.MinValue;
 
+    /// <summary>The longest time to live that a znode can have, about 34 years.</summary>
+    public const long MaxTtlMs = (1L << 40) - 1;
+
+    // A time to live takes the place of the owner, so other znodes don't pay for it. It leaves the lowest bit clear,
+    // which is set in the id of every session that our servers open.
+    private const long TtlMark = -1L << 56, TtlBits = MaxTtlMs << 1;
+
     internal static readonly ImmutableSortedSet<string> NoChildren =
         ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
@@ -74,7 +81,7 @@ public sealed partial class Node : IFingerprinted
     public int Creations { get; }
 
     /// <summary>The id of the session that owns an ephemeral znode. The value is 0 for a persistent znode, and
-    /// <see cref="ContainerOwner"/> for a container.</summary>
+    /// <see cref="ContainerOwner"/> for a container. It also encodes <see cref="TtlMs"/>.</summary>
     public long EphemeralOwner { get; }
 
     /// <summary>The names of the znode's children, in sorted order.</summary>
@@ -83,15 +90,22 @@ public sealed partial class Node : IFingerprinted
 
     /// <summary>Whether the znode is ephemeral. An ephemeral znode is deleted when the session that created the znode
     /// ends.</summary>
-    public bool IsEphemeral => EphemeralOwner is not (0 or ContainerOwner);
+    public bool IsEphemeral => EphemeralOwner is not (0 or ContainerOwner) && TtlMs == 0;
 
     /// <summary>Whether the leader deletes the znode after its last child is gone.</summary>
     public bool IsContainer => EphemeralOwner == ContainerOwner;
+
+    /// <summary>For how many milliseconds a znode without children may keep the same data before the leader deletes
+    /// it. The value is 0 if there is no limit.</summary>
+    public long TtlMs => (EphemeralOwner & ~TtlBits) == TtlMark ? (EphemeralOwner & TtlBits) >> 1 : 0;
 
     /// <summary>The znode's metadata, such as its version and the size of its data.</summary>
     public Stat Stat =>
         new(Czxid, Mzxid, CtimeMs, MtimeMs, Version, 2 * Creations - Children.Count, Aversion,
             IsEphemeral ? EphemeralOwner : 0, Data.Length, Children.Count, Pzxid);
+
+    /// <summary>Returns the <see cref="EphemeralOwner"/> of a znode with this time to live.</summary>
+    internal static long OwnerForTtl(long ttlMs) => TtlMark | ttlMs << 1;
 
     internal Node WithData(Blob data, int version, long zxid, long wallMs) =>
         new(data, Fingerprint.Of(data), Acl, Czxid, zxid, Pzxid, CtimeMs, wallMs, version, Aversion, Creations,

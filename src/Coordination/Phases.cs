@@ -14,6 +14,9 @@ public enum Role
     /// <summary>The server is the leader. It serves its own clients, and validates every write request in the
     /// ensemble.</summary>
     Leading,
+
+    /// <summary>The server has no leader, and serves reads to clients that accept stale data.</summary>
+    ReadOnly,
 }
 
 /// <summary>The events that change the role of a server.</summary>
@@ -30,6 +33,12 @@ public enum RoleTrigger
 
     /// <summary>The server has replaced its state with a snapshot. The server's role stays the same.</summary>
     TookSnapshot,
+
+    /// <summary>The server has waited for a leader in vain, and its settings allow it to serve reads.</summary>
+    StayedAlone,
+
+    /// <summary>A read-only server is about to load a leader's snapshot, or to enter an epoch.</summary>
+    CaughtUp,
 }
 
 /// <summary>The table of all allowed role changes of a server. The diagrams in <c>spec/</c> are drawn from this
@@ -51,7 +60,9 @@ public static class Roles
         machine.Configure(Role.Inactive)
             .Permit(RoleTrigger.FoundLeader, Role.Following)
             .Permit(RoleTrigger.BecameLeader, Role.Leading)
+            .Permit(RoleTrigger.StayedAlone, Role.ReadOnly)
             .PermitReentry(RoleTrigger.TookSnapshot);
+        machine.Configure(Role.ReadOnly).Permit(RoleTrigger.CaughtUp, Role.Inactive);
         machine.Configure(Role.Following).Permit(RoleTrigger.LostEpoch, Role.Inactive);
         machine.Configure(Role.Leading).Permit(RoleTrigger.LostEpoch, Role.Inactive);
         return machine;

@@ -23,14 +23,25 @@ public enum CreateMode
     /// <summary>A container znode. Once the znode's last child is gone, the leader eventually deletes the
     /// znode.</summary>
     Container = 4,
+    /// <summary>The leader deletes the znode if it has no children, and its data hasn't changed for its time to
+    /// live.</summary>
+    PersistentWithTtl = 5,
+    /// <summary>Like <see cref="PersistentWithTtl"/>, and the znode's name ends in a sequence number.</summary>
+    PersistentSequentialWithTtl = 6,
 }
 
 /// <summary>Creates a znode. The client can also ask for the new znode's metadata.</summary>
-/// <remarks>ZooKeeper's protocol calls this request <c>create</c>, <c>create2</c> or <c>createContainer</c>. The last
-/// two also want the metadata.</remarks>
+/// <remarks>ZooKeeper's protocol calls this request <c>create</c>, <c>create2</c>, <c>createContainer</c> or
+/// <c>createTTL</c>. All but the first want the metadata.</remarks>
 public sealed partial record CreateRequest(string Path, Blob Data, AclList Acl, CreateMode Mode, bool WantsStat)
     : WriteRequest
 {
+    /// <summary>The time to live in milliseconds, if the mode has one.</summary>
+    public long TtlMs { get; init; }
+
+    /// <summary>Whether the mode is one with a time to live.</summary>
+    public bool HasTtl => Mode is CreateMode.PersistentWithTtl or CreateMode.PersistentSequentialWithTtl;
+
     /// <inheritdoc/>
     public override string ToString() => $"create {Path} {Mode} {Data}";
 }

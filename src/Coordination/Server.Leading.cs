@@ -76,7 +76,7 @@ public partial class Server
     [Rule("COORD-SESSION-6")]
     protected virtual Step OnHeartbeat(ServerState s, Moment at)
     {
-        if (s.Role == Role.Inactive) return new(s, [], "this server belongs to no epoch");
+        if (!s.IsInEpoch) return new(s, [], "this server belongs to no epoch");
 
         var again = new SetAlarm(Alarm.Heartbeat, settings.HeartbeatMs);
         if (s.TouchedSessions.IsEmpty && s.Leadership is null) return new(s, [again]);
@@ -119,20 +119,37 @@ public partial class Server
         return Propose(s, l, new(new CloseSession(), l.Proposed), header, at);
     }
 
-    /// <summary>The leader deletes each container znode whose last child has been deleted.</summary>
-    [Rule("COORD-PREP-8")]
+    /// <summary>The leader deletes containers whose last child is gone, and znodes whose time to live is over. It
+    /// judges by the proposed state, so that it deletes no znode that a client has just written.</summary>
+    [Rule("COORD-PREP-8"), Rule("COORD-TTL-2")]
     protected virtual Step OnContainers(ServerState s, Moment at)
     {
         if (s.Leadership is null) return new(s, [], "this server doesn't lead");
 
-        var step = new Step(s, []);
-        foreach (var path in s.Committed.Tree.Containers)
-            if (step.State.Leadership is { } l
-                && l.Proposed.Tree.Find(path) is { IsContainer: true, Creations: > 0, Children.IsEmpty: true })
-                step = step.Then(after => Propose(after, l, new(new DeleteContainer(path), l.Proposed),
-                    new(SessionId.None, Me, ConnectionId.None, 0, at.WallMs), at));
-        return step.Then(new SetAlarm(Alarm.Containers, settings.ContainerCheckMs));
+        var header = new Header(SessionId.None, Me, ConnectionId.None, 0, at.WallMs);
+        var effects = ImmutableArray.CreateBuilder<Effect>();
+        foreach (var path in s.Committed.Tree.Containers.Concat(s.Committed.Tree.WithTtl))
+        {
+            if (effects.Count >= settings.MaxDeletionsPerCheck) break;
+            var l = s.Leadership!;
+            if (l.Proposed.Tree.Find(path) is not { } node || !(IsEmptied(node, at) || HasExpired(node, at))) continue;
+            var step = Propose(s, l, new(new DeleteContainer(path), l.Proposed), header, at);
+            s = step.State;
+            effects.AddRange(step.Effects);
+        }
+        return new Step(s, effects.DrainToImmutable()).Then(new SetAlarm(Alarm.Containers, settings.ContainerCheckMs));
     }
+
+    [Rule("COORD-PREP-8")]
+    private bool IsEmptied(Node node, Moment at) => node is { IsContainer: true, Children.IsEmpty: true }
+        && (node.Creations > 0
+            || (settings.UnusedContainerMs > 0 && at.WallMs - node.MtimeMs > settings.UnusedContainerMs));
+
+    /// <summary>Returns whether a znode has no children, and has had the same data for longer than its time to
+    /// live.</summary>
+    [Rule("COORD-TTL-2")]
+    protected virtual bool HasExpired(Node node, Moment at) =>
+        node is { TtlMs: > 0, Children.IsEmpty: true } && at.WallMs - node.MtimeMs > node.TtlMs;
 
     private Leadership Register(Leadership l, Header header, int timeoutMs, Moment at)
     {

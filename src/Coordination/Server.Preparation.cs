@@ -73,24 +73,45 @@ public partial class Server
     protected virtual Operation PrepareCreate(Tree tree, SessionId caller, ImmutableArray<Identity> callers,
         CreateRequest r)
     {
+        if (r.HasTtl && CheckTtl(r.TtlMs) is var error and not ErrorCode.Ok) return Refused(error);
         if (!Enum.IsDefined(r.Mode) || !r.Path.Contains('/')) return Refused(ErrorCode.BadArguments);
         if (Access.Resolve(r.Acl, callers) is not { } acl) return Refused(ErrorCode.InvalidAcl);
         if (tree.Find(Paths.Parent(r.Path)) is not { } parent) return Refused(ErrorCode.NoNode);
         if (!Access.Allows(parent.Acl, Permissions.Create, callers)) return Refused(ErrorCode.NoAuth);
 
-        var sequential = r.Mode is CreateMode.PersistentSequential or CreateMode.EphemeralSequential;
+        var sequential = r.Mode is CreateMode.PersistentSequential or CreateMode.EphemeralSequential
+            or CreateMode.PersistentSequentialWithTtl;
         var path = sequential ? Paths.Sequential(r.Path, SequenceNumber(parent)) : r.Path;
         if (!Paths.IsValid(path)) return Refused(ErrorCode.BadArguments);
         if (tree.Find(path) is not null) return Refused(ErrorCode.NodeExists);
         if (parent.IsEphemeral) return Refused(ErrorCode.NoChildrenForEphemerals);
+        if (ExceedsQuota(tree, path, 1, r.Data.Length)) return Refused(ErrorCode.QuotaExceeded);
 
         var owner = r.Mode switch
         {
             CreateMode.Ephemeral or CreateMode.EphemeralSequential => caller.Value,
             CreateMode.Container => Node.ContainerOwner,
-            _ => 0,
+            _ => r.HasTtl ? Node.OwnerForTtl(r.TtlMs) : 0,
         };
         return new Create(path, r.Data, acl, owner, sequential);
+    }
+
+    /// <summary>Returns the error for a znode with this time to live, or Ok.</summary>
+    [Rule("COORD-TTL-1")]
+    protected virtual ErrorCode CheckTtl(long ttlMs) =>
+        !settings.AllowsTtl ? ErrorCode.Unimplemented
+        : ttlMs is <= 0 or > Node.MaxTtlMs ? ErrorCode.BadArguments
+        : ErrorCode.Ok;
+
+    /// <summary>Returns whether the leader must refuse to add znodes or bytes at a path, because of the hard quota of
+    /// that znode or of an ancestor.</summary>
+    [Rule("COORD-QUOTA-2")]
+    protected virtual bool ExceedsQuota(Tree tree, string path, int znodes, int bytes)
+    {
+        if (!settings.EnforcesQuotas || tree.Quotas.IsEmpty) return false;
+        foreach (var (_, quota) in tree.QuotasOver(path))
+            if (quota.Forbids(new(znodes, bytes))) return true;
+        return false;
     }
 
     /// <summary>Returns the number at the end of a new sequential znode's name. The number counts all children that the
@@ -119,6 +140,7 @@ public partial class Server
     protected virtual Operation PrepareSetData(Tree tree, ImmutableArray<Identity> callers, SetDataRequest r)
     {
         if (FindPermitted(tree, callers, r.Path, Permissions.Write, out var refused) is not { } node) return refused!;
+        if (ExceedsQuota(tree, r.Path, 0, r.Data.Length - node.Data.Length)) return Refused(ErrorCode.QuotaExceeded);
         return IsExpected(r.Version, node.Version)
             ? new SetData(r.Path, r.Data, node.Version + 1)
             : Refused(ErrorCode.BadVersion);

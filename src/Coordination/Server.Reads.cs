@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Reference.Coordination;
 
 public partial class Server
@@ -96,29 +98,29 @@ public partial class Server
     protected virtual WatchEventType? MissedChildEvent(Node? node, long seenZxid) =>
         node is null ? WatchEventType.Deleted : node.Pzxid > seenZxid ? WatchEventType.ChildrenChanged : null;
 
-    private static Result ReadOne(ServerState s, Connection c, Request request) => request switch
+    private Result ReadOne(ServerState s, Connection c, Request request) => request switch
     {
         GetDataRequest r => GetData(s, c, r),
         GetChildrenRequest r => GetChildren(s, c, r),
         _ => new ErrorResult(ErrorCode.Unimplemented),
     };
 
-    private static Result GetData(ServerState s, Connection c, GetDataRequest r) =>
+    private Result GetData(ServerState s, Connection c, GetDataRequest r) =>
         FindReadable(s, c, r.Path, Permissions.Read, out var error) is { } node
             ? new DataResult(node.Data, node.Stat)
             : error!;
 
-    private static Result Exists(ServerState s, Connection c, ExistsRequest r) =>
+    private Result Exists(ServerState s, Connection c, ExistsRequest r) =>
         FindReadable(s, c, r.Path, Permissions.Read, out var error) is { } node ? new StatResult(node.Stat)
         : r.Path.Contains('\0') ? new ErrorResult(ErrorCode.BadArguments)
         : error!;
 
-    private static Result GetChildren(ServerState s, Connection c, GetChildrenRequest r) =>
+    private Result GetChildren(ServerState s, Connection c, GetChildrenRequest r) =>
         FindReadable(s, c, r.Path, Permissions.Read, out var error) is { } node
             ? new ChildrenResult(node.Children, r.WantsStat ? node.Stat : null)
             : error!;
 
-    private static Result GetAcl(ServerState s, Connection c, GetAclRequest r)
+    private Result GetAcl(ServerState s, Connection c, GetAclRequest r)
     {
         var node = FindReadable(s, c, r.Path, Permissions.Read | Permissions.Admin, out var error);
         if (node is null) return error!;
@@ -126,7 +128,7 @@ public partial class Server
         return new AclResult(isAdmin ? node.Acl : Access.Mask(node.Acl), node.Stat);
     }
 
-    private static Result GetAllChildrenNumber(ServerState s, Connection c, GetAllChildrenNumberRequest r) =>
+    private Result GetAllChildrenNumber(ServerState s, Connection c, GetAllChildrenNumberRequest r) =>
         FindReadable(s, c, r.Path, Permissions.Read, out var error) is not null
             ? new CountResult(s.Committed.Tree.CountBelow(r.Path))
             : error!;
@@ -142,14 +144,26 @@ public partial class Server
         new([.. c.Identities.Where(i => i != Access.Super)
             .Select(i => i.Scheme == "digest" ? i with { Id = Access.UserOf(i.Id) } : i)]);
 
-    private static Node? FindReadable(ServerState s, Connection c, string path, Permissions wanted,
-        out ErrorResult? error)
+    private Node? FindReadable(ServerState s, Connection c, string path, Permissions wanted, out ErrorResult? error)
     {
         var node = s.Committed.Tree.Find(path);
         error = node is null ? new(ErrorCode.NoNode)
             : !Access.Allows(node.Acl, wanted, c.Identities) ? new(ErrorCode.NoAuth)
             : null;
-        return error is null ? node : null;
+        if (error is not null) return null;
+        return path.StartsWith("/zookeeper/", StringComparison.Ordinal) && OwnData(s, path) is { IsNone: false } data
+            ? node!.WithData(data, node.Version, node.Mzxid, node.MtimeMs)
+            : node;
+    }
+
+    /// <summary>Returns the data that this server shows in place of a built-in znode's stored data, or none.</summary>
+    [Rule("COORD-CONFIG-1"), Rule("COORD-QUOTA-1")]
+    private Blob OwnData(ServerState s, string path)
+    {
+        if (path == "/zookeeper/config" && settings.Config.Length > 0)
+            return Blob.Wrap(Encoding.UTF8.GetBytes(settings.Config));
+        if (Quota.SubtreeOf(path, Quota.Stats) is not { } root) return Blob.None;
+        return s.Committed.Tree.Quotas.GetValueOrDefault(root)?.UsageText ?? Blob.None;
     }
 
     /// <summary>Checks whether the connection has a watch of this type on the path. If it has no such watch, returns

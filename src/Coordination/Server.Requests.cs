@@ -14,6 +14,7 @@ public partial class Server
 
         s = MarkActive(s, c.Session);
         if (i.Request is AuthRequest auth) return OnAuth(s, c, i.Xid, auth);
+        if (s.Role == Role.ReadOnly && i.Request is WriteRequest refused) return RefuseWrite(s, c, i.Xid, refused);
         if (i.Request is WriteRequest write)
             return Submit(s, write is CloseSessionRequest ? Closing(c) : c, i.Xid, write, i.At);
         if (MustWait(c)) return new(With(s, c with { Waiting = c.Waiting.Add(new(i.Xid, i.Request)) }), []);

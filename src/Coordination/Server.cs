@@ -37,6 +37,7 @@ public partial class Server(Settings settings)
         ConnectionClosed i => OnConnectionClosed(s, i),
         Received i => OnReceived(s, i.From, i.Message, i.At),
         AlarmFired i => OnAlarmFired(s, i),
+        Launched => AwaitLeader(s),
         _ => throw new InvalidOperationException($"the service can't handle the input {input}"),
     };
 
@@ -56,6 +57,7 @@ public partial class Server(Settings settings)
     {
         Alarm.Heartbeat => OnHeartbeat(s, i.At),
         Alarm.Containers => OnContainers(s, i.At),
+        Alarm.ReadOnly => OnStillAlone(s),
         _ => throw new InvalidOperationException($"the service has no alarm {i.Alarm}"),
     };
 
@@ -64,6 +66,8 @@ public partial class Server(Settings settings)
     [Rule("COORD-ROLE-1")]
     protected virtual Step OnActivated(ServerState s, Activated i)
     {
+        if (s.Role == Role.ReadOnly) return EndReadOnly(s).Then(after => OnActivated(after, i));
+
         var leads = i.Leader == Me;
         var active = s with
         {
@@ -83,16 +87,19 @@ public partial class Server(Settings settings)
     [Rule("COORD-ROLE-2")]
     protected virtual Step OnDeposed(ServerState s)
     {
-        if (s.Role == Role.Inactive) return new(s, [], "this server belongs to no epoch");
+        if (!s.IsInEpoch) return new(s, [], "this server belongs to no epoch");
 
         var inactive = new ServerState { Role = Roles.After(s.Role, RoleTrigger.LostEpoch), Committed = s.Committed };
-        return new(inactive, [.. s.Connections.Keys.Select(c => new Close(c, "this server left the epoch"))]);
+        return new Step(inactive, [.. s.Connections.Keys.Select(c => new Close(c, "this server left the epoch"))])
+            .Then(AwaitLeader);
     }
 
     /// <summary>Replaces this server's znodes and sessions with those in a snapshot.</summary>
     [Rule("COORD-APPLY-2")]
     protected virtual Step OnRestored(ServerState s, Restored i)
     {
+        if (s.Role == Role.ReadOnly) return EndReadOnly(s).Then(after => OnRestored(after, i)).Then(AwaitLeader);
+
         var role = Roles.After(s.Role, RoleTrigger.TookSnapshot);
         return new(s with { Role = role, Committed = i.Service, LastApplied = null }, []);
     }

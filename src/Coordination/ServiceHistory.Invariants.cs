@@ -68,11 +68,36 @@ public sealed partial record ServiceHistory
                     .All(create => create.Path != n.Path || MayRead(before, n.Connection, create.Acl));
         });
 
+    [Rule("COORD-INV-29")]
+    public static readonly Invariant<ServiceHistory> NoZnodeExpiresEarly = new("COORD-INV-29",
+        "a znode expires only without children, and after its data has stayed the same for its time to live",
+        w => w.Latest is not { Input: Delivered { Transaction: { Operation: DeleteContainer o } t } } latest
+            || latest.Step.Ignored is not null
+            || latest.Before.Committed.Tree.Find(o.Path) is not { TtlMs: > 0 } node
+            || (node.Children.IsEmpty && t.Header.WallMs - node.MtimeMs > node.TtlMs));
+
+    [Rule("COORD-INV-30")]
+    public static readonly Invariant<ServiceHistory> ReadOnlyServersChangeNothing = new("COORD-INV-30",
+        "a read-only server sends nothing to others, keeps its data unless ZAB delivers more, and confirms no write",
+        w => w.Latest is not { Before.Role: Role.ReadOnly, Input: not (Delivered or Restored) } latest
+            || (latest.Step.State.Committed.Hash == latest.Before.Committed.Hash
+                && !latest.Step.Effects.Any(e => e is Propose or SendServer)
+                && (latest.Input is not Requested { Request: WriteRequest and not CloseSessionRequest }
+                    || latest.Step.Effects.OfType<Reply>().All(reply => reply.Result is ErrorResult))));
+
+    [Rule("COORD-INV-31")]
+    public static readonly Invariant<ServiceHistory> ReadOnlyClientsKnowIt = new("COORD-INV-31",
+        "a read-only server admits only a client that allows it and owns no ephemeral znode, and tells it",
+        w => w.Latest is not { Before.Role: Role.ReadOnly, Input: ConnectRequested i } latest
+            || latest.Step.Effects.OfType<AnswerConnect>().All(answer => answer.IsReadOnly && i.AcceptsReadOnly
+                && !latest.Before.Committed.Tree.Ephemerals.ContainsKey(answer.Session)));
+
     /// <summary>The invariants that involve more than one server, or more than one step of a simulated run.</summary>
     public static readonly ImmutableArray<Invariant<ServiceHistory>> Invariants =
     [
         ReplicasAreEqual, SequentialNamesNeverRepeat, ReadsNeverGoBack, ResponsesKeepTheRequestOrder,
-        OnlySilentSessionsExpire, NoWatchEventIsMissed, EventsComeBeforeResponses,
+        OnlySilentSessionsExpire, NoWatchEventIsMissed, EventsComeBeforeResponses, NoZnodeExpiresEarly,
+        ReadOnlyServersChangeNothing, ReadOnlyClientsKnowIt,
     ];
 
     /// <summary>Events that must each happen in at least one simulated run, such as the expiry of a session. Without

@@ -17,8 +17,8 @@ public sealed record Settings(ServerId Me)
     /// be late by one interval, so the leader extends each session's timeout by one interval.</remarks>
     public int HeartbeatMs { get; init; } = 1_000;
 
-    /// <summary>The interval, in milliseconds, at which the leader looks for empty containers and deletes
-    /// them.</summary>
+    /// <summary>The interval, in milliseconds, at which the leader deletes emptied containers, and znodes whose
+    /// time to live is over.</summary>
     public int ContainerCheckMs { get; init; } = 60_000;
 
     /// <summary>The <c>digest</c> identity, as <c>user:hash</c>, that has every permission. Null if there is
@@ -27,4 +27,24 @@ public sealed record Settings(ServerId Me)
 
     /// <summary>Whether every client of this server has every permission.</summary>
     public bool SkipsAcls { get; init; }
+
+    /// <summary>The most znodes that the leader deletes in one <see cref="ContainerCheckMs"/>.</summary>
+    public int MaxDeletionsPerCheck { get; init; } = 10_000;
+
+    /// <summary>After how many milliseconds the leader deletes a container that has never had a child. With 0, it
+    /// never does.</summary>
+    public long UnusedContainerMs { get; init; }
+
+    /// <summary>Whether this server, as leader, lets clients create znodes with a time to live.</summary>
+    public bool AllowsTtl { get; init; }
+
+    /// <summary>Whether this server, as leader, refuses writes that exceed a hard quota.</summary>
+    public bool EnforcesQuotas { get; init; }
+
+    /// <summary>The ensemble's members, as clients read them in <c>/zookeeper/config</c>.</summary>
+    public string Config { get; init; } = "";
+
+    /// <summary>After how many milliseconds without a leader the server becomes read-only. With 0, it never
+    /// does.</summary>
+    public int ReadOnlyAfterMs { get; init; }
 }

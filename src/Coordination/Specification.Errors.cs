@@ -14,6 +14,7 @@ public sealed partial record Specification
     {
         OpenSessionRequest => Unless(!Sessions.Contains(caller.Session), SessionExpired),
         _ when !Sessions.Contains(caller.Session) => SessionExpired,
+        CreateRequest { HasTtl: true } => Unimplemented,        // as with a server's default settings
         CreateRequest r => Unless(Enum.IsDefined(r.Mode) && r.Path.Contains('/'), BadArguments)
             ?? Unless(caller.ResolveAcl(r.Acl) is not null, InvalidAcl)
             ?? Needs(caller, Permissions.Create, ParentOf(r.Path))

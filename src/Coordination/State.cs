@@ -41,6 +41,8 @@ public sealed partial record ServerState : IFingerprinted
     [NotInFingerprint("no rule reads it, and invariants read it only in the step that sets it")]
     public Applied? LastApplied { get; init; }
 
+    internal bool IsInEpoch => Role is Role.Following or Role.Leading;
+
     /// <summary>The number of client requests that wait for a response.</summary>
     public int OutstandingCount => Connections.Sum(c => c.Value.Waiting.Count);
 

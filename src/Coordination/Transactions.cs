@@ -56,8 +56,8 @@ public sealed partial record CloseSession : Operation
 /// <param name="Data">The data of the znode.</param>
 /// <param name="Acl">The ACL of the znode. The leader has already replaced <c>auth</c> by the client's
 /// identities.</param>
-/// <param name="EphemeralOwner">The id of the session whose end deletes the znode. The value is 0 if there is none, and
-/// <see cref="Node.ContainerOwner"/> for a container.</param>
+/// <param name="EphemeralOwner">The id of the session whose end deletes the znode. The value is 0 if there is none. It
+/// can also mark a container or hold a time to live: see <see cref="Node.EphemeralOwner"/>.</param>
 /// <param name="Sequential">Whether the path ends in a sequence number.</param>
 public sealed partial record Create(string Path, Blob Data, AclList Acl, long EphemeralOwner, bool Sequential)
     : Operation
@@ -73,7 +73,7 @@ public sealed partial record Delete(string Path) : Operation
     public override string ToString() => $"DELETE {Path}";
 }
 
-/// <summary>Deletes an empty container.</summary>
+/// <summary>Deletes an empty container, or a znode whose time to live is over.</summary>
 public sealed partial record DeleteContainer(string Path) : Operation
 {
     /// <inheritdoc/>

@@ -23,11 +23,14 @@ public sealed partial class Tree : IFingerprinted
 
     private Tree(
         PathMap<RandomizedHash> nodes, ImmutableSortedDictionary<SessionId, ImmutableSortedSet<string>> ephemerals,
-        ImmutableSortedSet<string> containers, ulong hash, long approximateSize)
+        ImmutableSortedSet<string> containers, ImmutableSortedSet<string> withTtl,
+        ImmutableSortedDictionary<string, Quota> quotas, ulong hash, long approximateSize)
     {
         _nodes = nodes;
         Ephemerals = ephemerals;
         Containers = containers;
+        WithTtl = withTtl;
+        Quotas = quotas;
         Hash = hash;
         ApproximateSize = approximateSize;
     }
@@ -41,6 +44,10 @@ public sealed partial class Tree : IFingerprinted
     /// gone.</summary>
     [NotInFingerprint("follows from the znodes")]
     public ImmutableSortedSet<string> Containers { get; }
+
+    /// <summary>The paths of all znodes that have a time to live.</summary>
+    [NotInFingerprint("follows from the znodes")]
+    internal ImmutableSortedSet<string> WithTtl { get; }
 
     /// <summary>The number of znodes, including the root.</summary>
     public int Count => _nodes.Count;
@@ -69,7 +76,7 @@ public sealed partial class Tree : IFingerprinted
         var children =
             ImmutableDictionary.CreateBuilder<string, ImmutableSortedSet<string>.Builder>(StringComparer.Ordinal);
         var ephemerals = ImmutableSortedDictionary.CreateBuilder<SessionId, ImmutableSortedSet<string>>();
-        var containers = NoPaths.ToBuilder();
+        var (containers, withTtl) = (NoPaths.ToBuilder(), NoPaths.ToBuilder());
         long size = 0;
         foreach (var (path, node) in nodes)
         {
@@ -81,6 +88,7 @@ public sealed partial class Tree : IFingerprinted
                 ephemerals[new(node.EphemeralOwner)] =
                     ephemerals.GetValueOrDefault(new(node.EphemeralOwner), NoPaths).Add(path);
             if (node.IsContainer) containers.Add(path);
+            if (node.TtlMs > 0) withTtl.Add(path);
             if (path == "/") continue;
 
             if (!children.TryGetValue(Paths.Parent(path), out var siblings))
@@ -96,7 +104,8 @@ public sealed partial class Tree : IFingerprinted
             all = all.With(entry);
             hash += entry.Fingerprint;
         }
-        return new(all, ephemerals.ToImmutable(), containers.ToImmutable(), hash, size);
+        return new Tree(all, ephemerals.ToImmutable(), containers.ToImmutable(), withTtl.ToImmutable(), Quota.None,
+            hash, size).Recounted();
     }
 
     /// <summary>Creates a znode and adds it to the children of its parent. Returns the new tree.</summary>
@@ -107,14 +116,16 @@ public sealed partial class Tree : IFingerprinted
         var created = new Entry(path, new(data, acl, zxid, zxid, zxid, wallMs, wallMs, 0, 0, 0, owner));
         if (_nodes.Find(path) is not null)
             throw new InvalidOperationException($"a transaction creates {path}, which already exists");
-        return new(
+        return new Tree(
             _nodes.With(created).With(grown),
             created.Node.IsEphemeral
                 ? Ephemerals.SetItem(new(owner), Ephemerals.GetValueOrDefault(new(owner), NoPaths).Add(path))
                 : Ephemerals,
             created.Node.IsContainer ? Containers.Add(path) : Containers,
+            created.Node.TtlMs > 0 ? WithTtl.Add(path) : WithTtl,
+            Quotas,
             Hash + created.Fingerprint - parent.Fingerprint + grown.Fingerprint,
-            ApproximateSize + path.Length + data.Length);
+            ApproximateSize + path.Length + data.Length).Counted(path, 1, data.Length);
     }
 
     /// <summary>Deletes a znode, and returns the new tree. The znode must have no children.</summary>
@@ -123,18 +134,21 @@ public sealed partial class Tree : IFingerprinted
         var gone = GetEntry(path);
         var parent = GetEntry(Paths.Parent(path));
         var shrunk = new Entry(parent.Path, parent.Node.WithoutChild(Paths.Name(path), zxid));
-        return new(
+        return new Tree(
             _nodes.Without(path).With(shrunk),
             gone.Node.IsEphemeral ? WithoutEphemeral(new(gone.Node.EphemeralOwner), path) : Ephemerals,
             gone.Node.IsContainer ? Containers.Remove(path) : Containers,
+            gone.Node.TtlMs > 0 ? WithTtl.Remove(path) : WithTtl,
+            Quotas,
             Hash - gone.Fingerprint - parent.Fingerprint + shrunk.Fingerprint,
-            ApproximateSize - path.Length - gone.Node.Data.Length);
+            ApproximateSize - path.Length - gone.Node.Data.Length).Counted(path, -1, -gone.Node.Data.Length);
     }
 
     internal Tree SetData(string path, Blob data, int version, long zxid, long wallMs)
     {
         var entry = GetEntry(path);
-        return Replace(entry, entry.Node.WithData(data, version, zxid, wallMs));
+        return Replace(entry, entry.Node.WithData(data, version, zxid, wallMs))
+            .Counted(path, 0, data.Length - entry.Node.Data.Length);
     }
 
     internal Tree SetAcl(string path, AclList acl, int aversion)
@@ -158,7 +172,8 @@ public sealed partial class Tree : IFingerprinted
     private Tree Replace(Entry before, Node node)
     {
         var after = new Entry(before.Path, node);
-        return new(_nodes.With(after), Ephemerals, Containers, Hash - before.Fingerprint + after.Fingerprint,
+        return new(_nodes.With(after), Ephemerals, Containers, WithTtl, Quotas,
+            Hash - before.Fingerprint + after.Fingerprint,
             ApproximateSize - before.Node.Data.Length + node.Data.Length);
     }
 

@@ -51,8 +51,12 @@ public sealed partial class EnsembleLoop : IReplicatedService
 
     object IReplicatedService.InputFor(object alarm) => new Service.AlarmFired((Service.Alarm)alarm, Now());
 
-    void IReplicatedService.Publish() => Volatile.Write(
-        ref _published, new(Broadcast.State, _service.State, Broadcast.SnapshotBytes, Broadcast.Storage.LogSize));
+    void IReplicatedService.Publish()
+    {
+        LogNews(_published.Service, _service.State);
+        Volatile.Write(
+            ref _published, new(Broadcast.State, _service.State, Broadcast.SnapshotBytes, Broadcast.Storage.LogSize));
+    }
 
     void IReplicatedService.Flush() => _clients.Flush();
 

@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.Logging;
 using Reference.Ensemble.ClientProtocol;
 using Reference.Hosting;
 using Reference.Hosting.Monitoring;
@@ -13,13 +14,14 @@ public sealed partial class EnsembleLoop : IMonitored
 
     private readonly Durations _commits = new();
     private readonly long _startedMs;
-    private long _epochsEntered;
+    private long _epochsEntered, _nextQuotaWarningMs;
 
     /// <inheritdoc/>
     public string? WhyNotReady => Volatile.Read(ref _published) switch
     {
         { Service.Role: Coordination.Role.Inactive } => "this server has no leader, or is still synchronizing",
-        { Broadcast.HasVote: false } => "this server has lost its data, and can't vote yet",
+        { Service.Role: Coordination.Role.ReadOnly } => "this server has no leader, and serves only reads",
+        { Broadcast.HasVote: false } when !_settings.IsObserver => "this server has lost its data, and can't vote yet",
         _ => null,
     };
 
@@ -33,7 +35,9 @@ public sealed partial class EnsembleLoop : IMonitored
     public Task<JsonObject> StateAsync()
     {
         var published = Volatile.Read(ref _published);
-        return Task.FromResult(StateJson.Of(_settings.MyId, published.Broadcast, published.Service));
+        var state = StateJson.Of(_settings.MyId, published.Broadcast, published.Service);
+        state["broadcast"]!["isObserver"] = _settings.IsObserver;
+        return Task.FromResult(state);
     }
 
     /// <inheritdoc/>
@@ -49,24 +53,27 @@ public sealed partial class EnsembleLoop : IMonitored
                 published.Broadcast.Durable.CurrentEpoch),
             new("election_time_count", "How many times this server has begun to serve after an election.",
                 Volatile.Read(ref _epochsEntered)),
-            new("quorum_size", "The number of servers in the ensemble.", _settings.Servers.Count),
+            new("quorum_size", "The number of servers in the ensemble that vote.", _settings.Servers.Count),
             new("uptime", "How long this server has been running, in milliseconds.", _clock.NowMs - _startedMs),
             new("log_size_bytes", "The size of the current log file.", status.DiskBytes.Log),
             new("outstanding_proposals", "The number of this leader's transactions that aren't committed yet.",
                 published.Service.Leadership?.Outstanding.Count ?? 0),
             .. _commits.Summarize(_clock.NowUs).ToMetrics("quorum_ack_latency", "commits of proposals", Median),
             .. Broadcast.Storage.Syncs.Summarize(_clock.NowUs).ToMetrics("fsynctime", "syncs of the log", Median),
-            .. status.Mode == ServerMode.Leader ? OfLeader(status) : [],
+            .. status.Mode == ServerMode.Leader ? OfLeader(status, published) : [],
             .. OfService(status),
+            .. OfQuotas(status.Service.Tree.Quotas),
             .. _clients.Metrics(),
             .. OfProcess(),
         ];
     }
 
-    private static Metric[] OfLeader(ServerStatus status) =>
+    private Metric[] OfLeader(ServerStatus status, Published published) =>
     [
         new("learners", "The number of servers that follow this leader.", status.Followers.All),
         new("synced_followers", "The number of followers that are up to date.", status.Followers.Synced),
+        new("synced_observers", "The number of observers that are up to date.",
+            CountServing(published.Broadcast.Leading?.Learners ?? [], areObservers: true)),
     ];
 
     private static Metric[] OfService(ServerStatus status) =>
@@ -77,6 +84,45 @@ public sealed partial class EnsembleLoop : IMonitored
         new("global_sessions", "The number of sessions in the ensemble.", status.Service.Sessions.Count),
         new("watch_count", "The number of watches at this server.", status.Watches.Sum(c => c.Value.Count)),
     ];
+
+    /// <summary>As in ZooKeeper, quotas are summed by the first name in their path, and a hard limit hides a soft
+    /// one.</summary>
+    private static Metric[] OfQuotas(ImmutableSortedDictionary<string, Coordination.Quota> quotas)
+    {
+        if (quotas.IsEmpty) return [];
+        var byNamespace = quotas.ToLookup(quota => quota.Key.Split('/')[1], quota => quota.Value);
+        return
+        [
+            Sum("count_usage", "The number of znodes under quotas.", q => q.Used.Count),
+            Sum("bytes_usage", "The bytes of data under quotas.", q => q.Used.Bytes),
+            Sum("count_limit", "The znodes that quotas allow.", q => q.Hard.Count < 0 ? q.Soft.Count : q.Hard.Count),
+            Sum("bytes_limit", "The bytes that quotas allow.", q => q.Hard.Bytes < 0 ? q.Soft.Bytes : q.Hard.Bytes),
+        ];
+
+        Metric Sum(string name, string help, Func<Coordination.Quota, long> value) => new(
+            $"quota_{name}_per_namespace", help,
+            byNamespace.Where(all => all.Any(q => value(q) >= 0))
+                .Select(all => new Sample(all.Sum(q => (double)Math.Max(0, value(q))), ("key", all.Key))));
+    }
+
+    /// <summary>Logs that the server has become read-only, and at most once a minute that a quota is
+    /// exceeded.</summary>
+    private void LogNews(Coordination.ServerState before, Coordination.ServerState after)
+    {
+        if (after.Role == Coordination.Role.ReadOnly && before.Role != after.Role)
+            _logger.LogWarning("this server has no leader, and serves reads of {State} meanwhile", after.Committed);
+
+        var (old, quotas) = (before.Committed.Tree.Quotas, after.Committed.Tree.Quotas);
+        if (ReferenceEquals(old, quotas) || after.Leadership is null || _clock.NowMs < _nextQuotaWarningMs) return;
+        foreach (var (path, quota) in quotas)
+        {
+            if (quota == old.GetValueOrDefault(path) || !(quota.IsAbove(quota.Soft) || quota.IsAbove(quota.Hard)))
+                continue;
+            _nextQuotaWarningMs = _clock.NowMs + MinuteMs;
+            _logger.LogWarning("{Path} exceeds its quota, with {Count} znodes and {Bytes} bytes: see zkCli's listquota",
+                path, quota.Used.Count, quota.Used.Bytes);
+        }
+    }
 
     /// <summary>Returns the metrics of the server's process. As in ZooKeeper, each file descriptor metric has two
     /// names, such as <c>process_open_fds</c> and <c>open_file_descriptor_count</c>.</summary>

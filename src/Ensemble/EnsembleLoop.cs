@@ -18,6 +18,8 @@ namespace Reference.Ensemble;
 /// inbox, or read <see cref="Status"/>.</remarks>
 public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDisposable
 {
+    private const int MinuteMs = 60_000, MinReadOnlyAfterMs = 2000;
+
     private readonly EnsembleSettings _settings;
     private readonly IClock _clock;
     private readonly TraceWriter? _trace;
@@ -38,6 +40,14 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
             HeartbeatMs = Math.Max(1, settings.TickTime / 2),
             SuperDigest = settings.SuperDigest,
             SkipsAcls = settings.SkipAcl,
+            ContainerCheckMs = settings.ContainerCheckIntervalMs,
+            MaxDeletionsPerCheck = int.CreateSaturating(
+                Math.Max(1, (long)settings.ContainerMaxPerMinute * settings.ContainerCheckIntervalMs / MinuteMs)),
+            UnusedContainerMs = settings.ContainerMaxNeverUsedIntervalMs,
+            AllowsTtl = settings.ExtendedTypesEnabled,
+            EnforcesQuotas = settings.EnforceQuota,
+            Config = settings.Config,
+            ReadOnlyAfterMs = settings.ReadOnlyModeEnabled ? Math.Max(MinReadOnlyAfterMs, settings.TickTime) : 0,
         };
         var service = recovered.Snapshot is { } snapshot ? SnapshotCodec.Read(snapshot) : Service.ServiceState.Initial;
         var server = new Service.Server(serverSettings);
@@ -47,6 +57,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
         if (observer is IStepObserver<Service.ServerState, Service.Input, Service.Effect> both) observers.Add(both);
         _service = new(server.InitialState(service), server.Take, observers);
         _published = new(Broadcast.State, _service.State, 0, 0);
+        if (settings.ReadOnlyModeEnabled) Broadcast.Add(new Service.Launched());
     }
 
     /// <summary>This task fails if the server can't write a snapshot. The server must then stop.</summary>
@@ -63,13 +74,15 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
             var mode = service.Role switch
             {
                 Service.Role.Inactive => ServerMode.Looking,
-                _ when _settings.Servers.Count == 1 && _settings.StandaloneEnabled => ServerMode.Standalone,
+                Service.Role.ReadOnly => ServerMode.ReadOnly,
+                _ when _settings.IsStandalone => ServerMode.Standalone,
+                _ when _settings.IsObserver => ServerMode.Observer,
                 Service.Role.Leading => ServerMode.Leader,
                 _ => ServerMode.Follower,
             };
             var learners = broadcast.Leading?.Learners ?? [];
             return new(mode, service.Committed, service.Watches.ByConnection, (snapshotBytes, logBytes),
-                (learners.Length, learners.Count(l => l.Stage == LearnerStage.Serving)));
+                (learners.Length, CountServing(learners, areObservers: false)));
         }
     }
 
@@ -111,6 +124,9 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
 
     /// <inheritdoc/>
     public void Dispose() => Broadcast.Dispose();
+
+    private int CountServing(ImmutableArray<Learner> learners, bool areObservers) => learners.Count(l =>
+        l.Stage == LearnerStage.Serving && _settings.Observers.ContainsKey(l.Id.Value) == areObservers);
 
     private Service.Moment Now() => new(_clock.NowMs, _clock.WallMs);
 

@@ -72,3 +72,10 @@ public sealed partial record SnapshotTaken(Zxid Zxid) : Input
     /// <inheritdoc/>
     public override string ToString() => $"SnapshotTaken {Zxid}";
 }
+
+/// <summary>The server has noted before its restart that this zxid was committed.</summary>
+public sealed partial record CommitRecalled(Zxid Zxid) : Input
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"CommitRecalled {Zxid}";
+}

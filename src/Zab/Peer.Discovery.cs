@@ -58,15 +58,17 @@ public partial class Peer
     /// on the leader's disk yet.</summary>
     [Rule("ZAB-DISC-4")]
     protected virtual Step ProposeEpoch(NodeState s) =>
-        s.Leading!.Promises.Contains(Self) ? SendNewEpoch(s) : new(s, []);
+        s.Leading!.Promises.Contains(Self) ? SendNewEpoch(s, id => !IsObserver(id)) : new(s, []);
 
     /// <summary>Sends NEWEPOCH to every follower that has sent CEPOCH and still waits for a response.</summary>
-    protected static Step SendNewEpoch(NodeState s)
+    protected static Step SendNewEpoch(NodeState s) => SendNewEpoch(s, _ => true);
+
+    private static Step SendNewEpoch(NodeState s, Func<NodeId, bool> isMeant)
     {
         var step = new Step(s, []);
         foreach (var learner in s.Leading!.Learners)
         {
-            if (learner.Stage != LearnerStage.Joined) continue;
+            if (learner.Stage != LearnerStage.Joined || !isMeant(learner.Id)) continue;
             step = new Step(With(step.State, learner with { Stage = LearnerStage.Asked }), step.Effects)
                 .Then(new Send(learner.Id, new NewEpoch(s.Leading.Epoch)));
         }

@@ -173,7 +173,8 @@ public partial class Peer
 
         var supporters = Supporters(s);
         if (!HasQuorum(supporters)) return new(s, []);
-        if (s.Connected.All(peer => supporters.Contains(peer) || IsJoining(s, peer))) return Lead(s);
+        if (s.Connected.All(peer => supporters.Contains(peer) || IsJoining(s, peer) || IsObserver(peer)))
+            return Lead(s);
         return s.Settling ? new(s, []) : new(s with { Settling = true }, [new SetAlarm(Alarm.ElectionSettles)]);
     }
 

@@ -10,7 +10,7 @@ public partial class Peer
     [Rule("ZAB-ELECT-4")]
     protected virtual Step OnConnected(NodeState s, NodeId peer)
     {
-        if (peer == Self || !Members.Contains(peer)) return Ignore(s, "this is not another member of the ensemble");
+        if (!MayLinkTo(peer)) return Ignore(s, "this is not another member of the ensemble");
         if (s.Connected.Contains(peer)) return OnDisconnected(s, peer).Then(n => OnConnected(n, peer));
         return new(s with { Connected = s.Connected.Add(peer) }, [new Send(peer, BallotOf(s))]);
     }
@@ -31,7 +31,7 @@ public partial class Peer
             var learners = s.Leading.Learners.RemoveAll(l => l.Id == peer);
             return new(without with { Leading = s.Leading with { Learners = learners } }, []);
         }
-        if (s.Phase != Phase.Election) return new(without, []);
+        if (s.Phase != Phase.Election || IsObserver(peer)) return new(without, []);
         return s.Vote.Candidate == peer ? StartRound(without, s.Round + 1) : Decide(without);
     }
 

@@ -14,7 +14,7 @@ public partial class Peer
     /// once it is saved on disk. Until then, the server can't count towards a quorum, so it doesn't join a
     /// leader.</summary>
     [Rule("ZAB-VOTE-1")]
-    private bool IsGainingVote(NodeState s) => s.Durable.HasVote && !HasVote(s);
+    private bool IsGainingVote(NodeState s) => s.Durable.HasVote && !HasVote(s) && !IsObserver(Self);
 
     /// <summary>Returns the followers that the leader is allowed to count in a quorum. Followers that may have lost
     /// data are left out.</summary>
@@ -26,7 +26,9 @@ public partial class Peer
     /// for a leader.</summary>
     [Rule("ZAB-VOTE-2")]
     protected virtual Step GainVoteIfNew(NodeState s) =>
-        s.Durable is { HasVote: false, AcceptedEpoch: 0 } && IsNewEnsemble(s) ? Write(s, new GainVote()) : new(s, []);
+        s.Durable is { HasVote: false, AcceptedEpoch: 0 } && !IsObserver(Self) && IsNewEnsemble(s)
+            ? Write(s, new GainVote())
+            : new(s, []);
 
     /// <summary>Returns whether every other server has reported that it never accepted an epoch. In that case, the
     /// ensemble is new.</summary>
@@ -48,7 +50,7 @@ public partial class Peer
     /// transaction steps down when it learns of that server's more recent history (ZAB-DISC-7).</remarks>
     [Rule("ZAB-VOTE-3")]
     protected virtual Step ProveQuorum(NodeState s) =>
-        s.Leading!.Learners.Any(l => l is { HasVote: false, Stage: LearnerStage.Serving })
+        s.Leading!.Learners.Any(l => l is { HasVote: false, Stage: LearnerStage.Serving } && !IsObserver(l.Id))
             ? OnProposed(s, Payload.Empty)
             : new(s, []);
 
@@ -58,7 +60,7 @@ public partial class Peer
     /// <remarks>The commit proves that the leader still has a quorum without this follower.</remarks>
     [Rule("ZAB-VOTE-4")]
     protected virtual Step RegainVote(NodeState s) =>
-        s.Committed > s.Following!.Target ? Write(s, new GainVote()) : new(s, []);
+        s.Committed > s.Following!.Target && !IsObserver(Self) ? Write(s, new GainVote()) : new(s, []);
 
     /// <summary>Called when a server has recorded on disk that it is now a voter. If the server is in an election, it
     /// sends its vote. If it is following a leader, it acknowledges the transactions that it has stored.</summary>

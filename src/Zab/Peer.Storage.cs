@@ -90,6 +90,17 @@ public partial class Peer
             ? AdvanceCommit(s with { Leading = term with { Position = zxid } })
             : AnswerPropose(s, zxid);
 
+    /// <summary>A restarted server delivers what it knew to be committed, without waiting for a leader. Its log may end
+    /// earlier, and then only transactions of the same epoch are known to precede the commit.</summary>
+    [Rule("ZAB-DISK-10")]
+    protected virtual Step OnCommitRecalled(NodeState s, Zxid zxid)
+    {
+        var last = s.Durable.History.TruncatedTo(zxid).Last;
+        return last.Epoch == zxid.Epoch && last > s.Committed
+            ? DeliverCommitted(s with { Committed = last })
+            : Ignore(s, "the history has nothing more that is known to be committed");
+    }
+
     /// <summary>Handles a request to take a snapshot. A snapshot lets the server drop applied transactions from memory.
     /// If no applied transactions are left in memory, the server ignores the request.</summary>
     [Rule("ZAB-DISK-4")]

@@ -174,7 +174,8 @@ public partial class Peer
         return DeliverCommitted(established)
             .Then(SendUpToDate)
             .Then(new Activate(s.Leading.Epoch, Self), new SetAlarm(Alarm.Heartbeat), new SetAlarm(Alarm.QuorumCheck))
-            .Then(ProveQuorum);
+            .Then(ProveQuorum)
+            .Then(AdmitObservers);
     }
 
     /// <summary>An established leader sends UPTODATE to every follower that has acknowledged NEWLEADER. The message

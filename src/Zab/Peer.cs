@@ -4,16 +4,16 @@ namespace Reference.Zab;
 
 /// <summary>The rules of ZAB for one server. The method <see cref="Take"/> gets the server's state and an input, and
 /// returns the server's next state.</summary>
-/// <remarks>Election, discovery, synchronization and broadcast have a file each. Three more files handle heartbeats,
-/// finished writes, and disks that lost data. Each rule is a small method, so a test can replace exactly one rule by a
-/// wrong form.</remarks>
+/// <remarks>Election, discovery, synchronization and broadcast have a file each. Four more files handle heartbeats,
+/// finished writes, disks that lost data, and observers. Each rule is a small method, so a test can replace exactly one
+/// rule by a wrong form.</remarks>
 public partial class Peer(PeerSettings settings)
 {
     public PeerSettings Settings => settings;
 
     protected NodeId Self { get; } = settings.Self;
 
-    /// <summary>All servers of the ensemble, including this one.</summary>
+    /// <summary>The servers that vote, including this one unless it is an observer.</summary>
     protected ImmutableSortedSet<NodeId> Members { get; } = settings.Members;
 
     /// <summary>Returns the state of a server that starts with this data on its disk. The server's first input must be
@@ -41,7 +41,8 @@ public partial class Peer(PeerSettings settings)
         Disconnected d => OnDisconnected(s, d.Peer),
         SnapshotWanted => OnSnapshotWanted(s),
         SnapshotTaken t => OnSnapshotTaken(s, t.Zxid),
-        Started => StartRound(s, s.Round + 1),
+        Started => StartRound(IsObserver(Self) ? s with { HasVote = false } : s, s.Round + 1),
+        CommitRecalled c => OnCommitRecalled(s, c.Zxid),
         _ => throw new ArgumentOutOfRangeException(nameof(input), input, "no rule handles this input"),
     };
 
@@ -52,7 +53,9 @@ public partial class Peer(PeerSettings settings)
         Commit m => OnCommit(s, from, m),
         Ping => OnPing(s, from),
         Pong => OnPong(s, from),
+        Notification m when IsObserver(from) => OnObserverAsks(s, from, m),
         Notification m => OnNotification(s, from, m),
+        CEpoch m when IsObserver(from) => OnObserverJoins(s, from, m),
         CEpoch m => OnCEpoch(s, from, m),
         NewEpoch m => OnNewEpoch(s, from, m),
         AckEpoch m => OnAckEpoch(s, from, m),

@@ -2,7 +2,8 @@ namespace Reference.Zab;
 
 /// <summary>The settings of one server of an ensemble.</summary>
 /// <param name="Self">The id of this server.</param>
-/// <param name="Members">All servers of the ensemble, including this one. Every server must have the same list.</param>
+/// <param name="Members">The servers that vote, including this one unless it is an observer. Every server must have
+/// the same list.</param>
 public sealed record PeerSettings(NodeId Self, ImmutableSortedSet<NodeId> Members)
 {
     /// <summary>The maximum value of the transaction counter in a zxid. When a leader has used up all counter values,
@@ -16,4 +17,8 @@ public sealed record PeerSettings(NodeId Self, ImmutableSortedSet<NodeId> Member
     /// <summary>How often a server repeats its vote for a candidate that sends nothing, before it gives up on that
     /// candidate. With 0, it waits until the link breaks. See <see cref="AlarmTimes.MaxUnansweredVotes"/>.</summary>
     public int MaxUnansweredVotes { get; init; }
+
+    /// <summary>The servers that deliver every transaction, but never vote or count in a quorum. None of them is among
+    /// the <see cref="Members"/>.</summary>
+    public ImmutableSortedSet<NodeId> Observers { get; init; } = [];
 }

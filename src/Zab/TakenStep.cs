@@ -5,7 +5,7 @@ namespace Reference.Zab;
 /// <param name="Before">The server's state before the step.</param>
 /// <param name="Input">The input that caused the step.</param>
 /// <param name="Step">The server's new state, and the effects of the step.</param>
-/// <param name="Members">All servers of the ensemble.</param>
+/// <param name="Members">The servers of the ensemble that vote.</param>
 public readonly record struct TakenStep(NodeId Node, NodeState Before, Input Input, Step<NodeState, Effect> Step,
     ImmutableSortedSet<NodeId> Members)
 {
@@ -58,13 +58,26 @@ public readonly record struct TakenStep(NodeId Node, NodeState Before, Input Inp
                 x is not Persist { Write: Append append }
                 || (t.Before is { IsEstablished: true, Leading: { } term } && append.Zxid.Epoch == term.Epoch)));
 
+    [Rule("ZAB-INV-29")]
+    public static readonly Invariant<TakenStep> ObserversDecideNothing = new("ZAB-INV-29",
+        "an observer never leads, promises or acknowledges a proposal, and none of its messages changes a voter's "
+            + "phase, vote, epoch or commits",
+        t => t.Members.Contains(t.Node)
+            ? t.Input is not Received r || t.Members.Contains(r.From)
+                || DecisionsOf(t.Before) == DecisionsOf(t.Step.State)
+            : t.Step.State.Leading is null
+                && !t.Step.Effects.Any(x => x is Send { Message: Ack or AckEpoch { Promised: true } }));
+
     /// <summary>The invariants that examine not only a server's state, but also the input that the server has just
     /// handled and the actions that it took in response.</summary>
     public static readonly ImmutableArray<Invariant<TakenStep>> Invariants =
     [
         FollowersHaveHeardTheirLeader, FollowersMissNoProposal, LeadersHearAQuorum, OnlyTheLeaderRestartsTheTimeout,
-        ProposalsHaveTheLeadersEpoch,
+        ProposalsHaveTheLeadersEpoch, ObserversDecideNothing,
     ];
+
+    private static (Phase, int, Vote, int, Zxid) DecisionsOf(NodeState s) =>
+        (s.Phase, s.Round, s.Vote, s.Epoch, s.Committed);
 
     private static bool HasHeardItsLeader(NodeState before, Input input, NodeState after)
     {

@@ -22,7 +22,8 @@ internal sealed class BroadcastHost : IDisposable
         _loop = loop;
         loop.Storage = _storage =
             new(disk, recovered, settings.SnapRetainCount, loop.OnPersisted, clock, loggers.CreateLogger("storage"));
-        _peers = OpenPort(settings.Servers[settings.MyId].Port,
+        if (settings.ReadOnlyModeEnabled) loop.CommitNote = new(disk);
+        _peers = OpenPort(settings.AddressOf(settings.MyId).Port,
             () => new PeerPort(settings, network, clock, loop, loop.OnOpened, loggers.CreateLogger("peers")));
     }
 
@@ -66,6 +67,7 @@ internal sealed class BroadcastHost : IDisposable
     {
         ClosePort();
         _storage.Dispose();
+        _loop.CommitNote?.Dispose();
         _loop.Dispose();
     }
 

@@ -119,7 +119,7 @@ internal sealed partial class BroadcastLoop
     /// from server to server, so that the servers don't all write snapshots at once.</summary>
     private static int SnapshotIntervalOf(EnsembleSettings settings)
     {
-        var rank = settings.Servers.Keys.TakeWhile(id => id != settings.MyId).Count();
+        var rank = settings.Servers.Keys.TakeWhile(id => id != settings.MyId).Count() % settings.Servers.Count;
         return (int)(settings.SnapCount * (0.5 + 0.5 * (rank + 1) / settings.Servers.Count));
     }
 

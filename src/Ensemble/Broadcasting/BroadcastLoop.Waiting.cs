@@ -43,6 +43,8 @@ internal sealed partial class BroadcastLoop
     {
         var voters = s.Ballots.Values.Count(b => b.Standing != Standing.Joining) + (s.HasVote ? 1 : 0);
         var majority = (_settings.Servers.Count / 2 + 1).ToString(CultureInfo.InvariantCulture);
+        if (_settings.IsObserver)
+            return $"This server is an observer. It needs a leader and a link to {majority} voters, which must list it";
         if (voters > _settings.Servers.Count / 2) return "The servers with a vote are electing one";
         if (s.Durable.AcceptedEpoch == 0 && s.Ballots.Values.All(b => !b.HasAcceptedEpoch))
             return $"Start all servers. If this ensemble is new and one of them can't run yet, create an empty file "

@@ -40,6 +40,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         {
             RetainedTransactions = RetainedTransactions,
             MaxUnansweredVotes = settings.Alarms.MaxUnansweredVotes,
+            Observers = [.. settings.Observers.Keys.Select(id => new NodeId(id))],
         };
         _broadcast =
             new(Peer.Recover(durable), new Peer(peerSettings).Take, ObserversOf(peerSettings, durable, observer));
@@ -55,10 +56,14 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
     /// <summary>The storage reports to this loop, so it is made after the loop, and set before the loop runs.</summary>
     public EnsembleStorage Storage { get; set; } = null!;
 
+    /// <summary>Is set before the loop runs if the service is to have its data before it has a leader.</summary>
+    public CommitNote? CommitNote { get; set; }
+
     /// <summary>Runs until <see cref="Stop"/> is called.</summary>
     public Task RunAsync()
     {
         _loop.Inbox.Post(new(null, new Started()));
+        if (CommitNote is not null) _loop.Inbox.Post(new(null, new CommitRecalled(CommitNote.Zxid)));
         return _loop.RunAsync();
     }
 
@@ -188,6 +193,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
 
     private void Flush()
     {
+        CommitNote?.Advance(State.Delivered);
         _service.Publish();
         foreach (var link in _links.Values) link.Flush();
         Storage.Start();

@@ -56,18 +56,22 @@ public sealed class FourLetterWords
         if (!_settings.Whitelist.Contains("*") && !_settings.Whitelist.Contains(word))
             text.Append(word).Append(" is not executed because it is not in the whitelist.\n");
         else if (word == "ruok") text.Append("imok");
-        else if (word == "isro") text.Append(status.IsServing ? "rw" : "null");
+        else if (word == "isro") text.Append(!status.IsServing ? "null" : IsReadOnly(status) ? "ro" : "rw");
         else if (word == "envi") Envi(text);
         else if (!status.IsServing) text.Append(NotServing);
         else _handlers[word](text, status, caller);
         return Encoding.UTF8.GetBytes(text.ToString());
     }
 
+    private static bool IsReadOnly(ServerStatus status) => status.Mode == ServerMode.ReadOnly;
+
     private static string Mode(ServerStatus status) => status.Mode switch
     {
         ServerMode.Leader => "leader",
         ServerMode.Follower => "follower",
         ServerMode.Standalone => "standalone",
+        ServerMode.Observer => "observer",
+        ServerMode.ReadOnly => "read-only",
         _ => "looking",
     };
 
@@ -81,15 +85,21 @@ public sealed class FourLetterWords
 
     private int Outstanding() => _port.Connections.Sum(c => c.Outstanding);
 
-    private void Srvr(StringBuilder text, ServerStatus status)
+    private static void Heading(StringBuilder text, ServerStatus status)
     {
         Line(text, $"Zookeeper version: {Versions.Server}");
+        if (IsReadOnly(status)) Line(text, $"READ-ONLY mode; serving only read-only clients");
+    }
+
+    private void Srvr(StringBuilder text, ServerStatus status)
+    {
+        Heading(text, status);
         Summary(text, status);
     }
 
     private void Stat(StringBuilder text, ServerStatus status, ClientConnection caller)
     {
-        Line(text, $"Zookeeper version: {Versions.Server}");
+        Heading(text, status);
         Line(text, $"Clients:");
         foreach (var c in _port.Connections)
             Line(text, $" /{c.Remote}[1](queued={c.Outstanding},recved={c.Stats.Received},sent={c.Stats.Sent})");
@@ -153,10 +163,9 @@ public sealed class FourLetterWords
         if (status.Mode == ServerMode.Standalone) return;
         Line(text, $"initLimit={_settings.InitLimit}");
         Line(text, $"syncLimit={_settings.SyncLimit}");
-        Line(text, $"peerType=0");
+        Line(text, $"peerType={(_settings.IsObserver ? 1 : 0)}");
         Line(text, $"membership: ");
-        foreach (var (id, (host, port)) in _settings.Servers)
-            Line(text, $"server.{_settings.ConfiguredIdOf(id)}={Addresses.Join(host, port)}:participant");
+        Line(text, $"{_settings.Config}");
     }
 
     private void Cons(StringBuilder text, ServerStatus status, ClientConnection caller)

@@ -19,7 +19,7 @@ public static class ReplyWriting
             TimeOutMs = answer.TimeoutMs,
             SessionId = answer.Session.Value,
             Password = answer.Password.Length == PasswordLength ? answer.Password : NoPassword,
-            ReadOnly = knowsReadOnly ? false : null,
+            ReadOnly = knowsReadOnly ? answer.IsReadOnly : null,
         });
         frames.End();
     }

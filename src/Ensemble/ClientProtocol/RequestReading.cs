@@ -27,6 +27,7 @@ public static class RequestReading
                 return Read(reader.Read<ReadRecord>(), opcode);
             case Opcode.Create or Opcode.Create2 or Opcode.CreateContainer:
                 return Create(reader.Read<CreateRecord>(), opcode);
+            case Opcode.CreateTtl: return CreateTtl(reader.Read<CreateTtlRecord>());
             case Opcode.SetData: return SetData(reader.Read<SetDataRecord>());
             case Opcode.Delete or Opcode.Check: return DeleteOrCheck(reader.Read<PathAndNumber>(), opcode);
             case Opcode.Multi: return Multi(reader.Read<MultiRecord>());
@@ -47,10 +48,6 @@ public static class RequestReading
             default: return new RefusedRequest((int)opcode, ErrorCode.Unimplemented);
         }
     }
-
-    /// <summary>The flags with which a client asks to create a znode with a time to live (TTL). This server doesn't
-    /// support such znodes.</summary>
-    private const int TtlFlag = 5, SequentialTtlFlag = 6;
 
     private static readonly PingRequest Ping = new();
     private static readonly WhoAmIRequest WhoAmI = new();
@@ -76,12 +73,16 @@ public static class RequestReading
 
     private static Request Create(in CreateRecord r, Opcode opcode)
     {
-        if (r.Flags is TtlFlag or SequentialTtlFlag) return new RefusedRequest((int)opcode, ErrorCode.Unimplemented);
-        if (r.Path is null || r.Flags is < (int)CreateMode.Persistent or > (int)CreateMode.Container)
+        if (r.Path is null || r.Flags is < (int)CreateMode.Persistent or > (int)CreateMode.PersistentSequentialWithTtl)
             return BadArguments(opcode);
         return new CreateRequest(r.Path, r.Data, AclRecord.ToList(r.Acl), (CreateMode)r.Flags,
             WantsStat: opcode != Opcode.Create);
     }
+
+    private static Request CreateTtl(in CreateTtlRecord r) =>
+        Create(r.Create, Opcode.CreateTtl) is CreateRequest { HasTtl: true } create
+            ? create with { TtlMs = r.TtlMs }
+            : BadArguments(Opcode.CreateTtl);
 
     private static Request SetData(in SetDataRecord r) =>
         r.Path is null ? BadArguments(Opcode.SetData) : new SetDataRequest(r.Path, r.Data, r.Version);
@@ -137,6 +138,7 @@ public static class RequestReading
             Opcode.Delete or Opcode.Check => DeleteOrCheck(item.Versioned, opcode),
             Opcode.SetData => SetData(item.SetData),
             Opcode.GetData or Opcode.GetChildren => Read(item.Read, opcode),
+            Opcode.CreateTtl => CreateTtl(item.CreateTtl),
             _ => Create(item.Create, opcode),
         };
     }

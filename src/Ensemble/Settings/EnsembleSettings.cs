@@ -16,8 +16,8 @@ public sealed partial record EnsembleSettings
     /// snapshots.</summary>
     public required string DataDir { get; init; }
 
-    /// <summary>The servers of the ensemble. For each server id, the dictionary contains the host and port to which the
-    /// other servers connect.</summary>
+    /// <summary>The servers of the ensemble that vote. For each server id, the dictionary contains the host and port to
+    /// which the other servers connect.</summary>
     public required ImmutableSortedDictionary<int, (string Host, int Port)> Servers { get; init; }
 
     /// <summary>The address where clients connect.</summary>
@@ -104,6 +104,28 @@ public sealed partial record EnsembleSettings
     /// <inheritdoc cref="Coordination.Settings.SkipsAcls"/>
     public bool SkipAcl { get; init; }
 
+    /// <summary>The servers that serve clients but never vote, in the form of <see cref="Servers"/>.</summary>
+    public ImmutableSortedDictionary<int, (string Host, int Port)> Observers { get; init; } =
+        ImmutableSortedDictionary<int, (string Host, int Port)>.Empty;
+
+    /// <summary>Whether clients may create znodes with a time to live.</summary>
+    public bool ExtendedTypesEnabled { get; init; }
+
+    /// <summary>Whether writes that exceed a hard quota are refused.</summary>
+    public bool EnforceQuota { get; init; }
+
+    /// <summary>Whether the server goes on serving reads when it has no leader.</summary>
+    public bool ReadOnlyModeEnabled { get; init; }
+
+    /// <inheritdoc cref="Coordination.Settings.ContainerCheckMs"/>
+    public int ContainerCheckIntervalMs { get; init; } = 60_000;
+
+    /// <summary>The most containers and expired znodes that the leader deletes in a minute.</summary>
+    public int ContainerMaxPerMinute { get; init; } = 10_000;
+
+    /// <inheritdoc cref="Coordination.Settings.UnusedContainerMs"/>
+    public long ContainerMaxNeverUsedIntervalMs { get; init; }
+
     /// <summary>Whether the operator has given this server its id. A standalone server needs none.</summary>
     internal bool HasOwnId { get; init; } = true;
 
@@ -114,6 +136,22 @@ public sealed partial record EnsembleSettings
     /// <summary>For the keys of <see cref="Servers"/>, the ids in the configuration, which may have 63 bits.</summary>
     internal ImmutableDictionary<int, long> ConfiguredIds { get; init; } = [];
 
+    /// <summary>The members' lines in the configuration, or none if the settings weren't read from one.</summary>
+    internal IReadOnlyList<ServerLine> Lines { get; init; } = [];
+
+    /// <summary>The <c>version</c> of a dynamic configuration file, in hexadecimal.</summary>
+    internal string ConfigVersion { get; init; } = "0";
+
+    internal bool IsObserver => Observers.ContainsKey(MyId);
+
+    internal bool IsStandalone => StandaloneEnabled && Servers.Count == 1 && Observers.IsEmpty;
+
+    /// <summary>The data of <c>/zookeeper/config</c>, which is empty for a standalone server.</summary>
+    internal string Config => IsStandalone
+        ? ""
+        : string.Concat(Servers.Keys.Concat(Observers.Keys).Order().Select(id => $"{LineOf(id)}\n"))
+            + $"version={ConfigVersion}";
+
     /// <summary>Reads the settings from <c>zoo.cfg</c>. If <paramref name="id"/> is null, the file <c>myid</c> in the
     /// data folder contains the server's id.</summary>
     /// <exception cref="UserError">Values are missing or wrong, or ask for a protection that the server lacks. The
@@ -122,4 +160,11 @@ public sealed partial record EnsembleSettings
         p.Gather(() => ZooCfg.Read(p, id)) with { Warnings = p.Warnings };
 
     internal long ConfiguredIdOf(int server) => ConfiguredIds.GetValueOrDefault(server, server);
+
+    /// <summary>Returns the host and port of a voter or an observer.</summary>
+    internal (string Host, int Port) AddressOf(int server) =>
+        Observers.TryGetValue(server, out var address) ? address : Servers[server];
+
+    private ServerLine LineOf(int server) => Lines.FirstOrDefault(line => line.Id == ConfiguredIdOf(server))
+        ?? new("", server, AddressOf(server).Host, AddressOf(server).Port, Observers.ContainsKey(server), null);
 }

@@ -3,7 +3,7 @@ using Reference.Hosting;
 namespace Reference.Ensemble.Settings;
 
 /// <summary>The servers of an ensemble according to a configuration, and which of them this one is.</summary>
-/// <param name="Lines">The lines of the servers that vote. A standalone server needs none.</param>
+/// <param name="Lines">The lines of all servers. A standalone server needs none.</param>
 /// <param name="MyId">The id of this server.</param>
 /// <param name="HasOwnId">Whether the id comes from <c>myid</c> or <c>--id</c>.</param>
 internal sealed record Membership(IReadOnlyList<ServerLine> Lines, long MyId, bool HasOwnId)
@@ -24,14 +24,10 @@ internal sealed record Membership(IReadOnlyList<ServerLine> Lines, long MyId, bo
         if (id < 0) p.Report(new UserError($"{id} isn't a server id: give --id a whole number of at least 0"));
         var myId = id ?? (dataDir is null ? null : ReadMyId(p, Path.Combine(dataDir, "myid"), isNeeded: keys > 1));
 
-        var lines = all.FindAll(line => !line.IsObserver);
-        var membership = new Membership(lines, myId ?? lines.FirstOrDefault()?.Id ?? StandaloneId, myId is not null);
-        foreach (var observer in all.Except(lines))
-        {
-            var what = $"{observer.Key} is an observer, and this server supports none";
-            if (observer.Id != myId && lines.Count > 0) p.Warn(observer.Key, $"{what}, so it is left out");
-            else p.Report(observer.Key, $"{what}: make it a participant in the files of all servers");
-        }
+        var membership = new Membership(all, myId ?? all.FirstOrDefault()?.Id ?? StandaloneId, myId is not null);
+        if (all.Count == keys && keys > 0 && all.TrueForAll(line => line.IsObserver))
+            p.Report(all[0].Key, "every server is an observer, so none can lead: add a line for a participant");
+        CheckPeerType(p, membership.Own?.IsObserver == true ? "observer" : "participant");
         if (isComplete && keys > 0 && all.Count == keys && myId >= 0 && all.TrueForAll(line => line.Id != myId))
             p.Report(new UserError($"server id {myId} isn't among the members "
                 + $"{string.Join(", ", all.Select(line => line.Key))}: correct "
@@ -40,13 +36,30 @@ internal sealed record Membership(IReadOnlyList<ServerLine> Lines, long MyId, bo
     }
 
     /// <summary>Returns the number that stands for each id in the protocol, whose numbers have 32 bits. An id that fits
-    /// is its own number. Larger ids get the highest numbers, in their order, which all servers agree on.</summary>
+    /// is its own number. Larger ids get the highest numbers, in their order, which all servers agree on. Observers
+    /// come last, so that adding one renumbers no voter.</summary>
     public SortedDictionary<long, int> Numbers()
     {
-        var (numbers, free) = (new SortedDictionary<long, int>(), (long)int.MaxValue);
-        foreach (var id in Lines.Select(line => line.Id).Append(MyId).Distinct().OrderDescending())
-            free = (numbers[id] = (int)Math.Min(id, free)) - 1L;
+        var numbers = new SortedDictionary<long, int>();
+        var lines = Lines.OrderBy(line => line.IsObserver).ThenByDescending(line => line.Id);
+        foreach (var id in lines.Select(line => line.Id).Append(MyId).Distinct())
+        {
+            var number = (int)Math.Min(id, int.MaxValue);
+            while (numbers.ContainsValue(number)) number--;
+            numbers[id] = number;
+        }
         return numbers;
+    }
+
+    /// <summary>As in ZooKeeper, the server's own line decides its role, since the others know only that.</summary>
+    private static void CheckPeerType(Properties p, string role)
+    {
+        const string Key = "peerType";
+        var type = p.Text(Key, role).ToLowerInvariant();
+        if (type is not ("observer" or "participant")) p.Report(p.Invalid(Key, type, "participant or observer"));
+        else if (type != role)
+            p.Warn(Key, $"this server's role is {role} in spite of {Key}={type}, because the server.N lines decide: "
+                + $"end its line with :{type} in the files of all servers");
     }
 
     private static bool Include(Properties p, string file)

@@ -18,6 +18,14 @@ internal sealed partial record ServerLine(
 
     private const string HostPattern = @"(?:\[(?<host>[^\]]+)\]|(?<host>[^:\[\]]+))";
 
+    /// <summary>The second port, which only clients see.</summary>
+    private int? ElectionPort { get; init; }
+
+    /// <summary>Spells the line in full, as ZooKeeper's clients expect it in <c>/zookeeper/config</c>.</summary>
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture,
+        $"{Prefix}{Id}={Addresses.Join(Host, Port)}:{ElectionPort ?? Port}:{(IsObserver ? "observer" : "participant")}")
+        + (Client is var (host, port) ? $";{Addresses.Join(host ?? "0.0.0.0", port)}" : "");
+
     /// <summary>Returns the valid lines of a file in the order of their ids, and reports the others.</summary>
     public static List<ServerLine> ReadAll(Properties p)
     {
@@ -53,12 +61,17 @@ internal sealed partial record ServerLine(
         var client = halves is [_, [_, ..] rest] ? ClientPart().Match(rest) : null;
         if (!IsValid(peer, lowestPort: 1) || client is not null && !IsValid(client, lowestPort: 0))
             throw p.Invalid(key, value, "host:port:electionPort, with ports up to 65535 and an IPv6 address in "
-                + "brackets. It may go on with :participant, and with ;clientPort or ;host:clientPort");
+                + "brackets. It may go on with :participant or :observer, and with ;clientPort or ;host:clientPort");
         if (addresses.Length > 1) p.Warn(key, $"{key} has several addresses, and this server uses only the first");
 
         var isObserver = peer.Groups["role"].Value.Equals("observer", StringComparison.OrdinalIgnoreCase);
         return new(key, id, HostIn(peer)!, PortIn(peer), isObserver,
-            client is null ? null : (HostIn(client), PortIn(client)));
+            client is null ? null : (HostIn(client), PortIn(client)))
+        {
+            ElectionPort = int.TryParse(peer.Groups["election"].Value, CultureInfo.InvariantCulture, out var second)
+                ? second
+                : null,
+        };
     }
 
     private static bool IsValid(Match address, int lowestPort) =>
@@ -70,8 +83,8 @@ internal sealed partial record ServerLine(
 
     private static int PortIn(Match address) => int.Parse(address.Groups["port"].Value, CultureInfo.InvariantCulture);
 
-    [GeneratedRegex("^" + HostPattern + ":(?<port>[0-9]{1,5})(?::[0-9]{1,5})?(?::(?<role>participant|observer))?:?$",
-        RegexOptions.IgnoreCase)]
+    [GeneratedRegex("^" + HostPattern + ":(?<port>[0-9]{1,5})(?::(?<election>[0-9]{1,5}))?"
+        + "(?::(?<role>participant|observer))?:?$", RegexOptions.IgnoreCase)]
     private static partial Regex Peer();
 
     [GeneratedRegex("^(?:" + HostPattern + ":)?(?<port>[0-9]{1,5})$")]

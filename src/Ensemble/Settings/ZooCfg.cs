@@ -20,8 +20,7 @@ internal static class ZooCfg
         var (dataDir, logDir) = (p.Folder("dataDir"), p.Folder("dataLogDir"));
         var members = Membership.Read(p, dataDir, id);
         var (numbers, clientAddress) = (members.Numbers(), ClientAddress(p, members));
-        var servers = members.Lines
-            .ToImmutableSortedDictionary(line => numbers[line.Id], line => (line.Host, line.Port));
+        var servers = AddressesOf(areObservers: false);
         var (min, max) = SessionTimeouts(p, tick);
         foreach (var (large, number) in numbers.Where(pair => pair.Key != pair.Value))
             p.Warn("", $"the id {large} has more than 31 bits, so logs and /state call that server {number}");
@@ -35,6 +34,9 @@ internal static class ZooCfg
                 ? null
                 : Path.TrimEndingDirectorySeparator(logDir),
             Servers = servers.IsEmpty ? servers.Add(numbers[members.MyId], ($"{clientAddress.Address}", 0)) : servers,
+            Observers = AddressesOf(areObservers: true),
+            Lines = members.Lines,
+            ConfigVersion = p.Find("version") is { } version && version.All(char.IsAsciiHexDigit) ? version : "0",
             ClientAddress = clientAddress,
             QuorumListenOnAllIPs = p.Bool("quorumListenOnAllIPs", false),
             StandaloneEnabled = p.Bool("standaloneEnabled", true),
@@ -54,9 +56,19 @@ internal static class ZooCfg
             SuperDigest = p.Find("DigestAuthenticationProvider.superDigest"),
             SkipAcl = SkipsAcls(p),
             Security = EnsembleSecurity.Read(p, members.Own),
+            ExtendedTypesEnabled = p.Bool("extendedTypesEnabled", false),
+            EnforceQuota = p.Bool("enforceQuota", false),
+            ReadOnlyModeEnabled = p.Bool("readonlymode.enabled", false),
+            ContainerCheckIntervalMs = p.Int("znode.container.checkIntervalMs", 60_000, 1),
+            ContainerMaxPerMinute = p.Int("znode.container.maxPerMinute", 10_000, 1),
+            ContainerMaxNeverUsedIntervalMs = p.Long("znode.container.maxNeverUsedIntervalMs", 0),
             AdminAddress = AdminSettings.Read(p),
             IgnoredKeys = p.Check(ZooKeeperKeys.Table),
         };
+
+        ImmutableSortedDictionary<int, (string Host, int Port)> AddressesOf(bool areObservers) => members.Lines
+            .Where(line => line.IsObserver == areObservers)
+            .ToImmutableSortedDictionary(line => numbers[line.Id], line => (line.Host, line.Port));
     }
 
     /// <summary>Returns the address for clients, which the two keys and the server's own line can each give in

@@ -17,8 +17,10 @@ internal static class ZooKeeperKeys
         Obeyed("dataLogDir", null, "The folder for the transaction log. A log in `dataDir` moves there at the start."),
         Obeyed("clientPort", null, "The port for clients. 0 means any free port."),
         Obeyed("clientPortAddress", "127.0.0.1", "The host name or address for clients. ZooKeeper's default is all."),
-        Obeyed("server.*", null, "A member, as `host:port[:electionPort][:participant][;[host:]clientPort]`. The first "
-            + "port serves for elections too."),
+        Obeyed("server.*", null, "A member, as `host:port[:electionPort][:role][;[host:]clientPort]`. The first port "
+            + "serves for elections too. The role is `participant` or `observer`."),
+        Obeyed("peerType", null, "This server's role. If its `server.N` line differs, that decides, with a warning."),
+        Obeyed("version", "0", "The version of the members that `/zookeeper/config` shows."),
         Obeyed("dynamicConfigFile", null, "A file with the `server.N` lines. It is read at the start only."),
         Obeyed("quorumListenOnAllIPs", "false", "Opens the port for other servers on all addresses, and not only on "
             + "that of the server's own line."),
@@ -40,6 +42,14 @@ internal static class ZooKeeperKeys
             with { MayBeEmpty = true },
         Obeyed("DigestAuthenticationProvider.superDigest", null, "The `user:hash` that has every permission."),
         Obeyed("skipACL", "no", "`yes` gives every client every permission."),
+        Obeyed("extendedTypesEnabled", "false", "Lets clients create znodes with a time to live."),
+        Obeyed("znode.container.checkIntervalMs", "60000", "How often the leader deletes emptied containers, and "
+            + "znodes whose time to live is over."),
+        Obeyed("znode.container.maxPerMinute", "10000", "The most of those that it deletes in a minute."),
+        Obeyed("znode.container.maxNeverUsedIntervalMs", "0", "The age at which a container that has never had a "
+            + "child is deleted. 0 means never."),
+        Obeyed("enforceQuota", "false", "Refuses writes that exceed a hard quota. Quotas are counted either way."),
+        Obeyed("readonlymode.enabled", "false", "Lets a server without a leader serve reads to clients that allow it."),
         Obeyed("admin.enableServer", "true", "Whether the server has an admin port."),
         Obeyed("admin.serverAddress", "127.0.0.1", "The host name or address of the admin port."),
         Obeyed("admin.serverPort", "0", "The admin port. 0 means any free port."),
@@ -54,11 +64,7 @@ internal static class ZooKeeperKeys
         Protection("DigestAuthenticationProvider.digestAlg", "a password hash other than SHA-1",
             value => value.ToUpperInvariant() is not ("SHA1" or "SHA-1" or "SHA")),
         Protection("audit.enable", "an audit log", IsTrue),
-        Protection("enforceQuota", "enforcement of quotas", IsTrue),
         .. Asking("quorums by groups and weights", IsSet, "group.* weight.*"),
-        Protection("peerType", "an observer, a role without a vote",
-            value => !value.Equals("participant", StringComparison.OrdinalIgnoreCase))
-            with { Advice = "Make it a participant in the files of all servers" },
     ];
 
     private static IEnumerable<Setting> MeaninglessKeys() =>
@@ -81,14 +87,14 @@ internal static class ZooKeeperKeys
             request_throttler.shutdownTimeout request_stale_connection_check request_stale_latency_check
             throttled_op_wait_time clientPortListenBacklog
             """),
-        .. Because("the members change only with a restart", "reconfigEnabled version"),
+        .. Because("the members change only with a restart", "reconfigEnabled"),
         .. Because("a quorum is always a majority", "oraclePath"),
-        .. Because("there are no observers", "observerMasterPort observerMaster.sizeLimit observer.* syncEnabled"),
+        .. Because("an observer joins the leader itself, and keeps a log, like any follower",
+            "observerMasterPort observerMaster.sizeLimit observer.* syncEnabled"),
         .. Because("a server uses the first address of a line", "multiAddress.*"),
-        .. Because("every session is replicated", "localSessionsEnabled localSessionsUpgradingEnabled"),
-        .. Because("a server without a quorum serves nobody", "readonlymode.enabled"),
-        .. Because("there are no TTL znodes", "extendedTypesEnabled emulate353TTLNodes"),
-        .. Because("emptied containers are deleted once a minute", "znode.container.*"),
+        .. Because("only the sessions of a read-only server are local",
+            "localSessionsEnabled localSessionsUpgradingEnabled"),
+        .. Because("the import reads the TTLs of ZooKeeper 3.5.3 by itself", "emulate353TTLNodes"),
         .. Because("the leader always serves clients", "leaderServes"),
         .. Because("keepalive is always on", "tcpKeepAlive clientTcpKeepAlive"),
         .. Because("elections and links are timed by tickTime, initLimit and syncLimit", """

@@ -18,12 +18,14 @@ public static class Recovery
     /// leader's data.</summary>
     /// <exception cref="CorruptFileException">A file is damaged.</exception>
     [Rule("ZAB-DISK-6"), Rule("ZAB-DISK-7")]
-    public static Recovered Run(IDisk disk, ILogger log)
+    public static Recovered Run(IDisk disk, ILogger log) => Run(disk, log, isObserver: false);
+
+    internal static Recovered Run(IDisk disk, ILogger log, bool isObserver)
     {
         foreach (var path in PathsIn(disk).Where(StorageNames.IsTemporary)) disk.Delete(path);
         try
         {
-            return Read(disk, log);
+            return Read(disk, log, isObserver);
         }
         catch (MissingDataException e)
         {
@@ -31,11 +33,11 @@ public static class Recovery
             log.LogError("data is missing in {Folder}: {What}. This server has no vote until it has copied everything "
                 + "from its leader. The remaining files were renamed to *{Suffix}",
                 disk.Root, e.Message, suffix);
-            return Read(disk, log);
+            return Read(disk, log, isObserver);
         }
     }
 
-    private static Recovered Read(IDisk disk, ILogger log)
+    private static Recovered Read(IDisk disk, ILogger log, bool isObserver)
     {
         var snapshots = Zxids(disk, "snapshot.");
         var baseZxid = snapshots.Count == 0 ? Zxid.Zero : snapshots[^1];
@@ -49,7 +51,7 @@ public static class Recovery
         disk.FlushFolder(StorageNames.Folder);
 
         var isAlone = ForeignFiles.TextOf(disk, StorageNames.Members) is [_, ..] members && !members.Contains(',');
-        if (!durable.HasVote && !isAlone)
+        if (!durable.HasVote && !isAlone && !isObserver)
             log.LogWarning("{Folder} may lack data, so this server has no vote yet. If the ensemble is new, start all "
                 + "its servers. Otherwise this server gets its vote after it has copied everything from its leader",
                 disk.Root);

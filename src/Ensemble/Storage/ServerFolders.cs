@@ -9,12 +9,14 @@ internal sealed class ServerFolders : IDisposable
 {
     private readonly Stack<IDisposable> _held = [];
     private readonly IDisk _data, _logs;
+    private readonly bool _isObserver;
 
     /// <summary>Checks both folders before it changes either, and locks them.</summary>
     /// <exception cref="UserError">A folder is in use, or its files aren't this server's.</exception>
     public ServerFolders(EnsembleSettings settings, IDisk data, ILogger log)
     {
         Disk = _data = _logs = data;
+        _isObserver = settings.IsObserver;
         try
         {
             ForeignFiles.Refuse(data);
@@ -32,7 +34,7 @@ internal sealed class ServerFolders : IDisposable
             var id = settings.ConfiguredIdOf(settings.MyId);
             if (settings.HostsMachine) DataFolder.ClaimForMachine(data, id, members);
             else DataFolder.Claim(data, settings.HasOwnId ? id : null, members);
-            if (_logs != data && members.Length > 1) DataFolder.ClaimLogs(_logs, id);
+            if (_logs != data && members.Length + settings.Observers.Count > 1) DataFolder.ClaimLogs(_logs, id);
             LogFolder.Settle(data, _logs, log);
         }
         catch
@@ -45,10 +47,10 @@ internal sealed class ServerFolders : IDisposable
     /// <summary>Both folders as one.</summary>
     public IDisk Disk { get; }
 
-    /// <inheritdoc cref="Recovery.Run"/>
+    /// <inheritdoc cref="Recovery.Run(IDisk, ILogger)"/>
     public Recovered Recover(ILogger log)
     {
-        var recovered = Recovery.Run(Disk, log);
+        var recovered = Recovery.Run(Disk, log, _isObserver);
         LogFolder.Record(_data, _logs);
         return recovered;
     }

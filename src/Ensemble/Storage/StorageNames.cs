@@ -12,6 +12,7 @@ public static class StorageNames
     public const string LogEnd = Folder + "/logEnd", Initialize = "initialize";
     public const string MyId = "myid", Members = Folder + "/members", Lock = "lock";
     internal const string LogDir = Folder + "/logDir", LogOwner = Folder + "/owner", LogPrefix = Folder + "/log.";
+    internal const string Committed = Folder + "/committed";
 
     /// <summary>Returns the zxid in the name of a log file or snapshot, or null if the name has another form.</summary>
     public static Zxid? ZxidOf(string name, string prefix)
@@ -28,7 +29,7 @@ public static class StorageNames
     internal static bool IsData(string path) => path is Members or LogDir or LogOwner || IsState(path);
 
     /// <summary>Returns whether a path names a part of the server's state, not of the folder's identity.</summary>
-    internal static bool IsState(string path) => path is AcceptedEpoch or CurrentEpoch or LogEnd
+    internal static bool IsState(string path) => path is AcceptedEpoch or CurrentEpoch or LogEnd or Committed
         || (ZxidOf(path, LogPrefix) ?? ZxidOf(path, Folder + "/snapshot.")) is not null;
 
     /// <summary>Returns whether a path is one under which a server writes a file before it renames it.</summary>

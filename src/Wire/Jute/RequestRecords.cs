@@ -113,6 +113,19 @@ public struct CreateRecord : IRecord
     }
 }
 
+/// <summary>The body of <c>createTTL</c>.</summary>
+public struct CreateTtlRecord : IRecord
+{
+    public CreateRecord Create;
+    public long TtlMs;
+
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    {
+        jute.Record(ref Create);
+        jute.Long(ref TtlMs);
+    }
+}
+
 /// <summary>The body of <c>setData</c>.</summary>
 public struct SetDataRecord : IRecord
 {
@@ -172,6 +185,7 @@ public struct MultiOperationRecord : IMultiItem
     public SetDataRecord SetData;
     public PathAndNumber Versioned;
     public ReadRecord Read;
+    public CreateTtlRecord CreateTtl;
 
     public readonly bool Done => Header.Done;
 
@@ -184,6 +198,7 @@ public struct MultiOperationRecord : IMultiItem
         switch ((Opcode)Header.Type)
         {
             case Opcode.Create or Opcode.Create2 or Opcode.CreateContainer: jute.Record(ref Create); break;
+            case Opcode.CreateTtl: jute.Record(ref CreateTtl); break;
             case Opcode.Delete or Opcode.Check: jute.Record(ref Versioned); break;
             case Opcode.SetData: jute.Record(ref SetData); break;
             case Opcode.GetData or Opcode.GetChildren: jute.Record(ref Read); break;

@@ -5,6 +5,8 @@ namespace Reference.Wire.Peers;
 
 /// <summary>Encodes the messages that servers exchange about clients and their sessions, in MessagePack. A message
 /// begins with a number that identifies its kind.</summary>
+/// <remarks>Times to live come at the end of a forwarded write, where a leader that knows none overlooks them. It then
+/// refuses the znode's mode with BadArguments, and keeps the link.</remarks>
 public static class ServiceMessageCodec
 {
     public static void Write(ref MessagePackWriter writer, Message message)
@@ -23,6 +25,7 @@ public static class ServiceMessageCodec
                     writer.Write(identity.Id);
                 }
                 Write(ref writer, m.Request);
+                WriteTtls(ref writer, m.Request);
                 break;
             case Revalidate m:
                 writer.Write(2);
@@ -57,7 +60,7 @@ public static class ServiceMessageCodec
         return kind switch
         {
             1 => new Forward(reader.ReadSessionId(), reader.ReadConnectionId(), reader.ReadInt32(),
-                ReadIdentities(ref reader), ReadRequest(ref reader)),
+                ReadIdentities(ref reader), WithTtls(ReadRequest(ref reader), ref reader)),
             2 => new Revalidate(reader.ReadConnectionId(), reader.ReadSessionId(), reader.ReadBlob()),
             3 => new Revalidated(reader.ReadConnectionId(), reader.ReadSessionId(), reader.ReadInt32()),
             4 => new Moved(reader.ReadSessionId()),
@@ -158,6 +161,22 @@ public static class ServiceMessageCodec
             10 => new CloseSessionRequest(),
             _ => throw Fields.Unknown("request", kind),
         };
+    }
+
+    private static void WriteTtls(ref MessagePackWriter writer, WriteRequest request)
+    {
+        if (request is CreateRequest { HasTtl: true } create) writer.Write(create.TtlMs);
+        if (request is not MultiRequest multi) return;
+        foreach (var operation in multi.Operations) WriteTtls(ref writer, operation);
+    }
+
+    private static WriteRequest WithTtls(WriteRequest request, ref MessagePackReader reader)
+    {
+        if (request is CreateRequest { HasTtl: true } create) return create with { TtlMs = reader.ReadInt64() };
+        if (request is not MultiRequest multi || reader.End) return request;
+        var operations = new WriteRequest[multi.Operations.Length];
+        for (var i = 0; i < operations.Length; i++) operations[i] = WithTtls(multi.Operations[i], ref reader);
+        return new MultiRequest([.. operations]);
     }
 
     private static MultiRequest ReadMulti(ref MessagePackReader reader)

@@ -34,7 +34,13 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(4, typeof(ControllerSettings), nameof(ControllerSettings.FoldersIgnoreCase))]
 [AddedInFormat(4, typeof(ProduceReceived), nameof(ProduceReceived.FollowsRefusal))]
 [AddedInFormat(4, typeof(Settings), nameof(Settings.SuperDigest), nameof(Settings.SkipsAcls))]
-[AddedInFormat(5, typeof(Zab.PeerSettings), nameof(Zab.PeerSettings.MaxUnansweredVotes))]
+[AddedInFormat(5, typeof(Zab.PeerSettings), nameof(Zab.PeerSettings.MaxUnansweredVotes),
+    nameof(Zab.PeerSettings.Observers))]
+[AddedInFormat(5, typeof(Settings), nameof(Settings.MaxDeletionsPerCheck), nameof(Settings.UnusedContainerMs),
+    nameof(Settings.AllowsTtl), nameof(Settings.EnforcesQuotas), nameof(Settings.Config),
+    nameof(Settings.ReadOnlyAfterMs))]
+[AddedInFormat(5, typeof(CreateRequest), nameof(CreateRequest.TtlMs))]
+[AddedInFormat(5, typeof(ConnectRequested), nameof(ConnectRequested.AcceptsReadOnly))]
 [AddedInFormat(5, typeof(ProduceReceived), nameof(ProduceReceived.IsInternal), nameof(ProduceReceived.RaisesEpoch))]
 [AddedInFormat(5, typeof(ProducerBatch), nameof(ProducerBatch.Kind), nameof(ProducerBatch.CoordinatorEpoch))]
 [AddedInFormat(5, typeof(ProducerState), nameof(ProducerState.TransactionStart),

@@ -37,6 +37,7 @@ internal static class TraceFormat
     public static bool HashesAlike(int format, string kind) => kind switch
     {
         "broadcast" => format >= 5,
+        "service" => format >= 5,
         "replica" => format >= 5,
         "coordinator" => format >= 5,
         "controller" => format >= 5,

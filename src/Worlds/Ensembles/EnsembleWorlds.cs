@@ -67,6 +67,13 @@ public static class EnsembleWorlds
             Invariants = invariants.IsDefault ? [] : invariants,
         };
 
+    /// <summary>Returns the same settings, in which the last server is an observer with an empty disk.</summary>
+    public static ZabSetup WithObserver(ZabSetup setup) => setup with
+    {
+        Observers = 1,
+        Disks = [.. Enumerable.Repeat(Durable.New, setup.Servers - 1), Durable.Empty],
+    };
+
     /// <summary>Creates the contents of a simulated server's disk. The disk stores the given epoch, and the given
     /// number of transactions from this epoch.</summary>
     public static Durable Disk(int epoch, int transactions)

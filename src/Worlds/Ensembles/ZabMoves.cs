@@ -241,7 +241,7 @@ public static class ZabMoves
         where TFrame : struct, IZabFrame
     {
         var budgets = f.Budgets;
-        var isLeftOut = f.Setup.FirstLeaderIsFixed && budgets.Round == 0 && i > 0;
+        var isLeftOut = (f.Setup.FirstLeaderIsFixed && budgets.Round == 0 && i > 0) || i >= f.Setup.Members.Count;
         if (budgets.Round < f.Setup.Rounds && !isLeftOut) moves.Add(new(Appoint, i));
         for (var leader = 0; leader < f.Setup.Servers; leader++)
             if (MayFollow(ref f, server, i, leader)) moves.Add(new(Follow, i, leader));

@@ -85,6 +85,9 @@ public sealed record ZabSetup(
     /// <summary>See <see cref="PeerSettings.MaxUnansweredVotes"/>.</summary>
     internal int MaxUnansweredVotes { get; init; }
 
+    /// <summary>How many of the servers are observers. They have the highest ids.</summary>
+    internal int Observers { get; init; }
+
     /// <summary>Whether a server may follow an old leader that hasn't stepped down yet. If false, servers follow only
     /// the newest leader. Applies only to simulations that skip elections and pick the leaders themselves.</summary>
     public bool AnyLeader { get; init; }
@@ -100,13 +103,18 @@ public sealed record ZabSetup(
     /// <summary>Whether a crashed server restarts in the same step in which it crashes.</summary>
     internal bool RestartsAtOnce => Scope is ZabScope.Oracle or ZabScope.Full && Reduced;
 
-    /// <summary>The ids of all servers.</summary>
+    /// <summary>The ids of the servers that vote.</summary>
     public ImmutableSortedSet<NodeId> Members =>
-        _members ??= [.. Enumerable.Range(1, Servers).Select(i => new NodeId(i))];
+        _members ??= [.. Enumerable.Range(1, Servers - Observers).Select(i => new NodeId(i))];
 
     /// <summary>The state machine of each server.</summary>
-    public ImmutableArray<Peer> Peers => _peers ??= [.. Members.Select(id =>
-        Rules(new(id, Members) { LastCounter = LastCounter, MaxUnansweredVotes = MaxUnansweredVotes }))];
+    public ImmutableArray<Peer> Peers => _peers ??= [.. Enumerable.Range(1, Servers).Select(id =>
+        Rules(new(new(id), Members)
+        {
+            LastCounter = LastCounter,
+            MaxUnansweredVotes = MaxUnansweredVotes,
+            Observers = [.. Enumerable.Range(Members.Count + 1, Observers).Select(i => new NodeId(i))],
+        }))];
 
     private ImmutableArray<Peer>? _peers;
     private ImmutableSortedSet<NodeId>? _members;

@@ -88,6 +88,12 @@ internal sealed partial class ZabVerdicts
             ? new($"Yet the message came from server {r.From}.", "", r.From.Value)
             : new("Yet no message has arrived."));
 
+    private Verdict ObserverCounts() => new("An observer takes part in a decision.",
+        new("An observer may only follow what the voters decide."),
+        AtNode(Input is Received r && seen.Members.Contains(Node)
+            ? $"Yet server {Node} acts on {ZabText.Of(r.Message)} from server {r.From}."
+            : $"Yet server {Node} acts as a voter."));
+
     private Verdict ProposesInWrongEpoch() => new("A server proposes in an epoch that it doesn't lead.",
         AtNode($"Server {Node} {Status(Before)}."),
         AtNode($"Yet it proposes transaction {After.LastZxid}.",

@@ -42,6 +42,7 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
         "ZAB-INV-18" => LeadsAlone(),
         "ZAB-INV-19" => TimeoutRestarted(),
         "ZAB-INV-20" => ProposesInWrongEpoch(),
+        "ZAB-INV-29" => ObserverCounts(),
         _ => throw new ArgumentOutOfRangeException(nameof(invariant), invariant, "this invariant has no explanation"),
     };
 

@@ -96,7 +96,8 @@ public sealed partial record ZabWorld(
     /// disks.</summary>
     public static EnsembleHistory HistoryOf(ZabSetup setup)
     {
-        var observed = EnsembleHistory.New([.. Enumerable.Range(1, setup.Servers).Select(i => new NodeId(i))]);
+        var observed = EnsembleHistory.New([.. Enumerable.Range(1, setup.Servers - setup.Observers)
+            .Select(i => new NodeId(i))]);
         if (setup.Disks.IsDefaultOrEmpty) return observed;
         for (var i = 0; i < setup.Servers; i++)
             observed = observed with { Disks = observed.Disks.SetItem(new(i + 1), setup.Disks[i]) };
@@ -152,7 +153,7 @@ public sealed partial record ZabWorld(
     public static EnsembleHistory Prune(ZabScope scope, EnsembleHistory observed)
     {
         if (scope == ZabScope.Detailed) return observed;
-        var accepted = observed.Disks.Values.Select(d => d.AcceptedEpoch).Order().ToArray();
+        var accepted = observed.Members.Select(id => observed.Disks[id].AcceptedEpoch).Order().ToArray();
         var minEpoch = accepted[(accepted.Length - 1) / 2]; // a quorum has this epoch or a later one on disk
         return observed with
         {

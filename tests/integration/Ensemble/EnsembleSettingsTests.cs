@@ -37,7 +37,8 @@ public sealed class EnsembleSettingsTests : IDisposable
     [InlineData("server.x=a:2888:3888", "server.N")]
     [InlineData("server.1=a:1:2 server.01=b:1:2", "same server")]
     [InlineData("server.2=a:1:2 server.3=b:1:2", "isn't among the members")]
-    [InlineData("server.1=a:1:2:observer server.2=b:1:2", "observer")]
+    [InlineData("server.1=a:1:2:observer", "every server is an observer")]
+    [InlineData("peerType=watcher", "participant or observer")]
     [InlineData("server.1=a:1:2;2182", "clientPort differs")]
     [InlineData("server.1=a:1:2;127.0.0.2:2181 clientPortAddress=127.0.0.3", "clientPortAddress differs")]
     [InlineData("clientPortAddress=127.0.0.1:2181", "without a port")]
@@ -56,9 +57,9 @@ public sealed class EnsembleSettingsTests : IDisposable
     public void All_faults_are_reported_at_once()
     {
         var error = Assert.Throws<UserError>(() =>
-            Read(null, "tickTime=soon server.1=a:1:2 server.2=b server.3=c:1:2 enforceQuota=true"));
+            Read(null, "tickTime=soon server.1=a:1:2 server.2=b server.3=c:1:2 group.1=1"));
 
-        Assert.Matches("^.*tickTime.*\n.*server.2.*\n.*myid.*\n.*clientPort.*\n.*quotas.*$", error.Message);
+        Assert.Matches("^.*tickTime.*\n.*server.2.*\n.*myid.*\n.*clientPort.*\n.*groups.*$", error.Message);
     }
 
     [Fact]
@@ -76,14 +77,18 @@ public sealed class EnsembleSettingsTests : IDisposable
         Assert.Equal(5000, Read(null, "clientPort=2181 maxSessionTimeout=5000").MinSessionTimeout);
 
     [Fact]
-    public void Observers_are_left_out_and_keys_without_meaning_are_named_in_one_warning()
+    public void Observers_are_kept_apart_and_keys_without_meaning_are_named_in_one_warning()
     {
         var settings = Read("1", "clientPort=2181 server.1=a:1:2 server.2=[::2]:1:2|b:1:2 server.3=c:1:2:observer "
-            + "tcpKeepAlive=true metricsProvider.httpPort=7000 maxClientCnxn=5");
+            + "tcpKeepAlive=true metricsProvider.httpPort=7000 maxClientCnxn=5 peerType=observer");
 
         Assert.Equal([("a", 1), ("::2", 1)], settings.Servers.Values);
+        Assert.Equal([("c", 1)], settings.Observers.Values);
+        Assert.Equal(
+            "server.1=a:1:2:participant\nserver.2=[::2]:1:2:participant\nserver.3=c:1:2:observer\nversion=0",
+            settings.Config);
         Assert.Equal(["metricsProvider.httpPort", "tcpKeepAlive"], settings.IgnoredKeys);
-        Assert.All(["server.3 is an observer", "only the first", "did you mean maxClientCnxns"],
+        Assert.All(["in spite of peerType", "only the first", "did you mean maxClientCnxns"],
             text => Assert.Single(settings.Warnings, w => w.Contains(text, StringComparison.Ordinal)));
     }
 

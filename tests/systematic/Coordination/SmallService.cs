@@ -118,12 +118,15 @@ internal sealed class SmallService
     }
 
     public ConnectionId Connect(int server, long seen = 0, SessionId session = default, Blob password = default,
-        int timeoutMs = 1_000)
+        int timeoutMs = 1_000, bool acceptsReadOnly = false)
     {
         var connection = new ConnectionId(++_connections);
         Sent[connection.Value] = [];
         Take(server, new ConnectRequested(connection, "127.0.0.1", seen, timeoutMs, session, password,
-            (ulong)_connections, (ulong)server, Now));
+            (ulong)_connections, (ulong)server, Now)
+        {
+            AcceptsReadOnly = acceptsReadOnly,
+        });
         return connection;
     }
 
@@ -195,6 +198,7 @@ internal sealed class SmallClient(SmallService service)
 {
     private int _read;
 
+    public bool AcceptsReadOnly { get; init; }
     public int Server { get; private set; }
     public ConnectionId Connection { get; private set; }
     public SessionId Session { get; private set; }
@@ -219,7 +223,7 @@ internal sealed class SmallClient(SmallService service)
         Receive();
         if (Connection != ConnectionId.None && IsOpen) service.Take(Server, new ConnectionClosed(Connection));
         (Server, _read, IsOpen) = (server, 0, false);
-        Connection = service.Connect(server, LastZxid, Session, Password, timeoutMs);
+        Connection = service.Connect(server, LastZxid, Session, Password, timeoutMs, AcceptsReadOnly);
         return Receive();
     }
 

@@ -14,13 +14,19 @@ internal sealed class SmallEnsemble
     private readonly SortedDictionary<(int From, int To), Queue<Message>> _links = [];
     private readonly HashSet<(int, int)> _cut = [];
 
-    public SmallEnsemble(int count = 3, Func<PeerSettings, Peer>? make = null, uint lastCounter = uint.MaxValue)
+    public SmallEnsemble(int count = 3, Func<PeerSettings, Peer>? make = null, uint lastCounter = uint.MaxValue,
+        int observers = 0)
     {
         ImmutableSortedSet<NodeId> members = [.. Enumerable.Range(1, count).Select(i => new NodeId(i))];
-        foreach (var id in members)
-            _servers[id.Value] = new(id.Value,
-                (make ?? (s => new Peer(s)))(new PeerSettings(id, members) { LastCounter = lastCounter }));
-        Ensemble = EnsembleHistory.New(members);
+        ImmutableSortedSet<NodeId> others = [.. Enumerable.Range(count + 1, observers).Select(i => new NodeId(i))];
+        foreach (var id in members.Union(others))
+            _servers[id.Value] = new(id.Value, (make ?? (s => new Peer(s)))(
+                new PeerSettings(id, members) { LastCounter = lastCounter, Observers = others }));
+        foreach (var id in others) _servers[id.Value].Disk = Durable.Empty;
+        Ensemble = EnsembleHistory.New(members) with
+        {
+            Disks = _servers.ToImmutableSortedDictionary(s => new NodeId(s.Key), s => s.Value.Disk),
+        };
     }
 
     /// <summary>Records what has happened in this run, so that invariants can check the whole run.</summary>

@@ -19,11 +19,18 @@ internal interface IServers : IAsyncDisposable
 /// <summary>Runs a server of Apache ZooKeeper 3.8, which must be installed on this machine.</summary>
 internal sealed class ApacheZooKeeper : IServers
 {
+    public const string SnappyJar = "/usr/share/java/snappy-java.jar";
+
     private static readonly string[] Jars = ["/usr/share/java/zookeeper.jar", "/usr/share/java/slf4j-nop.jar"];
 
     private readonly string _folder = Directory.CreateTempSubdirectory("apache-zookeeper-").FullName;
     private readonly int _port = Ports.Free();
     private Process? _process;
+
+    /// <summary>TLS needs three of Netty's jars that Debian's ZooKeeper doesn't name.</summary>
+    public static string ClassPath => string.Join(':', Jars.Append(SnappyJar).Concat(
+        from name in (string[])["codec", "resolver", "transport-native-unix-common"]
+        select $"/usr/share/java/netty-{name}.jar"));
 
     /// <summary>Null if Apache ZooKeeper is installed. Otherwise, a message that says what is missing.</summary>
     public static string? SkipReason
@@ -40,9 +47,14 @@ internal sealed class ApacheZooKeeper : IServers
 
     public string Connect => string.Create(CultureInfo.InvariantCulture, $"127.0.0.1:{_port}");
 
-    public static async Task<ApacheZooKeeper> StartAsync()
+    public string DataDir => Path.Combine(_folder, "data");
+
+    /// <summary>The system properties of the next start, each as <c>name=value</c>.</summary>
+    public string[] SystemProperties { get; set; } = [];
+
+    public static async Task<ApacheZooKeeper> StartAsync(string[]? systemProperties = null, params string[] lines)
     {
-        var server = new ApacheZooKeeper();
+        var server = new ApacheZooKeeper { SystemProperties = systemProperties ?? [] };
         await File.WriteAllTextAsync(Path.Combine(server._folder, "zoo.cfg"),
             string.Create(CultureInfo.InvariantCulture, $"""
             tickTime=200
@@ -50,6 +62,7 @@ internal sealed class ApacheZooKeeper : IServers
             clientPort={server._port}
             clientPortAddress=127.0.0.1
             admin.enableServer=false
+            {string.Join('\n', lines)}
             4lw.commands.whitelist=*
 
             """));
@@ -76,7 +89,9 @@ internal sealed class ApacheZooKeeper : IServers
         string[] arguments =
         [
             "-Xmx256m", "-XX:TieredStopAtLevel=1", "-Dzookeeper.extendedTypesEnabled=true",
-            "-cp", string.Join(':', Jars),
+            "-Dzookeeper.enforceQuota=true", "-Dznode.container.checkIntervalMs=100",
+            .. SystemProperties.Select(property => $"-D{property}"),
+            "-cp", ClassPath,
             "org.apache.zookeeper.server.quorum.QuorumPeerMain", Path.Combine(_folder, "zoo.cfg"),
         ];
         foreach (var argument in arguments) start.ArgumentList.Add(argument);
@@ -86,7 +101,7 @@ internal sealed class ApacheZooKeeper : IServers
         await FourLetters.WaitUntilServingAsync(_port);
     }
 
-    private async Task KillAsync()
+    public async Task KillAsync()
     {
         if (_process is not { } process) return;
         _process = null;

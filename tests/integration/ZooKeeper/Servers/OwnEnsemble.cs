@@ -30,6 +30,9 @@ internal sealed class OwnEnsemble : IServers
             MinSessionTimeout = 400,
             MaxSessionTimeout = 4000,
             Whitelist = ["*"],
+            ExtendedTypesEnabled = true,
+            EnforceQuota = true,
+            ContainerCheckIntervalMs = 100,
         })];
     }
 
