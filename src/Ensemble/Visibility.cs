@@ -4,3 +4,5 @@ using System.Runtime.CompilerServices;
 [assembly: InternalsVisibleTo("Reference.Testing")]
 // The simulator observes the steps of the servers.
 [assembly: InternalsVisibleTo("Reference.Deterministic")]
+// The program imports the folders of Apache ZooKeeper.
+[assembly: InternalsVisibleTo("Reference")]

@@ -23,7 +23,7 @@ internal static class ForeignFiles
         if (apaches is not null)
             throw new UserError($"{Path.Combine(disk.Root, apaches)} is a file of Apache ZooKeeper, whose format this "
                 + "server doesn't read. Nothing was changed. Keep that folder, and give this server an empty dataDir "
-                + "and dataLogDir. To bring the znodes over, copy them with a client from the running ZooKeeper");
+                + "and dataLogDir. The command import brings the znodes over");
 
         foreach (var (path, start) in starts) FormatMark.Check(disk, path, start);
         if (disk.Exists(StorageNames.Lock) && disk.LockedBy(StorageNames.Lock) is null) RefuseForeignLock(disk);
