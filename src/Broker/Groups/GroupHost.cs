@@ -194,7 +194,13 @@ public sealed class GroupHost
     {
         LeadershipChanged?.Invoke(partition, term, leads);
         if (partition.Topic != InternalTopics.ConsumerOffsets) return;
-        Post(() => PartitionAt(partition.Partition).Take(leads ? new Elected(term.Value) : new Resigned(term.Value)));
+        Post(() =>
+        {
+            // The epochs begin again if the topic was deleted, and the old coordinator would ignore them.
+            if (leads && _partitions.GetValueOrDefault(partition.Partition)?.State.Epoch >= term.Value)
+                _partitions.Remove(partition.Partition);
+            PartitionAt(partition.Partition).Take(leads ? new Elected(term.Value) : new Resigned(term.Value));
+        });
     }
 
     private void OnAlarm(GroupAlarm alarm)

@@ -81,7 +81,12 @@ internal sealed class TransactionHost
     {
         if (partition.Topic != InternalTopics.TransactionState) return;
         Loop.Post(() =>
-            PartitionAt(partition.Partition).Take(leads ? new TermBegan(term.Value) : new TermEnded(term.Value)));
+        {
+            // The epochs begin again if the topic was deleted, and the old coordinator would ignore them.
+            if (leads && _partitions.GetValueOrDefault(partition.Partition)?.State.Epoch >= term.Value)
+                _partitions.Remove(partition.Partition);
+            PartitionAt(partition.Partition).Take(leads ? new TermBegan(term.Value) : new TermEnded(term.Value));
+        });
     }
 
     private void OnAlarm(TransactionAlarm alarm)
