@@ -76,7 +76,7 @@ public sealed class MovingData : ConfiguredCluster
         var broker = await Start(1, lines);
         Assert.Equal(ErrorCode.LogDirNotFound, await Move(broker, "c"));
         Assert.Equal(ErrorCode.InvalidTopicException, await Move(broker, "a", new string('t', 249)));
-        Assert.Equal(ErrorCode.ReplicaNotAvailable, await Move(broker, "b"));
+        Assert.Equal(ErrorCode.UnknownTopicOrPartition, await Move(broker, "b"));
         await Create(broker, "t", [1], "segment.bytes=5000");
         await Fill(broker);
         Assert.Equal(ErrorCode.None, await Move(broker, "a"));
