@@ -7,6 +7,8 @@ namespace Reference.Broker.Groups;
 /// <summary>The requests that commit and fetch a group's offsets.</summary>
 public sealed partial class GroupApis
 {
+    private const short FirstVersionWithAbortable = 4;
+
     /// <summary>Handles an OffsetCommit request of version 1 or later, which stores a consumer group's
     /// offsets.</summary>
     public async Task<OffsetCommitResponse> CommitAsync(OffsetCommitRequest r)
@@ -21,7 +23,7 @@ public sealed partial class GroupApis
     }
 
     /// <summary>Handles a TxnOffsetCommit request, whose offsets count if the producer's transaction commits.</summary>
-    internal async Task<TxnOffsetCommitResponse> CommitAsync(TxnOffsetCommitRequest r)
+    internal async Task<TxnOffsetCommitResponse> CommitAsync(TxnOffsetCommitRequest r, short version)
     {
         var sent = r.Topics.SelectMany(t => t.Partitions,
             (t, p) => new SentOffset(new(t.Name, p.Index), p.Offset, p.LeaderEpoch, p.Metadata));
@@ -31,6 +33,8 @@ public sealed partial class GroupApis
             error = (ErrorCode)(await Ask(r.GroupId, (token, now) => new TransactionalCommitRequested(
                 token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId, r.TransactionalId,
                 new(r.ProducerId, r.ProducerEpoch), Accepted(sent, refused, now), now)).ConfigureAwait(false)).Error;
+        if (error == ErrorCode.InvalidTxnState && version >= FirstVersionWithAbortable)
+            error = ErrorCode.TransactionAbortable;
         return new()
         {
             Topics = [.. r.Topics.Select(t => new TopicErrors

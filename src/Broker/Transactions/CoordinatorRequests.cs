@@ -28,7 +28,7 @@ internal sealed class CoordinatorRequests(BrokerCluster cluster, CoordinatorLook
         AddOffsetsToTxnRequest r => await transactions.AddOffsetsAsync(r, caller.Version).ConfigureAwait(false),
         EndTxnRequest r => await transactions.EndAsync(r, caller.Version).ConfigureAwait(false),
         WriteTxnMarkersRequest r => await host.Markers.WriteAsync(r).ConfigureAwait(false),
-        TxnOffsetCommitRequest r => await groups.CommitAsync(r).ConfigureAwait(false),
+        TxnOffsetCommitRequest r => await groups.CommitAsync(r, caller.Version).ConfigureAwait(false),
         DescribeTransactionsRequest r =>
             TransactionViews.Describe(r, await host.ReportAsync().ConfigureAwait(false), cluster.View),
         ListTransactionsRequest r => TransactionViews.List(r, await host.ReportAsync().ConfigureAwait(false)),

@@ -89,7 +89,7 @@ public sealed class TransactionRequests : TransactionalBroker
     {
         await Begin();
         var producer = await Init();
-        Assert.Equal(InvalidTxnState, await CommitOffset(producer));
+        Assert.Equal(TransactionAbortable, await CommitOffset(producer));
         var added = await Broker.Send(Apis.AddOffsetsToTxn, new AddOffsetsToTxnRequest
         {
             TransactionalId = Id,

@@ -91,7 +91,7 @@ public abstract class TransactionalBroker : ConfiguredCluster
         return (partition.LastStableOffset, partition.AbortedTransactions?.Length ?? 0);
     }
 
-    private async Task UntilCoordinating()
+    private protected async Task UntilCoordinating()
     {
         foreach (var type in (sbyte[])[0, 1])
             await Until(async () => (await Broker.Send(Apis.FindCoordinator,
