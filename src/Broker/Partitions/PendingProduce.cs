@@ -16,6 +16,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     : Work, IPendingAppend, IDelayedRequest
 {
     private const short FirstVersionWithBatches = 3, FirstVersionWithZstd = 7, FirstVersionWithLeader = 10;
+    private const short FirstVersionWithRecordErrors = 8;
 
     private readonly TaskCompletionSource<ProduceResponse> _done =
         new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -146,13 +147,15 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
         if (!host.PublishedSettings.TryGetValue(id, out var settings)) return Result(host.WhyMissing(id));
         if (asked.Records.IsNull) return Result(ErrorCode.CorruptMessage, "the request has no records");
 
-        var verdict =
-            Convert(asked, settings) ?? BatchCheck.Validate(asked.Records.Memory, settings, host.Clock.WallMs);
+        var nowMs = host.Clock.WallMs;
+        var verdict = Convert(asked, settings) ?? BatchCheck.Validate(asked.Records.Memory, settings, nowMs);
         if (verdict.Fault == BatchFault.None && LacksTransactionalId(asked))
             return Result(ErrorCode.TransactionalIdAuthorizationFailed, "the request lacks the transactional id");
         if (verdict.Fault == BatchFault.None) verdict = Prepare(asked, settings, verdict);
         var result = Result((ErrorCode)verdict.Fault, verdict.Why);
-        if (verdict.Record >= 0) result.RecordErrors = [new() { BatchIndex = verdict.Record, Message = verdict.Why }];
+        if (verdict.Record >= 0 && caller.Version >= FirstVersionWithRecordErrors)
+            result.RecordErrors = [.. BatchCheck.RefusedRecords(asked.Records.Memory, settings, nowMs)
+                .Select(refused => new ProduceRecordError { BatchIndex = refused.Record, Message = refused.Why })];
         return result;
 
         ProducePartitionResult Result(ErrorCode error, string? why = null) =>
