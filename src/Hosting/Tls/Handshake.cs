@@ -12,6 +12,9 @@ internal sealed class Handshake(
     private X509Certificate2? _peer;
     private string? _refusal;
 
+    /// <summary>A record with the fatal alert <c>bad_certificate</c> (RFC 5246, 7.2).</summary>
+    private static ReadOnlySpan<byte> BadCertificate => [21, 3, 3, 0, 2, 2, 42];
+
     public Task<TlsConnection> AsServerAsync() => RunAsync(isClient: false, tls => tls.AuthenticateAsServerAsync(
         new SslServerAuthenticationOptions
         {
@@ -45,14 +48,33 @@ internal sealed class Handshake(
         try
         {
             await authenticate(tls).ConfigureAwait(false);
+            await records.SendGatheredAsync(CancellationToken.None).ConfigureAwait(false);
         }
         catch (Exception e)
         {
             await tls.DisposeAsync().ConfigureAwait(false);
+            await TellPeerAsync(records, refusesClient: _refusal is not null && !isClient).ConfigureAwait(false);
             throw new TlsException(_refusal ?? Explain(e, isClient)) { IsVerdict = _refusal is not null };
         }
         records.EndHandshake();
         return new(connection, records, tls, _peer, isClient);
+    }
+
+    /// <summary>Sends the last words of a failed handshake. On Linux, <see cref="SslStream"/> refuses a certificate
+    /// without an alert, which Java's clients take for a fault of the network, and retry until they time out.</summary>
+    /// <remarks>The alert isn't encrypted. In TLS 1.2 that is right, because it replaces the server's Finished. In TLS
+    /// 1.3, the client can't read its text, but still reports a failure of TLS.</remarks>
+    private static async Task TellPeerAsync(RecordStream records, bool refusesClient)
+    {
+        if (refusesClient) records.ReplaceGathered(BadCertificate);
+        try
+        {
+            await records.SendGatheredAsync(CancellationToken.None).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is IOException or ObjectDisposedException or OperationCanceledException)
+        {
+            // The peer has left, and the handshake's own failure says more.
+        }
     }
 
     /// <param name="peer">The peer's certificate, if it has shown one.</param>

@@ -64,8 +64,20 @@ internal sealed class RecordStream(IConnection connection) : Stream
         ArrayPool<byte>.Shared.Return(records);
     }
 
-    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellation = default) =>
-        connection.WriteAsync(buffer, cancellation);
+    /// <summary>During the handshake, records wait until it reads or ends, so that the last ones can be
+    /// replaced.</summary>
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellation = default)
+    {
+        if (!_isShakingHands) return connection.WriteAsync(buffer, cancellation);
+        Write(buffer.Span);
+        return default;
+    }
+
+    public void ReplaceGathered(ReadOnlySpan<byte> record)
+    {
+        _gatheredCount = 0;
+        Write(record);
+    }
 
     public override void Write(byte[] buffer, int offset, int count) => Write(buffer.AsSpan(offset, count));
 
@@ -86,6 +98,7 @@ internal sealed class RecordStream(IConnection connection) : Stream
     /// milliseconds.</summary>
     private async Task<int> ReadOnPoolAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
+        await SendGatheredAsync(cancellation).ConfigureAwait(false);
         var count = await connection.ReadAsync(buffer, cancellation).ConfigureAwait(false);
         await Task.Yield();
         return count;

@@ -122,6 +122,14 @@ public sealed class Handshakes
     }
 
     [Fact]
+    public async Task A_refused_client_gets_an_alert_and_not_only_a_closed_connection()
+    {
+        using var pair = await OfAsync(SettingsOf(null) with { Protocols = SslProtocols.Tls12 }, Server);
+
+        Assert.Contains("bad certificate", await RefusalOf(pair.Client));
+    }
+
+    [Fact]
     public async Task The_sides_need_a_common_version_and_cipher_suite()
     {
         const TlsCipherSuite Suite = TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256;
