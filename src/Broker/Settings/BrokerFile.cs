@@ -60,7 +60,7 @@ internal static class BrokerFile
 
     /// <summary>A pattern matches the keys of plugins, and nobody knows which of those are secret.</summary>
     private static string? ValueToShow(Properties p, string key) =>
-        Secrets.IsSecret(key) || BrokerKeys.Table.Find(key)!.IsPattern || Secrets.MayContain(p.Text(key, ""))
+        BrokerKeys.MayBeSecret(key) || Secrets.MayContain(p.Text(key, ""))
             ? null
             : string.Concat(p.Text(key, "").Take(MaxDescribedLength));
 

@@ -17,6 +17,11 @@ internal static class BrokerKeys
 
     public static BrokerKey? Obeyed(string name) => ObeyedByName.GetValueOrDefault(name);
 
+    /// <summary>Returns whether a value must stay hidden. A key that no row names exactly can hold anything, unless it
+    /// is a listener's form of a known key.</summary>
+    public static bool MayBeSecret(string name) => Secrets.IsSecret(name)
+        || Table.Find(name.Split('.', 4) is ["listener", "name", _, var key] ? key : name) is not { IsPattern: false };
+
     private static Setting[] Protections() =>
     [
         Plugin("create.topic.policy.class.name", "a policy that checks new topics"),
