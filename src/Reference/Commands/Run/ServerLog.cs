@@ -3,6 +3,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Microsoft.Extensions.Logging.Console;
+using Reference.Hosting.Monitoring;
 
 namespace Reference.Commands;
 
@@ -12,9 +13,10 @@ internal sealed class ServerLog() : ConsoleFormatter(nameof(ServerLog))
 {
     private static readonly string[] Levels = ["trce", "dbug", "info", "warn", "fail", "crit"];
 
-    public static ILoggerFactory Create() => LoggerFactory.Create(logging => logging
+    public static ILoggerFactory Create() => new LogLevels(LoggerFactory.Create(logging => logging
+        .SetMinimumLevel(LogLevel.Trace)
         .AddConsole(console => console.FormatterName = nameof(ServerLog))
-        .Services.AddSingleton<ConsoleFormatter>(new ServerLog()));
+        .Services.AddSingleton<ConsoleFormatter>(new ServerLog())));
 
     public override void Write<TState>(in LogEntry<TState> entry, IExternalScopeProvider? scopes, TextWriter to)
     {
