@@ -13,9 +13,9 @@ internal sealed class EnsembleNode(Surroundings cluster, int id, ZooKeeperSessio
 
     public EnsembleSettings Settings { get; set; } = null!;
 
-    public bool IsServing => Mode != ServerMode.Looking;
+    public bool IsServing => Mode is not (ServerMode.Looking or ServerMode.ReadOnly);
 
-    public bool Leads => Mode is not (ServerMode.Looking or ServerMode.Follower);
+    public bool Leads => Mode is ServerMode.Leader or ServerMode.Standalone;
 
     private protected override bool HasJoined =>
         IsServing || Cluster.Ensemble.Count(s => s.State == ServerState.Running) <= Cluster.Ensemble.Count / 2;
