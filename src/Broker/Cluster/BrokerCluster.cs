@@ -41,7 +41,7 @@ public sealed partial class BrokerCluster : ICluster
             WarnOfBroker = warning => log.LogWarning("{Warning}", warning),
         };
         Tls = new(settings, clock, log);
-        Dialer = new(settings, network, Tls, clock);
+        Dialer = new(settings, network, Tls, clock, log);
         Configs.Changed += () => Tls.Follow(() => Configs.Broker.Own);
     }
 

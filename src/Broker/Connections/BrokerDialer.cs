@@ -1,6 +1,8 @@
+using Microsoft.Extensions.Logging;
 using Reference.Broker.Settings;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 
 namespace Reference.Broker.Connections;
 
@@ -8,8 +10,13 @@ namespace Reference.Broker.Connections;
 /// of transactions.</summary>
 /// <remarks>This broker's own settings decide how a connection is protected. Otherwise a forged registration could make
 /// it send records, or its password, as plaintext.</remarks>
-internal sealed class BrokerDialer(BrokerSettings settings, INetwork network, BrokerTls tls, IClock clock)
+internal sealed class BrokerDialer(
+    BrokerSettings settings, INetwork network, BrokerTls tls, IClock clock, ILogger log)
 {
+    private const int BetweenReportsMs = 10_000;
+
+    private long _nextReportMs = long.MinValue;
+
     /// <summary>The name of the listener by which brokers reach each other.</summary>
     public string Listener => settings.InterBrokerListenerName;
 
@@ -22,12 +29,30 @@ internal sealed class BrokerDialer(BrokerSettings settings, INetwork network, Br
     /// <param name="nextCorrelationId">Returns the next correlation id. By default, the ids count from 0.</param>
     /// <exception cref="IOException">The broker can't be reached, or one of the two refuses the other.</exception>
     [Rule("SEC-TLS-5")]
-    public Task<KafkaConnection> ConnectAsync(string listener, string host, int port, string clientId,
+    public async Task<KafkaConnection> ConnectAsync(string listener, string host, int port, string clientId,
         CancellationToken cancellation, Func<int>? nextCorrelationId = null)
     {
         if (listener != settings.ControlPlaneListenerName) listener = Listener;
         var secured = tls.Over(network, listener);
         if (settings.Logins.Own.TryGetValue(listener, out var login)) secured = new SaslNetwork(secured, login, clock);
-        return KafkaConnection.ConnectAsync(secured, host, port, clientId, cancellation, nextCorrelationId);
+        try
+        {
+            return await KafkaConnection.ConnectAsync(secured, host, port, clientId, cancellation, nextCorrelationId)
+                .ConfigureAwait(false);
+        }
+        catch (IOException e) when (e is TlsException { IsVerdict: true } or LoginRefusedException)
+        {
+            Report(e);
+            throw;
+        }
+    }
+
+    /// <summary>Callers take a failure for an outage and try again in silence, but a refusal needs an
+    /// operator.</summary>
+    private void Report(IOException refusal)
+    {
+        if (clock.NowMs < Volatile.Read(ref _nextReportMs)) return;
+        Volatile.Write(ref _nextReportMs, clock.NowMs + BetweenReportsMs);
+        log.LogWarning("this broker can't connect to another: {Reason}", refusal.Message);
     }
 }

@@ -73,11 +73,7 @@ public abstract class ConfiguredCluster : IAsyncLifetime
     /// <summary>Starts a broker, and returns a connection as soon as the broker knows all that run.</summary>
     private protected async Task<KafkaConnection> Start(int id, params string[] lines)
     {
-        var settings = BrokerSettings.From(Properties.Parse("server.properties", [.. FileOf(id), .. lines]));
-        var disk = new FileDisk(settings.LogDir);
-        var broker = new KafkaBroker(settings, Network, disk, Clock, Loggers, Observers);
-        _brokers[id] = (broker, disk);
-        await broker.StartAsync().WaitAsync(Limit);
+        await Register(id, lines);
         await Until(async () =>
         {
             using var asking = await Connect(id);
@@ -85,6 +81,16 @@ public abstract class ConfiguredCluster : IAsyncLifetime
             return metadata.ControllerId >= 0 && metadata.Brokers.Length == _brokers.Count;
         });
         return await Connect(id);
+    }
+
+    /// <summary>Starts a broker, but doesn't wait until a controller has reached it.</summary>
+    private protected async Task Register(int id, params string[] lines)
+    {
+        var settings = BrokerSettings.From(Properties.Parse("server.properties", [.. FileOf(id), .. lines]));
+        var disk = new FileDisk(settings.LogDir);
+        var broker = new KafkaBroker(settings, Network, disk, Clock, Loggers, Observers);
+        _brokers[id] = (broker, disk);
+        await broker.StartAsync().WaitAsync(Limit);
     }
 
     private protected async Task Stop(int id)
