@@ -67,6 +67,14 @@ public sealed partial class Properties
         else _entries[assignment[..at].Trim()] = new(assignment[(at + 1)..], _source, 0);
     }
 
+    /// <summary>Changes the value of a key. Messages still name its line.</summary>
+    internal void Rewrite(string key, Func<string, string> change)
+    {
+        var entry = _entries[key];
+        if (change(entry.Untrimmed) is var value && value != entry.Untrimmed)
+            _entries[key] = new(value, entry.Source, entry.Line) { MayBeSecret = entry.MayBeSecret };
+    }
+
     /// <summary>Adds the keys of a second file, and its faults. Messages about these keys name that file.</summary>
     internal void Include(Properties other)
     {

@@ -16,6 +16,8 @@ internal static class BrokerFile
 
     public static BrokerSettings Read(Properties p)
     {
+        var providers = new ConfigProviders(p);
+        providers.ReplaceAll();
         var settings = ObeyedKeys.Defaults;
         foreach (var key in ObeyedKeys.All.Where(key => key.With is not null))
         {
@@ -38,7 +40,8 @@ internal static class BrokerFile
         };
         CheckId(p, settings, objection);
         CheckTimes(p, settings, objection);
-        RefuseVariables(p);
+        providers.RefuseUnreplaced(key =>
+            BrokerKeys.Table.Find(key)?.Treatment == Treatment.Obeyed && WhyUnused(key, settings) is null);
         return settings with
         {
             ZooKeeperConnect = ReadEnsemble(p),
@@ -141,16 +144,5 @@ internal static class BrokerFile
         if (s.LogCleanerMinCompactionLagMs > s.LogCleanerMaxCompactionLagMs)
             p.Report("log.cleaner.max.compaction.lag.ms",
                 "log.cleaner.max.compaction.lag.ms must be at least log.cleaner.min.compaction.lag.ms");
-    }
-
-    /// <summary>Kafka replaces <c>${provider:…}</c> by what a Java class provides. Taken literally, it would name a
-    /// wrong folder or rack.</summary>
-    private static void RefuseVariables(Properties p)
-    {
-        var starts = p.List("config.providers", "").Select(provider => $"${{{provider}:").ToList();
-        foreach (var key in p.Keys.Where(key => BrokerKeys.Table.Find(key)?.Treatment == Treatment.Obeyed))
-            if (starts.Any(start => p.Text(key, "").Contains(start, StringComparison.Ordinal)))
-                p.Report(key, $"{key} has a variable of config.providers, which this server doesn't replace: "
-                    + "write the value itself, or give it with --override");
     }
 }

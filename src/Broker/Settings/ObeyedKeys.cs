@@ -1,5 +1,6 @@
 using System.Globalization;
 using Reference.Hosting;
+using Reference.Hosting.Jaas;
 using Reference.Hosting.Tls;
 using static Reference.Broker.Settings.BrokerKey;
 using static Reference.Kernel.SettingForm;
@@ -56,6 +57,8 @@ internal static class ObeyedKeys
         Joint("admin.enableServer", null, "Whether the admin port is open. Not a key of Kafka.", "true"),
         Joint("admin.serverAddress", null, "The address of the admin port. Not a key of Kafka.", "127.0.0.1"),
         Joint("admin.serverPort", null, "The admin port, or 0 for any free one. Not a key of Kafka.", "0"),
+        Joint(JaasFile.Key, null, "The JAAS file with the broker's logins. Kafka takes it only as a Java option."),
+        .. ConfigProviders.Rows.Select(row => new BrokerKey(row, null, null)),
         .. AdminTls.Rows.Select(row => Joint(row.Name, null, $"{row.Note} Not a key of Kafka.", row.Default)),
     ];
 

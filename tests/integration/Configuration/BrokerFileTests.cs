@@ -66,6 +66,25 @@ public sealed class BrokerFileTests : IDisposable
     public void A_wrong_file_is_refused_with_advice(string lines, string advice) =>
         Assert.Contains(advice, Assert.Throws<UserError>(() => With(lines)).Message, StringComparison.Ordinal);
 
+    [Fact, Trait("Setting", "config.providers"), Trait("Setting", "config.providers.*.class")]
+    public void Variables_come_from_the_environment_and_from_files()
+    {
+        const string Package = "org.apache.kafka.common.config.provider";
+        var (name, file) = ($"RACK_{Guid.NewGuid():N}", _folder.At("racks.properties"));
+        Environment.SetEnvironmentVariable(name, "a");
+        File.WriteAllText(file, "row=b\n");
+        File.WriteAllText(_folder.At("slot"), "c\n");
+        var providers = $"config.providers=e,f,d\nconfig.providers.e.class={Package}.EnvVarConfigProvider\n"
+            + $"config.providers.f.class={Package}.FileConfigProvider\n"
+            + $"config.providers.d.class={Package}.DirectoryConfigProvider\n";
+
+        var settings = With(providers + $"broker.rack=${{e:{name}}}-${{f:{file}:row}}-${{d:{_folder.Path}:slot}}");
+        var missing = Assert.Throws<UserError>(() => With(providers + $"broker.rack=${{f:{file}:aisle}}"));
+
+        Assert.Equal("a-b-c", settings.Rack);
+        Assert.EndsWith($"{file} has no key aisle", missing.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_rack_must_fit_into_a_response() =>
         Assert.Throws<UserError>(() => With($"broker.rack={new string('r', 40_000)}"));
