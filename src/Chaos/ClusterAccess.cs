@@ -19,6 +19,9 @@ public sealed record ClusterAccess(INetwork Network, IClock Clock, IReadOnlyList
     /// <summary>Records the steps of the consumer group's members. Null if the steps aren't recorded.</summary>
     public TraceWriter? MemberTrace { get; init; }
 
+    /// <summary>The network of ZooKeeper clients, if they log in otherwise than Kafka clients.</summary>
+    internal INetwork? EnsembleNetwork { get; init; }
+
     /// <summary>Creates a Kafka client.</summary>
     public ClusterClient NewKafkaClient() => new(Network, Clock, Brokers, "chaos");
 
@@ -27,8 +30,8 @@ public sealed record ClusterAccess(INetwork Network, IClock Clock, IReadOnlyList
     public ZooKeeperClient NewZooKeeperClient(string? address = null)
     {
         address ??= string.Join(',', Servers.Select(server => server.Address));
-        var client = new ZooKeeperClient(new() { Connect = address, SessionTimeoutMs = SessionTimeoutMs }, Network,
-            Clock, NullLogger.Instance);
+        var client = new ZooKeeperClient(new() { Connect = address, SessionTimeoutMs = SessionTimeoutMs },
+            EnsembleNetwork ?? Network, Clock, NullLogger.Instance);
         client.Start();
         return client;
     }

@@ -29,11 +29,12 @@ internal static class Certificates
         }
     }
 
-    /// <summary>Completes the sentence "the certificate …", or returns null if it is valid at the given time.</summary>
-    public static string? WhyOutOfDate(X509Certificate2 certificate, DateTimeOffset now)
+    /// <summary>Completes the sentence "the certificate …", or returns null if it is valid now.</summary>
+    public static string? WhyOutOfDate(X509Certificate2 certificate)
     {
-        if (now.UtcDateTime > certificate.NotAfter.ToUniversalTime()) return $"expired at {Show(certificate.NotAfter)}";
-        return now.UtcDateTime < certificate.NotBefore.ToUniversalTime()
+        var now = DateTime.UtcNow;
+        if (now > certificate.NotAfter.ToUniversalTime()) return $"expired at {Show(certificate.NotAfter)}";
+        return now < certificate.NotBefore.ToUniversalTime()
             ? $"isn't valid before {Show(certificate.NotBefore)}"
             : null;
     }

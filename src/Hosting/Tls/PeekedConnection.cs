@@ -11,6 +11,8 @@ internal sealed class PeekedConnection(IConnection connection, byte first) : ICo
 
     private bool _isFirstRead;
 
+    public IConnection Inner => connection;
+
     public bool IsTls => first == HandshakeRecord;
 
     public IPEndPoint Remote => connection.Remote;

@@ -14,6 +14,10 @@ internal sealed class TlsConnection(
     /// <summary>In TLS 1.3, a client's handshake ends before the server has judged its certificate.</summary>
     private volatile bool _mayYetBeRefused = isClient;
 
+    private volatile bool _isClosed;
+
+    private readonly IPlaintextWatcher? _watcher = (connection as PeekedConnection)?.Inner as IPlaintextWatcher;
+
     public IPEndPoint Remote => connection.Remote;
 
     /// <summary>The subject of the peer's certificate. A server may replace it by the name that it maps to.</summary>
@@ -50,6 +54,7 @@ internal sealed class TlsConnection(
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
     public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
     {
+        _watcher?.OnWrite(bytes.Span);
         try
         {
             while (bytes.Length > 0)
@@ -73,13 +78,13 @@ internal sealed class TlsConnection(
 
     public void Abort()
     {
-        _mayYetBeRefused = false;
+        (_isClosed, _mayYetBeRefused) = (true, false);
         connection.Abort();
     }
 
     public void Dispose()
     {
-        _mayYetBeRefused = false;
+        (_isClosed, _mayYetBeRefused) = (true, false);
         connection.Dispose();
         tls.Dispose();
     }
@@ -87,5 +92,6 @@ internal sealed class TlsConnection(
     private IOException Broken(Exception? e) => _mayYetBeRefused
         ? new TlsException($"{Remote} closed the connection right after the TLS handshake. It may need a client "
             + "certificate, or refuse this one: its log has the cause")
+        : _isClosed ? new IOException($"this side has closed the TLS connection with {Remote}", e)
         : new IOException($"the TLS connection with {Remote} broke: {e?.GetBaseException().Message}", e);
 }

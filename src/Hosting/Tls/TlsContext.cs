@@ -14,7 +14,7 @@ internal sealed class TlsContext(TlsSettings settings, IClock clock, ILogger log
 
     public TlsSettings Settings => settings;
 
-    public TlsStores Stores { get; } = new(settings, clock, log);
+    public TlsStores Stores { get; } = new(settings, log);
 
     /// <summary>How long a handshake may take. Otherwise silent strangers could keep connections for ever.</summary>
     public long HandshakeMs { get; init; } = 10_000;

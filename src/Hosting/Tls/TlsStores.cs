@@ -10,7 +10,6 @@ internal sealed class TlsStores
 {
     private readonly object _gate = new();
     private readonly TlsSettings _settings;
-    private readonly IClock _clock;
     private readonly ILogger _log;
     private Seen _seenKeys, _seenTrust;
     private KeyStore? _keys;
@@ -18,13 +17,13 @@ internal sealed class TlsStores
     private bool _areKeysRefused;
 
     /// <exception cref="UserError">A store can't be used. The message names it.</exception>
-    public TlsStores(TlsSettings settings, IClock clock, ILogger log)
+    public TlsStores(TlsSettings settings, ILogger log)
     {
-        (_settings, _clock, _log) = (settings, clock, log);
+        (_settings, _log) = (settings, log);
         (_seenKeys, _seenTrust) = (Seen.Of(settings.Keys), Seen.Of(settings.Trust));
         _trust = OpenTrust(_seenTrust);
         _keys = OpenKeys(_seenKeys, _trust);
-        if (_keys is not null && Certificates.WhyOutOfDate(_keys.Certificate, Now) is { } why)
+        if (_keys is not null && Certificates.WhyOutOfDate(_keys.Certificate) is { } why)
             log.LogWarning("the certificate in the key store {Store} {Why}, so others refuse it", settings.Keys, why);
     }
 
@@ -39,8 +38,6 @@ internal sealed class TlsStores
             }
         }
     }
-
-    private DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(_clock.WallMs);
 
     /// <summary>Tests whether other stores could replace the present ones.</summary>
     /// <exception cref="UserError">They can't.</exception>
@@ -100,9 +97,8 @@ internal sealed class TlsStores
     private string? RefuseSuccessor(KeyStore old, KeyStore next)
     {
         // A certificate that isn't valid yet is no worse than one that has expired.
-        if (Certificates.WhyOutOfDate(next.Certificate, Now) is { } why
-            && Certificates.WhyOutOfDate(old.Certificate, Now) is null)
-            return $"its certificate {why}";
+        var wasValid = Certificates.WhyOutOfDate(old.Certificate) is null;
+        if (wasValid && Certificates.WhyOutOfDate(next.Certificate) is { } why) return $"its certificate {why}";
         var (before, after) = (JavaName.Of(old.Certificate.SubjectName), JavaName.Of(next.Certificate.SubjectName));
         if (!_settings.AllowsNewSubject && before != after)
             return $"its subject is {after} instead of {before}, which needs ssl.allow.dn.changes=true";

@@ -83,7 +83,7 @@ internal sealed class TrustStore
         if (faults.HasFlag(X509ChainStatusFlags.NotSignatureValid))
             return "has a wrong signature: it may come from another authority of the same name";
         if (faults.HasFlag(X509ChainStatusFlags.NotTimeValid))
-            return Certificates.WhyOutOfDate(certificate, DateTimeOffset.UtcNow) ?? "isn't valid at this time";
+            return Certificates.WhyOutOfDate(certificate) ?? "isn't valid at this time";
         return faults.HasFlag(X509ChainStatusFlags.NotValidForUsage)
             ? "isn't meant for this use: servers need the extended key usage serverAuth, and clients clientAuth"
             : $"is invalid ({faults})";

@@ -109,6 +109,28 @@ public sealed class Handshakes
         else Assert.EndsWith($"isn't for the host {host}, but for localhost, 127.0.0.1", await RefusalOf(pair.Client));
     }
 
+    [Theory, InlineData("localhost", "127.0.0.1"), InlineData("127.0.0.1", "localhost")]
+    [Trait("Rule", "SEC-TLS-2"), Trait("Advisory", "CVE-2026-24281")]
+    public async Task No_name_service_turns_an_address_into_a_name_or_back(string named, string dialled)
+    {
+        var own = SettingsOf(Ours.Issue("CN=server", named));
+        using var direct = await OfAsync(own, own, named);
+        using var other = await OfAsync(Alice, own, dialled);
+
+        Assert.Equal((true, false), ((await direct.Server).PeerIs(named), (await direct.Server).PeerIs(dialled)));
+        Assert.Contains($"isn't for the host {dialled}", await RefusalOf(other.Client));
+    }
+
+    [Fact, Trait("Advisory", "CVE-2022-34917")]
+    public async Task A_greeting_that_claims_16_MB_is_refused_before_its_bytes_arrive()
+    {
+        var (client, server) = await PlainAsync();
+        using var open = client;
+        await client.WriteAsync((byte[])[0x16, 3, 1, 0, 64, 1, 0xFF, 0xFF, 0xFF, 3, 3, .. new byte[58]], default);
+
+        Assert.StartsWith("the TLS handshake failed", await RefusalOf(ContextOf(Server).AcceptAsync(server, default)));
+    }
+
     [Fact]
     public async Task A_client_without_a_certificate_is_refused_only_where_one_is_required_and_learns_it()
     {

@@ -21,16 +21,19 @@ public sealed class HttpsAdminPort : IMonitored
     public string? WhyNotReady => null;
 
     [Fact, Trait("Setting", "admin.forceHttps"), Trait("Setting", "admin.needClientAuth")]
+    [Trait("Advisory", "CVE-2024-51504")]
     public async Task Only_a_client_with_a_trusted_certificate_gets_pages()
     {
         using var port = await Open("admin.forceHttps=true", "admin.needClientAuth=true");
         using var trusted = ClientWith(Ours.Issue("CN=prometheus"));
         using var anonymous = ClientWith(null);
+        anonymous.DefaultRequestHeaders.Add("X-Forwarded-For", "10.1.2.3");
+        anonymous.DefaultRequestHeaders.Add("X-Forwarded-Client-Cert", "Subject=\"CN=prometheus\"");
 
         Assert.Equal("ready\n", await trusted.GetStringAsync($"{port.Url}/ready"));
         Assert.Equal(Samples, (await trusted.GetStringAsync($"{port.Url}/metrics")).Split("\nsize{").Length - 1);
         await Assert.ThrowsAsync<HttpRequestException>(() => anonymous.GetStringAsync($"{port.Url}/ready"));
-        Assert.Contains("on the admin port", await _log.NextWithAsync("showed no certificate"));
+        Assert.Matches(@"127\.0\.0\.1:\d+ on the admin port", await _log.NextWithAsync("showed no certificate"));
         await Assert.ThrowsAsync<HttpRequestException>(() => trusted.GetStringAsync(Plain(port)));
         await _log.NextWithAsync("sent plaintext");
     }

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Authentication;
 using Reference.Broker.Settings;
 using Reference.Clients.Kafka;
@@ -103,15 +104,60 @@ public sealed class TlsBrokers : ConfiguredCluster
     public async Task A_broker_may_be_told_to_check_no_host_names()
     {
         SecretFile.Write(Folder.At("broker.pem"), Ours.Issue("CN=broker", "elsewhere").Pem);
-        var starting = Start(1, Lines);
-        await _log.NextWithAsync("isn't for the host 127.0.0.1, but for elsewhere");
-
-        SecretFile.Write(Folder.At("broker.pem"), Ours.Issue("CN=broker", "elsewhere", "127.0.0.1").Pem);
-        await starting;
+        await Register(1, Lines);
+        Assert.StartsWith("this broker can't connect to another",
+            await _log.NextWithAsync("isn't for the host 127.0.0.1, but for elsewhere"));
         await Stop(1);
-        SecretFile.Write(Folder.At("broker.pem"), Ours.Issue("CN=broker", "elsewhere").Pem);
 
-        await Start(1, [.. Lines, "ssl.endpoint.identification.algorithm="]);
+        await Create(await Start(1, [.. Lines, "ssl.endpoint.identification.algorithm="]), "t", [1]);
+    }
+
+    [Fact, Trait("Advisory", "CVE-2025-27817")]
+    public async Task A_store_that_a_client_names_is_not_echoed_expanded_or_fetched()
+    {
+        using var web = new TcpListener(IPAddress.Loopback, 0);
+        web.Start();
+        File.WriteAllText(Folder.At("private"), "key=hunter2\n");
+        File.WriteAllText(Folder.At("damaged"), "-----BEGIN CERTIFICATE-----hunter2-----END CERTIFICATE-----");
+        var broker = await Start(1,
+        [
+            .. Lines, "config.providers=file",
+            "config.providers.file.class=org.apache.kafka.common.config.provider.FileConfigProvider",
+        ]);
+        string[] places =
+        [
+            Folder.At("private"), Folder.At("damaged"), $"${{file:{Folder.At("private")}:key}}",
+            $"http://{web.LocalEndpoint}/keys",
+        ];
+
+        foreach (var place in places)
+        {
+            var refusal = await Alter(broker, "1", KeyFile, place);
+            Assert.StartsWith($"Cannot update the stores: the key store {place} can't be used", refusal);
+            Assert.DoesNotContain("hunter2", refusal);
+        }
+        Assert.False(web.Pending());
+    }
+
+    [Fact, Trait("Advisory", "CVE-2026-24308")]
+    public async Task Keys_and_passwords_are_described_as_null()
+    {
+        var own = Ours.Issue("CN=broker", "127.0.0.1");
+        string[] secrets = ["ssl.keystore.key", "ssl.truststore.password", "listener.name.ssl.ssl.key.password"];
+        var broker = await Start(1,
+        [
+            .. Lines.Where(line => !line.StartsWith("ssl.keystore", StringComparison.Ordinal)),
+            $"ssl.keystore.certificate.chain={own.CertificatePem.Replace('\n', ' ')}",
+            $"{secrets[0]}={own.KeyPem.Replace('\n', ' ')}", $"{secrets[1]}=hunter2", $"{secrets[2]}=hunter2",
+        ]);
+
+        var described = (await broker.Send(Apis.DescribeConfigs,
+            new DescribeConfigsRequest { Resources = [new() { Type = 4, Name = "1" }], IncludeSynonyms = true }))
+            .Results[0].Configs;
+
+        Assert.Null(described.Single(setting => setting.Name == secrets[0]).Value);
+        Assert.All(described.SelectMany(setting => setting.Synonyms.Select(s => s.Value).Append(setting.Value)),
+            value => Assert.DoesNotMatch("hunter2|PRIVATE KEY", value ?? ""));
     }
 
     [Theory, InlineData(false), InlineData(true), Trait("Rule", "SEC-TLS-3")]
@@ -133,12 +179,8 @@ public sealed class TlsBrokers : ConfiguredCluster
         Assert.Equal(allows, await Alter("1", KeyFile, "renamed.pem") is null);
         Assert.Equal(allows, await Alter("1", KeyFile, "fewer.pem") is null);
 
-        async Task<string?> Alter(string name, string key, string file) =>
-            (await broker.Send(Apis.IncrementalAlterConfigs, new IncrementalAlterConfigsRequest
-            {
-                Resources =
-                    [new() { Type = 4, Name = name, Configs = [new() { Name = key, Value = Folder.At(file) }] }],
-            })).Results[0].ErrorMessage;
+        Task<string?> Alter(string name, string key, string file) =>
+            TlsBrokers.Alter(broker, name, key, Folder.At(file));
     }
 
     [Fact]
@@ -175,6 +217,12 @@ public sealed class TlsBrokers : ConfiguredCluster
 
         Assert.Equal(Operator.Lines(50_000), Operator.AssertSuccess(read));
     }
+
+    private static async Task<string?> Alter(KafkaConnection broker, string name, string key, string value) =>
+        (await broker.Send(Apis.IncrementalAlterConfigs, new IncrementalAlterConfigsRequest
+        {
+            Resources = [new() { Type = 4, Name = name, Configs = [new() { Name = key, Value = value }] }],
+        })).Results[0].ErrorMessage;
 
     private Task<KafkaConnection> Dial(int id, TlsSettings? tls) => KafkaConnection.ConnectAsync(
         tls is null ? TcpNetwork.Instance : ContextOf(tls).Over(TcpNetwork.Instance),

@@ -18,7 +18,7 @@ public enum ServerKind
 /// their configuration, data and logs.</summary>
 /// <remarks>The standard input of each server is a pipe from the parent process. When the parent ends for any reason,
 /// the pipes close, and the servers stop.</remarks>
-public sealed class LocalCluster : IAsyncDisposable
+public sealed partial class LocalCluster : IAsyncDisposable
 {
     /// <summary>The number of ensemble servers, and also the number of brokers.</summary>
     public const int Size = 3;
@@ -188,23 +188,30 @@ public sealed class LocalCluster : IAsyncDisposable
             text.AppendLine("tickTime=150").AppendLine("initLimit=67").AppendLine("syncLimit=7")
                 .AppendLine("maxClientCnxns=0");
             text.AppendLine("maxSessionTimeout=40000");
+            var port = Secrets is null ? "clientPort" : "secureClientPort";
             text.AppendLine(CultureInfo.InvariantCulture, $"dataDir={data}")
-                .AppendLine(CultureInfo.InvariantCulture, $"clientPort={process.Port}");
-            text.AppendLine("clientPortAddress=127.0.0.1").AppendLine("4lw.commands.whitelist=*");
+                .AppendLine(CultureInfo.InvariantCulture, $"{port}={process.Port}");
+            text.AppendLine(CultureInfo.InvariantCulture, $"{port}Address=127.0.0.1")
+                .AppendLine("4lw.commands.whitelist=*");
+            foreach (var line in Secrets?.EnsembleLines ?? []) text.AppendLine(line);
             for (var id = 1; id <= Size; id++)
                 text.AppendLine(CultureInfo.InvariantCulture, $"server.{id}=127.0.0.1:{ensemblePort + 100 + id - 1}");
             File.WriteAllText(Path.Combine(data, "myid"), process.Id.ToString(CultureInfo.InvariantCulture) + "\n");
         }
         else
         {
+            var protocol = Secrets is null ? "PLAINTEXT" : "SASL_SSL";
             text.AppendLine(CultureInfo.InvariantCulture, $"broker.id={process.Id}")
-                .AppendLine(CultureInfo.InvariantCulture, $"listeners=PLAINTEXT://127.0.0.1:{process.Port}");
+                .AppendLine(CultureInfo.InvariantCulture, $"listeners={protocol}://127.0.0.1:{process.Port}");
             text.AppendLine(CultureInfo.InvariantCulture, $"log.dirs={string.Join(',', process.DataFolders)}")
                 .AppendLine(CultureInfo.InvariantCulture, $"zookeeper.connect={EnsembleAddresses}");
             // The connection timeout is long, because nothing restarts a broker that gives up on the ensemble.
-            text.AppendLine("zookeeper.connection.timeout.ms=600000").AppendLine("zookeeper.session.timeout.ms=1000")
+            text.AppendLine("zookeeper.connection.timeout.ms=600000")
+                .AppendLine(CultureInfo.InvariantCulture, $"zookeeper.session.timeout.ms={BrokerSessionMs}")
                 .AppendLine("default.replication.factor=3").AppendLine("min.insync.replicas=2");
             text.AppendLine("group.initial.rebalance.delay.ms=0");
+            if (Secrets is not null) text.AppendLine("security.inter.broker.protocol=SASL_SSL");
+            foreach (var line in Secrets?.BrokerLines ?? []) text.AppendLine(line);
         }
         text.AppendLine(CultureInfo.InvariantCulture, $"admin.serverPort={process.AdminPort}");
         File.WriteAllText(process.Configuration, text.ToString());

@@ -9,7 +9,7 @@ internal static class ShellLine
         return string.Join(' ', start.ArgumentList.Prepend(start.FileName).Select(Quoted));
     }
 
-    private static string Quoted(string word) =>
+    public static string Quoted(string word) =>
         word.All(c => char.IsAsciiLetterOrDigit(c) || "/.,:_-".Contains(c, StringComparison.Ordinal)) ? word
         : OperatingSystem.IsWindows() ? $"\"{word}\"" : $"'{word.Replace("'", @"'\''", StringComparison.Ordinal)}'";
 }
