@@ -19,6 +19,7 @@ public partial class Server
         var caller = new Connection(
             i.Connection, ConnectionPhase.Opening, i.Session, i.Password, 0, i.LastZxidSeen,
             [.. WithPrivileges(new("ip", i.Address)).Union(i.Certified)], Sequence<Pending>.Empty);
+        if (s.Role == Role.ReadOnly) return ConnectReadOnly(s, caller, i);
         if (i.Session != SessionId.None)
             return Send(With(s, caller), s.Leader, new Revalidate(i.Connection, i.Session, i.Password), i.At);
 

@@ -211,6 +211,7 @@ public sealed partial class ClientPort : IDisposable
             _nextRandom(), _nextRandom(), new Moment(_clock.NowMs, _clock.WallMs))
         {
             Certified = connection.Login.Proven,
+            AcceptsReadOnly = request.ReadOnly == true,
         });
         _backend.Wake();
         await connection.ReadRequestsAsync().ConfigureAwait(false);

@@ -13,7 +13,7 @@ namespace Reference.Ensemble.Peers;
 /// <param name="From">The server that sends the frame.</param>
 /// <param name="To">The server that the sender wants to reach.</param>
 /// <param name="Incarnation">A number that changes when the sender restarts.</param>
-/// <param name="Members">The members of the ensemble, according to the sender's configuration.</param>
+/// <param name="Members">The voters of the ensemble, according to the sender's configuration.</param>
 public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSortedSet<NodeId> Members)
 {
     private const string Magic = "reference-peer", MachineMagic = "reference-machine";
@@ -83,13 +83,18 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
 
     /// <summary>Returns the reason why this server refuses a connection from another server, or null if it accepts the
     /// connection.</summary>
-    public string? Refusal(NodeId self, ImmutableSortedSet<NodeId> members)
+    public string? Refusal(NodeId self, ImmutableSortedSet<NodeId> members) => Refusal(self, members, false);
+
+    /// <param name="self">This server.</param>
+    /// <param name="members">The voters.</param>
+    /// <param name="isObserver">Whether this server's configuration lists the sender as an observer.</param>
+    internal string? Refusal(NodeId self, ImmutableSortedSet<NodeId> members, bool isObserver)
     {
         if (!Members.SetEquals(members))
             return $"the other server has the members {string.Join(", ", Members)}, but this server has the members "
                 + $"{string.Join(", ", members)}: make their {ServerList} alike";
         if (From == self) return $"the other server also has the id {self}: give each server an id of its own";
-        if (!members.Contains(From))
+        if (!members.Contains(From) && !isObserver)
             return $"the other server has the id {From}, which isn't a member of this ensemble";
         return To == self ? null : $"the other server expected server {To} here: make the {ServerList} alike on both";
     }

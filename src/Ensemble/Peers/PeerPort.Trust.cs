@@ -35,7 +35,7 @@ public sealed partial class PeerPort
     private string? MismatchOf(Hello hello, IConnection connection)
     {
         if (connection is not TlsConnection secured || !_settings.Security.PeerTls!.ChecksHostName) return null;
-        var host = _settings.Servers[hello.From.Value].Host;
+        var host = _settings.AddressOf(hello.From.Value).Host;
         return secured.PeerIs(host) ? null : $"it claims to be server.{_settings.ConfiguredIdOf(hello.From.Value)}, "
             + $"but its certificate {secured.CertificateSubject} doesn't name the host {host}";
     }
@@ -63,7 +63,7 @@ public sealed partial class PeerPort
         lock (_strangers)
         {
             _strangers.Add(connection);
-            if (_strangers.Count <= MaxStrangers + _members.Count) return;
+            if (_strangers.Count <= MaxStrangers + _members.Count + _settings.Observers.Count) return;
             oldest = _strangers[0];
             _strangers.RemoveAt(0);
         }

@@ -9,7 +9,8 @@ using Reference.Zab;
 namespace Reference.Ensemble.Peers;
 
 /// <summary>Connects this server with all other servers of the ensemble. In each pair of servers, the server with the
-/// higher id opens the connection, and opens a new connection if the old one is lost.</summary>
+/// higher id opens the connection, and opens a new connection if the old one is lost. An observer opens the
+/// connections to all voters.</summary>
 public sealed partial class PeerPort : IDisposable
 {
     private const long FirstPauseMs = 10, MaxPauseMs = 100;
@@ -47,13 +48,13 @@ public sealed partial class PeerPort : IDisposable
         _members = [.. settings.Servers.Keys.Select(id => new NodeId(id))];
         _incarnation = clock.WallMs;
         if (settings.Security.PeerTls is { } tls) _tls = new(tls, clock, logger);
-        if (_members.Count > 1) _listener = Listen();
+        if (_members.Count + settings.Observers.Count > 1 && !settings.IsObserver) _listener = Listen();
     }
 
     /// <summary>Connects to other servers and accepts connections from them, until this object is disposed.</summary>
     public async Task RunAsync()
     {
-        var tasks = _members.Where(m => m < _self).Select(DialAsync).ToList();
+        var tasks = _members.Where(m => m < _self || _settings.IsObserver).Select(DialAsync).ToList();
         if (_listener is not null) tasks.Add(AcceptAsync(_listener));
         await Tasks.AllOrFirstFailureAsync(tasks).ConfigureAwait(false);
     }
@@ -212,7 +213,7 @@ public sealed partial class PeerPort : IDisposable
             Refuse(RefusalKind.Tls, connection.Remote, mismatch);
             return null;
         }
-        if (hello.From < _self)
+        if (hello.From < _self && _members.Contains(hello.From))
             throw new MalformedFrameException($"server {hello.From} tries to connect to server {_self}, but only the "
                 + $"server with the higher id may connect");
         await SendHelloAsync(connection, hello.From).ConfigureAwait(false);
@@ -220,7 +221,7 @@ public sealed partial class PeerPort : IDisposable
     }
 
     private string? RefusalOf(Hello hello) => hello.HostsMachine == _settings.HostsMachine
-        ? hello.Refusal(_self, _members)
+        ? hello.Refusal(_self, _members, isObserver: _settings.Observers.ContainsKey(hello.From.Value))
         : "one of the two servers serves znodes, and the other a state machine of its own: correct the addresses";
 
     private PeerLink LinkTo(Hello hello, IConnection connection, FrameReader reader) =>
