@@ -243,6 +243,9 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
             new(settings, _cluster!, _groups!, topics), new(_cluster!), _log);
         RouteAcls(dispatch);
         dispatch.Route(new CredentialRequests(_cluster!.Entities), CredentialRequests.Keys);
+        // A program that hosts a broker and brings its own loggers also decides their levels.
+        if (logs is LogLevels levels)
+            dispatch.Route(new LoggerRequests(settings.BrokerId, levels, dispatch.Serve), LoggerRequests.Keys);
         RoutePartitions(dispatch);
         StartCoordinators(dispatch, topics);
         var log = logs.CreateLogger("port");

@@ -26,7 +26,8 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
     public ValueTask<Message?> Handle(Api api, Message request, Caller caller) =>
         _routes[(int)api.Key]?.Handle(api, request, caller) ?? Serve(api, request, caller);
 
-    private async ValueTask<Message?> Serve(Api api, Message request, Caller caller) => request switch
+    /// <summary>Serves a request that has no route, or the part of one that its route leaves.</summary>
+    internal async ValueTask<Message?> Serve(Api api, Message request, Caller caller) => request switch
     {
         ProduceRequest r => Answer(r, await partitions.Produce(r, caller).ConfigureAwait(false)),
         FetchRequest r => await partitions.Fetch(r, caller).ConfigureAwait(false),
