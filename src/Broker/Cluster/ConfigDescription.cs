@@ -101,14 +101,14 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
     private IEnumerable<DescribedConfig> DescribeBroker(bool synonyms)
     {
         var names = BrokerKeys.Table.Rows.Where(row => !row.IsPattern).Select(row => row.Name);
-        foreach (var name in names.Union(settings.FileValues.Keys).Order(StringComparer.Ordinal))
+        var stores = cluster.Configs.Broker.Own.Keys.Where(name => DynamicStores.FormOf(name) is not null);
+        foreach (var name in names.Union(settings.FileValues.Keys).Union(stores).Order(StringComparer.Ordinal))
         {
             var row = BrokerKeys.Table.Find(name)!;
             var sources = SourcesOf(name, row).ToList();
             var source = sources.FirstOrDefault()?.Source ?? FromDefault;
             // Kafka lists a throttle only while it is set, and tools conclude from that whether one is left over.
             if (source == FromDefault && Throttles.Contains(name)) continue;
-            var isSecret = Secrets.IsSecret(name) || row.IsPattern;
             yield return new()
             {
                 Name = name,
@@ -116,7 +116,7 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
                     ? of(cluster.Configs.Broker.Settings)
                     : sources.FirstOrDefault()?.Value,
                 ReadOnly = DynamicSettings.FormOf(name) is null,
-                IsSensitive = isSecret,
+                IsSensitive = BrokerKeys.MayBeSecret(name),
                 Source = source,
                 IsDefault = source == FromDefault,
                 Synonyms = synonyms ? [.. sources] : [],
@@ -148,7 +148,7 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
     /// unknown key counts as a secret, as in Kafka.</summary>
     private static DescribedConfig Foreign(string name, string value, sbyte source, bool synonyms)
     {
-        var isSecret = Secrets.IsSecret(name) || BrokerKeys.Table.Find(name) is null or { IsPattern: true };
+        var isSecret = BrokerKeys.MayBeSecret(name);
         var shown = isSecret ? null : value;
         return new()
         {
