@@ -43,7 +43,7 @@ internal sealed class RequestFaults
     {
         public ValueTask<Message?> Handle(Api api, Message request, Caller caller)
         {
-            var hit = caller.Listener == ServerSettings.ClientListener ? faults.Take(api, request) : null;
+            var hit = caller.Listener != ServerSettings.PeerListener ? faults.Take(api, request) : null;
             if (hit is not var (fault, refusal)) return broker.Handle(api, request, caller);
             var what = refusal is null ? "loses the response to" : $"answers with {fault.Error} to";
             log($"{what} {api.Key} of client {caller.ClientId}");

@@ -1,6 +1,7 @@
 using Reference.Broker.Settings;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 
 namespace Reference.Testing;
 
@@ -8,9 +9,8 @@ namespace Reference.Testing;
 /// without effect, but nobody reads the log of a test that passes, so here such a key is an error.</summary>
 internal static class ServerSettings
 {
-    public const string ClientListener = "PLAINTEXT";
+    public const string PeerListener = "REPLICATION";
 
-    private const string PeerListener = "REPLICATION";
     private const int MaxDefaultReplicas = 3;
 
     private static readonly string[] ChosenByCluster =
@@ -19,34 +19,40 @@ internal static class ServerSettings
         "log.dirs", "listener.security.protocol.map", "inter.broker.listener.name", "control.plane.listener.name",
         "zookeeper.connect", "dataDir", "dataLogDir", "clientPort", "clientPortAddress", "server.*",
         "dynamicConfigFile", "quorumListenOnAllIPs", "admin.enableServer", "admin.serverAddress", "admin.serverPort",
+        "secureClientPort", "secureClientPortAddress", "security.inter.broker.protocol", "admin.forceHttps",
+        "admin.portUnification", "admin.needClientAuth",
     ];
 
-    public static BrokerSettings Of(BrokerNode broker, string ensemble, TestClusterOptions options)
+    public static BrokerSettings Of(
+        BrokerNode broker, string ensemble, TestClusterOptions options, ClusterSecrets? secrets)
     {
         var replicas = Math.Min(options.Brokers, MaxDefaultReplicas);
-        var listeners = $"{PeerListener}://{broker.PeerPort},{ClientListener}://{broker.ClientPort}";
+        var protocol = secrets is null ? "PLAINTEXT" : "SASL_SSL";
+        var listeners = $"{PeerListener}://{broker.PeerPort},{protocol}://{broker.ClientPort}";
         string[] lines =
         [
             $"broker.id={broker.Id}", $"zookeeper.connect={ensemble}", "log.dirs=test-cluster",
             $"listeners={listeners}", $"advertised.listeners={listeners}", $"inter.broker.listener.name={PeerListener}",
-            $"listener.security.protocol.map={PeerListener}:PLAINTEXT,{ClientListener}:PLAINTEXT",
+            $"listener.security.protocol.map={PeerListener}:{protocol},{protocol}:{protocol}",
             $"default.replication.factor={replicas}", $"offsets.topic.replication.factor={replicas}",
             "offsets.topic.num.partitions=3", "group.initial.rebalance.delay.ms=0", "log.cleaner.backoff.ms=500",
-            "admin.enableServer=false",
+            "admin.enableServer=false", .. secrets?.BrokerLines ?? [],
         ];
         return Read(nameof(options.BrokerSettings), lines, options.BrokerSettings, BrokerKeys.Table,
             BrokerSettings.From);
     }
 
-    public static EnsembleSettings Of(EnsembleNode server, IEnumerable<EnsembleNode> all, TestClusterOptions options)
+    public static EnsembleSettings Of(
+        EnsembleNode server, IEnumerable<EnsembleNode> all, TestClusterOptions options, ClusterSecrets? secrets)
     {
+        var port = secrets is null ? "clientPort" : "secureClientPort";
         string[] lines =
         [
-            "dataDir=test-cluster", "clientPortAddress=127.0.0.1", $"clientPort={server.ClientPort.Endpoint.Port}",
+            "dataDir=test-cluster", $"{port}Address=127.0.0.1", $"{port}={server.ClientPort.Endpoint.Port}",
             // The servers don't use the port for elections, but the line must name one.
             .. all.Select(other => $"server.{other.Id}={other.PeerPort}:{other.Id}"),
             "tickTime=500", "maxSessionTimeout=60000", "maxClientCnxns=0", "4lw.commands.whitelist=*",
-            "admin.enableServer=false",
+            "admin.enableServer=false", .. secrets?.EnsembleLines ?? [],
         ];
         return Read(nameof(options.EnsembleSettings), lines, options.EnsembleSettings, ZooKeeperKeys.Table,
             file => EnsembleSettings.From(file, server.Id));

@@ -1,4 +1,6 @@
+using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 
 namespace Reference.Testing;
 
@@ -17,11 +19,23 @@ public sealed partial class TestCluster : IAsyncDisposable
 
     private readonly Surroundings _cluster;
     private readonly ZooKeeperSessions _sessions;
+    private string? _secretsFolder;
+    private ClusterSecrets? _secrets;
 
     private TestCluster(TestClusterOptions options) => _sessions = new(_cluster = new(options));
 
     /// <summary>The addresses of all brokers, for a client's <c>bootstrap.servers</c>.</summary>
     public string BootstrapServers => string.Join(',', Brokers.Select(broker => broker.Address));
+
+    /// <summary>What a Kafka client needs to connect, under the names of librdkafka and Confluent.Kafka. Each call
+    /// returns a new dictionary, which a client's configuration may keep and change.</summary>
+    public IDictionary<string, string> ClientSettings =>
+        _secrets?.ClientSettings(BootstrapServers) ?? new() { ["bootstrap.servers"] = BootstrapServers };
+
+    /// <summary>The folder with the files for clients, or null without <see cref="TestClusterOptions.Secure"/>.
+    /// It has the authority's certificate <c>ca.pem</c>, the key store <c>admin.pem</c> for the ensemble, and the
+    /// settings <c>client.properties</c> for Java and <c>kcat.conf</c>.</summary>
+    public string? SecretsFolder => _secrets?.Folder;
 
     /// <summary>The connection string for ZooKeeper clients.</summary>
     public string ZooKeeper => string.Join(',', EnsembleServers.Select(server => server.Address));
@@ -81,6 +95,7 @@ public sealed partial class TestCluster : IAsyncDisposable
         foreach (var server in _cluster.Servers) server.Freeze();
         foreach (var server in _cluster.Servers) server.Release();
         if (Directory.Exists(_cluster.Folder)) Directory.Delete(_cluster.Folder, recursive: true);
+        if (Directory.Exists(_secretsFolder)) Directory.Delete(_secretsFolder, recursive: true);
         return default;
     }
 
@@ -109,9 +124,18 @@ public sealed partial class TestCluster : IAsyncDisposable
     {
         for (var id = 1; id <= options.EnsembleServers; id++) _cluster.Ensemble.Add(new(_cluster, id, _sessions));
         for (var id = 1; id <= options.Brokers; id++) _cluster.Brokers.Add(new(_cluster, id));
+        if (options.Secure)
+        {
+            _secretsFolder = Directory.CreateTempSubdirectory("reference-secrets-").FullName;
+            _secrets = new(_secretsFolder);
+            _secrets.WriteClientFiles(BootstrapServers);
+            var tls = new TlsContext(_secrets.Client, SystemClock.Instance, NullLogger.Instance);
+            _sessions.Network = tls.Over(TcpNetwork.Instance);
+        }
         foreach (var server in _cluster.Ensemble)
-            server.Settings = ServerSettings.Of(server, _cluster.Ensemble, options);
-        foreach (var broker in _cluster.Brokers) broker.Settings = ServerSettings.Of(broker, ZooKeeper, options);
+            server.Settings = ServerSettings.Of(server, _cluster.Ensemble, options, _secrets);
+        foreach (var broker in _cluster.Brokers)
+            broker.Settings = ServerSettings.Of(broker, ZooKeeper, options, _secrets);
     }
 
     private async Task StartServersAsync()

@@ -9,6 +9,10 @@ public sealed class TestClusterOptions
     /// <summary>The number of ZooKeeper servers.</summary>
     public int EnsembleServers { get; init; } = 1;
 
+    /// <summary>Whether the cluster uses TLS, logins and ACLs. <see cref="TestCluster.ClientSettings"/> then log in as
+    /// the super user <c>admin</c>, who can add users with SCRAM, and grant them rights.</summary>
+    public bool Secure { get; init; }
+
     /// <summary>Settings for all brokers, by their keys in <c>server.properties</c>. The cluster chooses ids, addresses
     /// and folders itself.</summary>
     public IDictionary<string, string> BrokerSettings { get; init; } = new Dictionary<string, string>();

@@ -17,6 +17,9 @@ internal sealed class ZooKeeperSessions(Surroundings cluster)
 
     private readonly ConcurrentDictionary<long, Session> _sessions = [];
 
+    /// <summary>The network by which a client gets into the ensemble.</summary>
+    public INetwork Network { get; set; } = TcpNetwork.Instance;
+
     public IConnectionObserver NewObserver() => new Observer(_sessions, cluster.Time);
 
     /// <summary>Skips time, and returns the sessions that have then been silent for too long. The sessions of running
@@ -39,7 +42,7 @@ internal sealed class ZooKeeperSessions(Surroundings cluster)
             var serving = string.Join(',', cluster.Ensemble.Where(s => s.IsServing).Select(s => s.Address));
             if (serving.Length == 0) return;
             var settings = new ZooKeeperClientSettings { Connect = serving, Session = (id, session.Password) };
-            var client = new ZooKeeperClient(settings, TcpNetwork.Instance, clock, NullLogger.Instance);
+            var client = new ZooKeeperClient(settings, Network, clock, NullLogger.Instance);
             client.Start();
             await client.WaitConnectedAsync(ConnectMs).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             if (client.State == ClientState.Expired) _sessions.TryRemove(id, out _);
@@ -65,7 +68,7 @@ internal sealed class ZooKeeperSessions(Surroundings cluster)
 
         public void OnWrite(ReadOnlySpan<byte> bytes)
         {
-            if (_hasWritten) return;
+            if (_hasWritten || bytes is not [0, ..]) return;     // no record of TLS begins with 0
             _hasWritten = true;
             if (bytes.Length < End || BinaryPrimitives.ReadInt32BigEndian(bytes[VersionAt..]) != 0) return;
             if (BinaryPrimitives.ReadInt32BigEndian(bytes[TimeoutAt..]) is not (> 0 and var timeoutMs)) return;

@@ -1,5 +1,6 @@
 using System.Net;
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 
 namespace Reference.Testing.Machines;
 
@@ -74,7 +75,7 @@ internal sealed class ProcessNetwork(Gate gate) : INetwork, IDisposable
     }
 
     private sealed class Connection(ProcessNetwork network, IConnection socket, IConnectionObserver? observer)
-        : IConnection
+        : IConnection, IPlaintextWatcher
     {
         // Ends reads and writes when the process closes the connection behind the gate, while the socket stays open.
         private readonly CancellationTokenSource _closed = new();
@@ -120,6 +121,8 @@ internal sealed class ProcessNetwork(Gate gate) : INetwork, IDisposable
                 throw Closed();
             }
         }
+
+        public void OnWrite(ReadOnlySpan<byte> plaintext) => observer?.OnWrite(plaintext);
 
         public void Abort() => Close(socket.Abort);
 

@@ -1,0 +1,53 @@
+using Confluent.Kafka;
+using Microsoft.Extensions.Logging.Abstractions;
+using Reference.Clients.ZooKeeper;
+using Reference.Commands;
+using Reference.Hosting;
+using Reference.Hosting.Tls;
+using Reference.Integration.Testing;
+using Reference.Testing;
+using Xunit.Abstractions;
+
+namespace Reference.Integration.Tls;
+
+public sealed class SecuredTestCluster(ITestOutputHelper output)
+{
+    [Fact]
+    public async Task Its_settings_log_in_and_its_faults_work()
+    {
+        var cluster = await TestCluster.StartAsync(new() { Secure = true, Log = output.WriteLine });
+        await using (cluster)
+        {
+            await cluster.CreateTopicAsync("orders");
+            using var producer = new ProducerBuilder<Null, string>(
+                new ProducerConfig(cluster.ClientSettings) { EnableIdempotence = true }).Build();
+            var fault = cluster.LoseNextResponse(KafkaRequest.Produce);
+            await producer.SendAsync("first");
+            await cluster.KillLeaderAsync("orders");
+            await producer.SendAsync("second");
+            await cluster.Brokers.Single(broker => broker.State == ServerState.Down).RestartAsync();
+
+            Assert.True(fault.HasHappened);
+            Assert.Equal(["first", "second"],
+                await Users.OnOwnThread(() => SecuringARunningCluster.Read(cluster.ClientSettings, 2)));
+            Assert.Null(await ClusterProbe.Metadata(cluster.Brokers[0].Address, [], default));
+        }
+        Assert.False(Directory.Exists(cluster.SecretsFolder));
+    }
+
+    [Fact]
+    public async Task Its_clock_ends_the_sessions_of_ZooKeeper_clients()
+    {
+        await using var cluster = await TestCluster.StartAsync(new() { Secure = true, Brokers = 0 });
+        var network = TlsPair.ContextOf(new ClusterSecrets(cluster.SecretsFolder!).Client).Over(TcpNetwork.Instance);
+        await using var client = new ZooKeeperClient(new() { Connect = cluster.ZooKeeper, SessionTimeoutMs = 20_000 },
+            network, SystemClock.Instance, NullLogger.Instance);
+        client.Start();
+        await client.WaitConnectedAsync((long)Users.Patience.TotalMilliseconds);
+
+        await cluster.AdvanceClockAsync(TimeSpan.FromSeconds(21));
+
+        await client.Completion.WaitAsync(Users.Patience);
+        Assert.Equal(ClientState.Expired, client.State);
+    }
+}
