@@ -1,18 +1,33 @@
 # Three brokers, for Kubernetes 1.28 or later. The number of each pod is the id of its server.
+# They need the secret "broker": see make-secrets.sh.
 apiVersion: v1
 kind: ConfigMap
 metadata:
   name: broker
 data:
   server.properties: |
-    listeners=PLAINTEXT://:9092
+    listeners=BROKERS://:9091,CLIENTS://:9092
+    listener.security.protocol.map=BROKERS:SSL,CLIENTS:SASL_SSL
+    inter.broker.listener.name=BROKERS
+    listener.name.brokers.ssl.client.auth=required
+    ssl.keystore.location=/secrets/keystore.pem
+    ssl.truststore.location=/secrets/ca.pem
+    sasl.enabled.mechanisms=PLAIN,SCRAM-SHA-256,SCRAM-SHA-512
+    java.security.auth.login.config=/secrets/broker.jaas
+    authorizer.class.name=kafka.security.authorizer.AclAuthorizer
+    super.users=User:CN=broker;User:admin
     log.dirs=/data/broker
     zookeeper.connect=ensemble-1.ensemble:2181,ensemble-2.ensemble:2181,ensemble-3.ensemble:2181
     zookeeper.connection.timeout.ms=120000
+    zookeeper.ssl.client.enable=true
+    zookeeper.ssl.keystore.location=/secrets/keystore.pem
+    zookeeper.ssl.truststore.location=/secrets/ca.pem
+    zookeeper.set.acl=true
     default.replication.factor=3
     min.insync.replicas=2
     admin.serverAddress=0.0.0.0
     admin.serverPort=8080
+    admin.forceHttps=true
 ---
 apiVersion: v1
 kind: Service
@@ -24,6 +39,7 @@ spec:
   publishNotReadyAddresses: true
   selector: {app.kubernetes.io/name: reference-broker}
   ports:
+    - {name: brokers, port: 9091}
     - {name: clients, port: 9092}
     - {name: admin, port: 8080}
 ---
@@ -51,7 +67,7 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/name: reference-broker}
-      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "8080"}
+      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "8080", prometheus.io/scheme: https}
     spec:
       terminationGracePeriodSeconds: 60
       automountServiceAccountToken: false
@@ -77,7 +93,7 @@ spec:
             - --override
             - broker.id=$(ID)
             - --override
-            - advertised.listeners=PLAINTEXT://broker-$(ID).broker.$(NAMESPACE).svc:9092
+            - advertised.listeners=BROKERS://$(HOST):9091,CLIENTS://$(HOST):9092
           env:
             - name: ID
               valueFrom:
@@ -85,19 +101,22 @@ spec:
             - name: NAMESPACE
               valueFrom:
                 fieldRef: {fieldPath: "metadata.namespace"}
+            - name: HOST
+              value: broker-$(ID).broker.$(NAMESPACE).svc
           ports:
+            - {name: brokers, containerPort: 9091}
             - {name: clients, containerPort: 9092}
             - {name: admin, containerPort: 8080}
           startupProbe:
-            httpGet: {path: /health, port: admin}
+            httpGet: {path: /health, port: admin, scheme: HTTPS}
             periodSeconds: 1
             failureThreshold: 600
           livenessProbe:
-            httpGet: {path: /health, port: admin}
+            httpGet: {path: /health, port: admin, scheme: HTTPS}
             timeoutSeconds: 6
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /ready, port: admin}
+            httpGet: {path: /ready, port: admin, scheme: HTTPS}
             periodSeconds: 2
           resources:
             requests: {cpu: 250m, memory: 1Gi}
@@ -107,10 +126,14 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: config, mountPath: /config, readOnly: true}
+            - {name: secrets, mountPath: /secrets, readOnly: true}
             - {name: data, mountPath: /data}
       volumes:
         - name: config
           configMap: {name: broker}
+        - name: secrets
+          # 288 is the mode 0440.
+          secret: {secretName: broker, defaultMode: 288}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:

@@ -1,4 +1,5 @@
 # Three ensemble servers, for Kubernetes 1.28 or later. The number of each pod is the id of its server.
+# They need the secret "ensemble": see make-secrets.sh.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -10,8 +11,13 @@ data:
     syncLimit=5
     maxSessionTimeout=40000
     dataDir=/data/ensemble
-    clientPort=2181
-    clientPortAddress=0.0.0.0
+    secureClientPort=2181
+    secureClientPortAddress=0.0.0.0
+    ssl.keyStore.location=/secrets/keystore.pem
+    ssl.trustStore.location=/secrets/ca.pem
+    sslQuorum=true
+    ssl.quorum.keyStore.location=/secrets/keystore.pem
+    ssl.quorum.trustStore.location=/secrets/ca.pem
     quorumListenOnAllIPs=true
     server.1=ensemble-1.ensemble:2888
     server.2=ensemble-2.ensemble:2888
@@ -19,6 +25,7 @@ data:
     4lw.commands.whitelist=srvr,mntr,ruok
     admin.serverAddress=0.0.0.0
     admin.serverPort=8080
+    admin.forceHttps=true
 ---
 apiVersion: v1
 kind: Service
@@ -58,7 +65,7 @@ spec:
   template:
     metadata:
       labels: {app.kubernetes.io/name: reference-ensemble}
-      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "8080"}
+      annotations: {prometheus.io/scrape: "true", prometheus.io/port: "8080", prometheus.io/scheme: https}
     spec:
       terminationGracePeriodSeconds: 60
       automountServiceAccountToken: false
@@ -92,15 +99,15 @@ spec:
             - {name: peers, containerPort: 2888}
             - {name: admin, containerPort: 8080}
           startupProbe:
-            httpGet: {path: /health, port: admin}
+            httpGet: {path: /health, port: admin, scheme: HTTPS}
             periodSeconds: 1
             failureThreshold: 600
           livenessProbe:
-            httpGet: {path: /health, port: admin}
+            httpGet: {path: /health, port: admin, scheme: HTTPS}
             timeoutSeconds: 6
             failureThreshold: 6
           readinessProbe:
-            httpGet: {path: /ready, port: admin}
+            httpGet: {path: /ready, port: admin, scheme: HTTPS}
             periodSeconds: 2
           resources:
             requests: {cpu: 250m, memory: 256Mi}
@@ -110,10 +117,14 @@ spec:
             capabilities: {drop: [ALL]}
           volumeMounts:
             - {name: config, mountPath: /config, readOnly: true}
+            - {name: secrets, mountPath: /secrets, readOnly: true}
             - {name: data, mountPath: /data}
       volumes:
         - name: config
           configMap: {name: ensemble}
+        - name: secrets
+          # 288 is the mode 0440.
+          secret: {secretName: ensemble, defaultMode: 288}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:

@@ -37,7 +37,8 @@ public sealed class ApiServer
             Assert.True(server.IsRunning && waited.Elapsed < TimeSpan.FromMinutes(3), $"{etcd}\n{server}");
 
         var manifests = string.Join("\n---\n", ((string[])["kubernetes", "checks"])
-            .SelectMany(name => Directory.GetFiles(Installed.InRepository($"deploy/{name}"))).Select(File.ReadAllText));
+            .SelectMany(name => Directory.GetFiles(Installed.InRepository($"deploy/{name}"), "*.yaml"))
+            .Select(File.ReadAllText));
         var applied = Operator.AssertSuccess(await Apply(manifests));
         Assert.Contains("statefulset.apps/broker created", applied);
         Assert.Contains("job.batch/shards created", applied);

@@ -1,7 +1,10 @@
 using Reference.Broker.Settings;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 using Reference.Integration.Clients;
+using Reference.Integration.Hosting;
+using Reference.Integration.Tls;
 
 namespace Reference.Integration.Operating;
 
@@ -23,16 +26,47 @@ public sealed class Deployment
     public async Task The_compose_file_matches_its_schema() => Operator.AssertSuccess(await Installed.Run(
         Installed.Compose, "", "-f", Installed.InRepository("deploy/compose/compose.yaml"), "config"));
 
-    [Theory]
-    [InlineData("compose/zoo.cfg", "compose/server.properties")]
-    [InlineData("kubernetes/ensemble.yaml", "kubernetes/broker.yaml")]
-    public void The_servers_accept_the_settings_for_containers(string ensemble, string broker)
+    [Fact]
+    public void The_servers_accept_the_settings_for_Compose()
     {
-        Assert.Equal("0.0.0.0:8080", $"{EnsembleSettings.From(SettingsIn(ensemble), id: 1).AdminAddress}");
-        Assert.Equal("0.0.0.0:8080", $"{BrokerSettings.From(SettingsIn(broker, "broker.id=1")).AdminAddress}");
+        Assert.Equal("0.0.0.0:8080", $"{EnsembleSettings.From(SettingsIn("compose/zoo.cfg"), id: 1).AdminAddress}");
+        Assert.Equal("0.0.0.0:8080", $"{BrokerSettings.From(SettingsIn("compose/server.properties")).AdminAddress}");
     }
 
-    private static Properties SettingsIn(string file, params string[] extraLines) => Properties.Parse(file,
+    [Fact]
+    public async Task The_secrets_for_Kubernetes_fit_the_settings_and_the_names_of_the_pods()
+    {
+        using var folder = new TemporaryFolder();
+        var script = Installed.InRepository("deploy/kubernetes/make-secrets.sh");
+        var made = await Installed.Run(script, "", "shop", folder.Path);
+        Assert.True(made.ExitCode == 0, made.StandardError);
+        var ofEnsemble = SettingsIn("kubernetes/ensemble.yaml", folder.At("ensemble"));
+        var ensemble = EnsembleSettings.From(ofEnsemble, id: 1).Security;
+        var ofBroker = SettingsIn("kubernetes/broker.yaml", folder.At("broker"));
+        ofBroker.Override("advertised.listeners=BROKERS://h:9091,CLIENTS://h:9092");
+        var broker = BrokerSettings.From(ofBroker);
+        var client = TlsSettings.Read(Properties.ReadFile(folder.At("client/client.properties")), "");
+        var (inside, outside) = (broker.Tls["BROKERS"].Tls, broker.Tls["CLIENTS"].Tls);
+
+        Assert.Empty(broker.Warnings.Concat(ofEnsemble.Warnings));
+        Assert.Equal((false, false), (ensemble.HasPlainPort, ensemble.AcceptsPlainPeers));
+        Assert.Equal("CN=ensemble", await Subject(ensemble.PeerTls!, ensemble.PeerTls!, "ensemble-3.ensemble"));
+        Assert.Equal("CN=broker",
+            await Subject(broker.EnsembleAccess.Tls!, ensemble.ClientTls!, "ensemble-1.ensemble"));
+        Assert.Contains($"User:{await Subject(inside, inside, "broker-2.broker.shop.svc")}",
+            broker.Authorizer!.SuperUsers);
+        Assert.Null(await Subject(client, outside, "broker.shop.svc"));
+        Assert.Null(await Subject(client, AdminTls.OfEnsemble(ofEnsemble)!.Tls, "ensemble-1.ensemble"));
+
+        static async Task<string?> Subject(TlsSettings client, TlsSettings server, string host)
+        {
+            using var pair = await TlsPair.OfAsync(client, server, host);
+            await pair.Client;
+            return (await pair.Server).CertificateSubject;
+        }
+    }
+
+    private static Properties SettingsIn(string file, string secrets = "") => Properties.Parse(file,
         File.ReadLines(Installed.InRepository($"deploy/{file}")).TakeWhile(line => line != "---")
-            .Where(line => line.Contains('=')).Concat(extraLines));
+            .Where(line => line.Contains('=')).Select(line => line.Replace("/secrets", secrets)));
 }
