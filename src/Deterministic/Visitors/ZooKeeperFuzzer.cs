@@ -46,7 +46,8 @@ internal sealed class ZooKeeperFuzzer(Visit visit) : Visitor(visit)
         var filler = new Filler(Random, $"/odd-{_requests++ / RequestsPerRoot}", session.SeenZxid);
         Action send = opcode switch
         {
-            Opcode.Create or Opcode.Create2 or Opcode.CreateContainer or Opcode.CreateTtl => With<CreateRecord>,
+            Opcode.Create or Opcode.Create2 or Opcode.CreateContainer => With<CreateRecord>,
+            Opcode.CreateTtl => With<CreateTtlRecord>,
             Opcode.Exists or Opcode.GetData or Opcode.GetChildren or Opcode.GetChildren2 => With<ReadRecord>,
             Opcode.Delete or Opcode.Check or Opcode.CheckWatches or Opcode.RemoveWatches or Opcode.AddWatch =>
                 With<PathAndNumber>,
