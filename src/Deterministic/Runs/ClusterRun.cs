@@ -114,7 +114,8 @@ internal sealed class ClusterRun
         };
         await work.StartAsync();
         await work.AwaitProgress(HealTimeout, default);
-        var crowd = new Crowd(new(_access, new(Plan.Seed), Checker, _answered), (Visiting)(Plan.Mix?.Visitors ?? 0));
+        var crowd = new Crowd(new(_access, new(Plan.Seed), Checker, _answered),
+            (Visiting)(Plan.Mix?.Visitors ?? 0) | (Plan.Mix is { IsSecured: true } ? Visiting.Tenant : 0));
         await crowd.StartAsync();
         _clientClock.CoarseMs = Plan.Mix is null ? pace.ZnodeMs : RetryMs;
         if (Plan.Mix is { Focus: Focus.Calm })

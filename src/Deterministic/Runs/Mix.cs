@@ -45,13 +45,19 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
             nameof(FetchAnswered),
         ];
 
+    /// <summary>Whether the servers have logins, ACLs and quotas, which a <see cref="Tenant"/> meets.</summary>
+    public bool IsSecured { get; init; }
+
     public static Mix Draw(Random random, int run)
     {
         var (focus, all) = (Turns[run % Turns.Length], (int)Visiting.All);
         var welcome = focus == Focus.Ensemble ? Visiting.ZooKeeperFuzzer | Visiting.SessionMover : Visiting.All;
         var visitors = run == 0 ? all : random.Next(all + 1) | random.Next(all + 1);
         return new(focus, visitors & (int)welcome, Any(random, 1, 2) * (focus == Focus.Ensemble ? 100 : 500),
-            SnapCount: Any(random, 10, 50, 300), EnsembleSlownessMs: Any(random, 0, 3, 10, 20));
+            SnapCount: Any(random, 10, 50, 300), EnsembleSlownessMs: Any(random, 0, 3, 10, 20))
+        {
+            IsSecured = run % 3 == 2,
+        };
     }
 
     /// <summary>Returns how busy the ordinary clients are.</summary>

@@ -88,6 +88,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
             foreach (var chunk in Faults.Chunk(size).Reverse())
                 yield return this with { Faults = Faults.RemoveRange(chunk) };
         if (Mix is { Visitors: not 0 }) yield return this with { Mix = Mix with { Visitors = 0 } };
+        if (Mix is { IsSecured: true }) yield return this with { Mix = Mix with { IsSecured = false } };
         if (DiskSlownessMs > 0) yield return this with { DiskSlownessMs = 0 };
         if (HasTwoLogDirs) yield return this with { HasTwoLogDirs = false };
     }

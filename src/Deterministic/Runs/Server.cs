@@ -94,6 +94,8 @@ internal sealed class Server
 
     private bool IsHurried => _run.Plan.Mix is { Focus: not Focus.Calm };
 
+    private bool IsSecured => _run.Plan.Mix is { IsSecured: true };
+
     private MachineLog Logs => new(Log) { Failed = e => _run.Crashed(this, e) };
 
     public void Log(string source, string text) => _run.Log(Machine, source, text);
@@ -122,6 +124,7 @@ internal sealed class Server
             SnapCount = _run.Plan.Mix?.SnapCount ?? 300,
         };
         if (IsHurried) settings = settings with { TickTime = 300, MinSessionTimeout = 600 };
+        if (IsSecured) settings = Security.AddTo(settings);
         var hooks = new EnsembleTestHooks(_run.Ensemble.Of(Machine), () => (ulong)_run.Scheduler.Random.NextInt64());
         return _machine.RunEnsembleServer(
             () => EnsembleServer.Open(settings, _machine.Network, Disk, Clock, Logs, hooks));
@@ -165,6 +168,7 @@ internal sealed class Server
                 LogCleanerBackoffMs = 5000,
                 LogSegmentDeleteDelayMs = 2000,
             };
+        if (IsSecured) settings = Security.AddTo(settings);
         return _machine.RunBroker(settings, Logs, LogDirs, own => own with
         {
             // Odd topics may lose records by their settings, and come back under the same name.

@@ -10,6 +10,9 @@ internal enum Visiting
 {
     Nobody = 0, KafkaFuzzer = 1, Impostor = 2, CarelessProducer = 4, CarelessMembers = 8, ZooKeeperFuzzer = 16,
     SessionMover = 32, All = 63,
+
+    /// <summary>It comes whenever the cluster is secured, and so isn't part of <see cref="All"/>.</summary>
+    Tenant = 64,
 }
 
 /// <summary>Runs the visitors of one run.</summary>
@@ -33,6 +36,7 @@ internal sealed class Crowd(Visit visit, Visiting kinds)
                 new CarelessMember(visit, group, $"member {i}", i == 3 ? "static" : null), 400);
         Start(Visiting.ZooKeeperFuzzer, new ZooKeeperFuzzer(visit), 300);
         Start(Visiting.SessionMover, new SessionMover(visit), 2000);
+        Start(Visiting.Tenant, new Tenant(visit), 600);
     }
 
     /// <summary>Demands that each visitor gets through its protocol once more, then stops it and reads back.</summary>

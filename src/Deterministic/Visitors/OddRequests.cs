@@ -12,6 +12,7 @@ internal sealed class OddRequests(Random random, Func<long> wallMs)
     /// <summary>The beginning of every topic, group and transactional id that these requests can change.</summary>
     public const string Prefix = "odd";
 
+    private const string Principal = $"User:{Prefix}";
     private const long Invented = 1L << 50;
     private const sbyte TopicResource = 2, BrokerResource = 4;
 
@@ -62,6 +63,12 @@ internal sealed class OddRequests(Random random, Func<long> wallMs)
             case ConfigResource { Type: BrokerResource } resource: resource.Name = Any("", "1", "2", "3"); break;
             case CreatableTopic topic when !IsWild: topic.Assignments = []; break;
             case CreatePartitionsTopic topic when !IsWild: topic.Assignments = null; break;
+            case AclBinding acl when !IsWild:
+                (acl.ResourceType, acl.PatternType) = (Any<sbyte>(2, 3, 5), Any<sbyte>(3, 4));
+                (acl.Principal, acl.Host) = (Principal, "*");
+                (acl.Operation, acl.PermissionType) = (Any<sbyte>(2, 3, 4), Any<sbyte>(2, 3));
+                break;
+            case AclBindingFilter filter: filter.Principal = Principal; break;
             // These would change the settings of all topics, or let any replica of any topic lead.
             case AlteredResource { Type: BrokerResource, Name: "" } resource: resource.Name = Prefix; break;
             case ChangedResource { Type: BrokerResource, Name: "" } resource: resource.Name = Prefix; break;

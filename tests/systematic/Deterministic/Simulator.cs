@@ -91,6 +91,14 @@ public class SimulatorTests
         Assert.InRange(Correct.Rules.Intersect(run.Covered).Count(), Correct.Rules.Count * 3 / 4, Correct.Rules.Count);
     }
 
+    [Fact, Trait("Tier", "Full")]
+    public void A_secured_cluster_serves_its_tenant_and_no_stranger_while_brokers_fail()
+    {
+        var run = Correct.Run(Plan.Draw(seed: 1, minutes: 5).First(plan => plan.Mix!.IsSecured));
+        Assert.Empty(run.Findings);
+        Assert.Empty(new[] { "SEC-SASL-4", "SEC-ACL-13", "SEC-QUOTA-4", "SEC-ZK-3" }.Except(run.Covered));
+    }
+
     [Theory]
     [InlineData("C3", "ZAB-INV-8"), InlineData("C11", "COORD-INV-15"), InlineData("D10", "REPL-INV-15")]
     [InlineData("D16", "took sequence number"), InlineData("E7", "a Heartbeat succeeded")]

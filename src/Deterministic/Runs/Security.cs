@@ -1,0 +1,40 @@
+using Reference.Broker.Settings;
+using Reference.Coordination;
+using Reference.Deterministic.Visitors;
+using Reference.Ensemble.Settings;
+using Reference.Hosting.Tls;
+using Reference.Replication.Logins;
+
+namespace Reference.Deterministic.Runs;
+
+/// <summary>The settings of a secured run. It has no TLS, whose random numbers and threads no seed controls.</summary>
+internal static class Security
+{
+    private const string Listener = "USERS", Broker = "broker", BrokerPassword = "simulated";
+    private const long LoginLifetimeMs = 5000;
+
+    /// <summary>Lets the brokers log in to an ensemble server. Other clients stay anonymous.</summary>
+    public static EnsembleSettings AddTo(EnsembleSettings settings) => settings with
+    {
+        Security = new() { Logins = new() { Passwords = GateSettings.Open.Passwords.Add(Broker, BrokerPassword) } },
+    };
+
+    /// <summary>Gives a broker protected znodes, ACLs and a listener for the <see cref="Tenant"/>. All others use the
+    /// plain listener, where they are super users.</summary>
+    public static BrokerSettings AddTo(BrokerSettings settings)
+    {
+        var logins = new ListenerLogins(new(new[] { Mechanisms.Plain, ScramMechanism.Sha256.Name }
+            .ToImmutableSortedDictionary(name => name, _ => LoginLifetimeMs, StringComparer.Ordinal)));
+        logins = logins with { Passwords = logins.Passwords.Add(Tenant.User, Tenant.Password) };
+        var host = settings.Listener.Host;
+        return settings with
+        {
+            OtherListeners = [new(Listener, host, Tenant.Port, (host, Tenant.Port))],
+            Protocols = settings.Protocols.Add(Listener, SecurityProtocol.SaslPlaintext),
+            Logins = new() { Listeners = settings.Logins.Listeners.Add(Listener, logins) },
+            Authorizer = new(["User:ANONYMOUS"]),
+            EnsembleAccess = new(Tls: null, new(Broker, BrokerPassword)),
+            ZooKeeperSetAcl = true,
+        };
+    }
+}
