@@ -20,6 +20,9 @@ internal sealed partial class ObservedServer
     /// <summary>When the server's present wait began: for a candidate, an epoch, a history, or heartbeats.</summary>
     private long _sinceMs;
 
+    /// <summary>How long that wait had lasted before the last step.</summary>
+    private long _waitedMs;
+
     /// <summary>When a leader last heard a quorum, and when a candidate last lacked one.</summary>
     private long _quorumHeardMs, _outvotedMs;
 

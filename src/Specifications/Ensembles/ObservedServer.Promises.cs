@@ -100,7 +100,8 @@ internal sealed partial class ObservedServer
         _ => Log.Last == Zxid.Of(Last.Before.Epoch, setup.MaxCounter),
     };
 
-    /// <remarks>Whether the leader's other messages may end a term is judged in <see cref="EnsembleWorld"/>.</remarks>
+    /// <remarks>A follower refuses its leader's history only if obeying would leave a gap, or take back what the
+    /// service has got.</remarks>
     private bool MayLeave(NodeId leader, Input input) => input switch
     {
         AlarmFired => HasWaitedLongEnough(),
@@ -108,7 +109,13 @@ internal sealed partial class ObservedServer
         Disconnected d => d.Peer == leader,
         Received { Message: NewEpoch m } => m.Epoch < Written.AcceptedEpoch,
         Received { Message: Notification m } r => r.From == leader && m.Standing != Standing.Leading,
-        _ => input is Received { Message: not (Ping or UpToDate) },
+        Received { Message: Diff m } => m.From != Log.Last,
+        Received { Message: Trunc m } => m.To < Service.Applied || !Log.Contains(m.To),
+        Received { Message: Snap m } => m.Zxid < Service.Applied,
+        Received { Message: Propose m } => !Log.Last.IsFollowedBy(m.Zxid),
+        Received { Message: NewLeader m } => m != new NewLeader(Last.Before.Epoch, Log.Last),
+        Received { Message: Commit m } => m.Zxid > Log.Last,
+        _ => false,
     };
 
     private void CheckDebts()

@@ -72,6 +72,7 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         var isStale = !TryObserve(input);
         Require(Ignores, !isStale && step.Ignored is null || step.Effects.IsEmpty && State == before);
         if (HasLeft) Require(Stays, before.Leader == Self ? MayStepDown(input) : MayLeave(before.Leader!.Value, input));
+        _waitedMs = NowMs - _sinceMs;
         if ((State.Leader, State.Round, State.Vote) != (before.Leader, before.Round, before.Vote)) _sinceMs = NowMs;
         foreach (var effect in step.Effects) CarryOut(effect);
 
@@ -159,7 +160,7 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
     {
         var wasCandidate = Last.Before.Leader is null && peer == Last.Before.Vote.Candidate;
         Require(Stays, Links.TryGetValue(peer, out var link)
-            && (HasLeft ? link.Turn > 0 : wasCandidate && NowMs - link.AliveMs >= setup.SyncMs));
+            && (HasLeft ? link.Turn > 0 : wasCandidate && Math.Min(_waitedMs, NowMs - link.AliveMs) >= setup.SyncMs));
         Links = Links.Remove(peer);
     }
 
