@@ -22,6 +22,9 @@ internal sealed partial record TopicIdWorld : IWorld<TopicIdWorld>
     private static readonly Property OffsetsFollowTheirTopic = new("TXN-INV-15",
         "a group keeps its offset as long as the topic exists, and never gets it for a later topic of that name");
 
+    private static readonly Broken OffsetsStay = new("GROUP-TOPIC-1",
+        "a deleted topic's offsets go without further traffic", "the broker has heard everything, and still has them");
+
     private static readonly TopicPartition Partition = new(Topic, 0);
 
     [NotInFingerprint("the same in every state of a run")]
@@ -59,6 +62,9 @@ internal sealed partial record TopicIdWorld : IWorld<TopicIdWorld>
 
     private int Existing => _zxid % 2 == 1 ? _zxid : 0;
 
+    private bool KeepsDeadOffsets =>
+        Existing == 0 && !_isCut && _sent.IsEmpty && _lookups.IsEmpty && _group.AllOffsets().Any();
+
     public void Moves(List<Move> moves)
     {
         if (_zxid < Changes) moves.Add(new(Change, 0));
@@ -77,7 +83,7 @@ internal sealed partial record TopicIdWorld : IWorld<TopicIdWorld>
         Moves(possible);
         if (!possible.Contains(move)) return null;
         var next = this with { Trail = [Kinds[move.Kind].TrimStart('!')] };
-        return move.Kind switch
+        next = move.Kind switch
         {
             Change => (next with { _zxid = _zxid + 1 }).Announcing(replacesAll: false),
             Receive => next.OnMetadata(_sent[0]),
@@ -88,6 +94,7 @@ internal sealed partial record TopicIdWorld : IWorld<TopicIdWorld>
             Reconnect => (next with { _isCut = false }).Announcing(replacesAll: true),
             _ => next with { _isCut = true, _cuts = _cuts + 1, _sent = [] },
         };
+        return next.Broken is null && next.KeepsDeadOffsets ? next with { Broken = OffsetsStay } : next;
     }
 
     public ulong Fingerprint(ulong seed)
