@@ -8,7 +8,10 @@ public static partial class ZooBugs
     /// <summary>One list of known bugs for each protocol. Each list is created on first use, so a web page about ZAB
     /// doesn't load the code of the other protocols.</summary>
     private static readonly Lazy<ZooBug[]>[] ByProtocol =
-        [new(Zab), new(Service), new(Replication), new(Controllers), new(Groups), new(Transactions)];
+    [
+        new(Zab), new(Service), new(Replication), new(Controllers), new(Groups), new(Transactions),
+        new(Acls),
+    ];
 
     public static ImmutableArray<ZooBug> All => [.. Each];
 

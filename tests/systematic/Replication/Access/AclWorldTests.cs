@@ -1,0 +1,49 @@
+using Reference.Checking;
+using Reference.Worlds.Access;
+using Reference.Worlds.Zoo;
+
+namespace Reference.Systematic.Replication.Access;
+
+/// <summary>Explores how ACLs are written and spread.</summary>
+public class AclWorldTests(Xunit.Abstractions.ITestOutputHelper output)
+{
+    public static TheoryData<string> Bugs =>
+        [.. ZooBugs.All.Where(bug => bug.Rule.StartsWith("SEC-ACL-", StringComparison.Ordinal)).Select(bug => bug.Id)];
+
+    [Fact, Trait("Rule", "SEC-ACL-INV-1"), Trait("Rule", "SEC-ACL-INV-2"), Trait("Rule", "SEC-ACL-INV-3")]
+    [Trait("Rule", "SEC-ACL-INV-4"), Trait("Rule", "SEC-ACL-LIVE-1"), Trait("Tier", "Full")]
+    public void Two_writers_and_a_fault_break_no_property()
+    {
+        var result = Explore(AclSetup.TwoWriters(faults: 1));
+        Assert.All(AclWorld.Goals, goal => Assert.True(result.Reached[goal] > 0, goal));
+    }
+
+    [Fact]
+    public void One_writer_and_three_faults_break_no_property() => Explore(AclSetup.OneWriter with { Faults = 3 });
+
+    [Fact]
+    public void Random_runs_with_two_writers_and_eight_faults_break_no_property() => Assert.Null(
+        SimulatedRuns.Run("acls", () => AclWorld.Start(AclSetup.TwoWriters(faults: 8), Rules.Correct), 1, 2000).Found);
+
+    [Fact, Trait("Rule", "SEC-ACL-INV-5")]
+    public void A_client_gets_no_right_that_nobody_has_given_it() => Explore(AclSetup.Requests);
+
+    [Theory, MemberData(nameof(Bugs))]
+    public void A_known_bug_breaks_its_property(string id)
+    {
+        var bug = ZooBugs.Find(id)!;
+        var found = bug.Search(1, Effort.Default with { Workers = 1 }).Found;
+        Assert.Equal(bug.Invariants[0], found?.Broken.Invariant);
+        output.WriteLine($"{found!.Moves.Length} steps: {found.Broken}");
+    }
+
+    private Exploration Explore(AclSetup setup)
+    {
+        var result = Explorer.Run(new WorldModel<AclWorld>(() => AclWorld.Start(setup, Rules.Correct), 1),
+            new(2_000_000, Workers: 1));
+        Assert.Null(result.Violation?.Broken);
+        Assert.True(result.Fixpoint);
+        output.WriteLine($"{result.States} states");
+        return result;
+    }
+}
