@@ -12,13 +12,21 @@ internal static partial class Needs
     private const short FirstFindWithKeys = 4, FirstOffsetFetchWithGroups = 8, FirstAddPartitionsOfBrokers = 4;
     private const sbyte TransactionKeyType = 1;
 
-    private static bool IsBatched(Rights rights) => rights.Version >= FirstFindWithKeys;
-
     private static ResourceType TypeOfKeys(FindCoordinatorRequest r) =>
         r.KeyType == TransactionKeyType ? TransactionalId : Group;
 
     private static bool MayFind(FindCoordinatorRequest r, string key, Rights rights) =>
         rights.Demand(Describe, TypeOfKeys(r), key);
+
+    /// <summary>A request without keys needs no right, so it mustn't reach the handler, which creates the
+    /// coordinators' topic.</summary>
+    private static bool MayFindAny(FindCoordinatorRequest r, Rights rights) =>
+        rights.Version >= FirstFindWithKeys ? r.Keys.Length > 0 : MayFind(r, r.Key, rights);
+
+    private static FindCoordinatorResponse NotFound(ErrorCode e) => new() { Error = e, ErrorMessage = Refusals.Why(e) };
+
+    private static FoundCoordinator NotFound(string key, ErrorCode e) =>
+        new() { Key = key, Error = e, ErrorMessage = Refusals.Why(e) };
 
     private static bool MayBeIdempotent(Rights rights) =>
         rights.MayOnSome(Write, Topic) || rights.DemandOnCluster(IdempotentWrite);

@@ -41,8 +41,14 @@ internal static partial class Needs
     private static ErrorCode ErrorOf(sbyte configType) =>
         Need.ErrorFor(configType == (sbyte)Topic ? Topic : ResourceType.Cluster);
 
-    private static AlterConfigsResult NotAltered(sbyte type, string name) =>
-        new() { Type = type, Name = name, Error = ErrorOf(type), ErrorMessage = Refusals.Text };
+    private static CreatableTopicResult NotCreated(string topic, ErrorCode e) =>
+        new() { Name = topic, Error = e, ErrorMessage = Refusals.Why(e) };
+
+    private static DescribeConfigsResult NotDescribed(ConfigResource asked, ErrorCode e) =>
+        new() { Type = asked.Type, Name = asked.Name, Error = e, ErrorMessage = Refusals.Why(e) };
+
+    private static AlterConfigsResult NotAltered(sbyte type, string name, ErrorCode e) =>
+        new() { Type = type, Name = name, Error = e, ErrorMessage = Refusals.Why(e) };
 
     private static int OperationsOnCluster(bool isAsked, Rights rights) =>
         isAsked ? rights.OperationsOn(ResourceType.Cluster, ResourcePattern.ClusterName) : int.MinValue;
@@ -123,7 +129,7 @@ internal static partial class Needs
                     Name = rights.May(Describe, Topic, name) ? name : topic.Name!,
                     TopicId = topic.TopicId,
                     Error = Need.ErrorFor(Topic),
-                    ErrorMessage = Refusals.Text,
+                    ErrorMessage = Refusals.Why(Need.ErrorFor(Topic)),
                 });
         }
         (r.Names, r.Topics) = ([], [.. allowed]);

@@ -47,29 +47,28 @@ internal static partial class Needs
         For(Apis.Metadata).By(DescribeTopicsAsync),
         For(Apis.CreateTopics)
             .Each(r => ref r.Topics, (_, t, rights) => rights.IsBroker || MayCreate(t.Name, rights), r => ref r.Topics,
-                (_, t) => new() { Name = t.Name, Error = Need.ErrorFor(Topic), ErrorMessage = Refusals.Text })
+                (_, t) => NotCreated(t.Name, Need.ErrorFor(Topic)))
             .Showing(HideFromCreator),
         For(Apis.DeleteTopics).By(DeleteTopicsAsync),
         For(Apis.CreatePartitions).OnEach(Topic, Alter, r => ref r.Topics, t => t.Name, r => ref r.Results,
-            (t, e) => new() { Name = t.Name, Error = e, ErrorMessage = Refusals.Text }),
+            (t, e) => new() { Name = t.Name, Error = e, ErrorMessage = Refusals.Why(e) }),
         For(Apis.DescribeConfigs).Each(r => ref r.Resources,
             (_, c, rights) => MayConfigure(DescribeConfigs, c.Type, c.Name, rights), r => ref r.Results,
-            (_, c) => new() { Type = c.Type, Name = c.Name, Error = ErrorOf(c.Type), ErrorMessage = Refusals.Text }),
+            (_, c) => NotDescribed(c, ErrorOf(c.Type))),
         For(Apis.AlterConfigs).Each(r => ref r.Resources,
             (_, c, rights) => MayConfigure(AlterConfigs, c.Type, c.Name, rights), r => ref r.Results,
-            (_, c) => NotAltered(c.Type, c.Name)),
+            (_, c) => NotAltered(c.Type, c.Name, ErrorOf(c.Type))),
         For(Apis.IncrementalAlterConfigs).Each(r => ref r.Resources,
             (_, c, rights) => MayConfigure(AlterConfigs, c.Type, c.Name, rights), r => ref r.Results,
-            (_, c) => NotAltered(c.Type, c.Name)),
+            (_, c) => NotAltered(c.Type, c.Name, ErrorOf(c.Type))),
     ];
 
     private static Need[] Groups() =>
     [
         For(Apis.FindCoordinator)
-            .Whole((r, rights) => IsBatched(rights) || MayFind(r, r.Key, rights), Group,
-                (r, _) => new() { Error = Need.ErrorFor(TypeOfKeys(r)), ErrorMessage = Refusals.Text })
+            .Whole(MayFindAny, Group, (r, _) => NotFound(Need.ErrorFor(TypeOfKeys(r))))
             .Each(r => ref r.Keys, MayFind, r => ref r.Coordinators,
-                (r, key) => new() { Key = key, Error = Need.ErrorFor(TypeOfKeys(r)), ErrorMessage = Refusals.Text }),
+                (r, key) => NotFound(key, Need.ErrorFor(TypeOfKeys(r)))),
         For(Apis.JoinGroup).On(Group, Read, r => r.GroupId, (_, e) => new() { Error = e }),
         For(Apis.SyncGroup).On(Group, Read, r => r.GroupId, (_, e) => new() { Error = e }),
         For(Apis.Heartbeat).On(Group, Read, r => r.GroupId, (_, e) => new() { Error = e }),
@@ -114,16 +113,16 @@ internal static partial class Needs
 
     private static Need[] Operators() =>
     [
-        For(Apis.DescribeAcls).OnCluster(Describe, (_, e) => new() { Error = e, ErrorMessage = Refusals.Text }),
-        For(Apis.CreateAcls).OnCluster(Alter, (r, e) => Refusals.Of(r, e, Refusals.Text)),
-        For(Apis.DeleteAcls).OnCluster(Alter, (r, e) => Refusals.Of(r, e, Refusals.Text)),
+        For(Apis.DescribeAcls).OnCluster(Describe, (_, e) => new() { Error = e, ErrorMessage = Refusals.Why(e) }),
+        For(Apis.CreateAcls).OnCluster(Alter, (r, e) => Refusals.Of(r, e, Refusals.Why(e))),
+        For(Apis.DeleteAcls).OnCluster(Alter, (r, e) => Refusals.Of(r, e, Refusals.Why(e))),
         For(Apis.DescribeUserScramCredentials).OnCluster(Describe, Refusals.Of),
         For(Apis.AlterUserScramCredentials).OnCluster(Alter, Refusals.Of),
         For(Apis.DescribeClientQuotas)
-            .OnCluster(DescribeConfigs, (_, e) => new() { Error = e, ErrorMessage = Refusals.Text }),
+            .OnCluster(DescribeConfigs, (_, e) => new() { Error = e, ErrorMessage = Refusals.Why(e) }),
         For(Apis.AlterClientQuotas).OnCluster(AlterConfigs, Refusals.Of),
         For(Apis.ListPartitionReassignments)
-            .OnCluster(Describe, (_, e) => new() { Error = e, ErrorMessage = Refusals.Text }),
+            .OnCluster(Describe, (_, e) => new() { Error = e, ErrorMessage = Refusals.Why(e) }),
         For(Apis.AlterPartitionReassignments).OnCluster(Alter, Refusals.Of),
         For(Apis.DescribeLogDirs).OnCluster(Describe, (_, e) => new() { Error = e }),
         For(Apis.AlterReplicaLogDirs).OnCluster(Alter, Refusals.Of),

@@ -7,7 +7,14 @@ namespace Reference.Broker.Access;
 /// from the request alone.</summary>
 internal static class Refusals
 {
-    public const string Text = "Authorization failed. The broker's log names the missing right.";
+    /// <summary>Some clients print only this message, so it begins with Kafka's words for the error.</summary>
+    public static string Why(ErrorCode e) => e switch
+    {
+        ErrorCode.TopicAuthorizationFailed => "Topic",
+        ErrorCode.GroupAuthorizationFailed => "Group",
+        ErrorCode.TransactionalIdAuthorizationFailed => "Transactional Id",
+        _ => "Cluster",
+    } + " authorization failed. The broker's log names the missing right.";
 
     public static TResult[] Each<TPart, TResult>(
         IEnumerable<TPart> parts, ErrorCode e, Func<TPart, ErrorCode, TResult> refusal) =>
@@ -104,7 +111,7 @@ internal static class Refusals
     public static AlterPartitionReassignmentsResponse Of(AlterPartitionReassignmentsRequest r, ErrorCode e) => new()
     {
         Error = e,
-        ErrorMessage = Text,
+        ErrorMessage = Why(e),
         Topics = [.. r.Topics.Select(t => Explained(t.Name, t.Partitions.Select(p => p.Index), e))],
     };
 
@@ -117,20 +124,20 @@ internal static class Refusals
     public static DescribeUserScramCredentialsResponse Of(DescribeUserScramCredentialsRequest r, ErrorCode e) => new()
     {
         Error = e,
-        ErrorMessage = Text,
+        ErrorMessage = Why(e),
         Results = [.. (r.Users ?? []).Select(user => new DescribedScramUser { User = user.Name, Error = e })],
     };
 
     public static AlterUserScramCredentialsResponse Of(AlterUserScramCredentialsRequest r, ErrorCode e) => new()
     {
         Results = [.. r.Deletions.Select(one => one.Name).Union(r.Upsertions.Select(one => one.Name))
-            .Select(user => new AlteredScramUser { User = user, Error = e, ErrorMessage = Text })],
+            .Select(user => new AlteredScramUser { User = user, Error = e, ErrorMessage = Why(e) })],
     };
 
     public static AlterClientQuotasResponse Of(AlterClientQuotasRequest r, ErrorCode e) => new()
     {
         Entries = [.. r.Entries.Select(one =>
-            new QuotaAlterationResult { Entity = one.Entity, Error = e, ErrorMessage = Text })],
+            new QuotaAlterationResult { Entity = one.Entity, Error = e, ErrorMessage = Why(e) })],
     };
 
     private static ExplainedTopicErrors Explained(string topic, IEnumerable<int> partitions, ErrorCode e) => new()
