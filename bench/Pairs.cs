@@ -43,7 +43,7 @@ public static class Pairs
 
     /// <summary>Runs the same benchmark several times on each cluster, and returns the measurements. The clusters take
     /// turns, and the order rotates so that the same cluster isn't always first.</summary>
-    private static async Task<List<Measurement>[]> TakeTurns(Load load, List<LocalCluster> clusters, int times,
+    internal static async Task<List<Measurement>[]> TakeTurns(Load load, List<LocalCluster> clusters, int times,
         TimeSpan time, bool scrapes)
     {
         if (scrapes) await WarmUpMetrics(clusters[0]);
@@ -81,7 +81,7 @@ public static class Pairs
             await Task.WhenAll(cluster.Processes.Select(p => http.GetStringAsync(p.AdminUrl + "/metrics")));
     }
 
-    private static void Print(Load load, IReadOnlyList<string> programs, List<Measurement>[] results)
+    internal static void Print(Load load, IReadOnlyList<string> programs, List<Measurement>[] results)
     {
         Console.WriteLine(load.Name);
         var rates = results.Select(runs => Median(runs.Select(run => run.PerSecond))).ToArray();
