@@ -113,6 +113,7 @@ var root = new RootCommand("Measures how fast a cluster writes, and how fast it 
     paths, pairs, zooKeeper, footprint, takeovers, groups, disks, starts, page, testCluster, moves,
     neighbours,
 };
+root.Subcommands.Add(Acls.Command(dir, times, seconds));
 root.Options.Add(dir);
 return await root.Parse(args).InvokeAsync();
 
