@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Diagnostics;
 using System.Net;
 using System.Net.Sockets;
@@ -12,22 +13,28 @@ namespace Reference.Commands;
 /// <summary>Asks running servers for their state, as a client does.</summary>
 public static class ClusterProbe
 {
-    private const int PollIntervalMs = 20, MaxHostLength = 253;
+    private const int PollIntervalMs = 20, BetweenHandshakesMs = 200, MaxHostLength = 253;
 
     /// <summary>Sends a four-letter command to an ensemble server and returns the response. Returns null if the server
     /// doesn't respond.</summary>
-    public static async Task<string?> FourLetterWord(string host, int port, string word,
-        CancellationToken cancellation = default)
+    public static Task<string?> FourLetterWord(string host, int port, string word,
+        CancellationToken cancellation = default) =>
+        FourLetterWord(TcpNetwork.Instance, host, port, word, cancellation);
+
+    /// <inheritdoc cref="FourLetterWord(string, int, string, CancellationToken)"/>
+    internal static async Task<string?> FourLetterWord(INetwork network, string host, int port, string word,
+        CancellationToken cancellation)
     {
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(TimeSpan.FromSeconds(2));
         try
         {
-            using var client = new TcpClient();
-            await client.ConnectAsync(host, port, timeout.Token);
-            await client.GetStream().WriteAsync(Encoding.ASCII.GetBytes(word), timeout.Token);
-            using var reader = new StreamReader(client.GetStream(), Encoding.UTF8);
-            return await reader.ReadToEndAsync(timeout.Token);
+            using var connection = await network.ConnectAsync(host, port, timeout.Token);
+            await connection.WriteAsync(Encoding.ASCII.GetBytes(word), timeout.Token);
+            var answer = new ArrayBufferWriter<byte>();
+            while (await connection.ReadAsync(answer.GetMemory(), timeout.Token) is > 0 and var count)
+                answer.Advance(count);
+            return Encoding.UTF8.GetString(answer.WrittenSpan);
         }
         catch (Exception e) when (e is SocketException or IOException
             || e is OperationCanceledException && !cancellation.IsCancellationRequested)
@@ -40,6 +47,10 @@ public static class ClusterProbe
     /// server doesn't serve clients.</summary>
     public static async Task<string?> ModeOf(string host, int port, CancellationToken cancellation = default) =>
         ValueOf(await FourLetterWord(host, port, "srvr", cancellation), "Mode: ");
+
+    /// <inheritdoc cref="ModeOf(string, int, CancellationToken)"/>
+    internal static async Task<string?> ModeOf(LocalCluster cluster, ClusterProcess server, CancellationToken stop) =>
+        ValueOf(await FourLetterWord(cluster.EnsembleNetwork, "127.0.0.1", server.Port, "srvr", stop), "Mode: ");
 
     /// <summary>Finds a line such as <c>Mode: leader</c> in the response to a four-letter command. Returns the rest of
     /// the line after <paramref name="name"/>, or null if there is no such line.</summary>
@@ -64,7 +75,7 @@ public static class ClusterProbe
                         + $" (its log: {process.LogFile})");
             if (clock.Elapsed > TimeSpan.FromSeconds(60))
                 throw new UserError($"the cluster isn't ready after 60 s: look at the logs in {cluster.Folder}");
-            await Task.Delay(PollIntervalMs, cancellation);
+            await Task.Delay(cluster.Secrets is null ? PollIntervalMs : BetweenHandshakesMs, cancellation);
         }
     }
 
@@ -73,7 +84,7 @@ public static class ClusterProbe
         CancellationToken cancellation = default)
     {
         foreach (var server in cluster.Ensemble)
-            if (server.IsRunning && await ModeOf("127.0.0.1", server.Port, cancellation) == "leader") return server;
+            if (server.IsRunning && await ModeOf(cluster, server, cancellation) == "leader") return server;
         return null;
     }
 
@@ -113,7 +124,7 @@ public static class ClusterProbe
     private static async Task<bool> EnsembleServes(LocalCluster cluster, CancellationToken cancellation)
     {
         var modes = new List<string?>();
-        foreach (var server in cluster.Ensemble) modes.Add(await ModeOf("127.0.0.1", server.Port, cancellation));
+        foreach (var server in cluster.Ensemble) modes.Add(await ModeOf(cluster, server, cancellation));
         return modes.Count(m => m == "leader") == 1 && modes.Count(m => m == "follower") == modes.Count - 1;
     }
 
@@ -121,23 +132,27 @@ public static class ClusterProbe
     {
         foreach (var broker in cluster.Brokers)
         {
-            if (await Metadata(broker.Address, [], cancellation) is not { } metadata) return false;
+            if (await Metadata(cluster.KafkaNetwork, broker.Address, [], cancellation) is not { } metadata)
+                return false;
             if (metadata.Brokers.Length != LocalCluster.Size || metadata.ControllerId < 0) return false;
         }
         return true;
     }
 
     /// <summary>Asks one broker for the cluster's metadata. Returns null if the broker doesn't respond.</summary>
-    public static async Task<MetadataResponse?> Metadata(string address, IReadOnlyCollection<string>? topics,
-        CancellationToken cancellation)
+    public static Task<MetadataResponse?> Metadata(string address, IReadOnlyCollection<string>? topics,
+        CancellationToken cancellation) => Metadata(TcpNetwork.Instance, address, topics, cancellation);
+
+    /// <inheritdoc cref="Metadata(string, IReadOnlyCollection{string}, CancellationToken)"/>
+    internal static async Task<MetadataResponse?> Metadata(INetwork network, string address,
+        IReadOnlyCollection<string>? topics, CancellationToken cancellation)
     {
         var (host, port) = ParseAddresses(address, "address")[0];
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         timeout.CancelAfter(TimeSpan.FromSeconds(2));
         try
         {
-            using var connection =
-                await KafkaConnection.ConnectAsync(TcpNetwork.Instance, host, port, "probe", timeout.Token);
+            using var connection = await KafkaConnection.ConnectAsync(network, host, port, "probe", timeout.Token);
             var request = new MetadataRequest
             {
                 Topics = topics?.Select(t => new MetadataTopicName { Name = t }).ToArray(),
