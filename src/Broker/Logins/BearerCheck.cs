@@ -20,7 +20,7 @@ internal sealed class BearerCheck(BearerSettings settings, SigningKeys keys, ICl
     [Rule("SEC-SASL-6")]
     public async Task<BearerChecked> CheckAsync(string text)
     {
-        if (Parse(text) is not { } token) return Refused("the token isn't a JWT with three parts");
+        if (Parse(text) is not { } token) return Refused("the token isn't a JWT, or has a malformed claim");
         if (!Algorithms.Contains(token.Alg))
             return Refused($"the token is unsigned, or its algorithm isn't one of {string.Join(", ", Algorithms)}");
         if (!await IsSignedAsync(token).ConfigureAwait(false))

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using Reference.Broker.Settings;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
-using Reference.Hosting.Monitoring;
 using Reference.Replication.Logins;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -27,6 +26,10 @@ internal interface ILoginAnswers
 /// <summary>Hosts the <see cref="Login"/> of one connection. Only the task that reads the connection uses it.</summary>
 internal sealed class ConnectionLogin : IDisposable
 {
+    /// <summary>A longer Metadata request of a stranger gets no error, because each two bytes of it could become a
+    /// topic in the request and another in the response.</summary>
+    private const int MaxRefusedBytes = 4096;
+
     private readonly LoginDesk _desk;
     private readonly IConnection _connection;
     private readonly ILoginAnswers _answers;
@@ -173,7 +176,7 @@ internal sealed class ConnectionLogin : IDisposable
             ApiKey.SaslHandshake => Offer(error),
             ApiKey.SaslAuthenticate => new SaslAuthenticateResponse { Error = error, ErrorMessage = dismiss.Message },
             ApiKey.ApiVersions => new ApiVersionsResponse { Error = error },
-            ApiKey.Metadata => Refusal(frame, error),
+            ApiKey.Metadata when frame.Length <= MaxRefusedBytes => Refusal(frame, error),
             _ => null,
         };
         if (response is not null) _answers.Send(new(api, header, response));

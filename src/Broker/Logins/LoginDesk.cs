@@ -1,7 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Reference.Broker.Settings;
 using Reference.Hosting;
-using Reference.Hosting.Monitoring;
 using Reference.Replication.Logins;
 
 namespace Reference.Broker.Logins;
