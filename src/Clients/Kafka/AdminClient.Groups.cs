@@ -93,6 +93,7 @@ public sealed partial class AdminClient
 
     internal static void ThrowIfError(ErrorCode error, string what, string? reason = null)
     {
+        error.ThrowIfMissingRight(what);
         if (error != ErrorCode.None)
             throw new KafkaException(error, string.IsNullOrEmpty(reason) ? what : $"{what} ({reason})");
     }

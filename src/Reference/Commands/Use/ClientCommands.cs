@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Text.RegularExpressions;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 using Reference.Wire.Protocol;
 
 namespace Reference.Commands;
@@ -77,11 +78,6 @@ public static class ClientCommands
 
     /// <summary>Runs a command with a Kafka client. If the cluster refuses a request, prints the reason in one line and
     /// returns exit code 1.</summary>
-    internal static Task<int> WithCluster(string bootstrap, Func<ClusterClient, Task<int>> run) => WithCluster(
-        new ClientTarget(bootstrap, ClusterProbe.ParseAddresses(bootstrap, "--bootstrap-server"), default,
-            TcpNetwork.Instance, "reference"), run);
-
-    /// <inheritdoc cref="WithCluster(string, Func{ClusterClient, Task{int}})"/>
     internal static async Task<int> WithCluster(ClientTarget target, Func<ClusterClient, Task<int>> run)
     {
         using var cluster = target.Connect();
@@ -101,9 +97,16 @@ public static class ClientCommands
         }
         catch (IOException e) when (e is not (FileNotFoundException or DirectoryNotFoundException))
         {
-            var refusal = FinalErrors.RefusalIn(e);
-            Screen.Error(Printable.Of(refusal?.Message ?? $"{e.Message}. Check that the cluster is running, and that "
-                + $"--bootstrap-server {target.Bootstrap} is right"));
+            Screen.Error(Printable.Of(FinalErrors.RefusalIn(e) switch
+            {
+                null => $"{e.Message}. Check that the cluster is running, and that --bootstrap-server "
+                    + $"{target.Bootstrap} is right",
+                LoginRefusedException login =>
+                    $"{login.Message.TrimEnd('.')}. Check security.protocol, sasl.mechanism and sasl.jaas.config",
+                TlsException tls => $"{tls.Message.TrimEnd('.')}. Check security.protocol, ssl.truststore.location "
+                    + "and ssl.keystore.location",
+                var refusal => refusal.Message,
+            }));
             return 1;
         }
         catch (RegexMatchTimeoutException e)

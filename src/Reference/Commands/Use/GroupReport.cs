@@ -73,11 +73,15 @@ public sealed record GroupReport(DescribedGroup Group, string Coordinator, Dicti
                 return new(await admin.DescribeGroupAsync(name), $"{host}:{port} ({id})",
                     await admin.CommittedOffsetsAsync(name), []);
             }
-            catch (Exception e) when (e is IOException or KafkaException { Error: not ErrorCode.InvalidGroupId })
+            catch (Exception e) when (IsOutage(e))
             {
                 return new(new() { GroupId = name, State = Unavailable }, None, [], []);
             }
         }
+
+        static bool IsOutage(Exception e) => e is IOException failure
+            ? !failure.IsFinal()
+            : e is KafkaException { Error: not ErrorCode.InvalidGroupId and var error } && !error.IsMissingRight();
     }
 
     public string[] StateRow() =>

@@ -220,9 +220,8 @@ internal sealed class TopicsCommand
     private static int Report(ErrorCode error, string? message, string success)
     {
         if (error == ErrorCode.None) Screen.Line(Printable.Of(success));
-        else
-            Screen.Error(Printable.Of($"{error}{(string.IsNullOrEmpty(message) ? "" : $": {message}")}")
-                + ClientCommands.Advice(error));
+        else if (error.IsMissingRight()) Screen.Error($"{error}{ClientCommands.Advice(error)}");
+        else Screen.Error(Printable.Of($"{error}{(string.IsNullOrEmpty(message) ? "" : $": {message}")}"));
         return error == ErrorCode.None ? 0 : 1;
     }
 }

@@ -13,8 +13,9 @@ internal static class ListenerProbe
     private const int TimeoutMs = 2000;
     private const byte TlsAlert = 21;
 
-    /// <summary>A TLS record with an empty ClientHello, to which a TLS server responds with an alert.</summary>
-    private static readonly byte[] EmptyHello = [22, 3, 1, 0, 4, 1, 0, 0, 0];
+    /// <summary>A ClientHello that offers no cipher but the null one, to which a TLS server responds with an alert.
+    /// Sending it needs no TLS library.</summary>
+    private static readonly byte[] Hello = [22, 3, 1, 0, 45, 1, 0, 0, 41, 3, 3, .. new byte[32], 0, 0, 2, 0, 0, 1, 0];
 
     /// <summary>Returns what the client's settings lack, or null if the listener shows no such need.</summary>
     public static async Task<string?> NeedOfAsync(ClientTarget target)
@@ -43,7 +44,7 @@ internal static class ListenerProbe
     private static async Task<bool> SendsAlertAsync(string host, int port, CancellationToken stop)
     {
         using var connection = await TcpNetwork.Instance.ConnectAsync(host, port, stop);
-        await connection.WriteAsync(EmptyHello, stop);
+        await connection.WriteAsync(Hello, stop);
         var first = new byte[1];
         return await connection.ReadAsync(first, stop) == 1 && first[0] == TlsAlert;
     }

@@ -2,7 +2,9 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Broker.Cluster;
 using Reference.Clients.Kafka;
 using Reference.Clients.ZooKeeper;
+using Reference.Coordination;
 using Reference.Hosting;
+using Reference.Hosting.Jaas;
 using Reference.Replication.Logins;
 
 namespace Reference.Commands;
@@ -10,7 +12,8 @@ namespace Reference.Commands;
 /// <summary>Carries out <c>users --zookeeper</c>, which reads and writes credentials in their znodes. Brokers that log
 /// in to each other with SCRAM need theirs there before they start.</summary>
 /// <param name="connect">The ensemble, with the cluster's chroot.</param>
-internal sealed class StoredUsers(string connect)
+/// <param name="settingsFile">A file with the brokers' settings for the ensemble, or null.</param>
+internal sealed class StoredUsers(string connect, string? settingsFile)
 {
     private const int TimeoutMs = 15_000;
     private const string Folder = "/config/users";
@@ -18,8 +21,7 @@ internal sealed class StoredUsers(string connect)
     /// <summary>Changes a user, or without changes describes one or all.</summary>
     public async Task<int> RunAsync(string? user, UserChanges? changes)
     {
-        var (clock, log) = (SystemClock.Instance, NullLogger.Instance);
-        var settings = new ZooKeeperClientSettings { Connect = connect, SessionTimeoutMs = TimeoutMs };
+        var (settings, clock, log) = (ReadSettings(), SystemClock.Instance, NullLogger.Instance);
         await using var client = new ZooKeeperClient(settings, TcpNetwork.Instance, clock, log);
         try
         {
@@ -31,9 +33,28 @@ internal sealed class StoredUsers(string connect)
         }
         catch (ZooKeeperException e)
         {
-            Screen.Error(Printable.Of($"the ensemble at {connect}: {e.Message}. Check the address"));
+            Screen.Error(Printable.Of($"the ensemble at {connect}: {client.Refusal ?? e.Message}. Check the address, "
+                + "and log in as the brokers do, with --zk-tls-config-file or KAFKA_OPTS"));
             return ExitCodes.Failure;
         }
+    }
+
+    /// <summary>As with Kafka's tool, a client that has an identity keeps its new znodes to that identity.</summary>
+    private ZooKeeperClientSettings ReadSettings()
+    {
+        var file = settingsFile is null ? Properties.Parse("KAFKA_OPTS", []) : Properties.ReadFile(settingsFile);
+        JavaSettings.AddToBroker(file, Environment.GetEnvironmentVariable);
+        var access = file.Gather(() => EnsembleAccess.Read(file));
+        foreach (var warning in file.Warnings) Screen.Warn(warning);
+        return access.ApplyTo(
+            new()
+            {
+                Connect = connect,
+                SessionTimeoutMs = TimeoutMs,
+                MaxFrameBytes = KafkaZnodeAcls.MaxResponseBytes,
+                DefaultAcl = access.HasIdentity ? KafkaZnodeAcls.Of : _ => AclList.Open,
+            },
+            SystemClock.Instance, NullLogger.Instance);
     }
 
     private static async Task<int> AlterAsync(ZooKeeperClient client, string user, UserChanges changes)

@@ -34,6 +34,12 @@ internal sealed class UsersCommand
         Description = "Instead of brokers: their zookeeper.connect. This stores a password before any broker runs.",
         HelpName = "addresses",
     };
+    private readonly Option<string?> _ensembleConfig = new("--zk-tls-config-file")
+    {
+        Description = "With --zookeeper: a file with the brokers' settings for the ensemble, such as their "
+            + "server.properties. KAFKA_OPTS may name their JAAS file.",
+        HelpName = "file",
+    };
     // Kafka's tool has these for other entities. All settings are shown anyway, and nothing asks for a confirmation.
     private readonly Option<bool> _all = new("--all") { Hidden = true }, _force = new("--force") { Hidden = true };
 
@@ -44,7 +50,7 @@ internal sealed class UsersCommand
             + "Example: users --alter --user alice --add-config 'SCRAM-SHA-256=[password=secret]'",
         [
             .. _cluster.Options, _describe, _alter, .. _entity.Options, _add, _addFile, _delete, _ensemble,
-            _all, _force,
+            _ensembleConfig, _all, _force,
         ], RunAsync);
 
     /// <summary>Prints the mechanisms of a user.</summary>
@@ -56,6 +62,7 @@ internal sealed class UsersCommand
     {
         var action = parsed.OneOf(_describe, _alter);
         parsed.OnlyWith([_alter], _add, _addFile, _delete);
+        parsed.OnlyWith([_ensemble], _ensembleConfig);
         parsed.NotWith(_ensemble, "it talks to no broker", _cluster.Options);
         var entity = _entity.Read(parsed);
         var changes = action == _alter ? ReadChanges(parsed, entity) : null;
@@ -64,7 +71,7 @@ internal sealed class UsersCommand
                 (_, admin) => changes is null ? DescribeAsync(admin, entity) : AlterAsync(admin, entity, changes));
         if (!HasCredentials(entity) || changes?.Quotas.Count > 0)
             throw new UserError("--zookeeper is only for the passwords of users: for quotas, use --bootstrap-server");
-        return new StoredUsers(connect).RunAsync(entity[0].Match, changes);
+        return new StoredUsers(connect, parsed.GetValue(_ensembleConfig)).RunAsync(entity[0].Match, changes);
     }
 
     private static bool HasCredentials(QuotaComponent[] entity) =>
