@@ -131,6 +131,7 @@ public sealed partial class PartitionLog
         _disk.FlushFolder(Folder);
         foreach (var source in compacted.Sources[1..])
             _disk.Delete(Segment.PathOf(Folder, source.BaseOffset, Segment.LogSuffix));
+        KeepDeleted(compacted.Sources[^1].NextOffset);
 
         var segment = Segment.Create(_disk, Folder, first.BaseOffset, exists: true);
         foreach (var (lastOffset, maxTimestamp, position, size) in compacted.Batches)

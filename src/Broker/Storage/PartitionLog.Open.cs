@@ -34,6 +34,9 @@ public sealed partial class PartitionLog
         var lacksSegments = Math.Max(bases.Count, 1) < entry?.Segments;
         var epochs = LeaderEpochFile.Open(disk, folder);
         var segments = bases.Select(baseOffset => Segment.Open(disk, folder, baseOffset)).ToList();
+        if (lostPower && !lacksSegments
+            && TornSegment.IndexIn(segments, Math.Max(recoveryPoint, entry?.Durable ?? 0)) is >= 0 and var torn)
+            DeleteAfter(torn, segments, disk, entry, log);
         var found = new List<(int Epoch, long StartOffset)>();
         var hasLostData = false;
         for (var i = 0; i < segments.Count; i++)
@@ -85,9 +88,25 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Returns whether records are missing between two neighbouring segments, in the unflushed part of the
-    /// log. Such a hole appears if a power failure destroys the end of one segment while the next segment
-    /// survives.</summary>
+    /// <summary>Makes a torn segment the last one. It goes backwards, so that after a crash the next start finds the
+    /// same tear.</summary>
+    [Rule("LOG-RECOVER-1")]
+    private static void DeleteAfter(int torn, List<Segment> segments, IDisk disk, LedgerEntry? entry, ILogger log)
+    {
+        log.LogWarning("{File}: a power failure has destroyed the end of the file, which wasn't flushed yet. The log "
+            + "ends there, so the broker deletes the {Count} later segments",
+            segments[torn].FullPath, segments.Count - torn - 1);
+        entry?.Lower(entry.End);
+        while (segments.Count - 1 > torn)
+        {
+            segments[^1].Delete();
+            segments.RemoveAt(segments.Count - 1);
+            disk.FlushFolder(segments[torn].Folder);
+        }
+    }
+
+    /// <summary>Returns whether the unflushed part of the log has a gap between two segments. A power failure may have
+    /// caused it, even if <see cref="TornSegment"/> finds no proof.</summary>
     [Rule("LOG-RECOVER-1")]
     private static bool HasHole(List<Segment> segments, long recoveryPoint) => segments.Zip(segments.Skip(1))
         .Any(pair => recoveryPoint <= pair.First.NextOffset && pair.First.NextOffset < pair.Second.BaseOffset);

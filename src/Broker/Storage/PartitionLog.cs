@@ -209,13 +209,16 @@ public sealed partial class PartitionLog : IDisposable
         StartOffset = Math.Min(offset, EndOffset);
         LowerLedger(EndOffset);
         if (StartOffset == EndOffset && Active.Size > 0) Roll(EndOffset);
+        long deletedUpTo = 0;
         while (_segments.Count > 1 && _segments[1].BaseOffset <= StartOffset)
         {
             _cursors.Clear();
+            deletedUpTo = _segments[0].NextOffset;
             if (keepsFiles) kept.Add(_segments[0].SetAside());
             _segments[0].Delete();
             _segments.RemoveAt(0);
         }
+        KeepDeleted(deletedUpTo);
         _producerFiles.DropSnapshots(other => other < _segments[0].BaseOffset);
         _producerFiles.DeleteAborted(other => other < _segments[0].BaseOffset);
         Epochs.TruncateFromStart(StartOffset);
@@ -366,6 +369,14 @@ public sealed partial class PartitionLog : IDisposable
         var at = _segments.Count - 1;
         while (at > 0 && _segments[at].BaseOffset > offset) at--;
         return at;
+    }
+
+    /// <summary>Flushes the deletion of segments that weren't on disk yet. Otherwise a power failure could bring one
+    /// back torn, and recovery would give up the flushed segments after it.</summary>
+    [Rule("LOG-RECOVER-1")]
+    private void KeepDeleted(long upTo)
+    {
+        if (upTo > RecoveryPoint) _disk.FlushFolder(Folder);
     }
 
     private void DeleteLast()

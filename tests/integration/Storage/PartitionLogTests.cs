@@ -201,10 +201,11 @@ public class PartitionLogTests : LogOnDisk
     }
 
     [Fact, Trait("Rule", "LOG-RECOVER-1")]
-    public void A_gap_between_unflushed_segments_counts_as_lost_records()
+    public void A_gap_between_unflushed_segments_that_no_index_explains_counts_as_lost_records()
     {
         using (var log = Open()) Fill(log, 100);
-        File.WriteAllBytes(FullPath("t-0/00000000000000000000.log"), []);
+        foreach (var file in Directory.GetFiles(FullPath("t-0"), "00000000000000000000.*"))
+            File.WriteAllBytes(file, []);
         using var found = PartitionLog.Open(Disk, Clock, "t-0", Small, false, 0, 0, Logged, lostPower: true);
         Assert.True(found.HasLostData);
     }
