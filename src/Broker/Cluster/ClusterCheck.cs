@@ -16,12 +16,15 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
 
     private static readonly EnsembleCheck Rules = new();
 
+    /// <summary>When the cluster id was stored, as the first session that was checked has shown it.</summary>
+    private Founding? _founding;
+
     /// <summary>Checks the ensemble before a broker starts.</summary>
     /// <exception cref="UserError">The ensemble is the wrong one.</exception>
     public async Task BeforeStartAsync(ZooKeeperClient client)
     {
         if (Topics.Count == 0 && Cluster is null) return;       // a new broker has nothing to compare
-        var served = await ReadClusterAsync(client).ConfigureAwait(false);
+        var (served, _) = await ReadClusterAsync(client).ConfigureAwait(false);
         var topics = await Task.WhenAll([.. Topics.Select(topic => client.ExistsAsync(MetadataKey.Topic(topic).Path))])
             .ConfigureAwait(false);
         Obey(Rules.BeforeStart(Cluster, Topics.Count, served, topics.Count(stat => stat is not null)), served);
@@ -31,8 +34,9 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
     /// <exception cref="UserError">The ensemble has lost its data, or was replaced.</exception>
     public async Task BeforeSessionAsync(ZooKeeperClient client)
     {
-        var served = await ReadClusterAsync(client).ConfigureAwait(false);
-        Obey(Rules.BeforeSession(Cluster, served), served);
+        var (served, founding) = await ReadClusterAsync(client).ConfigureAwait(false);
+        _founding ??= founding;
+        Obey(Rules.BeforeSession(Cluster, served, isAnotherZnode: founding != _founding), served);
     }
 
     private void Obey(EnsembleVerdict verdict, string? served)
@@ -46,6 +50,8 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
                 $"{Folders} belongs to cluster {Cluster}, but {ensemble} serves cluster {served}",
             EnsembleVerdict.UnknownTopics =>
                 $"{Folders} holds partitions, but {ensemble} knows none of their topics ({listed})",
+            EnsembleVerdict.FoundedAgain => $"{ensemble} isn't the one that this broker has started with: cluster "
+                + $"{Cluster} was founded again there",
             _ => $"{Folders} holds the data of {(Cluster is null ? "a cluster" : $"cluster {Cluster}")}, but "
                 + $"{ensemble} is empty: it has no {MetadataKey.Cluster.Path}",
         });
@@ -55,17 +61,21 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
         new($"{cause}. Correct zookeeper.connect, with the path at its end, or restore the ensemble's data. To give up "
             + "the records instead, start the broker with an empty log.dirs");
 
-    private static async Task<string?> ReadClusterAsync(ZooKeeperClient client)
+    private static async Task<(string? Id, Founding? When)> ReadClusterAsync(ZooKeeperClient client)
     {
         await client.SyncAsync().ConfigureAwait(false);
         try
         {
             var (data, stat) = await client.GetDataAsync(MetadataKey.Cluster.Path).ConfigureAwait(false);
-            return ((ClusterIdZnode)ZnodeJson.Read(MetadataKey.Cluster, data.Memory, stat.Version)).Id;
+            var cluster = (ClusterIdZnode)ZnodeJson.Read(MetadataKey.Cluster, data.Memory, stat.Version);
+            return (cluster.Id, new(stat.Czxid, stat.CtimeMs));
         }
         catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
         {
-            return null;
+            return (null, null);
         }
     }
+
+    /// <summary>Two new ensembles tend to use the same zxids, so the time counts too.</summary>
+    private sealed record Founding(long Czxid, long CtimeMs);
 }

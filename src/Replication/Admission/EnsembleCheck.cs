@@ -12,6 +12,9 @@ internal enum EnsembleVerdict
 
     /// <summary>The ensemble knows none of the topics in the broker's folders.</summary>
     UnknownTopics,
+
+    /// <summary>The ensemble has the right cluster id, but in another znode than before.</summary>
+    FoundedAgain,
 }
 
 /// <summary>Decides whether an ensemble is the one that knows a broker's partitions.</summary>
@@ -31,12 +34,14 @@ internal class EnsembleCheck
         return known == 0 ? EnsembleVerdict.UnknownTopics : EnsembleVerdict.Right;
     }
 
-    /// <summary>A running broker has seen the cluster id, so an ensemble without it has lost its data.</summary>
+    /// <summary>A running broker has seen the znode with the cluster id, so an ensemble without that very znode has
+    /// lost its data. A broker without partitions may have stored the same id there since.</summary>
     [Rule("CTRL-REG-6")]
-    public virtual EnsembleVerdict BeforeSession(string? mine, string? served)
+    public virtual EnsembleVerdict BeforeSession(string? mine, string? served, bool isAnotherZnode = false)
     {
         if (served is null) return EnsembleVerdict.Empty;
-        return IsOther(mine, served) ? EnsembleVerdict.OtherCluster : EnsembleVerdict.Right;
+        if (IsOther(mine, served)) return EnsembleVerdict.OtherCluster;
+        return isAnotherZnode ? EnsembleVerdict.FoundedAgain : EnsembleVerdict.Right;
     }
 
     private static bool IsOther(string? mine, string? served) =>
