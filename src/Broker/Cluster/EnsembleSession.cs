@@ -57,10 +57,15 @@ public sealed class EnsembleSession(ZooKeeperClientSettings settings, INetwork n
     }
 
     /// <summary>Makes each later session pass a check before the listeners hear of it. If the check throws a
-    /// <see cref="UserError"/>, <see cref="Faulted"/> fails.</summary>
+    /// <see cref="UserError"/>, <see cref="Faulted"/> fails. It also sees the current session, to have something to
+    /// compare with.</summary>
     internal void CheckLaterSessions(Func<ZooKeeperClient, Task> check)
     {
-        lock (_gate) _check = check;
+        lock (_gate)
+        {
+            _check = check;
+            _background.Run(CheckAsync(Client));
+        }
     }
 
     /// <summary>Closes the ZooKeeper session. ZooKeeper then immediately deletes the broker's ephemeral
