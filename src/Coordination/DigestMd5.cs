@@ -59,8 +59,8 @@ internal sealed class DigestMd5(Func<byte[], byte[]> md5)
         return null;
     }
 
-    /// <summary>Returns a client's answer to a challenge, and the confirmation that only a server with the same password
-    /// can send. Returns null if the token is no challenge.</summary>
+    /// <summary>Returns a client's answer to a challenge, and the confirmation that only a server with the same
+    /// password can send. Returns null if the token is no challenge.</summary>
     public (Blob Response, Blob Confirmation)? Answer(Blob challenge, string user, string password, Blob random,
         string? actsAs = null)
     {

@@ -8,8 +8,8 @@ namespace Reference.Coordination;
 
 /// <summary>The rules by which a client proves who it is. Each connection passes this gate on its way to the
 /// <see cref="Server"/>.</summary>
-/// <remarks>The gate replaces credentials by what they prove, so that the service, its trace and the other servers never
-/// see a password. It also holds back the requests of a client that has to log in and hasn't.</remarks>
+/// <remarks>The gate replaces credentials by what they prove, so that the service, its trace and the other servers
+/// never see a password. It also holds back the requests of a client that has to log in and hasn't.</remarks>
 internal class SessionGate(GateSettings settings, DigestMd5 digest)
 {
     /// <summary>Each write carries all identities of its client to the leader, so together they may have only this many

@@ -73,7 +73,7 @@ internal static class ClientLoginKeys
         if (p.Find(SchemesKey) is not null)
             p.Warn(SchemesKey, $"{SchemesKey} has no effect without enforce.auth.enabled=true");
         if (p.Find(OldKey) is not null)
-            p.Warn(OldKey, $"ZooKeeper ignores {OldKey}, but this server obeys it, and serves no client without a login");
+            p.Warn(OldKey, $"ZooKeeper ignores {OldKey}, but this server serves no client without that login");
         return (OldKey, SchemesIn(p, OldKey));
     }
 

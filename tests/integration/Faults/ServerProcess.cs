@@ -48,17 +48,20 @@ internal sealed class ServerProcess : IAsyncDisposable
     public static ServerProcess Start(string command, TemporaryFolder folder, params IEnumerable<string> lines) =>
         Start([command], folder, lines);
 
-    public static ServerProcess Start(string[] arguments, TemporaryFolder folder, IEnumerable<string> lines)
+    public static ServerProcess Start(string[] arguments, TemporaryFolder folder, IEnumerable<string> lines,
+        Dictionary<string, string>? environment = null)
     {
         var config = folder.At($"{Guid.NewGuid():N}.cfg");
         File.WriteAllLines(config, lines);
         var program = Path.ChangeExtension(typeof(LocalCluster).Assembly.Location, null);
-        return new(new(program, [.. arguments, "--config", config, "--until-stdin-ends"])
+        var start = new ProcessStartInfo(program, [.. arguments, "--config", config, "--until-stdin-ends"])
         {
             RedirectStandardInput = true,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-        });
+        };
+        foreach (var (name, value) in environment ?? []) start.Environment[name] = value;
+        return new(start);
     }
 
     /// <summary>Returns the configuration of an ensemble that has only one server.</summary>

@@ -68,7 +68,7 @@ internal static class SecurityMigrationCommand
             await client.WaitConnectedAsync(connectMs);
             if (await client.ExistsAsync("/brokers") is null)
             {
-                const string Missing = "there is no znode /brokers: does --zookeeper.connect lack the cluster's chroot?";
+                const string Missing = "there is no znode /brokers: does --zookeeper.connect lack the chroot?";
                 if (checksPath) throw new UserError($"Nothing was changed, because {Missing}");
                 Screen.Warn(Missing);
             }
