@@ -27,7 +27,7 @@ public partial class Server
         var request = new OpenSessionRequest(timeoutMs, PasswordOf(i.RandomA, i.RandomB));
         caller = caller with
         {
-            Session = SessionOf(i.RandomA, i.RandomB),
+            Session = SessionOf(i),
             Password = request.Password,
             TimeoutMs = request.TimeoutMs,
         };
@@ -141,11 +141,14 @@ public partial class Server
 
     /// <summary>Returns a new session id. The id begins with the lowest byte of this server's number, and doesn't
     /// reveal the session's password.</summary>
-    private SessionId SessionOf(ulong randomA, ulong randomB)
+    private SessionId SessionOf(ConnectRequested i) => new((long)((ulong)settings.Me.Value << 56 | SessionBitsOf(i)));
+
+    private static ulong SessionBitsOf(ConnectRequested i)
     {
-        var fingerprint = new Fingerprint(randomA);
-        fingerprint.Add(randomB);
-        return new((long)((ulong)settings.Me.Value << 56 | fingerprint.Value >> 8 | 1));
+        if (i.SessionBits != 0) return i.SessionBits;
+        var fingerprint = new Fingerprint(i.RandomA);
+        fingerprint.Add(i.RandomB);
+        return fingerprint.Value >> 8 | 1;
     }
 
     private static Blob PasswordOf(ulong randomA, ulong randomB)

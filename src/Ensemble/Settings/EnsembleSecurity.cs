@@ -36,6 +36,10 @@ internal sealed record EnsembleSecurity
     /// <summary>Whether this server accepts links without TLS.</summary>
     public bool AcceptsPlainPeers { get; init; } = true;
 
+    /// <summary>Whether the server has TLS, SASL users or a duty to log in.</summary>
+    public bool IsOn =>
+        (ClientTls ?? PeerTls) is not null || !Logins.Passwords.IsEmpty || !Logins.RequiredSchemes.IsEmpty;
+
     /// <summary>Reads the settings, and reports each fault to <paramref name="p"/>.</summary>
     /// <param name="p">The file.</param>
     /// <param name="own">The server's own <c>server.N</c> line, if it has one.</param>
