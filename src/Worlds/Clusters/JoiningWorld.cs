@@ -6,8 +6,8 @@ namespace Reference.Worlds.Clusters;
 /// <summary>One broker starts and reconnects, while an operator points it to either of two ensembles, empties them or
 /// the broker's folder, and lets other brokers found a cluster there.</summary>
 /// <remarks>A broker without partitions may give a second ensemble the same cluster id. If that one has a topic with
-/// the old name, or the broker is running, the check can't tell them apart, and only topic ids protect the logs. This
-/// world leaves those steps out.</remarks>
+/// the old name, a starting broker can't tell them apart, and only topic ids protect the logs. This world leaves that
+/// step out.</remarks>
 internal sealed partial record JoiningWorld : IWorld<JoiningWorld>
 {
     private const int Start = 0, Stop = 1, Reconnect = 2, CreateTopic = 3, Switch = 4, EmptyEnsemble = 5,
@@ -50,15 +50,15 @@ internal sealed partial record JoiningWorld : IWorld<JoiningWorld>
 
     public void Moves(List<Move> moves)
     {
-        var isTwin = HasPartitions && !Near.IsOwn && Near.Cluster == Cluster && (IsUp || Near.HasTopic);
+        var isTwin = HasPartitions && !Near.IsOwn && Near.Cluster == Cluster && !IsUp && Near.HasTopic;
         if (!isTwin) moves.Add(new(IsUp ? Reconnect : Start, 0));
         if (IsUp) moves.Add(new(Stop, 0));
-        if (IsUp && !HasPartitions && Near.Cluster == Cluster) moves.Add(new(CreateTopic, 0));
+        if (IsUp && !HasPartitions && Near.IsJoined) moves.Add(new(CreateTopic, 0));
         if (Faults == 0) return;
         moves.AddRange([new(Switch, 0), new(EmptyEnsemble, 0)]);
         if (!IsUp) moves.Add(new(EmptyFolder, 0));
         if (Near.Cluster is null) moves.Add(new(Found, 0));
-        if (Near.Cluster is null && Cluster is not null && !IsUp) moves.Add(new(FoundAgain, 0));
+        if (Near.Cluster is null && Cluster is not null) moves.Add(new(FoundAgain, 0));
     }
 
     public JoiningWorld? After(Move move)
@@ -71,8 +71,8 @@ internal sealed partial record JoiningWorld : IWorld<JoiningWorld>
         return move.Kind switch
         {
             Start => world.Join(Rules.BeforeStart(Cluster, stored, Near.Cluster, known)),
-            Stop => world with { IsUp = false },
-            Reconnect => world.Join(Rules.BeforeSession(Cluster, Near.Cluster)),
+            Stop => world.Stopped(),
+            Reconnect => world.Join(Rules.BeforeSession(Cluster, Near.Cluster, isAnotherZnode: !Near.IsJoined)),
             CreateTopic => world with { HasPartitions = true, Near = Near with { HasTopic = true, IsOwn = true } },
             Switch => world with { Near = Far, Far = Near },
             EmptyEnsemble => world with { Near = new(null, false, false) },
@@ -106,19 +106,24 @@ internal sealed partial record JoiningWorld : IWorld<JoiningWorld>
         var isAdmitted = verdict == EnsembleVerdict.Right;
         if (HasPartitions && !invariant.Holds((Near.IsOwn, isAdmitted)))
             return this with { Broken = new(invariant.Rule, invariant.Claim, $"{verdict} for {Near}") };
-        if (!isAdmitted) return this with { IsUp = false, Reached = Reached | 2 };
+        if (!isAdmitted) return Stopped() with { Reached = Reached | 2 };
         var cluster = Near.Cluster ?? Cluster ?? $"own {Faults}";
         return this with
         {
             IsUp = true,
             Cluster = cluster,
-            Near = Near with { Cluster = cluster },
+            Near = Near with { Cluster = cluster, IsJoined = true },
             Reached = Reached | (HasPartitions ? 1ul : 0),
         };
     }
 
+    private JoiningWorld Stopped() =>
+        this with { IsUp = false, Near = Near with { IsJoined = false }, Far = Far with { IsJoined = false } };
+
     /// <param name="Cluster">The cluster id, or null if the ensemble is empty.</param>
     /// <param name="HasTopic">Whether it has a topic with the name of the broker's.</param>
     /// <param name="IsOwn">Whether that is the topic of the broker's partitions.</param>
-    private sealed partial record Ensemble(string? Cluster, bool HasTopic, bool IsOwn) : IFingerprinted;
+    /// <param name="IsJoined">Whether the running broker has started with it.</param>
+    private sealed partial record Ensemble(string? Cluster, bool HasTopic, bool IsOwn, bool IsJoined = false)
+        : IFingerprinted;
 }

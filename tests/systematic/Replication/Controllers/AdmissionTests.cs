@@ -41,12 +41,22 @@ public class AdmissionTests
     public void Comparing_only_cluster_ids_admits_an_ensemble_that_was_founded_again() =>
         Assert.Equal("CTRL-INV-21", Explore(new OnlyIds()).Violation?.Broken.Invariant);
 
+    [Fact, Trait("Rule", "CTRL-REG-6")]
+    public void A_running_broker_that_compares_only_the_id_joins_an_ensemble_that_was_founded_again() =>
+        Assert.Equal("CTRL-INV-21", Explore(new AnyZnode()).Violation?.Broken.Invariant);
+
     private static Exploration Explore(OrderGate gate) => Explore(() => new OrderWorld(gate, faults: 2));
 
     private static Exploration Explore(EnsembleCheck check) => Explore(() => new JoiningWorld(check, faults: 6));
 
     private static Exploration Explore<T>(Func<T> start) where T : class, IWorld<T> =>
         Explorer.Run(new WorldModel<T>(start, 1), new(1_000_000, Workers: 1));
+
+    private sealed class AnyZnode : EnsembleCheck
+    {
+        public override EnsembleVerdict BeforeSession(string? mine, string? served, bool isAnotherZnode) =>
+            base.BeforeSession(mine, served, isAnotherZnode: false);
+    }
 
     private sealed class SideBySide() : OrderGate(new())
     {
