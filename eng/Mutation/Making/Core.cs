@@ -10,7 +10,7 @@ internal sealed record Core(string Name, string Folder, params string[] WorldFol
     public static ImmutableArray<Core> All { get; } =
     [
         new("zab", "Zab", "Ensembles"),
-        new("coordination", "Coordination", "Services"),
+        new("coordination", "Coordination", "Services", "Gates"),
         new("replicas", "Replication", "Partitions", "Clusters", "Transactions"),
         new("controllers", "Replication/Controllers", "Clusters"),
         new("groups", "Replication/Groups", "Groups", "Transactions"),

@@ -17,9 +17,12 @@ internal sealed class Sources(string root)
         global using Reference.Kernel;
         """;
 
+    /// <summary>Stands in for the project files, which this program doesn't read.</summary>
     private const string Attributes = $"""
         [assembly: System.Reflection.AssemblyVersion("1.0.0.0")]
         [assembly: System.Runtime.CompilerServices.InternalsVisibleTo("{TestAssembly}")]
+        [assembly: System.Runtime.CompilerServices.InternalsVisibleTo("Reference.Worlds")]
+        [assembly: System.Runtime.CompilerServices.InternalsVisibleTo("Reference.Specifications")]
         """;
 
     private static readonly ImmutableArray<PortableExecutableReference> Libraries =
