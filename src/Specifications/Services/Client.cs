@@ -42,6 +42,7 @@ internal sealed record Client(ConnectRequested Hello, int Node, int Since, Known
         MultiReadRequest r => new MultiResult([.. r.Operations.Select(one =>
             one is GetDataRequest or GetChildrenRequest ? Read(data, one) : new ErrorResult(ErrorCode.Unimplemented))]),
         WhoAmIRequest => new WhoAmIResult(Caller.Names),
+        AuthRequest { Outcome.Error: var e } => e == ErrorCode.Ok ? DoneResult.Instance : new ErrorResult(e),
         AuthRequest { Scheme: not (KnownCaller.Digest or KnownCaller.Ip) } => new ErrorResult(ErrorCode.AuthFailed),
         AddWatchRequest r => Enum.IsDefined(r.Mode)
             ? WatchAddedResult.Instance : new ErrorResult(ErrorCode.MarshallingError),

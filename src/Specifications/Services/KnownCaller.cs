@@ -9,10 +9,14 @@ internal sealed record KnownCaller(SessionId Session, ImmutableArray<Identity> I
     : Specification.Caller(Session)
 {
     public const string World = "world", Auth = "auth", Digest = "digest", Ip = "ip", Anyone = "anyone";
+    public const string Sasl = "sasl", X509 = "x509";
 
     /// <summary>The client's identities without their password hashes.</summary>
     public ImmutableArray<Identity> Names =>
         [.. Identities.Except([Access.Super]).Select(id => id.Scheme == Digest ? new(Digest, UserIn(id.Id)) : id)];
+
+    /// <summary>The identities that the client has proved, and that the scheme <c>auth</c> stands for.</summary>
+    private IEnumerable<Identity> Proven => Identities.Where(id => id.Scheme is Digest or Sasl or X509);
 
     /// <summary>Returns the identity that a client gets when it logs in with <c>user:password</c>.</summary>
     public static Identity ProvedBy(ReadOnlySpan<byte> credentials)
@@ -36,20 +40,23 @@ internal sealed record KnownCaller(SessionId Session, ImmutableArray<Identity> I
     {
         World => true,
         Ip => Ids(Ip).Any(address => IpNetworks.Contains(entry.Id, address)),
-        _ => Ids(Digest).Contains(entry.Id),
+        Sasl => Ids(Sasl).Any(name => name == entry.Id || name == "super"),
+        _ => Ids(entry.Scheme).Contains(entry.Id),
     };
 
     private bool IsValid(Acl entry) => entry.Scheme switch
     {
         World => entry.Id == Anyone,
-        Auth => Ids(Digest).Any(),
+        Auth => Proven.Any(),
+        Sasl => entry.Id.Split('@').Length <= 2,
+        X509 => entry.Id.Split('=') is [not "", _, ..],
         Digest => entry.Id.TrimEnd(':').Count(c => c == ':') == 1,
         Ip => IpNetworks.IsValid(entry.Id),
         _ => false,
     };
 
     private IEnumerable<Acl> Expand(Acl entry) =>
-        entry.Scheme == Auth ? Ids(Digest).Select(id => new Acl(entry.Permissions, Digest, id)) : [entry];
+        entry.Scheme == Auth ? Proven.Select(id => new Acl(entry.Permissions, id.Scheme, id.Id)) : [entry];
 
     private IEnumerable<string> Ids(string scheme) => Identities.Where(i => i.Scheme == scheme).Select(i => i.Id);
 

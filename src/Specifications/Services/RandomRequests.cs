@@ -27,6 +27,10 @@ internal sealed class RandomRequests(Dice dice, Specification data, Client clien
         4 => new MultiReadRequest(dice.UpTo(3, () => dice.OneIn(8) ? new GetAclRequest(Path()) : DataOrChildren())),
         5 => new WhoAmIRequest(),
         6 => dice.OneIn(2) ? new PingRequest() : new RefusedRequest(CreateWithTtlOpcode, ErrorCode.Unimplemented),
+        7 when dice.OneIn(2) => new AuthRequest("checked", Blob.None)
+        {
+            Outcome = dice.OneIn(6) ? new([], ErrorCode.AuthFailed) : new([dice.ProvenIdentity()], ErrorCode.Ok),
+        },
         7 => new AuthRequest(dice.OneIn(4) ? dice.AnyOf(KnownCaller.Ip, "x509") : KnownCaller.Digest,
             dice.Credentials()),
         8 => new ExistsRequest(dice.OneIn(2) ? Path() : ChildPath(), dice.OneIn(2)),

@@ -65,6 +65,10 @@ internal static class RandomValues
     public static AclList Acl(this Dice dice) =>
         new(dice.OneIn(20) ? [] : [Entry(dice), .. dice.UpTo(2, () => Entry(dice))]);
 
+    /// <summary>Returns what a client may prove to its connection's gate.</summary>
+    public static Identity ProvenIdentity(this Dice dice) => dice.AnyOf(ProvedBy(dice.Credentials().Span),
+        new(Sasl, dice.AnyOf("a", "a@b", "CN=a", "super")), new(X509, dice.AnyOf("CN=a", "CN=b")));
+
     private static char PathCharacter(Dice dice) =>
         dice.OneIn(6) ? (char)dice.Near(dice.AnyOf<char>(CharacterLimits)) : dice.AnyOf('/', 'a', '.');
 
@@ -74,11 +78,12 @@ internal static class RandomValues
             : (Permissions)dice.Below((int)Permissions.All);
         return dice.Below(10) switch
         {
-            0 => new(permissions, dice.AnyOf(World, Digest, Ip, "x509"),
-                dice.AnyOf("", "a", "a:", ":b", "a:b:c", Anyone)),
+            0 => new(permissions, dice.AnyOf(World, Digest, Ip, X509, Sasl, "other"),
+                dice.AnyOf("", "a", "a:", ":b", "a:b:c", Anyone, "a@b", "a@b@c", "=a", "a=")),
             1 => new(permissions, Auth, ""),
             2 or 3 => new(permissions, Ip, dice.ClientAddress() + dice.AnyOf("", "/8", "/16")),
-            4 or 5 or 6 => new(permissions, Digest, ProvedBy(dice.Credentials().Span).Id),
+            4 or 5 => new(permissions, Digest, ProvedBy(dice.Credentials().Span).Id),
+            6 when dice.ProvenIdentity() is var named => new(permissions, named.Scheme, named.Id),
             _ => new(permissions, World, Anyone),
         };
     }

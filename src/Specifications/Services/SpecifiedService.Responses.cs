@@ -59,11 +59,11 @@ internal sealed partial class SpecifiedService
 
     private void OnRequest(Client client, Requested i)
     {
-        if (i.Request is AuthRequest { Scheme: KnownCaller.Digest } auth)
-        {
-            var user = KnownCaller.ProvedBy(auth.Credentials.Span);
+        var proven = i.Request is AuthRequest { Scheme: KnownCaller.Digest } auth
+            ? [KnownCaller.ProvedBy(auth.Credentials.Span)]
+            : (i.Request as AuthRequest)?.Outcome?.Proven ?? [];
+        foreach (var user in proven)
             client = client with { Caller = client.Caller.With(user, user.Id == _settings.SuperDigest) };
-        }
         if (client.IsConfirmed && _servers[client.Node].Leads) Hear([client.Session]);
         // The response to auth overtakes all others.
         var (place, asked) = (i.Request is AuthRequest ? 0 : client.Waiting.Length, new Pending(i.Xid, i.Request));
