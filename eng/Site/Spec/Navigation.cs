@@ -30,6 +30,7 @@ internal static class Navigation
         ("Models", "specifications/controllers.md", "Model of the controller"),
         ("Models", "specifications/groups.md", "Model of a group"),
         ("Models", "specifications/transactions.md", "Model of transactions"),
+        ("Models", "specifications/security.md", "Model of ACLs and quotas"),
         ("From the code", "generated/normal-run.md", "A run without faults"),
         ("From the code", "generated/phases.md", "Phases"),
         ("From the code", "generated/rules.md", "Code and tests"),
