@@ -103,9 +103,11 @@ public static class RuleRecorder
 /// machine.</summary>
 public static class Emitted
 {
-    private static readonly ModuleBuilder Module =
-        AssemblyBuilder.DefineDynamicAssembly(new("Reference.Checking.Emitted"), AssemblyBuilderAccess.Run)
-            .DefineDynamicModule("Emitted");
+    private static readonly AssemblyBuilder Own =
+        AssemblyBuilder.DefineDynamicAssembly(new("Reference.Checking.Emitted"), AssemblyBuilderAccess.Run);
+    private static readonly ModuleBuilder Module = Own.DefineDynamicModule("Emitted");
+    private static readonly HashSet<Assembly> Opened = [];
+    private static ConstructorInfo? _opening;
     private static int _last;
 
     /// <summary>Returns whether a type is <c>Step</c>, the type of the results that state machines return.</summary>
@@ -115,10 +117,30 @@ public static class Emitted
     /// in the subclass.</summary>
     public static TypeBuilder Class(Type parent, string name)
     {
+        for (var at = parent; at is { IsVisible: false }; at = at.BaseType) Open(at.Assembly);
         var type = Module.DefineType($"{name}_{Interlocked.Increment(ref _last)}",
             TypeAttributes.Public | TypeAttributes.Class, parent);
         foreach (var constructor in parent.GetConstructors()) ForwardConstructor(type, constructor);
         return type;
+    }
+
+    /// <summary>Lets emitted classes use an assembly's internal types. <c>InternalsVisibleTo</c> wouldn't do, because
+    /// the build of the web page removes it if it names an unknown assembly.</summary>
+    private static void Open(Assembly assembly)
+    {
+        lock (Opened)
+            if (Opened.Add(assembly))
+                Own.SetCustomAttribute(new(_opening ??= DefineOpening(), [assembly.GetName().Name]));
+    }
+
+    /// <summary>The runtime knows this attribute by its name, but doesn't define it.</summary>
+    private static ConstructorInfo DefineOpening()
+    {
+        var type = Module.DefineType("System.Runtime.CompilerServices.IgnoresAccessChecksToAttribute",
+            TypeAttributes.Public | TypeAttributes.Class, typeof(Attribute));
+        type.DefineConstructor(MethodAttributes.Public, CallingConventions.Standard, [typeof(string)])
+            .GetILGenerator().Emit(OpCodes.Ret);
+        return type.CreateType().GetConstructors()[0];
     }
 
     private static void ForwardConstructor(TypeBuilder type, ConstructorInfo constructor)
