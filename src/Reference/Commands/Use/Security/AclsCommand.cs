@@ -82,7 +82,8 @@ internal sealed class AclsCommand
                 let resource =
                     new NamedResource((ResourceType)one.ResourceType, one.ResourceName, (PatternChoice)one.PatternType)
                 group new AclEntry(
-                    acl.Principal, acl.Host, (AclOperation)acl.Operation, (AclPermission)acl.PermissionType) by resource;
+                    acl.Principal, acl.Host, (AclOperation)acl.Operation, (AclPermission)acl.PermissionType)
+                by resource;
             foreach (var entries in shown.OrderBy(one => $"{one.Key}", StringComparer.Ordinal))
                 Screen.Line($"Current ACLs for resource `{entries.Key}`: {Lines(entries)}");
         }
