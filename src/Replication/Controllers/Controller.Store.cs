@@ -155,9 +155,11 @@ public partial class Controller
             ? Done(AfterTargetsRead(s, entry.Node))
             : OnPreferredElectionRead(s, entry.Node)));
 
+    /// <remarks>A controller that is still loading may not know the partitions yet, and would remove the request
+    /// without an election. It reads the znode again when it becomes active.</remarks>
     private Step OnPreferredElectionRead(ControllerState s, MetadataNode? request)
     {
-        if (!s.IsController || request is null) return Done(s);
+        if (s.Phase != ControllerPhase.Active || request is null) return Done(s);
         var wanted = RequestPreferred(s, ((PartitionList)request.Value).Partitions);
         return Commit(wanted, new RemoveNotifications(MetadataKey.PreferredElection),
             [new RemoveEntry(MetadataKey.PreferredElection)]);
