@@ -122,6 +122,7 @@ public sealed partial class ControllerWorld
         var isRewrite = value is PartitionEntry or BrokerRegistration
             || (value is TopicAssignment next
                 && next.Partitions.Length == HeardAssignment(key.Name)?.Partitions.Length);
+        if (isRewrite && value is TopicAssignment moved) NoteNewReplicas(key.Name, moved, brokers);
         if (operation is RemoveEntry && key.Kind is MetadataKind.Topic or MetadataKind.Deletion) Hear(key, null);
         if (operation is CreateEntry && value is TopicAssignment && old is null) Hear(key, Unread);
         if (operation is CreateEntry && value is PartitionEntry) Hear(key, new(value, 0, zxid, 0, zxid));
@@ -129,6 +130,13 @@ public sealed partial class ControllerWorld
             Hear(key, old with { Value = set.Value, Version = set.Version + 1, Mzxid = zxid });
         if (value is PartitionEntry) _judged = _judged.Union(brokers.Select(epoch => (key.PartitionId, epoch)));
     }
+
+    /// <summary>A broker that registers again while a write adds it to a partition can't have lost any of its records,
+    /// because it has had no role there yet.</summary>
+    private void NoteNewReplicas(string topic, TopicAssignment next, long[] knownEpochs) => _judged = _judged.Union(
+        from p in PartitionsOf(topic, Heard)
+        from epoch in next.Partitions[p.Id.Partition].Except(p.Replicas).Select(HeardEpoch).Except(knownEpochs)
+        select (p.Id, epoch));
 
     private void EndTerm()
     {
