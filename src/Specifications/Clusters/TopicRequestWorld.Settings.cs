@@ -95,7 +95,10 @@ public sealed partial class TopicRequestWorld
         if (TopicSettingRules.Choices.TryGetValue(name, out var choices)) return [null, "", "other", .. choices];
         if (name == TopicSettingRules.DirtyRatio) return [null, "other", "-0.1", "0", "0.5", "1", "1.01"];
         if (name == TopicSettingRules.GzipLevel) return [null, "-2", "-1", "0", "1", "9", "10"];
-        if (name == TopicSettingRules.FormatVersion) return [null, "", "other", "3.9", "0.10.2", "0.11.0"];
-        return [null, "", "delete", "compact", "compact, delete", "delete,", "delete,other", "*", "0:1, 1:2"];
+        if (name == TopicSettingRules.FormatVersion)
+            return [null, "", "other", "3", "3.", "3.x", "3.9", "0.9.0", "0.10.2", "0.11.0"];
+        if (name.EndsWith(".replicas", StringComparison.Ordinal))
+            return [null, "", "*", "0:1, 1:2", "0:1,", "0:", ":1", "0:1:2", "0:x", "0:1,*", "delete"];
+        return [null, "", "delete", "compact", "compact, delete", "delete,", "delete,other", "*"];
     }
 }

@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace Reference.Specifications.Clusters;
 
 /// <summary>The values that Kafka allows for each setting of a topic (CTRL-TOPIC-6).</summary>
@@ -69,7 +71,8 @@ internal static class TopicSettingRules
         if (name == GzipLevel) return int.TryParse(value, out var level) && level is -1 or (>= 1 and <= 9);
         if (name == FormatVersion) return Version.TryParse(value, out var version) && version >= new Version(0, 11);
         if (name == CleanupPolicy) return value == "" || !Items(value).Except(["compact", "delete"]).Any();
-        return Lists.Contains(name) && (value == "*" || Items(value).All(item => item == "" || item.Contains(':')));
+        return Lists.Contains(name)
+            && (value == "*" || Items(value).All(item => Regex.IsMatch(item, "^([0-9]+:[0-9]+)?$")));
     }
 
     public static string[] Items(string list) => list.Split(',', StringSplitOptions.TrimEntries);
