@@ -109,7 +109,8 @@ internal sealed class Handshake(
         if (e is IOException && cause is not CryptographicException)
             return isClient
                 ? "it closed the connection during the TLS handshake: its port may not use TLS"
-                : "it closed the connection during the TLS handshake: it may not trust this server's certificate";
+                : "it closed the connection during the TLS handshake: it may have timed out, or it may not trust this "
+                    + "server's certificate";
         var text = Properties.Shown(cause.Message);
         return text.Contains("alert", StringComparison.Ordinal)
             ? $"it refused the TLS handshake ({text}): compare the certificates, trust stores and protocols of both"

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using System.Security.Authentication;
@@ -45,9 +46,7 @@ internal sealed class TlsConnection(
         {
             throw Broken(e);
         }
-        if (!_mayYetBeRefused) return count;
-        if (count == 0) throw Broken(null);
-        _mayYetBeRefused = false;
+        if (_mayYetBeRefused) _mayYetBeRefused = false;
         return count;
     }
 
@@ -78,20 +77,26 @@ internal sealed class TlsConnection(
 
     public void Abort()
     {
-        (_isClosed, _mayYetBeRefused) = (true, false);
+        _isClosed = true;
         connection.Abort();
     }
 
     public void Dispose()
     {
-        (_isClosed, _mayYetBeRefused) = (true, false);
+        _isClosed = true;
         connection.Dispose();
         tls.Dispose();
     }
 
-    private IOException Broken(Exception? e) => _mayYetBeRefused
-        ? new TlsException($"{Remote} closed the connection right after the TLS handshake. It may need a client "
-            + "certificate, or refuse this one: its log has the cause")
-        : _isClosed ? new IOException($"this side has closed the TLS connection with {Remote}", e)
-        : new IOException($"the TLS connection with {Remote} broke: {e?.GetBaseException().Message}", e);
+    private IOException Broken(Exception e)
+    {
+        if (_isClosed) return new($"this side has closed the TLS connection with {Remote}", e);
+
+        // A refusal comes as an alert. A server that only closes has another reason, such as having no leader.
+        var cause = e.GetBaseException();
+        return _mayYetBeRefused && cause is not (IOException or SocketException)
+            ? new TlsException($"{Remote} ended the connection right after the TLS handshake. It may need a client "
+                + "certificate, or refuse this one: its log has the cause")
+            : new IOException($"the TLS connection with {Remote} broke: {cause.Message}", e);
+    }
 }

@@ -152,6 +152,15 @@ public sealed class Handshakes
     }
 
     [Fact]
+    public async Task A_server_that_closes_without_an_alert_has_refused_no_certificate()
+    {
+        using var pair = await OfAsync(Alice, Server);
+        (await pair.Server).Dispose();
+
+        Assert.Equal(0, await (await pair.Client).ReadAsync(new byte[1], default));
+    }
+
+    [Fact]
     public async Task The_sides_need_a_common_version_and_cipher_suite()
     {
         const TlsCipherSuite Suite = TlsCipherSuite.TLS_CHACHA20_POLY1305_SHA256;
