@@ -55,7 +55,8 @@ internal sealed class ClusterSecrets
     /// <summary>The file for kcat's option <c>-F</c>.</summary>
     public string KcatFile => At("kcat.conf");
 
-    /// <summary>The file for zkCli's option <c>-client-configuration</c>.</summary>
+    /// <summary>The file for zkCli's option <c>-client-configuration</c>, and for
+    /// <c>--zk-tls-config-file</c>.</summary>
     public string ZooKeeperFile => At("zookeeper.properties");
 
     /// <summary>The TLS of a client. Only the ensemble asks for its certificate.</summary>
@@ -109,6 +110,9 @@ internal sealed class ClusterSecrets
             "zookeeper.client.secure=true", "zookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
             Line("zookeeper.ssl.keyStore.location", At($"{User}.pem")),
             Line("zookeeper.ssl.trustStore.location", Authority),
+            "# The same, as Kafka's tools spell it.", "zookeeper.ssl.client.enable=true",
+            Line("zookeeper.ssl.keystore.location", At($"{User}.pem")),
+            Line("zookeeper.ssl.truststore.location", Authority),
         ]);
 
         static void Write(string file, IEnumerable<string> lines) =>

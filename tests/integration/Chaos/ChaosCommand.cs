@@ -19,6 +19,15 @@ public sealed class ChaosCommandTests
     }
 
     [Fact]
+    public async Task A_secured_cluster_loses_nothing_while_its_certificates_are_replaced()
+    {
+        var (exitCode, output) = await RunAsync("--minutes", "0.15", "--seed", "4", "--secure");
+        Assert.True(exitCode == 0, output);
+        Assert.Contains("all servers show their new certificates", output, StringComparison.Ordinal);
+        Assert.Matches("acknowledged ([0-9]{3,}), read back \\1, lost 0, .* ended by themselves 0", output);
+    }
+
+    [Fact]
     public async Task The_command_reports_a_deliberate_loss_and_a_damaged_trace_and_keeps_all_files()
     {
         var folder = Directory.CreateTempSubdirectory("chaos-").FullName;

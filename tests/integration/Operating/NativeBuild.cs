@@ -32,20 +32,29 @@ public sealed class NativeBuild : IDisposable
         return Assert.Single(Directory.GetFileSystemEntries(_folder!.Path));
     }
 
+    /// <summary>Builds the static executable, and returns its path. It waits for the other build, whose compiled code
+    /// it links again.</summary>
+    public async Task<string> StaticFileAsync(string folder)
+    {
+        await FileAsync();
+        Operator.AssertSuccess(await PublishAsync(folder, "-p:StaticExecutable=true"));
+        return Assert.Single(Directory.GetFileSystemEntries(folder));
+    }
+
     public void Dispose()
     {
         _publishing?.Wait();
         _folder?.Dispose();
     }
 
-    private static async Task<BufferedCommandResult> PublishAsync(string folder)
+    private static async Task<BufferedCommandResult> PublishAsync(string folder, params string[] options)
     {
         // Otherwise, this build and the page's tests could build the page at the same time.
         await Page.CurrentPage.BuildAsync();
         return await Cli.Wrap("nice").WithArguments(
             [
                 "-n", "10", "dotnet", "publish", Installed.InRepository("src/Reference"),
-                "--disable-build-servers", "-o", folder,
+                "--disable-build-servers", "-o", folder, .. options,
             ])
             .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync();
     }

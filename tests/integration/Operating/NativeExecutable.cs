@@ -48,6 +48,19 @@ public sealed class NativeExecutable(NativeBuild build) : IDisposable
         }
     }
 
+    [InstalledFact(Installed.Gcc, Installed.Kcat)]
+    public async Task A_native_cluster_is_secured_by_the_OpenSSL_of_the_system() =>
+        Assert.Contains("libssl", await Tls.SecuredLocalCluster.ServesAsync(await build.FileAsync(), _folder.Path));
+
+    [InstalledFact(Installed.Gcc, Installed.Cmake, Installed.StaticOpenSsl, Installed.Kcat)]
+    public async Task A_static_cluster_is_secured_without_any_shared_library()
+    {
+        var program = await build.StaticFileAsync(_folder.At("static"));
+        var mapped = await Tls.SecuredLocalCluster.ServesAsync(program, _folder.At("cluster"));
+        Assert.Contains(program, mapped);
+        Assert.DoesNotMatch(@"\.so\b", mapped);
+    }
+
     [InstalledFact(Installed.Gcc)]
     public async Task The_explorer_reaches_a_fixpoint()
     {

@@ -51,12 +51,16 @@ public static class ChaosCommand
                 + "and then.",
             DefaultValueFactory = _ => 1,
         };
+        var secure = new Option<bool>("--secure")
+        {
+            Description = "Use TLS, logins and ACLs, and replace the servers' certificates in the middle of the run.",
+        };
         var command = new Command("chaos", "Run a cluster, and kill and pause its processes at random while clients "
             + "write. Then check that nothing acknowledged is lost, and replay the traces of all processes. "
             + "Example: chaos --minutes 15 --seed 1. Exit code 0: the cluster kept all its promises. 1: the cluster "
             + "broke a promise, or the replay failed.")
         {
-            minutes, seed, rate, acks, lose, dir, logDirs,
+            minutes, seed, rate, acks, lose, dir, logDirs, secure,
         };
         minutes.CustomParser = argument => NumberRange.Read(argument, minutes.Name, MinMinutes, MaxMinutes);
         seed.CustomParser = argument => NumberRange.Read(argument, seed.Name, 0, int.MaxValue);
@@ -70,12 +74,12 @@ public static class ChaosCommand
                 parsed.GetValue(rate),
                 parsed.GetValue(acks) == "all" ? (short)-1 : (short)1,
                 parsed.GetValue(lose));
-            return RunAsync(options, parsed.GetValue(dir), parsed.GetValue(logDirs));
+            return RunAsync(options, parsed.GetValue(dir), parsed.GetValue(logDirs), parsed.GetValue(secure));
         });
         return command;
     }
 
-    private static async Task<int> RunAsync(ChaosOptions options, string? dir, int logDirs)
+    private static async Task<int> RunAsync(ChaosOptions options, string? dir, int logDirs, bool secure)
     {
         if (OperatingSystem.IsWindows())
             throw new UserError(
@@ -86,6 +90,7 @@ public static class ChaosCommand
         using var stop = new StopSignal(untilStdinEnds: false);
         await using var cluster = LocalCluster.OnFreePorts(folder, trace: true, checkInvariants: true);
         cluster.SpreadLogs(logDirs);
+        if (secure) cluster.Secure();
         Screen.Line($"seed {options.Seed}: the same seed gives the same faults again", "bold");
         var run = new ChaosRun(cluster, options, stop.Token);
         try

@@ -99,8 +99,14 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         var end = _clock.Elapsed + options.Duration;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var reports = Task.WhenAll(ReportProgress(stop.Token), MeasureOutages(stop.Token));
+        var mustChangeCertificates = cluster.Secrets is not null;
         foreach (var attack in FaultPlan.Draw(options.Seed, cluster.Brokers.First().DataFolders.Count))
         {
+            if (mustChangeCertificates && _clock.Elapsed >= end - (options.Duration / 2))
+            {
+                await ChangeCertificates();
+                mustChangeCertificates = false;
+            }
             if (_clock.Elapsed >= end) break;
             _shouldServe = attack.IsSurvivable;
             if (!attack.IsSurvivable)
@@ -112,6 +118,14 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         }
         await stop.CancelAsync();
         await reports;
+    }
+
+    private async Task ChangeCertificates()
+    {
+        Print("replacing the certificates of all servers", "yellow");
+        var stale = await CertificateChange.RunAsync(cluster, HealTimeout, cancellation);
+        foreach (var server in stale) _checker.NotHealed($"{server.Name} doesn't show its new certificate");
+        if (stale.Count == 0) Print("all servers show their new certificates");
     }
 
     private async Task ReportProgress(CancellationToken stop)
@@ -171,12 +185,12 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
     private async Task<IReadOnlyList<string>> FindProblems()
     {
         foreach (var server in cluster.Ensemble)
-            if (await ClusterProbe.ModeOf("127.0.0.1", server.Port, cancellation) is not ("leader" or "follower"))
+            if (await ClusterProbe.ModeOf(cluster, server, cancellation) is not ("leader" or "follower"))
                 return [$"{server.Name} doesn't serve"];
         foreach (var broker in cluster.Brokers)
         {
-            if (await ClusterProbe.Metadata(broker.Address, null, cancellation) is not { } metadata)
-                return [$"{broker.Name} doesn't respond"];
+            var metadata = await ClusterProbe.Metadata(cluster.KafkaNetwork, broker.Address, null, cancellation);
+            if (metadata is null) return [$"{broker.Name} doesn't respond"];
             if (Readback.OutOfSync(broker.Name, metadata) is { Count: > 0 } some) return some;
         }
         return [];
@@ -216,9 +230,12 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         Screen.Line(_checker.Summary, _checker.IsClean ? "bold green" : "bold red");
     }
 
-    private ClusterAccess Access => new(TcpNetwork.Instance, SystemClock.Instance,
+    private ClusterAccess Access => new(cluster.KafkaNetwork, SystemClock.Instance,
         [.. cluster.Ensemble.Select(server => (server.Name, server.Address))],
-        ClusterProbe.ParseAddresses(cluster.Bootstrap, "the brokers"));
+        ClusterProbe.ParseAddresses(cluster.Bootstrap, "the brokers"))
+    {
+        EnsembleNetwork = cluster.EnsembleNetwork,
+    };
 
     private void Print(string text, string style = "default") => Screen.Line(
         string.Create(CultureInfo.InvariantCulture, $"{_clock.Elapsed.TotalSeconds,7:F1} s  {text}"), style);

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Reference.Admin;
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 using Reference.Live;
 
 namespace Reference.Commands;
@@ -41,31 +42,42 @@ public static class ClusterCommand
         {
             Description = "Check all invariants after every step. A process stops if an invariant is broken.",
         };
+        var secure = new Option<bool>("--secure")
+        {
+            Description = "Use TLS, logins and ACLs. The cluster makes certificates and the user admin, and prints the "
+                + "settings for clients.",
+        };
         var command = new Command("cluster",
             "Run three ensemble servers and three brokers on this machine until Ctrl-C. Example: cluster --dir data")
         {
-            dir, ports, ensemblePorts, livePort, trace, check,
+            dir, ports, ensemblePorts, livePort, trace, check, secure,
         };
         foreach (var option in new[] { ports, ensemblePorts })
             option.CustomParser = argument => NumberRange.Read(argument, option.Name, 1, 65535 - 102);
         command.SetAction((parsed, _) => RunAsync(parsed.GetValue(dir), parsed.GetValue(ports),
-            parsed.GetValue(ensemblePorts), parsed.GetValue(livePort), parsed.GetValue(trace), parsed.GetValue(check)));
+            parsed.GetValue(ensemblePorts), parsed.GetValue(livePort), parsed.GetValue(trace), parsed.GetValue(check),
+            parsed.GetValue(secure)));
         return command;
     }
 
     private static async Task<int> RunAsync(string? dir, int ports, int ensemblePorts, int livePort, bool trace,
-        bool check)
+        bool check, bool secure)
     {
         if (dir is "" || File.Exists(dir)) throw new UserError($"--dir {dir}: must name a folder");
+        if (!secure && dir is not null && Directory.Exists(LocalCluster.SecretsIn(dir)))
+            throw new UserError($"--dir {dir}: this cluster is a secured one, whose znodes admit only brokers with a "
+                + "certificate: add --secure, or name another folder");
         using var stop = new StopSignal(untilStdinEnds: false);
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-").FullName;
         try
         {
             await using var cluster = LocalCluster.Prepare(folder, ports, ensemblePorts, trace, check);
+            if (secure) cluster.Secure();
+            string[] login = cluster.Secrets is { } secrets ? ["--command-config", secrets.JavaFile] : [];
             var live = new LiveCluster(cluster.Ensemble, cluster.Brokers, mayKill: true)
             {
                 ProduceCommand = "seq 1000 | "
-                    + ShellLine.Of("produce", "--topic", "orders", "--bootstrap-server", cluster.Bootstrap),
+                    + ShellLine.Of(["produce", "--topic", "orders", "--bootstrap-server", cluster.Bootstrap, .. login]),
                 StartAgain = server => StartAgain((ClusterProcess)server),
             };
             using var page = await PageServer.OpenAsync(livePort, live.RespondAsync);
@@ -126,7 +138,23 @@ public static class ClusterCommand
         Screen.Line($"bootstrap: {cluster.Bootstrap}", "bold");
         Screen.Line($"ensemble: {cluster.EnsembleAddresses}", "bold");
         Screen.Line($"live view: {liveView}", "bold");
-        Screen.Line($"try: kcat -b {cluster.Brokers.First().Address} -L   |   zkCli.sh -server "
-            + $"{cluster.Ensemble.First().Address} ls /brokers/ids   |   Ctrl-C stops all processes", "grey");
+        if (cluster.Secrets is { } secrets) DescribeLogin(cluster, secrets);
+        else
+            Screen.Line($"try: kcat -b {cluster.Brokers.First().Address} -L   |   zkCli.sh -server "
+                + $"{cluster.Ensemble.First().Address} ls /brokers/ids   |   Ctrl-C stops all processes", "grey");
+    }
+
+    /// <summary>Names the files instead of showing the password, because a terminal's text ends up in logs.</summary>
+    private static void DescribeLogin(LocalCluster cluster, ClusterSecrets secrets)
+    {
+        Screen.Line(
+            $"security: SASL_SSL with ACLs. These files log in as {ClusterSecrets.User}, a super user:", "bold");
+        Screen.Line($"kcat: kcat -F {ShellLine.Quoted(secrets.KcatFile)} -L");
+        Screen.Line($"Java: --command-config {ShellLine.Quoted(secrets.JavaFile)}");
+        Screen.Line($"zkCli: zkCli.sh -client-configuration {ShellLine.Quoted(secrets.ZooKeeperFile)} -server "
+            + $"{cluster.Ensemble.First().Address} ls /brokers/ids");
+        Screen.Line("status: " + ShellLine.Of("status", "--command-config", secrets.JavaFile,
+            "--ensemble", cluster.EnsembleAddresses, "--zk-tls-config-file", secrets.ZooKeeperFile));
+        Screen.Line("Ctrl-C stops all processes", "grey");
     }
 }

@@ -16,9 +16,12 @@ public sealed record ServerSnapshot(string Address, string? Response)
 
     public string[] Row => [Address, Mode, Cell("Zxid: "), Cell("Connections: "), Cell("Node count: ")];
 
-    public static Task<ServerSnapshot[]> TakeAsync(string ensemble) =>
-        Task.WhenAll(ClusterProbe.ParseAddresses(ensemble, "--ensemble").Select(async a =>
-            new ServerSnapshot($"{a.Host}:{a.Port}", await ClusterProbe.FourLetterWord(a.Host, a.Port, "srvr"))));
+    public static Task<ServerSnapshot[]> TakeAsync(string ensemble) => TakeAsync(new EnsembleTarget(ensemble));
+
+    internal static Task<ServerSnapshot[]> TakeAsync(EnsembleTarget ensemble) =>
+        Task.WhenAll(ClusterProbe.ParseAddresses(ensemble.Addresses, "--ensemble").Select(async a =>
+            new ServerSnapshot($"{a.Host}:{a.Port}",
+                await ClusterProbe.FourLetterWord(ensemble.Network, a.Host, a.Port, "srvr", default))));
 
     private string Cell(string name) => ClusterProbe.ValueOf(Response, name) ?? "–";
 }
@@ -45,7 +48,10 @@ public sealed record ClusterSnapshot(ServerSnapshot[] Servers, MetadataResponse?
 {
     private const int TimeoutMs = 700;
 
-    public static async Task<ClusterSnapshot> TakeAsync(ClusterClient cluster, string ensemble)
+    public static Task<ClusterSnapshot> TakeAsync(ClusterClient cluster, string ensemble) =>
+        TakeAsync(cluster, new EnsembleTarget(ensemble));
+
+    internal static async Task<ClusterSnapshot> TakeAsync(ClusterClient cluster, EnsembleTarget ensemble)
     {
         var servers = ServerSnapshot.TakeAsync(ensemble);
         if (await OrNull(cluster.RefreshAsync(null)) is not { } metadata) return new(await servers, null, [], null, 0);

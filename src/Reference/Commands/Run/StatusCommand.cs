@@ -14,17 +14,23 @@ public static class StatusCommand
             Description = "The addresses of the ensemble servers: host:port,host:port.",
             DefaultValueFactory = _ => "127.0.0.1:12181,127.0.0.1:12182,127.0.0.1:12183",
         };
+        var ensembleFile = new Option<string?>("--zk-tls-config-file")
+        {
+            Description = "For an ensemble with TLS: a file with the brokers' keys zookeeper.ssl.*.",
+            HelpName = "file",
+        };
         var watch = new Option<bool>("--watch")
         {
             Description = "Renew the view every second until Ctrl-C, and add throughput, lag and recent changes.",
         };
         var command = new Command("status", "Show the state of the ensemble, of the brokers and of the partitions.")
         {
-            cluster.Bootstrap, cluster.CommandConfig, ensemble, watch,
+            cluster.Bootstrap, cluster.CommandConfig, ensemble, ensembleFile, watch,
         };
         command.SetAction((parsed, _) =>
         {
-            var (target, servers) = (cluster.Target(parsed, "status"), parsed.GetValue(ensemble)!);
+            var target = cluster.Target(parsed, "status");
+            var servers = EnsembleTarget.Of(parsed.GetValue(ensemble)!, parsed.GetValue(ensembleFile));
             return ClientCommands.WithCluster(target, client => parsed.GetValue(watch)
                 ? StatusWatch.RunAsync(target, client, servers)
                 : RunAsync(target, client, servers));
@@ -32,7 +38,7 @@ public static class StatusCommand
         return command;
     }
 
-    private static async Task<int> RunAsync(ClientTarget target, ClusterClient client, string ensemble)
+    private static async Task<int> RunAsync(ClientTarget target, ClusterClient client, EnsembleTarget ensemble)
     {
         Screen.Table(ServerSnapshot.Headings, [.. (await ServerSnapshot.TakeAsync(ensemble)).Select(s => s.Row)]);
 

@@ -13,11 +13,11 @@ public static class StatusWatch
     public static async Task<int> RunAsync(string bootstrap, string ensemble)
     {
         using var cluster = ClusterProbe.Client(bootstrap, "status");
-        return await ShowAsync(cluster, bootstrap, ensemble);
+        return await ShowAsync(cluster, bootstrap, new(ensemble));
     }
 
     /// <summary>A cluster that is down is worth watching, but one that refuses this client isn't.</summary>
-    internal static async Task<int> RunAsync(ClientTarget target, ClusterClient cluster, string ensemble)
+    internal static async Task<int> RunAsync(ClientTarget target, ClusterClient cluster, EnsembleTarget ensemble)
     {
         try
         {
@@ -30,7 +30,7 @@ public static class StatusWatch
         return await ShowAsync(cluster, target.Bootstrap, ensemble);
     }
 
-    private static async Task<int> ShowAsync(ClusterClient cluster, string bootstrap, string ensemble)
+    private static async Task<int> ShowAsync(ClusterClient cluster, string bootstrap, EnsembleTarget ensemble)
     {
         using var stop = new StopSignal(untilStdinEnds: false);
         if (!Screen.IsTerminal)
@@ -47,7 +47,7 @@ public static class StatusWatch
             new(line.Text[..Math.Min(line.Text.Length, AnsiConsole.Profile.Width - 1)] + " ", Style.Parse(line.Style));
     }
 
-    private static async Task WatchAsync(ClusterClient cluster, string bootstrap, string ensemble,
+    private static async Task WatchAsync(ClusterClient cluster, string bootstrap, EnsembleTarget ensemble,
         Action<IEnumerable<Line>> show, CancellationToken stop)
     {
         ClusterSnapshot? before = null;
