@@ -30,6 +30,9 @@ public sealed class TraceWriter : IDisposable
         Append(TraceFormat.Magic);
     }
 
+    /// <summary>Keeps secrets out of the state machines' records, if it is set before they start.</summary>
+    internal TraceVeil? Veil { get; set; }
+
     /// <summary>Starts a trace in the file with the given path.</summary>
     /// <exception cref="UserError">The file can't be written.</exception>
     public static TraceWriter Create(string path)
@@ -51,6 +54,14 @@ public sealed class TraceWriter : IDisposable
     /// <param name="header">The settings and the initial state of the state machine.</param>
     public IStepObserver<TState, TInput, TEffect> ObserverFor<TState, TInput, TEffect>(
         TracedCore<TState, TInput, TEffect> core, string name, params object[] header)
+        where TState : IFingerprinted
+        where TInput : class
+        where TEffect : class => Veil is null
+        ? Record(core, name, header)
+        : new VeiledObserver<TState, TInput, TEffect>(Veil, core, header, veiled => Record(core, name, veiled));
+
+    private Observer<TState, TInput, TEffect> Record<TState, TInput, TEffect>(
+        TracedCore<TState, TInput, TEffect> core, string name, object[] header)
         where TState : IFingerprinted
         where TInput : class
         where TEffect : class
