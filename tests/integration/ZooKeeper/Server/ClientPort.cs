@@ -152,8 +152,9 @@ public sealed class ClientPortTests(Targets targets)
                 RawClient.Request(1, random.Next(-12, 110), new PathRecord { Path = new string('x', random.Next(60)) });
             for (var flips = random.Next(20); flips >= 0; flips--)
                 frame[random.Next(8, frame.Length)] = (byte)random.Next(256);
-            await raw.SendBytesAsync(frame);
-            await raw.SendAsync(2, (int)Opcode.CloseSession, default(EmptyRecord));
+            // One write, because the server may close the connection as soon as it has read the first frame.
+            await raw.SendBytesAsync(
+                [.. frame, .. RawClient.Request(2, (int)Opcode.CloseSession, default(EmptyRecord))]);
             while (await raw.ReceiveAsync() is not null)
             {
                 // The server may respond or close the connection.
