@@ -23,13 +23,18 @@ internal sealed record AclSetup(ImmutableArray<Acl> First, ImmutableArray<Immuta
 
     public static AclSetup OneWriter => new([BobReads], [[Add(NotAlice), Add(AllRead), Remove(Topic, "User:bob")]], 2);
 
-    /// <summary>Alice sends requests, and gets the right to a transactional id meanwhile.</summary>
-    public static AclSetup Requests => new([AllRead],
-        [[Add(new(new(ResourceType.TransactionalId, PatternType.Literal, TransactionalId),
-            new(Alice, ResourcePattern.Wildcard, AclOperation.Write, AclPermission.Allow)))]], 0)
-    {
-        HasClient = true,
-    };
+    /// <summary>Alice, who may describe the cluster, sends requests, and gets the right to a transactional id
+    /// meanwhile.</summary>
+    public static AclSetup Requests =>
+        new([OfAlice(AclOperation.Describe, ResourceType.Cluster, ResourcePattern.ClusterName)], [[Add(ToTransact)]], 0)
+        {
+            HasClient = true,
+        };
+
+    public static Acl ToFollow =>
+        OfAlice(AclOperation.ClusterAction, ResourceType.Cluster, ResourcePattern.ClusterName);
+
+    public static Acl ToTransact => OfAlice(AclOperation.Write, ResourceType.TransactionalId, TransactionalId);
 
     public bool HasClient { get; init; }
 
@@ -47,6 +52,9 @@ internal sealed record AclSetup(ImmutableArray<Acl> First, ImmutableArray<Immuta
 
     private static Acl Reads(string principal, ResourcePattern resource, AclPermission permission = AclPermission.Allow)
         => new(resource, new(principal, ResourcePattern.Wildcard, AclOperation.Read, permission));
+
+    private static Acl OfAlice(AclOperation operation, ResourceType type, string name) =>
+        new(new(type, PatternType.Literal, name), new(Alice, ResourcePattern.Wildcard, operation, AclPermission.Allow));
 
     private static AclEdit Add(Acl acl) => new([acl.Resource], [acl], []);
 

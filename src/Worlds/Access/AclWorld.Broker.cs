@@ -64,7 +64,8 @@ internal sealed partial record AclWorld
             : _cores.Authorizer.JudgeProducer(
                 acls, alice, request == WithId ? AclSetup.TransactionalId : null, hasTransactionalBatch: true);
         var isAdmitted = verdict == AccessVerdict.Allowed;
-        return Says(BrokerNode, isAdmitted ? "serves Alice" : "refuses Alice").CheckRequest(request, isAdmitted);
+        return (this with { Reached = Reached | (isAdmitted ? Served : 0) })
+            .Says(BrokerNode, isAdmitted ? "serves Alice" : "refuses Alice").CheckRequest(request, isAdmitted);
     }
 
     private sealed partial record Broker : IFingerprinted

@@ -48,12 +48,12 @@ internal sealed partial record AclWorld
 
     private AclWorld CheckRequest(int request, bool isAdmitted)
     {
-        var needed = request == AsFollower ? ResourceType.Cluster : ResourceType.TransactionalId;
-        var wasGranted = _history.Any(moment => moment.Acls.Acls.Any(acl => acl.Resource.Type == needed));
+        var needed = request == AsFollower ? AclSetup.ToFollow : AclSetup.ToTransact;
+        var wasGranted = _history.Any(moment => moment.Acls.Acls.Contains(needed));
         return Check(AccessProperties.NobodyPosesAsAnother, (isAdmitted, wasGranted), () =>
             new("A client acts with a right that it never had.",
-                new($"Alice has no ACL on a resource of the type {needed}.", "", EnsembleNode),
-                new($"Yet the broker serves her when she {Requests[request]}.", "", BrokerNode)));
+                new($"The ensemble has never had the ACL “{Text(needed)}”.", "", EnsembleNode),
+                new($"Yet the broker serves Alice when she {Requests[request]}.", "", BrokerNode)));
     }
 
     private AclWorld Check<T>(Invariant<T> invariant, T facts, Func<Verdict> verdict) =>

@@ -97,8 +97,9 @@ internal sealed partial record AclWorld : IPlayable<AclWorld>, IComparableWorld<
     private static string Text(AclTable acls) =>
         acls.Resources.IsEmpty ? "no ACLs" : Words.List(acls.Acls.Select(acl => $"“{Text(acl)}”"));
 
-    private static string Text(Acl acl) => $"{Text(acl.Entry.Permission)} {Text(acl.Entry.Principal)} on "
-        + Text(acl.Resource);
+    /// <summary>Most ACLs here are about reading, which therefore goes without saying.</summary>
+    private static string Text(Acl acl) => $"{Text(acl.Entry.Permission)} {Text(acl.Entry.Principal)} "
+        + (acl.Entry.Operation == AclOperation.Read ? "" : $"{acl.Entry.Operation} ") + $"on {Text(acl.Resource)}";
 
     private static string Text(AclEdit edit) => edit.Added is [var added] ? Text(added)
         : edit.Filters[0].Principal is { } principal ? $"revoke {Text(principal)} on {Text(edit.Resources[0])}"

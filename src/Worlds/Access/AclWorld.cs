@@ -15,7 +15,7 @@ internal sealed partial record AclWorld : IWorld<AclWorld>
         CrashWriter = 7, Restart = 8, Reconnect = 9, Expire = 10;
 
     private const int AsFollower = 0, WithoutId = 1, WithId = 2;
-    private const ulong Overtaken = 1, Unknown = 2, HeldBack = 4, Gap = 8;
+    private const ulong Overtaken = 1, Unknown = 2, HeldBack = 4, Gap = 8, Served = 16;
 
     [NotInFingerprint("the same in every state of a run")]
     private readonly AclSetup _setup;
@@ -47,7 +47,7 @@ internal sealed partial record AclWorld : IWorld<AclWorld>
     public static IReadOnlyList<string> Goals { get; } =
     [
         "another writer is faster", "the outcome of an edit is unknown", "the broker holds back what it has read",
-        "the broker misses a note",
+        "the broker misses a note", "a client is served",
     ];
 
     [NotInFingerprint("a run ends when an invariant is broken")]

@@ -13,6 +13,8 @@ internal static class AclWorlds
 
     public static WorldEntry Requests => Entry("acl-requests", AclSetup.Requests);
 
+    public static WorldEntry[] Walked => [OneWriter, TwoWriters, Requests];
+
     public static ExploredWorld[] Explored =>
     [
         Explore("acls", AclSetup.TwoWriters(faults: 1)),
@@ -23,7 +25,7 @@ internal static class AclWorlds
     {
         var entry = WorldEntry.Of(name, Areas.Security, setup.ToString, 2 + setup.Scripts.Length,
             v => AclWorld.Start(setup with { CheckedIds = v.Invariants, Narrates = v.Narrates }, v.Rules),
-            typeof(AclCache), typeof(AclEditor), typeof(Authorizer));
+            setup.HasClient ? [typeof(Authorizer)] : [typeof(AclCache), typeof(AclEditor)]);
         return entry with { Proof = Proof.AllStates };
     }
 

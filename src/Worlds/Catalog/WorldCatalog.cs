@@ -61,6 +61,7 @@ public static class WorldCatalog
             typeof(Replica)) with { Proof = Proof.AllStates },
         .. ServiceWorlds.All.Keys.Select(Service),
         .. TransactionWorlds.Walked,
+        .. AclWorlds.Walked,
     ];
 
     /// <summary>Returns the simulation that has the given name, or null if there is none.</summary>

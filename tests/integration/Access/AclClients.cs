@@ -92,8 +92,8 @@ public sealed class AclClients : GuardedBroker
 
         async Task<string> Kcat(string input, params string[] arguments)
         {
-            var ran = await Installed.Run(Installed.Kcat, input, ["-b", Bootstrap, "-m", "60",
-                .. As("alice").SelectMany(setting => (string[])["-X", $"{setting.Key}={setting.Value}"]), .. arguments]);
+            var login = As("alice").SelectMany(setting => (string[])["-X", $"{setting.Key}={setting.Value}"]);
+            var ran = await Installed.Run(Installed.Kcat, input, ["-b", Bootstrap, "-m", "60", .. login, .. arguments]);
             return ran.StandardOutput + ran.StandardError;
         }
     }

@@ -1,5 +1,7 @@
 using Reference.Checking;
 using Reference.Worlds.Access;
+using Reference.Worlds.Breaking;
+using Reference.Worlds.Playground;
 using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Replication.Access;
@@ -15,7 +17,7 @@ public class AclWorldTests(Xunit.Abstractions.ITestOutputHelper output)
     public void Two_writers_and_a_fault_break_no_property()
     {
         var result = Explore(AclSetup.TwoWriters(faults: 1));
-        Assert.All(AclWorld.Goals, goal => Assert.True(result.Reached[goal] > 0, goal));
+        Assert.All(AclWorld.Goals.SkipLast(1), goal => Assert.True(result.Reached[goal] > 0, goal));
     }
 
     [Fact]
@@ -26,7 +28,19 @@ public class AclWorldTests(Xunit.Abstractions.ITestOutputHelper output)
         SimulatedRuns.Run("acls", () => AclWorld.Start(AclSetup.TwoWriters(faults: 8), Rules.Correct), 1, 2000).Found);
 
     [Fact, Trait("Rule", "SEC-ACL-INV-5")]
-    public void A_client_gets_no_right_that_nobody_has_given_it() => Explore(AclSetup.Requests);
+    public void A_client_gets_only_the_right_that_it_was_given() =>
+        Assert.True(Explore(AclSetup.Requests).Reached[AclWorld.Goals[^1]] > 0);
+
+    [Theory, InlineData("SEC-ACL-2"), InlineData("SEC-ACL-3"), InlineData("SEC-ACL-4"), InlineData("SEC-ACL-13")]
+    public void A_generated_wrong_rule_is_noticed(string rule) =>
+        Assert.NotNull(RuleBreaking.Search(rule, "", 1, 300, tryKnownBugs: false, goalIsEnough: true));
+
+    [Theory, InlineData("H10"), InlineData("H12"), InlineData("H19")]
+    public void Every_rule_can_be_switched_off_beside_a_known_bug(string id)
+    {
+        var scenario = Scenario.OfBug(id);
+        Assert.All(scenario.Rules, rule => Assert.True(scenario.Toggle(rule).CanStart(), rule));
+    }
 
     [Theory, MemberData(nameof(Bugs))]
     public void A_known_bug_breaks_its_property(string id)
