@@ -18,6 +18,19 @@ public static class MessageNames
         ("verify ", "The partition asks the coordinator whether this write belongs to an open transaction."),
         ("take |refuse ", "The coordinator says whether this write belongs to an open transaction."),
 
+        // Logins
+        ("=ApiVersions|=the versions", "Before its login, a client may ask which requests the broker knows."),
+        ("a handshake for", "SaslHandshake: the client names a mechanism, to log in or to renew its login."),
+        ("=go on", "The broker offers this mechanism, and waits for the first token."),
+        ("the password of|a guess at", "PLAIN has one token, with a name and a password."),
+        ("the token of|a forged token", "A bearer token names a user and an end, and an identity provider signs it."),
+        ("the name ", "SCRAM begins with the user's name and the client's half of a nonce."),
+        ("prove it", "The broker completes the nonce, and sends it with the user's salt."),
+        ("her proof|a proof from|the proof that", "A signature of this exchange, which needs the password."),
+        ("=wrong|=an empty token", "The broker refuses a secret, and the client confirms that it has heard."),
+        ("you are ", "The login is complete, and the client must renew it before this time."),
+        ("=a request", "Any request that needs a login, such as Produce."),
+
         // ZAB
         ("*from memory", "The sender confirms data that isn't on its disk yet, so a power failure can undo it."),
         ("PING", "The leader's heartbeat. A follower that hears nothing for too long starts an election."),
