@@ -44,6 +44,29 @@ public sealed class StaleReads
     }
 
     [Fact, Trait("Tier", "Full")]
+    public async Task A_client_sees_its_change_of_a_setting_on_a_broker_that_has_not_heard_of_it_yet()
+    {
+        var network = new LaggingNetwork();
+        await using var ensemble = TestEnsemble.Start();
+        await Operator.Until(() => Task.FromResult(ensemble.Servers.All(s => s.Status.IsServing)));
+        var address = $"{ensemble.Servers.First().ClientAddress}";
+        await using var controller = await TestBroker.StartAsync(1, address, Patient);
+        await controller.UntilKnowsBrokers(1);
+        await using var broker = await TestBroker.StartAsync(2, address, Patient, network: network);
+        await broker.UntilKnowsBrokers(2);
+        await controller.CreateAsync("t", [2, 1], (Retention, "-1"));
+        Assert.Equal("-1", await broker.SettingAsync("t", Retention));
+
+        var lag = network.Lag = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        Assert.Null((await controller.ChangeAsync("t", Retention, "5000")).ErrorMessage);
+        var described = broker.SettingAsync("t", Retention);
+        await Task.WhenAny(described, Task.Delay(LongestLagMs));
+        lag.SetResult();
+
+        Assert.Equal("5000", await described);
+    }
+
+    [Fact, Trait("Tier", "Full")]
     public async Task A_new_topic_does_not_inherit_the_settings_of_one_that_was_deleted_while_the_broker_was_down()
     {
         using var folder = new TemporaryFolder();
