@@ -176,6 +176,8 @@ public sealed class TlsBrokers : ConfiguredCluster
             await Alter("1", "listener.name.x.ssl.keystore.location", "good.pem"));
         Assert.Null(await Alter("1", KeyFile, "good.pem"));
         using (var client = await Shake("SSL", Alice)) Assert.True(client.PeerIs("new"));
+        var shown = await broker.Send(Apis.DescribeConfigs, new() { Resources = [new() { Type = 4, Name = "1" }] });
+        Assert.Equal(Folder.At("good.pem"), shown.Results[0].Configs.Single(c => c.Name == KeyFile).Value);
         Assert.Equal(allows, await Alter("1", KeyFile, "renamed.pem") is null);
         Assert.Equal(allows, await Alter("1", KeyFile, "fewer.pem") is null);
 
