@@ -11,7 +11,6 @@ namespace Reference.Deterministic.Runs;
 internal static class Security
 {
     private const string Listener = "USERS", Broker = "broker", BrokerPassword = "simulated";
-    private const long LoginLifetimeMs = 5000;
 
     /// <summary>Lets the brokers log in to an ensemble server. Other clients stay anonymous.</summary>
     public static EnsembleSettings AddTo(EnsembleSettings settings) => settings with
@@ -24,8 +23,9 @@ internal static class Security
     public static BrokerSettings AddTo(BrokerSettings settings)
     {
         var logins = new ListenerLogins(new(new[] { Mechanisms.Plain, ScramMechanism.Sha256.Name }
-            .ToImmutableSortedDictionary(name => name, _ => LoginLifetimeMs, StringComparer.Ordinal)));
-        logins = logins with { Passwords = logins.Passwords.Add(Tenant.User, Tenant.Password) };
+            .ToImmutableSortedDictionary(name => name, _ => (long)CarelessLogin.LifetimeMs, StringComparer.Ordinal)));
+        foreach (var user in (string[])[Tenant.User, CarelessLogin.Neighbour])
+            logins = logins with { Passwords = logins.Passwords.Add(user, Tenant.Password) };
         var host = settings.Listener.Host;
         return settings with
         {

@@ -37,6 +37,7 @@ internal sealed class Crowd(Visit visit, Visiting kinds)
         Start(Visiting.ZooKeeperFuzzer, new ZooKeeperFuzzer(visit), 300);
         Start(Visiting.SessionMover, new SessionMover(visit), 2000);
         Start(Visiting.Tenant, new Tenant(visit), 600);
+        Start(Visiting.Tenant, new CarelessLogin(visit), 600);
     }
 
     /// <summary>Demands that each visitor gets through its protocol once more, then stops it and reads back.</summary>

@@ -18,6 +18,7 @@ internal sealed class Tenant(Visit visit) : Visitor(visit)
     /// <summary>The brokers' port for clients that log in.</summary>
     public const int Port = 9093;
     public const string User = "tenant", Password = "simulated";
+    public const byte Salt = 1;
 
     private const string Topic = $"{OddRequests.Prefix}-of-{User}", Principal = $"User:{User}";
 
@@ -28,6 +29,9 @@ internal sealed class Tenant(Visit visit) : Visitor(visit)
 
     private ClusterClient Own => _own ??= Connect(
         OneIn(2) ? SaslLogin.Plain(User, Password) : SaslLogin.ScramSha256(User, Password));
+
+    public static byte[] SaltedPassword() =>
+        ScramPasswords.Salted(ScramMechanism.Sha256, Password, [Salt], ScramMechanism.MinIterations);
 
     protected override async Task StepAsync()
     {
@@ -71,14 +75,13 @@ internal sealed class Tenant(Visit visit) : Visitor(visit)
     private async Task SetPasswordAsync()
     {
         await Cluster.RefreshAsync([]);
-        var (mechanism, salt) = (ScramMechanism.Sha256, new byte[] { 1 });
         ScramCredentialUpsertion credential = new()
         {
             Name = User,
-            Mechanism = mechanism.Code,
+            Mechanism = ScramMechanism.Sha256.Code,
             Iterations = ScramMechanism.MinIterations,
-            Salt = salt,
-            SaltedPassword = ScramPasswords.Salted(mechanism, Password, salt, ScramMechanism.MinIterations),
+            Salt = [Salt],
+            SaltedPassword = SaltedPassword(),
         };
         await Ask(Cluster.Controller, Apis.AlterUserScramCredentials, new() { Upsertions = [credential] });
     }
@@ -118,12 +121,16 @@ internal sealed class Tenant(Visit visit) : Visitor(visit)
             or ErrorCode.ClusterAuthorizationFailed or ErrorCode.TransactionalIdAuthorizationFailed;
     }
 
-    /// <summary>Denies a topic, and only then allows its prefix. No broker may ever show it in between.</summary>
+    /// <summary>Denies a topic, then allows its prefix, and removes another ACL of it. No broker may ever show the
+    /// topic.</summary>
     private async Task KeepSecretAsync()
     {
         var secret = $"secret-{_secrets++}-";
-        await Operator.CreateAclsAsync([Acl(AclPermission.Deny, PatternType.Literal, secret)]);
+        var other = Acl(AclPermission.Allow, PatternType.Literal, secret);
+        other.Principal = $"User:{CarelessLogin.Neighbour}";
+        await Operator.CreateAclsAsync([Acl(AclPermission.Deny, PatternType.Literal, secret), other]);
         await Operator.CreateAclsAsync([Acl(AclPermission.Allow, PatternType.Prefixed, secret)]);
+        await Operator.DeleteAclsAsync([new() { ResourceName = secret, Principal = other.Principal }]);
         foreach (var broker in Enumerable.Range(1, Visit.Access.Brokers.Count))
         {
             var shown = await Own.AskOnceAsync(broker, Apis.Metadata,
@@ -135,14 +142,12 @@ internal sealed class Tenant(Visit visit) : Visitor(visit)
 
     private async Task ComeWithoutLoginAsync()
     {
-        var (login, how) = Any<(SaslLogin?, string)>((null, "without a login"),
-            (SaslLogin.Plain(User, "wrong"), "with a wrong password"),
-            (SaslLogin.ScramSha256(Any(User, "nobody"), "wrong"), "with a wrong proof"));
+        var login = OneIn(4) ? SaslLogin.ScramSha256(User, "wrong") : null;
         using var stranger = Connect(login);
         try
         {
             await stranger.RefreshAsync([]);
-            ExpectRefusal(hasSucceeded: true, $"a Metadata {how}");
+            ExpectRefusal(hasSucceeded: true, $"a Metadata {(login is null ? "without a login" : "after a guess")}");
         }
         catch (IOException)
         {
@@ -150,7 +155,7 @@ internal sealed class Tenant(Visit visit) : Visitor(visit)
         }
     }
 
-    /// <summary>Only brokers may read credentials, and a wrong password makes nobody a broker.</summary>
+    /// <summary>Anybody may look around, but only brokers may read credentials.</summary>
     private async Task ReadZnodesAsync()
     {
         var settings = new ZooKeeperClientSettings
@@ -163,6 +168,8 @@ internal sealed class Tenant(Visit visit) : Visitor(visit)
         znodes.Start();
         try
         {
+            await znodes.GetDataAsync("/zookeeper/config");
+            await znodes.GetAclAsync("/brokers");
             await znodes.GetChildrenAsync("/config/users");
             ExpectRefusal(hasSucceeded: true, "a stranger's read of the users' credentials");
         }
