@@ -13,6 +13,8 @@ namespace Reference.Ensemble;
 /// clients.</summary>
 public sealed class EnsembleServer : IDisposable
 {
+    private const int VeilKeyBytes = 32;
+
     private readonly ServerFolders _folders;
     private readonly BroadcastHost _host;
     private readonly ClientPort _clients;
@@ -25,6 +27,8 @@ public sealed class EnsembleServer : IDisposable
         _folders = folders;
         var recovered = folders.Recover(loggers.CreateLogger("storage"));
         _trace = settings.Trace is { } path ? TraceWriter.Create(path) : null;
+        _trace?.Veil = new(
+            hidesAll: settings.Security.IsOn || settings.SuperDigest is not null, SecureRandom.Bytes(VeilKeyBytes));
         _loop = new EnsembleLoop(settings, recovered, clock, _trace, hooks?.Steps, loggers.CreateLogger("ensemble"));
         _host = new(_loop.Broadcast, settings, folders.Disk, recovered, network, clock, loggers);
         var (log, audit) = (loggers.CreateLogger("clients"), new AuditLog(loggers, clock));

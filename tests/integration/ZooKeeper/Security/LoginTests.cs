@@ -187,7 +187,8 @@ public sealed class LoginTests : IDisposable
     public async Task No_password_or_token_reaches_a_log_a_trace_or_a_page()
     {
         var settings = SettingsOf(_files.Data, _files.Users, "4lw.commands.whitelist=*", Patient,
-            $"SASLAuthenticationProvider.superPassword={Password}") with { Trace = _files.Folder.At("trace") };
+            $"SASLAuthenticationProvider.superPassword={Password}");
+        settings = settings with { Trace = _files.Folder.At("trace") };
         var text = new StringBuilder($"{settings}{settings.Security}{As(new() { Connect = "" }, "ann")}");
         await using (var server = new ConfiguredServer(settings))
         {
