@@ -66,8 +66,10 @@ internal sealed class AuthorizerWorld(Rules rules) : RandomWorld<AuthorizerWorld
     {
         var pattern = Dice.OneIn(2) && !_stored.IsEmpty ? Dice.AnyIn(_stored).Resource : AnyPattern();
         List<Acl> acls = [.. Enumerable.Range(0, entries).Select(_ => new Acl(pattern, AnyEntry()))];
-        Note(() => $"{pattern} {(isDamaged ? "is damaged" : $"gets [{string.Join(", ", acls.Select(a => a.Entry))}]")}");
-        _table = _table.With([isDamaged ? new(pattern, [], true) : ResourceAcls.Of(pattern, acls.Select(a => a.Entry))]);
+        Note(() =>
+            $"{pattern} {(isDamaged ? "is damaged" : $"gets [{string.Join(", ", acls.Select(a => a.Entry))}]")}");
+        _table = _table.With(
+            [isDamaged ? new(pattern, [], true) : ResourceAcls.Of(pattern, acls.Select(a => a.Entry))]);
         _stored = _stored.RemoveAll(acl => acl.Resource == pattern).AddRange(acls.Distinct());
         _damaged = isDamaged ? [pattern] : _damaged.Remove(pattern);
         // Operators repair one znode before the next one breaks.

@@ -50,7 +50,7 @@ internal sealed class QuotaWorld : RandomWorld<QuotaWorld>, IWorld<QuotaWorld>
 
     private long AnyAmount() => Dice.Below(2 + (int)PaidIn(Dice.AnyOf(1, _windows.Ms, _windows.Ms, _windows.AllMs)));
 
-    /// <summary>Returns how far the client has got ahead of its rate, in the stretch until now where it has most.</summary>
+    /// <summary>Returns the most that the client has got ahead of its rate since any of its uses.</summary>
     private double Lead(ImmutableArray<(long AtMs, double Amount)> uses)
     {
         double sum = 0, most = 0;
@@ -94,7 +94,8 @@ internal sealed class QuotaWorld : RandomWorld<QuotaWorld>, IWorld<QuotaWorld>
             .Select(kept => PaidIn(Math.Max(burstMs, kept.IsEmpty ? 0 : _nowMs - kept[0].AtMs))
                 - kept.Sum(use => use.Amount)).ToList();
         var even = _nowMs < _watchedUntilMs ? PaidIn(_windows.Ms) - Lead(_afterWait) : double.PositiveInfinity;
-        Require("SEC-QUOTA-2", "a client gets its rate and a burst, and after a wait only one window more than its rate",
+        Require("SEC-QUOTA-2",
+            "a client gets its rate and a burst, and after a wait only one window more than its rate",
             fair.Exists(left => room == Math.Min(left, even)),
             () => $"{room} is left, but it must be one of {string.Join(", ", fair)}, and at most {even}");
         RequirePays("SEC-QUOTA-2", waitMs, -room);
@@ -124,7 +125,8 @@ internal sealed class QuotaWorld : RandomWorld<QuotaWorld>, IWorld<QuotaWorld>
             ? new QuotaEntity(QuotaName.None, QuotaName.None, Dice.AnyIn(names[..^1]))
             : new(Dice.AnyIn(names), Dice.AnyIn(names))).Where(entity => entity != default)
             .Select(entity => (Entity: entity, Kind: Dice.AnyIn(kinds))).Distinct().ToList();
-        var table = new QuotaTable(entries.ToImmutableDictionary(entry => entry, entry => 1.0 + entries.IndexOf(entry)));
+        var table =
+            new QuotaTable(entries.ToImmutableDictionary(entry => entry, entry => 1.0 + entries.IndexOf(entry)));
         var (user, client) = (Dice.AnyOf("x", "y"), Dice.AnyOf("x", "y"));
         Note(() => $"user {user} with client id {client} meets the quotas {string.Join(", ", entries)}");
         Check("SEC-QUOTA-1", kinds[0], table.Find(kinds[0], user, client), entity => entity.Address == QuotaName.None);
@@ -135,7 +137,8 @@ internal sealed class QuotaWorld : RandomWorld<QuotaWorld>, IWorld<QuotaWorld>
             var applying = entries.Where(entry => entry.Kind == kind && isOfSort(entry.Entity))
                 .Select(entry => (entry.Entity, Parts: PartsOf(entry.Entity)))
                 .Where(entry => entry.Parts.All(part => part.Set.Name is null || part.Set.Name == part.Own))
-                .OrderBy(entry => string.Concat(entry.Parts.Select(part => Math.Max(1, Array.IndexOf(names, part.Set)))));
+                .OrderBy(entry =>
+                    string.Concat(entry.Parts.Select(part => Math.Max(1, Array.IndexOf(names, part.Set)))));
             var wanted = applying.Select(entry => (Quota?)new(table.Rates[(entry.Entity, kind)],
                 new(Shared(entry.Parts[0]), Shared(entry.Parts[1]), Shared(entry.Parts[2])))).FirstOrDefault();
             Require(rule, "the most specific entry applies, and those share it who agree in the parts that it has",
