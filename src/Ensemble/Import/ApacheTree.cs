@@ -30,6 +30,7 @@ internal sealed class ApacheTree
     {
         var tree = new ApacheTree();
         foreach (var (path, node) in Tree.Initial.Nodes) tree.Put(path, new() { Data = [], Acl = node.Acl });
+        tree.Znodes[Conversion.Config].Aversion = -1;
         return tree;
     }
 

@@ -17,12 +17,7 @@ internal static class Conversion
     {
         if (!tree.Znodes.ContainsKey("/")) throw new UserError($"the snapshot has no root. {ApacheFolder.Remedy}");
         foreach (var (path, builtIn) in ApacheTree.New().Znodes) tree.Znodes.TryAdd(path, builtIn);
-        tree.Znodes[Config].Data = [];      // those were the members of the old ensemble
-        // Apache's stored usage is as old as the snapshot. Ours is computed, so any snapshot gives the same result.
-        foreach (var (path, znode) in tree.Znodes)
-            if (Quota.SubtreeOf(path, Quota.Stats) is { } root
-                && tree.Znodes.ContainsKey(Quota.Folder + root + Quota.Limits))
-                znode.Data = [];
+        DropComputedData(tree);
 
         // A parent's path is a prefix of its children's, so it sorts before them.
         var nodes = tree.Znodes.OrderBy(znode => znode.Key, StringComparer.Ordinal)
@@ -38,6 +33,18 @@ internal static class Conversion
         var sessions = tree.Sessions
             .Select(s => KeyValuePair.Create(new SessionId(s.Key), new Session(s.Value, PasswordOf(s.Key))));
         return ServiceState.Restore(nodes, sessions, zxid);
+    }
+
+    /// <summary>Each of Apache's servers writes the members and the usage of quotas without a transaction. They would
+    /// make the imports of two servers' folders differ, and our servers compute both.</summary>
+    private static void DropComputedData(ApacheTree tree)
+    {
+        var config = tree.Znodes[Config];
+        (config.Data, config.Version, config.Mzxid, config.MtimeMs) = ([], 0, 0, 0);
+        foreach (var (path, znode) in tree.Znodes)
+            if (Quota.SubtreeOf(path, Quota.Stats) is { } root
+                && tree.Znodes.ContainsKey(Quota.Folder + root + Quota.Limits))
+                znode.Data = [];
     }
 
     private static Node NodeOf(ApacheTree tree, string path, ApacheZnode znode)

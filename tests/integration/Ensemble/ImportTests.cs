@@ -120,6 +120,17 @@ public sealed class ImportTests(WrittenByApache apache) : IClassFixture<WrittenB
         Assert.Empty(_warnings);
     }
 
+    [ImportFact, Trait("Rule", "COORD-IMPORT-2")]
+    public void What_each_server_of_an_ensemble_writes_at_its_start_makes_no_difference()
+    {
+        var started = ApacheTree.New();
+        var config = started.Znodes["/zookeeper/config"];
+        (config.Data, config.Version, config.Mzxid, config.MtimeMs) = ([.. "version=1"u8], -1, 1, 1_700_000_000_000);
+
+        Assert.Equal(
+            Conversion.Of(ApacheTree.New(), 1, _warnings.Add).Hash, Conversion.Of(started, 1, _warnings.Add).Hash);
+    }
+
     [ImportFact, Trait("Rule", "COORD-IMPORT-1")]
     public void What_a_crash_leaves_is_skipped_with_a_warning()
     {
