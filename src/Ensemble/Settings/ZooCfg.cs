@@ -22,6 +22,7 @@ internal static class ZooCfg
         var (numbers, clientAddress) = (members.Numbers(), ClientAddress(p, members));
         var servers = AddressesOf(areObservers: false);
         var (min, max) = SessionTimeouts(p, tick);
+        var mayBeReadOnly = p.Bool("readonlymode.enabled", false);
         foreach (var (large, number) in numbers.Where(pair => pair.Key != pair.Value))
             p.Warn("", $"the id {large} has more than 31 bits, so logs and /state call that server {number}");
         return new()
@@ -52,13 +53,15 @@ internal static class ZooCfg
             QueuedMaxBytes = p.Long("queuedMaxBytes", ClientMemory.DefaultLimit, 16 * 1024 * 1024),
             MinSessionTimeout = min,
             MaxSessionTimeout = max,
-            Whitelist = ["srvr", .. p.List("4lw.commands.whitelist", "")],      // ZooKeeper's scripts need srvr.
+            // ZooKeeper's scripts need srvr, and the clients of a read-only server look for a better one with isro.
+            Whitelist =
+                [.. mayBeReadOnly ? ["srvr", "isro"] : (string[])["srvr"], .. p.List("4lw.commands.whitelist", "")],
             SuperDigest = p.Find("DigestAuthenticationProvider.superDigest"),
             SkipAcl = SkipsAcls(p),
             Security = EnsembleSecurity.Read(p, members.Own),
             ExtendedTypesEnabled = p.Bool("extendedTypesEnabled", false),
             EnforceQuota = p.Bool("enforceQuota", false),
-            ReadOnlyModeEnabled = p.Bool("readonlymode.enabled", false),
+            ReadOnlyModeEnabled = mayBeReadOnly,
             ContainerCheckIntervalMs = p.Int("znode.container.checkIntervalMs", 60_000, 1),
             ContainerMaxPerMinute = p.Int("znode.container.maxPerMinute", 10_000, 1),
             ContainerMaxNeverUsedIntervalMs = p.Long("znode.container.maxNeverUsedIntervalMs", 0),

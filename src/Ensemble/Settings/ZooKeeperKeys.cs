@@ -49,7 +49,8 @@ internal static class ZooKeeperKeys
         Obeyed("znode.container.maxNeverUsedIntervalMs", "0", "The age at which a container that has never had a "
             + "child is deleted. 0 means never."),
         Obeyed("enforceQuota", "false", "Refuses writes that exceed a hard quota. Quotas are counted either way."),
-        Obeyed("readonlymode.enabled", "false", "Lets a server without a leader serve reads to clients that allow it."),
+        Obeyed("readonlymode.enabled", "false", "Lets a server without a leader serve reads to clients that allow it, "
+            + "and answer `isro`."),
         Obeyed("admin.enableServer", "true", "Whether the server has an admin port."),
         Obeyed("admin.serverAddress", "127.0.0.1", "The host name or address of the admin port."),
         Obeyed("admin.serverPort", "0", "The admin port. 0 means any free port."),

@@ -161,6 +161,15 @@ public sealed class ObeyedKeysTests : IDisposable
         Assert.Contains("whitelist", await FourLetters.AskAsync(server.Address.Port, "dump"), StringComparison.Ordinal);
     }
 
+    [Fact, Trait("Setting", "readonlymode.enabled")]
+    public async Task Read_only_mode_allows_the_command_with_which_its_clients_look_for_a_leader()
+    {
+        await using var server = new ConfiguredServer(_folder.Path, "readonlymode.enabled=true");
+        await server.ServingAsync();
+
+        Assert.Equal("rw", await FourLetters.AskAsync(server.Address.Port, "isro"));
+    }
+
     [Theory, Trait("Setting", "standaloneEnabled")]
     [InlineData("true", ServerMode.Standalone)]
     [InlineData("False", ServerMode.Leader)]
