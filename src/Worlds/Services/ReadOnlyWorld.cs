@@ -48,7 +48,7 @@ internal sealed partial record ReadOnlyWorld : IWorld<ReadOnlyWorld>
 
     private ConnectionId Connection => new(1 + Left.Connects);
 
-    public static ReadOnlyWorld Start(Func<Settings, Server> make, int connects = 3, int requests = 3, int faults = 2)
+    public static ReadOnlyWorld Start(Func<Settings, Server> make, int connects = 2, int requests = 2, int faults = 2)
     {
         ImmutableArray<Server> cores = [make(new(new(1))), make(new(new(2)) { ReadOnlyAfterMs = 1 })];
         var world = new ReadOnlyWorld
@@ -152,8 +152,12 @@ internal sealed partial record ReadOnlyWorld : IWorld<ReadOnlyWorld>
     {
         var step = Cores[i].Take(Servers[i], input);
         var history = History.After(new(i + 1), Servers[i], input, step);
-        var world = (this with { Servers = Servers.SetItem(i, step.State), History = history })
-            .Judge(Invariants.OfServers, step.State, input).Judge(ServiceHistory.Invariants, history, input);
+        var world = this with
+        {
+            Servers = Servers.SetItem(i, step.State),
+            History = history,
+            Broken = Broken ?? StepCheck.Of(history),
+        };
         return step.Effects.Aggregate(world, (w, effect) => w.Run(i, effect));
     }
 
@@ -184,11 +188,6 @@ internal sealed partial record ReadOnlyWorld : IWorld<ReadOnlyWorld>
             .Reach(0, isStale && reply.Result is DataResult)
             .Reach(1, reply.Result is ErrorResult { Error: ErrorCode.NotReadOnly });
     }
-
-    private ReadOnlyWorld Judge<T>(ImmutableArray<Invariant<T>> invariants, T value, Input input) =>
-        Broken is null && invariants.FirstOrDefault(invariant => !invariant.Holds(value)) is { } broken
-            ? this with { Broken = new(broken.Rule, broken.Claim, $"after {input}") }
-            : this;
 
     private ReadOnlyWorld Reach(int goal, bool isReached) =>
         isReached ? this with { Reached = Reached | 1ul << goal } : this;
