@@ -90,7 +90,8 @@ internal sealed class Handshake(
             return false;
         }
         _peer = X509CertificateLoader.LoadCertificate(peer.GetRawCertData());
-        _refusal = trust.Refuse(chain) ?? (host is not null && settings.ChecksHostName ? RefuseHost(_peer, host) : null);
+        _refusal = trust.Refuse(chain)
+            ?? (host is not null && settings.ChecksHostName ? RefuseHost(_peer, host) : null);
         return _refusal is null;
     }
 

@@ -28,7 +28,11 @@ internal sealed class RecordStream(IConnection connection) : Stream
 
     public override long Length => throw new NotSupportedException();
 
-    public override long Position { get => throw new NotSupportedException(); set => throw new NotSupportedException(); }
+    public override long Position
+    {
+        get => throw new NotSupportedException();
+        set => throw new NotSupportedException();
+    }
 
     public void EndHandshake() => _isShakingHands = false;
 

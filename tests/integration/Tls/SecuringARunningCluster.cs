@@ -79,7 +79,8 @@ public sealed class SecuringARunningCluster(ITestOutputHelper output) : IDisposa
             .Split([' ', '\\', '\n'], StringSplitOptions.RemoveEmptyEntries)
             .Select(word => word.Replace("HOST:2181", cluster.ZooKeeper)
                 .Replace("server.properties", _folder.At("server.properties")));
-        Assert.StartsWith("Protected", Operator.AssertSuccess(await Installed.Run(ClusterProcess.OwnProgram, "", words)));
+        var migrated = await Installed.Run(ClusterProcess.OwnProgram, "", words);
+        Assert.StartsWith("Protected", Operator.AssertSuccess(migrated));
     }
 
     private async Task Send(IProducer<Null, string> producer, string value)
