@@ -68,10 +68,11 @@ public sealed record Load(string Name, Func<LocalCluster, TimeSpan, Task<Measure
         TimeSpan time)
     {
         var topic = $"bench-{Guid.NewGuid():N}";
-        using var client = ClusterProbe.Client(cluster.Bootstrap, "bench");
+        using var client = new ClusterClient(cluster.KafkaNetwork, SystemClock.Instance,
+            ClusterProbe.ParseAddresses(cluster.Bootstrap, "the brokers"), "bench");
         var admin = new AdminClient(client);
         await admin.CreateTopicsAsync(new CreatableTopic { Name = topic, PartitionCount = 3, ReplicationFactor = 3 });
-        var settings = new ProducerConfig
+        var settings = new ProducerConfig(cluster.Secrets?.ClientSettings(cluster.Bootstrap) ?? [])
         {
             BootstrapServers = cluster.Bootstrap,
             Acks = Acks.All,
