@@ -114,6 +114,7 @@ var root = new RootCommand("Measures how fast a cluster writes, and how fast it 
     neighbours,
 };
 root.Subcommands.Add(Acls.Command(dir, times, seconds));
+root.Subcommands.Add(TlsCost.Command(dir, program, times, seconds));
 root.Options.Add(dir);
 return await root.Parse(args).InvokeAsync();
 
