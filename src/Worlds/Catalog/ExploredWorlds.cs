@@ -224,6 +224,7 @@ public static class ExploredWorlds
             () => LivenessWorlds.Timed3(servers: 3, crashes: 0, breaks: 0, proposals: 0,
                 setup: new(InitLimit: 4, 2, 0, 0, 0, LongestPause: 12))),
         .. TransactionWorlds.Explored,
+        .. LoginWorlds.Explored,
         .. AclWorlds.Explored,
     ];
 
