@@ -11,11 +11,13 @@ internal sealed class UnitTests(string folder)
     private readonly Assembly _tests =
         Assembly.Load(File.ReadAllBytes(Path.Combine(folder, $"{Sources.TestAssembly}.dll")));
 
-    /// <summary>Returns the unit tests of a protocol, except for tests that inject bugs themselves.</summary>
+    /// <summary>Returns the unit tests of a protocol, except for tests that inject bugs themselves, and those that
+    /// need a fixture or an output from xUnit.</summary>
     public IEnumerable<Check> Of(Core core) =>
         from type in _tests.ExportedTypes
         where core.Owns($"src{type.FullName![Sources.TestAssembly.Length..].Replace('.', '/')}")
         where !type.Name.EndsWith("MutantTests", StringComparison.Ordinal)
+        where type.GetConstructor(Type.EmptyTypes) is not null
         from method in type.GetMethods()
         where method.GetCustomAttribute<FactAttribute>() is { Skip: null }
         select new Check(Method.UnitTest, $"{type.FullName}.{method.Name}");
