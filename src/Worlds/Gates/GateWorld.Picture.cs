@@ -33,19 +33,19 @@ internal sealed partial record GateWorld : IPlayable<GateWorld>, IComparableWorl
 
     public Cause CauseOf(Move move)
     {
-        var (message, does) = move.Kind switch
+        var (does, how) = move.Kind switch
         {
-            Begin => ("SASL", "begins a login"),
-            Prove => ("own password", "answers the challenge with her password"),
-            Write => ("write", "sends a write"),
-            ActAsAnn => ("own password, as Ann", "answers with her own password, and asks to act as Ann"),
-            Guess => ("a guess", "answers as Ann, with a wrong password"),
-            Invent => ("no password", "answers as a user who doesn't exist, with an empty password"),
-            Repeat => ("Ann's response", "repeats the response that she has overheard from Ann"),
-            Digest => ("auth digest", "invents a password for the scheme digest"),
-            _ => ("connect", "opens a new connection"),
+            Begin => ("begins a login", ""),
+            Prove => ("answers the challenge", " with her password"),
+            Write => ("sends a write", ""),
+            ActAsAnn => ("asks to act as Ann", ", and proves her own password"),
+            Guess => ("answers as Ann", ", with a wrong password"),
+            Invent => ("answers as an unknown user", ", with an empty password"),
+            Repeat => ("repeats Ann's response", ", which she has overheard"),
+            Digest => ("invents a password", " for the scheme digest"),
+            _ => ("opens a new connection", ""),
         };
-        return Cause.Of(new(NodeOf(move.Owner), ServerNode, message), $"{NameOf(move.Owner)} {does}", ChoiceKind.Act);
+        return Cause.At(NodeOf(move.Owner), NameOf(move.Owner), does, how);
     }
 
     GateWorld IComparableWorld<GateWorld>.WithoutBugs() => this with { _gate = new(Settings, Mechanism) };
@@ -72,7 +72,7 @@ internal sealed partial record GateWorld : IPlayable<GateWorld>, IComparableWorl
         null => "drops the request",
         AuthRequest when isChallenged => "sends a new nonce",
         AuthRequest { Outcome.Proven: [var identity, ..] } => $"grants {Text(identity)}",
-        AuthRequest { Outcome: null } => "passes the password on",
+        AuthRequest { Outcome: null } => "hands the password on",
         AuthRequest => "refuses the client",
         _ => "serves the write",
     };
