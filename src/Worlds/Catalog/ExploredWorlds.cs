@@ -238,6 +238,7 @@ public static class ExploredWorlds
         .. TransactionWorlds.Explored,
         .. LoginWorlds.Explored,
         .. AclWorlds.Explored,
+        GateWorlds.Explored,
     ];
 
     /// <summary>The simulations in which the protocol of Kafka 3.9 is known to break an invariant.</summary>

@@ -10,7 +10,7 @@ public static partial class ZooBugs
     private static readonly Lazy<ZooBug[]>[] ByProtocol =
     [
         new(Zab), new(Service), new(Replication), new(Controllers), new(Groups), new(Transactions),
-        new(Sasl), new(Acls),
+        new(Sasl), new(Acls), new(Gates),
     ];
 
     public static ImmutableArray<ZooBug> All => [.. Each];
