@@ -1,4 +1,5 @@
 using Reference.Replication;
+using Reference.Replication.Replicas;
 using Reference.Wire.Messages;
 
 namespace Reference.Broker.Partitions;
@@ -42,10 +43,8 @@ internal sealed class HeldBatches(FetchResponse response, List<FetchedBatches> a
 
     public void Dispose() => response.Dispose();
 
-    /// <summary>A fetch acknowledges all earlier records, but below the high watermark that decides nothing.</summary>
-    [Rule("REPL-FETCH-5")]
     private static bool CanWait(FetchedBatches one) =>
-        one.Request.MayRunAhead && !one.Answer.Batches.IsEmpty && EndOf(one) < one.Answer.HighWatermark;
+        one.Request.MayRunAhead && Replica.MayFetchBeforeAppend(one.Answer);
 
     private static long EndOf(FetchedBatches one) => one.Answer.Batches[^1].LastOffset + 1;
 }
