@@ -15,6 +15,8 @@ internal static class Navigation
         ("Rules", "replication.md", "Replication"),
         ("Rules", "controller.md", "The controller"),
         ("Rules", "groups.md", "Consumer groups"),
+        ("Rules", "transactions.md", "Transactions"),
+        ("Rules", "security.md", "Security"),
         ("Rules", "log.md", "The partition log"),
         ("Rules", "limits.md", "Limits"),
         ("Rules", "kernel.md", "The kernel"),

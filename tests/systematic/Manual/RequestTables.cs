@@ -38,8 +38,8 @@ internal static class RequestTables
         ("AlterPartition", "A leader writes its ISR to the ensemble itself, so it needs no controller for that."),
         ("AllocateProducerIds", "Each broker takes its blocks of producer ids from the ensemble itself."),
         ("Envelope", "It forwards requests to a controller of KRaft."),
-        (OfKafka.Single(group => group.Purpose == "security and quotas").Requests,
-            "Brokers have no authentication, authorization or quotas, and [say so](security.md)."),
+        ("CreateDelegationToken RenewDelegationToken ExpireDelegationToken DescribeDelegationToken",
+            "Delegation tokens stand in for Kerberos, which we lack. OAUTHBEARER has short-lived tokens too."),
     ];
 
     public static string Kafka()
