@@ -37,6 +37,11 @@ public sealed class CatchingUp : ConfiguredCluster
         Assert.Equal(File.ReadAllBytes(Folder.At($"1/{Log}")), File.ReadAllBytes(Folder.At($"2/{Log}")));
     }
 
+    [Theory, InlineData(4, false), InlineData(5, false), InlineData(6, true)]
+    public void A_fetch_that_could_commit_or_join_the_ISR_waits_for_the_append(long highWatermark, bool mayLeave) =>
+        Assert.Equal(mayLeave, Replica.MayFetchBeforeAppend(
+            new(new(0), 0, ReplicaError.None, highWatermark, 0, [new(new(0), 0, 4)])));
+
     /// <summary>Delays the follower's appends up to an offset until the leader has the next fetch.</summary>
     private sealed class Fetches(int expectedUpTo) : IStepObserver<ReplicaState, ReplicaInput, ReplicaEffect>
     {

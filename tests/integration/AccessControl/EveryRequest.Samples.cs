@@ -4,7 +4,7 @@ using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 using static Reference.Replication.Access.AclOperation;
 
-namespace Reference.Integration.Access;
+namespace Reference.Integration.AccessControl;
 
 /// <summary>A valid request of each kind, with the rights that Kafka 3.9 asks for it.</summary>
 public sealed partial class EveryRequest

@@ -6,7 +6,7 @@ using static Reference.Wire.Protocol.ErrorCode;
 using On = Reference.Replication.Access.ResourceType;
 using To = Reference.Replication.Access.AclOperation;
 
-namespace Reference.Integration.Access;
+namespace Reference.Integration.AccessControl;
 
 /// <summary>Tests what a client can do and learn that has some rights, but not others.</summary>
 public sealed class PartialRights : GuardedBroker

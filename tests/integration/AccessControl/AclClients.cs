@@ -4,7 +4,7 @@ using Reference.Integration.Clients;
 using On = Reference.Replication.Access.ResourceType;
 using To = Reference.Replication.Access.AclOperation;
 
-namespace Reference.Integration.Access;
+namespace Reference.Integration.AccessControl;
 
 /// <summary>Unmodified clients manage ACLs, work with the least rights that Kafka asks for, and report what they
 /// lack.</summary>

@@ -8,7 +8,7 @@ using Reference.Wire.Batches;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
-namespace Reference.Integration.Access;
+namespace Reference.Integration.AccessControl;
 
 /// <summary>The base of tests with a broker that enforces ACLs. Users log in on a listener of their own, while
 /// <see cref="TransactionalBroker.Broker"/> is a super user's connection.</summary>

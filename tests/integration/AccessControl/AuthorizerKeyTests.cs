@@ -1,7 +1,7 @@
 using Reference.Broker.Settings;
 using Reference.Hosting;
 
-namespace Reference.Integration.Access;
+namespace Reference.Integration.AccessControl;
 
 public sealed class AuthorizerKeyTests
 {

@@ -10,7 +10,7 @@ using Reference.Replication.Access;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
-namespace Reference.Integration.Access;
+namespace Reference.Integration.AccessControl;
 
 /// <summary>Sends each version of each served request without a login, without its rights, and with them.</summary>
 public sealed partial class EveryRequest : GuardedBroker

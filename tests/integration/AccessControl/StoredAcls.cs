@@ -14,7 +14,7 @@ using ErrorCode = Reference.Wire.Protocol.ErrorCode;
 using On = Reference.Replication.Access.ResourceType;
 using To = Reference.Replication.Access.AclOperation;
 
-namespace Reference.Integration.Access;
+namespace Reference.Integration.AccessControl;
 
 /// <summary>Tests how ACLs get into the ensemble, and from there to all brokers.</summary>
 public sealed class StoredAcls : GuardedBroker
