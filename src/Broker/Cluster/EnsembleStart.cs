@@ -44,7 +44,7 @@ internal sealed class EnsembleStart(BrokerSettings settings, INetwork network, I
                 await EnsembleFolders.CreateAsync(client).ConfigureAwait(false);
                 if (settings.ZooKeeperSetAcl && await KafkaZnodeAcls.AreSecretsOpenAsync(client).ConfigureAwait(false))
                     log.LogWarning("zookeeper.set.acl protects only new znodes, and anybody can read the old ones. "
-                        + "Once all brokers have it, run zookeeper-security-migration --zookeeper.acl secure");
+                        + "Once all brokers have it, run protect --zookeeper.acl secure");
                 return settings.BrokerId >= 0
                     ? settings.BrokerId
                     : await BrokerIdentity.GenerateIdAsync(client, settings).ConfigureAwait(false);

@@ -29,7 +29,7 @@ internal static class CommandList
             new("status", "Show servers, leaders and lag.", StatusCommand.Make),
             new("plan", "Measure how many partitions a throughput needs.", PlanCommand.Make),
             new("dump-log", "Print the contents of a partition's files.", DumpLogCommand.Make),
-            new("zookeeper-security-migration", "Protect the znodes of a cluster.", SecurityMigrationCommand.Make),
+            new("protect", "Let only brokers change a cluster's znodes.", SecurityMigrationCommand.Make),
             new("import", "Copy an Apache ZooKeeper's data into a new ensemble.", ImportCommand.Make),
         ]),
         ("Use a cluster",

@@ -20,10 +20,10 @@ internal sealed class Help : SynchronousCommandLineAction
 
         var output = parseResult.InvocationConfiguration.Output;
         var program = root.HelpName ?? root.Name;
-        output.WriteLine($"{About}\nUsage: {program} COMMAND [options] | COMMAND --help | --version");
+        output.WriteLine($"{About}\nUsage: {program} COMMAND [options] | COMMAND --help | --version\n");
         foreach (var (title, commands) in CommandList.Groups)
         {
-            output.WriteLine($"\n{title}:");
+            output.WriteLine($"{title}:");
             foreach (var command in commands) output.WriteLine($"  {command.Name,-12} {command.Summary}");
         }
         return ExitCodes.Success;

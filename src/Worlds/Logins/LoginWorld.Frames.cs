@@ -47,8 +47,10 @@ internal sealed partial record LoginWorld
 
     private string MechanismOf(Move handshake) => handshake.Detail == 0 ? _setup.Mechanism : "GSSAPI";
 
-    /// <summary>The host's check of a bearer token is right by assumption: a genuine token is its user's name.</summary>
-    private (LoginState State, ImmutableArray<LoginEffect> Effects) Host(LoginState s, LoginInput input, IAccounts users)
+    /// <summary>The host's check of a bearer token is right by assumption: a genuine token is its user's
+    /// name.</summary>
+    private (LoginState State, ImmutableArray<LoginEffect> Effects) Host(
+        LoginState s, LoginInput input, IAccounts users)
     {
         var (state, effects, _) = _core.Take(s, input, users);
         if (effects is not [CheckBearer { Token: var user }]) return (state, effects);

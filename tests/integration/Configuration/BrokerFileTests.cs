@@ -32,7 +32,8 @@ public sealed class BrokerFileTests : IDisposable
 
     [Theory]
     [InlineData("listeners=PLAINTEXT://h:1,SSL://h:2", "has no key store")]
-    [InlineData("listeners=PLAINTEXT://h:1\nlistener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT", "sasl.enabled.mechanisms")]
+    [InlineData("listeners=PLAINTEXT://h:1\nlistener.security.protocol.map=PLAINTEXT:SASL_PLAINTEXT",
+        "sasl.enabled.mechanisms")]
     [InlineData("listeners=PLAINTEXT://h:1,OUT://h:2", "add OUT:PLAINTEXT")]
     [InlineData("listeners=PLAINTEXT://h:1,PLAINTEXT://h:2", "a name of its own")]
     [InlineData($"{TwoNames}listeners=A://h:1,B://g:1", "a port of its own")]

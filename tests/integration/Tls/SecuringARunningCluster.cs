@@ -75,7 +75,7 @@ public sealed class SecuringARunningCluster(ITestOutputHelper output) : IDisposa
     private async Task ProtectZnodes(TestCluster cluster, string page)
     {
         File.WriteAllLines(_folder.At("server.properties"), _ofBrokers);
-        var words = Regex.Match(page, "(?<=reference )zookeeper-security-migration[^`]*").Value
+        var words = Regex.Match(page, "(?<=reference )protect[^`]*").Value
             .Split([' ', '\\', '\n'], StringSplitOptions.RemoveEmptyEntries)
             .Select(word => word.Replace("HOST:2181", cluster.ZooKeeper)
                 .Replace("server.properties", _folder.At("server.properties")));

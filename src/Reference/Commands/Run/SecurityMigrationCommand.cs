@@ -6,8 +6,8 @@ using Reference.Hosting.Jaas;
 
 namespace Reference.Commands;
 
-/// <summary>The command <c>zookeeper-security-migration</c> protects the znodes of a running cluster, or opens them
-/// again, like Kafka's tool of that name.</summary>
+/// <summary>The command <c>protect</c> protects the znodes of a running cluster, or opens them again, like Kafka's
+/// <c>zookeeper-security-migration</c>.</summary>
 internal static class SecurityMigrationCommand
 {
     private const int DefaultTimeoutMs = 30_000;
@@ -35,13 +35,14 @@ internal static class SecurityMigrationCommand
         };
         var sessionMs = Timeout("--zookeeper.session.timeout", "The session timeout, in milliseconds.");
         var connectMs = Timeout("--zookeeper.connection.timeout", "How long to wait for a server, in milliseconds.");
-        var command = new Command("zookeeper-security-migration",
+        var command = new Command("protect",
             "Give the znodes of a cluster the ACLs that brokers with zookeeper.set.acl give to new ones. Log in as the "
-            + "brokers do, because only that identity keeps its rights. Example: zookeeper-security-migration "
+            + "brokers do, because only that identity keeps its rights. Example: protect "
             + "--zookeeper.acl secure --zookeeper.connect localhost:2181 --command-config server.properties")
         {
             acl, connect, file, checksPath, sessionMs, connectMs,
         };
+        command.Aliases.Add("zookeeper-security-migration");
         command.SetAction(async (parsed, _) =>
         {
             var protects = parsed.GetValue(acl) == "secure";

@@ -131,7 +131,7 @@ public sealed class BrokerLinkTests : IDisposable
         await stranger.CreateAsync("/foreign", Blob.None);
         await using (await StartAsync($"{server.Address}")) await UseAsync(ann, AclList.Open);
         await using var broker = await StartAsync($"{server.Address}", _files.Users, SetAcl);
-        Assert.Contains(_log, line => line.Contains("zookeeper-security-migration", StringComparison.Ordinal));
+        Assert.Contains(_log, line => line.Contains("run protect --zookeeper.acl secure", StringComparison.Ordinal));
 
         var protecting = await MigrateAsync(server, "secure");
 
