@@ -36,9 +36,7 @@ public static class SitePack
         if (!File.Exists(last) || !File.ReadAllBytes(last).AsSpan().SequenceEqual(bytes))
         {
             File.Delete(last);
-            // The best quality saves 4 %, but is too slow for our own code, which changes with each edit.
-            var quality = name.EndsWith("reference.bin", StringComparison.Ordinal) ? 10 : 11;
-            File.WriteAllBytes(last + ".br", Compress(bytes, quality));
+            File.WriteAllBytes(last + ".br", Compress(bytes, quality: 11));
             File.WriteAllBytes(last, bytes);
         }
         return (name + ".br", File.ReadAllBytes(last + ".br"));
