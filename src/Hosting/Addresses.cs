@@ -5,7 +5,7 @@ using System.Net.Sockets;
 namespace Reference.Hosting;
 
 /// <summary>Reads and writes the hosts of configuration files: host names, IPv4 addresses and IPv6 addresses.</summary>
-public static class Addresses
+internal static class Addresses
 {
     private const int MaxNameLength = 253;
 

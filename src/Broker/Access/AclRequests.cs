@@ -19,26 +19,16 @@ internal sealed class AclRequests(AclWatch watch, AclWriter writer) : IRequestHa
     /// <inheritdoc/>
     public async ValueTask<Message?> Handle(Api api, Message request, Caller caller) => request switch
     {
-        DescribeAclsRequest r => await DescribeAsync(r).ConfigureAwait(false),
+        AclBindingFilter r => await DescribeAsync(r).ConfigureAwait(false),
         CreateAclsRequest r => await CreateAsync(r).ConfigureAwait(false),
         _ => await DeleteAsync((DeleteAclsRequest)request).ConfigureAwait(false),
     };
 
     /// <summary>Shows what this broker enforces. It catches up first if it can, so that a client sees what it has just
     /// changed through another broker.</summary>
-    private async Task<DescribeAclsResponse> DescribeAsync(DescribeAclsRequest r)
+    private async Task<DescribeAclsResponse> DescribeAsync(AclBindingFilter r)
     {
-        var filter = FilterOf(new()
-        {
-            ResourceType = r.ResourceType,
-            ResourceName = r.ResourceName,
-            PatternType = r.PatternType,
-            Principal = r.Principal,
-            Host = r.Host,
-            Operation = r.Operation,
-            PermissionType = r.PermissionType,
-        });
-        if (filter is null) return new() { Error = ErrorCode.InvalidRequest, ErrorMessage = BadFilter };
+        if (FilterOf(r) is not { } filter) return new() { Error = ErrorCode.InvalidRequest, ErrorMessage = BadFilter };
         await watch.CatchUpAsync().ConfigureAwait(false);
         var found = watch.Acls.Acls.Where(filter.Selects).GroupBy(acl => acl.Resource, acl => acl.Entry);
         return new()

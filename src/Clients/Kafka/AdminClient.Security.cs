@@ -8,7 +8,7 @@ namespace Reference.Clients.Kafka;
 /// the controller, so that a question sees the change that came before it.</remarks>
 public sealed partial class AdminClient
 {
-    internal async Task<DescribedAclResource[]> DescribeAclsAsync(DescribeAclsRequest filter)
+    internal async Task<DescribedAclResource[]> DescribeAclsAsync(AclBindingFilter filter)
     {
         var response = await AskController(Apis.DescribeAcls, filter, _ => false).ConfigureAwait(false);
         ThrowIfError(response.Error, "the ACLs", response.ErrorMessage);

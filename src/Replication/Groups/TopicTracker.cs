@@ -6,10 +6,10 @@ namespace Reference.Replication.Groups;
 /// <summary>A topic in a broker's metadata.</summary>
 /// <param name="Since">The number of the lookup that began when the topic appeared.</param>
 /// <param name="Id">The topic's id, or null until the ensemble has responded.</param>
-public readonly partial record struct TrackedTopic(long Since, TopicId? Id) : IFingerprinted;
+internal readonly partial record struct TrackedTopic(long Since, TopicId? Id) : IFingerprinted;
 
 /// <summary>The state of a <see cref="TopicTracker"/>.</summary>
-public sealed partial record TrackedTopics(ImmutableSortedDictionary<string, TrackedTopic> Topics) : IFingerprinted
+internal sealed partial record TrackedTopics(ImmutableSortedDictionary<string, TrackedTopic> Topics) : IFingerprinted
 {
     public static readonly TrackedTopics None = new(Group.ByName<TrackedTopic>());
 
@@ -19,16 +19,16 @@ public sealed partial record TrackedTopics(ImmutableSortedDictionary<string, Tra
 
 /// <summary>An event for a <see cref="TopicTracker"/>. <paramref name="Lookup"/> numbers a question to the ensemble,
 /// and a later question has a higher number.</summary>
-public abstract partial record TopicTrackerInput(long Lookup) : IFingerprinted;
+internal abstract partial record TopicTrackerInput(long Lookup) : IFingerprinted;
 
 /// <summary>The controller has sent metadata that lists <paramref name="Listed"/>. If it
 /// <paramref name="ReplacesAll"/>, the broker may have missed changes. <paramref name="Held"/> then names the topics
 /// for which its coordinators have offsets.</summary>
-public sealed partial record TopicsListed(long Lookup, ImmutableSortedSet<string> Listed, bool ReplacesAll,
+internal sealed partial record TopicsListed(long Lookup, ImmutableSortedSet<string> Listed, bool ReplacesAll,
     ImmutableSortedSet<string> Held) : TopicTrackerInput(Lookup);
 
 /// <summary>The ensemble has responded to <see cref="LookUpTopics"/>, after a sync.</summary>
-public sealed partial record TopicsLookedUp(long Lookup, ImmutableSortedDictionary<string, TopicFact> Facts)
+internal sealed partial record TopicsLookedUp(long Lookup, ImmutableSortedDictionary<string, TopicFact> Facts)
     : TopicTrackerInput(Lookup);
 
 /// <summary>What the ensemble says about a name.</summary>
@@ -36,26 +36,26 @@ public sealed partial record TopicsLookedUp(long Lookup, ImmutableSortedDictiona
 /// <param name="Exists">Whether a topic bears the name.</param>
 /// <param name="IsBeingDeleted">Whether a client has asked for its deletion.</param>
 /// <param name="IsListed">Whether the broker's newest metadata has the name, now that the response is here.</param>
-public readonly partial record struct TopicFact(TopicId Id, bool Exists, bool IsBeingDeleted, bool IsListed)
+internal readonly partial record struct TopicFact(TopicId Id, bool Exists, bool IsBeingDeleted, bool IsListed)
     : IFingerprinted;
 
-public abstract partial record TopicTrackerEffect : IFingerprinted;
+internal abstract partial record TopicTrackerEffect : IFingerprinted;
 
 /// <summary>Ask the ensemble about topics, and report <see cref="TopicsLookedUp"/>. OffsetFetch waits
 /// meanwhile.</summary>
-public sealed partial record LookUpTopics(long Lookup, ImmutableSortedSet<string> Topics) : TopicTrackerEffect;
+internal sealed partial record LookUpTopics(long Lookup, ImmutableSortedSet<string> Topics) : TopicTrackerEffect;
 
 /// <summary>Give the coordinators the input <see cref="TopicsDeleted"/>.</summary>
-public sealed partial record AnnounceDeleted(ImmutableSortedSet<string> Topics) : TopicTrackerEffect;
+internal sealed partial record AnnounceDeleted(ImmutableSortedSet<string> Topics) : TopicTrackerEffect;
 
 /// <summary>Give the coordinators the input <see cref="TopicsFound"/>.</summary>
-public sealed partial record AnnounceFound(ImmutableSortedDictionary<string, TopicId> Topics) : TopicTrackerEffect;
+internal sealed partial record AnnounceFound(ImmutableSortedDictionary<string, TopicId> Topics) : TopicTrackerEffect;
 
 /// <summary>The state machine that tells a broker's group coordinators which topics are deleted, and which topic bears
 /// a name.</summary>
 /// <remarks>A topic that the broker's metadata lacks may just be new. So only two things prove a deletion: the
 /// controller announces it, or the ensemble confirms it after a sync.</remarks>
-public class TopicTracker
+internal class TopicTracker
 {
     public Step Take(TrackedTopics s, TopicTrackerInput input) => input switch
     {

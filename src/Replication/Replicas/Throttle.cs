@@ -4,7 +4,7 @@ namespace Reference.Replication.Replicas;
 /// sent while there is one. The default value has no debt.</summary>
 /// <param name="DebtBytes">The bytes that the rate hasn't paid for. It is negative after a pause.</param>
 /// <param name="AtMs">The time at which the debt had this size.</param>
-public readonly record struct Throttle(double DebtBytes, long AtMs)
+internal readonly record struct Throttle(double DebtBytes, long AtMs)
 {
     /// <summary>The rate that means no limit.</summary>
     public const long Unlimited = long.MaxValue;

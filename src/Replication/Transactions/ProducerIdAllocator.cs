@@ -5,37 +5,37 @@ namespace Reference.Replication.Transactions;
 
 /// <summary>The producer ids that a broker has reserved and not given out yet: from <paramref name="Next"/> up to, but
 /// not including, <paramref name="End"/>. They are only in memory.</summary>
-public readonly partial record struct ProducerIdBlock(long Next, long End) : IFingerprinted;
+internal readonly partial record struct ProducerIdBlock(long Next, long End) : IFingerprinted;
 
 /// <summary>An event for a <see cref="ProducerIdAllocator"/>.</summary>
-public abstract partial record ProducerIdInput : IFingerprinted;
+internal abstract partial record ProducerIdInput : IFingerprinted;
 
 /// <summary>A producer needs an id. The host reports the next such request only after this one has ended.</summary>
-public sealed partial record ProducerIdWanted : ProducerIdInput;
+internal sealed partial record ProducerIdWanted : ProducerIdInput;
 
 /// <summary>The znode says that all ids up to <paramref name="LastId"/> are reserved.</summary>
-public sealed partial record ReservationRead(long LastId, int Version) : ProducerIdInput;
+internal sealed partial record ReservationRead(long LastId, int Version) : ProducerIdInput;
 
 /// <summary>The ensemble has confirmed a <see cref="WriteReservation"/>.</summary>
-public sealed partial record ReservationWritten(long FirstId, long LastId) : ProducerIdInput;
+internal sealed partial record ReservationWritten(long FirstId, long LastId) : ProducerIdInput;
 
 /// <summary>The ensemble has refused a <see cref="WriteReservation"/>, or its response is lost.</summary>
-public sealed partial record ReservationFailed(long FirstId, long LastId) : ProducerIdInput;
+internal sealed partial record ReservationFailed(long FirstId, long LastId) : ProducerIdInput;
 
 /// <summary>What the host of a <see cref="ProducerIdAllocator"/> does next. Each step has exactly one.</summary>
-public abstract partial record ProducerIdEffect : IFingerprinted;
+internal abstract partial record ProducerIdEffect : IFingerprinted;
 
 /// <summary>Read <c>/latest_producer_id_block</c>, and report <see cref="ReservationRead"/>.</summary>
-public sealed partial record ReadReservation : ProducerIdEffect;
+internal sealed partial record ReadReservation : ProducerIdEffect;
 
 /// <summary>Write a block to the znode, if that still has the given version.</summary>
-public sealed partial record WriteReservation(long FirstId, long LastId, int Version) : ProducerIdEffect;
+internal sealed partial record WriteReservation(long FirstId, long LastId, int Version) : ProducerIdEffect;
 
-public sealed partial record GiveProducerId(long Id) : ProducerIdEffect;
+internal sealed partial record GiveProducerId(long Id) : ProducerIdEffect;
 
 /// <summary>The state machine with which a broker gives out producer ids that no other broker gives out. It reserves
 /// them in the ensemble, a block at a time.</summary>
-public class ProducerIdAllocator(int blockSize)
+internal class ProducerIdAllocator(int blockSize)
 {
     public Step Take(ProducerIdBlock s, ProducerIdInput input) => input switch
     {

@@ -6,7 +6,7 @@ namespace Reference.Wire.Batches;
 /// <summary>Writes and reads the batch that holds a transaction's marker.</summary>
 /// <remarks>It has one uncompressed record. The key is a version (int16, 0) and a type (int16: 0 ABORT, 1 COMMIT). The
 /// value is a version (int16, 0) and the coordinator's epoch (int32). Later versions only add fields.</remarks>
-public static class ControlBatch
+internal static class ControlBatch
 {
     private const int KeyBytes = 4, ValueBytes = 6;
     private const short Abort = 0, Commit = 1;

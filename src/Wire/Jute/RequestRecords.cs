@@ -114,7 +114,7 @@ public struct CreateRecord : IRecord
 }
 
 /// <summary>The body of <c>createTTL</c>.</summary>
-public struct CreateTtlRecord : IRecord
+internal struct CreateTtlRecord : IRecord
 {
     public CreateRecord Create;
     public long TtlMs;
@@ -185,7 +185,7 @@ public struct MultiOperationRecord : IMultiItem
     public SetDataRecord SetData;
     public PathAndNumber Versioned;
     public ReadRecord Read;
-    public CreateTtlRecord CreateTtl;
+    internal CreateTtlRecord CreateTtl;
 
     public readonly bool Done => Header.Done;
 

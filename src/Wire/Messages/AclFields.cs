@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>One ACL: who may or may not do what with which resources.</summary>
-public sealed class AclBinding
+internal class AclBinding
 {
     /// <summary>2 is a topic, 3 a group, 4 the cluster, and 5 a transactional id.</summary>
     public sbyte ResourceType;
@@ -36,8 +36,9 @@ public sealed class AclBinding
     };
 }
 
-/// <summary>Selects ACLs by the fields of <see cref="AclBinding"/>. Null and 1 match every value.</summary>
-public sealed class AclBindingFilter
+/// <summary>Selects ACLs by the fields of <see cref="AclBinding"/>. Null and 1 match every value. One filter
+/// is also the whole request of DescribeAcls.</summary>
+internal sealed class AclBindingFilter : Message, IMessage<AclBindingFilter>
 {
     public sbyte ResourceType = 1;
     public string? ResourceName;

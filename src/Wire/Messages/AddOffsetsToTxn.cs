@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Adds the partition that stores a group's offsets to a transaction.</summary>
-public sealed class AddOffsetsToTxnRequest : Message, IMessage<AddOffsetsToTxnRequest>
+internal sealed class AddOffsetsToTxnRequest : Message, IMessage<AddOffsetsToTxnRequest>
 {
     public string TransactionalId = "";
     public long ProducerId;
@@ -20,7 +20,7 @@ public sealed class AddOffsetsToTxnRequest : Message, IMessage<AddOffsetsToTxnRe
     };
 }
 
-public sealed class AddOffsetsToTxnResponse : Message, IMessage<AddOffsetsToTxnResponse>
+internal sealed class AddOffsetsToTxnResponse : Message, IMessage<AddOffsetsToTxnResponse>
 {
     public int ThrottleTimeMs;
     public ErrorCode Error;

@@ -5,7 +5,7 @@ namespace Reference.Wire.Messages;
 
 /// <summary>A producer adds partitions to its transaction, in versions up to 3. In later versions, a leader asks the
 /// same for several transactions, or only verifies them (KIP-890).</summary>
-public sealed class AddPartitionsToTxnRequest : Message, IMessage<AddPartitionsToTxnRequest>
+internal sealed class AddPartitionsToTxnRequest : Message, IMessage<AddPartitionsToTxnRequest>
 {
     public TransactionPartitions[] Transactions = [];
     public string TransactionalId = "";
@@ -23,7 +23,7 @@ public sealed class AddPartitionsToTxnRequest : Message, IMessage<AddPartitionsT
     };
 }
 
-public sealed class TransactionPartitions
+internal sealed class TransactionPartitions
 {
     public string TransactionalId = "";
     public long ProducerId;
@@ -44,7 +44,7 @@ public sealed class TransactionPartitions
     };
 }
 
-public sealed class AddPartitionsToTxnResponse : Message, IMessage<AddPartitionsToTxnResponse>
+internal sealed class AddPartitionsToTxnResponse : Message, IMessage<AddPartitionsToTxnResponse>
 {
     public int ThrottleTimeMs;
     public ErrorCode Error;
@@ -60,7 +60,7 @@ public sealed class AddPartitionsToTxnResponse : Message, IMessage<AddPartitions
     };
 }
 
-public sealed class TransactionErrors
+internal sealed class TransactionErrors
 {
     public string TransactionalId = "";
     public TopicErrors[] Topics = [];

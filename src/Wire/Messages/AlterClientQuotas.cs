@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Sets or removes quotas. The changes of one entity take effect together or not at all.</summary>
-public sealed class AlterClientQuotasRequest : Message, IMessage<AlterClientQuotasRequest>
+internal sealed class AlterClientQuotasRequest : Message, IMessage<AlterClientQuotasRequest>
 {
     public QuotaAlteration[] Entries = [];
     public bool ValidateOnly;
@@ -16,7 +16,7 @@ public sealed class AlterClientQuotasRequest : Message, IMessage<AlterClientQuot
     };
 }
 
-public sealed class QuotaAlteration
+internal sealed class QuotaAlteration
 {
     public QuotaEntityPart[] Entity = [];
     public QuotaOperation[] Ops = [];
@@ -28,7 +28,7 @@ public sealed class QuotaAlteration
     };
 }
 
-public sealed class QuotaOperation
+internal sealed class QuotaOperation
 {
     public string Key = "";
     public double Value;
@@ -42,7 +42,7 @@ public sealed class QuotaOperation
     };
 }
 
-public sealed class AlterClientQuotasResponse : Message, IMessage<AlterClientQuotasResponse>
+internal sealed class AlterClientQuotasResponse : Message, IMessage<AlterClientQuotasResponse>
 {
     public int ThrottleTimeMs;
     public QuotaAlterationResult[] Entries = [];
@@ -54,7 +54,7 @@ public sealed class AlterClientQuotasResponse : Message, IMessage<AlterClientQuo
     };
 }
 
-public sealed class QuotaAlterationResult
+internal sealed class QuotaAlterationResult
 {
     public ErrorCode Error;
     public string? ErrorMessage;

@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Asks the controller to move partitions to other brokers (KIP-455).</summary>
-public sealed class AlterPartitionReassignmentsRequest : Message, IMessage<AlterPartitionReassignmentsRequest>
+internal sealed class AlterPartitionReassignmentsRequest : Message, IMessage<AlterPartitionReassignmentsRequest>
 {
     public int TimeoutMs = 60000;
     public ReassignableTopic[] Topics = [];
@@ -16,7 +16,7 @@ public sealed class AlterPartitionReassignmentsRequest : Message, IMessage<Alter
     };
 }
 
-public sealed class ReassignableTopic
+internal sealed class ReassignableTopic
 {
     public string Name = "";
     public ReassignablePartition[] Partitions = [];
@@ -28,7 +28,7 @@ public sealed class ReassignableTopic
     };
 }
 
-public sealed class ReassignablePartition
+internal sealed class ReassignablePartition
 {
     public int Index;
 
@@ -43,7 +43,7 @@ public sealed class ReassignablePartition
 }
 
 /// <summary>Success means that the controller has stored a reassignment, not that it is complete.</summary>
-public sealed class AlterPartitionReassignmentsResponse : Message, IMessage<AlterPartitionReassignmentsResponse>
+internal sealed class AlterPartitionReassignmentsResponse : Message, IMessage<AlterPartitionReassignmentsResponse>
 {
     public int ThrottleTimeMs;
     public ErrorCode Error;

@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Asks a broker to move replicas between its log directories.</summary>
-public sealed class AlterReplicaLogDirsRequest : Message, IMessage<AlterReplicaLogDirsRequest>
+internal sealed class AlterReplicaLogDirsRequest : Message, IMessage<AlterReplicaLogDirsRequest>
 {
     public LogDirPartitions[] Dirs = [];
 
@@ -14,7 +14,7 @@ public sealed class AlterReplicaLogDirsRequest : Message, IMessage<AlterReplicaL
     };
 }
 
-public sealed class LogDirPartitions
+internal sealed class LogDirPartitions
 {
     public string Path = "";
     public TopicPartitions[] Topics = [];
@@ -26,7 +26,7 @@ public sealed class LogDirPartitions
     };
 }
 
-public sealed class AlterReplicaLogDirsResponse : Message, IMessage<AlterReplicaLogDirsResponse>
+internal sealed class AlterReplicaLogDirsResponse : Message, IMessage<AlterReplicaLogDirsResponse>
 {
     public int ThrottleTimeMs;
     public TopicErrors[] Topics = [];

@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Sets and deletes SCRAM credentials (KIP-554). One user's changes succeed or fail together.</summary>
-public sealed class AlterUserScramCredentialsRequest : Message, IMessage<AlterUserScramCredentialsRequest>
+internal sealed class AlterUserScramCredentialsRequest : Message, IMessage<AlterUserScramCredentialsRequest>
 {
     public ScramCredentialDeletion[] Deletions = [];
     public ScramCredentialUpsertion[] Upsertions = [];
@@ -16,7 +16,7 @@ public sealed class AlterUserScramCredentialsRequest : Message, IMessage<AlterUs
     };
 }
 
-public sealed class ScramCredentialDeletion
+internal sealed class ScramCredentialDeletion
 {
     public string Name = "";
 
@@ -30,7 +30,7 @@ public sealed class ScramCredentialDeletion
     };
 }
 
-public sealed class ScramCredentialUpsertion
+internal sealed class ScramCredentialUpsertion
 {
     public string Name = "";
 
@@ -52,7 +52,7 @@ public sealed class ScramCredentialUpsertion
     };
 }
 
-public sealed class AlterUserScramCredentialsResponse : Message, IMessage<AlterUserScramCredentialsResponse>
+internal sealed class AlterUserScramCredentialsResponse : Message, IMessage<AlterUserScramCredentialsResponse>
 {
     public int ThrottleTimeMs;
     public AlteredScramUser[] Results = [];
@@ -64,7 +64,7 @@ public sealed class AlterUserScramCredentialsResponse : Message, IMessage<AlterU
     };
 }
 
-public sealed class AlteredScramUser
+internal sealed class AlteredScramUser
 {
     public string User = "";
     public ErrorCode Error;

@@ -68,7 +68,7 @@ public static class Apis
     public static readonly Api<ListGroupsRequest, ListGroupsResponse> ListGroups =
         new(ApiKey.ListGroups, "0-5", flexible: "3+");
 
-    public static readonly Api<SaslHandshakeRequest, SaslHandshakeResponse> SaslHandshake =
+    internal static readonly Api<SaslHandshakeRequest, SaslHandshakeResponse> SaslHandshake =
         new(ApiKey.SaslHandshake, "0-1", flexible: "2+");
 
     public static readonly Api<ApiVersionsRequest, ApiVersionsResponse> ApiVersions =
@@ -89,28 +89,28 @@ public static class Apis
     public static readonly Api<OffsetForLeaderEpochRequest, OffsetForLeaderEpochResponse> OffsetForLeaderEpoch =
         new(ApiKey.OffsetForLeaderEpoch, "0-4", flexible: "4+");
 
-    public static readonly Api<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse> AddPartitionsToTxn =
+    internal static readonly Api<AddPartitionsToTxnRequest, AddPartitionsToTxnResponse> AddPartitionsToTxn =
         new(ApiKey.AddPartitionsToTxn, "0-5", flexible: "3+", lastByDefault: 3);
 
-    public static readonly Api<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse> AddOffsetsToTxn =
+    internal static readonly Api<AddOffsetsToTxnRequest, AddOffsetsToTxnResponse> AddOffsetsToTxn =
         new(ApiKey.AddOffsetsToTxn, "0-4", flexible: "3+");
 
-    public static readonly Api<EndTxnRequest, EndTxnResponse> EndTxn =
+    internal static readonly Api<EndTxnRequest, EndTxnResponse> EndTxn =
         new(ApiKey.EndTxn, "0-5", flexible: "3+", lastByDefault: 4);
 
-    public static readonly Api<WriteTxnMarkersRequest, WriteTxnMarkersResponse> WriteTxnMarkers =
+    internal static readonly Api<WriteTxnMarkersRequest, WriteTxnMarkersResponse> WriteTxnMarkers =
         new(ApiKey.WriteTxnMarkers, "0-1", flexible: "1+");
 
-    public static readonly Api<TxnOffsetCommitRequest, TxnOffsetCommitResponse> TxnOffsetCommit =
+    internal static readonly Api<TxnOffsetCommitRequest, TxnOffsetCommitResponse> TxnOffsetCommit =
         new(ApiKey.TxnOffsetCommit, "0-5", flexible: "3+", lastByDefault: 4);
 
-    public static readonly Api<DescribeAclsRequest, DescribeAclsResponse> DescribeAcls =
+    internal static readonly Api<AclBindingFilter, DescribeAclsResponse> DescribeAcls =
         new(ApiKey.DescribeAcls, "0-3", flexible: "2+");
 
-    public static readonly Api<CreateAclsRequest, CreateAclsResponse> CreateAcls =
+    internal static readonly Api<CreateAclsRequest, CreateAclsResponse> CreateAcls =
         new(ApiKey.CreateAcls, "0-3", flexible: "2+");
 
-    public static readonly Api<DeleteAclsRequest, DeleteAclsResponse> DeleteAcls =
+    internal static readonly Api<DeleteAclsRequest, DeleteAclsResponse> DeleteAcls =
         new(ApiKey.DeleteAcls, "0-3", flexible: "2+");
 
     public static readonly Api<DescribeConfigsRequest, DescribeConfigsResponse> DescribeConfigs =
@@ -119,13 +119,13 @@ public static class Apis
     public static readonly Api<AlterConfigsRequest, AlterConfigsResponse> AlterConfigs =
         new(ApiKey.AlterConfigs, "0-2", flexible: "2+");
 
-    public static readonly Api<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse> AlterReplicaLogDirs =
+    internal static readonly Api<AlterReplicaLogDirsRequest, AlterReplicaLogDirsResponse> AlterReplicaLogDirs =
         new(ApiKey.AlterReplicaLogDirs, "0-2", flexible: "2+");
 
-    public static readonly Api<DescribeLogDirsRequest, DescribeLogDirsResponse> DescribeLogDirs =
+    internal static readonly Api<DescribeLogDirsRequest, DescribeLogDirsResponse> DescribeLogDirs =
         new(ApiKey.DescribeLogDirs, "0-4", flexible: "2+");
 
-    public static readonly Api<SaslAuthenticateRequest, SaslAuthenticateResponse> SaslAuthenticate =
+    internal static readonly Api<SaslAuthenticateRequest, SaslAuthenticateResponse> SaslAuthenticate =
         new(ApiKey.SaslAuthenticate, "0-2", flexible: "2+");
 
     public static readonly Api<CreatePartitionsRequest, CreatePartitionsResponse> CreatePartitions =
@@ -134,43 +134,43 @@ public static class Apis
     public static readonly Api<DeleteGroupsRequest, DeleteGroupsResponse> DeleteGroups =
         new(ApiKey.DeleteGroups, "0-2", flexible: "2+");
 
-    public static readonly Api<ElectLeadersRequest, ElectLeadersResponse> ElectLeaders =
+    internal static readonly Api<ElectLeadersRequest, ElectLeadersResponse> ElectLeaders =
         new(ApiKey.ElectLeaders, "0-2", flexible: "2+");
 
     public static readonly Api<IncrementalAlterConfigsRequest, IncrementalAlterConfigsResponse>
         IncrementalAlterConfigs = new(ApiKey.IncrementalAlterConfigs, "0-1", flexible: "1+");
 
-    public static readonly Api<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>
+    internal static readonly Api<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>
         AlterPartitionReassignments = new(ApiKey.AlterPartitionReassignments, "0", flexible: "0+");
 
-    public static readonly Api<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>
+    internal static readonly Api<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>
         ListPartitionReassignments = new(ApiKey.ListPartitionReassignments, "0", flexible: "0+");
 
     public static readonly Api<OffsetDeleteRequest, OffsetDeleteResponse> OffsetDelete =
         new(ApiKey.OffsetDelete, "0", flexible: "1+");
 
-    public static readonly Api<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>
+    internal static readonly Api<DescribeUserScramCredentialsRequest, DescribeUserScramCredentialsResponse>
         DescribeUserScramCredentials = new(ApiKey.DescribeUserScramCredentials, "0", flexible: "0+");
 
-    public static readonly Api<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>
+    internal static readonly Api<AlterUserScramCredentialsRequest, AlterUserScramCredentialsResponse>
         AlterUserScramCredentials = new(ApiKey.AlterUserScramCredentials, "0", flexible: "0+");
 
-    public static readonly Api<DescribeClientQuotasRequest, DescribeClientQuotasResponse> DescribeClientQuotas =
+    internal static readonly Api<DescribeClientQuotasRequest, DescribeClientQuotasResponse> DescribeClientQuotas =
         new(ApiKey.DescribeClientQuotas, "0-1", flexible: "1+");
 
-    public static readonly Api<AlterClientQuotasRequest, AlterClientQuotasResponse> AlterClientQuotas =
+    internal static readonly Api<AlterClientQuotasRequest, AlterClientQuotasResponse> AlterClientQuotas =
         new(ApiKey.AlterClientQuotas, "0-1", flexible: "1+");
 
-    public static readonly Api<DescribeClusterRequest, DescribeClusterResponse> DescribeCluster =
+    internal static readonly Api<DescribeClusterRequest, DescribeClusterResponse> DescribeCluster =
         new(ApiKey.DescribeCluster, "0-1", flexible: "0+");
 
-    public static readonly Api<DescribeProducersRequest, DescribeProducersResponse> DescribeProducers =
+    internal static readonly Api<DescribeProducersRequest, DescribeProducersResponse> DescribeProducers =
         new(ApiKey.DescribeProducers, "0", flexible: "0+");
 
-    public static readonly Api<DescribeTransactionsRequest, DescribeTransactionsResponse> DescribeTransactions =
+    internal static readonly Api<DescribeTransactionsRequest, DescribeTransactionsResponse> DescribeTransactions =
         new(ApiKey.DescribeTransactions, "0", flexible: "0+");
 
-    public static readonly Api<ListTransactionsRequest, ListTransactionsResponse> ListTransactions =
+    internal static readonly Api<ListTransactionsRequest, ListTransactionsResponse> ListTransactions =
         new(ApiKey.ListTransactions, "0-1", flexible: "0+");
 
     /// <summary>All APIs that have messages, ordered by their keys.</summary>

@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Adds ACLs. Adding one that exists changes nothing.</summary>
-public sealed class CreateAclsRequest : Message, IMessage<CreateAclsRequest>
+internal sealed class CreateAclsRequest : Message, IMessage<CreateAclsRequest>
 {
     public AclBinding[] Creations = [];
 
@@ -14,7 +14,7 @@ public sealed class CreateAclsRequest : Message, IMessage<CreateAclsRequest>
     };
 }
 
-public sealed class CreateAclsResponse : Message, IMessage<CreateAclsResponse>
+internal sealed class CreateAclsResponse : Message, IMessage<CreateAclsResponse>
 {
     public int ThrottleTimeMs;
 
@@ -28,7 +28,7 @@ public sealed class CreateAclsResponse : Message, IMessage<CreateAclsResponse>
     };
 }
 
-public sealed class AclCreationResult
+internal sealed class AclCreationResult
 {
     public ErrorCode Error;
     public string? ErrorMessage;

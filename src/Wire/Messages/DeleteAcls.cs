@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Removes the ACLs that match any of the filters.</summary>
-public sealed class DeleteAclsRequest : Message, IMessage<DeleteAclsRequest>
+internal sealed class DeleteAclsRequest : Message, IMessage<DeleteAclsRequest>
 {
     public AclBindingFilter[] Filters = [];
 
@@ -14,7 +14,7 @@ public sealed class DeleteAclsRequest : Message, IMessage<DeleteAclsRequest>
     };
 }
 
-public sealed class DeleteAclsResponse : Message, IMessage<DeleteAclsResponse>
+internal sealed class DeleteAclsResponse : Message, IMessage<DeleteAclsResponse>
 {
     public int ThrottleTimeMs;
 
@@ -28,7 +28,7 @@ public sealed class DeleteAclsResponse : Message, IMessage<DeleteAclsResponse>
     };
 }
 
-public sealed class AclDeletionResult
+internal sealed class AclDeletionResult
 {
     public ErrorCode Error;
     public string? ErrorMessage;
@@ -42,21 +42,13 @@ public sealed class AclDeletionResult
     };
 }
 
-/// <summary>An ACL that matched a filter, with the fields of <see cref="AclBinding"/>. It is gone unless it has an
-/// error.</summary>
-public sealed class DeletedAcl
+/// <summary>An ACL that matched a filter. It is gone unless it has an error.</summary>
+internal sealed class DeletedAcl : AclBinding
 {
     public ErrorCode Error;
     public string? ErrorMessage;
-    public sbyte ResourceType;
-    public string ResourceName = "";
-    public sbyte PatternType = 3;
-    public string Principal = "";
-    public string Host = "";
-    public sbyte Operation;
-    public sbyte PermissionType;
 
-    public static Layout<DeletedAcl> Layout { get; } = new()
+    public static new Layout<DeletedAcl> Layout { get; } = new()
     {
         { Code, m => ref m.Error },
         { NullableText, m => ref m.ErrorMessage },

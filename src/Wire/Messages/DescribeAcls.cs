@@ -3,30 +3,8 @@ using static Reference.Wire.Protocol.FieldTypes;
 
 namespace Reference.Wire.Messages;
 
-/// <summary>Asks for the ACLs that match a filter. The fields are those of <see cref="AclBindingFilter"/>.</summary>
-public sealed class DescribeAclsRequest : Message, IMessage<DescribeAclsRequest>
-{
-    public sbyte ResourceType = 1;
-    public string? ResourceName;
-    public sbyte PatternType = 3;
-    public string? Principal;
-    public string? Host;
-    public sbyte Operation = 1;
-    public sbyte PermissionType = 1;
-
-    public static Layout<DescribeAclsRequest> Layout { get; } = new()
-    {
-        { SignedByte, m => ref m.ResourceType },
-        { NullableText, m => ref m.ResourceName },
-        { SignedByte, m => ref m.PatternType, "1+" },
-        { NullableText, m => ref m.Principal },
-        { NullableText, m => ref m.Host },
-        { SignedByte, m => ref m.Operation },
-        { SignedByte, m => ref m.PermissionType },
-    };
-}
-
-public sealed class DescribeAclsResponse : Message, IMessage<DescribeAclsResponse>
+/// <summary>The ACLs that match the request, which is an <see cref="AclBindingFilter"/>.</summary>
+internal sealed class DescribeAclsResponse : Message, IMessage<DescribeAclsResponse>
 {
     public int ThrottleTimeMs;
     public ErrorCode Error;
@@ -42,7 +20,7 @@ public sealed class DescribeAclsResponse : Message, IMessage<DescribeAclsRespons
     };
 }
 
-public sealed class DescribedAclResource
+internal sealed class DescribedAclResource
 {
     public sbyte ResourceType;
     public string ResourceName = "";
@@ -58,7 +36,7 @@ public sealed class DescribedAclResource
     };
 }
 
-public sealed class DescribedAcl
+internal sealed class DescribedAcl
 {
     public string Principal = "";
     public string Host = "";

@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Asks for the quotas of the users, clients or addresses that match all components.</summary>
-public sealed class DescribeClientQuotasRequest : Message, IMessage<DescribeClientQuotasRequest>
+internal sealed class DescribeClientQuotasRequest : Message, IMessage<DescribeClientQuotasRequest>
 {
     public QuotaComponent[] Components = [];
 
@@ -18,7 +18,7 @@ public sealed class DescribeClientQuotasRequest : Message, IMessage<DescribeClie
     };
 }
 
-public sealed class QuotaComponent
+internal sealed class QuotaComponent
 {
     /// <summary>The values of <see cref="MatchType"/>: the given name, the default entry, or any entry.</summary>
     public const sbyte Exact = 0, Default = 1, Any = 2;
@@ -36,7 +36,7 @@ public sealed class QuotaComponent
     };
 }
 
-public sealed class DescribeClientQuotasResponse : Message, IMessage<DescribeClientQuotasResponse>
+internal sealed class DescribeClientQuotasResponse : Message, IMessage<DescribeClientQuotasResponse>
 {
     public int ThrottleTimeMs;
     public ErrorCode Error;
@@ -52,7 +52,7 @@ public sealed class DescribeClientQuotasResponse : Message, IMessage<DescribeCli
     };
 }
 
-public sealed class DescribedQuotas
+internal sealed class DescribedQuotas
 {
     public QuotaEntityPart[] Entity = [];
     public QuotaValue[] Values = [];
@@ -65,7 +65,7 @@ public sealed class DescribedQuotas
 }
 
 /// <summary>A user, a client id or an address. An entity is one of these, or a user and a client id.</summary>
-public sealed class QuotaEntityPart
+internal sealed class QuotaEntityPart
 {
     /// <summary>The values of <see cref="EntityType"/>.</summary>
     public const string User = "user", ClientId = "client-id", Ip = "ip";
@@ -83,7 +83,7 @@ public sealed class QuotaEntityPart
     };
 }
 
-public sealed class QuotaValue
+internal sealed class QuotaValue
 {
     public string Key = "";
     public double Value;

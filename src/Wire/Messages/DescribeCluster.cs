@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Asks for the cluster's id, brokers and controller (KIP-700).</summary>
-public sealed class DescribeClusterRequest : Message, IMessage<DescribeClusterRequest>
+internal sealed class DescribeClusterRequest : Message, IMessage<DescribeClusterRequest>
 {
     public bool IncludeClusterAuthorizedOperations;
 
@@ -18,7 +18,7 @@ public sealed class DescribeClusterRequest : Message, IMessage<DescribeClusterRe
     };
 }
 
-public sealed class DescribeClusterResponse : Message, IMessage<DescribeClusterResponse>
+internal sealed class DescribeClusterResponse : Message, IMessage<DescribeClusterResponse>
 {
     public int ThrottleTimeMs;
     public ErrorCode Error;
@@ -42,7 +42,7 @@ public sealed class DescribeClusterResponse : Message, IMessage<DescribeClusterR
     };
 }
 
-public sealed class DescribedBroker
+internal sealed class DescribedBroker
 {
     public int NodeId;
     public string Host = "";

@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Asks a broker which replicas each of its log directories holds, and how large they are.</summary>
-public sealed class DescribeLogDirsRequest : Message, IMessage<DescribeLogDirsRequest>
+internal sealed class DescribeLogDirsRequest : Message, IMessage<DescribeLogDirsRequest>
 {
     /// <summary>The partitions to describe, or null for all.</summary>
     public TopicPartitions[]? Topics;
@@ -15,7 +15,7 @@ public sealed class DescribeLogDirsRequest : Message, IMessage<DescribeLogDirsRe
     };
 }
 
-public sealed class DescribeLogDirsResponse : Message, IMessage<DescribeLogDirsResponse>
+internal sealed class DescribeLogDirsResponse : Message, IMessage<DescribeLogDirsResponse>
 {
     public int ThrottleTimeMs;
     public ErrorCode Error;
@@ -29,7 +29,7 @@ public sealed class DescribeLogDirsResponse : Message, IMessage<DescribeLogDirsR
     };
 }
 
-public sealed class DescribedLogDir
+internal sealed class DescribedLogDir
 {
     public ErrorCode Error;
     public string Path = "";
@@ -47,7 +47,7 @@ public sealed class DescribedLogDir
     };
 }
 
-public sealed class LogDirTopic
+internal sealed class LogDirTopic
 {
     public string Name = "";
     public LogDirPartition[] Partitions = [];
@@ -59,7 +59,7 @@ public sealed class LogDirTopic
     };
 }
 
-public sealed class LogDirPartition
+internal sealed class LogDirPartition
 {
     public int Index;
     public long Size;

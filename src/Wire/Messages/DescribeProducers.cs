@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Asks a broker which producers some of its partitions remember (KIP-664).</summary>
-public sealed class DescribeProducersRequest : Message, IMessage<DescribeProducersRequest>
+internal sealed class DescribeProducersRequest : Message, IMessage<DescribeProducersRequest>
 {
     public TopicPartitions[] Topics = [];
 
@@ -14,7 +14,7 @@ public sealed class DescribeProducersRequest : Message, IMessage<DescribeProduce
     };
 }
 
-public sealed class DescribeProducersResponse : Message, IMessage<DescribeProducersResponse>
+internal sealed class DescribeProducersResponse : Message, IMessage<DescribeProducersResponse>
 {
     public int ThrottleTimeMs;
     public TopicProducers[] Topics = [];
@@ -26,7 +26,7 @@ public sealed class DescribeProducersResponse : Message, IMessage<DescribeProduc
     };
 }
 
-public sealed class TopicProducers
+internal sealed class TopicProducers
 {
     public string Name = "";
     public PartitionProducers[] Partitions = [];
@@ -38,7 +38,7 @@ public sealed class TopicProducers
     };
 }
 
-public sealed class PartitionProducers
+internal sealed class PartitionProducers
 {
     public int Index;
     public ErrorCode Error;
@@ -54,7 +54,7 @@ public sealed class PartitionProducers
     };
 }
 
-public sealed class ActiveProducer
+internal sealed class ActiveProducer
 {
     public long ProducerId;
     public int ProducerEpoch;

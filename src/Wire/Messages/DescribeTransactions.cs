@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Asks a coordinator for the state of some transactional ids (KIP-664).</summary>
-public sealed class DescribeTransactionsRequest : Message, IMessage<DescribeTransactionsRequest>
+internal sealed class DescribeTransactionsRequest : Message, IMessage<DescribeTransactionsRequest>
 {
     public string[] TransactionalIds = [];
 
@@ -14,7 +14,7 @@ public sealed class DescribeTransactionsRequest : Message, IMessage<DescribeTran
     };
 }
 
-public sealed class DescribeTransactionsResponse : Message, IMessage<DescribeTransactionsResponse>
+internal sealed class DescribeTransactionsResponse : Message, IMessage<DescribeTransactionsResponse>
 {
     public int ThrottleTimeMs;
     public DescribedTransaction[] Transactions = [];
@@ -26,7 +26,7 @@ public sealed class DescribeTransactionsResponse : Message, IMessage<DescribeTra
     };
 }
 
-public sealed class DescribedTransaction
+internal sealed class DescribedTransaction
 {
     public ErrorCode Error;
     public string TransactionalId = "";

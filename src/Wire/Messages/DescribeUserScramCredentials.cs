@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Asks which SCRAM mechanisms users have credentials for (KIP-554).</summary>
-public sealed class DescribeUserScramCredentialsRequest : Message, IMessage<DescribeUserScramCredentialsRequest>
+internal sealed class DescribeUserScramCredentialsRequest : Message, IMessage<DescribeUserScramCredentialsRequest>
 {
     /// <summary>Null or empty stands for all users.</summary>
     public ScramUser[]? Users;
@@ -15,7 +15,7 @@ public sealed class DescribeUserScramCredentialsRequest : Message, IMessage<Desc
     };
 }
 
-public sealed class ScramUser
+internal sealed class ScramUser
 {
     public string Name = "";
 
@@ -25,7 +25,7 @@ public sealed class ScramUser
     };
 }
 
-public sealed class DescribeUserScramCredentialsResponse : Message, IMessage<DescribeUserScramCredentialsResponse>
+internal sealed class DescribeUserScramCredentialsResponse : Message, IMessage<DescribeUserScramCredentialsResponse>
 {
     public int ThrottleTimeMs;
     public ErrorCode Error;
@@ -41,7 +41,7 @@ public sealed class DescribeUserScramCredentialsResponse : Message, IMessage<Des
     };
 }
 
-public sealed class DescribedScramUser
+internal sealed class DescribedScramUser
 {
     public string User = "";
     public ErrorCode Error;
@@ -57,7 +57,7 @@ public sealed class DescribedScramUser
     };
 }
 
-public sealed class ScramCredentialInfo
+internal sealed class ScramCredentialInfo
 {
     /// <summary>1 is SCRAM-SHA-256, and 2 is SCRAM-SHA-512.</summary>
     public sbyte Mechanism;

@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Asks the controller to choose new leaders (KIP-460).</summary>
-public sealed class ElectLeadersRequest : Message, IMessage<ElectLeadersRequest>
+internal sealed class ElectLeadersRequest : Message, IMessage<ElectLeadersRequest>
 {
     /// <summary>0 elects the preferred replica. 1 elects any live replica for a partition without a leader, which can
     /// lose records.</summary>
@@ -23,7 +23,7 @@ public sealed class ElectLeadersRequest : Message, IMessage<ElectLeadersRequest>
     };
 }
 
-public sealed class ElectLeadersResponse : Message, IMessage<ElectLeadersResponse>
+internal sealed class ElectLeadersResponse : Message, IMessage<ElectLeadersResponse>
 {
     public int ThrottleTimeMs;
     public ErrorCode Error;

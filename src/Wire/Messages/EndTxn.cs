@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Commits or aborts a transaction.</summary>
-public sealed class EndTxnRequest : Message, IMessage<EndTxnRequest>
+internal sealed class EndTxnRequest : Message, IMessage<EndTxnRequest>
 {
     public string TransactionalId = "";
     public long ProducerId;
@@ -22,7 +22,7 @@ public sealed class EndTxnRequest : Message, IMessage<EndTxnRequest>
 
 /// <summary>From version 5 on, the response has the id and epoch for the producer's next transaction
 /// (KIP-890).</summary>
-public sealed class EndTxnResponse : Message, IMessage<EndTxnResponse>
+internal sealed class EndTxnResponse : Message, IMessage<EndTxnResponse>
 {
     public int ThrottleTimeMs;
     public ErrorCode Error;

@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Asks the controller which partitions are moving.</summary>
-public sealed class ListPartitionReassignmentsRequest : Message, IMessage<ListPartitionReassignmentsRequest>
+internal sealed class ListPartitionReassignmentsRequest : Message, IMessage<ListPartitionReassignmentsRequest>
 {
     public int TimeoutMs = 60000;
 
@@ -18,7 +18,7 @@ public sealed class ListPartitionReassignmentsRequest : Message, IMessage<ListPa
     };
 }
 
-public sealed class ListPartitionReassignmentsResponse : Message, IMessage<ListPartitionReassignmentsResponse>
+internal sealed class ListPartitionReassignmentsResponse : Message, IMessage<ListPartitionReassignmentsResponse>
 {
     public int ThrottleTimeMs;
     public ErrorCode Error;
@@ -34,7 +34,7 @@ public sealed class ListPartitionReassignmentsResponse : Message, IMessage<ListP
     };
 }
 
-public sealed class MovingTopic
+internal sealed class MovingTopic
 {
     public string Name = "";
     public MovingPartition[] Partitions = [];
@@ -46,7 +46,7 @@ public sealed class MovingTopic
     };
 }
 
-public sealed class MovingPartition
+internal sealed class MovingPartition
 {
     public int Index;
 

@@ -5,7 +5,7 @@ namespace Reference.Wire.Messages;
 
 /// <summary>Asks a broker for the transactional ids that it coordinates. An empty filter lets all of them
 /// pass.</summary>
-public sealed class ListTransactionsRequest : Message, IMessage<ListTransactionsRequest>
+internal sealed class ListTransactionsRequest : Message, IMessage<ListTransactionsRequest>
 {
     public string[] StateFilters = [];
     public long[] ProducerIdFilters = [];
@@ -22,7 +22,7 @@ public sealed class ListTransactionsRequest : Message, IMessage<ListTransactions
     };
 }
 
-public sealed class ListTransactionsResponse : Message, IMessage<ListTransactionsResponse>
+internal sealed class ListTransactionsResponse : Message, IMessage<ListTransactionsResponse>
 {
     public int ThrottleTimeMs;
     public ErrorCode Error;
@@ -38,7 +38,7 @@ public sealed class ListTransactionsResponse : Message, IMessage<ListTransaction
     };
 }
 
-public sealed class ListedTransaction
+internal sealed class ListedTransaction
 {
     public string TransactionalId = "";
     public long ProducerId;

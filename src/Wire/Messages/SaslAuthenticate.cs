@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Carries the client's next token of a login.</summary>
-public sealed class SaslAuthenticateRequest : Message, IMessage<SaslAuthenticateRequest>
+internal sealed class SaslAuthenticateRequest : Message, IMessage<SaslAuthenticateRequest>
 {
     public byte[] AuthBytes = [];
 
@@ -14,7 +14,7 @@ public sealed class SaslAuthenticateRequest : Message, IMessage<SaslAuthenticate
     };
 }
 
-public sealed class SaslAuthenticateResponse : Message, IMessage<SaslAuthenticateResponse>
+internal sealed class SaslAuthenticateResponse : Message, IMessage<SaslAuthenticateResponse>
 {
     public ErrorCode Error;
     public string? ErrorMessage;

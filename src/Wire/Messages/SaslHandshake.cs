@@ -5,7 +5,7 @@ namespace Reference.Wire.Messages;
 
 /// <summary>Begins a login. After version 0 the mechanism's tokens travel as bare frames, and after version 1 in
 /// <see cref="SaslAuthenticateRequest"/>.</summary>
-public sealed class SaslHandshakeRequest : Message, IMessage<SaslHandshakeRequest>
+internal sealed class SaslHandshakeRequest : Message, IMessage<SaslHandshakeRequest>
 {
     public string Mechanism = "";
 
@@ -16,7 +16,7 @@ public sealed class SaslHandshakeRequest : Message, IMessage<SaslHandshakeReques
 }
 
 /// <summary>Lists the mechanisms that the listener offers.</summary>
-public sealed class SaslHandshakeResponse : Message, IMessage<SaslHandshakeResponse>
+internal sealed class SaslHandshakeResponse : Message, IMessage<SaslHandshakeResponse>
 {
     public ErrorCode Error;
     public string[] Mechanisms = [];

@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Some partitions of one topic.</summary>
-public sealed class TopicPartitions
+internal sealed class TopicPartitions
 {
     public string Name = "";
     public int[] Partitions = [];
@@ -17,7 +17,7 @@ public sealed class TopicPartitions
 }
 
 /// <summary>The result for each of some partitions of one topic.</summary>
-public sealed class TopicErrors
+internal sealed class TopicErrors
 {
     public string Name = "";
     public PartitionResult[] Partitions = [];
@@ -42,7 +42,7 @@ public sealed class PartitionResult
 }
 
 /// <summary>The result for each of some partitions of one topic, with the reasons of errors.</summary>
-public sealed class ExplainedTopicErrors
+internal sealed class ExplainedTopicErrors
 {
     public string Name = "";
     public ExplainedPartitionResult[] Partitions = [];
@@ -54,7 +54,7 @@ public sealed class ExplainedTopicErrors
     };
 }
 
-public sealed class ExplainedPartitionResult
+internal sealed class ExplainedPartitionResult
 {
     public int Index;
     public ErrorCode Error;

@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>Saves offsets of a group that count only if the producer's transaction commits.</summary>
-public sealed class TxnOffsetCommitRequest : Message, IMessage<TxnOffsetCommitRequest>
+internal sealed class TxnOffsetCommitRequest : Message, IMessage<TxnOffsetCommitRequest>
 {
     public string TransactionalId = "";
     public string GroupId = "";
@@ -28,7 +28,7 @@ public sealed class TxnOffsetCommitRequest : Message, IMessage<TxnOffsetCommitRe
     };
 }
 
-public sealed class TxnOffsetCommitTopic
+internal sealed class TxnOffsetCommitTopic
 {
     public string Name = "";
     public TxnOffsetCommitPartition[] Partitions = [];
@@ -40,7 +40,7 @@ public sealed class TxnOffsetCommitTopic
     };
 }
 
-public sealed class TxnOffsetCommitPartition
+internal sealed class TxnOffsetCommitPartition
 {
     public int Index;
     public long Offset;
@@ -56,7 +56,7 @@ public sealed class TxnOffsetCommitPartition
     };
 }
 
-public sealed class TxnOffsetCommitResponse : Message, IMessage<TxnOffsetCommitResponse>
+internal sealed class TxnOffsetCommitResponse : Message, IMessage<TxnOffsetCommitResponse>
 {
     public int ThrottleTimeMs;
     public TopicErrors[] Topics = [];

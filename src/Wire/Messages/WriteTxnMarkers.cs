@@ -4,7 +4,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 namespace Reference.Wire.Messages;
 
 /// <summary>A coordinator asks the leaders of partitions to append the markers that end transactions.</summary>
-public sealed class WriteTxnMarkersRequest : Message, IMessage<WriteTxnMarkersRequest>
+internal sealed class WriteTxnMarkersRequest : Message, IMessage<WriteTxnMarkersRequest>
 {
     public TxnMarker[] Markers = [];
 
@@ -14,7 +14,7 @@ public sealed class WriteTxnMarkersRequest : Message, IMessage<WriteTxnMarkersRe
     };
 }
 
-public sealed class TxnMarker
+internal sealed class TxnMarker
 {
     public long ProducerId;
     public short ProducerEpoch;
@@ -32,7 +32,7 @@ public sealed class TxnMarker
     };
 }
 
-public sealed class WriteTxnMarkersResponse : Message, IMessage<WriteTxnMarkersResponse>
+internal sealed class WriteTxnMarkersResponse : Message, IMessage<WriteTxnMarkersResponse>
 {
     public TxnMarkerResult[] Markers = [];
 
@@ -42,7 +42,7 @@ public sealed class WriteTxnMarkersResponse : Message, IMessage<WriteTxnMarkersR
     };
 }
 
-public sealed class TxnMarkerResult
+internal sealed class TxnMarkerResult
 {
     public long ProducerId;
     public TopicErrors[] Topics = [];

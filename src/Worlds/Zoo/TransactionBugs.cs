@@ -12,7 +12,7 @@ namespace Reference.Worlds.Zoo;
 /// <summary>Bug F1: a producer's transactions share an epoch, as in Kafka 3.9. So an EndTxn that is late ends the next
 /// transaction, halfway through.</summary>
 /// <remarks>Source: KAFKA-17754, and Jepsen's report on Bufstream 0.1.0.</remarks>
-public class EndTxnHitsTheNext(TransactionSettings settings) : TransactionCoordinator(settings)
+internal class EndTxnHitsTheNext(TransactionSettings settings) : TransactionCoordinator(settings)
 {
     /// <inheritdoc/>
     protected override Step EndAndRaiseEpoch(TransactionsState s, EndRequested i, Transaction t) =>
@@ -22,7 +22,7 @@ public class EndTxnHitsTheNext(TransactionSettings settings) : TransactionCoordi
 /// <summary>Bug F2: a leader takes any transactional batch without asking the coordinator. A batch that arrives after
 /// its marker then opens a transaction that nobody ends.</summary>
 /// <remarks>Source: KIP-890, KAFKA-14402.</remarks>
-public class LateWriteOpens(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+internal class LateWriteOpens(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
     /// <inheritdoc/>
     protected override bool NeedsVerification(ProducerState? state, ProducerBatch batch) => false;
@@ -31,12 +31,12 @@ public class LateWriteOpens(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTim
 /// <summary>Bug F3: the shared epoch of F1 also lets a late batch of an aborted transaction into the next one, with
 /// which it commits. Verification doesn't help, because the partition does belong to an open transaction.</summary>
 /// <remarks>Source: KIP-890.</remarks>
-public class LateWriteJoins(TransactionSettings settings) : EndTxnHitsTheNext(settings);
+internal class LateWriteJoins(TransactionSettings settings) : EndTxnHitsTheNext(settings);
 
 /// <summary>Bug F4: a timeout aborts a transaction without fencing its producer, which goes on and commits the
 /// rest.</summary>
 /// <remarks>Source: KAFKA-6119.</remarks>
-public class TimeoutKeepsEpoch(TransactionSettings settings) : TransactionCoordinator(settings)
+internal class TimeoutKeepsEpoch(TransactionSettings settings) : TransactionCoordinator(settings)
 {
     /// <inheritdoc/>
     protected override Transaction TimedOut(Transaction t, long nowMs) =>
@@ -46,7 +46,7 @@ public class TimeoutKeepsEpoch(TransactionSettings settings) : TransactionCoordi
 /// <summary>Bug F5: the coordinator confirms a partition before its log has it. The next coordinator then commits
 /// without that partition.</summary>
 /// <remarks>Source: Redpanda's issue 6018.</remarks>
-public class TransactionInMemory(TransactionSettings settings) : TransactionCoordinator(settings)
+internal class TransactionInMemory(TransactionSettings settings) : TransactionCoordinator(settings)
 {
     /// <inheritdoc/>
     protected override Step Write(TransactionsState s, string id, Transaction? value, long? token = null) =>
@@ -61,7 +61,7 @@ public class TransactionInMemory(TransactionSettings settings) : TransactionCoor
 
 /// <summary>Bug F6: a new coordinator sends no markers for the decisions that it finds in its log.</summary>
 /// <remarks>Source: KAFKA-5131.</remarks>
-public class PreparedIsForgotten(TransactionSettings settings) : TransactionCoordinator(settings)
+internal class PreparedIsForgotten(TransactionSettings settings) : TransactionCoordinator(settings)
 {
     /// <inheritdoc/>
     protected override Step OnLoadFinished(TransactionsState s, LoadFinished i) =>
@@ -71,7 +71,7 @@ public class PreparedIsForgotten(TransactionSettings settings) : TransactionCoor
 /// <summary>Bug F7: after a failed write, the coordinator neither repeats nor drops the change. Every later request
 /// for the id waits for it.</summary>
 /// <remarks>Source: KAFKA-5351, KAFKA-7519.</remarks>
-public class PendingForever(TransactionSettings settings) : TransactionCoordinator(settings)
+internal class PendingForever(TransactionSettings settings) : TransactionCoordinator(settings)
 {
     /// <inheritdoc/>
     protected override Step OnStoreFailed(TransactionsState s, StoreFailed i)
@@ -84,7 +84,7 @@ public class PendingForever(TransactionSettings settings) : TransactionCoordinat
 /// <summary>Bug F8: a completion is logged a second time, when the next transaction has begun. A new coordinator would
 /// take that one for complete.</summary>
 /// <remarks>Source: KAFKA-10080.</remarks>
-public class CompletedTwice(TransactionSettings settings) : TransactionCoordinator(settings)
+internal class CompletedTwice(TransactionSettings settings) : TransactionCoordinator(settings)
 {
     /// <inheritdoc/>
     protected override Step OnRecordStored(TransactionsState s, RecordStored i) =>
@@ -96,7 +96,7 @@ public class CompletedTwice(TransactionSettings settings) : TransactionCoordinat
 /// <summary>Bug F9: a response to a marker of an earlier term makes the coordinator drop the markers that it is waiting
 /// for now. The transaction stays prepared.</summary>
 /// <remarks>Source: KAFKA-16352.</remarks>
-public class AnotherTermsMarkers(TransactionSettings settings) : TransactionCoordinator(settings)
+internal class AnotherTermsMarkers(TransactionSettings settings) : TransactionCoordinator(settings)
 {
     /// <inheritdoc/>
     protected override Step OnMarkerAnswered(TransactionsState s, MarkerAnswered i) => i.Epoch == s.Epoch
@@ -107,7 +107,7 @@ public class AnotherTermsMarkers(TransactionSettings settings) : TransactionCoor
 /// <summary>Bug F10: a partition forgets an idle producer together with its coordinator's epoch, and then takes the
 /// marker of a deposed coordinator.</summary>
 /// <remarks>Source: KAFKA-9144.</remarks>
-public class CoordinatorEpochForgotten(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+internal class CoordinatorEpochForgotten(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
     /// <inheritdoc/>
     protected override bool MayForget(ProducerState state, ProducersIdle idle) =>
@@ -117,7 +117,7 @@ public class CoordinatorEpochForgotten(BrokerId me, long lagTimeMaxMs) : Replica
 /// <summary>Bug F11: a read that has found no open transaction looks at the high watermark a second time. By then, it
 /// may lie inside one.</summary>
 /// <remarks>Source: KAFKA-9807.</remarks>
-public class TwoWatermarks(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+internal class TwoWatermarks(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
     /// <inheritdoc/>
     public override StableRead ResumeRead(ReplicaState s, TransactionIndex transactions, StableRead waiting) =>
@@ -128,7 +128,7 @@ public class TwoWatermarks(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTime
 
 /// <summary>Bug F12: a fetch that has waited is answered without the list of aborted transactions.</summary>
 /// <remarks>Source: KAFKA-5376.</remarks>
-public class AbortedListLost(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+internal class AbortedListLost(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
     /// <inheritdoc/>
     public override ImmutableArray<AbortedTransaction> AbortedIn(TransactionIndex transactions, StableRead read) =>
@@ -138,7 +138,7 @@ public class AbortedListLost(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTi
 /// <summary>Bug F13: compaction removes an old marker although its records are still there. The producer's next marker
 /// then decides about them.</summary>
 /// <remarks>Source: KAFKA-14055, KAFKA-13727.</remarks>
-public class MarkerCleanedFirst(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+internal class MarkerCleanedFirst(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
 {
     /// <inheritdoc/>
     public override bool MayRemoveMarker(bool hasBatches, bool isExpired) => isExpired;
@@ -147,7 +147,7 @@ public class MarkerCleanedFirst(BrokerId me, long lagTimeMaxMs) : Replica(me, la
 /// <summary>Bug F14: while it serves, a group's coordinator lets a transaction's offset replace one that is later in
 /// the log. Its successor reads the log, and decides the other way.</summary>
 /// <remarks>Source: KAFKA-5247.</remarks>
-public class OffsetsInCommitOrder(GroupSettings settings) : Coordinator(settings)
+internal class OffsetsInCommitOrder(GroupSettings settings) : Coordinator(settings)
 {
     /// <inheritdoc/>
     protected override CoordinatorState Supersede(
@@ -158,7 +158,7 @@ public class OffsetsInCommitOrder(GroupSettings settings) : Coordinator(settings
 /// <summary>Bug F15: a group's coordinator acknowledges a marker before it shows the offsets, so the producer's
 /// consumer can fetch older ones than it has committed.</summary>
 /// <remarks>Source: KAFKA-17507.</remarks>
-public class MarkerBeforeOffsets(GroupSettings settings) : Coordinator(settings)
+internal class MarkerBeforeOffsets(GroupSettings settings) : Coordinator(settings)
 {
     /// <inheritdoc/>
     protected override GroupStep OnMarkerStored(CoordinatorState s, StoreMarker p, long nowMs) =>
@@ -168,7 +168,7 @@ public class MarkerBeforeOffsets(GroupSettings settings) : Coordinator(settings)
 /// <summary>Bug F16: a transaction may commit offsets for a consumer that has lost its partitions. Their new owner
 /// processes the same input again.</summary>
 /// <remarks>Source: KIP-447, KAFKA-9365.</remarks>
-public class ZombieMemberCommits(GroupSettings settings) : Coordinator(settings)
+internal class ZombieMemberCommits(GroupSettings settings) : Coordinator(settings)
 {
     /// <inheritdoc/>
     protected override GroupError? TransactionalCommitError(Group? group, TransactionalCommitRequested i) => null;

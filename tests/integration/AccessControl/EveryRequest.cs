@@ -177,7 +177,7 @@ public sealed partial class EveryRequest : GuardedBroker
         var groups = await Broker.Send(Apis.ListGroups, new ListGroupsRequest());
         state.AddRange(groups.Groups.Select(group => $"{group.GroupId} is {group.GroupState}"));
         state.Add($"{Id} is {(await Describe()).State}");
-        var acls = await Broker.Send(Apis.DescribeAcls, new DescribeAclsRequest { PatternType = 1 });
+        var acls = await Broker.Send(Apis.DescribeAcls, new AclBindingFilter { PatternType = 1 });
         state.AddRange(acls.Resources.SelectMany(r => r.Acls, (r, acl) => $"{acl.Principal} on {r.ResourceName}"));
         return state;
 

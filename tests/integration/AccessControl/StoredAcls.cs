@@ -301,7 +301,7 @@ public sealed class StoredAcls : GuardedBroker
             CreateMode.PersistentSequential);
     }
 
-    private static async Task<string[]> Names(KafkaConnection broker, DescribeAclsRequest filter) =>
+    private static async Task<string[]> Names(KafkaConnection broker, AclBindingFilter filter) =>
         [.. (await broker.Send(Apis.DescribeAcls, filter)).Resources.SelectMany(r => r.Acls, (r, _) => r.ResourceName)];
 
     private static async Task<double> Metric(TestBroker broker, string name) =>
