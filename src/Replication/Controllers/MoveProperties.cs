@@ -1,7 +1,7 @@
 namespace Reference.Replication.Controllers;
 
 /// <summary>What must hold while partitions move. Only a test that sees the whole cluster can check it.</summary>
-public static class MoveProperties
+internal static class MoveProperties
 {
     /// <summary>The numbers count the replicas with one acknowledged record, before and after a change of the
     /// assignment.</summary>

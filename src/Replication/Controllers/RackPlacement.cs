@@ -2,7 +2,7 @@ namespace Reference.Replication.Controllers;
 
 /// <summary>Chooses the brokers that store new partitions, so that the replicas of a partition are in as many racks as
 /// possible. Brokers without a rack count as one more rack.</summary>
-public sealed class RackPlacement
+internal sealed class RackPlacement
 {
     /// <summary>The brokers in an order in which the racks take turns.</summary>
     private readonly ImmutableArray<(BrokerId Id, int Rack)> _ring;
