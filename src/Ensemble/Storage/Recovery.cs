@@ -17,9 +17,9 @@ public static class Recovery
     /// remaining files aside under new names and starts empty. It can't vote in elections until it has copied a
     /// leader's data.</summary>
     /// <exception cref="CorruptFileException">A file is damaged.</exception>
-    [Rule("ZAB-DISK-6"), Rule("ZAB-DISK-7")]
     public static Recovered Run(IDisk disk, ILogger log) => Run(disk, log, isObserver: false);
 
+    [Rule("ZAB-DISK-6"), Rule("ZAB-DISK-7")]
     internal static Recovered Run(IDisk disk, ILogger log, bool isObserver)
     {
         foreach (var path in PathsIn(disk).Where(StorageNames.IsTemporary)) disk.Delete(path);
