@@ -35,7 +35,7 @@ public static class Pairs
 
     /// <summary>Removes the setting <c>admin.serverPort</c> from a cluster's configuration files. The benchmark may run
     /// old builds of the servers, which refuse this setting.</summary>
-    private static void RemoveAdminPorts(LocalCluster cluster)
+    internal static void RemoveAdminPorts(LocalCluster cluster)
     {
         foreach (var file in cluster.Processes.Select(process => process.Configuration))
             File.WriteAllLines(file, File.ReadAllLines(file).Where(line => line.Split('=')[0] != "admin.serverPort"));

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Reference.Bench;
+using Reference.Bench.Growth;
 using Reference.Commands;
 
 var dir = new Option<string?>("--dir")
@@ -115,6 +116,7 @@ var root = new RootCommand("Measures how fast a cluster writes, and how fast it 
 };
 root.Subcommands.Add(Acls.Command(dir, times, seconds));
 root.Subcommands.Add(TlsCost.Command(dir, program, times, seconds));
+root.Subcommands.Add(GrowthCommand.Create(dir, program));
 root.Options.Add(dir);
 return await root.Parse(args).InvokeAsync();
 

@@ -23,9 +23,6 @@ public readonly record struct PartitionFetch(
     /// <inheritdoc cref="HostedPartition.MayPause"/>
     internal bool MayPause { get; init; }
 
-    /// <summary>Whether the follower will ask for more right after its append, without a throttle or a flush.</summary>
-    internal bool MayRunAhead { get; init; }
-
     internal (string Name, Guid Id) Topic => (Partition.Id.Topic, TopicId);
 }
 
@@ -62,7 +59,6 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private readonly FollowerSession _session = new();
     private TaskCompletionSource _newRequest = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile KafkaConnection? _connection;      // the event loop may close it at any time
-    private HeldBatches? _held;
     private long _sentAtMs = long.MaxValue;      // when the current request was sent
     private bool _isRunning, _isWatched, _isUnreachable;
 
@@ -77,7 +73,6 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
                 {
                     TopicId = partition.CommandedId,
                     MayPause = partition.MayPause,
-                    MayRunAhead = !partition.Throttled.AsFollower && partition.Log.Settings.FlushMessages > 1,
                 };
         }
         Wake();
@@ -164,23 +159,11 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
 
     private bool KeepRunning()
     {
-        lock (_gate)
-        {
-            _isRunning = _fetches.Count + _queries.Count > 0 && !closing.IsCancellationRequested;
-            if (!_isRunning) TakeHeld()?.Dispose();
-            return _isRunning;
-        }
-    }
-
-    private HeldBatches? TakeHeld()
-    {
-        (var held, _held) = (_held, null);
-        return held;
+        lock (_gate) return _isRunning = _fetches.Count + _queries.Count > 0 && !closing.IsCancellationRequested;
     }
 
     private void Disconnect()
     {
-        TakeHeld()?.Dispose();      // A leader that has restarted may have a lower high watermark.
         _session.Reset();
         _connection?.Dispose();
         _connection = null;
@@ -219,7 +202,6 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
 
     private async Task FetchAsync(KafkaConnection connection)
     {
-        using var held = TakeHeld();
         Task newRequest;
         _inFlight.Clear();
         lock (_gate)
@@ -237,54 +219,26 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             return;
         }
 
-        held?.SkipIn(_inFlight);
         Volatile.Write(ref _sentAtMs, host.Clock.NowMs);
         var version = VersionFor(connection);
         _session.UsesIds = version >= PendingFetch.FirstVersionWithIds;
         var waitMs = Math.Min(NextWaitMs(), pauseMs);
         var request = _session.NextRequest(host.Settings, cluster.SelfEpoch, _inFlight, waitMs);
         var answer = connection.Send(Apis.Fetch, request, version);
-        if (held is not null) newRequest = await AppendAsync(held).ConfigureAwait(false);
         if (!await TryWaitForAnswerAsync(answer, newRequest).ConfigureAwait(false))
         {
             Disconnect();
             await DiscardAsync(answer).ConfigureAwait(false);
             return;
         }
-        await ReceiveAsync(await answer.ConfigureAwait(false)).ConfigureAwait(false);
-    }
-
-    private async ValueTask ReceiveAsync(FetchResponse response)
-    {
-        try
-        {
-            Volatile.Write(ref _sentAtMs, long.MaxValue);
-            if (!_session.Accept(response)) return;
-            if (_isUnreachable) log.LogInformation("broker {Leader} can be reached again", leader);
-            _isUnreachable = false;
-            if (_session.UsesIds) NameTopics(response);
-            var answers = FetchedBatches.In(response, _inFlight);
-            _held = HeldBatches.TakeFrom(answers, response);
-            if (answers.Count > 0) await host.Do(() => Apply(answers)).ConfigureAwait(false);
-        }
-        finally
-        {
-            if (_held is null) response.Dispose();
-        }
-    }
-
-    /// <summary>Appends batches while the request for the next ones is in flight. Returns a task that completes when
-    /// a replica wants something that this request lacks.</summary>
-    private async Task<Task> AppendAsync(HeldBatches held)
-    {
-        await host.Do(() => Apply(held.Answers)).ConfigureAwait(false);
-        lock (_gate)
-        {
-            held.Confirm(_inFlight, _fetches);
-            if (_queries.Count == 0 && _fetches.All(fetch => _inFlight.GetValueOrDefault(fetch.Key) == fetch.Value))
-                _newRequest = new(TaskCreationOptions.RunContinuationsAsynchronously);
-            return _newRequest.Task;
-        }
+        using var response = await answer.ConfigureAwait(false);
+        Volatile.Write(ref _sentAtMs, long.MaxValue);
+        if (!_session.Accept(response)) return;
+        if (_isUnreachable) log.LogInformation("broker {Leader} can be reached again", leader);
+        _isUnreachable = false;
+        if (_session.UsesIds) NameTopics(response);
+        if (FetchedBatches.In(response, _inFlight) is { Count: > 0 } answers)
+            await host.Do(() => Apply(answers)).ConfigureAwait(false);
     }
 
     /// <summary>Leaves the throttled partitions out of the next request while the broker is over its rate. Returns for
