@@ -22,14 +22,15 @@ internal sealed class CommittedReader(ClusterClient cluster, Pace pace, Checker 
         for (var isAtEnd = false; !isAtEnd;)
         {
             isAtEnd = stop.IsCancellationRequested;
-            for (var partition = 0; partition < Partitions; partition++) isAtEnd &= await CatchUpAsync(partition);
+            for (var partition = 0; partition < Partitions; partition++)
+                isAtEnd &= await CatchUpAsync(partition, waits: !stop.IsCancellationRequested);
             await cluster.Clock.Delay(Math.Max(MinPauseMs, pace.PollMs), CancellationToken.None);
         }
         checker.Transactions.EndReading();
     }
 
     /// <summary>Returns whether the consumer has reached the end of a partition.</summary>
-    private async Task<bool> CatchUpAsync(int partition)
+    private async Task<bool> CatchUpAsync(int partition, bool waits)
     {
         try
         {
@@ -46,7 +47,10 @@ internal sealed class CommittedReader(ClusterClient cluster, Pace pace, Checker 
                     before = _positions[partition];
                     await FetchAsync(leader, partition);
                 }
-                return _positions[partition] >= end.Offset;
+                var isAtEnd = _positions[partition] >= end.Offset;
+                // Like any consumer that has caught up, it waits at the leader for the next record.
+                if (isAtEnd && waits) await FetchAsync(leader, partition);
+                return isAtEnd;
             }
         }
         catch (IOException)

@@ -19,12 +19,14 @@ internal sealed class TransactionWriter(string id, ClusterClient cluster, Pace p
     private readonly Random _random = new(seed);
     private BatchSequence? _next;
     private long _lastCommitted = -1;
+    private long? _overtaken;
     private int _coordinator, _acknowledged;
 
     /// <summary>The number of this producer's commits that were acknowledged.</summary>
     public int Acknowledged => Volatile.Read(ref _acknowledged);
 
-    /// <summary>Whether to send batches after an abort, and offsets for a member that doesn't exist.</summary>
+    /// <summary>Whether to send batches after an abort, offsets for a member that doesn't exist, and offsets outside
+    /// of a transaction while it is open.</summary>
     public bool Misbehaves { get; init; }
 
     public async Task RunAsync(CancellationToken stop)
@@ -117,8 +119,8 @@ internal sealed class TransactionWriter(string id, ClusterClient cluster, Pace p
     {
         Expect((await Ask(_coordinator, Apis.AddOffsetsToTxn,
             new() { TransactionalId = id, ProducerId = pid, ProducerEpoch = epoch, GroupId = id })).Error);
-        var isZombie = Misbehaves && _random.Next(20) == 0;
-        Expect((await Ask(await FindAsync(GroupKey), Apis.TxnOffsetCommit, new()
+        var (isZombie, coordinator) = (Misbehaves && _random.Next(20) == 0, await FindAsync(GroupKey));
+        Expect((await Ask(coordinator, Apis.TxnOffsetCommit, new()
         {
             TransactionalId = id,
             GroupId = id,
@@ -131,6 +133,36 @@ internal sealed class TransactionWriter(string id, ClusterClient cluster, Pace p
         if (isZombie)
             checker.Report(Property.ImpostorsAreRefused.Broken(Harm.NotFenced,
                 $"group {id} took an offset in a transaction from a member that it doesn't have"));
+        if (Misbehaves) await OvertakeAsync(coordinator, pid, epoch, 2 * number);
+    }
+
+    /// <summary>Commits an offset of a second partition in the transaction, and then a later one outside. The end of
+    /// the transaction mustn't bring back the first.</summary>
+    private async Task OvertakeAsync(int coordinator, long pid, short epoch, long offset)
+    {
+        if (_overtaken is { } old)
+        {
+            _overtaken = null;
+            var fetched = await Ask(coordinator, Apis.OffsetFetch,
+                new() { GroupId = id, Topics = [new() { Name = Topic, Partitions = [1] }] });
+            if (fetched.Topics is [{ Partitions: [var shown] }] && shown.Offset == old)
+                checker.Report(SeenGroup.None.Commit(id, old + 1).Fetch(id, old));
+        }
+        if (_random.Next(4) > 0) return;
+        Expect((await Ask(coordinator, Apis.TxnOffsetCommit, new()
+        {
+            TransactionalId = id,
+            GroupId = id,
+            ProducerId = pid,
+            ProducerEpoch = epoch,
+            Topics = [new() { Name = Topic, Partitions = [new() { Index = 1, Offset = offset }] }],
+        })).Topics[0].Partitions[0].Error);
+        Expect((await Ask(coordinator, Apis.OffsetCommit, new()
+        {
+            GroupId = id,
+            Topics = [new() { Name = Topic, Partitions = [new() { Index = 1, Offset = offset + 1 }] }],
+        })).Topics[0].Partitions[0].Error);
+        _overtaken = offset;
     }
 
     private async Task<int> FindAsync(sbyte keyType)

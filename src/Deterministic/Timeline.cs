@@ -11,8 +11,9 @@ public static class Timeline
     /// <param name="withLogs">Whether to show the servers' log lines between the faults.</param>
     public static IEnumerable<string> Of(Outcome failed, bool withLogs) =>
     [
-        "  seconds  S1 S2 S3 B1 B2 B3 C   (S: ensemble server, B: broker, C: clients)",
-        .. (withLogs ? failed.Events : FaultsAndRepairs(failed)).Select(Row),
+        $"  seconds  S1 S2 S3 B1 B2 B3 C{(ColumnsOf(failed) > Plan.Clients ? "  S4" : "")}   "
+            + "(S: ensemble server, B: broker, C: clients)",
+        .. (withLogs ? failed.Events : FaultsAndRepairs(failed)).Select(line => Row(line, ColumnsOf(failed))),
         "",
         .. failed.Findings.Select(finding => $"BROKEN  {finding}"),
     ];
@@ -22,7 +23,9 @@ public static class Timeline
     public static IEnumerable<LogLine> FaultsAndRepairs(Outcome failed) =>
         failed.Events.Where(e => e is { AtMs: > 0, Source: LogLine.OfFault or LogLine.OfRepair });
 
-    private static string Row(LogLine line)
+    internal static int ColumnsOf(Outcome failed) => Plan.MachinesOf(failed.Plan.Mix).Count() + 1;
+
+    private static string Row(LogLine line, int machines)
     {
         var (mark, text) = line.Source switch
         {
@@ -30,7 +33,7 @@ public static class Timeline
             LogLine.OfRepair => ('●', line.Text),
             _ => ('·', $"[{line.Source}] {line.Text}"),
         };
-        var columns = Enumerable.Range(1, Plan.Clients).Select(machine => machine == line.Machine ? mark : '│');
+        var columns = Enumerable.Range(1, machines).Select(machine => machine == line.Machine ? mark : '│');
         return $"{line.AtMs / 1000.0,9:F3}  {string.Join("  ", columns)}   {Plan.NameOf(line.Machine)}: {text}";
     }
 }

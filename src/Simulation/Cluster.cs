@@ -41,7 +41,7 @@ internal sealed class Cluster
         Brokers = [.. Enumerable.Range(0, brokers).Select(i => run.NewMachine(FirstBroker + i, $"broker {i + 1}"))];
         (Ensemble, Metadata) = (new(run, Servers), new(run));
         _partitionWatch = new(run.Fail);
-        _ensembleWatch = new(servers, run.Fail)
+        _ensembleWatch = new(Enumerable.Range(1, servers), observers: [], run.Fail)
         {
             Committed = server =>
             {
@@ -102,7 +102,8 @@ internal sealed class Cluster
         ? machine.RunEnsembleServer(() => Open(machine))
         : machine.RunBroker(BrokerSettingsOf(machine), LogOf(machine), [machine.Disk], own => own with
         {
-            Replicas = (id, first) => [.. own.Replicas(id, first), _partitionWatch.Of(IdOf(machine), id, first)],
+            Replicas = (id, first) =>
+                [.. own.Replicas(id, first), _partitionWatch.Of(BrokerSettingsOf(machine), id, first)],
         }));
 
     public void Restart(Machine machine)
@@ -214,7 +215,7 @@ internal sealed class Cluster
             MinSessionTimeout = 2 * TickMs,
             CheckInvariants = true,
         };
-        var steps = Ensemble.Of(machine.Number, _ensembleWatch.Of(machine.Number));
+        var steps = Ensemble.Of(machine.Number, _ensembleWatch.Of(machine.Number, took: _ => { }));
         return EnsembleServer.Open(settings, machine.Network, machine.Disk, machine.Clock, LogOf(machine),
             new(steps, SecureRandom.Next));
     }

@@ -26,7 +26,9 @@ internal sealed class Clock(Scheduler scheduler) : IClock
 
     /// <summary>Shifts the wall-clock time by the given milliseconds. The monotonic time, which timeouts use, doesn't
     /// change.</summary>
-    public void Jump(long ms) => _wallAtStartMs += ms;
+    public void Jump(long ms) => (_wallAtStartMs, Jumps) = (_wallAtStartMs + ms, Jumps + 1);
+
+    public int Jumps { get; private set; }
 
     /// <summary>Moves the monotonic time ahead. The timers that are set don't notice.</summary>
     public void Leap(long us) => _headStartUs += us * _speedPercent / 100 + 1;

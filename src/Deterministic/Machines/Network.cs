@@ -25,6 +25,9 @@ internal sealed class Network(Scheduler scheduler)
     /// That exposes a sender that reuses its buffer too early. With 0, no write waits.</summary>
     public int SlowWriteOneIn { get; init; }
 
+    /// <summary>What each machine adds to the delay of its packets, by its number.</summary>
+    public IReadOnlyList<int> DistancesMs { get; set; } = [];
+
     public static string HostOf(int machine) => $"10.0.0.{machine}";
 
     /// <summary>Returns the network as the processes of one machine see it.</summary>
@@ -72,11 +75,14 @@ internal sealed class Network(Scheduler scheduler)
 
     /// <summary>Sends a packet, and calls an action when the packet arrives.</summary>
     public void Transmit(int from, int to, Action arrive) =>
-        scheduler.After(0, scheduler.Random.Next(MinDelayUs, MaxDelayUs), Work.Of(null, () =>
+        scheduler.After(DistanceUs(from, to), scheduler.Random.Next(MinDelayUs, MaxDelayUs), Work.Of(null, () =>
         {
             if (_cuts.Contains((from, to)) || _withoutPower.Contains(to)) _held.Add((from, to, arrive));
             else arrive();
         }, new(Cause.Packet, to, from)));
+
+    private long DistanceUs(int from, int to) =>
+        DistancesMs.Count == 0 || from == to ? 0 : 1000L * (DistancesMs[from] + DistancesMs[to]);
 
     private static int MachineOf(IPEndPoint address) => address.Address.GetAddressBytes()[^1];
 

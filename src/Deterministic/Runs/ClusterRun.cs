@@ -16,7 +16,7 @@ internal sealed class ClusterRun
 {
     private const short AllReplicas = -1;
     private const int MaxStepsPerMinute = 3_000_000, MinutesToFinish = 15, Probes = 9, MaxLatencyMs = 20;
-    private const int RetryMs = 100;
+    private const int RetryMs = 100, SlowLinksMs = 5000;
     private const double SlownessTolerance = 1.1;
     private static readonly TimeSpan HealTimeout = TimeSpan.FromSeconds(90), LongestStall = TimeSpan.FromSeconds(20);
 
@@ -33,13 +33,17 @@ internal sealed class ClusterRun
     {
         (Plan, Scheduler) = (plan, new(plan.Seed));
         if (plan.Bug is { } bug) Scheduler.Rules = ZooBugs.Find(bug)!.AddTo(Scheduler.Rules);
+        Scheduler.LastCounter = plan.Mix?.LastCounter ?? uint.MaxValue;
+        if (plan.Mix is { IsSecured: true }) Scheduler.SigningKeys = IdentityProvider.Keys;
         Network = new(Scheduler) { Sent = OnSent, SlowWriteOneIn = plan.Mix is null ? 0 : 16 };
-        Partitions = new(Checker.Report) { Took = (broker, input) => Cues.Took(Plan.PerKind + broker, input) };
-        Ensemble = new(Plan.PerKind, Checker.Report) { Took = Cues.Took, Committed = Partitions.Committed };
-        Servers = [.. Enumerable.Range(1, Plan.Servers).Select(machine => new Server(this, machine))];
+        Partitions = new(Checker.Report) { Changing = (broker, id) => Cues.Give(Plan.PerKind + broker, $"{id}") };
+        Servers = [.. Plan.MachinesOf(plan.Mix).Select(machine => new Server(this, machine))];
+        var ensemble = Servers.Except(Brokers).ToLookup(server => server.IsObserver, server => server.Id);
+        Ensemble = new(ensemble[false], ensemble[true], Checker.Report) { Committed = Partitions.Committed };
         _clientClock = new(Scheduler);
         _access = new(Network.Of(Plan.Clients), _clientClock,
-            [.. Servers.Except(Brokers).Select(s => (s.Name, s.Address))], [.. Brokers.Select(b => b.Endpoint)]);
+            [.. Servers.Except(Brokers).Where(s => !s.IsGuarded).Select(s => (s.Name, s.Address))],
+            [.. Brokers.Select(b => b.Endpoint)]);
     }
 
     public Plan Plan { get; }
@@ -114,9 +118,9 @@ internal sealed class ClusterRun
         };
         await work.StartAsync();
         await work.AwaitProgress(HealTimeout, default);
-        var crowd = new Crowd(new(_access, new(Plan.Seed), Checker, _answered),
-            (Visiting)(Plan.Mix?.Visitors ?? 0) | (Plan.Mix is { IsSecured: true } ? Visiting.Tenant : 0));
+        var crowd = NewCrowd();
         await crowd.StartAsync();
+        if (Plan.Mix is { HasSlowLinks: true }) Process.Running.Start(SlowDownLinks);
         _clientClock.CoarseMs = Plan.Mix is null ? pace.ZnodeMs : RetryMs;
         if (Plan.Mix is { Focus: Focus.Calm })
         {
@@ -124,11 +128,24 @@ internal sealed class ClusterRun
             Process.Running.Start(() => WatchOutages(injector, "change of a znode", () => Checker.Znodes.Acknowledged));
         }
         while (_minutes.Count < Plan.Minutes) await RunMinute(injector, work);
-        _clientClock.CoarseMs = 0;
+        (_clientClock.CoarseMs, Network.DistancesMs) = (0, []);
         if (!await AwaitRecovery()) return;
         await crowd.FinishAsync(HealTimeout);
         await ReadBack(work);
         await CheckIdleLatency();
+    }
+
+    private Crowd NewCrowd()
+    {
+        var visit = new Visit(_access, new(Plan.Seed), Checker, _answered)
+        {
+            IsSecured = Plan.Mix is { IsSecured: true },
+            Guarded = Servers[^1] is { IsGuarded: true } last
+                ? _access with { Servers = [(last.Name, last.Address)] } : null,
+            BrokerClocks = [.. Brokers.Select(broker => broker.Clock)],
+            AwaitCue = Cues.AwaitAsync,
+        };
+        return new(visit, (Visiting)(Plan.Mix?.Visitors ?? 0) | (visit.IsSecured ? Visiting.Users : 0));
     }
 
     private Pace PaceOf(Injector injector) => Plan.Mix?.ToPace()
@@ -145,12 +162,19 @@ internal sealed class ClusterRun
         var (requests, acknowledged) = (_requests, Acknowledged);
         var faults = Plan.Faults.Where(fault => fault.AtMs / Plan.MinuteMs == _minutes.Count).ToList();
         var minute = Process.Running.Sleep(Plan.MinuteMs * 1000L);
-        await Substitutes.ForTask.WhenAll(faults.Select(injector.InjectAsync));
+        await injector.InjectAsync(faults);
         foreach (var writer in Plan.Mix is null ? [] : await work.AwaitProgress(LongestStall, default))
             Checker.NotHealed($"{writer} has no acknowledgement {LongestStall.TotalSeconds} s after the last fault");
         await minute;
         _minutes.Add(new(faults.Count, _requests - requests, Acknowledged - acknowledged));
         if (injector.IsDataMissing && await FindProblem() is null) injector.Recovered();
+    }
+
+    private async Task SlowDownLinks()
+    {
+        for (; _minutes.Count < Plan.Minutes; await Process.Running.Sleep(SlowLinksMs * 1000L))
+            Network.DistancesMs = [.. Enumerable.Range(0, Plan.FourthServer + 1)
+                .Select(machine => machine == Plan.Clients ? 0 : Scheduler.Random.Any(0, 0, 4, 30))];
     }
 
     /// <summary>Checks that the cluster stays available while a majority of each kind of server is healthy.</summary>

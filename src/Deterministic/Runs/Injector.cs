@@ -9,6 +9,7 @@ namespace Reference.Deterministic.Runs;
 internal sealed class Injector(ClusterRun run)
 {
     private const int StallBeforePowerLossMs = 1000, ShutdownMs = 5000, MaxJumpMs = 3_600_000, NearMs = 1000;
+    private const int CueMs = 2000;
     private const int CorruptUntilMs = 55_000;       // measured from the start of the current minute
 
     private readonly List<(Server Server, bool IsReal)> _lostData = [];
@@ -33,29 +34,42 @@ internal sealed class Injector(ClusterRun run)
     /// injector destroys data on at most one broker and one ZooKeeper server.</summary>
     public void Recovered() => _lostData.Clear();
 
-    /// <summary>Waits until the fault's scheduled time, injects the fault, and later ends it.</summary>
-    public async Task InjectAsync(Fault fault)
+    /// <summary>Injects each of a minute's faults at its time, and later ends it.</summary>
+    public Task InjectAsync(List<Fault> faults)
+    {
+        var (never, begun) = (new TaskCompletionSource().Task, faults.ConvertAll(_ => new TaskCompletionSource()));
+        return Substitutes.ForTask.WhenAll(faults.Select((fault, i) => InjectAsync(fault,
+            fault.Relieves && i > 0 ? begun[i - 1].Task : Task.CompletedTask, begun[i],
+            faults.ElementAtOrDefault(i + 1) is { Relieves: true } ? begun[i + 1].Task : never)));
+    }
+
+    private async Task InjectAsync(Fault fault, Task turn, TaskCompletionSource begun, Task relieved)
     {
         _beginningsMs.Add(run.Scheduler.NowUs / 1000 + fault.AtMs % Plan.MinuteMs);
         await Sleep(fault.AtMs % Plan.MinuteMs);
-        fault = fault with { Machine = await run.Cues.AwaitAsync(fault) };
-        var server = run.Servers[fault.Machine - 1];
+        await turn;
+        if (fault.Cue is not null && await run.Cues.AwaitAsync(fault.Cue, CueMs) is > 0 and var machine)
+            fault = fault with { Machine = machine };
+        var server = run.Servers.First(server => server.Machine == fault.Machine);
+        var hit = new Hit(server, fault, relieved);
         _faulty.Add(server);
+        Process.Running.Post(begun.SetResult);
         await ((TryAdmit(server, fault.Kind) ? fault.Kind : FaultKind.Kill) switch
         {
-            FaultKind.Kill => Kill(server, fault, "the process is killed"),
-            FaultKind.Shutdown => ShutDown(server, fault),
-            FaultKind.Pause => Pause(server, fault),
-            FaultKind.PowerLoss => LosePower(server, fault),
-            FaultKind.EmptyDisk => Kill(server, fault, "the process is killed", server.EmptyOneFolder),
-            FaultKind.RottenDisk => Corrupt(server, fault),
-            FaultKind.FullDisk => Hold(server, fault, "the disk is full", on => server.Disk.IsFull = on),
+            FaultKind.Kill => Kill(hit, "the process is killed"),
+            FaultKind.Shutdown => ShutDown(hit),
+            FaultKind.Pause => Pause(hit),
+            FaultKind.PowerLoss => LosePower(hit),
+            FaultKind.EmptyDisk => Kill(hit, "the process is killed", server.EmptyOneFolder),
+            FaultKind.RottenDisk => Corrupt(hit),
+            FaultKind.FullDisk => Hold(hit, "the disk is full", on => server.Disk.IsFull = on),
             FaultKind.StalledDisk => Stall(server, fault.LastsMs),
-            FaultKind.OneWayLink => Cut(server, fault, $"no packet reaches {Plan.NameOf(fault.Other)}",
+            FaultKind.OneWayLink => Cut(hit, $"no packet reaches {Plan.NameOf(fault.Other)}",
                 [(fault.Machine, fault.Other)]),
-            FaultKind.Isolation => Cut(server, fault, "no packet arrives or leaves", LinksOf(fault.Machine)),
+            FaultKind.Isolation => Cut(hit, "no packet arrives or leaves"
+                + (fault.Other > 0 ? $", except those of the {Plan.NameOf(fault.Other)}" : ""), LinksOf(fault)),
             FaultKind.Reset => Reset(server),
-            FaultKind.ClockJump => Jump(server, fault, run.Scheduler.Random.Next(-MaxJumpMs, MaxJumpMs)),
+            FaultKind.ClockJump => Jump(hit, run.Scheduler.Random.Next(-MaxJumpMs, MaxJumpMs)),
             _ => throw new ArgumentOutOfRangeException(nameof(fault)),
         });
         _faulty.Remove(server);
@@ -74,44 +88,43 @@ internal sealed class Injector(ClusterRun run)
         return true;
     }
 
-    private static async Task Kill(Server server, Fault fault, string what, Action? damage = null,
-        bool losesPower = false)
+    private static async Task Kill(Hit hit, string what, Action? damage = null, bool losesPower = false)
     {
-        server.Log(LogLine.OfFault, what);
-        server.Kill(losesPower);
+        hit.Server.Log(LogLine.OfFault, what);
+        hit.Server.Kill(losesPower);
         damage?.Invoke();
-        server.Outages++;
-        await Sleep(fault.LastsMs);
-        server.Outages--;
-        server.Start();
+        hit.Server.Outages++;
+        await hit.LastAsync();
+        hit.Server.Outages--;
+        hit.Server.Start();
     }
 
     /// <summary>Kills a ZooKeeper server or a broker, and flips a bit on its disk. A broker might never notice the
     /// damage, so its disk is later erased if it is still damaged. That forces the broker to copy the data again while
     /// intact replicas still exist.</summary>
-    private async Task Corrupt(Server server, Fault fault)
+    private async Task Corrupt(Hit hit)
     {
-        var replacement = Sleep(Math.Max(0, CorruptUntilMs - fault.AtMs % Plan.MinuteMs));
-        await Kill(server, fault, "the process is killed", () => BitRot.FlipRandomBit(server, run.Scheduler.Random));
+        var replacement = Sleep(Math.Max(0, CorruptUntilMs - hit.Fault.AtMs % Plan.MinuteMs));
+        await Kill(hit, "the process is killed", () => BitRot.FlipRandomBit(hit.Server, run.Scheduler.Random));
         await replacement;
-        if (server is { IsBroker: true, IsCorrupted: true })
-            await Kill(server, fault with { LastsMs = 0 }, "the process is killed", server.EmptyDisk);
+        if (hit.Server is { IsBroker: true, IsCorrupted: true })
+            await Kill(hit with { Relieved = Task.CompletedTask }, "the process is killed", hit.Server.EmptyDisk);
     }
 
-    private static async Task ShutDown(Server server, Fault fault)
+    private static async Task ShutDown(Hit hit)
     {
-        server.Log(LogLine.OfFault, "the process is asked to shut down");
-        server.Stop();
-        await Sleep(Math.Min(fault.LastsMs, ShutdownMs));
-        await Kill(server, fault, server.Process is null ? "the process has ended" : "the process is killed");
+        hit.Server.Log(LogLine.OfFault, "the process is asked to shut down");
+        hit.Server.Stop();
+        await Sleep(Math.Min(hit.Fault.LastsMs, ShutdownMs));
+        await Kill(hit, hit.Server.Process is null ? "the process has ended" : "the process is killed");
     }
 
     /// <summary>Stalls a server's disk, and then cuts the server's power. The stall makes it likely that the power
     /// fails during a flush.</summary>
-    private async Task LosePower(Server server, Fault fault)
+    private async Task LosePower(Hit hit)
     {
-        if (fault.Cue is null) await Stall(server, StallBeforePowerLossMs);
-        await Kill(server, fault, "the machine loses power", losesPower: true);
+        if (hit.Fault.Cue is null) await Stall(hit.Server, StallBeforePowerLossMs);
+        await Kill(hit, "the machine loses power", losesPower: true);
     }
 
     private Task Stall(Server server, int ms)
@@ -128,44 +141,53 @@ internal sealed class Injector(ClusterRun run)
         return Task.CompletedTask;
     }
 
-    private Task Pause(Server server, Fault fault) => Hold(server, fault, "the process is paused", on =>
+    private Task Pause(Hit hit) => Hold(hit, "the process is paused", on =>
     {
-        if (on) server.Process?.Pause();
-        else server.Process?.Resume();
+        if (on) hit.Server.Process?.Pause();
+        else hit.Server.Process?.Resume();
     });
 
-    private static Task Jump(Server server, Fault fault, int ms) =>
-        Switch(server, fault, $"the clock is wrong by {ms / 1000} s", on => server.Clock.Jump(on ? ms : -ms));
+    private static Task Jump(Hit hit, int ms) =>
+        Switch(hit, $"the clock is wrong by {ms / 1000} s", on => hit.Server.Clock.Jump(on ? ms : -ms));
 
-    private Task Cut(Server server, Fault fault, string what, (int, int)[] links) => Switch(server, fault, what, on =>
+    private Task Cut(Hit hit, string what, (int, int)[] links) => Switch(hit, what, on =>
     {
         foreach (var (from, to) in links)
             if (on) run.Network.Cut(from, to);
             else run.Network.Repair(from, to);
     });
 
-    private static (int, int)[] LinksOf(int machine) => [.. Enumerable.Range(1, Plan.Clients).Except([machine])
-        .SelectMany(other => new[] { (machine, other), (other, machine) })];
+    private static (int, int)[] LinksOf(Fault fault) =>
+    [
+        .. Enumerable.Range(1, Plan.FourthServer).Except([fault.Machine, fault.Other])
+            .SelectMany(other => new[] { (fault.Machine, other), (other, fault.Machine) }),
+    ];
 
     /// <summary>Injects a temporary fault into a simulated machine. If faults of the same kind overlap, the machine
     /// stays faulty until all of them have ended.</summary>
-    private Task Hold(Server server, Fault fault, string what, Action<bool> set) => Switch(server, fault, what, on =>
+    private Task Hold(Hit hit, string what, Action<bool> set) => Switch(hit, what, on =>
     {
-        var key = (fault.Machine, fault.Kind);
+        var key = (hit.Fault.Machine, hit.Fault.Kind);
         if (on) _active.Add(key);
         else _active.Remove(key);
         set(_active.Contains(key));
     });
 
     /// <summary>Injects a fault, waits for the fault's duration, and then removes the fault.</summary>
-    private static async Task Switch(Server server, Fault fault, string what, Action<bool> set)
+    private static async Task Switch(Hit hit, string what, Action<bool> set)
     {
-        server.Log(LogLine.OfFault, what);
+        hit.Server.Log(LogLine.OfFault, what);
         set(true);
-        await Sleep(fault.LastsMs);
-        server.Log(LogLine.OfRepair, $"this fault ends: {what}");
+        await hit.LastAsync();
+        hit.Server.Log(LogLine.OfRepair, $"this fault ends: {what}");
         set(false);
     }
 
     private static Task Sleep(int ms) => Process.Running.Sleep(ms * 1000L);
+
+    private sealed record Hit(Server Server, Fault Fault, Task Relieved)
+    {
+        /// <summary>Waits for as long as the fault lasts.</summary>
+        public Task<Task> LastAsync() => Substitutes.ForTask.WhenAny(Sleep(Fault.LastsMs), Relieved);
+    }
 }

@@ -1,7 +1,6 @@
 using System.Text.Json.Serialization;
+using Reference.Deterministic.Scheduling;
 using Reference.Deterministic.Visitors;
-using Reference.Replication.Replicas;
-using Reference.Zab;
 
 namespace Reference.Deterministic.Runs;
 
@@ -16,6 +15,10 @@ internal enum Focus
     Both,
 }
 
+/// <summary>What the ensemble has beside its three voters.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<Fourth>))]
+internal enum Fourth { None, Observer, Voter }
+
 /// <summary>How one run differs from others. A run that leaves out some faults and clients gets deeper with the rest
 /// (swarm testing: Groce et al., ISSTA 2012).</summary>
 /// <param name="Visitors">The bits of <see cref="Visiting"/>.</param>
@@ -24,39 +27,47 @@ internal enum Focus
 /// <param name="EnsembleSlownessMs">An extra delay for each flush of an ensemble server, times its id.</param>
 internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount, int EnsembleSlownessMs)
 {
-    /// <summary>The rest of each minute is for recovering.</summary>
-    private const int LastBurstMs = 45_000;
+    private const int MinCounters = 400;
 
-    /// <summary>Runs take turns, so that a short search has each focus.</summary>
-    private static readonly Focus[] Turns =
+    // Runs take turns, so that a short search has each of these, and a long one each combination.
+    private static readonly Focus[] Foci =
         [Focus.Both, Focus.Ensemble, Focus.Brokers, Focus.Ensemble, Focus.Brokers, Focus.Ensemble, Focus.Calm];
 
-    /// <summary>The inputs that a fault may wait for, because the protocols are most fragile just then.</summary>
-    private static readonly string[]
-        EnsembleCues =
-        [
-            nameof(Notification), nameof(CEpoch), nameof(NewEpoch), nameof(AckEpoch), nameof(Diff), nameof(Trunc),
-            nameof(Snap), nameof(NewLeader), nameof(AckNewLeader), nameof(UpToDate), nameof(SnapshotTaken),
-            nameof(Proposed), nameof(Proposed), nameof(Proposed), nameof(Propose), nameof(Ack), nameof(Commit),
-        ],
-        BrokerCues =
-        [
-            nameof(LeaderAndIsrReceived), nameof(EpochEndAnswered), nameof(IsrWritten), nameof(ProduceReceived),
-            nameof(FetchAnswered),
-        ];
+    private static readonly Fourth[] Fourths =
+        [Fourth.Observer, Fourth.Voter, Fourth.None, Fourth.Observer, Fourth.None];
 
     /// <summary>Whether the servers have logins, ACLs and quotas, which a <see cref="Tenant"/> meets.</summary>
     public bool IsSecured { get; init; }
 
+    public Fourth Fourth { get; init; }
+
+    /// <summary>Whether an ensemble server without a leader goes on serving reads.</summary>
+    public bool HasReadOnlyMode { get; init; }
+
+    /// <summary>Whether brokers have racks, and send consumers to a follower in their own.</summary>
+    public bool HasRacks { get; init; }
+
+    /// <summary>After how many transactions a leader of the ensemble runs out of zxids.</summary>
+    public uint LastCounter { get; init; } = uint.MaxValue;
+
+    /// <summary>Whether some servers have slow links, and others every few seconds, until the last fault.</summary>
+    public bool HasSlowLinks { get; init; }
+
     public static Mix Draw(Random random, int run)
     {
-        var (focus, all) = (Turns[run % Turns.Length], (int)Visiting.All);
-        var welcome = focus == Focus.Ensemble ? Visiting.ZooKeeperFuzzer | Visiting.SessionMover : Visiting.All;
+        var (focus, all) = (Foci[run % Foci.Length], (int)Visiting.All);
+        var isOnEnsemble = focus == Focus.Ensemble;
         var visitors = run == 0 ? all : random.Next(all + 1) | random.Next(all + 1);
-        return new(focus, visitors & (int)welcome, Any(random, 1, 2) * (focus == Focus.Ensemble ? 100 : 500),
-            SnapCount: Any(random, 10, 50, 300), EnsembleSlownessMs: Any(random, 0, 3, 10, 20))
+        return new(focus, visitors & (int)(isOnEnsemble ? Visiting.OfEnsemble : Visiting.All),
+            random.Any(1, 2) * (isOnEnsemble ? 100 : 500), SnapCount: random.Any(10, 50, 300),
+            EnsembleSlownessMs: random.Any(0, 3, 10, 20))
         {
-            IsSecured = run % 3 == 2,
+            IsSecured = run % 3 == 0,
+            Fourth = Fourths[run % Fourths.Length],
+            HasReadOnlyMode = run % 4 < 2,
+            HasRacks = run % 4 == 2,
+            LastCounter = isOnEnsemble ? (uint)random.Next(MinCounters, 2 * MinCounters) : uint.MaxValue,
+            HasSlowLinks = run % 4 != 3,
         };
     }
 
@@ -69,38 +80,4 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
             CommitMs = 2000,
             TransactionMs = 1500,
         };
-
-    /// <summary>Chooses bursts of faults, of some kinds only, for a run that isn't calm.</summary>
-    public IEnumerable<Fault> DrawFaults(Random random, int minutes)
-    {
-        var (first, last) = (Focus == Focus.Brokers ? Plan.PerKind + 1 : 1,
-            Focus == Focus.Ensemble ? Plan.PerKind : Plan.Servers);
-        var burstMs = Focus == Focus.Ensemble ? Any(random, 1500, 3000) : Any(random, 4000, 7000);
-        FaultKind[] kinds =
-        [
-            FaultKind.Kill, FaultKind.PowerLoss, FaultKind.Isolation,
-            .. Enum.GetValues<FaultKind>().Where(_ => random.Next(2) == 0),
-        ];
-        var bursts = LastBurstMs / burstMs;
-        for (var burst = 0; burst < minutes * bursts; burst++)
-        {
-            var at = burst / bursts * Plan.MinuteMs + burst % bursts * burstMs;
-            // Only the loss of all copies at once shows whether an acknowledgement has waited for the disk.
-            var isBlackout = random.Next(6) == 0;
-            for (var machine = first; isBlackout && machine <= last; machine++)
-                yield return new(at, random.Next(burstMs / 4), FaultKind.PowerLoss, machine);
-            for (var faults = isBlackout ? 0 : random.Next(1, 7); faults > 0; faults--)
-            {
-                var (kind, machine) = (Any(random, kinds), random.Next(first, last + 1));
-                var other = kind == FaultKind.OneWayLink ? (machine + random.Next(Plan.Servers)) % Plan.Clients + 1 : 0;
-                yield return new(at += random.Next(Any(random, 5, burstMs / 20, burstMs / 4)),
-                    random.Next(Any(random, 50, burstMs / 4, burstMs)), kind, machine, other)
-                {
-                    Cue = random.Next(3) == 0 ? null : Any(random, machine <= Plan.PerKind ? EnsembleCues : BrokerCues),
-                };
-            }
-        }
-    }
-
-    private static T Any<T>(Random random, params ReadOnlySpan<T> choices) => choices[random.Next(choices.Length)];
 }

@@ -14,14 +14,20 @@ public enum FaultKind
 /// <param name="AtMs">When the fault begins, in milliseconds after all clients have started.</param>
 /// <param name="LastsMs">How long the fault lasts.</param>
 /// <param name="Kind">The kind of fault.</param>
-/// <param name="Machine">The affected machine: 1 to 3 are ensemble servers, and 4 to 6 are brokers.</param>
-/// <param name="Other">If a link fails in one direction, the machine that gets no packets from <c>Machine</c>. The
-/// clients run on machine 7.</param>
+/// <param name="Machine">The affected machine: 1 to 3 are ensemble servers, and 4 to 6 are brokers. The clients run on
+/// machine 7, and a fourth ensemble server on machine 8.</param>
+/// <param name="Other">If a link fails in one direction, the machine that gets no packets from <c>Machine</c>. For an
+/// isolation, a machine that it spares.</param>
 public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, int Other = 0)
 {
-    /// <summary>The name of an input. The fault waits for it briefly, and then hits the machine that took it.</summary>
+    /// <summary>One of the <see cref="Cues"/>. The fault waits for it briefly, and hits the machine that gave it.
+    /// </summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? Cue { get; init; }
+
+    /// <summary>Whether the fault waits until the one before it has begun, and ends that one.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal bool Relieves { get; init; }
 }
 
 /// <summary>Contains all inputs of one run of a simulated cluster. The same inputs always give the same run.</summary>
@@ -32,6 +38,7 @@ public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, i
 public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArray<Fault> Faults)
 {
     public const int MinuteMs = 60_000, PerKind = Chaos.FaultPlan.PerKind, Servers = 2 * PerKind, Clients = Servers + 1;
+    internal const int FourthServer = Clients + 1;
     private const int MinutesPerRun = 2, SeedsPerAttempt = 3, SlowDisksOneIn = 20, MaxSlownessMs = 100;
 
     /// <summary>An extra delay, in milliseconds, that is added to every disk flush on the brokers throughout the
@@ -59,7 +66,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
         {
             var runSeed = random.Next(1_000_000_000);
             var mix = Mix.Draw(random, run[0] / MinutesPerRun);
-            var faults = mix.Focus != Focus.Calm ? mix.DrawFaults(random, run.Length)
+            var faults = mix.Focus != Focus.Calm ? new Bursts(mix, random).Draw(run.Length)
                 : Enumerable.Range(0, run.Length).SelectMany(minute => FaultsOf(minute, random));
             yield return new(runSeed, run.Length, random.Next(2) == 0, [.. faults])
             {
@@ -71,7 +78,17 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     }
 
     public static string NameOf(int machine) =>
-        machine == Clients ? "clients" : machine <= PerKind ? $"server {machine}" : $"broker {machine - PerKind}";
+        machine == Clients ? "clients" : $"{(IsBroker(machine) ? "broker" : "server")} {IdOf(machine)}";
+
+    internal static bool IsBroker(int machine) => machine is > PerKind and <= Servers;
+
+    /// <summary>Returns the id of a machine's broker or ensemble server.</summary>
+    internal static int IdOf(int machine) =>
+        machine == FourthServer ? PerKind + 1 : IsBroker(machine) ? machine - PerKind : machine;
+
+    /// <summary>Returns the machines that run a broker or an ensemble server.</summary>
+    internal static IEnumerable<int> MachinesOf(Mix? mix) =>
+        Enumerable.Range(1, Servers).Concat(mix is { Fourth: not Fourth.None } ? [FourthServer] : []);
 
     /// <summary>Returns simplified versions of this plan of faults, for example with a fault removed. Each version is
     /// returned with several random seeds, because a simplification changes the timing and can hide a bug.</summary>
@@ -89,6 +106,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
                 yield return this with { Faults = Faults.RemoveRange(chunk) };
         if (Mix is { Visitors: not 0 }) yield return this with { Mix = Mix with { Visitors = 0 } };
         if (Mix is { IsSecured: true }) yield return this with { Mix = Mix with { IsSecured = false } };
+        if (Mix is { HasSlowLinks: true }) yield return this with { Mix = Mix with { HasSlowLinks = false } };
         if (DiskSlownessMs > 0) yield return this with { DiskSlownessMs = 0 };
         if (HasTwoLogDirs) yield return this with { HasTwoLogDirs = false };
     }

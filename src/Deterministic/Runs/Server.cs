@@ -23,7 +23,7 @@ internal sealed class Server
     public Server(ClusterRun run, int machine)
     {
         (_run, Machine) = (run, machine);
-        var slownessMs = IsBroker ? run.Plan.DiskSlownessMs : (run.Plan.Mix?.EnsembleSlownessMs ?? 0) * machine;
+        var slownessMs = IsBroker ? run.Plan.DiskSlownessMs : (run.Plan.Mix?.EnsembleSlownessMs ?? 0) * Id;
         _machine = new(run.Scheduler, run.Network, machine,
             clock => new(run.Scheduler, clock) { SlownessUs = slownessMs * 1000L });
         LogDirs = IsBroker && run.Plan.HasTwoLogDirs ? [new Subfolder(Disk, "a"), new Subfolder(Disk, "b")] : [Disk];
@@ -48,7 +48,14 @@ internal sealed class Server
     /// <summary>The number of faults that currently keep the server from starting.</summary>
     public int Outages { get; set; }
 
-    public bool IsBroker => Machine > Plan.PerKind;
+    public bool IsBroker => Plan.IsBroker(Machine);
+
+    public int Id => Plan.IdOf(Machine);
+
+    /// <summary>Whether this ensemble server serves nobody without a login.</summary>
+    public bool IsGuarded => IsSecured && Machine == Plan.FourthServer;
+
+    public bool IsObserver => Machine == Plan.FourthServer && _run.Plan.Mix!.Fourth == Fourth.Observer;
 
     public bool IsServing => _machine.IsServing;
 
@@ -115,26 +122,32 @@ internal sealed class Server
     {
         var settings = new EnsembleSettings
         {
-            MyId = Machine,
+            MyId = Id,
             DataDir = Disk.Root,
             ClientAddress = IPEndPoint.Parse(Address),
             CheckInvariants = true,
-            Servers = Enumerable.Range(1, Plan.PerKind)
-                .ToImmutableSortedDictionary(id => id, id => (Network.HostOf(id), PeerPort)),
+            Servers = Peers(areObservers: false),
+            Observers = Peers(areObservers: true),
+            ReadOnlyModeEnabled = _run.Plan.Mix is { HasReadOnlyMode: true },
             SnapCount = _run.Plan.Mix?.SnapCount ?? 300,
         };
         if (IsHurried) settings = settings with { TickTime = 300, MinSessionTimeout = 600 };
-        if (IsSecured) settings = Security.AddTo(settings);
-        var hooks = new EnsembleTestHooks(_run.Ensemble.Of(Machine), () => (ulong)_run.Scheduler.Random.NextInt64());
+        if (IsSecured) settings = Security.AddTo(settings, IsGuarded);
+        var steps = _run.Ensemble.Of(Id, cue => _run.Cues.Give(Machine, cue));
+        var hooks = new EnsembleTestHooks(steps, () => (ulong)_run.Scheduler.Random.NextInt64());
         return _machine.RunEnsembleServer(
             () => EnsembleServer.Open(settings, _machine.Network, Disk, Clock, Logs, hooks));
     }
+
+    private ImmutableSortedDictionary<int, (string, int)> Peers(bool areObservers) =>
+        _run.Servers.Where(server => !server.IsBroker && server.IsObserver == areObservers)
+            .ToImmutableSortedDictionary(server => server.Id, server => (server.Endpoint.Host, PeerPort));
 
     private Task RunBroker()
     {
         var settings = new BrokerSettings
         {
-            BrokerId = Machine - Plan.PerKind,
+            BrokerId = Id,
             Listener = Endpoint,
             Advertised = Endpoint,
             LogDir = LogDirs[0].Root,
@@ -168,12 +181,17 @@ internal sealed class Server
                 LogCleanerBackoffMs = 5000,
                 LogSegmentDeleteDelayMs = 2000,
             };
+        if (_run.Plan.Mix is { HasRacks: true })
+            settings = settings with { Rack = $"{Id % 2 + 1}", RackAwareFetch = true };
         if (IsSecured) settings = Security.AddTo(settings);
         return _machine.RunBroker(settings, Logs, LogDirs, own => own with
         {
             // Odd topics may lose records by their settings, and come back under the same name.
             Replicas = (id, first) => id.Topic.StartsWith(OddRequests.Prefix) ? own.Replicas(id, first)
-                : [.. own.Replicas(id, first), _run.Partitions.Of(settings.BrokerId, id, first)],
+                : _run.Cues.AddTo(Machine, [.. own.Replicas(id, first), _run.Partitions.Of(settings, id, first)]),
+            Controller = (given, first) => _run.Cues.AddTo(Machine, own.Controller(given, first)),
+            Groups = (partition, given) => _run.Cues.AddTo(Machine, own.Groups(partition, given)),
+            Transactions = (partition, given) => _run.Cues.AddTo(Machine, own.Transactions(partition, given)),
         });
     }
 }

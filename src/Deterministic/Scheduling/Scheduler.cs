@@ -18,6 +18,13 @@ internal sealed class Scheduler(int seed)
     /// rules.</summary>
     public Rules Rules { get; set; } = Rules.Correct;
 
+    /// <summary>After how many transactions a leader of the ensemble runs out of zxids. Servers have no setting for
+    /// that.</summary>
+    public uint LastCounter { get; set; } = uint.MaxValue;
+
+    /// <summary>What a broker gets when it asks for the public keys of bearer tokens.</summary>
+    public string SigningKeys { get; set; } = "";
+
     /// <summary>The names of the planted bugs that take effect, or null if all do.</summary>
     public IReadOnlyCollection<string>? ActiveBugs { get; set; }
 

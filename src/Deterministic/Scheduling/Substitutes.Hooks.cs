@@ -50,7 +50,10 @@ public static partial class Substitutes
 
     private static TCore Create<TCore>(params object?[] arguments) where TCore : class
     {
-        var rules = (SynchronizationContext.Current as Process)?.Scheduler.Rules ?? Rules.Correct;
+        var scheduler = (SynchronizationContext.Current as Process)?.Scheduler;
+        var rules = scheduler?.Rules ?? Rules.Correct;
+        if (scheduler is not null && arguments is [Zab.PeerSettings peer])
+            arguments = [peer with { LastCounter = scheduler.LastCounter }];
         // A broker's replica would take the standard rules for producers, which a bug may have to replace.
         if (rules.ClassOf(typeof(TCore)) == typeof(Replica) && arguments.Length == 2)
             arguments = [.. arguments, rules.New<ProducerRules>()];

@@ -135,6 +135,12 @@ public static partial class Substitutes
             value is string text ? (int)Crc32C.Of(MemoryMarshal.AsBytes(text.AsSpan())) : value.GetHashCode();
     }
 
+    public static class ForOAuthEndpoint
+    {
+        public static Task<string> ReadAsync(object endpoint, Action<HttpRequestMessage>? prepare,
+            CancellationToken cancellation) => Task.FromResult(Process.Running.Scheduler.SigningKeys);
+    }
+
     public static class ForBootId
     {
         public static string Read() => Process.Running.BootId;

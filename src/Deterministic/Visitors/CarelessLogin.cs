@@ -1,4 +1,5 @@
 using Reference.Clients.Kafka;
+using Reference.Deterministic.Machines;
 using Reference.Replication.Logins;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -21,9 +22,11 @@ internal sealed class CarelessLogin(Visit visit) : Visitor(visit)
 
     protected override async Task StepAsync()
     {
+        var broker = Random.Next(Visit.Access.Brokers.Count);
         using var link = _link = await Cluster.WithTimeout(KafkaConnection.ConnectAsync(
-            Visit.Access.Network, Any(Visit.Access.Brokers).Host, Tenant.Port, "careless", default), TimeoutMs);
-        if (OneIn(3)) await ProveAsync();
+            Visit.Access.Network, Visit.Access.Brokers[broker].Host, Tenant.Port, "careless", default), TimeoutMs);
+        if (OneIn(4)) await ShowTokenAsync(Visit.BrokerClocks[broker]);
+        else if (OneIn(3)) await ProveAsync();
         else await SendPasswordsAsync();
     }
 
@@ -73,6 +76,36 @@ internal sealed class CarelessLogin(Visit visit) : Visitor(visit)
         var isAdmitted = await SendAsync(answer.Text) is not null;
         if (challenge.Salt is [Tenant.Salt]) Demand(isAdmitted, "the right proof is refused");
         else ExpectRefusal(isAdmitted, "a login without a credential");
+    }
+
+    /// <summary>Logs in with a bearer token that is valid for long, for a moment, or not at all.</summary>
+    private async Task ShowTokenAsync(Clock brokers)
+    {
+        const int DayMs = 86_400_000, MomentMs = 1500;
+        await BeginAsync(Mechanisms.Bearer);
+        var (nowMs, jumps) = (brokers.WallMs, brokers.Jumps);
+        var valid = IdentityProvider.Issue(Tenant.User, nowMs + DayMs);
+        if (OneIn(3))
+        {
+            Demand(await IsAdmittedAsync(valid), "a valid token is refused");
+        }
+        else if (OneIn(2))
+        {
+            var other = IdentityProvider.Issue(Neighbour, nowMs + DayMs, "others");
+            var (token, mistake) = Any((other, "for another audience"),
+                (valid[..valid.LastIndexOf('.')] + other[other.LastIndexOf('.')..], "with another's signature"),
+                (IdentityProvider.Issue(Tenant.User, nowMs - DayMs), "that has expired"));
+            ExpectRefusal(await IsAdmittedAsync(token), $"a login with a token {mistake}");
+        }
+        else if (await IsAdmittedAsync(IdentityProvider.Issue(Tenant.User, nowMs + MomentMs)) && brokers.Jumps == jumps)
+        {
+            await Clock.Delay(MomentMs * 11 / 10, default);
+            await ExpectNoServiceAsync("after its token has expired");
+        }
+
+        // A refusal begins with a challenge that gives the reason.
+        async Task<bool> IsAdmittedAsync(string token) =>
+            await SendAsync($"n,,\u0001auth=Bearer {token}\u0001\u0001") == "";
     }
 
     private void Demand(bool holds, string otherwise)

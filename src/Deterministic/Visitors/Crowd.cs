@@ -9,10 +9,11 @@ namespace Reference.Deterministic.Visitors;
 internal enum Visiting
 {
     Nobody = 0, KafkaFuzzer = 1, Impostor = 2, CarelessProducer = 4, CarelessMembers = 8, ZooKeeperFuzzer = 16,
-    SessionMover = 32, All = 63,
+    SessionMover = 32, StaleReader = 64, Streamer = 128, Operator = 256, All = 511,
+    OfEnsemble = ZooKeeperFuzzer | SessionMover | StaleReader,
 
-    /// <summary>It comes whenever the cluster is secured, and so isn't part of <see cref="All"/>.</summary>
-    Tenant = 64,
+    /// <summary>They come whenever the cluster is secured, and so aren't part of <see cref="All"/>.</summary>
+    Users = 512,
 }
 
 /// <summary>Runs the visitors of one run.</summary>
@@ -26,7 +27,8 @@ internal sealed class Crowd(Visit visit, Visiting kinds)
         if (kinds == Visiting.Nobody) return;
         using var client = visit.Access.NewKafkaClient();
         await new AdminClient(client).CreateTopicsAsync(
-            new CreatableTopic { Name = CarelessProducer.Topic, PartitionCount = 4, ReplicationFactor = 3 });
+            new CreatableTopic { Name = CarelessProducer.Topic, PartitionCount = 4, ReplicationFactor = 3 },
+            new CreatableTopic { Name = Streamer.Topic, PartitionCount = Streamer.Partitions, ReplicationFactor = 3 });
         var group = new CarelessMember.Group();
         Start(Visiting.KafkaFuzzer, new KafkaFuzzer(visit), 100);
         Start(Visiting.Impostor, new Impostor(visit), 400);
@@ -36,8 +38,13 @@ internal sealed class Crowd(Visit visit, Visiting kinds)
                 new CarelessMember(visit, group, $"member {i}", i == 3 ? "static" : null), 400);
         Start(Visiting.ZooKeeperFuzzer, new ZooKeeperFuzzer(visit), 300);
         Start(Visiting.SessionMover, new SessionMover(visit), 2000);
-        Start(Visiting.Tenant, new Tenant(visit), 600);
-        Start(Visiting.Tenant, new CarelessLogin(visit), 600);
+        Start(Visiting.StaleReader, new StaleReader(visit), 600);
+        for (var partition = 0; partition < Streamer.Partitions; partition++)
+            Start(Visiting.Streamer, new Streamer(visit, partition), 1);
+        Start(Visiting.Operator, new Operator(visit), 8000);
+        Start(Visiting.Users, new Tenant(visit), 600);
+        Start(Visiting.Users, new CarelessLogin(visit), 600);
+        Start(Visiting.Users, new EnsembleLogin(visit), 1500);
     }
 
     /// <summary>Demands that each visitor gets through its protocol once more, then stops it and reads back.</summary>

@@ -101,16 +101,30 @@ internal sealed class Impostor(Visit visit) : Visitor(visit)
                 Judge(_epochs.Accept(role, epoch, "an OffsetForLeaderEpoch"));
             return;
         }
+        var offset = Math.Max(0, latest.Offset - Random.Next(2));
         FetchPartition wanted =
-            new() { Index = index, CurrentLeaderEpoch = epoch, FetchOffset = latest.Offset, MaxBytes = 4096 };
-        using var fetched = await Ask(leader, Apis.Fetch,
-            new() { ReplicaId = follower, Topics = [new() { Name = topic, Partitions = [wanted] }] }, first: 9);
-        if (fetched.Topics is not [{ Partitions: [{ Error: ErrorCode.None } result] }]) return;
+            new() { Index = index, CurrentLeaderEpoch = epoch, FetchOffset = offset, MaxBytes = 4096 };
+        FetchRequest fetch = new()
+        {
+            ReplicaId = follower,
+            RackId = Any("", "", "1", "2"),
+            Topics = [new() { Name = topic, Partitions = [wanted] }],
+        };
+        if (await FetchAsync(leader, fetch, log) is not { } result) return;
         Judge(_epochs.Accept(role, epoch, "a Fetch"));
         ExpectRefusal(follower >= 0, $"a Fetch of {log} in the name of broker {follower}");
-        if (result.Records.Length > 0)
+        if (result.PreferredReadReplica > 0) await FetchAsync(result.PreferredReadReplica, fetch, log);
+        Successes++;
+    }
+
+    /// <summary>Returns the result without its records, or null after an error.</summary>
+    private async Task<FetchPartitionResult?> FetchAsync(int broker, FetchRequest fetch, string log)
+    {
+        using var fetched = await Ask(broker, Apis.Fetch, fetch, first: fetch.RackId == "" ? 9 : 11);
+        if (fetched.Topics is not [{ Partitions: [{ Error: ErrorCode.None } result] }]) return null;
+        if (result.Records.Length > 0 && fetch.ReplicaId < 0)
             Judge(SeenEnds.Read(log, new Wire.Batches.RecordBatch(result.Records.Memory.Span).BaseOffset,
                 result.HighWatermark));
-        Successes++;
+        return result;
     }
 }

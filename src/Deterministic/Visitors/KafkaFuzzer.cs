@@ -7,7 +7,7 @@ namespace Reference.Deterministic.Visitors;
 /// <summary>Sends every version of every request that brokers offer, with any values, to any broker.</summary>
 internal sealed class KafkaFuzzer(Visit visit) : Visitor(visit)
 {
-    private const int PatienceMs = 1000;
+    private const int PatienceMs = 1000, Draws = 10;
 
     private static readonly MethodInfo SendOne =
         typeof(KafkaFuzzer).GetMethod(nameof(Send), BindingFlags.NonPublic | BindingFlags.Instance)!;
@@ -17,17 +17,24 @@ internal sealed class KafkaFuzzer(Visit visit) : Visitor(visit)
     protected override async Task StepAsync()
     {
         // Requests with few versions get their share, and topics get enough records to roll and be cleaned.
-        var api = OneIn(4) ? Apis.Produce : OneIn(2) ? Any(Apis.All) : Any(OfferedRequests.Versions).Api;
+        var (api, version) = OneIn(4) ? AnyVersion(Apis.Produce) : OneIn(3) ? AnyVersion(Any(Apis.All)) : Rarest();
         if (OneIn(20)) await Cluster.RefreshAsync(null);
         var broker = Any(Cluster.Controller, Cluster.LeaderOf($"{OddRequests.Prefix}-0", 0), -1);
         await (Task)SendOne.MakeGenericMethod(api.GetType().GetGenericArguments())
-            .Invoke(this, [api, broker < 0 ? Any(1, 2, 3) : broker])!;
+            .Invoke(this, [api, (short)version, broker < 0 ? Any(1, 2, 3) : broker])!;
     }
 
-    private async Task Send<TRequest, TResponse>(Api<TRequest, TResponse> api, int broker)
+    private (Api Api, int Version) AnyVersion(Api api) => (api, Random.Next(api.First, api.Last + 1));
+
+    /// <summary>Prefers a version that has had no response yet.</summary>
+    private (Api Api, int Version) Rarest() => Enumerable.Range(0, Draws).Select(_ => Any(OfferedRequests.Versions))
+        .FirstOrDefault(offer => !Visit.Answered.Contains(OfferedRequests.NameOf(offer.Api, offer.Version)),
+            Any(OfferedRequests.Versions));
+
+    private async Task Send<TRequest, TResponse>(Api<TRequest, TResponse> api, short version, int broker)
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
     {
-        var (version, request) = ((short)Random.Next(api.First, api.Last + 1), _requests.Make(new TRequest()));
+        var request = _requests.Make(new TRequest());
         if (!CanWrite(api, request, version)) return;
         // An impatient client hangs up in the middle of its request.
         using var response = await AskIn(version, broker, api, request, OneIn(20) ? 1 : PatienceMs);

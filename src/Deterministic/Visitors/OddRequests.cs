@@ -1,4 +1,5 @@
 using System.Reflection;
+using Reference.Deterministic.Scheduling;
 using Reference.Wire.Batches;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -159,5 +160,5 @@ internal sealed class OddRequests(Random random, Func<long> wallMs)
         return IsWild ? batch[..random.Next(batch.Length)] : batch;
     }
 
-    private T Any<T>(params ReadOnlySpan<T> choices) => choices[random.Next(choices.Length)];
+    private T Any<T>(params ReadOnlySpan<T> choices) => random.Any(choices);
 }

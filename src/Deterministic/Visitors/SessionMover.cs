@@ -1,6 +1,7 @@
 using System.Text;
 using Reference.Checking.Observed;
 using Reference.Coordination;
+using Reference.Deterministic.Scheduling;
 using Reference.Wire.Jute;
 
 namespace Reference.Deterministic.Visitors;
@@ -17,6 +18,7 @@ internal sealed class SessionMover(Visit visit) : Visitor(visit)
 
     protected override async Task StepAsync()
     {
+        await OversleepAsync();
         var (first, other) = (await OpenAsync(RawSession.New(SessionMs)), await OpenAsync(RawSession.New(SessionMs)));
         var (id, root) = (first.Granted.SessionId, $"/mover-{_lives++}");
         var (watched, secret) = ($"{root}/watched", $"{root}/secret");
@@ -58,6 +60,16 @@ internal sealed class SessionMover(Visit visit) : Visitor(visit)
         _open.ForEach(session => session.Dispose());
         _open.Clear();
         _seen = SeenZnodes.None;
+    }
+
+    /// <summary>Creates an ephemeral znode at about the moment at which its session expires. The servers' invariants
+    /// show whether it outlives the session.</summary>
+    private async Task OversleepAsync()
+    {
+        var session = await OpenAsync(RawSession.New(1));
+        var timeoutUs = 1000 * session.Granted.TimeOutMs;
+        await Process.Running.Sleep(timeoutUs + Random.Next(timeoutUs / 2));
+        session.Send(Opcode.Create, Creation($"/sleeper-{_lives}", CreateMode.Ephemeral, AclList.Open));
     }
 
     /// <summary>Closes the session, with a creation right behind the request.</summary>

@@ -2,25 +2,32 @@ using Reference.Chaos;
 using Reference.Checking.Observed;
 using Reference.Clients.Kafka;
 using Reference.Replication.Groups.Membership;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
 
 namespace Reference.Deterministic.Visitors;
 
 /// <summary>A consumer whose application stops polling. It must stay in its group beyond the session timeout, but not
-/// beyond <c>max.poll.interval.ms</c>. Only a cluster without faults promises that.</summary>
+/// beyond <c>max.poll.interval.ms</c>. Nor may a member that has left halfway through joining keep it from getting
+/// in. Only a cluster without faults promises that.</summary>
 internal static class SlowConsumer
 {
     private const string Group = "slow";
-    private const int SessionMs = 1500, HeartbeatMs = 300, MaxPollMs = 4000;
+    private const int SessionMs = 1500, HeartbeatMs = 300, MaxPollMs = 4000, JoinMs = 5 * MaxPollMs;
 
     public static async Task CheckAsync(Visit visit)
     {
         var (access, isAssigned) = (visit.Access, false);
         using var cluster = access.NewKafkaClient();
+        await cluster.AskOnceAsync(await new AdminClient(cluster).CoordinatorOfAsync(Group), Apis.JoinGroup,
+            new() { GroupId = Group, SessionTimeoutMs = SessionMs, ProtocolType = "consumer", Protocols = [new()] },
+            MaxPollMs);
         var assignor = Assignor.All[visit.Random.Next(Assignor.All.Length)];
         await using var reader = new GroupReader(cluster, access.NewKafkaClient(), Group,
             new([Workload.Plain], [assignor], Instance: null, SessionMs, HeartbeatMs, MaxPollMs),
             new() { Assigned = (_, _) => isAssigned = true }, _ => { });
-        while (!isAssigned) await PollAsync();
+        for (var endMs = access.Clock.NowMs + JoinMs; !isAssigned && access.Clock.NowMs < endMs;) await PollAsync();
+        if (!isAssigned) visit.Checker.NotHealed($"a new group's first rebalance hasn't ended after {JoinMs} ms");
         await PollAsync();
 
         await access.Clock.Delay(SessionMs * 3 / 2, default);

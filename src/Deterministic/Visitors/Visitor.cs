@@ -9,7 +9,18 @@ namespace Reference.Deterministic.Visitors;
 
 /// <summary>What the visitors of one run share.</summary>
 /// <param name="Answered">The requests that got a response, by <see cref="OfferedRequests"/>' names.</param>
-internal sealed record Visit(ClusterAccess Access, Random Random, Checker Checker, HashSet<string> Answered);
+internal sealed record Visit(ClusterAccess Access, Random Random, Checker Checker, HashSet<string> Answered)
+{
+    public required bool IsSecured { get; init; }
+
+    /// <summary>The ensemble server that serves nobody without a login, if there is one.</summary>
+    public required ClusterAccess? Guarded { get; init; }
+
+    public required IReadOnlyList<Machines.Clock> BrokerClocks { get; init; }
+
+    /// <summary>Waits for a cue for some milliseconds, and returns the machine that gives it, or 0.</summary>
+    public required Func<string, int, Task<int>> AwaitCue { get; init; }
+}
 
 /// <summary>A client that does what client libraries don't, and so may only meet a simulated cluster. It must harm
 /// nobody else, and the cluster must refuse what it has no right to do.</summary>

@@ -7,26 +7,28 @@ using ServiceStep = Reference.Kernel.Step<Reference.Coordination.ServerState, Re
 namespace Reference.Deterministic.Watching;
 
 /// <summary>Follows the steps of all ensemble servers, with the histories and invariants that the worlds use.</summary>
-internal sealed class EnsembleWatch(int servers, Action<Broken> report) : Watch(report)
+internal sealed class EnsembleWatch(IEnumerable<int> voters, IEnumerable<int> observers, Action<Broken> report)
+    : Watch(report)
 {
     private readonly Dictionary<int, Service.ServerState> _services = [];
-    private EnsembleHistory _broadcast =
-        EnsembleHistory.New([.. Enumerable.Range(1, servers).Select(i => new NodeId(i))]);
+    private EnsembleHistory _broadcast = new()
+    {
+        Members = [.. voters.Select(id => new NodeId(id))],
+        Disks = voters.Concat(observers).ToImmutableSortedDictionary(id => new NodeId(id), _ => Durable.New),
+    };
     private Service.ServiceHistory _service = Service.ServiceHistory.New;
     private long _lastZxid;
-
-    /// <summary>Receives a server's id and the name of each message or other input that ZAB takes.</summary>
-    public Action<int, string> Took { get; init; } = (_, _) => { };
 
     /// <summary>Receives the state of the first server that has applied a transaction.</summary>
     public Action<Service.ServerState> Committed { get; init; } = _ => { };
 
     /// <summary>Returns the observer for a server that starts. The connections of its last process are gone.</summary>
-    public IStepObserver<NodeState, Input, Effect> Of(int server)
+    /// <param name="took">Receives the name of each message or other input that ZAB takes.</param>
+    public IStepObserver<NodeState, Input, Effect> Of(int server, Action<string> took)
     {
         if (_services.Remove(server, out var last))
             _service = last.Connections.Keys.Aggregate(_service, (history, gone) => history.WithoutConnection(gone));
-        return new Observer(this, server);
+        return new Observer(this, server, took);
     }
 
     private void Add(int server, string name, NodeState before, Input input, Step<NodeState, Effect> step)
@@ -38,7 +40,6 @@ internal sealed class EnsembleWatch(int servers, Action<Broken> report) : Watch(
         Check(EnsembleHistory.Invariants, _broadcast, name, input);
         // Some of these read the whole log. In between, the server's own checks of each step keep them true.
         if (step.State.Phase != Phase.Broadcast) Check(NodeState.Invariants, step.State, name, input);
-        Took(server, (input is Received received ? received.Message : (object)input).GetType().Name);
     }
 
     private void Add(int server, string name, Service.ServerState before, Service.Input input, ServiceStep step)
@@ -47,6 +48,8 @@ internal sealed class EnsembleWatch(int servers, Action<Broken> report) : Watch(
         _service = _service.After(new(server), before, input, step);
         Check(Service.ServiceHistory.Invariants, _service, name, input);
         if (input is Service.Activated) Check(Service.Invariants.OfServers, step.State, name, input);
+        if (input is Service.Requested asked)
+            Check([Service.GateProperties.CredentialsStopAtTheGate], asked.Request, name, input);
         if (input is Service.ConnectRequested)
             Check([Service.Invariants.NoClientIsAheadOfItsServer], step.State, name, input);
         if (input is not Service.Delivered delivered || step.Ignored is not null || delivered.Zxid <= _lastZxid) return;
@@ -54,13 +57,16 @@ internal sealed class EnsembleWatch(int servers, Action<Broken> report) : Watch(
         Committed(step.State);
     }
 
-    private sealed class Observer(EnsembleWatch watch, int server)
+    private sealed class Observer(EnsembleWatch watch, int server, Action<string> took)
         : IStepObserver<NodeState, Input, Effect>, IStepObserver<Service.ServerState, Service.Input, Service.Effect>
     {
         private readonly string _name = $"server {server}";
 
-        public void Stepped(NodeState before, Input input, in Step<NodeState, Effect> step) =>
+        public void Stepped(NodeState before, Input input, in Step<NodeState, Effect> step)
+        {
             watch.Add(server, _name, before, input, step);
+            took((input is Received received ? received.Message : (object)input).GetType().Name);
+        }
 
         public void Stepped(Service.ServerState before, Service.Input input, in ServiceStep step) =>
             watch.Add(server, _name, before, input, step);

@@ -1,9 +1,12 @@
 using Reference.Broker.Cluster;
+using Reference.Broker.Settings;
 using Reference.Checking;
+using Reference.Checking.Observed;
 using Reference.Hosting;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
+using AlarmFired = Reference.Replication.Replicas.AlarmFired;
 
 namespace Reference.Deterministic.Watching;
 
@@ -12,16 +15,18 @@ namespace Reference.Deterministic.Watching;
 internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
 {
     private readonly Dictionary<PartitionId, Partition> _partitions = [];
+    private readonly Dictionary<string, TopicAssignment> _assignments = [];
     private MetadataStore _store = MetadataStore.Empty;
 
-    /// <summary>Receives a broker's id and the name of each input that one of its replicas takes.</summary>
-    public Action<int, string> Took { get; init; } = (_, _) => { };
+    /// <summary>Receives the id of a broker that begins to lead a partition, or to change its ISR.</summary>
+    public Action<int, PartitionId> Changing { get; init; } = (_, _) => { };
 
     /// <summary>Returns the observer for a replica that a broker has opened.</summary>
-    public IStepObserver<ReplicaState, ReplicaInput, ReplicaEffect> Of(int broker, PartitionId id, ReplicaState first)
+    public IStepObserver<ReplicaState, ReplicaInput, ReplicaEffect> Of(BrokerSettings broker, PartitionId id,
+        ReplicaState first)
     {
         if (!_partitions.TryGetValue(id, out var partition)) _partitions[id] = partition = new(this, id);
-        var replica = new Copy(partition, new(broker)) { State = first };
+        var replica = new Copy(partition, new(broker.BrokerId), new(broker.ReplicaLagTimeMaxMs)) { State = first };
         partition.Copies.Add(replica);
         return replica;
     }
@@ -31,7 +36,9 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
     {
         var (before, entries) = (_store, _store.Entries);
         foreach (var change in server.LastApplied!.Changes)
-            if (KeyOf(change.Path) is { } key)
+            if (change.Path.Split('/') is ["", "brokers", "topics", var topic])
+                Assign(topic, server.Committed.Tree.Find(change.Path));
+            else if (KeyOf(change.Path) is { } key)
                 entries = server.Committed.Tree.Find(change.Path) is not { } znode ? entries.Remove(key)
                     : entries.SetItem(key, new(ZnodeJson.Read(key, znode.Data.Span.ToArray(), znode.Version),
                         znode.Version, znode.Czxid, Owner: 0));
@@ -41,6 +48,16 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
         Check(MetadataStore.Invariants, _store, "the ensemble", what);
         Check(MetadataStore.StepInvariants, (before, _store), "the ensemble", what);
         foreach (var partition in _partitions.Values) partition.CheckIsr();
+    }
+
+    private void Assign(string topic, Coordination.Node? znode)
+    {
+        if (!_assignments.Remove(topic, out var before)) before = new([]);
+        if (znode is not { Data.Length: > 0 }) return;
+        var now = _assignments[topic] =
+            (TopicAssignment)ZnodeJson.Read(MetadataKey.Topic(topic), znode.Data.Span.ToArray(), znode.Version);
+        foreach (var (index, (old, replicas)) in before.Partitions.Zip(now.Partitions).Index())
+            _partitions.GetValueOrDefault(new(topic, index))?.CheckMove(old, replicas);
     }
 
     private static MetadataKey? KeyOf(string path) => path.Split('/') switch
@@ -62,10 +79,12 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
         replica.Log.Epochs.Entries.LastOrDefault(entry => entry.StartOffset <= offset).Epoch;
 
     /// <summary>A replica in one process of a broker. It keeps its last state when the process ends.</summary>
-    private sealed class Copy(Partition partition, BrokerId broker)
+    private sealed class Copy(Partition partition, BrokerId broker, Fetches fetches)
         : IStepObserver<ReplicaState, ReplicaInput, ReplicaEffect>
     {
         public BrokerId Broker => broker;
+
+        public Fetches Fetches => fetches;
 
         public required ReplicaState State { get; set; }
 
@@ -92,11 +111,9 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
             // A deleted replica keeps its last state, like one that has crashed.
             if (now.Partition is null) return;
             copy.State = now;
-            watch.Took(copy.Broker.Value, input.GetType().Name);
+            if (now.Lead is not null && before.Lead is null) watch.Changing(copy.Broker.Value, id);
             if (input is ProduceReceived { Acks: Acks.All } produce) copy.Waiting.Add(produce.Token);
-            foreach (var effect in step.Effects)
-                if (effect is AnswerProduce answer && copy.Waiting.Remove(answer.Token)
-                    && answer.Error == ReplicaError.None) CheckCopies(now, answer.BaseOffset);
+            foreach (var effect in step.Effects) Add(copy, before, input, effect);
             if (now.Lead is not null && now.HighWatermark > (_committer?.HighWatermark ?? 0))
             {
                 CheckLeader(copy);
@@ -115,17 +132,52 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
                     $"{Last}, but broker {copy.Broker} has another record at offset {offset}");
         }
 
-        /// <summary>A broker may have lost records in a crash, so its earlier processes count, too.</summary>
+        public void CheckMove(ImmutableArray<BrokerId> before, ImmutableArray<BrokerId> after)
+        {
+            if (_committer is null) return;
+            var promised = Math.Min(_committer.Settings.MinInSync, after.Length);
+            watch.Check([MoveProperties.MovesKeepAcknowledgedRecords], (before.Count(HadCommitted),
+                after.Count(HadCommitted), promised), $"{Last}, and the ensemble", $"a move to {BrokerSet.Of(after)}");
+        }
+
         public void CheckIsr()
         {
             if (_committer is null
                 || watch._store.Read(MetadataKey.Partition(id)).Node?.Value is not PartitionEntry { State: var stored }
                 || stored.LeaderEpoch != _committer.EnteredEpoch) return;
             foreach (var member in stored.Isr)
-                if (!Copies.Exists(copy => copy.Broker == member && HasCommitted(copy.State)))
+                if (!HadCommitted(member))
                     watch.Report(ClusterInvariants.TrustedReplicasHaveAcknowledgedRecords,
                         $"{Last}, but broker {member} is in the stored ISR {stored.Isr} without it");
         }
+
+        private void Add(Copy copy, ReplicaState before, ReplicaInput input, ReplicaEffect effect)
+        {
+            switch (input, effect)
+            {
+                case (_, AnswerProduce answer) when copy.Waiting.Remove(answer.Token):
+                    if (answer.Error == ReplicaError.None) CheckCopies(copy.State, answer.BaseOffset);
+                    break;
+                case (FetchReceived fetch, AnswerFetch { Error: ReplicaError.None } answer):
+                    copy.Fetches.Add(fetch, answer.UpTo);
+                    if (fetch.LeaderEpoch < before.EnteredEpoch)
+                        watch.Report(SeenEpochs.None.Begin($"{id}", before.EnteredEpoch.Value)
+                            .Accept($"{id}", fetch.LeaderEpoch.Value, $"a Fetch of broker {fetch.Replica}")!);
+                    break;
+                case (_, WriteIsr write):
+                    watch.Changing(copy.Broker.Value, id);
+                    if (input is not AlarmFired alarm) break;
+                    foreach (var removed in before.Partition!.Isr.Except(write.Isr))
+                        watch.Check([FollowerUnderLoad.FollowersThatKeepUpStayInTheIsr],
+                            new(copy.Fetches.KeepsUp(removed, write.LeaderEpoch, alarm.NowMs), IsRemoved: true),
+                            $"{id} on broker {copy.Broker}", input);
+                    break;
+            }
+        }
+
+        /// <summary>A broker may have lost records in a crash, so its earlier processes count, too.</summary>
+        private bool HadCommitted(BrokerId broker) =>
+            Copies.Exists(copy => copy.Broker == broker && HasCommitted(copy.State));
 
         private bool HasCommitted(ReplicaState replica) => Has(replica, _committer!, _committer!.HighWatermark - 1);
 

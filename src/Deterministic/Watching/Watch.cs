@@ -13,4 +13,6 @@ internal abstract class Watch(Action<Broken> report)
 
     protected void Report<T>(Invariant<T> invariant, string facts) =>
         report(new(invariant.Rule, invariant.Claim, facts));
+
+    protected void Report(Checking.Observed.Violation violation) => report(violation.Broken);
 }

@@ -68,7 +68,7 @@ public static class SimulateCommand
             if (!SimulationRuntime.IsConfigured)
                 return SimulationRuntime.Run(parsed.Tokens.Select(token => token.Value));
             var chosen = parsed.GetValue(seed) ?? Random.Shared.Next(100_000);
-            Screen.Line($"seed {chosen}: simulating three ensemble servers, three brokers and their clients", "bold");
+            Screen.Line($"seed {chosen}: simulating an ensemble, three brokers and their clients", "bold");
             return zoo is not null ? SimulatedZoo.Measure(chosen, zoo, parsed.GetValue(seconds))
                 : Search(chosen, parsed.GetValue(minutes), name, parsed.GetValue(shard), parsed.GetValue(json));
         });

@@ -31,7 +31,7 @@ internal static class SimulationReplay
     }
 
     private static string Mermaid(Outcome failed) => Diagram.Mermaid(
-        Timeline.FaultsAndRepairs(failed).Select(EventOf), Plan.Clients,
+        Timeline.FaultsAndRepairs(failed).Select(EventOf), Timeline.ColumnsOf(failed),
         failed.Findings.SelectMany(finding => $"BROKEN {finding}".Split('\n')));
 
     private static RunEvent EventOf(LogLine line, int number) =>

@@ -1,0 +1,27 @@
+using Reference.Clients.Kafka;
+using Reference.Deterministic.Scheduling;
+
+namespace Reference.Deterministic.Visitors;
+
+/// <summary>Floods one partition whenever its leader or its ISR changes, and now and then for longer than a follower
+/// may lag. A flood all the time would cost too much. The brokers' steps show what becomes of the records.</summary>
+internal sealed class Streamer(Visit visit, int partition) : Visitor(visit)
+{
+    public const string Topic = "stream";
+    public const int Partitions = 3;
+
+    private const int TrickleMs = 500, ShortFlood = 16, LongFlood = 200, MaxGapUs = 25_000;
+
+    private Producer Producer => field ??= new(Cluster,
+        new() { Acks = 1, RequestTimeoutMs = 2 * TrickleMs, DeliveryTimeoutMs = 4 * TrickleMs });
+
+    protected override async Task StepAsync()
+    {
+        var isChanging = await Visit.AwaitCue($"{Topic}-{partition}", TrickleMs) > 0;
+        for (var left = OneIn(100) ? LongFlood : isChanging ? ShortFlood : 1; left > 0; left--)
+        {
+            await Producer.PostAsync(Topic, null, [], delivery => Successes += delivery.Offset >= 0 ? 1 : 0, partition);
+            await Process.Running.Sleep(Random.Next(MaxGapUs));
+        }
+    }
+}
