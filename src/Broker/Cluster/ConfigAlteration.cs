@@ -23,7 +23,7 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
     public async Task<AlterConfigsResponse> ReplaceAsync(AlterConfigsRequest request)
     {
         var asked = request.Resources.Select(r => (r.Type, r.Name, (Change)((_, kind) => Apply(
-            TopicOverrides.None,
+            current: null,
             [.. r.Configs.Select(c => new ConfigChange(c.Name, ConfigOperation.Set, c.Value))],
             kind))));
         return new() { Results = await AnswerAsync([.. asked], request.ValidateOnly).ConfigureAwait(false) };
@@ -41,10 +41,14 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
     }
 
     /// <summary>Applies changes, and checks the result together with the defaults, which only a broker knows.</summary>
-    private ConfigOutcome Apply(TopicOverrides current, ConfigChange[] changes, ConfigKind kind)
+    /// <remarks>Without current settings, the changes replace all.</remarks>
+    private ConfigOutcome Apply(TopicOverrides? current, ConfigChange[] changes, ConfigKind kind)
     {
         var isBroker = kind == ConfigKind.Broker;
-        var outcome = ConfigChanges.Apply(current, changes, DefaultOf, isBroker ? DynamicSettings.Refuse : null);
+        Func<string, string?, string?>? validate = isBroker ? DynamicSettings.Refuse : null;
+        var outcome = current is null
+            ? ConfigChanges.Replace(changes, validate)
+            : ConfigChanges.Apply(current, changes, DefaultOf, validate);
         if (outcome.Error != Replication.Controllers.ErrorCode.None) return outcome;
         var values = isBroker ? DynamicSettings.Plain(outcome.Settings.Values) : outcome.Settings.Values;
         var topic = isBroker
