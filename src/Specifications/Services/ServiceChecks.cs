@@ -18,5 +18,8 @@ public static class ServiceChecks
         WorldEntry.Of("spec-service-limits", Areas.Service,
             () => "one server with nested quotas, times to live and containers", 1,
             variant => new LimitsWorld(variant.Rules), typeof(Server)),
+        WorldEntry.Of("spec-service-logins", Areas.Service,
+            () => "clients with passwords and certificates at a server's gate, under every setting", 1,
+            variant => new SessionGateWorld(variant.Rules), typeof(SessionGate)),
     ];
 }
