@@ -6,7 +6,8 @@ namespace Reference.Specifications.Ensembles;
 /// <param name="HeardMs">When the last message arrived.</param>
 /// <param name="AliveMs">When the last message arrived that was neither stale nor out of turn.</param>
 /// <param name="SaidMs">When the server last sent a vote or a ping, or gained this follower.</param>
-internal sealed record Dialog(long HeardMs, long AliveMs, long SaidMs)
+/// <param name="IsMember">False if the peer is an observer, which has no vote, whatever it says.</param>
+internal sealed record Dialog(long HeardMs, long AliveMs, long SaidMs, bool IsMember)
 {
     /// <summary>How many of the seven messages by which a follower joins its leader have been exchanged.</summary>
     public int Turn { get; private init; }
@@ -66,14 +67,14 @@ internal sealed record Dialog(long HeardMs, long AliveMs, long SaidMs)
     public Dialog After(Message message, bool isSent) => message switch
     {
         Notification m => isSent ? this with { Said = m } : this with { Heard = m, News = m },
-        CEpoch m => this with { Turn = 1, Follows = isSent, Votes = m.HasVote, Accepted = m.AcceptedEpoch },
+        CEpoch m => this with { Turn = 1, Follows = isSent, Votes = m.HasVote && IsMember, Accepted = m.AcceptedEpoch },
         NewEpoch m => this with { Turn = 2, Epoch = m.Epoch },
         AckEpoch m => this with { Turn = 3, Report = m },
         Diff or Trunc or Snap => this with { Turn = 4 },
         NewLeader m => this with { Turn = 5, Target = m.LastZxid },
         AckNewLeader m => this with { Turn = 6, Acked = Votes ? m.LastZxid : Zxid.Zero },
         UpToDate => this with { Turn = 7 },
-        Ack m => this with { Votes = true, Acked = m.Zxid },
+        Ack m => this with { Votes = IsMember, Acked = m.Zxid },
         _ => this,
     };
 }

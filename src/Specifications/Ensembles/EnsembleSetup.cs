@@ -11,6 +11,13 @@ internal sealed record EnsembleSetup(
 {
     public const int MaxServers = 5;
 
+    public ImmutableSortedSet<NodeId> Observers { get; init; } = [];
+
+    /// <summary>Whether a server gives up on a silent candidate.</summary>
+    public bool WatchesCandidates { get; init; } = true;
+
+    public ImmutableSortedSet<NodeId> All => Members.Union(Observers);
+
     public AlarmTimes Times => new(TickMs, InitLimit, SyncLimit);
 
     public uint MaxCounter => LastCounter ?? uint.MaxValue;
@@ -23,10 +30,20 @@ internal sealed record EnsembleSetup(
 
     public long PingMs => TickMs / 2;
 
-    public static EnsembleSetup Random(Dice dice) => new(
-        [.. Enumerable.Range(1, dice.AnyOf(1, 2, 3, 3, 3, 3, 4, MaxServers, MaxServers)).Select(id => new NodeId(id))],
-        LastCounter: dice.AnyOf<uint?>(2, 5, null, null), Retained: dice.AnyOf(0, 0, 1, 3),
-        TickMs: dice.AnyOf(2, 100, 201, 300), InitLimit: dice.AnyOf(5, 7), SyncLimit: dice.AnyOf(1, 2, 4));
+    public static EnsembleSetup Random(Dice dice)
+    {
+        var (voters, observers) = (dice.AnyOf(1, 2, 3, 3, 3, 3, 4, MaxServers, MaxServers), dice.AnyOf(0, 0, 1, 2));
+        var ids = Enumerable.Range(1, MaxServers).Select(id => new NodeId(id)).ToList();
+        return new([.. ids.Take(voters)], LastCounter: dice.AnyOf<uint?>(2, 5, null, null),
+            Retained: dice.AnyOf(0, 0, 1, 3), TickMs: dice.AnyOf(2, 100, 201, 300), InitLimit: dice.AnyOf(5, 7),
+            SyncLimit: dice.AnyOf(1, 2, 4))
+        {
+            Observers = [.. ids.Skip(voters).Take(observers)],
+        };
+    }
+
+    public bool MayLink(NodeId one, NodeId other) => one != other
+        && (Members.Contains(one) ? Members.Contains(other) || Observers.Contains(other) : Members.Contains(other));
 
     /// <summary>Creates a server, whose first input must be <see cref="Started"/>.</summary>
     public ObservedServer Boot(Rules rules, NodeId id, Durable disk)
@@ -34,13 +51,14 @@ internal sealed record EnsembleSetup(
         var settings = new PeerSettings(id, Members)
         {
             RetainedTransactions = Retained,
-            MaxUnansweredVotes = Times.MaxUnansweredVotes,
+            MaxUnansweredVotes = WatchesCandidates ? Times.MaxUnansweredVotes : 0,
+            Observers = Observers,
         };
         return new(rules.New<Peer>(LastCounter is { } last ? settings with { LastCounter = last } : settings), this,
             disk);
     }
 
     public override string ToString() =>
-        $"{Members.Count} servers, tickTime {TickMs}, initLimit {InitLimit}, syncLimit "
+        $"{Members.Count} voters, {Observers.Count} observers, tickTime {TickMs}, initLimit {InitLimit}, syncLimit "
         + $"{SyncLimit}, at most {MaxCounter} transactions in an epoch, {Retained} kept in memory";
 }

@@ -27,8 +27,7 @@ internal sealed partial class EnsembleWorld
             + (freezes ? "are frozen" : "are cut off"));
         if (!freezes) Cut(calm, Nodes.Except(calm));
         Settle(calm);
-        var canServe = calm.Length == _servers.Length
-            || 2 * calm.Count(i => _servers[i].Disk.HasVote) > _servers.Length;
+        var canServe = calm.Length == _servers.Length || HasQuorum(calm.Select(node => _servers[node]));
         var allowedMs = 3 * _setup.VoteMs + (freezes ? 3 * _setup.SyncMs + 2 * _setup.InitMs : 0);
         var neededMs = Dice.OneIn(2) ? 0 : 2 * _setup.SyncMs + 1;
         for (long upMs = 0, downMs = 0; Broken is null && !calm.IsEmpty;)
@@ -64,8 +63,9 @@ internal sealed partial class EnsembleWorld
         foreach (var leader in servers.Where(server => server.State.IsEstablished))
         {
             var term = servers.Where(server => server.State.Leader == leader.Self).ToArray();
-            Report(Finished.Check(2 * term.Count(server => server.Disk.HasVote) <= _servers.Length
-                || term.All(server => server.Service == (leader.Written.History.Last, true) && server.Disk.HasVote),
+            var wanted = (leader.Written.History.Last, true);
+            Report(Finished.Check(!HasQuorum(term) || term.All(server => server.Service == wanted
+                && server.HasVote == _setup.Members.Contains(server.Self)),
                 () => StatusOf(calm)));
         }
     }

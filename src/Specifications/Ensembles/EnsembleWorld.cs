@@ -27,8 +27,10 @@ internal sealed partial class EnsembleWorld(Rules rules) : RandomWorld<EnsembleW
         _setup = EnsembleSetup.Random(Dice);
         Note(_setup.ToString);
         var disk = Dice.AnyOf(Durable.New, Durable.Empty);
-        (_history, _links) = (EnsembleHistory.New(_setup.Members), Links.None(_setup.Members.Count));
-        _servers = [.. _setup.Members.Select(id => _setup.Boot(rules, id, disk))];
+        var disks = _setup.All.ToImmutableSortedDictionary(id => id,
+            id => _setup.Members.Contains(id) ? disk : Durable.Empty);
+        (_history, _links) = (new() { Members = _setup.Members, Disks = disks }, Links.None(disks.Count));
+        _servers = [.. disks.Select(one => _setup.Boot(rules, one.Key, one.Value))];
         foreach (var node in Nodes) Give(node, new Started());
     }
 
@@ -65,7 +67,8 @@ internal sealed partial class EnsembleWorld(Rules rules) : RandomWorld<EnsembleW
             if (!_servers[node].Pending.IsEmpty) yield return new((int)Kind.Disk, node);
             for (var peer = 0; peer < _servers.Length; peer++)
                 if (peer != node && !_links.Queue(peer, node).IsEmpty) yield return new((int)Kind.Deliver, node, peer);
-                else if (peer < node && nodes.Contains(peer) && _links.CanConnect(node, peer))
+                else if (peer < node && peer < _setup.Members.Count && nodes.Contains(peer)
+                    && _links.CanConnect(node, peer))
                     yield return new((int)Kind.Connect, node, peer);
         }
     }
@@ -106,12 +109,14 @@ internal sealed partial class EnsembleWorld(Rules rules) : RandomWorld<EnsembleW
     /// <summary>Restarts a server. Sometimes it loses its disk, but only if the other voters form a quorum.</summary>
     private void Restart(int node)
     {
-        var mayLoseDisk = 2 * Nodes.Count(other => other != node && _servers[other].Disk.HasVote) > _servers.Length;
+        var mayLoseDisk = HasQuorum(_servers.RemoveAt(node));
         var disk = mayLoseDisk && Dice.OneIn(3) ? Durable.Empty : _servers[node].DiskAfterCrash(Dice);
         _links = _links.Crash(node, keep: Dice.OneIn(2));
         _servers = _servers.SetItem(node, _setup.Boot(rules, new(node + 1), disk));
         Give(node, new Started());
     }
+
+    private bool HasQuorum(IEnumerable<ObservedServer> some) => 2 * some.Count(s => s.HasVote) > _setup.Members.Count;
 
     private void Give(int node, Input input)
     {

@@ -66,7 +66,7 @@ internal sealed partial class ObservedServer
         {
             Require(RepeatsVote, Links.Values.All(link => Since(link.SaidMs) <= setup.VoteMs));
             Require(Settles, Since(_outvotedMs) <= setup.VoteMs);
-            if (Links.TryGetValue(State.Vote.Candidate, out var candidate))
+            if (setup.WatchesCandidates && Links.TryGetValue(State.Vote.Candidate, out var candidate))
                 Require(LeavesCandidate, Since(candidate.HeardMs) < setup.SyncMs + 2 * setup.VoteMs);
         }
         else if (!Service.Serves) Require(Joins, NowMs - _sinceMs <= setup.InitMs);

@@ -35,7 +35,8 @@ internal sealed partial class ObservedServer
         m is { Standing: not Standing.Joining } && (m.Vote.Candidate, m.Round) == (Self, State.Round);
 
     private bool AllVotersSupport(Func<Dialog, Notification?> ballot) =>
-        Links.Values.Select(ballot).All(m => Supports(m) || m?.Standing == Standing.Joining);
+        Links.Values.Where(link => link.IsMember).Select(ballot)
+            .All(m => Supports(m) || m?.Standing == Standing.Joining);
 
     private void CheckElection()
     {
@@ -50,7 +51,7 @@ internal sealed partial class ObservedServer
         var own = new Vote(Self, Written.CurrentEpoch, Log.Last);
         var isKnown = (vote, round) == (before.Vote, before.Round) || (vote, round) == (heard?.Vote, heard?.Round);
         var isBetter = vote.Candidate != Self && IsEligible(vote.Candidate) && IsBelow(round, own, round, vote);
-        Require(Truthful, vote == own || Disk.HasVote && isKnown && isBetter);
+        Require(Truthful, vote == own || HasVote && isKnown && isBetter);
         Require(Final, !HasLeft ? !IsBelow(round, vote, before.Round, before.Vote)
             : round > before.Round || round == before.Round && before.Epoch == 0);
         Require(Stays, round == before.Round || HasLeft || Last.Input is Started or Connected
@@ -62,10 +63,11 @@ internal sealed partial class ObservedServer
 
     private void CheckAnswer(NodeId from, Notification heard)
     {
-        var compares = State.Standing == Standing.Looking && heard.Standing == Standing.Looking;
+        var compares = IsMember(from) && State.Standing == Standing.Looking && heard.Standing == Standing.Looking;
         Require(Climbs, !compares || HasLeft || !IsBelow(State.Round, State.Vote, heard.Round, heard.Vote)
             || State.Round == heard.Round && !IsEligible(heard.Vote.Candidate));
-        Require(Elected, State.Leader != Self || IsQuorumWith(link => link.Votes || Supports(link.Heard)));
+        Require(Elected, State.Leader != Self || !IsMember(from)
+            || IsQuorumWith(link => link.Votes || Supports(link.Heard)));
         var needsNews = compares ? IsBelow(heard.Round, heard.Vote, State.Round, State.Vote)
             : heard.Standing is Standing.Looking or Standing.Joining && State.Leader is not null;
         Require(Spreads, !needsNews || Last.Step.Effects.Any(effect => effect is Send sent && sent.To == from));
@@ -77,7 +79,7 @@ internal sealed partial class ObservedServer
         {
             // A link that replaces another may bring a voter just after the decision.
             var hasWaited = Last.Input is AlarmFired or Connected || AllVotersSupport(link => link.Heard);
-            Require(Elected, Disk.HasVote && IsQuorumWith(link => Supports(link.Heard)) && hasWaited);
+            Require(Elected, HasVote && IsQuorumWith(link => Supports(link.Heard)) && hasWaited);
             return;
         }
         var hasItsVote = (Last.Before.Vote.Candidate, Last.Before.Round) == (leader, State.Round)

@@ -31,8 +31,8 @@ internal sealed partial class ObservedServer
     {
         Notification m => m.HasAcceptedEpoch == Written.AcceptedEpoch > 0
             && (m.Standing != Standing.Following || m.Vote.Candidate != to),
-        CEpoch m => (m.AcceptedEpoch, m.HasVote) == (Written.AcceptedEpoch, Disk.HasVote),
-        NewEpoch m => m.Epoch == Disk.AcceptedEpoch && m.Epoch >= link.Accepted,
+        CEpoch m => (m.AcceptedEpoch, m.HasVote) == (Written.AcceptedEpoch, HasVote),
+        NewEpoch m => m.Epoch == Disk.AcceptedEpoch && (link.IsMember ? m.Epoch >= link.Accepted : Service.Serves),
         AckEpoch m => Written.AcceptedEpoch == link.Epoch && m.Promised == (link.Votes && link.Epoch > link.Accepted)
             && (!m.Promised || Disk.AcceptedEpoch == link.Epoch)
             && (m.CurrentEpoch, m.LastZxid) == (Written.CurrentEpoch, Log.Last)
@@ -43,7 +43,7 @@ internal sealed partial class ObservedServer
         Propose m => Log.Contains(m.Zxid),
         NewLeader m => (m.Epoch, m.LastZxid) == (link.Epoch, Log.Last) && !IsAhead(link),
         AckNewLeader m => (m.Epoch, m.LastZxid) == (Disk.CurrentEpoch, link.Target) && IsOnDisk(m.LastZxid),
-        Ack m => Disk.HasVote && IsOnDisk(m.Zxid),
+        Ack m => HasVote && IsOnDisk(m.Zxid),
         UpToDate m => m.Committed <= State.Delivered,
         Commit m => m.Zxid <= State.Delivered,
         _ => true,
@@ -52,17 +52,19 @@ internal sealed partial class ObservedServer
     private bool MayWrite(Write write) => write switch
     {
         AcceptEpoch w when State.Leader == Self && !HasLeft =>
-            IsQuorumWith(link => link.Votes) && Links.Values.All(link => link.Accepted < w.Epoch),
+            IsQuorumWith(link => link.Votes) && Links.Values.All(link => !link.IsMember || link.Accepted < w.Epoch),
         EnterEpoch when State.Leader == Self => 2 * (1 + _promised.Count) > setup.Members.Count,
         Append w when State.Leader == Self => w.Zxid.Counter <= setup.MaxCounter,
-        GainVote => !Written.HasVote && (ToLeader is { } link ? Service.Applied > link.Target : IsNew),
+        GainVote => IsMember(Self) && !Written.HasVote
+            && (ToLeader is { } link ? Service.Applied > link.Target : IsNew),
         _ => true,
     };
 
     private bool SuitsService(Effect effect) => effect switch
     {
         Deliver e => Log.Entries.ElementAtOrDefault(Log.IndexAfter(Service.Applied)) == new Entry(e.Zxid, e.Txn)
-            && (ToLeader is null ? IsOnQuorum(e.Zxid) : Last.Input is Received { Message: Commit or UpToDate }),
+            && (Last.Input is CommitRecalled noted ? e.Zxid <= Recalled(noted)
+                : ToLeader is null ? IsOnQuorum(e.Zxid) : Last.Input is Received { Message: Commit or UpToDate }),
         Restore e => e.Zxid == Log.Base && (Last.Input as Received)?.Message == new Snap(e.Zxid, e.Content),
         Activate e => !Service.Serves && (e.Epoch, e.Leader) == (Written.CurrentEpoch, Last.Before.Leader)
             && (e.Leader == Self ? Service.Applied == Log.Last && IsOnQuorum(Log.Last) : ToLeader?.Turn == 7),
@@ -82,12 +84,17 @@ internal sealed partial class ObservedServer
         Received { Message: UpToDate m } => Service == (m.Committed, true),
         Received { Message: Commit m } => Service.Applied == m.Zxid,
         Received { Message: Ping } r => Last.Step.Effects.Contains(new Send(r.From, new Pong())),
+        CommitRecalled noted => Service.Applied >= Recalled(noted),
         Proposed p => Last.Step.Effects.Contains(new Persist(new Append(Log.Last, p.Txn))),
         SnapshotWanted => _snapshot == Service.Applied || Service.Applied == State.Durable.History.Base,
         SnapshotTaken t => State.Durable.History.IndexAfter(t.Zxid)
             == Math.Min(setup.Retained, Last.Before.Durable.History.IndexAfter(t.Zxid)),
         _ => true,
     };
+
+    /// <summary>Only a transaction of the noted epoch is known to precede the noted commit.</summary>
+    private Zxid Recalled(CommitRecalled noted) =>
+        Log.Entries.Select(e => e.Zxid).LastOrDefault(zxid => zxid.Epoch == noted.Zxid.Epoch && zxid <= noted.Zxid);
 
     private bool MayStepDown(Input input) => input switch
     {
@@ -121,11 +128,13 @@ internal sealed partial class ObservedServer
     private void CheckDebts()
     {
         if (ToLeader is { } own && Pending.IsEmpty)
-            Require(Answers, !own.AwaitsFollower && (!own.HasEntered || !Disk.HasVote || own.Acked == Log.Last));
+            Require(Answers, !own.AwaitsFollower && (!own.HasEntered || !HasVote || own.Acked == Log.Last));
         if (State.Leader == Self) Require(Answers, Service.Serves ? !KeepsAnybodyWaiting() : !WaitsInVain());
 
         Require(Status, State.Durable with { History = Log } == Written && State.LastZxid == Log.Last);
-        Require(Status, (State.Delivered, State.Phase == Phase.Broadcast) == Service && State.HasVote == Disk.HasVote);
+        Require(Status, (State.Delivered, State.Phase == Phase.Broadcast) == Service && State.HasVote == HasVote);
+        Require(Status,
+            (State.SyncedAcceptedEpoch, State.SyncedCurrentEpoch) == (Disk.AcceptedEpoch, Disk.CurrentEpoch));
         Require(Status, State.Connected.SequenceEqual(Links.Keys));
         foreach (var (peer, link) in Links)
             Require(Status, link.Follows == (peer == State.Leader) && (link.Epoch == 0 || link.Epoch == State.Epoch)
@@ -134,9 +143,10 @@ internal sealed partial class ObservedServer
 
     /// <remarks>A follower that lost its data needs a commit beyond the history that it has copied.</remarks>
     private bool KeepsAnybodyWaiting() =>
-        Links.Values.Any(link => link.AwaitsLeader || link.HasEntered && !link.Votes && link.Target == Log.Last)
+        Links.Values.Any(link => link.AwaitsLeader
+            || link is { HasEntered: true, IsMember: true, Votes: false } && link.Target == Log.Last)
         || Service.Applied < Log.Last && IsOnQuorum(Log.Entries[Log.IndexAfter(Service.Applied)].Zxid,
-            Links.Values.Select(link => link.Acked));
+            Links.Values.Where(link => link.IsMember).Select(link => link.Acked));
 
     /// <summary>Returns whether discovery goes on, although the last voter of a quorum has answered NEWEPOCH.</summary>
     private bool WaitsInVain() => Last is { Input: Received { Message: AckEpoch }, Step.Ignored: null }

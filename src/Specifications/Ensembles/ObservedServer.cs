@@ -44,6 +44,9 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
 
     public Input NextSnapshotInput => _snapshot is { } zxid ? new SnapshotTaken(zxid) : new SnapshotWanted();
 
+    /// <summary>Whether the server may vote: it has its data, and is no observer.</summary>
+    public bool HasVote => Disk.HasVote && IsMember(Self);
+
     private bool HasJoined => State.Leader is not null && (Last.Before.Leader is null || HasLeft);
 
     /// <summary>Returns the disk after a power failure, which loses a random number of unfinished writes.</summary>
@@ -91,8 +94,8 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         switch (input)
         {
             case Received r: return TryReceive(r.From, r.Message);
-            case Connected c when c.Peer == Self || !setup.Members.Contains(c.Peer): return false;
-            case Connected c: Links = Links.SetItem(c.Peer, new(NowMs, NowMs, NowMs)); break;
+            case Connected c when !setup.MayLink(Self, c.Peer): return false;
+            case Connected c: Links = Links.SetItem(c.Peer, new(NowMs, NowMs, NowMs, IsMember(c.Peer))); break;
             case Disconnected d when !Links.ContainsKey(d.Peer): return false;
             case Disconnected d: Links = Links.Remove(d.Peer); break;
             case Persisted p: (Disk, Pending) = (DiskAfter(p.Count), Pending[p.Count..]); break;
@@ -111,12 +114,16 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         if (!Links.TryGetValue(from, out var link)) return false;
         Links = Links.SetItem(from, link = link with { HeardMs = NowMs });
         if (!link.Allows(message, isSent: false) || message is Commit m && m.Zxid <= Service.Applied) return false;
+        if (message is Notification question && !link.IsMember)
+            return State.Leader is not null && question.Standing is Standing.Looking or Standing.Joining;
+        if (message is CEpoch c && !link.IsMember && Last.Before.Epoch > 0 && c.AcceptedEpoch > Last.Before.Epoch)
+            return false;
         if (message is CEpoch && (Last.Before.Leader != Self || HasLeft)) return Last.Before.Leader == Self;
 
         if (message is CEpoch) link = link with { SaidMs = NowMs };
         if (message is not Notification || Last.Before.Leader is null) link = link with { AliveMs = NowMs };
         Links = Links.SetItem(from, link = link.After(message, isSent: false));
-        if (message is AckEpoch { Promised: true }) _promised = _promised.Add(from);
+        if (message is AckEpoch { Promised: true } && link.IsMember) _promised = _promised.Add(from);
         if (message is Ack or AckNewLeader && link.Votes) _acked = _acked.SetItem(from, link.Acked);
         return true;
     }
@@ -158,11 +165,13 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
 
     private void Close(NodeId peer)
     {
-        var wasCandidate = Last.Before.Leader is null && peer == Last.Before.Vote.Candidate;
+        var wasCandidate = setup.WatchesCandidates && Last.Before.Leader is null && peer == Last.Before.Vote.Candidate;
         Require(Stays, Links.TryGetValue(peer, out var link)
             && (HasLeft ? link.Turn > 0 : wasCandidate && Math.Min(_waitedMs, NowMs - link.AliveMs) >= setup.SyncMs));
         Links = Links.Remove(peer);
     }
+
+    private bool IsMember(NodeId server) => setup.Members.Contains(server);
 
     private bool IsQuorumWith(Func<Dialog, bool> counts) => 2 * (1 + Links.Values.Count(counts)) > setup.Members.Count;
 

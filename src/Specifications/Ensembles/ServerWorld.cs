@@ -25,14 +25,14 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
 
     protected override void Start()
     {
-        _setup = EnsembleSetup.Random(Dice);
+        _setup = EnsembleSetup.Random(Dice) with { WatchesCandidates = !Dice.OneIn(8) };
         Note(_setup.ToString);
-        Boot(Dice.AnyIn(_setup.Members), Dice.Disk());
+        Boot(Dice.AnyIn(Dice.OneIn(2) ? _setup.Members : _setup.All), Dice.Disk());
     }
 
     protected override void AddMoves(List<Move> moves)
     {
-        foreach (var peer in _setup.Members.Remove(_server.Self))
+        foreach (var peer in _setup.All.Where(peer => _setup.MayLink(_server.Self, peer)))
         {
             if (_server.Links.ContainsKey(peer)) Add(Kind.ValidMessage, LeaderOr(peer).Value);
             else Add(Kind.Connect, peer.Value);
@@ -78,7 +78,7 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
         Kind.Propose => new Proposed(Dice.Payload()),
         Kind.Snapshot => _server.NextSnapshotInput,
         Kind.Disconnect => new Disconnected(AnyLink()),
-        _ => OddInput(new(1 + Dice.Below(_setup.Members.Count + 1))),
+        _ => OddInput(new(1 + Dice.Below(_setup.All.Count + 1))),
     };
 
     /// <summary>Returns an input that may be a duplicate, come at the wrong time, or name an unknown server.</summary>
@@ -99,6 +99,9 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
     {
         _server = _setup.Boot(rules, id, disk);
         Give(new Started());
+        // The note of the last commit may be ahead of a log whose last writes were lost.
+        var noted = Dice.AnyOf(Dice.ZxidIn(disk.History), Dice.ZxidIn(Dice.Log(disk.AcceptedEpoch)));
+        if (Dice.OneIn(4)) Give(new CommitRecalled(noted));
     }
 
     /// <summary>Lets time pass while some peers go on sending heartbeats, and the others are silent. The peers of

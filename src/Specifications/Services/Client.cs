@@ -16,6 +16,9 @@ internal sealed record Client(ConnectRequested Hello, int Node, int Since, Known
     /// <summary>Whether the connection can't go on, so that the server must close it.</summary>
     public bool IsOver { get; init; }
 
+    /// <summary>Whether the client has sent nothing since its read-only server last looked.</summary>
+    public bool IsSilent { get; init; }
+
     /// <summary>The requests that have no response yet, oldest first.</summary>
     public ImmutableArray<Pending> Waiting { get; init; } = [];
 
@@ -38,7 +41,8 @@ internal sealed record Client(ConnectRequested Hello, int Node, int Since, Known
         GetAllChildrenNumberRequest r => data.IfReadable(Caller, r.Path,
             _ => new CountResult(data.Znodes.Keys.Count(path => path != r.Path && Watch.IsInSubtree(path, r.Path)))),
         GetEphemeralsRequest r => new PathsResult(
-            [.. data.OwnedBy(Session).Where(path => path.StartsWith(r.Prefix ?? "", StringComparison.Ordinal))]),
+            [.. data.OwnedBy(Session).Where(path =>
+                r.Prefix?.Trim() is null or "" or "/" || path.StartsWith(r.Prefix, StringComparison.Ordinal))]),
         MultiReadRequest r => new MultiResult([.. r.Operations.Select(one =>
             one is GetDataRequest or GetChildrenRequest ? Read(data, one) : new ErrorResult(ErrorCode.Unimplemented))]),
         WhoAmIRequest => new WhoAmIResult(Caller.Names),

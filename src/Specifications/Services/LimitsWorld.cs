@@ -55,12 +55,17 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
             EnforcesQuotas = !Dice.OneIn(5),
             UnusedContainerMs = Dice.AnyOf(0, 1, 6),
             MaxDeletionsPerCheck = Dice.AnyOf(1, 100),
+            Config = Dice.AnyOf("", "server.1=a:1:2"),
         };
         Note(() => $"the server starts with {_settings}");
         _server = rules.New<Server>(_settings);
         Boot(ServiceState.Initial);
         foreach (var path in Roots.SelectMany(root => new[] { root, $"{root}/zookeeper_stats" }))
             Ask(Requests.Create(Folder + path));
+        Ask(Requests.Create($"{Folder}/zookeeper_stats"));
+        Ask(Requests.Create($"{Folder}/zookeeper_limits", data: "countHardLimit=0"));
+        Require("COORD-CONFIG-1", "a server shows its members, and no quota for the root",
+            (Read("/zookeeper/config"), Read($"{Folder}/zookeeper_stats")) == (_settings.Config, ""));
     }
 
     protected override void AddMoves(List<Move> moves) => Events.AddMoves(this, moves);
@@ -127,9 +132,14 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
         var (path, had, removes) = ($"{Folder}{root}/zookeeper_limits", _limits.ContainsKey(root), Dice.OneIn(4));
         var (count, bytes) = (Dice.AnyOf<int?>(null, Dice.Below(4)), Dice.AnyOf<int?>(null, Dice.Below(6)));
         // The soft limits come first, and refuse nothing.
-        var text = $"count=0,bytes=0=;byteHardLimit={bytes ?? -1};countHardLimit={count ?? -1}";
+        var (softCount, softBytes) = (Dice.AnyOf<int?>(null, 0, 1), Dice.AnyOf<int?>(null, 0, 2));
+        var text = $"count={softCount ?? -1},bytes={softBytes ?? -1}=;"
+            + $"byteHardLimit={bytes ?? -1};countHardLimit={count ?? -1}";
         Ask(removes ? new DeleteRequest(path, -1) : had ? Requests.Set(path, text) : Requests.Create(path, data: text));
         _limits = removes ? _limits.Remove(root) : _limits.SetItem(root, (count, bytes));
+        if (!removes && _state.Committed.Tree.Quotas.GetValueOrDefault(root) is { } quota)
+            Require("COORD-QUOTA-2", "the operator is warned exactly if a subtree exceeds a soft limit",
+                quota.IsAbove(quota.Soft) == (Within(root).Count() > softCount || BytesIn(root) > softBytes));
     }
 
     private void CleanUp()
@@ -174,7 +184,11 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
     private string? Read(string path)
     {
         Give(new Requested(new(1), 1, new GetDataRequest(path, Watch: false), Now));
-        return _result is DataResult found ? Requests.Text(found.Data) : null;
+        if (_result is not DataResult { Stat: var stat } found) return null;
+        Require("COORD-QUOTA-1", "the data that a server shows by itself has its true length, and counts as no write",
+            stat.DataLength == found.Data.Length && (_znodes.ContainsKey(path)
+                || (stat.Version, stat.Mzxid, stat.MtimeMs) == (0, stat.Czxid, stat.CtimeMs)));
+        return Requests.Text(found.Data);
     }
 
     private ErrorCode Ask(WriteRequest request)

@@ -24,7 +24,7 @@ internal static class ServiceGoals
     private static readonly ErrorCode[] Errors =
     [
         MarshallingError, Unimplemented, BadArguments, NoNode, NoAuth, BadVersion, NoChildrenForEphemerals, NodeExists,
-        NotEmpty, SessionExpired, InvalidAcl, AuthFailed, NoWatcher,
+        NotEmpty, SessionExpired, InvalidAcl, AuthFailed, NoWatcher, NotReadOnly,
     ];
 
     public static IReadOnlyList<string> All { get; } =

@@ -54,9 +54,14 @@ internal sealed partial class SpecifiedService
     {
         var server = _servers[node];
         foreach (var leaving in server.Leads ? Nodes : [node]) Give(leaving, new Deposed());
-        if (Dice.OneIn(2)) return;
-        Note(() => "restarts from a snapshot", node + 1);
-        Store(node, Boot(server.Id, ThroughSnapshot(server.State.Committed), server.Position));
+        if (Dice.OneIn(2))
+        {
+            Note(() => "restarts from a snapshot", node + 1);
+            _clients = _clients.RemoveAll(client => client.Node == node);
+            Store(node, Boot(server.Id, ThroughSnapshot(server.State.Committed), server.Position));
+            Give(node, new Launched());
+        }
+        if (_settings.ReadOnlyAfterMs > 0 && Dice.OneIn(2)) StayAlone(node);
     }
 
     private bool CanApply(SimulatedServer server) =>

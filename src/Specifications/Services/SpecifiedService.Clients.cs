@@ -29,7 +29,8 @@ internal sealed partial class SpecifiedService
     private ConnectRequested Hello(int node) => new(new(++_connections), Dice.ClientAddress(),
         Dice.OneIn(2) ? 0 : Dice.Near(AppliedAt(node).Zxid),
         (int)Dice.Near(Dice.AnyOf(0, _settings.MinTimeoutMs, _settings.MaxTimeoutMs, _settings.MaxTimeoutMs)),
-        SessionId.None, Blob.None, RandomA: 0, RandomB: 0, Now);
+        SessionId.None, Blob.None, RandomA: 0, RandomB: 0, Now)
+    { AcceptsReadOnly = !Dice.OneIn(4) };
 
     /// <summary>Asks for a new session. To provoke a collision of ids, the server sometimes gets the same random
     /// numbers as for the previous session.</summary>

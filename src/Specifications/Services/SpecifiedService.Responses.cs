@@ -52,7 +52,7 @@ internal sealed partial class SpecifiedService
         var caller = new KnownCaller(i.Session, []).With(new(KnownCaller.Ip, i.Address), _settings.SkipsAcls);
         _clients = _clients.Add(new(i, node, _log.Length - 1, caller)
         {
-            IsOver = _servers[node].Leader is null || i.LastZxidSeen > AppliedAt(node).Zxid,
+            IsOver = (_servers[node].Leader is null && !MayReadAlone(node, i)) || i.LastZxidSeen > AppliedAt(node).Zxid,
             Waiting = i.Session == SessionId.None ? [new(0, open)] : [],
         });
     }
@@ -67,7 +67,8 @@ internal sealed partial class SpecifiedService
         if (client.IsConfirmed && _servers[client.Node].Leads) Hear([client.Session]);
         // The response to auth overtakes all others.
         var (place, asked) = (i.Request is AuthRequest ? 0 : client.Waiting.Length, new Pending(i.Xid, i.Request));
-        Store(client with { IsOver = !client.IsConfirmed, Waiting = client.Waiting.Insert(place, asked) });
+        var waiting = client.Waiting.Insert(place, asked);
+        Store(client with { IsOver = !client.IsConfirmed, IsSilent = false, Waiting = waiting });
     }
 
     private void OnTransaction(int node)
@@ -98,8 +99,9 @@ internal sealed partial class SpecifiedService
     private void OnAnswer(Client client, AnswerConnect answer)
     {
         var refusal = new AnswerConnect(client.Id, SessionId.None, 0, Blob.Of(new byte[16]));
-        var isTrue = answer == _vouchedFor || TrueAnswersTo(client).Any(open =>
-            answer == (open is null ? refusal : new(client.Id, client.Session, open.TimeoutMs, open.Password)));
+        var isTrue = _servers[client.Node].IsReadOnly ? IsReadOnlyAnswer(ref client, answer)
+            : answer == _vouchedFor || TrueAnswersTo(client).Any(open =>
+                answer == (open is null ? refusal : new(client.Id, client.Session, open.TimeoutMs, open.Password)));
         Require(Admitted, isTrue && !client.IsConfirmed && !client.IsOver, answer);
         Store(client with { IsConfirmed = answer != refusal, IsOver = answer == refusal, Waiting = [] });
         if (answer == refusal) return;
@@ -107,7 +109,7 @@ internal sealed partial class SpecifiedService
         End(c => c.Node == client.Node && c.Session == client.Session && c.IsConfirmed && c.Id != client.Id);
         if (client.Hello.Session != SessionId.None && _servers[client.Node] is { Leads: true } leader)
             Grant(client.Session, leader.Id);
-        _recentSessions = WithNewest(_recentSessions, answer);
+        _recentSessions = WithNewest(_recentSessions, answer with { IsReadOnly = false });
         var isHonest = _readers.TryGetValue(client.Session, out var old) && client.Hello.LastZxidSeen >= old.Zxid;
         var (reader, zxid) = isHonest ? (old.Reader, old.Zxid) : (client.Id.Value, 0);
         _readers = _readers.SetItem(client.Session, (client.Id, reader, zxid));
@@ -119,12 +121,14 @@ internal sealed partial class SpecifiedService
         if (Broken is not null) return;
 
         var (request, applied) = (client.Waiting[0].Request, AppliedAt(client.Node));
-        var result = request is WriteRequest ? AppliedFor(client) : client.Read(applied.Data, request);
+        var result = request is not WriteRequest ? client.Read(applied.Data, request)
+            : _servers[client.Node].IsReadOnly ? ReadOnlyResult(client) : AppliedFor(client);
         var isRight = result is not (null or ErrorResult { Error: ErrorCode.SessionMoved })
             && AreEqual(reply, new Reply(client.Id, reply.Xid, applied.Zxid, result));
         Require(request is WriteRequest ? Writes : Reads, isRight, (request, result, reply));
         NoteRead(client, reply);
-        if (result is ErrorResult { Error: ErrorCode.AuthFailed }) client = client with { IsOver = true };
+        if (result is ErrorResult { Error: ErrorCode.AuthFailed } || request is CloseSessionRequest)
+            client = client with { IsOver = true };
         CheckEvents(client.After(applied.Data, request, reply.Result) with { Waiting = client.Waiting[1..] });
     }
 
@@ -157,7 +161,8 @@ internal sealed partial class SpecifiedService
     {
         foreach (var client in ClientsOf(node))
         {
-            var waitsInVain = client.Waiting is [{ Request: not WriteRequest }, ..] || AppliedFor(client) is not null;
+            var waitsInVain = client.Waiting is [var first, ..]
+                && (first.Request is not WriteRequest || _servers[node].IsReadOnly || AppliedFor(client) is not null);
             Require(Closes, !client.IsOver, client.Id);
             Require(Answered, !waitsInVain, client.Id);
             CheckEvents(client);

@@ -13,7 +13,8 @@ internal sealed partial class SpecifiedService
     private void CheckStatus(int node, ServerState? before)
     {
         var (server, state, clients) = (_servers[node], _servers[node].State, ClientsOf(node));
-        var role = server.Leader is null ? Role.Inactive : server.Leads ? Role.Leading : Role.Following;
+        var role = server.IsReadOnly ? Role.ReadOnly
+            : server.Leader is null ? Role.Inactive : server.Leads ? Role.Leading : Role.Following;
         Report(Figures.Same(role, state.Role) ?? Figures.Same(server.Leader is null ? state.Epoch : _epoch, state.Epoch)
             ?? Figures.Same((clients.Length, clients.Sum(c => c.Waiting.Length), clients.Sum(c => c.Watches.Length)),
                 (state.Connections.Count, state.OutstandingCount, state.Watches.Count)));

@@ -26,13 +26,14 @@ internal sealed partial class SpecifiedService
 
     private void SetTimer(int node, SetAlarm e)
     {
-        var intervalMs = e.Alarm == Alarm.Heartbeat ? _settings.HeartbeatMs : _settings.ContainerCheckMs;
-        Require(Punctual, e.InMs == intervalMs, e);
+        var intervalMs = e.Alarm == Alarm.Heartbeat ? _settings.HeartbeatMs
+            : e.Alarm == Alarm.Containers ? _settings.ContainerCheckMs : AloneMs(_servers[node]);
+        Require(Punctual, e.InMs == intervalMs && e.InMs > 0, e);
         Store(node, _servers[node] with { Timers = TimersExcept(node, e.Alarm).Add((e.Alarm, _nowMs + e.InMs)) });
     }
 
     private void CheckTimers(SimulatedServer server) => Require(Punctual,
-        server.Leader is null || server.Timers.Any(set => set.Alarm == Alarm.Heartbeat)
+        server.Leader is null ? HasAloneTimer(server) : server.Timers.Any(set => set.Alarm == Alarm.Heartbeat)
             && (!server.Leads || server.Timers.Any(set => set.Alarm == Alarm.Containers)), "a timer isn't set");
 
     private ImmutableArray<(Alarm, long)> TimersExcept(int node, Alarm alarm) =>
@@ -92,6 +93,7 @@ internal sealed partial class SpecifiedService
     /// before.</summary>
     private bool TryPing(Client client, long nextTimerMs)
     {
+        if (_servers[client.Node].IsReadOnly) return false;
         if (Find(client.Node, client.Id) is null || !_log[^1].Sessions.ContainsKey(client.Session)) return false;
         if (SafeUntil(client.Session) - 1 is var lastMs && (lastMs < _nowMs || lastMs > nextTimerMs)) return false;
         _nowMs = lastMs;

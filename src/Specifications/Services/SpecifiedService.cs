@@ -14,6 +14,8 @@ internal sealed record SimulatedServer(ServerId Id, Server Core, ServerState Sta
     /// <summary>The messages that are on their way to this server, oldest first.</summary>
     public ImmutableArray<(ServerId From, Message Message)> Inbox { get; init; } = [];
 
+    public bool IsReadOnly { get; init; }
+
     public bool Leads => Leader == Id;
 }
 
@@ -60,6 +62,7 @@ internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<Specif
         (_settings, _log) = (ServiceSettings.Random(Dice), [LogEntry.First()]);
         _servers = [.. Enumerable.Range(firstId, count).Select(id => Boot(new(id), ServiceState.Initial, 0))];
         Note(() => $"{Words.Count(count, "server")}, numbered from {firstId}, with {_settings}");
+        foreach (var node in Nodes) Give(node, new Launched());
         foreach (var node in Nodes) Join(node);
     }
 
@@ -139,9 +142,12 @@ internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<Specif
     /// <summary>Records an input. Returns false if it must change nothing.</summary>
     private bool TryObserve(int node, Input input)
     {
+        if (_servers[node].IsReadOnly && input is Restored or Activated) EndReadOnly(node);
         var server = _servers[node];
         switch (input)
         {
+            case Launched: break;
+            case AlarmFired { Alarm: Alarm.ReadOnly } when server.Leader is null: BeReadOnly(node); break;
             case ConnectRequested i when Find(node, i.Connection) is null: OnConnecting(node, i); break;
             case Requested i when Find(node, i.Connection) is { IsClosing: false } c: OnRequest(c, i); break;
             case ConnectionClosed i when Find(node, i.Connection) is { } c: _clients = _clients.Remove(c); break;
@@ -156,7 +162,9 @@ internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<Specif
             case Received { Message: Revalidated m } i when i.From == server.Leader:
                 return Find(node, m.Connection) is { IsConfirmed: false } waiting && waiting.Session == m.Session;
             case Received { Message: Forward or Revalidate }: return server.Leads;
-            case AlarmFired i: return i.Alarm == Alarm.Heartbeat ? server.Leader is not null : server.Leads;
+            case AlarmFired i:
+                return i.Alarm == Alarm.Heartbeat ? server.Leader is not null
+                    : i.Alarm == Alarm.Containers && server.Leads;
             default: return false;
         }
         return true;
