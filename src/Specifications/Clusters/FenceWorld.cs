@@ -1,5 +1,6 @@
 using Reference.Checking;
 using Reference.Replication;
+using Reference.Replication.Admission;
 using Reference.Replication.Controllers;
 using Replicas = Reference.Replication.Replicas;
 using Reference.Specifications.Events;
@@ -22,8 +23,8 @@ public sealed class FenceWorld(Rules rules) : RandomWorld<FenceWorld>, IWorld<Fe
         new("!the broker restarts", w => w.Start()),
     ];
 
-    private readonly ControllerFence _fence = rules.New<ControllerFence>();
-    private ControllerSeen _seen = null!;
+    private readonly OrderGate _gate = rules.New<OrderGate>(rules.New<ControllerFence>());
+    private GateState _state = null!;
     private ImmutableArray<(ControllerRequest Request, int Correlation)> _obeyed;
     private int _latestEpoch;
     private int _registrations;
@@ -38,7 +39,7 @@ public sealed class FenceWorld(Rules rules) : RandomWorld<FenceWorld>, IWorld<Fe
     protected override void Start()
     {
         Note(() => "the broker starts");
-        (_seen, _obeyed) = (ControllerSeen.None, []);
+        (_state, _obeyed) = (GateState.Initial, []);
         _registrations++;
     }
 
@@ -59,7 +60,13 @@ public sealed class FenceWorld(Rules rules) : RandomWorld<FenceWorld>, IWorld<Fe
         Note(() => $"the broker has broker epoch {own}, and the latest controller has controller epoch {_latestEpoch}");
         Note(() => $"a request with the correlation id {correlation} arrives: {request}");
 
-        var (error, seen) = _fence.Check(_seen, request, correlation, own, _latestEpoch);
+        var (order, seen) = (new ArrivedOrder(0, request, correlation), _state.Seen);
+        var step = _gate.Take(_state, new OrderArrived(order), own);
+        if (step.Effects is [ReadEpoch]) step = _gate.Take(step.State, new EpochRead(order, _latestEpoch), own);
+        var obeyed = step.Effects is [CarryOut carried] ? carried : null;
+        if (obeyed is not null) step = _gate.Take(step.State, new CarriedOut(order), own);
+        var error = step.Effects is [Respond response] ? response.Error : ErrorCode.RequestTimedOut;
+        _state = step.State;
         Note(() => error == ErrorCode.None ? "the broker obeys" : $"the broker refuses with {error}");
         Pin(request, [error]);
         RequireReason("CTRL-FENCE", error, (ErrorCode.NotController, epoch > _latestEpoch),
@@ -67,19 +74,19 @@ public sealed class FenceWorld(Rules rules) : RandomWorld<FenceWorld>, IWorld<Fe
             (ErrorCode.StaleControllerEpoch,
                 _obeyed.Select(o => (o.Request.ControllerEpoch, o.Correlation)).Append((0, -1))
                 .Any(earlier => earlier.CompareTo((epoch, correlation)) >= 0)));
-        Require("CTRL-FENCE", "a refused request changes nothing", error == ErrorCode.None || seen == _seen);
+        Require("CTRL-FENCE", "a request takes effect if it is confirmed, and otherwise changes nothing",
+            error == ErrorCode.None ? obeyed is not null : obeyed is null && seen == _state.Seen);
         Reach(Deposed, request is UpdateMetadata && _obeyed.Any(o => o.Request.ControllerEpoch > epoch));
-        if (error == ErrorCode.None && request is UpdateMetadata update) CheckReplacement(update);
+        if (obeyed is not null) CheckReplacement(request, obeyed.ReplacesAll);
         if (error == ErrorCode.None) _obeyed = _obeyed.Add((request, correlation));
-        _seen = seen;
     }
 
-    private void CheckReplacement(UpdateMetadata update)
+    private void CheckReplacement(ControllerRequest update, bool replacesAll)
     {
-        var isFirst = !_obeyed.Any(o => o.Request is UpdateMetadata earlier
+        var isFirst = update is UpdateMetadata && !_obeyed.Any(o => o.Request is UpdateMetadata earlier
             && (earlier.ControllerEpoch, earlier.BrokerEpoch) == (update.ControllerEpoch, update.BrokerEpoch));
         Require("CTRL-SEND-3", "only the first metadata from a controller to a registration replaces the whole cache",
-            _fence.ReplacesAll(_seen, update) == isFirst);
+            replacesAll == isFirst);
         Reach(Replaces, isFirst);
     }
 

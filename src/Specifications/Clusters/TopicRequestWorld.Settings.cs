@@ -13,7 +13,9 @@ public sealed partial class TopicRequestWorld
 
     private void CheckSetting()
     {
-        var name = AnySetting();
+        var (name, huge) = (AnySetting(), new string('x', short.MaxValue));
+        Require("CTRL-TOPIC-6", "an error fits into a response, however long the client's text is",
+            TopicConfigs.Refuse(name, huge)?.Length < 1000 && TopicConfigs.Refuse(huge, "")?.Length < 1000);
         foreach (var value in ValuesFor(name))
         {
             var refusal = TopicConfigs.Refuse(name, value);
@@ -96,7 +98,8 @@ public sealed partial class TopicRequestWorld
         if (name == TopicSettingRules.DirtyRatio) return [null, "other", "-0.1", "0", "0.5", "1", "1.01"];
         if (name == TopicSettingRules.GzipLevel) return [null, "-2", "-1", "0", "1", "9", "10"];
         if (name == TopicSettingRules.FormatVersion)
-            return [null, "", "other", "3", "3.", "3.x", "3.9", "0.9.0", "0.10.2", "0.11.0"];
+            return [null, "", "other", "3", "3.", "3.x", "3.9", "0.9.0", "0.10.2", "0.11.0", "2.8-IV1", "2.8-IV",
+                "2.8-IV1-IV1"];
         if (name.EndsWith(".replicas", StringComparison.Ordinal))
             return [null, "", "*", "0:1, 1:2", "0:1,", "0:", ":1", "0:1:2", "0:x", "0:1,*", "delete"];
         return [null, "", "delete", "compact", "compact, delete", "delete,", "delete,other", "*"];

@@ -69,7 +69,9 @@ internal static class TopicSettingRules
             return Int128.TryParse(value, out var number) && range.Min <= number && number <= range.Max;
         if (name == DirtyRatio) return decimal.TryParse(value, out var ratio) && ratio is >= 0 and <= 1;
         if (name == GzipLevel) return int.TryParse(value, out var level) && level is -1 or (>= 1 and <= 9);
-        if (name == FormatVersion) return Version.TryParse(value, out var version) && version >= new Version(0, 11);
+        if (name == FormatVersion)
+            return Version.TryParse(Regex.Replace(value, "-IV[0-9]+$", ""), out var version)
+                && version >= new Version(0, 11);
         if (name == CleanupPolicy) return value == "" || !Items(value).Except(["compact", "delete"]).Any();
         return Lists.Contains(name)
             && (value == "*" || Items(value).All(item => Regex.IsMatch(item, "^([0-9]+:[0-9]+)?$")));

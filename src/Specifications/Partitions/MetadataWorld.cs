@@ -82,6 +82,11 @@ internal sealed class MetadataWorld : RandomWorld<MetadataWorld>, IWorld<Metadat
         Report(IdsAreNumbers.Same(topicA == topicB ? order.Sign : Math.Sign(topicA[0] - topicB[0]),
             Math.Sign(new PartitionId(topicA, a).CompareTo(new(topicB, b)))));
 
+        var start = Dice.AnyOf(1, int.MaxValue - 1);
+        var (one, other) = (BatchAt(a, Dice.Below(2), Dice.Below(2)), BatchAt(b, 0, 0));
+        Require("REPL-IDEM-5", "a producer's batches are ordered by their sequence numbers, also where those wrap",
+            one.Follows(other) == (a > b && (one.ProducerId, one.Epoch) == (0, 0)) && !one.Follows(null));
+
         var id = new TopicUuid(Dice.Below(int.MaxValue) * -0x1234567L, b);
         Require("LOG-ID-1", "a topic id is written as Kafka writes it, and only such a text is read",
             TopicUuid.Parse($"{id}") == id && TopicUuid.Parse($"{id}"[..Dice.Below(22)]) is null
@@ -89,6 +94,9 @@ internal sealed class MetadataWorld : RandomWorld<MetadataWorld>, IWorld<Metadat
         Require("CTRL-ID-1", "a derived id is recognizable, and differs from that of any other znode",
             TopicUuid.Derive(topicA, a + 1, b) is { IsDerived: true } derived && !new TopicUuid(0x4000, b).IsDerived
             && derived == TopicUuid.Derive(topicB, b + 1, b) == ((topicA, a) == (topicB, b)));
+
+        ProducerBatch BatchAt(int place, long producer, int epoch) =>
+            new(producer, (short)epoch, ProducerBatch.After(start, place + 1), 1, 0);
     }
 
     private ImmutableArray<EpochStart> AnyEpochFile() =>

@@ -22,6 +22,7 @@ internal sealed partial class OneReplicaWorld
         {
             var offset = request.Offset == -1 ? Committed : request.Offset;
             var refusal = answers.Find(a => a.Token == request.Token && a.Error != ReplicaError.None);
+            Require("REPL-READ-3", "a refusal names no watermark", refusal is null or { LowWatermark: -1 });
             RequireReason("REPL-READ-3", refusal?.Error ?? ReplicaError.None, (ReplicaError.NotLeader, !Leads),
                 (ReplicaError.PolicyViolation, !request.IsAllowed),
                 (ReplicaError.OffsetOutOfRange, offset < 0 || offset > Committed));

@@ -71,7 +71,8 @@ internal sealed partial class TransactionLogWorld(Rules rules)
     {
         if (Broken is not null) return [];
         Note(() => $"at {_nowMs} ms, the coordinator learns: {input}");
-        if (input is TransactionRequest request) (_waiting, _sent) = (_waiting.Add(request), _sent.Add(request));
+        if (input is TransactionRequest request)
+            (_waiting, _sent) = (_waiting.Add(request with { Token = _lastToken, NowMs = _nowMs }), _sent.Add(request));
         var step = _coordinator.Take(_state, input);
         Pin(input, step.Effects);
         RequireAll(TransactionsState.Invariants, step.State);
