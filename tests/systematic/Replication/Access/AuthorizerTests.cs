@@ -13,6 +13,10 @@ public class AuthorizerTests
     private static readonly ResourcePattern Orders = new(ResourceType.Topic, PatternType.Literal, "orders"),
         Prefix = new(ResourceType.Topic, PatternType.Prefixed, "or");
 
+    [Theory, InlineData(Alice, true), InlineData("U:a:b", true), InlineData(":a", false), InlineData("a", false)]
+    public void A_principal_has_a_type_before_its_name(string text, bool isPrincipal) =>
+        Assert.Equal(isPrincipal, AclEntry.IsPrincipal(text));
+
     [Fact, Trait("Rule", "SEC-ACL-1")]
     public void A_denial_beats_a_permission_but_not_a_super_user()
     {

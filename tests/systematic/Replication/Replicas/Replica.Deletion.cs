@@ -19,6 +19,10 @@ public class ReplicaDeletionTests
     }
 
     [Fact, Trait("Rule", "REPL-READ-4")]
+    public void The_low_watermark_is_unknown_while_followers_do_not_say_where_their_logs_start() =>
+        Assert.Equal(-1, Rules.LowWatermarkOf(Leader().After(Fetch(2, 5), Fetch(3, 5))));
+
+    [Fact, Trait("Rule", "REPL-READ-4")]
     public void A_waiting_deletion_ends_with_its_timeout_or_the_leaders_role()
     {
         Assert.Equal([new AnswerDelete(9, ReplicaError.RequestTimedOut, -1)],
