@@ -86,7 +86,7 @@ internal sealed class Changes(SemanticModel model)
     {
         if (node is not ArgumentListSyntax { Parent: ExpressionSyntax call, Arguments.Count: > 1 } list) return [];
         // Swapping the arguments of a symmetric method, such as Min, would change nothing.
-        if (MethodOf(call)?.Name is "Min" or "Max" or "Equals" or "ReferenceEquals") return [];
+        if (MethodOf(call)?.Name is "Min" or "Max" or "Equals" or "ReferenceEquals" or "FixedTimeEquals") return [];
 
         var values = list.Arguments.Select(argument => argument.Expression).ToArray();
         return from one in values

@@ -36,7 +36,7 @@ internal static partial class ProtocolCode
 
     /// <summary>Matches the names of files and types that contain verification code, such as invariants, and no
     /// protocol logic.</summary>
-    [GeneratedRegex(@"^(\w*Invariants|\w+History|Liveness|\w+Progress|Specification|TakenStep|SessionTime"
-        + "|FollowerUnderLoad|MetadataStore)$")]
+    [GeneratedRegex(@"^(\w*Invariants|\w+History|Liveness|\w+Progress|\w+Properties|Specification|TakenStep"
+        + "|SessionTime|FollowerUnderLoad|MetadataStore)$")]
     private static partial Regex Checker();
 }
