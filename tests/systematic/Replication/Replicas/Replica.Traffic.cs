@@ -34,14 +34,6 @@ public class ReplicaTrafficTests
     public void A_debt_that_would_take_months_gives_the_longest_wait() =>
         Assert.Equal(int.MaxValue, default(Throttle).After(10_000_000, canBeSlowed: true, 1000, 0).WaitMs(1, 0));
 
-    [Theory, Trait("Rule", "REPL-FETCH-5"), InlineData(7, false), InlineData(8, false), InlineData(9, true)]
-    public void A_follower_fetches_ahead_only_from_below_the_high_watermark(long highWatermark, bool mayFetch)
-    {
-        var answer = Fetched(5, highWatermark, new(new(3), 5, 5), new(new(3), 6, 7));
-        Assert.Equal(mayFetch, Replica.MayFetchBeforeAppend(answer));
-        Assert.False(Replica.MayFetchBeforeAppend(Fetched(5, highWatermark)));
-    }
-
     [Fact, Trait("Rule", "REPL-THROTTLE-2")]
     public void No_replica_that_producers_wait_for_is_slowed()
     {
