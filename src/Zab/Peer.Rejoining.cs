@@ -39,8 +39,8 @@ public partial class Peer
     /// <summary>Called on the leader when a follower that had lost data has finished synchronizing. If the leader
     /// already has a synchronized quorum without this follower, it allows the follower to serve clients.</summary>
     [Rule("ZAB-VOTE-3")]
-    private Step OnNonVoterSynchronized(NodeState s) =>
-        s.IsEstablished ? SendUpToDate(s).Then(ProveQuorum) : new(s, []);
+    private Step OnNonVoterSynchronized(NodeState s, NodeId from) =>
+        !s.IsEstablished ? new(s, []) : IsObserver(from) ? SendUpToDate(s) : SendUpToDate(s).Then(ProveQuorum);
 
     /// <summary>Makes the leader propose an empty transaction if one of its followers is waiting to regain its right to
     /// vote. After losing data, a follower can vote again only once it has seen a new commit. The empty transaction

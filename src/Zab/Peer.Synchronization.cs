@@ -147,7 +147,7 @@ public partial class Peer
         if (!IsOfThisTerm(s, m)) return Ignore(s, "the sender acknowledges another epoch");
 
         if (!learner.HasVote)
-            return OnNonVoterSynchronized(With(s, learner with { Stage = LearnerStage.Synchronized }));
+            return OnNonVoterSynchronized(With(s, learner with { Stage = LearnerStage.Synchronized }), from);
         var synchronized = With(s, learner with { Stage = LearnerStage.Synchronized, Position = m.LastZxid });
         if (s.IsEstablished) return SendUpToDate(synchronized).Then(AdvanceCommit);
         return Establish(synchronized with
