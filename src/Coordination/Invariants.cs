@@ -22,9 +22,9 @@ public static class Invariants
                 named++;
                 hash += Tree.HashOf(path, node);
                 size += path.Length + node.Data.Length;
-                if (path != "/" && tree.Find(Paths.Parent(path))?.Children.Contains(Paths.Name(path)) != true)
+                if (path != "/" && tree.Find(Paths.Parent(path))?.ChildMap.Find(Paths.Name(path)) is null)
                     return false;
-                if (node.Creations < node.Children.Count && path is not ("/" or "/zookeeper")) return false;
+                if (node.Creations < node.ChildMap.Count && path is not ("/" or "/zookeeper")) return false;
             }
             return named == tree.Count && hash == tree.Hash && size == tree.ApproximateSize;
         });
@@ -90,7 +90,7 @@ public static class Invariants
             var tree = step.After.Committed.Tree;
             var isThere = tree.Find(change.Path) is not null;
             if (change.Path == "/") return true;
-            var isListed = tree.Find(Paths.Parent(change.Path))?.Children.Contains(Paths.Name(change.Path)) ?? false;
+            var isListed = tree.Find(Paths.Parent(change.Path))?.ChildMap.Find(Paths.Name(change.Path)) is not null;
             return isListed == isThere;
         }));
 

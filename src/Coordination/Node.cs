@@ -16,9 +16,6 @@ public sealed partial class Node : IFingerprinted
     // which is set in the id of every session that our servers open.
     private const long TtlMark = -1L << 56, TtlBits = MaxTtlMs << 1;
 
-    internal static readonly ImmutableSortedSet<string> NoChildren =
-        ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
-
     private readonly ulong _dataHash;
 
     /// <summary>Creates a znode without children.</summary>
@@ -26,14 +23,14 @@ public sealed partial class Node : IFingerprinted
         Blob data, AclList acl, long czxid, long mzxid, long pzxid, long ctimeMs, long mtimeMs, int version,
         int aversion, int creations, long ephemeralOwner)
         : this(data, Fingerprint.Of(data), acl, czxid, mzxid, pzxid, ctimeMs, mtimeMs, version, aversion, creations,
-            ephemeralOwner, NoChildren)
+            ephemeralOwner, ChildMap.Empty)
     {
     }
 
     [SuppressMessage("Major Code Smell", "S107", Justification = "A znode has so many fields.")]
-    private Node(
+    internal Node(
         Blob data, ulong dataHash, AclList acl, long czxid, long mzxid, long pzxid, long ctimeMs, long mtimeMs,
-        int version, int aversion, int creations, long ephemeralOwner, ImmutableSortedSet<string> children)
+        int version, int aversion, int creations, long ephemeralOwner, ChildMap childMap)
     {
         Data = data;
         _dataHash = dataHash;
@@ -47,7 +44,7 @@ public sealed partial class Node : IFingerprinted
         Aversion = aversion;
         Creations = creations;
         EphemeralOwner = ephemeralOwner;
-        Children = children;
+        ChildMap = childMap;
     }
 
     [NotInFingerprint("the hash of the data is computed once and stored with it")]
@@ -84,9 +81,16 @@ public sealed partial class Node : IFingerprinted
     /// <see cref="ContainerOwner"/> for a container. It also encodes <see cref="TtlMs"/>.</summary>
     public long EphemeralOwner { get; }
 
-    /// <summary>The names of the znode's children, in sorted order.</summary>
+    /// <summary>The names of the znode's children, in sorted order. Each call builds the set anew, so take their number
+    /// from <see cref="Stat"/>.</summary>
+    public ImmutableSortedSet<string> Children => ChildMap.ToImmutableSortedSet(StringComparer.Ordinal);
+
     [NotInFingerprint("each child is a znode of the tree, whose hash counts it with its path")]
-    public ImmutableSortedSet<string> Children { get; }
+    internal ChildMap ChildMap { get; }
+
+    internal ulong DataHash => _dataHash;
+
+    internal bool HasChildren => ChildMap.Count > 0;
 
     /// <summary>Whether the znode is ephemeral. An ephemeral znode is deleted when the session that created the znode
     /// ends.</summary>
@@ -101,33 +105,34 @@ public sealed partial class Node : IFingerprinted
 
     /// <summary>The znode's metadata, such as its version and the size of its data.</summary>
     public Stat Stat =>
-        new(Czxid, Mzxid, CtimeMs, MtimeMs, Version, 2 * Creations - Children.Count, Aversion,
-            IsEphemeral ? EphemeralOwner : 0, Data.Length, Children.Count, Pzxid);
+        new(Czxid, Mzxid, CtimeMs, MtimeMs, Version, 2 * Creations - ChildMap.Count, Aversion,
+            IsEphemeral ? EphemeralOwner : 0, Data.Length, ChildMap.Count, Pzxid);
 
     /// <summary>Returns the <see cref="EphemeralOwner"/> of a znode with this time to live.</summary>
     internal static long OwnerForTtl(long ttlMs) => TtlMark | ttlMs << 1;
 
     internal Node WithData(Blob data, int version, long zxid, long wallMs) =>
         new(data, Fingerprint.Of(data), Acl, Czxid, zxid, Pzxid, CtimeMs, wallMs, version, Aversion, Creations,
-            EphemeralOwner, Children);
+            EphemeralOwner, ChildMap);
 
     internal Node WithAcl(AclList acl, int aversion) =>
         new(Data, _dataHash, acl, Czxid, Mzxid, Pzxid, CtimeMs, MtimeMs, Version, aversion, Creations, EphemeralOwner,
-            Children);
+            ChildMap);
 
     /// <summary>Returns a copy of this znode with one more child, and counts the creation in
     /// <c>Creations</c>.</summary>
-    internal Node WithChild(string name, long zxid) =>
-        new(Data, _dataHash, Acl, Czxid, Mzxid, zxid, CtimeMs, MtimeMs, Version, Aversion, Creations + 1,
-            EphemeralOwner, Children.Add(name));
+    internal Node WithChild(ReadOnlySpan<char> name, Node child, Layout layout) =>
+        new(Data, _dataHash, Acl, Czxid, Mzxid, child.Czxid, CtimeMs, MtimeMs, Version, Aversion, Creations + 1,
+            EphemeralOwner, ChildMap.With(name, child, layout));
 
-    internal Node WithoutChild(string name, long zxid) =>
+    internal Node WithoutChild(ReadOnlySpan<char> name, long zxid, Layout layout) =>
         new(Data, _dataHash, Acl, Czxid, Mzxid, zxid, CtimeMs, MtimeMs, Version, Aversion, Creations, EphemeralOwner,
-            Children.Remove(name));
+            ChildMap.Without(name, layout));
 
-    /// <summary>Returns a copy of this znode with the given children, for loading a snapshot. Nothing else changes, not
-    /// even the zxids or the count of created children.</summary>
-    internal Node WithChildren(ImmutableSortedSet<string> children) =>
-        new(Data, _dataHash, Acl, Czxid, Mzxid, Pzxid, CtimeMs, MtimeMs, Version, Aversion, Creations, EphemeralOwner,
+    /// <summary>Returns a copy of this znode with the given children. Nothing else changes, not even the zxids or the
+    /// count of created children.</summary>
+    internal Node WithChildren(ChildMap children) => children == ChildMap
+        ? this
+        : new(Data, _dataHash, Acl, Czxid, Mzxid, Pzxid, CtimeMs, MtimeMs, Version, Aversion, Creations, EphemeralOwner,
             children);
 }

@@ -95,18 +95,20 @@ public partial class Server
     private Step ExpireDue(ServerState s, Moment at)
     {
         // A check can come before the deadline, because client activity extends the deadline but not the check.
-        var step = new Step(s, []);
-        while (step.State.Leadership is { ExpiryChecks.IsEmpty: false } l
+        var effects = ImmutableArray.CreateBuilder<Effect>(0);
+        while (s.Leadership is { ExpiryChecks.IsEmpty: false } l
             && l.ExpiryChecks.Min is var check && check.AtMs <= at.NowMs)
         {
             var checks = l.ExpiryChecks.Remove(check);
             var isOpen = l.Deadlines.TryGetValue(check.Session, out var due);
             var isSilent = isOpen && due <= at.NowMs;
             if (isOpen && !isSilent) checks = checks.Add((due, check.Session));
-            step = step with { State = step.State with { Leadership = l with { ExpiryChecks = checks } } };
-            if (isSilent) step = step.Then(after => Expire(after, check.Session, at));
+            s = s with { Leadership = l with { ExpiryChecks = checks } };
+            if (!isSilent) continue;
+            (s, var more, _) = Expire(s, check.Session, at);
+            effects.AddRange(more);
         }
-        return step;
+        return new(s, effects.DrainToImmutable());
     }
 
     /// <summary>The leader proposes a transaction that ends a session whose client has been silent for too long. All
@@ -141,7 +143,7 @@ public partial class Server
     }
 
     [Rule("COORD-PREP-8")]
-    private bool IsEmptied(Node node, Moment at) => node is { IsContainer: true, Children.IsEmpty: true }
+    private bool IsEmptied(Node node, Moment at) => node is { IsContainer: true, HasChildren: false }
         && (node.Creations > 0
             || (settings.UnusedContainerMs > 0 && at.WallMs - node.MtimeMs > settings.UnusedContainerMs));
 
@@ -149,7 +151,7 @@ public partial class Server
     /// live.</summary>
     [Rule("COORD-TTL-2")]
     protected virtual bool HasExpired(Node node, Moment at) =>
-        node is { TtlMs: > 0, Children.IsEmpty: true } && at.WallMs - node.MtimeMs > node.TtlMs;
+        node is { TtlMs: > 0, HasChildren: false } && at.WallMs - node.MtimeMs > node.TtlMs;
 
     private Leadership Register(Leadership l, Header header, int timeoutMs, Moment at)
     {

@@ -130,7 +130,7 @@ public partial class Server
         if (!Access.Allows(parent.Acl, Permissions.Delete, callers)) return Refused(ErrorCode.NoAuth);
         if (tree.Find(r.Path) is not { } node) return Refused(ErrorCode.NoNode);
         if (!IsExpected(r.Version, node.Version)) return Refused(ErrorCode.BadVersion);
-        if (!node.Children.IsEmpty) return Refused(ErrorCode.NotEmpty);
+        if (node.HasChildren) return Refused(ErrorCode.NotEmpty);
         return new Delete(r.Path);
     }
 
@@ -179,7 +179,7 @@ public partial class Server
             return Refused(ErrorCode.NoNode);
         if (!Access.Allows(parent.Acl, Permissions.Delete, callers)) return Refused(ErrorCode.NoAuth);
         if (!node.IsContainer) return Refused(ErrorCode.BadVersion);
-        return node.Children.IsEmpty ? new DeleteContainer(r.Path) : Refused(ErrorCode.NotEmpty);
+        return node.HasChildren ? Refused(ErrorCode.NotEmpty) : new DeleteContainer(r.Path);
     }
 
     /// <summary>A client's <c>sync</c> becomes a transaction that changes nothing. The client gets the response after

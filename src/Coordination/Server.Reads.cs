@@ -117,7 +117,7 @@ public partial class Server
 
     private Result GetChildren(ServerState s, Connection c, GetChildrenRequest r) =>
         FindReadable(s, c, r.Path, Permissions.Read, out var error) is { } node
-            ? new ChildrenResult(node.Children, r.WantsStat ? node.Stat : null)
+            ? new ChildrenResult(node.ChildMap, r.WantsStat ? node.Stat : null)
             : error!;
 
     private Result GetAcl(ServerState s, Connection c, GetAclRequest r)

@@ -74,7 +74,7 @@ public sealed partial record ServiceHistory
         w => w.Latest is not { Input: Delivered { Transaction: { Operation: DeleteContainer o } t } } latest
             || latest.Step.Ignored is not null
             || latest.Before.Committed.Tree.Find(o.Path) is not { TtlMs: > 0 } node
-            || (node.Children.IsEmpty && t.Header.WallMs - node.MtimeMs > node.TtlMs));
+            || (!node.HasChildren && t.Header.WallMs - node.MtimeMs > node.TtlMs));
 
     [Rule("COORD-INV-30")]
     public static readonly Invariant<ServiceHistory> ReadOnlyServersChangeNothing = new("COORD-INV-30",

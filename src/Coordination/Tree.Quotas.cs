@@ -46,5 +46,5 @@ public sealed partial class Tree
 
     private Tree With(ImmutableSortedDictionary<string, Quota> quotas) => ReferenceEquals(quotas, Quotas)
         ? this
-        : new(_nodes, Ephemerals, Containers, WithTtl, quotas, Hash, ApproximateSize);
+        : new(_root, Ephemerals, Containers, WithTtl, quotas, Hash, ApproximateSize);
 }

@@ -2,10 +2,14 @@ namespace Reference.Coordination;
 
 /// <summary>All znodes, by their paths. A tree never changes: a write creates a new tree, which shares most of its
 /// memory with the old tree.</summary>
-/// <remarks>A change takes O(log n) steps. Paths are compared ordinally. The methods check no versions or permissions,
-/// because the leader has already checked the request.</remarks>
+/// <remarks>Each znode holds its children, so a change copies the znode's ancestors, in O(log n) steps for each. Paths
+/// are compared ordinally. The methods check no versions or permissions, because the leader has already checked the
+/// request.</remarks>
 public sealed partial class Tree : IFingerprinted
 {
+    /// <summary>A tree with more znodes than this packs them. A smaller one has more use for speed.</summary>
+    private const int SmallCount = 10_000;
+
     private static readonly ImmutableSortedSet<string> NoPaths =
         ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
@@ -19,14 +23,14 @@ public sealed partial class Tree : IFingerprinted
     ]);
 
     [NotInFingerprint("the hash counts each znode")]
-    private readonly PathMap<RandomizedHash> _nodes;
+    private readonly Node _root;
 
     private Tree(
-        PathMap<RandomizedHash> nodes, ImmutableSortedDictionary<SessionId, ImmutableSortedSet<string>> ephemerals,
+        Node root, ImmutableSortedDictionary<SessionId, ImmutableSortedSet<string>> ephemerals,
         ImmutableSortedSet<string> containers, ImmutableSortedSet<string> withTtl,
         ImmutableSortedDictionary<string, Quota> quotas, ulong hash, long approximateSize)
     {
-        _nodes = nodes;
+        _root = root;
         Ephemerals = ephemerals;
         Containers = containers;
         WithTtl = withTtl;
@@ -50,7 +54,7 @@ public sealed partial class Tree : IFingerprinted
     internal ImmutableSortedSet<string> WithTtl { get; }
 
     /// <summary>The number of znodes, including the root.</summary>
-    public int Count => _nodes.Count;
+    public int Count => 1 + _root.ChildMap.Descendants;
 
     public int EphemeralCount => Ephemerals.Sum(e => e.Value.Count);
 
@@ -61,121 +65,115 @@ public sealed partial class Tree : IFingerprinted
     /// <summary>The sum of the hashes of all znodes. Two trees with the same znodes have the same hash.</summary>
     public ulong Hash { get; }
 
+    private Layout Layout => new(packs: Count > SmallCount);
+
     /// <summary>Returns the znode with this path, or null if it doesn't exist.</summary>
-    public Node? Find(string path) => _nodes.Find(path)?.Node;
+    public Node? Find(string path) => Find(_root, path);
 
     /// <summary>All znodes, in the same order on every server. Each parent comes before its children.</summary>
     public IEnumerable<KeyValuePair<string, Node>> Nodes => Subtree("/");
 
-    /// <summary>Builds a tree from a list of znodes. In this list, each parent must come before its children.</summary>
-    /// <exception cref="ArgumentException">A znode comes before its parent, or two znodes have the same
-    /// path.</exception>
-    public static Tree Of(IEnumerable<KeyValuePair<string, Node>> nodes)
-    {
-        var given = ImmutableArray.CreateBuilder<KeyValuePair<string, Node>>();
-        var children =
-            ImmutableDictionary.CreateBuilder<string, ImmutableSortedSet<string>.Builder>(StringComparer.Ordinal);
-        var ephemerals = ImmutableSortedDictionary.CreateBuilder<SessionId, ImmutableSortedSet<string>>();
-        var (containers, withTtl) = (NoPaths.ToBuilder(), NoPaths.ToBuilder());
-        long size = 0;
-        foreach (var (path, node) in nodes)
-        {
-            given.Add(new(path, node));
-            if (!children.TryAdd(path, Node.NoChildren.ToBuilder()))
-                throw new ArgumentException($"The znode {path} occurs twice.", nameof(nodes));
-            size += path.Length + node.Data.Length;
-            if (node.IsEphemeral)
-                ephemerals[new(node.EphemeralOwner)] =
-                    ephemerals.GetValueOrDefault(new(node.EphemeralOwner), NoPaths).Add(path);
-            if (node.IsContainer) containers.Add(path);
-            if (node.TtlMs > 0) withTtl.Add(path);
-            if (path == "/") continue;
-
-            if (!children.TryGetValue(Paths.Parent(path), out var siblings))
-                throw new ArgumentException($"The znode {path} comes before its parent.", nameof(nodes));
-            siblings.Add(Paths.Name(path));
-        }
-
-        var all = PathMap<RandomizedHash>.Empty;
-        ulong hash = 0;
-        foreach (var (path, node) in given)
-        {
-            var entry = new Entry(path, node.WithChildren(children[path].ToImmutable()));
-            all = all.With(entry);
-            hash += entry.Fingerprint;
-        }
-        return new Tree(all, ephemerals.ToImmutable(), containers.ToImmutable(), withTtl.ToImmutable(), Quota.None,
-            hash, size).Recounted();
-    }
-
     /// <summary>Creates a znode and adds it to the children of its parent. Returns the new tree.</summary>
     internal Tree Create(string path, Blob data, AclList acl, long owner, long zxid, long wallMs)
     {
-        var parent = GetEntry(Paths.Parent(path));
-        var grown = new Entry(parent.Path, parent.Node.WithChild(Paths.Name(path), zxid));
-        var created = new Entry(path, new(data, acl, zxid, zxid, zxid, wallMs, wallMs, 0, 0, 0, owner));
-        if (_nodes.Find(path) is not null)
+        var above = Paths.Parent(path);
+        var parent = Get(above);
+        if (acl.Equals(parent.Acl)) acl = parent.Acl;       // each transaction brings a copy of its own
+        var created = new Node(data, acl, zxid, zxid, zxid, wallMs, wallMs, 0, 0, 0, owner);
+        var grown = parent.WithChild(NameIn(path), created, Layout);
+        if (grown.ChildMap.Count == parent.ChildMap.Count || path == "/")
             throw new InvalidOperationException($"a transaction creates {path}, which already exists");
         return new Tree(
-            _nodes.With(created).With(grown),
-            created.Node.IsEphemeral
+            With(_root, above, grown, Layout),
+            created.IsEphemeral
                 ? Ephemerals.SetItem(new(owner), Ephemerals.GetValueOrDefault(new(owner), NoPaths).Add(path))
                 : Ephemerals,
-            created.Node.IsContainer ? Containers.Add(path) : Containers,
-            created.Node.TtlMs > 0 ? WithTtl.Add(path) : WithTtl,
+            created.IsContainer ? Containers.Add(path) : Containers,
+            created.TtlMs > 0 ? WithTtl.Add(path) : WithTtl,
             Quotas,
-            Hash + created.Fingerprint - parent.Fingerprint + grown.Fingerprint,
+            Hash + HashOf(path, created) - HashOf(above, parent) + HashOf(above, grown),
             ApproximateSize + path.Length + data.Length).Counted(path, 1, data.Length);
     }
 
     /// <summary>Deletes a znode, and returns the new tree. The znode must have no children.</summary>
     internal Tree Delete(string path, long zxid)
     {
-        var gone = GetEntry(path);
-        var parent = GetEntry(Paths.Parent(path));
-        var shrunk = new Entry(parent.Path, parent.Node.WithoutChild(Paths.Name(path), zxid));
+        var above = Paths.Parent(path);
+        var (gone, parent) = (Get(path), Get(above));
+        var shrunk = parent.WithoutChild(NameIn(path), zxid, Layout);
         return new Tree(
-            _nodes.Without(path).With(shrunk),
-            gone.Node.IsEphemeral ? WithoutEphemeral(new(gone.Node.EphemeralOwner), path) : Ephemerals,
-            gone.Node.IsContainer ? Containers.Remove(path) : Containers,
-            gone.Node.TtlMs > 0 ? WithTtl.Remove(path) : WithTtl,
+            With(_root, above, shrunk, Layout),
+            gone.IsEphemeral ? WithoutEphemeral(new(gone.EphemeralOwner), path) : Ephemerals,
+            gone.IsContainer ? Containers.Remove(path) : Containers,
+            gone.TtlMs > 0 ? WithTtl.Remove(path) : WithTtl,
             Quotas,
-            Hash - gone.Fingerprint - parent.Fingerprint + shrunk.Fingerprint,
-            ApproximateSize - path.Length - gone.Node.Data.Length).Counted(path, -1, -gone.Node.Data.Length);
+            Hash - HashOf(path, gone) - HashOf(above, parent) + HashOf(above, shrunk),
+            ApproximateSize - path.Length - gone.Data.Length).Counted(path, -1, -gone.Data.Length);
     }
 
     internal Tree SetData(string path, Blob data, int version, long zxid, long wallMs)
     {
-        var entry = GetEntry(path);
-        return Replace(entry, entry.Node.WithData(data, version, zxid, wallMs))
-            .Counted(path, 0, data.Length - entry.Node.Data.Length);
+        var node = Get(path);
+        return Replace(path, node, node.WithData(data, version, zxid, wallMs))
+            .Counted(path, 0, data.Length - node.Data.Length);
     }
 
     internal Tree SetAcl(string path, AclList acl, int aversion)
     {
-        var entry = GetEntry(path);
-        return Replace(entry, entry.Node.WithAcl(acl, aversion));
+        var node = Get(path);
+        return Replace(path, node, node.WithAcl(acl, aversion));
     }
 
     /// <summary>Counts all znodes below a znode.</summary>
-    public int CountBelow(string path) => path == "/" ? Count - 1 : Subtree(path).Count() - 1;
+    public int CountBelow(string path) => Get(path).ChildMap.Descendants;
 
     /// <summary>Creates one of ZooKeeper's built-in znodes. Its zxids and timestamps are 0, because it exists before
     /// the first transaction.</summary>
     private static KeyValuePair<string, Node> BuiltIn(string path, AclList acl) =>
         new(path, new(Blob.Of([]), acl, 0, 0, 0, 0, 0, 0, 0, 0, 0));
 
-    [Rule("COORD-INV-21")]
-    private Entry GetEntry(string path) => _nodes.Find(path)
-        ?? throw new InvalidOperationException($"a transaction needs {path}, which doesn't exist");
+    private static ReadOnlySpan<char> NameIn(ReadOnlySpan<char> path) => path[(path.LastIndexOf('/') + 1)..];
 
-    private Tree Replace(Entry before, Node node)
+    private static Node? Find(Node root, ReadOnlySpan<char> path)
     {
-        var after = new Entry(before.Path, node);
-        return new(_nodes.With(after), Ephemerals, Containers, WithTtl, Quotas,
-            Hash - before.Fingerprint + after.Fingerprint,
-            ApproximateSize - before.Node.Data.Length + node.Data.Length);
+        if (path is not ['/', .. var rest]) return null;
+        if (rest.IsEmpty) return root;
+        var node = root;
+        for (int slash; node is not null && (slash = rest.IndexOf('/')) >= 0; rest = rest[(slash + 1)..])
+            node = node.ChildMap.Find(rest[..slash]);
+        return node?.ChildMap.Find(rest);
     }
+
+    /// <summary>Replaces an existing znode, copies its ancestors, and returns the new root. It doesn't recurse, because
+    /// a client can make the tree deeper than a thread's stack.</summary>
+    private static Node With(Node root, ReadOnlySpan<char> path, Node node, Layout layout)
+    {
+        if (path is "/") return node;
+        var ancestors = new Node[path.Count('/')];
+        ancestors[0] = root;
+        var rest = path[1..];
+        for (var i = 1; i < ancestors.Length; i++)
+        {
+            var slash = rest.IndexOf('/');
+            ancestors[i] = ancestors[i - 1].ChildMap.Find(rest[..slash])!;
+            rest = rest[(slash + 1)..];
+        }
+        for (var i = ancestors.Length - 1; i >= 0; i--)
+        {
+            var name = NameIn(path);
+            node = ancestors[i].WithChildren(ancestors[i].ChildMap.With(name, node, layout));
+            path = path[..^(name.Length + 1)];
+        }
+        return node;
+    }
+
+    [Rule("COORD-INV-21")]
+    private Node Get(string path) =>
+        Find(path) ?? throw new InvalidOperationException($"a transaction needs {path}, which doesn't exist");
+
+    private Tree Replace(string path, Node before, Node after) => new(
+        With(_root, path, after, Layout), Ephemerals, Containers, WithTtl, Quotas,
+        Hash - HashOf(path, before) + HashOf(path, after), ApproximateSize - before.Data.Length + after.Data.Length);
 
     private ImmutableSortedDictionary<SessionId, ImmutableSortedSet<string>> WithoutEphemeral(SessionId owner,
         string path)
@@ -194,12 +192,22 @@ public sealed partial class Tree : IFingerprinted
         return fingerprint.Value;
     }
 
-    private IEnumerable<KeyValuePair<string, Node>> Subtree(string path)
+    private IEnumerable<KeyValuePair<string, Node>> Subtree(string top)
     {
-        var node = GetEntry(path).Node;
-        yield return new(path, node);
-        foreach (var name in node.Children)
-            foreach (var below in Subtree(Paths.Child(path, name)))
-                yield return below;
+        var node = Get(top);
+        yield return new(top, node);
+        var parents = new Stack<(string Path, IEnumerator<(string Name, Node Node)> Children)>();
+        parents.Push((top, node.ChildMap.Entries().GetEnumerator()));
+        while (parents.TryPeek(out var parent))
+        {
+            if (!parent.Children.MoveNext())
+            {
+                parents.Pop();
+                continue;
+            }
+            (var path, node) = (Paths.Child(parent.Path, parent.Children.Current.Name), parent.Children.Current.Node);
+            yield return new(path, node);
+            if (node.HasChildren) parents.Push((path, node.ChildMap.Entries().GetEnumerator()));
+        }
     }
 }

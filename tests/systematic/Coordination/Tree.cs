@@ -83,6 +83,11 @@ public class TreeTests
         Assert.Equal((-2, 2), (New.Find("/zookeeper")!.Stat.Cversion, New.Find("/zookeeper")!.Stat.NumChildren));
     }
 
+    [Theory, InlineData(""), InlineData("zookeeper"), InlineData("//"), InlineData("/zookeeper/")]
+    [InlineData("//zookeeper"), InlineData("/zookeeper//quota"), InlineData("/missing/quota")]
+    public void A_tree_finds_nothing_under_a_path_that_is_spelled_differently(string path) =>
+        Assert.Null(New.Find(path));
+
     [Fact, Trait("Rule", "COORD-APPLY-2")]
     public void A_tree_cannot_be_built_from_znodes_without_their_parent() =>
         Assert.Throws<ArgumentException>(() =>

@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Globalization;
 using System.Reflection;
+using ChildMap = Reference.Coordination.ChildMap;
 
 namespace Reference.Systematic.Kernel;
 
@@ -100,6 +101,8 @@ public sealed class Sample
             return NonNull(typeof(Reference.Zab.Message), null, salt, depth);
         if (type == typeof(ReadOnlyMemory<byte>))
             return new([("", Of(typeof(byte[]), null, salt, depth))], parts => (ReadOnlyMemory<byte>)(byte[])parts[0]!);
+        if (type == typeof(ChildMap))
+            return Leaf(ChildMap.Empty, Reference.Coordination.Tree.Initial.Find("/")!.ChildMap);
         if (typeof(Delegate).IsAssignableFrom(type)) return Null();
         if (Collection(type, info, salt, depth) is { } collection) return collection;
         return type.IsAbstract || type.IsInterface ? OneOf(type, salt, depth) : Composite(type, salt, depth);
