@@ -18,6 +18,7 @@ public sealed partial class EnsembleLoop : IReplicatedService
         new(new(Service.SessionId.None, default, Service.ConnectionId.None, 0, 0), new Service.Barrier());
 
     private readonly ArrayBufferWriter<byte> _encoding = new();
+    private readonly PayloadStore _payloads = new();
     private readonly Queue<(Payload Payload, Service.Transaction Transaction, long ProposedUs)> _ownProposals = [];
 
     Zxid IReplicatedService.Applied => new(_service.State.Committed.LastZxid);
@@ -99,7 +100,7 @@ public sealed partial class EnsembleLoop : IReplicatedService
         var writer = new MessagePackWriter(_encoding);
         TransactionCodec.Write(ref writer, transaction);
         writer.Flush();
-        var payload = new Payload(_encoding.WrittenSpan.ToArray());
+        var payload = _payloads.Copy(_encoding.WrittenMemory);
         Broadcast.Propose(payload);
         _ownProposals.Enqueue((payload, transaction, _clock.NowUs));
     }

@@ -49,9 +49,11 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
             Config = settings.Config,
             ReadOnlyAfterMs = settings.ReadOnlyModeEnabled ? Math.Max(MinReadOnlyAfterMs, settings.TickTime) : 0,
         };
-        var service = recovered.Snapshot is { } snapshot ? SnapshotCodec.Read(snapshot) : Service.ServiceState.Initial;
+        var service = recovered.Snapshot is { } snapshot ? SnapshotCodec.Read(snapshot)
+            : recovered.SnapshotParts is { } parts ? SnapshotCodec.ReadParts(parts)
+            : Service.ServiceState.Initial;
         var server = new Service.Server(serverSettings);
-        Broadcast = new(this, settings, recovered.Durable, clock, trace, observer, logger);
+        Broadcast = new(this, settings, recovered, clock, trace, observer, logger);
         var observers = ObserversOf(serverSettings, service);
         // A test's observer of ZAB may follow the service, too.
         if (observer is IStepObserver<Service.ServerState, Service.Input, Service.Effect> both) observers.Add(both);

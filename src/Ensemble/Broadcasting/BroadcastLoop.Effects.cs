@@ -1,5 +1,5 @@
 using Microsoft.Extensions.Logging;
-using Reference.Ensemble.Settings;
+using Reference.Ensemble.Peers;
 using Reference.Zab;
 
 namespace Reference.Ensemble.Broadcasting;
@@ -12,16 +12,11 @@ internal sealed partial class BroadcastLoop
     /// disconnected follower catch up without receiving the whole snapshot.</summary>
     private const int RetainedTransactions = 1000;
 
-    /// <summary>When the log reaches this size in bytes, the server writes a snapshot, even if the log has few
-    /// transactions.</summary>
-    private const long MaxLogBytes = 32L << 20;
-
-    private readonly int _snapshotInterval;
-    private int _sinceSnapshot;
+    private readonly SnapshotSchedule _snapshots;
     private bool _isTakingSnapshot;
 
-    /// <summary>The size of the last snapshot that this loop has written.</summary>
-    public long SnapshotBytes { get; private set; }
+    /// <summary>The size of the last snapshot on disk.</summary>
+    public long SnapshotBytes => _snapshots.SnapshotBytes;
 
     /// <summary>Ends when no snapshot is being written. A failure is reported by <see cref="Fault"/>.</summary>
     public Task LastSnapshot { get; private set; } = Task.CompletedTask;
@@ -45,7 +40,7 @@ internal sealed partial class BroadcastLoop
                 Storage.Add(e.Write);
                 break;
             case Deliver e:
-                _sinceSnapshot++;
+                _snapshots.Add(e.Txn.Bytes.Length);
                 _service.Deliver(e.Zxid, e.Txn);
                 break;
             case SetAlarm e:
@@ -74,6 +69,7 @@ internal sealed partial class BroadcastLoop
                 _logger.LogInformation("the service now has the state of the leader's snapshot of {Zxid}, {Content}",
                     e.Zxid, e.Content);
                 _service.Restore(e.Zxid, e.Content.Bytes);
+                _snapshots.Written(e.Content.Bytes.Length);
                 break;
             case TakeSnapshot e:
                 LastSnapshot = TakeSnapshotAsync(e.Zxid, _service.Snapshot());
@@ -102,7 +98,8 @@ internal sealed partial class BroadcastLoop
 
     private async Task TakeSnapshotAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts)
     {
-        (_isTakingSnapshot, _sinceSnapshot) = (true, 0);
+        _isTakingSnapshot = true;
+        _snapshots.Begun();
         _logger.LogInformation("writing a snapshot: {Service}", _service.Summary);
         try
         {
@@ -115,12 +112,14 @@ internal sealed partial class BroadcastLoop
         }
     }
 
-    /// <summary>Returns how many transactions this server logs before it writes another snapshot. The number differs
-    /// from server to server, so that the servers don't all write snapshots at once.</summary>
-    private static int SnapshotIntervalOf(EnsembleSettings settings)
+    private void OnSnapshotWritten(SnapshotWritten written)
     {
-        var rank = settings.Servers.Keys.TakeWhile(id => id != settings.MyId).Count() % settings.Servers.Count;
-        return (int)(settings.SnapCount * (0.5 + 0.5 * (rank + 1) / settings.Servers.Count));
+        _isTakingSnapshot = false;
+        _snapshots.Written(written.Bytes);
+        if (written.Bytes > PeerLink.MaxSnapshotBytes / 4 * 3 && !_settings.IsStandalone)
+            _logger.LogWarning("the snapshot has {Bytes} bytes. Beyond {Limit}, a server that has fallen behind can't "
+                + "copy it from its leader: delete data", written.Bytes, PeerLink.MaxSnapshotBytes);
+        Take(new SnapshotTaken(written.Zxid));
     }
 
     private static readonly object[] BoxedAlarms = [.. Enum.GetValues<Alarm>().Cast<object>()];

@@ -30,7 +30,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
     private readonly TaskCompletionSource _fault = new();
 
     /// <remarks>Before the loop runs, the service must have loaded the snapshot at the base of the history.</remarks>
-    public BroadcastLoop(IReplicatedService service, EnsembleSettings settings, Durable durable, IClock clock,
+    public BroadcastLoop(IReplicatedService service, EnsembleSettings settings, Recovered recovered, IClock clock,
         TraceWriter? trace, IStepObserver<NodeState, Input, Effect>? observer, ILogger logger)
     {
         (_service, _settings, _clock, _trace, _logger) = (service, settings, clock, trace, logger);
@@ -42,10 +42,10 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
             MaxUnansweredVotes = settings.Alarms.MaxUnansweredVotes,
             Observers = [.. settings.Observers.Keys.Select(id => new NodeId(id))],
         };
+        var durable = recovered.Durable;
         _broadcast =
             new(Peer.Recover(durable), new Peer(peerSettings).Take, ObserversOf(peerSettings, durable, observer));
-        _sinceSnapshot = durable.History.Entries.Count;
-        _snapshotInterval = SnapshotIntervalOf(settings);
+        _snapshots = new(settings, recovered.SnapshotBytes);
     }
 
     /// <summary>This task fails if the server can't write a snapshot. The server must then stop.</summary>
@@ -148,8 +148,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
                 Forget(item.Link!, ended.Why);
                 break;
             case SnapshotWritten written:
-                (_isTakingSnapshot, SnapshotBytes) = (false, written.Bytes);
-                Take(new SnapshotTaken(written.Zxid));
+                OnSnapshotWritten(written);
                 break;
             case TaskCompletionSource ping:
                 ping.SetResult();
@@ -167,7 +166,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         }
 
         while (_proposals.TryDequeue(out var proposal)) Take(new Proposed(proposal));
-        if (_sinceSnapshot >= _snapshotInterval || Storage.LogSize >= MaxLogBytes) RequestSnapshot();
+        if (_snapshots.IsDue) RequestSnapshot();
     }
 
     private bool IsCurrent(PeerLink? link) => link is not null && _links.GetValueOrDefault(link.Peer) == link;

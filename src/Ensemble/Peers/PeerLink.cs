@@ -1,4 +1,3 @@
-using System.Buffers;
 using MessagePack;
 using Microsoft.Extensions.Logging;
 using Reference.Hosting;
@@ -35,7 +34,8 @@ public interface ILinkEvents
 public sealed class PeerLink(
     NodeId peer, IConnection connection, FrameReader reader, ILinkEvents events, ILogger logger)
 {
-    private const int MaxSnapshotBytes = 1 << 30;
+    /// <summary>The largest snapshot that a server takes from its leader. It has to fit into one array.</summary>
+    internal const int MaxSnapshotBytes = 2000 << 20;
 
     /// <summary>The limit on the number of bytes that are queued for sending to another server. If the queue exceeds
     /// the limit, this server closes the connection.</summary>
@@ -44,7 +44,9 @@ public sealed class PeerLink(
     private const byte Broadcast = 1, Service = 2, SnapshotChunk = 3, SnapshotEnd = 4;
 
     private readonly object _gate = new();
-    private readonly ArrayBufferWriter<byte> _snapshot = new();
+    private readonly List<byte[]> _snapshot = [];
+    private readonly PayloadStore _payloads = new();
+    private int _snapshotBytes;
     private FrameWriter? _writer;
     private List<object>? _behindSnapshot;
     private string? _closeReason;
@@ -149,23 +151,36 @@ public sealed class PeerLink(
         switch (kind)
         {
             case Broadcast:
-                events.Received(this, ZabCodec.Read(ref content));
+                events.Received(this, ZabCodec.Read(ref content, _payloads));
                 break;
             case Service:
                 events.Received(this, HostsMachine ? content.ReadPayload() : ServiceMessageCodec.Read(ref content));
                 break;
             case SnapshotChunk:
-                if (_snapshot.WrittenCount + frame.Length > MaxSnapshotBytes)
+                if ((long)_snapshotBytes + frame.Length > MaxSnapshotBytes)
                     throw new MalformedFrameException($"the snapshot has more than {MaxSnapshotBytes} bytes");
-                _snapshot.Write(frame.Span[1..]);
+                _snapshot.Add(frame[1..].ToArray());
+                _snapshotBytes += frame.Length - 1;
                 break;
             case SnapshotEnd:
-                events.Received(this, new Snap(content.ReadZxid(), new(_snapshot.WrittenMemory.ToArray())));
-                _snapshot.Clear();
+                events.Received(this, new Snap(content.ReadZxid(), new(JoinSnapshot())));
                 break;
             default:
                 throw new MalformedFrameException($"a frame of the unknown kind {kind}");
         }
+    }
+
+    private byte[] JoinSnapshot()
+    {
+        var (whole, at) = (new byte[_snapshotBytes], 0);
+        foreach (var part in _snapshot)
+        {
+            part.CopyTo(whole, at);
+            at += part.Length;
+        }
+        _snapshot.Clear();
+        _snapshotBytes = 0;
+        return whole;
     }
 
     private void Encode(object message)

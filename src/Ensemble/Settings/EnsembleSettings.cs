@@ -39,8 +39,13 @@ public sealed partial record EnsembleSettings
     /// <see cref="SyncLimit"/>.</summary>
     public AlarmTimes Alarms => new(TickTime, InitLimit, SyncLimit);
 
-    /// <summary>The approximate number of transactions after which the server writes a new snapshot.</summary>
-    public int SnapCount { get; init; } = 100_000;
+    /// <summary>The approximate number of transactions after which the server writes a new snapshot. Unless it is set,
+    /// a server with more than 64 MiB of data waits longer, in proportion to its data.</summary>
+    public int SnapCount { get => GivenSnapCount ?? DefaultSnapCount; init => GivenSnapCount = value; }
+
+    internal const int DefaultSnapCount = 100_000;
+
+    internal int? GivenSnapCount { get; init; }
 
     /// <summary>How many snapshots the server keeps. It deletes older snapshots, and the log files that only the older
     /// snapshots need.</summary>

@@ -44,7 +44,9 @@ internal static class ZooCfg
             TickTime = tick,
             InitLimit = p.Int("initLimit", 10, 1),
             SyncLimit = p.Int("syncLimit", 5, 1, int.MaxValue / tick),
-            SnapCount = AtLeast(p, "snapCount", 100_000, MinSnapCount),
+            GivenSnapCount = p.Find("snapCount") is null
+                ? null
+                : AtLeast(p, "snapCount", EnsembleSettings.DefaultSnapCount, MinSnapCount),
             SnapRetainCount = AtLeast(p, "autopurge.snapRetainCount", MinRetainCount, MinRetainCount),
             MaxClientCnxns = Math.Max(0, p.Int("maxClientCnxns", 60, int.MinValue)),
             MaxCnxns = Math.Max(0, p.Int("maxCnxns", 0, int.MinValue)),

@@ -30,7 +30,8 @@ internal static class ZooKeeperKeys
         Obeyed("syncLimit", "5", "The ticks of silence after which a leader and a follower give each other up."),
         Obeyed("minSessionTimeout", "-1", "The shortest session timeout, in milliseconds. -1 means 2 ticks."),
         Obeyed("maxSessionTimeout", "-1", "The longest session timeout, in milliseconds. -1 means 20 ticks."),
-        Obeyed("snapCount", "100000", "The transactions after which the server writes a snapshot, at the latest."),
+        Obeyed("snapCount", "100000", "The transactions after which the server writes a snapshot, at the latest. "
+            + "The default grows in proportion to a snapshot above 64 MiB."),
         Obeyed("autopurge.snapRetainCount", "3", "The snapshots that the server keeps, at least 3."),
         Obeyed("maxClientCnxns", "60", "The connections that one client address may have. 0 means no limit."),
         Obeyed("maxCnxns", "0", "The connections that all clients together may have. 0 means no limit."),

@@ -22,7 +22,7 @@ internal sealed class MachineService : IReplicatedService
     {
         (_machine, _self) = (machine, settings.MyId);
         if (recovered.Snapshot is { } snapshot) Restore(recovered.Durable.History.Base, snapshot);
-        Loop = new(this, settings, recovered.Durable, clock, trace: null, observer: null, logger);
+        Loop = new(this, settings, recovered, clock, trace: null, observer: null, logger);
     }
 
     public BroadcastLoop Loop { get; }

@@ -29,7 +29,7 @@ public sealed class ZabServer : IAsyncDisposable
         {
             var storageLog = loggers.CreateLogger("storage");
             var folders = Hold(new ServerFolders(settings, Hold(new FileDisk(settings.DataDir)), storageLog));
-            var recovered = folders.Recover(storageLog);
+            var recovered = Recovery.WithWholeSnapshot(folders.Disk, folders.Recover(storageLog));
             Hold(recovered.Log);
             _service = new(machine, settings, recovered, clock, _logger);
             _host = new(_service.Loop, settings, folders.Disk, recovered, TcpNetwork.Instance, clock, loggers);

@@ -10,6 +10,9 @@ namespace Reference.Ensemble.Storage;
 /// them.</summary>
 public sealed class EnsembleStorage : IDisposable
 {
+    /// <summary>A snapshot is synced in steps of this size, because a sync of the log has to wait for it.</summary>
+    private const int SnapshotStepBytes = 4 << 20;
+
     private readonly IDisk _disk;
     private readonly IClock _clock;
     private readonly ILogger _logger;
@@ -90,22 +93,29 @@ public sealed class EnsembleStorage : IDisposable
     }
 
     /// <summary>Writes a snapshot of the server's state to disk, while other writes continue. Afterwards, the storage
-    /// begins a new log file, and deletes old log files and snapshots.</summary>
+    /// deletes old log files and snapshots, and begins a new log file.</summary>
     /// <returns>The length of the snapshot in bytes.</returns>
     public async Task<long> TakeSnapshotAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts)
     {
-        long bytes = 0;
+        long bytes = 0, synced = 0;
         using (var file = SnapshotFile.Begin(_disk, zxid))
         {
             foreach (var part in parts)
             {
                 file.Write(part.Span);
                 bytes += part.Length;
+                if (bytes - synced >= SnapshotStepBytes)
+                {
+                    await file.FlushAsync().ConfigureAwait(false);
+                    synced = bytes;
+                }
                 await Task.Yield();
             }
             await file.CompleteAsync().ConfigureAwait(false);
+            await Task.Yield();     // off the thread that syncs the log: deleting a large file takes long
             file.Publish();
         }
+        Purge();
         _inbox.Post(null);
         return bytes;
     }
@@ -169,13 +179,10 @@ public sealed class EnsembleStorage : IDisposable
     private void Roll()
     {
         var next = new Zxid(_last.Value + 1);
-        if (!_disk.Exists(LogFile.NameOf(next)))
-        {
-            var old = _log;
-            _log = LogFile.Create(_disk, old.Sequence + 1, next);
-            old.Dispose();
-        }
-        Purge();
+        if (_disk.Exists(LogFile.NameOf(next))) return;
+        var old = _log;
+        _log = LogFile.Create(_disk, old.Sequence + 1, next);
+        old.Dispose();
     }
 
     private void Purge()

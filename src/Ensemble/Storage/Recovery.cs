@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Reference.Hosting;
+using Reference.Wire.Peers;
 using Reference.Zab;
 
 namespace Reference.Ensemble.Storage;
@@ -8,7 +9,14 @@ namespace Reference.Ensemble.Storage;
 /// <param name="Durable">The state that ZAB needs after a restart.</param>
 /// <param name="Snapshot">The service's state at the base of the history, or null if there is no snapshot.</param>
 /// <param name="Log">The log file to which the server appends.</param>
-public sealed record Recovered(Durable Durable, ReadOnlyMemory<byte>? Snapshot, LogFile Log);
+public sealed record Recovered(Durable Durable, ReadOnlyMemory<byte>? Snapshot, LogFile Log)
+{
+    /// <summary>Takes the place of <see cref="Snapshot"/> in a server, whose memory needn't hold the file beside the
+    /// state.</summary>
+    internal IEnumerable<ReadOnlyMemory<byte>>? SnapshotParts { get; init; }
+
+    internal long SnapshotBytes { get; init; }
+}
 
 /// <summary>Restores the state of an ensemble server from its newest snapshot and its log.</summary>
 public static class Recovery
@@ -17,8 +25,14 @@ public static class Recovery
     /// remaining files aside under new names and starts empty. It can't vote in elections until it has copied a
     /// leader's data.</summary>
     /// <exception cref="CorruptFileException">A file is damaged.</exception>
-    public static Recovered Run(IDisk disk, ILogger log) => Run(disk, log, isObserver: false);
+    public static Recovered Run(IDisk disk, ILogger log) => WithWholeSnapshot(disk, Run(disk, log, isObserver: false));
 
+    /// <summary>Returns what was recovered with its <see cref="Recovered.Snapshot"/> in memory.</summary>
+    internal static Recovered WithWholeSnapshot(IDisk disk, Recovered recovered) => recovered.SnapshotParts is null
+        ? recovered
+        : recovered with { Snapshot = SnapshotFile.Read(disk, recovered.Durable.History.Base), SnapshotParts = null };
+
+    /// <summary>Recovers the state, and leaves the snapshot on disk.</summary>
     [Rule("ZAB-DISK-6"), Rule("ZAB-DISK-7")]
     internal static Recovered Run(IDisk disk, ILogger log, bool isObserver)
     {
@@ -41,7 +55,7 @@ public static class Recovery
     {
         var snapshots = Zxids(disk, "snapshot.");
         var baseZxid = snapshots.Count == 0 ? Zxid.Zero : snapshots[^1];
-        var snapshot = snapshots.Count == 0 ? (ReadOnlyMemory<byte>?)null : SnapshotFile.Read(disk, baseZxid);
+        var snapshotBytes = snapshots.Count == 0 ? 0 : SnapshotFile.Check(disk, baseZxid);
         var accepted = EpochFile.Read(disk, StorageNames.AcceptedEpoch);
         var current = EpochFile.Read(disk, StorageNames.CurrentEpoch);
         if (accepted is { Epoch: > 0, HasVote: true } && Zxids(disk, "log.").Count == 0)
@@ -58,7 +72,8 @@ public static class Recovery
         log.LogInformation("recovered: accepted epoch {Accepted}, current epoch {Current}, history to {Last}, {Count} "
             + "transactions after the snapshot of {Base}",
             durable.AcceptedEpoch, durable.CurrentEpoch, history.Last, history.Entries.Count, baseZxid);
-        return new(durable, snapshot, last);
+        var parts = snapshots.Count == 0 ? null : SnapshotFile.ReadParts(disk, baseZxid);
+        return new(durable, null, last) { SnapshotParts = parts, SnapshotBytes = snapshotBytes };
     }
 
     /// <summary>Returns the zxids in the names of all files with a given prefix, in ascending order.</summary>
@@ -103,6 +118,7 @@ public static class Recovery
             throw new MissingDataException(
                 $"the log from {new Zxid(baseZxid.Value + 1)} to {files[0].Name} is missing");
         List<Entry> entries = [];
+        var payloads = new PayloadStore();
         LogFile? last = null;
         foreach (var (name, _, _) in files.Skip(obsolete))
         {
@@ -124,21 +140,22 @@ public static class Recovery
                 log.LogWarning("{File}: removed {Bytes} bytes of an incomplete write at offset {Offset}, which was "
                     + "never acknowledged",
                     SplitDisk.FullPath(disk, name), content.TornBytes, content.End);
-            foreach (var (record, after) in records) Apply(disk, name, entries, record, after, baseZxid);
+            foreach (var (record, after) in records) Apply(disk, name, entries, record, after, baseZxid, payloads);
             if (isLast) last = LogFile.Continue(disk, content, end);
         }
 
         return (new(baseZxid, [.. entries]), last!);
     }
 
-    private static void Apply(IDisk disk, string name, List<Entry> entries, LogRecord record, long after, Zxid baseZxid)
+    private static void Apply(IDisk disk, string name, List<Entry> entries, LogRecord record, long after, Zxid baseZxid,
+        PayloadStore payloads)
     {
         switch (record.Kind)
         {
             case LogRecordKind.Append when record.Zxid > baseZxid:
                 if (entries.Count > 0 && entries[^1].Zxid >= record.Zxid)
                     throw LogContent.Corrupt(disk, name, after, $"{record.Zxid} comes after {entries[^1].Zxid}");
-                entries.Add(new(record.Zxid, new(record.Payload.ToArray())));
+                entries.Add(new(record.Zxid, payloads.Copy(record.Payload)));
                 break;
             case LogRecordKind.Truncate:
                 while (entries.Count > 0 && entries[^1].Zxid > record.Zxid) entries.RemoveAt(entries.Count - 1);

@@ -10,7 +10,7 @@ namespace Reference.Ensemble.Storage;
 /// int64, CRC-32C of everything before. The file gets its final name only when it is complete and on disk.</remarks>
 public sealed class SnapshotFile : IDisposable
 {
-    private const int Header = 16, Footer = 12;
+    private const int Header = 16, Footer = 12, PartBytes = 1 << 20;
 
     private readonly IDisk _disk;
     private readonly IFile _file;
@@ -48,6 +48,9 @@ public sealed class SnapshotFile : IDisposable
 
     public void Write(ReadOnlySpan<byte> part) => Put(part);
 
+    /// <summary>Waits until the parts so far are on disk.</summary>
+    internal async Task FlushAsync() => await _file.FlushAsync().ConfigureAwait(false);
+
     /// <summary>Completes the snapshot, and waits until it is on disk. The file still has its temporary name.</summary>
     public async Task CompleteAsync()
     {
@@ -71,23 +74,50 @@ public sealed class SnapshotFile : IDisposable
     /// <exception cref="CorruptFileException">The snapshot is damaged.</exception>
     public static ReadOnlyMemory<byte> Read(IDisk disk, Zxid zxid)
     {
+        var bytes = new byte[Check(disk, zxid)];
+        using var file = disk.Open(NameOf(zxid), create: false);
+        file.Read(Header, bytes);
+        return bytes;
+    }
+
+    /// <summary>Checks a snapshot without keeping it in memory, and returns the length of its content.</summary>
+    /// <exception cref="CorruptFileException">The snapshot is damaged.</exception>
+    internal static long Check(IDisk disk, Zxid zxid)
+    {
         var name = NameOf(zxid);
         using var file = disk.Open(name, create: false);
-        var bytes = new byte[file.Length];
-        file.Read(0, bytes);
-        if (bytes.Length < Header + Footer || !bytes.AsSpan().StartsWith(Magic))
+        var (header, footer, length) = (new byte[Header], new byte[Footer], file.Length - Header - Footer);
+        file.Read(0, header);
+        if (length < 0 || !header.AsSpan().StartsWith(Magic))
             throw LogContent.Corrupt(disk, name, 0, "this file isn't a snapshot");
-        var body = bytes.AsSpan(0, bytes.Length - 4);
-        if (BinaryPrimitives.ReadInt64BigEndian(body[^8..]) != body.Length - Header - 8
-            || BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(body.Length)) != Crc32C.Of(body))
+        file.Read(Header + length, footer);
+        var checksum = Parts(file).Aggregate(Crc32C.Of(header), (sum, part) => Crc32C.Of(sum, part.Span));
+        if (BinaryPrimitives.ReadInt64BigEndian(footer) != length
+            || BinaryPrimitives.ReadUInt32BigEndian(footer.AsSpan(8)) != Crc32C.Of(checksum, footer.AsSpan(0, 8)))
             throw LogContent.Corrupt(disk, name, Header, "the snapshot fails its checksum");
-        if (BinaryPrimitives.ReadInt64BigEndian(body[8..]) != zxid.Value)
+        if (BinaryPrimitives.ReadInt64BigEndian(header.AsSpan(8)) != zxid.Value)
             throw LogContent.Corrupt(disk, name, 8, "the snapshot's zxid differs from the one in its name");
-        return bytes.AsMemory(Header, bytes.Length - Header - Footer);
+        return length;
+    }
+
+    /// <summary>Reads the content of a snapshot that has passed <see cref="Check"/>. The memory of each part is reused
+    /// for the next.</summary>
+    internal static IEnumerable<ReadOnlyMemory<byte>> ReadParts(IDisk disk, Zxid zxid)
+    {
+        using var file = disk.Open(NameOf(zxid), create: false);
+        foreach (var part in Parts(file)) yield return part;
     }
 
     /// <inheritdoc/>
     public void Dispose() => _file.Dispose();
+
+    private static IEnumerable<ReadOnlyMemory<byte>> Parts(IFile file)
+    {
+        var end = file.Length - Footer;
+        var buffer = new byte[Math.Min(PartBytes, end - Header)];
+        for (long at = Header; at < end; at += buffer.Length)
+            yield return buffer.AsMemory(0, file.Read(at, buffer.AsSpan(0, (int)Math.Min(buffer.Length, end - at))));
+    }
 
     private void Put(ReadOnlySpan<byte> bytes)
     {

@@ -28,18 +28,32 @@ public static class SnapshotCodec
     }
 
     /// <exception cref="MessagePackSerializationException">The bytes aren't a snapshot.</exception>
-    public static ServiceState Read(ReadOnlyMemory<byte> bytes)
+    public static ServiceState Read(ReadOnlyMemory<byte> bytes) => Read(bytes, []);
+
+    /// <summary>Reads a snapshot that is cut into parts at any places. A part's memory may be reused for the
+    /// next.</summary>
+    internal static ServiceState ReadParts(IEnumerable<ReadOnlyMemory<byte>> parts) => Read(default, parts);
+
+    private static ServiceState Read(ReadOnlyMemory<byte> start, IEnumerable<ReadOnlyMemory<byte>> parts)
     {
-        var reader = new MessagePackReader(bytes);
-        var lastZxid = reader.ReadInt64();
-        var sessions = new KeyValuePair<SessionId, Session>[reader.ReadArrayHeader()];
-        for (var i = 0; i < sessions.Length; i++)
-            sessions[i] = new(reader.ReadSessionId(), new(reader.ReadInt32(), reader.ReadBlob()));
-        var nodes = new KeyValuePair<string, Node>[reader.ReadArrayHeader()];
+        using var rest = parts.GetEnumerator();
+        var source = new SnapshotSource(start, rest);
+        var lastZxid = source.Next((ref reader) => reader.ReadInt64());
+        var sessions = ReadList(source, ReadSession).ToList();
         Dictionary<AclList, AclList> lists = [];
-        for (var i = 0; i < nodes.Length; i++) nodes[i] = ReadNode(ref reader, lists);
-        return ServiceState.Restore(nodes, sessions, lastZxid);
+        return ServiceState.Restore(ReadList(source, (ref reader) => ReadNode(ref reader, lists)), sessions, lastZxid);
     }
+
+    private static IEnumerable<T> ReadList<T>(SnapshotSource source, SnapshotSource.Reading<T> read)
+    {
+        // ReadArrayHeader would insist that the whole list is in memory.
+        var count = source.Next((ref reader) =>
+            reader.TryReadArrayHeader(out var length) ? length : throw new EndOfStreamException());
+        for (var i = 0; i < count; i++) yield return source.Next(read);
+    }
+
+    private static KeyValuePair<SessionId, Session> ReadSession(ref MessagePackReader reader) =>
+        new(reader.ReadSessionId(), new(reader.ReadInt32(), reader.ReadBlob()));
 
     private static void WriteHead(IBufferWriter<byte> buffer, ServiceState state)
     {

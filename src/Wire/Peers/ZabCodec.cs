@@ -36,7 +36,11 @@ public static class ZabCodec
     }
 
     /// <exception cref="MessagePackSerializationException">The bytes aren't a message.</exception>
-    public static Message Read(ref MessagePackReader reader)
+    public static Message Read(ref MessagePackReader reader) => Read(ref reader, null);
+
+    /// <param name="reader">Is at the start of a message.</param>
+    /// <param name="store">Keeps the bytes of a proposed transaction.</param>
+    internal static Message Read(ref MessagePackReader reader, PayloadStore? store)
     {
         var kind = reader.ReadInt32();
         return kind switch
@@ -54,7 +58,7 @@ public static class ZabCodec
             8 => new NewLeader(reader.ReadInt32(), reader.ReadZxid()),
             9 => new AckNewLeader(reader.ReadInt32(), reader.ReadZxid()),
             10 => new UpToDate(reader.ReadZxid()),
-            11 => new Propose(reader.ReadZxid(), reader.ReadPayload()),
+            11 => new Propose(reader.ReadZxid(), store?.Copy(reader.ReadBytes() ?? default) ?? reader.ReadPayload()),
             12 => new Ack(reader.ReadZxid()),
             13 => new Commit(reader.ReadZxid()),
             14 => new Ping(),
