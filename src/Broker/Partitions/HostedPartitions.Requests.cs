@@ -21,7 +21,7 @@ public sealed partial class HostedPartitions
     {
         var produce = new PendingProduce(this, request, caller);
         if (!produce.Check()) return new(produce.Response);
-        Post(produce);
+        Answers.PostAndSend(this, produce);
         return new(produce.Done);
     }
 
@@ -29,7 +29,7 @@ public sealed partial class HostedPartitions
     public ValueTask<FetchResponse> Fetch(FetchRequest request, Caller caller)
     {
         var fetch = new PendingFetch(this, request, caller);
-        Post(fetch);
+        Answers.PostAndSend(this, fetch);
         return fetch.Old?.ConvertAsync(fetch.Done) ?? new(fetch.Done);
     }
 

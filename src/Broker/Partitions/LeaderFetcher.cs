@@ -142,6 +142,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             {
                 if (_connection is { IsBroken: true }) Disconnect();
                 _connection ??= await cluster.Connect(leader, closing).ConfigureAwait(false);
+                _connection.AnswersInline = true;
                 await AskEpochEndsAsync(_connection).ConfigureAwait(false);
                 await FetchAsync(_connection).ConfigureAwait(false);
             }

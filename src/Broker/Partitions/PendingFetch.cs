@@ -15,14 +15,14 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
 {
     internal const short FirstVersionWithIds = 13;
 
-    private readonly TaskCompletionSource<FetchResponse> _done =
-        new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<FetchResponse> _done = new();
     private readonly List<HostedPartition> _watched = [];
     private readonly IFetchRights? _rights = host.RightsOf?.Invoke(caller);
     private FetchSession _session = null!;
     private bool _isFullFetch, _hasError;
     private int _throttledMs = int.MaxValue;        // how long a throttle holds back records
     private FetchResponse? _response;
+    private int _bytes;
 
     /// <summary>This task completes when the response to the fetch request is ready.</summary>
     public Task<FetchResponse> Done => _done.Task;
@@ -121,6 +121,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
             return false;
         }
         _session.NoteSent(response);
+        _bytes = bytes;
         response.Hold(slices);
         slices.CountAsSent(IsFollower);
         Finish(response);
@@ -201,7 +202,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         host.WhenBatchDone(Complete);
     }
 
-    private void Complete() => _done.SetResult(_response!);
+    private void Complete() => Answers.Give(this, () => _done.SetResult(_response!), _bytes);
 
     /// <summary>Owns the buffers that contain the records of a fetch response. The buffers are released after the
     /// response has been sent.</summary>

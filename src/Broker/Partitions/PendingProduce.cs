@@ -18,8 +18,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     private const short FirstVersionWithBatches = 3, FirstVersionWithZstd = 7, FirstVersionWithLeader = 10;
     private const short FirstVersionWithRecordErrors = 8;
 
-    private readonly TaskCompletionSource<ProduceResponse> _done =
-        new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<ProduceResponse> _done = new();
     private readonly List<(HostedPartition Partition, long Token, ProducePartitionResult Result, Records Batch)>
         _waiting = [];
 
@@ -113,7 +112,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     public override void Cancel() => _done.SetCanceled();
 
     /// <summary>Completes the request, so that the broker can send the response.</summary>
-    public void Complete() => _done.SetResult(Response);
+    public void Complete() => Answers.Give(this, () => _done.SetResult(Response), bytes: 0);
 
     private bool _appending;
 

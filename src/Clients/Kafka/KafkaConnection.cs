@@ -69,6 +69,10 @@ public sealed partial class KafkaConnection : IDisposable
 
     public System.Net.IPEndPoint Remote => _connection.Remote;
 
+    /// <summary>Whether the code that awaits a response runs on the thread that has received it. That saves a thread
+    /// switch, but delays the next response, so it suits a caller that sends one request at a time.</summary>
+    internal bool AnswersInline { get; set; }
+
     /// <summary>This task completes when the connection is closed or broken.</summary>
     public Task Closed => _closed.Task;
 
@@ -107,7 +111,7 @@ public sealed partial class KafkaConnection : IDisposable
     public Task<TResponse> Send<TRequest, TResponse>(Api<TRequest, TResponse> api, TRequest request, short version)
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
     {
-        var pending = new Pending<TRequest, TResponse>(api, version);
+        var pending = new Pending<TRequest, TResponse>(api, version, AnswersInline);
         Enqueue(api, request, version, pending);
         return pending.Task;
     }
@@ -273,11 +277,12 @@ public sealed partial class KafkaConnection : IDisposable
         public abstract void Fail(IOException why);
     }
 
-    private sealed class Pending<TRequest, TResponse>(Api<TRequest, TResponse> api, short version) : Pending
+    private sealed class Pending<TRequest, TResponse>(Api<TRequest, TResponse> api, short version,
+        bool isInline = false) : Pending
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
     {
         private readonly TaskCompletionSource<TResponse> _answered =
-            new(TaskCreationOptions.RunContinuationsAsynchronously);
+            new(isInline ? TaskCreationOptions.None : TaskCreationOptions.RunContinuationsAsynchronously);
 
         public Task<TResponse> Task => _answered.Task;
 
