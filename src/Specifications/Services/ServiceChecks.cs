@@ -14,7 +14,7 @@ public static class ServiceChecks
         WorldEntry.Of("spec-service-values", Areas.Service,
             () => "valid and invalid paths, IP networks, ACLs and passwords", 1, _ => new SpecifiedValues()),
         WorldEntry.Of("spec-path-map", Areas.Service,
-            () => "the map from paths to znodes, with colliding hashes", 1, _ => new SpecifiedPathMap()),
+            () => "the map of a znode's children, with narrow pages", 1, _ => new SpecifiedChildMap()),
         WorldEntry.Of("spec-service-limits", Areas.Service,
             () => "one server with nested quotas, times to live and containers", 1,
             variant => new LimitsWorld(variant.Rules), typeof(Server)),
