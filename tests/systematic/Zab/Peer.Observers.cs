@@ -89,6 +89,25 @@ public class ObserverTests
     }
 
     [Fact, Trait("Rule", "ZAB-INV-29")]
+    public void An_observer_that_joins_makes_the_leader_propose_nothing_for_a_server_that_has_lost_its_data()
+    {
+        var three = Voter(3);
+        var proving = three.After(Established(three), Joining(Two)).State;
+        Assert.Equal(Z(1, 1), proving.LastZxid);
+
+        var step = three.After(proving, [new Connected(Four), .. Joining(Four)]);
+
+        Assert.Contains(new Send(Four, new UpToDate(Zxid.Zero)), step.Effects);
+        Assert.Equal(Z(1, 1), step.State.LastZxid);
+
+        static Input[] Joining(NodeId id) =>
+        [
+            id.Sends(new CEpoch(0) { HasVote = false }), id.Sends(new AckEpoch(false, 0, Zxid.Zero, [Zxid.Zero])),
+            id.Sends(new AckNewLeader(1, Zxid.Zero)),
+        ];
+    }
+
+    [Fact, Trait("Rule", "ZAB-INV-29")]
     public void The_explorer_notices_an_observer_that_acts_as_a_voter()
     {
         var setup = EnsembleWorlds.WithObserver(EnsembleWorlds.Full(s => new Votes(s), rounds: 1, crashes: 0));
