@@ -74,8 +74,8 @@ internal sealed partial class OneReplicaWorld
                 Candidates(stored).Union(Joining).All(b => Has(b, Committed))
                 && _replicas.Count(broker => Has(broker, Committed)) >= MinCopies);
         Require("REPL-HW-2", "waiting consumers hear of each commit, and only of a commit",
-            (effects.OfType<HighWatermarkAdvanced>().LastOrDefault()?.Offset ?? before) == (Leads ? Committed
-                : before));
+            effects.OfType<HighWatermarkAdvanced>().LastOrDefault()?.Offset
+                == (Leads && Committed != before ? Committed : null));
         Require("REPL-HW-4", "only a leader's response tells a follower what is committed",
             Leads || Committed <= before || input is FetchAnswered);
 

@@ -34,6 +34,11 @@ public class ReplicaTrafficTests
     public void A_debt_that_would_take_months_gives_the_longest_wait() =>
         Assert.Equal(int.MaxValue, default(Throttle).After(10_000_000, canBeSlowed: true, 1000, 0).WaitMs(1, 0));
 
+    [Theory, Trait("Rule", "REPL-THROTTLE-1")]
+    [InlineData(300, 1000, 300), InlineData(300, 200, 200), InlineData(0, 200, 1), InlineData(300, 0, 1)]
+    public void A_transfer_has_at_least_a_byte_and_at_most_a_seconds_worth(int wanted, long rate, int portion) =>
+        Assert.Equal(portion, Throttle.Portion(wanted, rate));
+
     [Fact, Trait("Rule", "REPL-THROTTLE-2")]
     public void No_replica_that_producers_wait_for_is_slowed()
     {
