@@ -73,7 +73,8 @@ public partial class Controller
         if (s.Phase != ControllerPhase.Active) return Done(added);
         var marked = RecheckReplicas(added, broker.Id, (id, view) => MarkIfSuspect(id, view, broker));
         var notified = QueueBrokerList(marked);
-        return Done(notified with { Outboxes = notified.Outboxes.SetItem(broker.Id, InitialOutbox(notified, broker)) },
+        var outbox = InitialOutbox(notified, broker, AllMetadata(notified));
+        return Done(notified with { Outboxes = notified.Outboxes.SetItem(broker.Id, outbox) },
             new ConnectBroker(broker));
     }
 
@@ -124,10 +125,10 @@ public partial class Controller
 
     /// <summary>A broker that may have lost data reports this in its registration znode. This method returns whether
     /// the controller can clear the report now. ZooKeeper must first have stored the new leaders and ISRs of the
-    /// broker's partitions. Call <see cref="ElectLeaders"/> before this method, so that those writes have been
-    /// started.</summary>
+    /// broker's partitions.</summary>
     private static bool CanClearReport(ControllerState s, BrokerId id) =>
         !s.Writes.Any(w => w is ClearLossReport m && m.Broker == id)
+        && s.ToCheck.All(p => !s.Partitions[p].Replicas.Contains(id))
         && s.Partitions.Values.All(v => !v.Replicas.Contains(id) || (v.IsLoaded && !v.IsWriting));
 
     /// <summary>Called when the controller has rewritten a broker's registration znode to clear a report of data loss.
@@ -213,7 +214,7 @@ public partial class Controller
         foreach (var (partition, view) in s.Partitions)
         {
             if (!view.Replicas.Contains(id)) continue;
-            partitions[partition] = change(partition, view);
+            if (change(partition, view) is var changed && changed != view) partitions[partition] = changed;
             toCheck.Add(partition);
         }
         return s with { Partitions = partitions.ToImmutable(), ToCheck = toCheck.ToImmutable() };

@@ -115,9 +115,12 @@ public partial class Controller
         return Done(s with { Topics = s.Topics.Remove(name), Unsettled = s.Unsettled.Remove(name) });
     }
 
-    private static ImmutableArray<(PartitionId Id, PartitionView View)> PartitionsOf(ControllerState s, string topic) =>
-        [.. Enumerable.Range(0, s.Topics.TryGetValue(topic, out var view) ? view.Assignment?.Partitions.Length ?? 0 : 0)
-            .Select(p => new PartitionId(topic, p))
-            .Where(s.Partitions.ContainsKey)
-            .Select(id => (id, s.Partitions[id]))];
+    private static ImmutableArray<(PartitionId Id, PartitionView View)> PartitionsOf(ControllerState s, string topic)
+    {
+        var count = s.Topics.GetValueOrDefault(topic)?.Assignment?.Partitions.Length ?? 0;
+        var found = ImmutableArray.CreateBuilder<(PartitionId, PartitionView)>(count);
+        for (var p = 0; p < count; p++)
+            if (s.Partitions.TryGetValue(new(topic, p), out var view)) found.Add((new(topic, p), view));
+        return found.DrainToImmutable();
+    }
 }

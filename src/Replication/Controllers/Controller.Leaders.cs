@@ -10,7 +10,9 @@ public partial class Controller
     /// <summary>Checks each partition that may need a new leader or a new ISR, and writes the new states in batches.
     /// While the state of a partition is being written, the controller makes no other decision about this
     /// partition.</summary>
-    private Step ElectLeaders(ControllerState s)
+    /// <param name="s">The controller's state.</param>
+    /// <param name="isDue">Says which partitions to check now.</param>
+    private Step ElectLeaders(ControllerState s, Func<PartitionView, bool> isDue)
     {
         if (s.ToCheck.IsEmpty) return Done(s);
         var changes = ImmutableArray.CreateBuilder<PartitionChange>();
@@ -24,7 +26,7 @@ public partial class Controller
                 toCheck.Remove(id);
                 continue;
             }
-            if (view.IsWriting || !view.IsLoaded) continue;
+            if (view.IsWriting || !view.IsLoaded || !isDue(view)) continue;
             toCheck.Remove(id);
             var decided = Decide(s, id, view);
             if (decided is not null)
@@ -110,6 +112,7 @@ public partial class Controller
     protected virtual (BrokerSet Isr, BrokerSet Elr, BrokerSet LastKnown) WithoutSuspects(
         PartitionView view, PartitionState current)
     {
+        if (view.Suspects.IsEmpty) return (current.Isr, current.Elr, current.LastKnown.Except(view.Lost));
         var leaving = BrokerSet.Of(current.Isr.Union(current.Elr).Where(view.Suspects.Contains));
         return (
             current.Isr.Except(view.Suspects),
@@ -165,7 +168,9 @@ public partial class Controller
     {
         if (leader == BrokerId.None) return isr;
         if (!isr.Contains(leader)) return [leader];
-        return BrokerSet.Of(isr.Where(r => r == leader || (IsLive(s, r) && !s.ShuttingDown.Contains(r))));
+        foreach (var r in isr)
+            if (r != leader && (!IsLive(s, r) || s.ShuttingDown.Contains(r))) isr = isr.Remove(r);
+        return isr;
     }
 
     /// <summary>Computes a partition's new list of eligible leader replicas (ELR). These replicas have left the ISR,
@@ -253,27 +258,33 @@ public partial class Controller
     private Step OnStatesRead(ControllerState s, ImmutableArray<MetadataEntry> entries)
     {
         if (!s.IsController) return Ignore(s, "this broker is not the controller");
-        return entries.Aggregate(Done(s),
-            (step, entry) => step.Then(s => Done(AfterStateRead(s, entry.Key.PartitionId, entry.Node))));
+        var (partitions, toCheck) = (s.Partitions.ToBuilder(), s.ToCheck.ToBuilder());
+        var news = ImmutableArray.CreateBuilder<(PartitionId Id, bool IsFirst)>();
+        foreach (var (key, node) in entries)
+        {
+            var id = key.PartitionId;
+            if (!partitions.TryGetValue(id, out var view)) continue;
+            partitions[id] = AfterStateRead(s, id, view, node);
+            toCheck.Add(id);
+            if (s.Phase == ControllerPhase.Active && node is not null && !s.Topics[id.Topic].Deleting)
+                news.Add((id, IsFirst: view.State is null));
+        }
+        var read = s with { Partitions = partitions.ToImmutable(), ToCheck = toCheck.ToImmutable() };
+        return Done(news.Aggregate(read,
+            (s, one) => one.IsFirst ? Announce(s, one.Id) : QueueMetadata(s, OrderOf(s, one.Id, isNew: false))));
     }
 
     /// <summary>Updates the controller's copy of a partition's state with the value read from ZooKeeper. The two can
     /// differ, for example because the partition's leader has changed the ISR.</summary>
-    private ControllerState AfterStateRead(ControllerState s, PartitionId id, MetadataNode? node)
+    private PartitionView AfterStateRead(ControllerState s, PartitionId id, PartitionView view, MetadataNode? node)
     {
-        if (!s.Partitions.TryGetValue(id, out var view)) return s;
         var state = node is null ? null : ((PartitionEntry)node.Value).State with { Version = node.Version };
-        var first = view.State is null && state is not null;
-        var examined = first ? MarkSuspects(s, id, view) : view;
-        var loaded = examined with
+        return (view.State is null && state is not null ? MarkSuspects(s, id, view) : view) with
         {
             State = state,
             IsLoaded = true,
             Mzxid = s.Phase == ControllerPhase.Loading ? node?.Mzxid ?? 0 : 0,
         };
-        var read = s with { Partitions = s.Partitions.SetItem(id, loaded), ToCheck = s.ToCheck.Add(id) };
-        if (s.Phase != ControllerPhase.Active || state is null || s.Topics[id.Topic].Deleting) return read;
-        return first ? Announce(read, id) : QueueMetadata(read, OrderOf(read, id, isNew: false));
     }
 
     private Step OnElectPreferred(ControllerState s, ImmutableArray<PartitionId> partitions)

@@ -116,7 +116,7 @@ public partial class Controller
 
     private Step AnswerIfDone(ControllerState s, CallId id, PartitionsCall call)
     {
-        if (call.Action != PartitionsAction.Move)
+        if (call.Action != PartitionsAction.Move && !AwaitsBulk(s, call))
         {
             foreach (var topic in call.Waiting.GroupBy(p => p.Topic).Where(topic => IsAnnounced(s, topic.Key)))
                 foreach (var partition in topic)

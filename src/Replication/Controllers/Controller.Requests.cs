@@ -12,17 +12,20 @@ public partial class Controller
     [Rule("CTRL-LOAD-2")]
     protected virtual Step OnLoaded(ControllerState s)
     {
+        var partitions = s.Partitions.ToBuilder();
+        foreach (var (id, view) in s.Partitions) partitions[id] = AsLoaded(s, id, view);
         var active = s with
         {
             Phase = ControllerPhases.After(s.Phase, ControllerTrigger.Loaded),
-            Partitions = s.Partitions.ToImmutableSortedDictionary(p => p.Key, p => AsLoaded(s, p.Key, p.Value)),
+            Partitions = partitions.ToImmutable(),
         };
+        var metadata = AllMetadata(active);
         var step = Done(active, new Activate(s.Epoch))
             .Then(s => ReadWatched(s, MetadataKey.PreferredElection, MetadataKey.Reassignments));
         foreach (var broker in s.Brokers.Values)
         {
             step = step.Then(s => Done(
-                s with { Outboxes = s.Outboxes.SetItem(broker.Id, InitialOutbox(s, broker)) },
+                s with { Outboxes = s.Outboxes.SetItem(broker.Id, InitialOutbox(s, broker, metadata)) },
                 new ConnectBroker(broker)));
         }
         return settings.AutoLeaderRebalance
@@ -43,9 +46,12 @@ public partial class Controller
         };
     }
 
-    private PartitionView MarkSuspects(ControllerState s, PartitionId id, PartitionView view) =>
-        view.Replicas.Aggregate(view, (view, replica) =>
-            s.Brokers.TryGetValue(replica, out var broker) ? MarkIfSuspect(id, view, broker) : view);
+    private PartitionView MarkSuspects(ControllerState s, PartitionId id, PartitionView view)
+    {
+        foreach (var replica in view.Replicas)
+            if (s.Brokers.TryGetValue(replica, out var broker)) view = MarkIfSuspect(id, view, broker);
+        return view;
+    }
 
     /// <summary>Returns whether the leader's broker registration is newer than the partition's state in ZooKeeper. If
     /// so, the leader may have restarted, and the partition needs a new leader epoch.</summary>
@@ -55,20 +61,34 @@ public partial class Controller
 
     /// <summary>Creates the requests that the controller sends when it first contacts a broker. They contain the
     /// complete metadata, and commands for the broker's replicas.</summary>
-    private Outbox InitialOutbox(ControllerState s, RegisteredBroker broker)
+    private Outbox InitialOutbox(
+        ControllerState s, RegisteredBroker broker, ImmutableSortedDictionary<PartitionId, PartitionOrder> metadata)
     {
-        var outbox = new Outbox(broker.Epoch) { BrokersChanged = true, NeedsFirstMetadata = true };
+        var outbox = new Outbox(broker.Epoch) { BrokersChanged = true, NeedsFirstMetadata = true, Metadata = metadata };
+        var (mine, others) = (ImmutableArray.CreateBuilder<PartitionId>(), ImmutableArray.CreateBuilder<PartitionId>());
         foreach (var (id, view) in s.Partitions)
         {
             var deleting = s.Topics[id.Topic].Deleting;
             if ((deleting && view.Undeleted.Contains(broker.Id)) || Dismissed(s, id).Contains(broker.Id))
                 outbox = outbox.WithStop(DeleteOrder(id, view));
             if (deleting || view.State is null) continue;
-            outbox = outbox.WithMetadata(OrderOf(s, id, isNew: false));
-            if (view.Replicas.Contains(broker.Id) && !LeadsInEndingEpoch(broker, view))
-                outbox = outbox.WithOrder(OrderOf(s, id, isNew: false));
+            (view.Replicas.Contains(broker.Id) && !LeadsInEndingEpoch(broker, view) ? mine : others).Add(id);
         }
-        return outbox;
+        // The result is the same either way, but a broker of a small cluster has most partitions.
+        return outbox with
+        {
+            Orders = mine.Count > others.Count
+                ? metadata.RemoveRange(others)
+                : outbox.Orders.AddRange(mine.Select(id => KeyValuePair.Create(id, metadata[id]))),
+        };
+    }
+
+    private static ImmutableSortedDictionary<PartitionId, PartitionOrder> AllMetadata(ControllerState s)
+    {
+        var all = ImmutableSortedDictionary.CreateBuilder<PartitionId, PartitionOrder>();
+        foreach (var (id, view) in s.Partitions)
+            if (view.State is not null && !s.Topics[id.Topic].Deleting) all.Add(id, OrderOf(s, id, view, isNew: false));
+        return all.ToImmutable();
     }
 
     /// <summary>Returns whether the broker leads the partition in a leader epoch that is about to end. If so, the
@@ -85,7 +105,7 @@ public partial class Controller
     {
         var view = s.Partitions[id];
         if (s.Phase != ControllerPhase.Active || view.State is not { } state || s.Topics[id.Topic].Deleting) return s;
-        var order = OrderOf(s, id, isNew: state.Version == 0);
+        var order = OrderOf(s, id, view, isNew: state.Version == 0);
         foreach (var replica in view.Replicas)
         {
             // A broker that is about to stop needs no replicas outside the ISR.
@@ -97,7 +117,10 @@ public partial class Controller
     }
 
     private static PartitionOrder OrderOf(ControllerState s, PartitionId id, bool isNew) =>
-        new(id, s.Partitions[id].State!, s.Partitions[id].Replicas, isNew) { TopicId = s.Topics[id.Topic].Id };
+        OrderOf(s, id, s.Partitions[id], isNew);
+
+    private static PartitionOrder OrderOf(ControllerState s, PartitionId id, PartitionView view, bool isNew) =>
+        new(id, view.State!, view.Replicas, isNew) { TopicId = s.Topics[id.Topic].Id };
 
     private static ControllerState QueueMetadata(ControllerState s, PartitionOrder order) =>
         s.Outboxes.Keys.Aggregate(s, (s, broker) => Post(s, broker, outbox => outbox.WithMetadata(order)));
@@ -137,8 +160,10 @@ public partial class Controller
         }
         if (!outbox.Orders.IsEmpty && MayServe(to))
         {
-            ImmutableArray<PartitionOrder> orders = [.. outbox.Orders.Values.Take(settings.PartitionsPerRequest)];
-            var named = orders.SelectMany(o => o.Replicas.Add(o.State.Leader)).Distinct().Order();
+            var orders = NextOrders(s, outbox);
+            if (orders.IsEmpty) return StartMetadata(s, to, outbox);
+            var named = orders.Aggregate(BrokerSet.Empty,
+                (set, o) => o.Replicas.Aggregate(set.Add(o.State.Leader), (set, replica) => set.Add(replica)));
             var brokers = named.Where(s.Brokers.ContainsKey).Select(b => s.Brokers[b]);
             return outbox with
             {
@@ -209,7 +234,7 @@ public partial class Controller
     [Rule("CTRL-SEND-2")]
     protected virtual Step BackOff(ControllerState s, BrokerId broker, Outbox outbox) =>
         Done(s with { Outboxes = s.Outboxes.SetItem(broker, outbox.Requeued() with { IsBackingOff = true }) },
-            new SetAlarm(new RetryBroker(broker), settings.RetryMs));
+            new SetAlarm(new RetryBroker(broker), RetryMsOf(outbox.InFlight)));
 
     private static Step OnRetryBroker(ControllerState s, BrokerId broker) =>
         Done(Post(s, broker, outbox => outbox with { IsBackingOff = false }));

@@ -146,11 +146,14 @@ public partial class Controller
         new(s.Brokers.Values.Select(b => (b.Id, b.Registration.Rack)));
 
     /// <summary>Returns the number of replicas on each broker, including the replicas of topics whose creation is in
-    /// progress.</summary>
-    private static ImmutableSortedDictionary<BrokerId, int> LoadOf(ControllerState s) => TopicRules.LoadAfter(
-        ImmutableSortedDictionary<BrokerId, int>.Empty,
-        s.Partitions.Values.Select(p => p.Replicas)
-            .Concat(s.Writes.OfType<CreateTopic>().SelectMany(w => w.Assignment.Partitions)));
+    /// progress. Nothing is counted while no request can reach the limit.</summary>
+    private ImmutableSortedDictionary<BrokerId, int> LoadOf(ControllerState s)
+    {
+        var coming = s.Writes.OfType<CreateTopic>().SelectMany(w => w.Assignment.Partitions).ToImmutableArray();
+        var isFar = (long)s.Partitions.Count + coming.Length + settings.MaxPartitions <= settings.MaxReplicasPerBroker;
+        return TopicRules.LoadAfter(ImmutableSortedDictionary<BrokerId, int>.Empty,
+            isFar ? [] : s.Partitions.Values.Select(p => p.Replicas).Concat(coming));
+    }
 
     private static IEnumerable<(string Name, ImmutableArray<T> Asked)> ByName<T>(
         ImmutableArray<T> topics, Func<T, string> name) =>
@@ -323,10 +326,15 @@ public partial class Controller
     [Rule("CTRL-TOPIC-5")]
     protected virtual bool IsTopicReady(ControllerState s, string topic, int partitions)
     {
-        var existing = PartitionsOf(s, topic);
-        return existing.Length >= partitions
-            && existing.All(p => p.View is { State: not null, IsWriting: false })
-            && IsAnnounced(s, topic);
+        // This runs in each step, so it begins with the partition that is the last to get ready.
+        var existing = s.Topics.GetValueOrDefault(topic)?.Assignment?.Partitions.Length ?? 0;
+        for (var p = existing - 1; p >= 0; p--)
+        {
+            PartitionId id = new(topic, p);
+            if (s.Partitions.GetValueOrDefault(id) is not { State: not null, IsWriting: false }) return false;
+            if (s.Outboxes.Values.Any(o => !o.IsBackingOff && o.Metadata.ContainsKey(id))) return false;
+        }
+        return existing >= partitions && IsAnnounced(s, topic);
     }
 
     private static bool IsAnnounced(ControllerState s, string topic) =>

@@ -14,7 +14,7 @@ public partial class Controller(ControllerSettings settings)
 
     /// <summary>Returns the controller's state after an input, and the effects that the broker must carry out in the
     /// given order.</summary>
-    public Step Take(ControllerState s, Input input) => Reconcile(input switch
+    public Step Take(ControllerState s, Input input) => Reconcile(s, input switch
     {
         Connected m => OnConnected(s, m),
         Disconnected => OnSessionLost(s, "the connection to the ensemble is lost"),
@@ -41,12 +41,12 @@ public partial class Controller(ControllerSettings settings)
 
     /// <summary>After each input, the controller does the work that the new state requires, such as electing leaders
     /// and sending requests to brokers.</summary>
-    private Step Reconcile(Step step)
+    private Step Reconcile(ControllerState before, Step step)
     {
         if (step.State.Phase == ControllerPhase.Loading && step.State.PendingReads == 0) step = step.Then(OnLoaded);
         if (step.State.Phase != ControllerPhase.Active) return step;
-        return step.Then(RunDeletions).Then(ElectLeaders).Then(ChangeTopics).Then(ClearLossReports)
-            .Then(SendRequests).Then(AnswerCalls);
+        return step.Then(RunDeletions).Then(s => CheckPartitions(s, HaveBrokersChanged(before, s)))
+            .Then(ChangeTopics).Then(ClearLossReports).Then(SendRequests).Then(AnswerCalls);
     }
 
     private Step OnAlarm(ControllerState s, Alarm alarm) => alarm switch

@@ -12,8 +12,8 @@ public sealed record ControllerSettings(BrokerId Me)
     /// limits how many partitions one request can create.</summary>
     public int MaxPartitions { get; init; } = 10_000;
 
-    /// <summary>The largest number of replicas that one broker can store. Each replica keeps files open, and the
-    /// operating system limits the number of open files.</summary>
+    /// <summary>The largest number of replicas that one broker can store (<c>max.replicas.per.broker</c>).
+    /// </summary>
     public int MaxReplicasPerBroker { get; init; } = int.MaxValue;
 
     /// <summary>The number of replicas that each partition of a new topic gets if the client doesn't choose a number

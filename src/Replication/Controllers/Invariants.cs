@@ -61,9 +61,12 @@ public sealed partial record ControllerState
     /// <summary>Returns the partition states that the controller began to write in the given step.</summary>
     private static IEnumerable<PartitionChange> NewChanges((ControllerState Before, ControllerState After) step)
     {
-        var before = step.Before.Writes.OfType<ChangeLeaders>().SelectMany(w => w.Changes)
-            .Select(c => (c.Partition, c.State.LeaderEpoch, c.State.Version)).ToImmutableArray();
-        return step.After.Writes.OfType<ChangeLeaders>().SelectMany(w => w.Changes)
+        var earlier = step.Before.Writes.OfType<ChangeLeaders>();
+        var added = step.After.Writes.OfType<ChangeLeaders>().Where(w => !earlier.Any(e => ReferenceEquals(e, w)));
+        if (!added.Any()) return [];
+        var before = earlier.SelectMany(w => w.Changes)
+            .Select(c => (c.Partition, c.State.LeaderEpoch, c.State.Version)).ToImmutableSortedSet();
+        return added.SelectMany(w => w.Changes)
             .Where(c => !before.Contains((c.Partition, c.State.LeaderEpoch, c.State.Version)));
     }
 }

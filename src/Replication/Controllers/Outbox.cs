@@ -84,9 +84,7 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
 
     /// <summary>Returns whether this outbox has an unsent or unanswered request about the given topic.</summary>
     public bool Concerns(string topic) =>
-        Stops.Keys.Any(p => p.Topic == topic)
-        || Orders.Keys.Any(p => p.Topic == topic)
-        || Metadata.Keys.Any(p => p.Topic == topic)
+        Has(Stops, topic) || Has(Orders, topic) || Has(Metadata, topic)
         || InFlight switch
         {
             StopReplica stop => stop.Partitions.Any(p => p.Partition.Topic == topic),
@@ -94,6 +92,13 @@ public sealed partial record Outbox(BrokerEpoch Epoch) : IFingerprinted
             UpdateMetadata update => update.Partitions.Any(p => p.Partition.Topic == topic),
             _ => false,
         };
+
+    private static bool Has<T>(ImmutableSortedDictionary<PartitionId, T> queued, string topic)
+    {
+        foreach (var (partition, _) in queued)
+            if (string.CompareOrdinal(partition.Topic, topic) is >= 0 and var order) return order == 0;
+        return false;
+    }
 
     /// <summary>The controller queues only the latest command for each partition. When a new command replaces a queued
     /// one, this method carries over the flag <c>IsNew</c>, which marks a newly created partition.</summary>

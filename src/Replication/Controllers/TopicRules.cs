@@ -109,8 +109,8 @@ public static class TopicRules
         foreach (var (broker, replicas) in after)
             if (replicas > max && replicas > before.GetValueOrDefault(broker))
                 return new(topic, ErrorCode.InvalidPartitions,
-                    $"Broker {broker} would hold {replicas} replicas, but it can only open the files of {max}. "
-                    + $"Use fewer partitions, or raise the limit of open files (ulimit -n).");
+                    $"Broker {broker} would hold {replicas} replicas, but a broker can have at most {max} "
+                    + "(max.replicas.per.broker). Use fewer partitions or more brokers, or raise the limit.");
         return null;
     }
 

@@ -1,0 +1,103 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Systematic.Replication.Controllers;
+
+/// <summary>Tests a controller for which three partitions are already very many.</summary>
+public class ControllerBulkTests
+{
+    private const int Partitions = 18;
+
+    private static SmallCluster Started()
+    {
+        var cluster = new SmallCluster(controller: settings => new Overwhelmed(settings),
+            settings: settings => settings with { PartitionsPerWrite = 2, PartitionsPerRequest = 2 });
+        cluster.StartAll();
+        Assert.Equal(ErrorCode.None, cluster.Create(SmallCluster.Topic("t", Partitions, 3)).Error);
+        return cluster;
+    }
+
+    private static IEnumerable<PartitionState> StatesOf(SmallCluster cluster) =>
+        Enumerable.Range(0, Partitions).Select(p => cluster.StateOf("t", p)!);
+
+    [Fact, Trait("Rule", "CTRL-LEAD-10")]
+    public void Of_many_partitions_those_without_a_leader_are_announced_before_other_isrs_shrink()
+    {
+        var cluster = Started();
+        var dead = cluster.Nodes.Keys.First(id => id != cluster.Active.Id);
+
+        cluster.Kill(dead);
+        cluster.Refuse(dead);
+        while (cluster.Nodes.Values.All(node => !node.IsUp || node.Metadata.Values.Any(p => p.Leader == dead)))
+            Assert.True(cluster.Step());
+
+        Assert.Equal(Partitions * 2 / 3, StatesOf(cluster).Count(state => state.Isr.Contains(dead)));
+        cluster.Run();
+        Assert.DoesNotContain(StatesOf(cluster), state => state.Isr.Contains(dead));
+    }
+
+    [Fact, Trait("Rule", "CTRL-LEAD-10")]
+    public void A_broker_that_hangs_does_not_hold_up_the_partitions_that_wait()
+    {
+        var cluster = Started();
+        var others = cluster.Nodes.Keys.Where(id => id != cluster.Active.Id).ToArray();
+
+        foreach (var id in others) cluster.Kill(id);        // Only the first refuses connections.
+        cluster.Refuse(others[0]);
+        cluster.Run();
+
+        Assert.DoesNotContain(StatesOf(cluster), state => state.Isr.Contains(others[0]));
+    }
+
+    [Fact, Trait("Rule", "CTRL-SEND-5")]
+    public void A_new_controller_sends_its_own_decisions_before_what_it_repeats()
+    {
+        var cluster = Started();
+        var (dead, state) = (cluster.Active.Id, cluster.Active.State);
+        var to = state.Brokers.Keys.First(id => id != dead);
+        var orders = state.Partitions.ToImmutableSortedDictionary(p => p.Key, p => new PartitionOrder(
+            p.Key, p.Value.State! with { ControllerEpoch = p.Key.Partition < 16 ? 0 : state.Epoch }, [to], false));
+        state = state with
+        {
+            Outboxes = state.Outboxes.SetItem(to, state.Outboxes[to] with { Orders = orders, Metadata = orders }),
+        };
+
+        List<ControllerRequest> sent = [];
+        for (Input input = new AlarmFired(new RetryBroker(to)); sent.Count < 3;)
+        {
+            (state, var effects, _) = cluster.Active.Controller!.Take(state, input);
+            sent.Add(effects.OfType<Send>().Single().Request);
+            input = new Answered(to, state.Brokers[to].Epoch, ErrorCode.None, []);
+        }
+
+        Assert.Equal([16, 17], Assert.IsType<LeaderAndIsr>(sent[0]).Partitions.Select(o => o.Partition.Partition));
+        Assert.IsType<UpdateMetadata>(sent[1]);
+        Assert.Equal([0, 1], Assert.IsType<LeaderAndIsr>(sent[2]).Partitions.Select(o => o.Partition.Partition));
+    }
+
+    [Fact, Trait("Rule", "CTRL-LEAD-10"), Trait("Rule", "CTRL-SEND-5")]
+    public void Work_that_waits_is_done_after_any_crashes_and_power_failures()
+    {
+        for (var seed = 0; seed < 20; seed++)
+        {
+            var (cluster, random) = (Started(), new Random(seed));
+            for (var fault = 0; fault < 6; fault++)
+            {
+                BrokerId id = new(random.Next(1, 4));
+                if (cluster.Nodes[id].IsUp) cluster.Kill(id);
+                if (random.Next(2) == 0) cluster.Refuse(id);
+                for (var steps = random.Next(40); steps > 0; steps--) cluster.Step();
+                cluster.EndSession(id);
+                cluster.Start(id, tailKept: random.Next(2) == 0 && cluster.Nodes[id].Registration.TailKept);
+                for (var steps = random.Next(80); steps > 0; steps--) cluster.Step();
+            }
+            cluster.Run();
+            cluster.AssertHealed();
+        }
+    }
+
+    private sealed class Overwhelmed(ControllerSettings settings) : Controller(settings)
+    {
+        protected override int Bulk => 2;
+    }
+}
