@@ -4,7 +4,6 @@ using Reference.Coordination;
 using Reference.Hosting;
 using Reference.Replication;
 using Reference.Replication.Controllers;
-using Reference.Replication.Replicas;
 using static Reference.Broker.Cluster.EnsembleTroubles;
 
 namespace Reference.Broker.Cluster;
@@ -17,56 +16,6 @@ public sealed partial class BrokerCluster
 
     private readonly SharedSync _sync = new();
     private readonly HashSet<(ConfigKind, string)> _unread = [];
-
-    /// <inheritdoc/>
-    public Task<int?> WriteIsr(PartitionId partition, WriteIsr order) => WriteIsr(partition, order, TopicUuid.None);
-
-    /// <summary>Like <see cref="WriteIsr(PartitionId, WriteIsr)"/>, but fails if the topic no longer has the given
-    /// id.</summary>
-    /// <remarks>ZooKeeper can't make a write depend on an id. But each deletion of a topic raises the version of
-    /// <c>/brokers/topics</c>, so the write depends on the version from before the id was checked.</remarks>
-    [Rule("CTRL-ID-2")]
-    public async Task<int?> WriteIsr(PartitionId partition, WriteIsr order, TopicUuid topicId)
-    {
-        using var write = Writes.Begin();
-        var client = _session.Client;
-        var state = new PartitionState(Self, order.LeaderEpoch, order.Isr, order.Elr, order.ControllerEpoch,
-            order.ExpectedVersion);
-        try
-        {
-            var topics = client.ExistsAsync(MetadataKey.Topics.Path);
-            var (isMine, mayJoin) = (HasId(client, partition.Topic, topicId), IsJoinerRegistered(client, order));
-            await Task.WhenAll([topics, isMine, mayJoin]).ConfigureAwait(false);
-            if (topics.Result is not { } folder || !isMine.Result || !mayJoin.Result) return null;
-            var data = ZnodeDataOf(new PartitionEntry(state));
-            var results = await client.MultiAsync(new CheckOperation(MetadataKey.Topics.Path, folder.Version),
-                    new SetDataOperation(MetadataKey.Partition(partition).Path, data, order.ExpectedVersion))
-                .ConfigureAwait(false);
-            Background.Run(NotifyIsrChange(partition));
-            return results[^1].Stat!.Value.Version;
-        }
-        catch (ZooKeeperException e) when (IsConnectionLost(e))
-        {
-            // ZooKeeper may still have carried out the write.
-            Background.Run(NotifyIsrChange(partition));
-            return null;
-        }
-        catch (ZooKeeperException e) when (e.Error is ZooKeeperError.BadVersion or ZooKeeperError.NoNode)
-        {
-            return null;
-        }
-        catch (ZooKeeperException e)
-        {
-            Troubles.Report("change an ISR", e);
-            await _clock.TryDelay(RetryMs, _closing).ConfigureAwait(false);
-            return null;
-        }
-    }
-
-    private static async Task<bool> IsJoinerRegistered(ZooKeeperClient client, WriteIsr order) =>
-        order.Joiner == BrokerId.None
-        || (await client.ExistsAsync(MetadataKey.Broker(order.Joiner).Path).ConfigureAwait(false))?.Czxid
-            == order.JoinerEpoch.Value;
 
     /// <summary>Returns whether a topic has the given id. A broker that knows no id takes any topic for its
     /// own.</summary>
@@ -105,7 +54,8 @@ public sealed partial class BrokerCluster
     public Task<PartitionState?> ReadState(PartitionId partition, TopicUuid id) => Insist("read an ISR", async client =>
     {
         // ZooKeeper completes earlier writes of this session before it responds to the sync.
-        await client.SyncAsync().ConfigureAwait(false);
+        await EarlierIsrWrites.ConfigureAwait(false);
+        await _sync.CatchUpAsync(client).ConfigureAwait(false);
         var key = MetadataKey.Partition(partition);
         try
         {
@@ -221,21 +171,6 @@ public sealed partial class BrokerCluster
         Background.Run(watches.RunAsync(_closing));
         return watches;
     }
-
-    /// <summary>Notifies the controller of a partition's new ISR by creating a znode. Retries until ZooKeeper has
-    /// created the znode.</summary>
-    /// <remarks>If this notification got lost, the metadata would show the old ISR until the partition's next
-    /// change.</remarks>
-    private Task<string> NotifyIsrChange(PartitionId partition) =>
-        Insist("notify the controller of a changed ISR", async client =>
-        {
-            // If the response to the ISR write got lost, the sync waits until this write is complete. So the controller
-            // reads the new ISR.
-            await client.SyncAsync().ConfigureAwait(false);
-            var note = ZnodeDataOf(new PartitionList([partition]));
-            var path = $"{MetadataKey.IsrChanges.Path}/isr_change_";
-            return await client.CreateAsync(path, note, CreateMode.PersistentSequential).ConfigureAwait(false);
-        });
 
     /// <summary>Reads the settings of a topic or of brokers from ZooKeeper. Returns null if the topic doesn't exist, or
     /// if the settings can't be read. In the second case, the broker tries again later.</summary>

@@ -60,7 +60,7 @@ public static class ControllerMessages
                 Isr = IdsOf(p.State.Isr),
                 ZkVersion = p.State.Version,
                 Replicas = IdsOf(p.Replicas),
-                OfflineReplicas = IdsOf(p.Replicas.Where(r => update.Brokers.All(b => b.Id != r))),
+                OfflineReplicas = OfflineIn(p.Replicas, update.Brokers),
             })],
         })],
         LiveBrokers = [.. update.Brokers.Select(b => new UpdateMetadataBroker
@@ -119,11 +119,11 @@ public static class ControllerMessages
             t.Partitions.Select(p => Outline(t.Name, t.TopicId, p.Index, p.Leader)))],
     };
 
-    /// <inheritdoc cref="OutlineOf(LeaderAndIsrRequest)"/>
+    /// <summary>Of metadata, the gate needs only the topics, so one partition of each leader stands for all.</summary>
     internal static UpdateMetadata OutlineOf(UpdateMetadataRequest request) => HeaderOf(request) with
     {
         Partitions = [.. request.Topics.SelectMany(t =>
-            t.Partitions.Select(p => Outline(t.Name, t.TopicId, p.Index, p.Leader)))],
+            t.Partitions.DistinctBy(p => p.Leader).Select(p => Outline(t.Name, t.TopicId, p.Index, p.Leader)))],
     };
 
     /// <inheritdoc cref="OutlineOf(LeaderAndIsrRequest)"/>
@@ -160,5 +160,22 @@ public static class ControllerMessages
             TopicId = id.ToTopicUuid(),
         };
 
-    private static int[] IdsOf(IEnumerable<BrokerId> brokers) => [.. brokers.Select(b => b.Value)];
+    private static int[] IdsOf<T>(T brokers) where T : IReadOnlyList<BrokerId>
+    {
+        var ids = brokers.Count == 0 ? [] : new int[brokers.Count];
+        for (var at = 0; at < ids.Length; at++) ids[at] = brokers[at].Value;
+        return ids;
+    }
+
+    private static int[] OfflineIn(ImmutableArray<BrokerId> replicas, ImmutableArray<RegisteredBroker> live)
+    {
+        int[] offline = [];
+        foreach (var replica in replicas)
+        {
+            var at = 0;
+            while (at < live.Length && live[at].Id != replica) at++;
+            if (at == live.Length) offline = [.. offline, replica.Value];
+        }
+        return offline;
+    }
 }

@@ -56,11 +56,23 @@ public sealed partial class MetadataZnodes
         }
     }
 
-    private async Task<Input?> ReadAll(ZooKeeperClient client, ImmutableArray<MetadataKey> keys)
+    /// <summary>The outer task completes when all reads are sent, and the inner one when they are answered.</summary>
+    private async ValueTask<Task<Input?>> BeginReading(ZooKeeperClient client, ImmutableArray<MetadataKey> keys)
     {
-        var reads = new Task<MetadataEntry>[keys.Length];
-        for (var i = 0; i < reads.Length; i++) reads[i] = ReadOne(client, keys[i]);
-        return new Found([.. await Task.WhenAll(reads).ConfigureAwait(false)]);
+        var reads = new List<Task<MetadataEntry>>(keys.Length);
+        foreach (var key in keys)
+        {
+            if (reads.Count >= OperationsAhead && reads.Count % (OperationsAhead / 2) == 0)
+            {
+                var earlier = reads[^(OperationsAhead / 2)];
+                await Task.WhenAny([earlier]).ConfigureAwait(false);
+                if (earlier.IsFaulted) break;
+            }
+            reads.Add(ReadOne(client, key));
+        }
+        return AllAsync();
+
+        async Task<Input?> AllAsync() => new Found([.. await Task.WhenAll(reads.ToArray()).ConfigureAwait(false)]);
     }
 
     private async Task<MetadataEntry> ReadOne(ZooKeeperClient client, MetadataKey key)

@@ -21,6 +21,11 @@ public sealed partial class MetadataZnodes(
     // Even with the longest topic names, this many deletions fill only a third of ZooKeeper's largest transaction.
     private const int RemovalsPerWrite = 1000;
 
+    // Thousands of operations at once would make the ensemble keep other clients waiting, even for their pings.
+    private const int OperationsAhead = 1000;
+
+    private const int FoldersWorthTransaction = 32;
+
     private readonly MessageQueue<(ZooKeeperClient Client, int Generation, Effect Request)> _requests =
         new(int.MaxValue);
     private readonly MessageQueue<(int Generation, Task<Input?> Answer)> _answers = new(int.MaxValue);
@@ -56,14 +61,23 @@ public sealed partial class MetadataZnodes(
 
     private async Task SendAllAsync()
     {
+        var (ahead, operations) = (new Queue<(Task Answer, int Operations)>(), 0);
         while (await _requests.DrainAsync().ConfigureAwait(false) is { } batch)
         {
             foreach (var (client, generation, request) in batch)
             {
+                while (ahead.TryPeek(out var oldest) && (oldest.Answer.IsCompleted || operations > OperationsAhead))
+                {
+                    if (!oldest.Answer.IsCompleted) await Task.WhenAny([oldest.Answer]).ConfigureAwait(false);
+                    operations -= ahead.Dequeue().Operations;
+                }
                 // A request for a lost connection has no result.
                 if (client.State != ClientState.Connected) continue;
                 var result = await Issue(client, request).ConfigureAwait(false);
                 _answers.Post((generation, OutcomeOf(result, request)));
+                if (request is not Write write) continue;
+                ahead.Enqueue((result, write.Operations.Length));
+                operations += write.Operations.Length;
             }
         }
         _answers.Close();
@@ -85,7 +99,7 @@ public sealed partial class MetadataZnodes(
         switch (request)
         {
             case Watch watch: return WatchAll(client, watch.Keys);
-            case Read read: return ReadAll(client, read.Keys);
+            case Read read: return await BeginReading(client, read.Keys).ConfigureAwait(false);
             case List list: return ListAll(client, list.Folder);
             case Write write:
                 try
@@ -196,7 +210,7 @@ public sealed partial class MetadataZnodes(
     {
         var operations = ImmutableArray.CreateBuilder<Operation>(write.Length);
         var index = ImmutableArray.CreateBuilder<int>(write.Length);
-        var topic = "";
+        await MakeParents(client, write, parents).ConfigureAwait(false);
         for (var i = 0; i < write.Length; i++)
         {
             switch (write[i])
@@ -205,9 +219,6 @@ public sealed partial class MetadataZnodes(
                     operations.Add(new CheckOperation(check.Key.Path, check.Version));
                     break;
                 case CreateEntry create:
-                    if (create.Key.Kind == MetadataKind.Partition)
-                        parents.AddRange(MakeFolders(client, create.Key, isFirst: create.Key.Name != topic));
-                    topic = create.Key.Name;
                     var data = ZnodeJson.Write(create.Value, clock.WallMs);
                     operations.Add(new CreateOperation(create.Key.Path, Blob.Wrap(data.Length == 0 ? null : data),
                         create.Ephemeral ? CreateMode.Ephemeral : CreateMode.Persistent));
@@ -232,13 +243,35 @@ public sealed partial class MetadataZnodes(
         return (operations.ToImmutable(), index.ToImmutable());
     }
 
-    /// <summary>Creates the missing parents of the znode that will store a partition's state.</summary>
-    private static Task[] MakeFolders(ZooKeeperClient client, MetadataKey partition, bool isFirst)
+    /// <summary>Creates the missing parents of the znodes that will store partitions' states. Many go into one
+    /// transaction, and are created one by one only if some of them exist.</summary>
+    /// <param name="client">The client.</param>
+    /// <param name="write">The operations that may need parents.</param>
+    /// <param name="parents">Receives the creations that are still in flight.</param>
+    private static async ValueTask MakeParents(ZooKeeperClient client, ImmutableArray<MetadataOperation> write,
+        List<Task> parents)
     {
-        var folder = partition.Path[..partition.Path.LastIndexOf('/')];
-        return isFirst ? [Make(folder[..folder.LastIndexOf('/')]), Make(folder)] : [Make(folder)];
+        string[] folders = [.. write.OfType<CreateEntry>().Where(create => create.Key.Kind == MetadataKind.Partition)
+            .Select(create => ParentOf(create.Key.Path))];
+        parents.AddRange(folders.Select(ParentOf).Distinct().Select(Make));
+        if (folders.Length >= FoldersWorthTransaction)
+        {
+            try
+            {
+                await client.MultiWithinLimitAsync([.. folders.Select(path => new CreateOperation(path, Blob.None))])
+                    .ConfigureAwait(false);
+                return;
+            }
+            catch (ZooKeeperException e) when (!IsConnectionLost(e))
+            {
+                // The single creations tell whether this matters.
+            }
+        }
+        parents.AddRange(folders.Select(Make));
 
         Task Make(string path) => IgnoreExisting(client.CreateAsync(path, Blob.None));
+
+        static string ParentOf(string path) => path[..path.LastIndexOf('/')];
     }
 
     private static async Task IgnoreExisting(Task<string> creation)

@@ -75,7 +75,7 @@ public static partial class ZnodeJson
                 MetadataKind.ControllerEpoch =>
                     new ControllerEpochZnode(int.Parse(bytes.Span, NumberStyles.None, CultureInfo.InvariantCulture)),
                 MetadataKind.Deletion => EmptyEntry.Instance,
-                _ => Read(key, JsonDocument.Parse(bytes).RootElement, version),
+                _ => ReadJson(key, bytes, version),
             };
         }
         catch (Exception e) when (
@@ -85,6 +85,12 @@ public static partial class ZnodeJson
             throw new InvalidDataException(
                 $"{key.Path} of the ensemble contains data that no broker writes: {e.Message}", e);
         }
+    }
+
+    private static MetadataValue ReadJson(MetadataKey key, ReadOnlyMemory<byte> bytes, int version)
+    {
+        using var json = JsonDocument.Parse(bytes);
+        return Read(key, json.RootElement, version);
     }
 
     private static MetadataValue Read(MetadataKey key, JsonElement json, int version) => key.Kind switch
