@@ -65,7 +65,6 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     ILoggerFactory logs, BrokerObservers observers) : IAsyncDisposable
 {
     private const int ShutdownAnswerMs = 5000;
-    private const int FilesPerReplica = 3;       // the last segment and its two indexes
 
     private readonly ILogger _log = logs.CreateLogger("broker");
     private readonly AuditLog _audit = new(logs, clock);
@@ -110,10 +109,12 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     /// <summary>Lets a test stand between the connections and the handler of their requests.</summary>
     internal Func<IRequestHandler, IRequestHandler> Intercept { get; init; } = handler => handler;
 
+    internal StorageLimits Storage { get; init; } = new();
+
     /// <summary>The parts that a test looks into. They exist once the broker has started.</summary>
     internal BrokerParts Parts => new(_cluster!, _session!, _controller!, _partitions!, _groups!);
 
-    private LogDirs Dirs => _dirs ??= new(disk, settings, OtherDisks);
+    private LogDirs Dirs => _dirs ??= new(disk, settings, OtherDisks, Storage.PoolFor(disk));
 
     /// <summary>Starts the broker and registers it in ZooKeeper. The task completes when the broker can serve
     /// clients.</summary>
@@ -214,8 +215,10 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         var assigned = Dirs.NeedsAssignment ? await _cluster.ReadAssigned().ConfigureAwait(false) : [];
         _folders = LogFolders.Open(
             Dirs, clock, topic => LogSettings.Of(_cluster.ConfigOf(topic)), BootId.Read(), log, assigned);
+        foreach (var folder in _folders.All) folder.LogsWithoutJournal = Storage.LogsWithoutJournal;
         _partitions = new(settings, _folders, _cluster, clock, logs.CreateLogger("partitions"), observers.Replicas,
             observers.AfterBatch);
+        if (Dirs.Pool is { } pool) _partitions.Watch(pool.Failed);
         _groups = new(settings, _partitions, GroupClock ?? clock, logs.CreateLogger("groups"), observers.Groups);
         var controller = ControllerSettingsOf(settings) with { FoldersIgnoreCase = Dirs.IgnoresCase };
         _controller = new(
@@ -371,9 +374,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         {
             DefaultPartitions = settings.NumPartitions,
             MaxPartitions = settings.MaxPartitionsPerTopic,
-            MaxReplicasPerBroker = Descriptors.Limit is { } limit
-                ? (limit - Descriptors.ReserveOf(limit)) / FilesPerReplica
-                : int.MaxValue,
+            MaxReplicasPerBroker = settings.MaxReplicasPerBroker,
             DefaultReplicationFactor = settings.DefaultReplicationFactor,
             MinInsyncReplicas = settings.MinInsyncReplicas,
             UncleanLeaderElection = settings.UncleanLeaderElectionEnable,

@@ -48,6 +48,15 @@ public sealed class FetchedPartition(PartitionId id)
     /// <summary>The ACLs under which the client was last allowed to read this partition.</summary>
     internal object? ReadableUnder { get; set; }
 
+    /// <summary>Rises with each partition that joins the session.</summary>
+    internal long Place { get; init; }
+
+    /// <summary>The replica, if it had nothing more for the latest response, so that the partition may rest.</summary>
+    internal HostedPartition? QuietIn { get; set; }
+
+    /// <summary>The replica, while the partition rests.</summary>
+    internal HostedPartition? RestsIn { get; set; }
+
     public void Update(FetchPartition wanted) =>
         (LeaderEpoch, Offset, LogStart, MaxBytes, LastEpoch) = (new(wanted.CurrentLeaderEpoch), wanted.FetchOffset,
             wanted.LogStartOffset, wanted.MaxBytes, new(Math.Max(wanted.LastFetchedEpoch, -1)));
@@ -60,10 +69,10 @@ public sealed class FetchedPartition(PartitionId id)
 /// <param name="id">The number of the session, or 0 if it lasts for one request only.</param>
 /// <param name="isFollower">Whether the client is a follower. Followers may take session slots from consumers.</param>
 /// <param name="nowMs">The current time.</param>
-public sealed class FetchSession(int id, bool isFollower, long nowMs)
+public sealed partial class FetchSession(int id, bool isFollower, long nowMs)
 {
     private readonly Dictionary<(PartitionId, Guid), FetchedPartition> _byId = [];
-    private int _first;
+    private long _places, _firstPlace;
 
     public int Id => id;
 
@@ -85,7 +94,12 @@ public sealed class FetchSession(int id, bool isFollower, long nowMs)
 
     /// <summary>The position in the list <c>Partitions</c> at which the next fetch response starts. The start rotates,
     /// so that the same partitions don't fill every response.</summary>
-    public int FirstIndex => _first < Partitions.Count ? _first : 0;
+    public int FirstIndex => FirstIn(Partitions);
+
+    /// <summary>Returns the position at which the next response starts, in a list that has the session's order.
+    /// </summary>
+    internal int FirstIn(List<FetchedPartition> partitions) =>
+        Math.Max(0, partitions.FindIndex(partition => partition.Place >= _firstPlace));
 
     /// <summary>Remembers the high watermarks and log start offsets that a fetch response reports to the
     /// client.</summary>
@@ -94,19 +108,16 @@ public sealed class FetchSession(int id, bool isFollower, long nowMs)
     /// <param name="response">A response that lists only partitions of this session.</param>
     public void NoteSent(FetchResponse response)
     {
-        var at = FirstIndex;
         foreach (var topic in response.Topics)
         {
             foreach (var result in topic.Partitions)
             {
-                // A response keeps the session's order, so one pass over the session finds all partitions.
-                while (Partitions[at].Id.Partition != result.Index || !Partitions[at].IsOf(topic.Name, topic.TopicId))
-                    at = (at + 1) % Partitions.Count;
-                (Partitions[at].SentHighWatermark, Partitions[at].SentLogStart) = result.Error == ErrorCode.None
+                var sent = _byId[(new(topic.Name, result.Index), topic.TopicId)];
+                (sent.SentHighWatermark, sent.SentLogStart) = result.Error == ErrorCode.None
                     ? (result.HighWatermark, result.LogStartOffset)
                     : (-1, -1);
-                Partitions[at].SentLastStable = result.LastStableOffset;
-                if (result.Records.Length > 0) _first = at + 1;
+                sent.SentLastStable = result.LastStableOffset;
+                if (result.Records.Length > 0) _firstPlace = sent.Place + 1;
             }
         }
     }
@@ -114,13 +125,7 @@ public sealed class FetchSession(int id, bool isFollower, long nowMs)
     /// <summary>Applies a fetch request to this fetch session, by adding, updating and removing partitions.</summary>
     public void Update(FetchRequest request, long nowMs)
     {
-        foreach (var topic in request.ForgottenTopics)
-        {
-            foreach (var partition in topic.Partitions)
-            {
-                if (_byId.Remove((new(topic.Name, partition), topic.TopicId), out var gone)) Partitions.Remove(gone);
-            }
-        }
+        if (request.ForgottenTopics.Length > 0) Forget(request.ForgottenTopics);
         foreach (var topic in request.Topics)
         {
             foreach (var wanted in topic.Partitions)
@@ -128,9 +133,12 @@ public sealed class FetchSession(int id, bool isFollower, long nowMs)
                 var id = new PartitionId(topic.Name, wanted.Index);
                 if (!_byId.TryGetValue((id, topic.TopicId), out var partition))
                 {
-                    _byId[(id, topic.TopicId)] = partition = new(id) { UsesId = UsesIds, TopicId = topic.TopicId };
+                    _byId[(id, topic.TopicId)] = partition =
+                        new(id) { UsesId = UsesIds, TopicId = topic.TopicId, Place = _places++ };
                     Partitions.Add(partition);
+                    _awake.Add(partition);
                 }
+                Wake(partition);
                 partition.Update(wanted);
             }
         }
@@ -138,4 +146,22 @@ public sealed class FetchSession(int id, bool isFollower, long nowMs)
     }
 
     public void AdvanceEpoch() => NextEpoch = NextEpoch == int.MaxValue ? 1 : NextEpoch + 1;
+
+    private void Forget(ForgottenTopic[] topics)
+    {
+        HashSet<FetchedPartition> gone = [];
+        foreach (var topic in topics)
+        {
+            foreach (var index in topic.Partitions)
+            {
+                if (!_byId.Remove((new(topic.Name, index), topic.TopicId), out var partition)) continue;
+                Wake(partition);
+                gone.Add(partition);
+            }
+        }
+        _awake.RemoveAll(gone.Contains);
+        // A follower that flushes leaves and joins again all the time, so it is near the end.
+        if (gone.Count > 1) Partitions.RemoveAll(gone.Contains);
+        else foreach (var partition in gone) Partitions.RemoveAt(Partitions.LastIndexOf(partition));
+    }
 }

@@ -25,7 +25,7 @@ public sealed class FetchSessions(int slots)
         if (session?.Owner != owner) session = null;
         if (request.SessionEpoch is FinalEpoch or InitialEpoch)
         {
-            if (session is not null) _sessions.Remove(session.Id);
+            if (session is not null) Close(session);
             var isFollower = (request.Replica?.ReplicaId ?? request.ReplicaId) >= 0;
             var wantsSession = request.SessionEpoch == InitialEpoch
                 && request.Topics.Any(topic => topic.Partitions.Length > 0);
@@ -53,7 +53,23 @@ public sealed class FetchSessions(int slots)
         var evicted = _sessions.Values
             .Where(session => nowMs - session.LastUsedMs >= EvictableAfterMs || (isFollower && !session.IsFollower))
             .MinBy(session => session.LastUsedMs);
-        return evicted is not null && _sessions.Remove(evicted.Id);
+        if (evicted is not null) Close(evicted);
+        return evicted is not null;
+    }
+
+    /// <summary>Ends the sessions that followers have left behind when they were killed. Each can be as large as all
+    /// of the broker's partitions.</summary>
+    [Rule("FETCH-SESSION-3")]
+    internal void CloseAbandoned(long nowMs)
+    {
+        foreach (var session in _sessions.Values)
+            if (session.IsFollower && nowMs - session.LastUsedMs >= EvictableAfterMs) Close(session);
+    }
+
+    private void Close(FetchSession session)
+    {
+        _sessions.Remove(session.Id);
+        session.Close();
     }
 
     private int NewId()

@@ -29,16 +29,23 @@ public sealed class FollowerSession
 
     /// <summary>Creates a fetch request for all partitions that the follower currently needs from the leader.</summary>
     public FetchRequest NextRequest(BrokerSettings settings, BrokerEpoch self,
-        Dictionary<PartitionId, PartitionFetch> wanted, int maxWaitMs = int.MaxValue)
+        Dictionary<PartitionId, PartitionFetch> wanted, int maxWaitMs = int.MaxValue) =>
+        NextRequest(settings, self, wanted, [.. wanted.Keys.Union(_known.Keys)], maxWaitMs);
+
+    /// <summary>Creates the next request, and looks only at the partitions that were <paramref name="touched"/> since
+    /// the last one, unless the session is new.</summary>
+    internal FetchRequest NextRequest(BrokerSettings settings, BrokerEpoch self,
+        Dictionary<PartitionId, PartitionFetch> wanted, HashSet<PartitionId> touched, int maxWaitMs)
     {
-        var isFull = _epoch == 0;
-        IEnumerable<KeyValuePair<PartitionId, PartitionFetch>> changed = isFull
-            ? wanted
-            : wanted.Where(entry => !_known.TryGetValue(entry.Key, out var known) || !IsSame(known, entry.Value));
-        PartitionFetch[] forgotten = isFull
-            ? []
-            : [.. _known.Values.Where(known =>
-                !wanted.TryGetValue(known.Partition.Id, out var now) || now.TopicId != known.TopicId)];
+        List<PartitionFetch> changed = [], forgotten = [];
+        if (_epoch == 0) _known.Clear();
+        foreach (var id in _epoch == 0 ? wanted.Keys : touched.AsEnumerable())
+        {
+            var (wasKnown, isWanted) = (_known.Remove(id, out var known), wanted.TryGetValue(id, out var now));
+            if (wasKnown && (!isWanted || now.TopicId != known.TopicId)) forgotten.Add(known);
+            if (isWanted && !(wasKnown && IsSame(known, now))) changed.Add(now);
+            if (isWanted) _known[id] = now;
+        }
         var request = new FetchRequest
         {
             ReplicaId = settings.BrokerId,
@@ -49,11 +56,11 @@ public sealed class FollowerSession
             SessionId = _id,
             SessionEpoch = _epoch,
             RackId = self.Value.ToString(CultureInfo.InvariantCulture),     // for the versions without Replica
-            Topics = [.. changed.GroupBy(entry => entry.Value.Topic).Select(topic => new FetchTopic
+            Topics = [.. changed.GroupBy(fetch => fetch.Topic).Select(topic => new FetchTopic
             {
                 Name = topic.Key.Name,
                 TopicId = topic.Key.Id,
-                Partitions = [.. topic.Select(entry => ToWire(settings, entry.Value))],
+                Partitions = [.. topic.Select(fetch => ToWire(settings, fetch))],
             })],
             ForgottenTopics = [.. forgotten.GroupBy(known => known.Topic).Select(topic => new ForgottenTopic
             {
@@ -63,8 +70,6 @@ public sealed class FollowerSession
             })],
         };
         _throttledMaxBytes = ThrottledMaxBytes;
-        _known.Clear();
-        foreach (var (id, want) in wanted) _known[id] = want;
         return request;
     }
 

@@ -7,6 +7,17 @@ namespace Reference.Broker.Partitions;
 public sealed partial class HostedPartition
 {
     private bool _hasFlushDeadline;
+    private ReplicaState? _checkpointed;        // a state in which the checkpoint's timer has only set itself again
+
+    /// <summary>Tells the replica that a timer has run out. A checkpoint doesn't depend on the time, so an idle replica
+    /// isn't asked the same again.</summary>
+    internal void Fire(ReplicaAlarm alarm)
+    {
+        var (before, isCheckpoint) = (State, alarm == ReplicaAlarm.Checkpoint);
+        if (isCheckpoint && ReferenceEquals(before, _checkpointed)) host.SetAlarm(this, alarm);
+        else if (Take(new AlarmFired(alarm, host.Clock.NowMs)) is null && isCheckpoint)
+            _checkpointed = ReferenceEquals(before, State) ? before : null;
+    }
 
     /// <summary>Deletes the log's oldest segments when they are too old or the log is too large. Does nothing unless
     /// this broker leads the partition and <c>cleanup.policy</c> contains "delete".</summary>

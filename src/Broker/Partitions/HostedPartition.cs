@@ -88,6 +88,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     internal string? Produce(long token, ReadOnlyMemory<byte> batch, Acks acks, ProducerBatch? justRefused,
         string? transactionalId = null, bool isInternal = false)
     {
+        WakeSessions();     // Each step drops the held batches that the replica doesn't know, so this comes first.
         var header = new RecordBatch(batch.Span);
         ProducerBatch? producer = header.ProducerId >= 0 ? header.Producer : null;
         // A request with acks=0 gives up its bytes at once.
@@ -149,11 +150,12 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     public string? Take(ReplicaInput input)
     {
         host.AssertInside();
+        WakeSessionsBefore(input);
         var before = core.State.Partition;
         var step = core.Take(input);
         if (step.State.Lead is not null) host.CountIsrChange(before, step.State.Partition!);
         if (step.Effects is [ReadProducers read]) return Take(new ProducersRead(log.Producers.Known, read.Waiting));
-        foreach (var effect in step.Effects) Run(effect);
+        foreach (var effect in step.Effects) Run(effect, input);
         if (_held.Count > 0) ReleaseHeld();
         if (log.IsIncomplete != State.IsIncomplete) MarkComplete();
         if ((Term == LeaderEpoch.None) != (State.Lead is null)) ChangeTerm();
@@ -216,7 +218,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         host.NotifyLeadershipChanged(id, leads ? Term : before, leads);
     }
 
-    private void Run(ReplicaEffect effect)
+    private void Run(ReplicaEffect effect, ReplicaInput input)
     {
         switch (effect)
         {
@@ -229,7 +231,8 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
             case AskEpochEnd e: FetcherOf(e.Leader).AskEpochEnd(this, e.LeaderEpoch, e.Epoch); break;
             case StopFetching: LeaveFetcher(); break;
             case Flush: RequestFlush(); break;
-            case WriteEpoch e: log.Epochs.Assign(e.Epoch.Value, e.StartOffset); break;
+            case WriteEpoch e when input is LeaderAndIsrReceived: host.EnterEpoch(id, e); break;
+            case WriteEpoch e: log.StoreEpoch(e.Epoch.Value, e.StartOffset); break;
             case Truncate e: RunTruncate(e); break;
             case TruncateFully e: RunTruncateFully(e); break;
             case MoveLogStart e: RaiseStart(e.Start); break;

@@ -12,9 +12,11 @@ namespace Reference.Broker.Partitions;
 /// <summary>This part of the class creates, changes and removes replicas, as the controller commands.</summary>
 public sealed partial class HostedPartitions
 {
+    private readonly Dictionary<string, HostedTopic> _topics = [];
+
     /// <inheritdoc/>
     public ValueTask<LeaderAndIsrResponse> LeaderAndIsr(LeaderAndIsrRequest request) =>
-        Ask(() => new LeaderAndIsrResponse
+        Obey(() => new LeaderAndIsrResponse
         {
             Partitions =
             [
@@ -30,7 +32,7 @@ public sealed partial class HostedPartitions
         });
 
     /// <inheritdoc/>
-    public ValueTask<StopReplicaResponse> StopReplica(StopReplicaRequest request) => Ask(() => new StopReplicaResponse
+    public ValueTask<StopReplicaResponse> StopReplica(StopReplicaRequest request) => Obey(() => new StopReplicaResponse
     {
         Partitions =
         [
@@ -49,26 +51,24 @@ public sealed partial class HostedPartitions
     public void OnClusterChanged() => Post(Work.Of(() =>
     {
         FollowPeriods();
-        foreach (var (id, partition) in _partitions)
+        var changed = _topics.Where(topic => !ReferenceEquals(topic.Value.Settings, _cluster.ConfigOf(topic.Key)));
+        foreach (var (name, before) in changed.ToArray())
         {
-            var topic = _cluster.ConfigOf(id.Topic);
-            if (partition.Log.Settings != LogSettings.Of(topic))
-            {
-                ChangeSettings(id, partition.Log, topic);
-                partition.SetFlushDeadline(anew: true);
-            }
-            var (settings, before) = (SettingsOf(topic), partition.Throttled);
-            partition.Throttled = ThrottlesOf(id, topic);
-            // After new settings a follower fetches anew, which is also what a changed throttle needs.
-            if (settings != partition.State.Settings || before.AsFollower != partition.Throttled.AsFollower)
-                partition.Take(new SettingsChanged(settings));
+            var topic = _topics[name] = new(_cluster.ConfigOf(name)) { Partitions = before.Partitions };
+            foreach (var partition in topic.Partitions.Values) Follow(partition, topic);
         }
     }));
+
+    /// <summary>Stores the epoch of a new leader, at the latest when the controller's order is carried out.</summary>
+    internal void EnterEpoch(PartitionId id, WriteEpoch epoch) =>
+        _folders.HomeOf(id)!.EnterEpoch(id, epoch.Epoch.Value, epoch.StartOffset);
 
     /// <summary>Removes a partition from this broker and deletes its log.</summary>
     internal void Delete(HostedPartition partition)
     {
         _partitions.Remove(partition.Id);
+        var siblings = _topics[partition.Id.Topic].Partitions;
+        if (siblings.Remove(partition.Id.Partition) && siblings.Count == 0) _topics.Remove(partition.Id.Topic);
         _byTopicId.Remove(KeyOf(partition));
         _moves.Cancel(partition);
         _trafficOfDeleted += partition.Snapshot().Traffic;
@@ -78,6 +78,16 @@ public sealed partial class HostedPartitions
         _folders.Delete(partition.Id);
         (_highWatermarksDirty, _recoveryPointsDirty) = (true, true);
     }
+
+    /// <summary>Carries out an order as one item of the event loop, which ends with one flush for all its partitions.
+    /// </summary>
+    [Rule("LOG-JOURNAL-1")]
+    private ValueTask<T> Obey<T>(Func<T> order) => Ask(() =>
+    {
+        var response = order();
+        _folders.FlushJournals();
+        return response;
+    });
 
     private ErrorCode ApplyLeaderAndIsr(PartitionId id, Guid topicId, LeaderAndIsrPartition order)
     {
@@ -98,8 +108,9 @@ public sealed partial class HostedPartitions
     {
         var home = _folders.HomeOf(partition.Id)!;
         partition.TakeOrder(new StopReplicaReceived(LeaderEpoch.None, Delete: false));
-        var aside = home.Remove(partition.Id, LogFiles.StrayFolderSuffix)!;
+        var aside = home.Remove(partition.Id, LogFiles.StrayFolderSuffix);
         partition.TakeOrder(new StopReplicaReceived(LeaderEpoch.None, Delete: true));
+        if (aside is null) return;
         _log.LogWarning("{Partition}: the log is of an earlier topic of this name, with the id {Id}. It is now in "
             + "{Folder}, which you can delete", partition.Id, partition.Log.TopicId, Path.Combine(home.Name, aside));
     }
@@ -119,7 +130,7 @@ public sealed partial class HostedPartitions
     {
         try
         {
-            return Host(id, _folders.Create(id, LogSettings.Of(_cluster.ConfigOf(id.Topic)), isNew), tailKept: true);
+            return Host(id, _folders.Create(id, TopicOf(id.Topic).OfLogs, isNew), tailKept: true);
         }
         catch (UserError e)
         {
@@ -150,34 +161,53 @@ public sealed partial class HostedPartitions
 
     private HostedPartition Host(PartitionId id, PartitionLog log, bool tailKept)
     {
-        var topic = _cluster.ConfigOf(id.Topic);
+        var topic = TopicOf(id.Topic);
         ChangeSettings(id, log, topic);
         var epochs = log.Epochs.Entries.Select(entry => new EpochStart(new(entry.Epoch), entry.StartOffset)).ToArray();
         var found = new ReplicaLog(LeaderEpochs.Of(epochs), log.StartOffset, log.EndOffset, log.RecoveryPoint,
             _folders.HighWatermarkOf(id));
-        var state = Replica.Recover(found, SettingsOf(topic), tailKept, log.IsIncomplete);
+        var state = Replica.Recover(found, topic.OfReplicas, tailKept, log.IsIncomplete);
         var partition = _partitions[id] = new(this, id, log, new(state, Replica.Take, _observers(id, state)));
-        partition.Throttled = ThrottlesOf(id, topic);
+        topic.Partitions[id.Partition] = partition;
+        partition.Throttled = ThrottlesOf(id, topic.Settings);
         if (log.TopicId != TopicUuid.None) _byTopicId[(log.TopicId.ToGuid(), id.Partition)] = partition;
         partition.SetFlushDeadline();       // A killed process may have left unflushed records.
         return partition;
     }
 
+    /// <summary>Returns a topic's replicas. A change of its settings reaches them all together, in
+    /// <see cref="OnClusterChanged"/>.</summary>
+    private HostedTopic TopicOf(string name) =>
+        _topics.GetValueOrDefault(name) is { Partitions.Count: > 0 } known
+            ? known
+            : _topics[name] = new(_cluster.ConfigOf(name));
+
+    private void Follow(HostedPartition partition, HostedTopic topic)
+    {
+        if (partition.Log.Settings != topic.OfLogs)
+        {
+            ChangeSettings(partition.Id, partition.Log, topic);
+            partition.SetFlushDeadline(anew: true);
+            partition.WakeSessions();
+        }
+        var before = partition.Throttled;
+        partition.Throttled = ThrottlesOf(partition.Id, topic.Settings);
+        // After new settings a follower fetches anew, which is also what a changed throttle needs.
+        if (topic.OfReplicas != partition.State.Settings || before.AsFollower != partition.Throttled.AsFollower)
+            partition.Take(new SettingsChanged(topic.OfReplicas));
+    }
+
     /// <summary>Changes the settings of a log. Also makes the new settings visible to the threads that validate record
     /// batches.</summary>
-    private void ChangeSettings(PartitionId id, PartitionLog log, TopicSettings topic)
+    private void ChangeSettings(PartitionId id, PartitionLog log, HostedTopic topic)
     {
-        log.Settings = LogSettings.Of(topic);
+        log.Settings = topic.OfLogs;
         Volatile.Write(ref _publishedSettings, _publishedSettings.SetItem(id, log.Settings));
     }
 
     private (bool AsLeader, bool AsFollower) ThrottlesOf(PartitionId id, TopicSettings topic) =>
         (topic.ThrottlesLeader(id.Partition, Settings.BrokerId),
             topic.ThrottlesFollower(id.Partition, Settings.BrokerId));
-
-    private static ReplicaSettings SettingsOf(TopicSettings topic) => new(
-        topic.MinInsyncReplicas,
-        topic.FlushMessages <= 1 ? AcknowledgementPoint.Flushed : AcknowledgementPoint.Appended);
 
     private static BrokerSet SetOf(int[] brokers) => BrokerSet.Of(brokers.Select(broker => new BrokerId(broker)));
 }

@@ -99,6 +99,7 @@ public sealed partial class HostedPartitions
             _moves.Close();
             foreach (var fetcher in _fetchers.Values) fetcher.Dispose();
             _partitions.Clear();
+            _topics.Clear();
             _byTopicId.Clear();
             (_highWatermarksDirty, _recoveryPointsDirty) = (false, false);      // the caller decides about checkpoints
         }));

@@ -64,6 +64,11 @@ public sealed partial class HostedPartitions
             return;
         }
 
+        if (alarm == HostAlarm.CheckpointPause)
+        {
+            _areCheckpointsPaused = false;
+            return;
+        }
         if (alarm == HostAlarm.Compaction)
         {
             if (_compactionPauseMs is null) return;
@@ -74,6 +79,7 @@ public sealed partial class HostedPartitions
         if (alarm == HostAlarm.Retention)
         {
             foreach (var partition in _partitions.Values) partition.ApplyRetention();
+            Sessions.CloseAbandoned(Clock.NowMs);
             _alarms.Set(alarm, Settings.LogRetentionCheckIntervalMs);
             return;
         }
@@ -88,7 +94,7 @@ public sealed partial class HostedPartitions
 
         var wanted = _alarmed[alarm].ToArray();
         _alarmed[alarm].Clear();
-        foreach (var partition in wanted) partition.Take(new AlarmFired((ReplicaAlarm)alarm, Clock.NowMs));
+        foreach (var partition in wanted) partition.Fire((ReplicaAlarm)alarm);
     }
 
     /// <summary>Applies retention ahead of its next check. Any thread can call this method.</summary>
@@ -132,5 +138,6 @@ public sealed partial class HostedPartitions
         Retention,
         Compaction,
         ProducerExpiry,
+        CheckpointPause,
     }
 }

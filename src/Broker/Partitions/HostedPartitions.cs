@@ -17,6 +17,7 @@ public sealed partial class HostedPartitions : IPartitions
     // replica.fetch.backoff.ms. It is short, because followers of a new leader wait this long.
     private const int RetryMs = 50;
     private const int Capacity = 4096;
+    private const int LogsPerMsOfPause = 32;
 
     private readonly ICluster _cluster;
     private readonly LogFolders _folders;
@@ -27,6 +28,7 @@ public sealed partial class HostedPartitions : IPartitions
     private readonly Dictionary<BrokerId, LeaderFetcher> _fetchers = [];
     private readonly Dictionary<long, IPendingAppend> _pendingAppends = [];
     private readonly List<HostedPartition> _changed = [];
+    private readonly List<PendingFetch> _dueFetches = [];
     private readonly List<Action> _afterBatch = [];
     private readonly Dictionary<HostAlarm, HashSet<HostedPartition>> _alarmed =
         new() { [HostAlarm.LagCheck] = [], [HostAlarm.Retry] = [], [HostAlarm.Checkpoint] = [] };
@@ -42,7 +44,7 @@ public sealed partial class HostedPartitions : IPartitions
     private long? _timeoutAlarmMs;
     private long _token;
     private Task _compaction = Task.CompletedTask;
-    private bool _highWatermarksDirty, _recoveryPointsDirty;
+    private bool _highWatermarksDirty, _recoveryPointsDirty, _areCheckpointsPaused;
 
     /// <summary>Creates a replica for each log in the log directory. Each replica stays inactive until the controller
     /// makes it a leader or a follower.</summary>
@@ -184,7 +186,11 @@ public sealed partial class HostedPartitions : IPartitions
 
     internal void LogWarning(string what) => _log.LogWarning("{What}", what);
 
-    internal void WriteIsr(HostedPartition partition, WriteIsr order) => Watch(WriteIsrAsync(partition, order));
+    internal void WriteIsr(HostedPartition partition, WriteIsr order)
+    {
+        _folders.FlushJournals();       // A restarted leader must know that it may have changed the ISR (REPL-LEAD-3).
+        Watch(WriteIsrAsync(partition, order));
+    }
 
     internal void ReadState(HostedPartition partition, ReadState order) => Watch(ReadStateAsync(partition, order));
 
@@ -222,19 +228,28 @@ public sealed partial class HostedPartitions : IPartitions
         for (var at = 0; at < _changed.Count; at++)
         {
             var partition = _changed[at];
+            partition.WakeSessions();
             partition.IsChanged = false;
             partition.FlushIfRequested();
             partition.ResumeReads();
             for (var waiting = partition.WaitingFetches.Count - 1; waiting >= 0; waiting--)
             {
-                if (waiting < partition.WaitingFetches.Count) partition.WaitingFetches[waiting].TryComplete();
+                var fetch = partition.WaitingFetches[waiting];
+                if (!fetch.IsDue) _dueFetches.Add(fetch);
+                fetch.IsDue = true;
             }
         }
         _changed.Clear();
+        foreach (var fetch in _dueFetches)
+        {
+            fetch.IsDue = false;
+            fetch.TryComplete();
+        }
+        _dueFetches.Clear();
         foreach (var answer in _afterBatch) answer();
         _afterBatch.Clear();
         _flush?.Invoke();
-        if (_highWatermarksDirty || _recoveryPointsDirty) WriteCheckpoints();
+        if ((_highWatermarksDirty || _recoveryPointsDirty) && !_areCheckpointsPaused) WriteCheckpoints();
     }
 
     private void WriteCheckpoints()
@@ -245,6 +260,9 @@ public sealed partial class HostedPartitions : IPartitions
             if (_recoveryPointsDirty) Watch(folder.CheckpointLogsAsync());
         }
         (_highWatermarksDirty, _recoveryPointsDirty) = (false, false);
+        // Each write lists all logs. So if there are many, a log that is flushed often must not cause one each time.
+        _areCheckpointsPaused = _folders.All.Any(folder => folder.IsCrowded);
+        if (_areCheckpointsPaused) _alarms.Set(HostAlarm.CheckpointPause, _partitions.Count / LogsPerMsOfPause);
     }
 
     /// <summary>Lets a task run in the background. If it fails, so does <see cref="Completion"/>, and the broker stops.

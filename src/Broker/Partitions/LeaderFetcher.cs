@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Reference.Clients.Kafka;
+using Reference.Hosting;
 using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Wire.Messages;
@@ -42,6 +43,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     // A new fetch request waits this long for the response to the current request. Then the fetcher closes the
     // connection and sends the new request.
     private const int PreemptAfterMs = 20;
+
+    // A new connection repeats all partitions. So with many, the fetcher rather asks for short waits and sits them out.
+    private const int ManyPartitions = 1000, WaitOfManyMs = 100, PreemptManyAfterMs = 1000, RetryManyMs = 500;
     // While the follower flushes, its fetch requests ask the leader to wait only a fraction of the flush's duration so
     // far. Once a flush has taken LongestFlushMs, the requests use the normal wait. The follower may then have to
     // reconnect to acknowledge the flush, but this adds only about a tenth to the delay.
@@ -51,10 +55,10 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private static readonly Api FetchById = Apis.Fetch with { LastByDefault = short.MaxValue };
 
     private readonly object _gate = new();
-    private readonly Dictionary<Guid, string> _names = [];
     private readonly Dictionary<PartitionId, PartitionFetch> _fetches = [];
     private readonly Dictionary<PartitionId, EpochEndQuery> _queries = [];
-    private readonly Dictionary<PartitionId, PartitionFetch> _inFlight = [];
+    private readonly HashSet<PartitionId> _changed = [];       // in _fetches, since the last request
+    private readonly FetchList _inFlight = new();
     private readonly Dictionary<PartitionId, long> _flushingSinceMs = [];
     private readonly FollowerSession _session = new();
     private TaskCompletionSource _newRequest = new(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -74,6 +78,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
                     TopicId = partition.CommandedId,
                     MayPause = partition.MayPause,
                 };
+            _changed.Add(partition.Id);
         }
         Wake();
     }
@@ -83,7 +88,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     {
         lock (_gate)
         {
-            _fetches.Remove(partition.Id);
+            Withdraw(partition.Id);
             _queries[partition.Id] = new(partition, epoch, asked);
         }
         Wake();
@@ -94,13 +99,20 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     {
         lock (_gate)
         {
-            _fetches.Remove(partition.Id);
+            Withdraw(partition.Id);
             _queries.Remove(partition.Id);
         }
     }
 
     /// <inheritdoc/>
     public void Dispose() => _connection?.Dispose();
+
+    private bool Withdraw(PartitionId id)
+    {
+        if (!_fetches.Remove(id)) return false;
+        _changed.Add(id);
+        return true;
+    }
 
     private void Wake()
     {
@@ -149,6 +161,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             catch (IOException e)
             {
                 Disconnect();
+                // Each replica will ask again at once, which for thousands is work that their next leaders need more.
+                if (HasMany()) await host.Clock.TryDelay(RetryManyMs, closing).ConfigureAwait(false);
                 ReportUnreachable(e);
             }
             catch (OperationCanceledException) when (closing.IsCancellationRequested)
@@ -160,7 +174,16 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
 
     private bool KeepRunning()
     {
-        lock (_gate) return _isRunning = _fetches.Count + _queries.Count > 0 && !closing.IsCancellationRequested;
+        lock (_gate)
+        {
+            _isRunning = _fetches.Count + _queries.Count > 0 && !closing.IsCancellationRequested;
+            return _isRunning;
+        }
+    }
+
+    private bool HasMany()
+    {
+        lock (_gate) return _fetches.Count + _queries.Count > ManyPartitions;
     }
 
     private void Disconnect()
@@ -204,10 +227,10 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private async Task FetchAsync(KafkaConnection connection)
     {
         Task newRequest;
-        _inFlight.Clear();
         lock (_gate)
         {
-            foreach (var (id, fetch) in _fetches) _inFlight[id] = fetch;
+            foreach (var id in _changed) _inFlight.Set(id, _fetches.TryGetValue(id, out var fetch) ? fetch : null);
+            _changed.Clear();
             if (_newRequest.Task.IsCompleted) _newRequest = new(TaskCreationOptions.RunContinuationsAsynchronously);
             if (_queries.Count > 0) _newRequest.TrySetResult();
             newRequest = _newRequest.Task;
@@ -223,8 +246,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         Volatile.Write(ref _sentAtMs, host.Clock.NowMs);
         var version = VersionFor(connection);
         _session.UsesIds = version >= PendingFetch.FirstVersionWithIds;
-        var waitMs = Math.Min(NextWaitMs(), pauseMs);
-        var request = _session.NextRequest(host.Settings, cluster.SelfEpoch, _inFlight, waitMs);
+        var waitMs = Math.Min(Math.Min(NextWaitMs(), pauseMs), HasMany() ? WaitOfManyMs : int.MaxValue);
+        var request = _session.NextRequest(host.Settings, cluster.SelfEpoch, _inFlight.All, _inFlight.Touched, waitMs);
+        _inFlight.Touched.Clear();
         var answer = connection.Send(Apis.Fetch, request, version);
         if (!await TryWaitForAnswerAsync(answer, newRequest).ConfigureAwait(false))
         {
@@ -237,9 +261,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         if (!_session.Accept(response)) return;
         if (_isUnreachable) log.LogInformation("broker {Leader} can be reached again", leader);
         _isUnreachable = false;
-        if (_session.UsesIds) NameTopics(response);
-        if (FetchedBatches.In(response, _inFlight) is { Count: > 0 } answers)
-            await host.Do(() => Apply(answers)).ConfigureAwait(false);
+        if (_session.UsesIds) foreach (var topic in response.Topics) topic.Name = _inFlight.NameOf(topic.TopicId);
+        var answers = FetchedBatches.In(response, _inFlight.All);
+        if (answers.Count > 0) await host.Do(() => Apply(answers)).ConfigureAwait(false);
     }
 
     /// <summary>Leaves the throttled partitions out of the next request while the broker is over its rate. Returns for
@@ -247,32 +271,21 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     [Rule("REPL-THROTTLE-2")]
     private int PauseThrottled()
     {
-        var throttled = 0;
-        foreach (var fetch in _inFlight.Values) if (fetch.MayPause) throttled++;
-        if (throttled == 0) return int.MaxValue;
-        _session.ThrottledMaxBytes = host.FollowerLimit.Portion(host.Settings.ReplicaFetchMaxBytes, throttled);
+        if (_inFlight.Throttled.Count == 0) return int.MaxValue;
+        PartitionId[] throttled = [.. _inFlight.Throttled];
+        // The rate changes without the replicas' doing, so the next request must look at them again.
+        lock (_gate) _changed.UnionWith(throttled);
+        _session.ThrottledMaxBytes = host.FollowerLimit.Portion(host.Settings.ReplicaFetchMaxBytes, throttled.Length);
         var waitMs = host.FollowerLimit.WaitMs();
         if (waitMs == 0) return int.MaxValue;
-        foreach (var (id, fetch) in _inFlight) if (fetch.MayPause) _inFlight.Remove(id);
+        foreach (var id in throttled) _inFlight.Set(id, null);
         return Math.Min(waitMs, LongestPauseMs);
     }
 
     /// <summary>Chooses a version with topic ids if the leader has one, and the controller has named all ids.</summary>
     [Rule("LOG-ID-2")]
-    private short VersionFor(KafkaConnection connection)
-    {
-        foreach (var fetch in _inFlight.Values)
-            if (fetch.TopicId == Guid.Empty) return connection.VersionOf(Apis.Fetch);
-        return connection.VersionOf(FetchById);
-    }
-
-    private void NameTopics(FetchResponse response)
-    {
-        if (response.Topics.Length == 0) return;
-        _names.Clear();
-        foreach (var (id, fetch) in _inFlight) _names[fetch.TopicId] = id.Topic;
-        foreach (var topic in response.Topics) topic.Name = _names.GetValueOrDefault(topic.TopicId, "");
-    }
+    private short VersionFor(KafkaConnection connection) =>
+        connection.VersionOf(_inFlight.HasAllIds ? FetchById : Apis.Fetch);
 
     /// <summary>Returns how long the leader is allowed to wait for new records before it answers this follower's next
     /// fetch request. A follower acknowledges records by sending another fetch request, but can have only one request
@@ -281,7 +294,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private int NextWaitMs()
     {
         foreach (var (id, sinceMs) in _flushingSinceMs)
-            if (_inFlight.ContainsKey(id) || host.Clock.NowMs - sinceMs > LongestFlushMs) _flushingSinceMs.Remove(id);
+            if (_inFlight.All.ContainsKey(id) || host.Clock.NowMs - sinceMs > LongestFlushMs)
+                _flushingSinceMs.Remove(id);
         if (_flushingSinceMs.Count == 0) return int.MaxValue;
         var flushingMs = (int)(host.Clock.NowMs - _flushingSinceMs.Values.Max());
         return Math.Max(ShortWaitMs, flushingMs / FlushToWaitRatio);
@@ -292,7 +306,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private async Task<bool> TryWaitForAnswerAsync(Task answer, Task newRequest)
     {
         if (await Task.WhenAny([answer, newRequest]).ConfigureAwait(false) == answer) return true;
-        await Task.WhenAny([answer, host.Clock.Delay(PreemptAfterMs, closing)]).ConfigureAwait(false);
+        var patienceMs = HasMany() ? PreemptManyAfterMs : PreemptAfterMs;
+        await Task.WhenAny([answer, host.Clock.Delay(patienceMs, closing)]).ConfigureAwait(false);
         return answer.IsCompleted;
     }
 
@@ -336,6 +351,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
                 .. _fetches.Values.Select(fetch => (fetch.Partition, fetch.LeaderEpoch)),
                 .. _queries.Values.Select(query => (query.Partition, query.LeaderEpoch)),
             ];
+            _changed.UnionWith(_fetches.Keys);
             _fetches.Clear();
             _queries.Clear();
         }
@@ -355,7 +371,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     {
         lock (_gate)
             return _fetches.TryGetValue(fetch.Partition.Id, out var present) && present == fetch
-                && _fetches.Remove(fetch.Partition.Id);
+                && Withdraw(fetch.Partition.Id);
     }
 
     private bool TryRemove(EpochEndQuery query)

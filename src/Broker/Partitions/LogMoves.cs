@@ -47,6 +47,7 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
         if (partition.Future?.Target == target) return ErrorCode.None;
         Cancel(partition);
         if (folders.HomeOf(partition.Id) == target) return ErrorCode.None;
+        partition.Log.Settle();
         try
         {
             if (!target.IsFree(partition.Id)) throw new IOException(target.NameIsTaken(partition.Id).Message);

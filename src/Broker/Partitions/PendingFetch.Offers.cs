@@ -76,6 +76,14 @@ public sealed partial class PendingFetch
         return new(partition, readable with { UpTo = wanted.Stable.Value.UpTo });
     }
 
+    /// <summary>Returns whether a partition will offer nothing more until it changes. Where a consumer is sent depends
+    /// on the followers and their racks, so that is asked each time.</summary>
+    [Rule("FETCH-SESSION-4")]
+    private bool IsQuiet(FetchedPartition wanted, in Offer offer) =>
+        !offer.IsUrgent && wanted.Offset >= offer.Fetchable.UpTo && (IsFollower
+            ? Replica.MaySkipFetches(offer.Partition!.State, new(ReplicaId), wanted.Offset)
+            : !(host.Settings.RackAwareFetch && request.RackId != ""));
+
     private BrokerId? Nearest(ReplicaState state, FetchedPartition wanted)
     {
         var near = host.Replica.PreferredReplica(state, wanted.Offset, broker => host.IsInRack(broker, request.RackId));

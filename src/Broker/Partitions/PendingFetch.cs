@@ -34,6 +34,9 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     internal OldConsumer? Old { get; } =
         caller.Version < OldConsumer.FirstVersionWithBatches ? new(caller.Version, request.MaxBytes) : null;
 
+    /// <summary>Whether the event loop will check this request at the end of its batch.</summary>
+    internal bool IsDue { get; set; }
+
     private int ReplicaId => request.Replica?.ReplicaId ?? request.ReplicaId;
 
     private bool IsFollower => ReplicaId >= 0;
@@ -52,6 +55,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         }
 
         (_session, _isFullFetch) = (session, isFullFetch);
+        session.Begin(Terms(), host.Clock.NowMs);
         if (IsFollower) UpdateFollowerOffsets();
         if (!TryAnswer(mustAnswer: request.MaxWaitMs <= 0 || _hasError)) WaitForMore();
     }
@@ -68,39 +72,41 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     /// <inheritdoc/>
     public override void Cancel() => _done.SetCanceled();
 
-    /// <summary>Passes a follower's fetch offsets to the partitions on this broker. A fetch offset tells the leader
-    /// that the follower already has all earlier records.</summary>
-    private void UpdateFollowerOffsets()
+    /// <summary>Makes the event loop check this request whenever a partition has changed.</summary>
+    internal void Watch(HostedPartition partition)
+    {
+        partition.WaitingFetches.Add(this);
+        _watched.Add(partition);
+    }
+
+    private FetchTerms Terms()
     {
         var brokerEpoch = long.TryParse(request.RackId, NumberStyles.None, CultureInfo.InvariantCulture, out var epoch)
             ? new BrokerEpoch(epoch)
             : BrokerEpoch.Unknown;
         if (request.Replica is { BrokerEpoch: >= 0 } named) brokerEpoch = new(named.BrokerEpoch);
-        var follower = new BrokerId(ReplicaId);
-        var registered = host.BrokerEpochOf(follower);
-        foreach (var wanted in _session.Partitions)
+        var registered = IsFollower ? host.BrokerEpochOf(new(ReplicaId)) : BrokerEpoch.Unknown;
+        return new(new(ReplicaId), brokerEpoch, registered, caller.Version, request.IsolationLevel, request.RackId,
+            _rights?.Acls);
+    }
+
+    /// <summary>Passes a follower's fetch offsets to the partitions on this broker. A fetch offset tells the leader
+    /// that the follower already has all earlier records.</summary>
+    private void UpdateFollowerOffsets()
+    {
+        foreach (var wanted in _session.Awake)
         {
             if (host.FindFetched(wanted) is not { } partition) continue;
-            var fetchable = partition.FetchBy(
-                new(follower, brokerEpoch, wanted.LeaderEpoch, wanted.Offset, host.Clock.NowMs)
-                {
-                    Registered = registered,
-                    LogStart = wanted.LogStart,
-                    LastEpoch = wanted.LastEpoch,
-                });
-            wanted.Refusal = fetchable.Error;
+            wanted.Refusal = partition.FetchBy(_session.FetchOf(wanted)).Error;
             _hasError |= wanted.Refusal != ReplicaError.None;
         }
     }
 
     private void WaitForMore()
     {
-        foreach (var wanted in _session.Partitions)
-        {
-            if (host.FindFetched(wanted) is not { } partition) continue;
-            partition.WaitingFetches.Add(this);
-            _watched.Add(partition);
-        }
+        foreach (var wanted in _session.Awake)
+            if (host.FindFetched(wanted) is { } partition) Watch(partition);
+        _session.Waiting.Add(this);
         host.StartTimeout(this, Math.Min(request.MaxWaitMs, _throttledMs));
     }
 
@@ -122,6 +128,8 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         }
         _session.NoteSent(response);
         _bytes = bytes;
+        _session.Rest();
+        _session.Waiting.Remove(this);
         response.Hold(slices);
         slices.CountAsSent(IsFollower);
         Finish(response);
@@ -133,7 +141,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     /// response.</summary>
     private bool MayHaveEnough()
     {
-        foreach (var wanted in _session.Partitions)
+        foreach (var wanted in _session.Awake)
         {
             var offer = OfferFor(wanted);
             if (offer.IsUrgent || wanted.Offset < offer.Fetchable.UpTo) return true;
@@ -149,15 +157,17 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     {
         var topics = new List<(FetchedPartition First, List<FetchPartitionResult> Partitions)>();
         var bytes = 0;
-        var (count, first) = (_session.Partitions.Count, _session.FirstIndex);
+        var awake = _session.Awake;
+        var (count, first) = (awake.Count, _session.FirstIn(awake));
         isUrgent = false;
         Old?.Pending.Clear();
         for (var n = 0; n < count; n++)
         {
-            var wanted = _session.Partitions[(first + n) % count];
+            var wanted = awake[(first + n) % count];
             var offer = OfferFor(wanted);
             var result = ResultOf(wanted, offer, response);
             isUrgent |= offer.IsUrgent;
+            wanted.QuietIn = IsQuiet(wanted, offer) ? offer.Partition : null;
             if (wanted.Offset < offer.Fetchable.UpTo && result.Error == ErrorCode.None && bytes < limit)
                 bytes += AddRecords(wanted, offer, result, slices, limit - bytes, isFirst: bytes == 0);
             if (!_isFullFetch && !offer.IsUrgent && !HasChanges(wanted, result)) continue;

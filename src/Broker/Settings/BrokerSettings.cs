@@ -87,6 +87,10 @@ public sealed partial record BrokerSettings
     /// (<c>max.partitions.per.topic</c>). Kafka doesn't have this setting.</summary>
     public int MaxPartitionsPerTopic { get; init; } = 10_000;
 
+    /// <summary>The most replicas that this broker, as the controller, gives to any broker
+    /// (<c>max.replicas.per.broker</c>). Kafka doesn't have this setting.</summary>
+    public int MaxReplicasPerBroker { get; init; } = 100_000;
+
     public int DefaultReplicationFactor { get; init; } = 1;
 
     public int MinInsyncReplicas { get; init; } = 1;

@@ -19,6 +19,8 @@ internal sealed class FolderSurvey
             (HasLedger, _ledgerModifiedMs) = (ledger is not null, ledger?.ModifiedMs ?? 0);
             Listed = [.. ledger?.Entries.Keys ?? []];
         }
+        Notes = LogJournal.Read(disk, out var isWhole);
+        IsJournalWhole = isWhole;
         foreach (var name in disk.List("").Where(name => !disk.Exists(name))) Sort(name);
     }
 
@@ -32,6 +34,11 @@ internal sealed class FolderSurvey
 
     /// <summary>The partitions that have a folder.</summary>
     public SortedSet<PartitionId> Partitions { get; } = [];
+
+    /// <summary>The notes in the file <c>log-journal</c>.</summary>
+    public Dictionary<PartitionId, JournalNote> Notes { get; }
+
+    public bool IsJournalWhole { get; }
 
     /// <summary>The folders of partitions whose deletion was interrupted.</summary>
     public List<string> Deleted { get; } = [];

@@ -11,11 +11,11 @@ namespace Reference.Broker.Storage;
 public sealed class LeaderEpochFile
 {
     private readonly IDisk _disk;
-    private readonly string _path;
-    private ImmutableArray<(int Epoch, long StartOffset)> _entries;
+    private readonly string _folder;
+    private ImmutableArray<(int Epoch, long StartOffset)> _entries, _stored;
 
-    private LeaderEpochFile(IDisk disk, string path, ImmutableArray<(int, long)> entries) =>
-        (_disk, _path, _entries) = (disk, path, entries);
+    private LeaderEpochFile(IDisk disk, string folder, ImmutableArray<(int, long)> entries) =>
+        (_disk, _folder, _entries, _stored) = (disk, folder, entries, entries);
 
     public const string Name = "leader-epoch-checkpoint";
 
@@ -36,8 +36,10 @@ public sealed class LeaderEpochFile
                 && long.TryParse(start, NumberStyles.None, CultureInfo.InvariantCulture, out var s) => (e, s),
             _ => throw CheckpointText.Corrupt(disk, path, line.Offset, "the line must contain an epoch and an offset"),
         });
-        return new(disk, path, [.. entries]);
+        return new(disk, folder, [.. entries]);
     }
+
+    internal static LeaderEpochFile Empty(IDisk disk, string folder) => new(disk, folder, []);
 
     /// <summary>Returns the latest leader epoch that starts before the given offset, or −1 if no epoch does.</summary>
     public int LastBefore(long offset) => _entries.LastOrDefault(entry => entry.StartOffset < offset, (-1, 0)).Epoch;
@@ -46,9 +48,14 @@ public sealed class LeaderEpochFile
     /// <c>epoch</c> or whose start offset is at least <c>startOffset</c>.</summary>
     public void Assign(int epoch, long startOffset)
     {
-        var earlier = _entries.RemoveAll(entry => entry.StartOffset >= startOffset || entry.Epoch >= epoch);
-        Replace(earlier.Add((epoch, startOffset)));
+        Hold(epoch, startOffset);
+        Store();
     }
+
+    /// <summary>Like <see cref="Assign"/>, but leaves the file as it is until <see cref="Store"/> or the next change.
+    /// </summary>
+    internal void Hold(int epoch, long startOffset) => _entries =
+        _entries.RemoveAll(entry => entry.StartOffset >= startOffset || entry.Epoch >= epoch).Add((epoch, startOffset));
 
     /// <summary>Removes all leader epochs that start at or after the log's new end offset.</summary>
     public void TruncateFromEnd(long endOffset) => Replace(_entries.RemoveAll(entry => entry.StartOffset >= endOffset));
@@ -71,8 +78,15 @@ public sealed class LeaderEpochFile
     {
         if (_entries.SequenceEqual(entries)) return;
         _entries = entries;
-        var lines = entries
+        Store();
+    }
+
+    internal void Store()
+    {
+        if (_stored.SequenceEqual(_entries)) return;
+        var lines = _entries
             .Select(entry => string.Create(CultureInfo.InvariantCulture, $"{entry.Epoch} {entry.StartOffset}"));
-        TextFile.Replace(_disk, _path, CheckpointText.Format(lines));
+        TextFile.Replace(_disk, $"{_folder}/{Name}", CheckpointText.Format(lines));
+        _stored = _entries;
     }
 }

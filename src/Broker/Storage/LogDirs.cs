@@ -16,11 +16,15 @@ internal sealed class LogDirs : IDisposable
 
     /// <param name="first">The first directory.</param>
     /// <param name="others">The other directories, or null to open those that the settings name.</param>
-    public LogDirs(IDisk first, BrokerSettings settings, IReadOnlyList<IDisk>? others)
+    /// <param name="pool">Shares descriptors among the files of all directories.</param>
+    public LogDirs(IDisk first, BrokerSettings settings, IReadOnlyList<IDisk>? others, FilePool? pool = null)
     {
         _opened = others is null ? [.. settings.LogDirs.Skip(1).Select(path => new FileDisk(path))] : [];
-        _disks = [first, .. others ?? _opened];
+        IDisk[] disks = [first, .. others ?? _opened];
+        (_disks, Pool) = (pool is null ? disks : [.. disks.Select(pool.Over)], pool);
     }
+
+    public FilePool? Pool { get; }
 
     /// <summary>The paths of all directories, for messages.</summary>
     public string Roots => string.Join(',', _disks.Select(disk => disk.Root));
@@ -31,9 +35,12 @@ internal sealed class LogDirs : IDisposable
         Stored.Select(set => set?.Registration).Concat(_disks.Select(disk => MetaProperties.Read(disk)?.Directory))
             .FirstOrDefault(name => name is not null) ?? NewId();
 
-    /// <summary>The partitions that have a folder.</summary>
+    /// <summary>The partitions that have a folder or a note.</summary>
     public IReadOnlyList<PartitionId> Partitions =>
-        [.. Surveys.SelectMany(survey => survey.Partitions.Union(survey.Futures.Select(future => future.Partition)))];
+    [
+        .. Surveys.SelectMany(survey =>
+            survey.Partitions.Union(survey.Futures.Select(future => future.Partition)).Union(survey.Notes.Keys)),
+    ];
 
     /// <summary>Whether the ledgers may have forgotten partitions, so that the broker must ask ZooKeeper for its
     /// replicas.</summary>
@@ -42,7 +49,10 @@ internal sealed class LogDirs : IDisposable
         || Stored.Any(set => set is not null && set.Members.Except(Ids).Any());
 
     /// <summary>Whether a directory's file system ignores case. The directories must be locked.</summary>
-    public bool IgnoresCase => _disks.Any(disk => disk.Exists(LockFile.ToUpperInvariant()));
+    public bool IgnoresCase => _disks.Any(IgnoresCaseOn);
+
+    /// <inheritdoc cref="IgnoresCase"/>
+    public static bool IgnoresCaseOn(IDisk disk) => disk.Exists(LockFile.ToUpperInvariant());
 
     /// <exception cref="UserError">A directory holds something that the broker must not open.</exception>
     public IReadOnlyList<FolderSurvey> Surveys => field ??=

@@ -49,6 +49,10 @@ internal static class LogFiles
             ? partition
             : null;
 
+    /// <summary>Returns whether any file system can have the partition's folder.</summary>
+    public static bool HasPlainName(PartitionId partition) => partition.Partition >= 0 && partition.Topic.Length > 0
+        && !partition.Topic.AsSpan().ContainsAnyExcept(TopicCharacters) && partition.ToString().Length <= MaxNameLength;
+
     /// <summary>Returns a new name for a folder that isn't the partition's log: a deleted, future or stray one.
     /// </summary>
     public static string NameAside(PartitionId partition, string kind)

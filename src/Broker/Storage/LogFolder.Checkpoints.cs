@@ -6,7 +6,7 @@ namespace Reference.Broker.Storage;
 public sealed partial class LogFolder
 {
     private readonly CheckpointFile _highWatermarkFile, _recoveryPointFile, _logStartFile;
-    private readonly Dictionary<PartitionId, long> _highWatermarks = [];
+    private readonly SortedDictionary<PartitionId, long> _highWatermarks = [];
     private Task _writing = Task.CompletedTask;
 
     private CheckpointFile[] CheckpointFiles => [_highWatermarkFile, _recoveryPointFile, _logStartFile];
@@ -21,18 +21,22 @@ public sealed partial class LogFolder
 
     /// <summary>Remembers a partition's high watermark in memory. <see cref="CheckpointHighWatermarksAsync"/> later
     /// writes it to disk.</summary>
-    public void NoteHighWatermark(PartitionId partition, long offset) => _highWatermarks[partition] = offset;
+    public void NoteHighWatermark(PartitionId partition, long offset)
+    {
+        if (_logs.GetValueOrDefault(partition) is not { HasFolder: false }) _highWatermarks[partition] = offset;
+    }
 
     /// <summary>Writes the high watermarks of all partitions to a checkpoint file, after any earlier checkpoint is
     /// complete.</summary>
     public Task CheckpointHighWatermarksAsync() =>
-        _writing = _highWatermarkFile.WriteAsync(_writing, [.. _highWatermarks.OrderBy(entry => entry.Key)]);
+        _writing = _highWatermarkFile.WriteAsync(_writing, [.. _highWatermarks]);
 
     /// <summary>Writes the recovery points and the start offsets of all logs to checkpoint files.</summary>
     public Task CheckpointLogsAsync()
     {
-        var recoveryPoints = _logs.Select(entry => KeyValuePair.Create(entry.Key, entry.Value.RecoveryPoint));
-        var starts = _logs.Select(entry => KeyValuePair.Create(entry.Key, entry.Value.StartOffset));
+        var stored = _logs.Where(entry => entry.Value.HasFolder).ToArray();
+        var recoveryPoints = stored.Select(entry => KeyValuePair.Create(entry.Key, entry.Value.RecoveryPoint));
+        var starts = stored.Select(entry => KeyValuePair.Create(entry.Key, entry.Value.StartOffset));
         _writing = _recoveryPointFile.WriteAsync(_writing, [.. recoveryPoints]);
         return _writing = _logStartFile.WriteAsync(_writing, [.. starts.Where(entry => entry.Value > 0)]);
     }

@@ -18,7 +18,7 @@ public sealed partial class LogFolder
     {
         try
         {
-            if (_disk is FileDisk && new DriveInfo(_disk.Root) is var drive)
+            if (FilePool.Beneath(_disk) is FileDisk && new DriveInfo(_disk.Root) is var drive)
                 return (drive.TotalSize, drive.AvailableFreeSpace);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
@@ -56,6 +56,7 @@ public sealed partial class LogFolder
         var aside = original.CloseAndRename(LogFiles.OriginalOf(future.Log.Folder));
         from._disk.FlushFolder("");
         from._logs.Remove(partition);
+        from._journal.Remove(partition);
         from._highWatermarks.Remove(partition);
         future.Log.CloseAndRename(partition.ToString());
         _disk.FlushFolder("");

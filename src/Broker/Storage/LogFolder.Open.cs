@@ -23,6 +23,7 @@ public sealed partial class LogFolder
         _recoveryPointFile = new(_disk, OffsetCheckpoint.RecoveryPoint);
         _logStartFile = new(_disk, OffsetCheckpoint.LogStart);
         _ledger = LogLedger.Open(_disk, forgotten);
+        _journal = new(_disk, found.Notes);
         if (found.HasBeenAway && found.Listed.Count > 0) DistrustLogs();
     }
 
@@ -85,6 +86,7 @@ public sealed partial class LogFolder
         }
         FindLost();
         RecoverCheckpoints();
+        ApplyJournal(found, settingsOf);
         if (TailKept) MarkTailKept();
         _disk.Delete(CleanShutdown);
         _disk.FlushFolder("");

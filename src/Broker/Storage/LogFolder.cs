@@ -55,6 +55,12 @@ public sealed partial class LogFolder
         if (!IsFree(partition)) throw NameIsTaken(partition);
         // The checkpoint files can still describe a deleted log with the same name.
         LowerCheckpoints(partition, end: 0);
+        if (CanDoWithoutFolder(partition))
+        {
+            var empty = PartitionLog.WithoutFolder(_disk, _clock, partition.ToString(), settings, _log);
+            Note(partition, empty);
+            return _logs[partition] = empty;
+        }
         var log = PartitionLog.Open(_disk, _clock, partition.ToString(), settings, stoppedCleanly: true,
             recoveryPoint: 0, startOffset: 0, _log);
         log.PreallocateIfAsked();
@@ -90,13 +96,14 @@ public sealed partial class LogFolder
         if (Remove(partition, LogFiles.DeletedFolderSuffix) is { } aside) DeleteFiles(aside);
     }
 
-    /// <summary>Forgets a partition, and renames its log's folder. Returns the new name, or null if there is no log.
+    /// <summary>Forgets a partition, and renames its log's folder. Returns the new name, or null if there is none.
     /// </summary>
     internal string? Remove(PartitionId partition, string kind)
     {
         _highWatermarks.Remove(partition);
         _ledger.Remove(partition);
-        if (!_logs.Remove(partition, out var log)) return null;
+        _journal.Remove(partition);
+        if (!_logs.Remove(partition, out var log) || !log.HasFolder) return null;
         var aside = log.CloseAndRename(LogFiles.NameAside(partition, kind));
         _disk.FlushFolder("");
         return aside;
@@ -124,6 +131,7 @@ public sealed partial class LogFolder
             log.UpdateLedger();
         }
         _ledger.Flush();
+        _journal.Flush();
         await CheckpointLogsAsync().ConfigureAwait(false);
         Abandon();
         if (!_isTailKeptMarked) return;
@@ -136,6 +144,7 @@ public sealed partial class LogFolder
     {
         foreach (var log in _logs.Values) log.Dispose();
         _ledger.Dispose();
+        _journal.Dispose();
     }
 
     /// <summary>Returns the partition to which a folder belongs, or null if the folder's name isn't the name of a

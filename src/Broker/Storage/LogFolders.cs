@@ -47,6 +47,7 @@ internal sealed partial class LogFolders(params LogFolder[] folders)
         var stoppedCleanly = written.All(one => LogFolder.WasStoppedCleanly(one.Disk));
         var tailKept = written.All(one => LogFolder.HasKeptTail(one.Disk, bootId));
 
+        present.UnionWith(CheckNotes(found, present));
         // The forgotten partitions go into the first ledger that is written. A crash before that leaves the reason to
         // ask ZooKeeper in place.
         List<PartitionId> forgotten =
@@ -94,6 +95,12 @@ internal sealed partial class LogFolders(params LogFolder[] folders)
         foreach (var folder in folders) folder.Delete(partition);
     }
 
+    /// <inheritdoc cref="LogFolder.FlushJournal"/>
+    public void FlushJournals()
+    {
+        foreach (var folder in folders) folder.FlushJournal();
+    }
+
     /// <inheritdoc cref="LogFolder.HighWatermarkOf"/>
     public long HighWatermarkOf(PartitionId partition) => HomeOf(partition)?.HighWatermarkOf(partition) ?? 0;
 
@@ -106,6 +113,25 @@ internal sealed partial class LogFolders(params LogFolder[] folders)
         HomeOf(partition)?.PrepareTruncation(partition, end);
 
     public LogFolder? HomeOf(PartitionId partition) => Array.Find(folders, one => one.Logs.ContainsKey(partition));
+
+    /// <summary>Drops the notes that something else contradicts, and returns the partitions that are proven empty.
+    /// </summary>
+    [Rule("LOG-JOURNAL-3")]
+    private static HashSet<PartitionId> CheckNotes(IReadOnlyList<FolderSurvey> found, HashSet<PartitionId> present)
+    {
+        HashSet<PartitionId> empty = [];
+        foreach (var one in found)
+        {
+            foreach (var (partition, note) in one.Notes)
+            {
+                var counts = !one.HasBeenAway && (one.Partitions.Contains(partition)
+                    || (!note.HasFolder && !present.Contains(partition)
+                        && !found.Any(other => other.Listed.Contains(partition)) && empty.Add(partition)));
+                if (!counts) one.Notes.Remove(partition);
+            }
+        }
+        return empty;
+    }
 
     [Rule("LOG-DIR-1")]
     private static HashSet<PartitionId> PartitionsIn(IReadOnlyList<FolderSurvey> found)

@@ -114,6 +114,7 @@ public sealed partial class PartitionLog : IDisposable
         if (first.BaseOffset < EndOffset)
             throw new ArgumentException(
                 $"{Folder}: {first.ToString()} overlaps the log, which ends at offset {EndOffset}", nameof(batches));
+        Settle();
         if (MustRoll(first, batches.Length) && !MustDeferRoll(first, batches.Length)) Roll(first.BaseOffset);
         if (Active.Size == 0) _activeSinceMs = _clock.WallMs;
         PreallocateIfAsked();
@@ -182,6 +183,7 @@ public sealed partial class PartitionLog : IDisposable
     /// <remarks>The change is on disk when this method returns.</remarks>
     public void RestartAt(long offset)
     {
+        Settle();
         LowerLedger(0);      // A crash in this method can leave any number of the old segments, or none.
         _truncations++;
         _passes = [];
@@ -205,7 +207,7 @@ public sealed partial class PartitionLog : IDisposable
     internal List<string> RaiseStart(long offset, bool keepsFiles)
     {
         List<string> kept = [];
-        if (offset <= StartOffset) return kept;
+        if (offset <= StartOffset || !HasFolder) return kept;
         StartOffset = Math.Min(offset, EndOffset);
         LowerLedger(EndOffset);
         if (StartOffset == EndOffset && Active.Size > 0) Roll(EndOffset);
@@ -258,11 +260,16 @@ public sealed partial class PartitionLog : IDisposable
         SnapshotProducers(EndOffset);
     }
 
-    /// <summary>Stores the topic's id, and waits until it is on disk.</summary>
+    /// <summary>Stores the topic's id, and waits until it is on disk. A log without a folder only notes it.</summary>
     internal void AssignTopicId(TopicUuid id)
     {
-        PartitionMetadata.Write(_disk, Folder, id);
+        if (HasFolder)
+        {
+            Settle();       // A note counts only for the id that it names.
+            PartitionMetadata.Write(_disk, Folder, id);
+        }
         TopicId = id;
+        if (NotedIn is var (home, partition)) home.Note(partition, this);
     }
 
     /// <summary>Gives a log that has all batches of another the rest of its state, and flushes it.</summary>

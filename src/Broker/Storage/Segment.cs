@@ -13,13 +13,13 @@ public sealed class Segment : IDisposable
     private long _maxTimestampOffset;   // last offset of the batch with the timestamp MaxTimestamp
     private bool _isPreallocated;
 
-    private Segment(IDisk disk, string folder, long baseOffset, bool create)
+    private Segment(IDisk disk, string folder, long baseOffset, bool create, IFile? standIn = null)
     {
         _disk = disk;
         (Folder, BaseOffset, NextOffset, _maxTimestampOffset) = (folder, baseOffset, baseOffset, baseOffset);
-        Log = disk.Open(PathOf(folder, baseOffset, LogSuffix), create);
-        OffsetIndex = new(disk.Open(PathOf(folder, baseOffset, IndexSuffix), create: true), baseOffset);
-        TimeIndex = new(disk.Open(PathOf(folder, baseOffset, TimeIndexSuffix), create: true), baseOffset);
+        Log = standIn ?? disk.Open(PathOf(folder, baseOffset, LogSuffix), create);
+        OffsetIndex = new(standIn ?? disk.Open(PathOf(folder, baseOffset, IndexSuffix), create: true), baseOffset);
+        TimeIndex = new(standIn ?? disk.Open(PathOf(folder, baseOffset, TimeIndexSuffix), create: true), baseOffset);
     }
 
     internal const string LogSuffix = ".log", IndexSuffix = ".index", TimeIndexSuffix = ".timeindex";
@@ -60,7 +60,7 @@ public sealed class Segment : IDisposable
     public TimeIndex TimeIndex { get; }
 
     /// <summary>The full path of the log file, for log lines and error messages.</summary>
-    public string FullPath => Path.Combine(_disk.Root, Log.Path);
+    public string FullPath => Path.Combine(_disk.Root, PathOf(Folder, BaseOffset, LogSuffix));
 
     /// <summary>Creates an empty log segment, or opens the segment's existing file if <c>exists</c> is true.</summary>
     /// <remarks>If <paramref name="exists"/> is true, the log file must exist, and the caller must then call
@@ -82,6 +82,10 @@ public sealed class Segment : IDisposable
         segment.SizeAtOpen = checked((int)segment.Log.Length);
         return segment;
     }
+
+    /// <summary>Returns the empty first segment of a log that has no folder yet.</summary>
+    internal static Segment WithoutFiles(IDisk disk, string folder) =>
+        new(disk, folder, 0, create: false, MissingFile.Instance);
 
     public static string PathOf(string folder, long baseOffset, string suffix) =>
         string.Create(CultureInfo.InvariantCulture, $"{folder}/{baseOffset:D20}{suffix}");

@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Broker;
 using Reference.Broker.Settings;
+using Reference.Broker.Storage;
 using Reference.Clients.Kafka;
 using Reference.Ensemble;
 using Reference.Ensemble.Settings;
@@ -34,6 +35,8 @@ public abstract class ConfiguredCluster : IAsyncLifetime
     private protected IClock Clock { get; set; } = SystemClock.Instance;
 
     private protected BrokerObservers Observers { get; set; } = BrokerObservers.None;
+
+    private protected StorageLimits Limits { get; set; } = new();
 
     private protected ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;
 
@@ -88,7 +91,7 @@ public abstract class ConfiguredCluster : IAsyncLifetime
     {
         var settings = BrokerSettings.From(Properties.Parse("server.properties", [.. FileOf(id), .. lines]));
         var disk = new FileDisk(settings.LogDir);
-        var broker = new KafkaBroker(settings, Network, disk, Clock, Loggers, Observers);
+        var broker = new KafkaBroker(settings, Network, disk, Clock, Loggers, Observers) { Storage = Limits };
         _brokers[id] = (broker, disk);
         await broker.StartAsync().WaitAsync(Limit);
     }

@@ -1,0 +1,32 @@
+using Reference.Replication.Replicas;
+
+namespace Reference.Broker.Partitions;
+
+/// <summary>The fetch sessions in which a partition rests.</summary>
+public sealed partial class HostedPartition
+{
+    private List<(FetchSession Session, FetchedPartition Wanted)>? _resting;
+
+    internal void AddResting(FetchSession session, FetchedPartition wanted) =>
+        (_resting ??= new(2)).Add((session, wanted));
+
+    internal void RemoveResting(FetchedPartition wanted)
+    {
+        var at = _resting!.Count - 1;
+        while (_resting[at].Wanted != wanted) at--;
+        _resting.RemoveAt(at);
+    }
+
+    internal void WakeSessions()
+    {
+        while (_resting is [.., var (session, wanted)]) session.Wake(wanted);
+    }
+
+    /// <summary>Fetches and timers come to idle partitions too. They add no records, and what else they change marks
+    /// the partition as changed, which wakes it as well.</summary>
+    [Rule("FETCH-SESSION-4")]
+    private void WakeSessionsBefore(ReplicaInput input)
+    {
+        if (input is not (FetchReceived or AlarmFired or ProducersIdle)) WakeSessions();
+    }
+}

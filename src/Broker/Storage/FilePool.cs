@@ -1,0 +1,85 @@
+using Reference.Hosting;
+
+namespace Reference.Broker.Storage;
+
+/// <summary>Lets any number of files share a limited number of descriptors. A file that hasn't been used for a while
+/// gives up its descriptor, and is opened again by its path at its next use. Any thread may use the pool.</summary>
+/// <param name="capacity">The most descriptors. Only files that are in use at the same moment can exceed it.</param>
+internal sealed partial class FilePool(int capacity)
+{
+    // The pool keeps this many even if the process is short of descriptors, so that one log can work.
+    private const int MinOpen = 6;
+
+    private readonly object _gate = new();
+    private readonly LinkedList<PooledFile> _open = [];
+    private readonly TaskCompletionSource _failed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _retiring;
+
+    /// <summary>Fails if the last flush of a file does. Its records may be lost, so the broker must stop.</summary>
+    public Task Failed => _failed.Task;
+
+    /// <summary>Returns a view of a disk whose files belong to this pool.</summary>
+    public IDisk Over(IDisk disk) => new PooledDisk(this, disk);
+
+    /// <summary>Returns the disk that <see cref="Over"/> has wrapped, or the disk itself.</summary>
+    public static IDisk Beneath(IDisk disk) => disk is PooledDisk pooled ? pooled.Inner : disk;
+
+    /// <summary>Retires a file if the pool is nearly full. The last eighth is for the files that wait for their flush
+    /// in the background, so a caller waits for the disk only if those pile up.</summary>
+    [Rule("LIMIT-FILES-1")]
+    private void MakeRoom(IDisk disk)
+    {
+        var isFull = _open.Count >= capacity || (_open.Count >= MinOpen && !disk.HasRoomForFiles);
+        if (isFull || _open.Count - _retiring >= capacity - capacity / 8) Idlest()?.Retire(atOnce: isFull);
+    }
+
+    /// <summary>Goes round the open files, and returns the first that wasn't used since the last round.</summary>
+    private PooledFile? Idlest()
+    {
+        for (var left = 2 * _open.Count; left > 0; left--)
+        {
+            var next = _open.First!;
+            _open.RemoveFirst();
+            _open.AddLast(next);
+            if (next.Value.IsIdle()) return next.Value;
+        }
+        return null;
+    }
+
+    private sealed class PooledDisk(FilePool pool, IDisk disk) : IDisk
+    {
+        public IDisk Inner => disk;
+
+        public string Root => disk.Root;
+
+        public bool HasRoomForFiles
+        {
+            get
+            {
+                lock (pool._gate) return pool._open.Count >= MinOpen || disk.HasRoomForFiles;
+            }
+        }
+
+        public bool Exists(string path) => disk.Exists(path);
+
+        public IReadOnlyList<string> List(string folder) => disk.List(folder);
+
+        public void CreateFolder(string folder) => disk.CreateFolder(folder);
+
+        public IFile Open(string path, bool create) => new PooledFile(pool, disk, path, create);
+
+        public void Rename(string from, string to) => disk.Rename(from, to);
+
+        public void RenameFolder(string from, string to) => disk.RenameFolder(from, to);
+
+        public void Delete(string path) => disk.Delete(path);
+
+        public void DeleteFolder(string folder) => disk.DeleteFolder(folder);
+
+        public void FlushFolder(string folder) => disk.FlushFolder(folder);
+
+        public IDisposable? TryLock(string path) => disk.TryLock(path);
+
+        public int? LockedBy(string path) => disk.LockedBy(path);
+    }
+}
