@@ -10,7 +10,7 @@ namespace Reference.Commands;
 public static class ChaosCommand
 {
     private const double MinMinutes = 0.1, MaxMinutes = 24 * 60;
-    private const int MaxPerSecond = 20_000, MaxLogDirs = 8;
+    private const int MaxPerSecond = 20_000, MaxLogDirs = 8, MaxPartitions = 30_000, MaxZnodes = 1_000_000;
 
     public static Command Make()
     {
@@ -55,17 +55,24 @@ public static class ChaosCommand
         {
             Description = "Use TLS, logins and ACLs, and replace the servers' certificates in the middle of the run.",
         };
+        var partitions = new Option<int>("--partitions")
+        {
+            Description = "How many further partitions the cluster has. Now and then one of them gets a record.",
+        };
+        var znodes = new Option<int>("--znodes") { Description = "How many further znodes the ensemble has." };
         var command = new Command("chaos", "Run a cluster, and kill and pause its processes at random while clients "
             + "write. Then check that nothing acknowledged is lost, and replay the traces of all processes. "
             + "Example: chaos --minutes 15 --seed 1. Exit code 0: the cluster kept all its promises. 1: the cluster "
             + "broke a promise, or the replay failed.")
         {
-            minutes, seed, rate, acks, lose, dir, logDirs, secure,
+            minutes, seed, rate, acks, lose, dir, logDirs, secure, partitions, znodes,
         };
         minutes.CustomParser = argument => NumberRange.Read(argument, minutes.Name, MinMinutes, MaxMinutes);
         seed.CustomParser = argument => NumberRange.Read(argument, seed.Name, 0, int.MaxValue);
         rate.CustomParser = argument => NumberRange.Read(argument, rate.Name, 100, MaxPerSecond);
         logDirs.CustomParser = argument => NumberRange.Read(argument, logDirs.Name, 1, MaxLogDirs);
+        partitions.CustomParser = argument => NumberRange.Read(argument, partitions.Name, 0, MaxPartitions);
+        znodes.CustomParser = argument => NumberRange.Read(argument, znodes.Name, 0, MaxZnodes);
         command.SetAction((parsed, _) =>
         {
             var options = new ChaosOptions(
@@ -73,7 +80,11 @@ public static class ChaosCommand
                 TimeSpan.FromMinutes(parsed.GetValue(minutes)),
                 parsed.GetValue(rate),
                 parsed.GetValue(acks) == "all" ? (short)-1 : (short)1,
-                parsed.GetValue(lose));
+                parsed.GetValue(lose))
+            {
+                Partitions = parsed.GetValue(partitions),
+                Znodes = parsed.GetValue(znodes),
+            };
             return RunAsync(options, parsed.GetValue(dir), parsed.GetValue(logDirs), parsed.GetValue(secure));
         });
         return command;

@@ -15,7 +15,14 @@ namespace Reference.Commands;
 /// <param name="PerSecond">How many records all producers together send in a second.</param>
 /// <param name="Acks">Which replicas producers wait for: −1 for all in-sync replicas, 1 for the leader only.</param>
 /// <param name="LosesRecords">Whether the run deletes acknowledged records on purpose.</param>
-public sealed record ChaosOptions(int Seed, TimeSpan Duration, int PerSecond, short Acks, bool LosesRecords);
+public sealed record ChaosOptions(int Seed, TimeSpan Duration, int PerSecond, short Acks, bool LosesRecords)
+{
+    /// <summary>How many partitions the cluster has besides those that the clients keep busy.</summary>
+    public int Partitions { get; init; }
+
+    /// <summary>How many znodes the ensemble has besides those of the brokers and the clients.</summary>
+    public int Znodes { get; init; }
+}
 
 /// <summary>Runs the command <c>chaos</c>. Clients write while processes are killed and paused. After the cluster has
 /// recovered, all data is read back and checked, and all traces are replayed.</summary>
@@ -25,6 +32,7 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly Checker _checker = new(Workload.Producers(options.Acks));
+    private Ballast? _ballast;
     private int _attacks;
     private volatile bool _shouldServe = true;
 
@@ -37,6 +45,7 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             Print("starting three ensemble servers and three brokers, each in its own process");
             injector.StartAll();
             await ClusterProbe.WaitUntilServing(cluster, cancellation);
+            await FillAsync();
             using var memberTrace = StartMemberTrace();
             var access = Access with { MemberTrace = memberTrace };
             // With acks=1, a partition may lose records that a transaction has counted on.
@@ -87,6 +96,14 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         }
     }
 
+    private async Task FillAsync()
+    {
+        if (options.Partitions + options.Znodes == 0) return;
+        Print($"creating {options.Partitions} further partitions and {options.Znodes} further znodes");
+        _ballast = new(Access, options.Partitions, options.Znodes, options.Seed, _checker);
+        await _ballast.CreateAsync();
+    }
+
     private TraceWriter StartMemberTrace()
     {
         var folder = Directory.CreateDirectory(Path.Combine(cluster.Folder, "consumers"));
@@ -98,7 +115,8 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         await work.AwaitProgress(HealTimeout, cancellation);
         var end = _clock.Elapsed + options.Duration;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var reports = Task.WhenAll(ReportProgress(stop.Token), MeasureOutages(stop.Token));
+        var reports = Task.WhenAll(ReportProgress(stop.Token), MeasureOutages(stop.Token),
+            _ballast?.WriteAsync(stop.Token) ?? Task.CompletedTask);
         var mustChangeCertificates = cluster.Secrets is not null;
         foreach (var attack in FaultPlan.Draw(options.Seed, cluster.Brokers.First().DataFolders.Count))
         {
@@ -205,6 +223,9 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         Print($"reading everything back: {_checker.Records.Acknowledged} records "
             + $"and {_checker.Znodes.Written.Count} znodes");
         await new Readback(Access, _checker).CheckAllAsync(work);
+        if (_ballast is null) return;
+        Print($"reading back {_ballast.Summary}");
+        await _ballast.CheckAsync();
     }
 
     /// <summary>Deliberately deletes the older half of one partition's records, to prove that the chaos test detects
