@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Reference.Broker;
 using Reference.Broker.Settings;
+using Reference.Broker.Storage;
 using Reference.Deterministic.Scheduling;
 using Reference.Ensemble;
 using Reference.Hosting;
@@ -87,12 +88,15 @@ internal sealed class Machine
     }
 
     public async Task RunBroker(BrokerSettings settings, ILoggerFactory logs, IDisk[] logDirs,
-        Func<BrokerObservers, BrokerObservers>? addObservers = null)
+        Func<BrokerObservers, BrokerObservers>? addObservers = null, StorageLimits? storage = null)
     {
         using var watch = new BrokerDiagnostics(settings);
         var observers = addObservers?.Invoke(watch.Observers) ?? watch.Observers;
-        await using var broker =
-            new KafkaBroker(settings, Network, logDirs[0], Clock, logs, observers) { OtherDisks = logDirs[1..] };
+        await using var broker = new KafkaBroker(settings, Network, logDirs[0], Clock, logs, observers)
+        {
+            OtherDisks = logDirs[1..],
+            Storage = storage ?? new(),
+        };
         await await WhenAny(broker.StartAsync(), _stop.Task);
         _isServing = () => !IsStopping;
         if (!IsStopping) await await WhenAny(broker.Failed, _stop.Task);

@@ -192,6 +192,6 @@ internal sealed class Server
             Controller = (given, first) => _run.Cues.AddTo(Machine, own.Controller(given, first)),
             Groups = (partition, given) => _run.Cues.AddTo(Machine, own.Groups(partition, given)),
             Transactions = (partition, given) => _run.Cues.AddTo(Machine, own.Transactions(partition, given)),
-        });
+        }, Id % 2 == 0 ? null : new() { LogsWithoutJournal = 2, OpenFiles = 16 });      // as if it had many partitions
     }
 }
