@@ -1,9 +1,11 @@
 using Reference.Checking;
 using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
+using Reference.Replication.Transactions;
 using Reference.Worlds.Clusters;
 using Reference.Worlds.Ensembles;
 using Reference.Worlds.Partitions;
+using Reference.Worlds.Transactions;
 using Reference.Worlds.Zoo;
 using Reference.Zab;
 
@@ -122,6 +124,7 @@ public sealed record ComparedWorld(
         Isr("isr-crash", shrinks: 0, expands: 0, crashes: 1),
         Cluster("cluster-expiry", crashes: 0, expiries: 1),
         Cluster("cluster-crash", crashes: 1, expiries: 0),
+        Transactions("txn-two", new(2, 1, 1, RaisesEpoch: true) { Faults = new() { Failovers = 1, LateMessages = 1 } }),
     ];
 
     private static ComparedWorld Zab(string name, int rounds, int crashes, int proposals) =>
@@ -149,6 +152,14 @@ public sealed record ComparedWorld(
                 rules, invariants, brokers: 2, minInSync: 1, crashes: crashes, expiries: expiries);
             var made = setup.WithNarration(false) with { Reduced = reduced };
             return ExploreFrom(() => ClusterWorld.Start(made), setup.Partition, bounds);
+        });
+
+    private static ComparedWorld Transactions(string name, TransactionSetup setup) =>
+        new(name, [typeof(TransactionCoordinator), typeof(Replica)], (rules, invariants, reduced, bounds) =>
+        {
+            var start = TransactionWorld.Start(setup with { CheckedIds = invariants, Reduced = reduced }, rules);
+            var checksThrown = invariants.IsEmpty || invariants.Contains(Thrown.InvariantId);
+            return Explorer.Run(new WorldModel<Guarded<TransactionWorld>>(() => new(start, checksThrown)), bounds);
         });
 
     private static Exploration ExploreFrom<TWorld>(Func<TWorld> start, IsrSetup setup, Bounds bounds)

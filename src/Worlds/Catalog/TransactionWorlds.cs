@@ -40,7 +40,7 @@ internal static class TransactionWorlds
     [
         .. Exhausted.Select(world => Explore(world.Key, world.Value)),
         Explore("txn-2", Two(raisesEpoch: true, new() { Failovers = 1, LateMessages = 1 })) with { IsLong = true },
-        Explore("txn39-2", Two(raisesEpoch: false, new() { Failovers = 1 })) with { IsLong = true },
+        Explore("txn39-2", Two(raisesEpoch: false, new() { Failovers = 1 })),
         ExploredWorld.Of("producer-ids", ProducerIdWorld.About, () => new ProducerIdWorld(Rules.Correct)),
         ExploredWorld.Of("topic-ids", TopicIdWorld.About, () => new TopicIdWorld(Rules.Correct)),
     ];

@@ -33,6 +33,9 @@ internal sealed partial record SimulatedPartition(
 {
     public static readonly BrokerId Follower = new(2);
 
+    /// <summary>In a result of <see cref="From"/>, what the whole log says about each producer.</summary>
+    public Producers? Logged { get; init; }
+
     public IEnumerable<ProducerBatch> Batches =>
         Log.Where(entry => !entry.IsPlain && !entry.IsRemoved).Select(entry => entry.Batch);
 
@@ -91,42 +94,46 @@ internal sealed partial record SimulatedPartition(
         return replica.MayRemoveMarker(hasBatches, isExpired: true);
     }
 
-    /// <summary>Returns what remains to be compared once the entries below an offset have been judged: the later ones,
-    /// and each producer's highest epochs, all without offsets.</summary>
+    /// <summary>Returns whether the leader, and whether the log, knows a later coordinator than a marker's.</summary>
+    public (bool Leader, bool Log) Outdates(Message marker)
+    {
+        var (id, epoch) = (marker.Producer.Id, marker.CoordinatorEpoch);
+        return (State.Lead!.Producers?.States.GetValueOrDefault(id)?.CoordinatorEpoch > epoch,
+            Log.Any(entry => entry.Batch.ProducerId == id && entry.Batch.CoordinatorEpoch > epoch));
+    }
+
+    /// <summary>Returns what remains to be compared once the entries below an offset have been judged: the producers,
+    /// and the later records with the markers that end them. Offsets and coordinator epochs are left out.</summary>
     public SimulatedPartition From(long stable)
     {
         List<LogEntry> kept = [];
-        foreach (var (batch, _, _, _) in Log.AsSpan(0, (int)stable))
-        {
-            var (id, epoch, coordinator) = (batch.ProducerId, batch.Epoch, batch.CoordinatorEpoch);
-            var at = 0;
-            while (at < kept.Count && kept[at].Batch.ProducerId < id) at++;
-            if (at == kept.Count || kept[at].Batch.ProducerId != id) kept.Insert(at, default);
-            var known = kept[at].Batch;
-            kept[at] = new(ProducerBatch.Marker(id, Math.Max(epoch, known.Epoch), commits: false,
-                Math.Max(coordinator, known.CoordinatorEpoch)), -1, 0, 0);
-        }
-        foreach (var entry in Log.AsSpan()[(int)stable..]) kept.Add(entry with { Batch = WithoutOffset(entry.Batch) });
+        foreach (var entry in Log.AsSpan()[(int)stable..])
+            if (entry.IsRecord || kept.FindLast(last => last.Batch.ProducerId == entry.Batch.ProducerId).IsRecord)
+                kept.Add(entry with { Batch = Stripped(entry.Batch) });
         var lead = State.Lead! with
         {
             EpochStart = 0,
-            Producers = State.Lead.Producers is { } producers ? WithoutOffsets(producers) : null,
+            Producers = State.Lead.Producers is { } producers ? Stripped(producers) : null,
             Verifications = State.Lead.Verifications.Sort((a, b) => a.Token.CompareTo(b.Token)),
         };
         return new(State with { Log = ReplicaLog.Empty, HighWatermark = 0, Lead = lead }, [.. kept],
-            Waiting.Sort((a, b) => a.Token.CompareTo(b.Token)));
+            Waiting.Sort((a, b) => a.Token.CompareTo(b.Token)))
+        {
+            Logged = Stripped(ProducerRules.Standard.Of(Batches)),
+        };
     }
 
-    private static ProducerBatch WithoutOffset(ProducerBatch batch) => batch with { BaseOffset = 0 };
+    private static ProducerBatch Stripped(ProducerBatch batch) => batch with { BaseOffset = 0, CoordinatorEpoch = 0 };
 
-    private static Producers WithoutOffsets(Producers producers)
+    private static Producers Stripped(Producers producers)
     {
         var states = producers.States;
         foreach (var (id, state) in producers.States)
             states = states.SetItem(id, state with
             {
-                Batches = ImmutableArray.CreateRange(state.Batches, WithoutOffset),
+                Batches = ImmutableArray.CreateRange(state.Batches, Stripped),
                 TransactionStart = Math.Min(state.TransactionStart, 0),
+                CoordinatorEpoch = 0,
                 MarkerOffset = Math.Min(state.MarkerOffset, 0),
             });
         return new(states);

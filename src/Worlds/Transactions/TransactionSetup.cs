@@ -74,16 +74,16 @@ internal sealed record TransactionSetup(int Producers, int Partitions, int Trans
     /// <summary>Whether to use the three reductions below, where they apply.</summary>
     public bool Reduced { get; init; } = true;
 
-    /// <summary>Whether states count as equal if their logs differ only below the last stable offset. Those records
-    /// have been judged, and the rules only compare offsets.</summary>
+    /// <summary>Whether states count as equal if their logs differ only in what nothing can read any more, such as the
+    /// records below the last stable offset. Those have been judged, and the rules only compare offsets.</summary>
     public bool ForgetsStableRecords => Reduced && !HasGroup && !HasFollowers && Faults.Cleanings == 0;
 
     /// <summary>Whether only producer 1 has a late message. Where the producers are alike, any other would give the
     /// same runs under another name.</summary>
     public bool OnlyFirstIsLate => Reduced && !IsPlayed && !HasGroup && Faults is { LateMessages: 1, Restarts: 0 };
 
-    /// <summary>Whether the events of different producers are tried in only one order where that can't
-    /// matter.</summary>
+    /// <summary>Whether the events of different producers, and the arrival of refused messages, are tried in only one
+    /// order where that can't matter.</summary>
     public bool OrdersProducers => ForgetsStableRecords && !IsPlayed && Producers > 1 && LastEpoch == short.MaxValue
         && Faults is { LateMessages: <= 1, Restarts: 0, Expiries: 0 };
 

@@ -30,18 +30,19 @@ internal sealed partial record TransactionWorld
         var (partition, replica, world) = (_partitions[at], _cores.Replica, this);
         var index = TransactionIndex.Of(partition.Batches);
         var stable = Math.Clamp(replica.LastStableOffset(partition.State, index), 0, partition.Log.Length);
+        // Once wrong code has counted an entry that the log lacks, no offset says what has been judged.
+        var forgets = _setup.ForgetsStableRecords && partition.State.Log.End == partition.Log.Length;
         if (partition.Log != before.Log || partition.State.HighWatermark != before.State.HighWatermark)
         {
             var earlier = replica.BeginRead(before.State, TransactionIndex.Of(before.Batches), 0);
             var waiting = replica.ResumeRead(partition.State, index, earlier with { From = earlier.UpTo });
             world = world.Read(at, index, waiting, tells: true);
-            for (var from = _setup.ForgetsStableRecords ? earlier.UpTo : 0; from < stable; from++)
+            for (var from = forgets ? earlier.UpTo : 0; from < stable; from++)
                 world = world.Read(at, index, replica.BeginRead(partition.State, index, from), tells: false);
         }
         return world.Reaching(stable < partition.State.HighWatermark ? Unstable : 0) with
         {
-            _compared = world._compared.SetItem(
-                at, _setup.ForgetsStableRecords ? partition.From(stable) : partition),
+            _compared = world._compared.SetItem(at, forgets ? partition.From(stable) : partition),
         };
     }
 

@@ -102,7 +102,7 @@ internal sealed partial record TransactionWorld : IWorld<TransactionWorld>
     {
         AddWork(moves);
         AddFaults(moves);
-        KeepOneProducer(moves);
+        KeepOneOrder(moves);
     }
 
     public TransactionWorld? After(Move move)
@@ -119,6 +119,7 @@ internal sealed partial record TransactionWorld : IWorld<TransactionWorld>
         f.AddAll(_compared);
         f.AddAll(_clients);
         f.AddAll(_inFlight);
+        if (_setup.ForgetsStableRecords) AddOutdatedMarkers(ref f);
         f.Add(_coordinator);
         f.AddAll(_logs);
         f.Add(_setup.HasGroup ? _group : null);

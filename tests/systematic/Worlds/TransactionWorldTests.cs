@@ -6,7 +6,6 @@ using Reference.Replication.Transactions;
 using Reference.Worlds.Catalog;
 using Reference.Worlds.Playground;
 using Reference.Worlds.Transactions;
-using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Worlds;
 
@@ -70,21 +69,6 @@ public sealed class TransactionWorldTests
 
         AssertClean(FairCycles.Explore(
             new WorldModel<TransactionWorld>(() => TransactionWorld.Start(setup, Rules.Correct)), rests));
-    }
-
-    [Theory, Trait("Tier", "Full")]
-    [InlineData(null), InlineData("F1"), InlineData("F2"), InlineData("F6"), InlineData("F9"), InlineData("F11")]
-    [InlineData("F12")]
-    public void The_reductions_change_no_verdict(string? bug)
-    {
-        var rules = bug is null ? Rules.Correct : ZooBugs.Find(bug)!.AddTo(Rules.Correct);
-        var setup = new TransactionSetup(2, 1, bug == "F1" ? 2 : 1, RaisesEpoch: bug == "F1")
-        {
-            Faults = new() { Failovers = bug == "F1" ? 0 : 1, LateMessages = 1 },
-        };
-
-        Assert.All([true, false], reduced =>
-            Assert.Equal(bug is null, Explore(setup with { Reduced = reduced }, rules).Violation is null));
     }
 
     [Fact, Trait("Rule", "REPL-IDEM-7")]
