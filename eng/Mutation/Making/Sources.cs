@@ -17,6 +17,13 @@ internal sealed class Sources(string root)
         global using Reference.Kernel;
         """;
 
+    private const string TestUsings = """
+        global using System.IO;
+        global using System.Threading;
+        global using System.Threading.Tasks;
+        global using Xunit;
+        """;
+
     /// <summary>Stands in for the project files, which this program doesn't read.</summary>
     private const string Attributes = $"""
         [assembly: System.Reflection.AssemblyVersion("1.0.0.0")]
@@ -38,7 +45,7 @@ internal sealed class Sources(string root)
 
     public Compilation UnitTests(IEnumerable<string> projects) => Library(TestAssembly,
         projects.SelectMany(project => Read($"tests/systematic/{project}"))
-            .Append(CSharpSyntaxTree.ParseText("global using Xunit;")));
+            .Append(CSharpSyntaxTree.ParseText(TestUsings)));
 
     /// <summary>Sets up the compilation of C# source files into a DLL. The DLL references all other assemblies that are
     /// available to the running process.</summary>
