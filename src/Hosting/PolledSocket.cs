@@ -84,6 +84,27 @@ internal sealed partial class PolledSocket : IDisposable
         }
     }
 
+    /// <inheritdoc cref="ISendsFiles.TrySendAsync"/>
+    public async ValueTask<int> TrySendAsync(SafeHandle file, long offset, int length)
+    {
+        while (Environment.Is64BitProcess)
+        {
+            if (!_mayHaveRoom) await _writable.TakeAsync().ConfigureAwait(false);
+            _mayHaveRoom = true;
+            if (Epoll.IsCurrentThread) await Task.Yield();      // The bytes may have to come from the disk.
+            try
+            {
+                if (Checked(SendFile(_socket.SafeHandle, file, ref offset, length)) is >= 0 and var sent) return sent;
+            }
+            catch (Exception e) when (e is SocketException or ObjectDisposedException)
+            {
+                break;
+            }
+            _mayHaveRoom = false;
+        }
+        return 0;
+    }
+
     /// <summary>Ends the waits. Call it after closing the socket.</summary>
     public void Dispose()
     {
@@ -148,4 +169,7 @@ internal sealed partial class PolledSocket : IDisposable
 
     [LibraryImport("libc", EntryPoint = "send", SetLastError = true)]
     private static partial nint Send(SafeHandle socket, ReadOnlySpan<byte> bytes, nint length, int flags);
+
+    [LibraryImport("libc", EntryPoint = "sendfile", SetLastError = true)]
+    private static partial nint SendFile(SafeHandle socket, SafeHandle file, ref long offset, nint length);
 }

@@ -1,13 +1,16 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Reference.Hosting;
 
 /// <param name="polled">Does the reads and writes, or null if the socket does them itself.</param>
-internal sealed class TcpConnection(Socket socket, IPEndPoint remote, PolledSocket? polled) : IConnection
+internal sealed class TcpConnection(Socket socket, IPEndPoint remote, PolledSocket? polled) : IConnection, ISendsFiles
 {
     public IPEndPoint Remote { get; } = Unmapped(remote);
+
+    public bool IsPolled => polled is not null;
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
@@ -40,6 +43,9 @@ internal sealed class TcpConnection(Socket socket, IPEndPoint remote, PolledSock
             throw new IOException($"the connection with {Remote} broke: {e.Message}", e);
         }
     }
+
+    public ValueTask<int> TrySendAsync(SafeFileHandle file, long offset, int length) =>
+        polled?.TrySendAsync(file, offset, length) ?? default;
 
     public void KeepAlive(int seconds)
     {
