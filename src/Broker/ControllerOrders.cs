@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
@@ -30,6 +31,7 @@ internal sealed class ControllerOrders(
             {
                 cluster.UpdateView(request);
                 await cluster.Configs.ReadUncached(request.Topics.Select(t => t.Name)).ConfigureAwait(false);
+                await LeaveSocketThread();
                 var response = await partitions.LeaderAndIsr(request).ConfigureAwait(false);
                 return ControllerMessages.WithTopicIds(response, request);
             });
@@ -52,6 +54,10 @@ internal sealed class ControllerOrders(
                 partitions.OnClusterChanged();
                 return new UpdateMetadataResponse();
             });
+
+    /// <summary>An idle loop runs on the thread that gives it work. An order can take seconds, during which that thread
+    /// must go on serving its sockets, or the broker would lose its session with the ensemble.</summary>
+    private static YieldAwaitable LeaveSocketThread() => Task.Yield();
 
     private async Task Stop(ImmutableArray<PartitionId> orphans)
     {
@@ -78,6 +84,7 @@ internal sealed class ControllerOrders(
                     input = new EpochRead(order, _epochs.Latest);
                     break;
                 case CarryOut effect:
+                    await LeaveSocketThread();
                     result = carryOut(effect);
                     await ((Task)result).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                     input = new CarriedOut(order);
