@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using System.Text.Json;
 using Reference.Replication;
 using Reference.Replication.Controllers;
@@ -46,18 +47,16 @@ public static partial class ZnodeJson
 
     private static TopicAssignment ReadAssignment(JsonElement json)
     {
-        var replicas = ByPartition(json.GetProperty("partitions"));
-        if (!replicas.IsEmpty && replicas.Last().Key != replicas.Count - 1)
-            throw new FormatException("a partition number is missing");
+        var replicas = AllPartitions(json.GetProperty("partitions"));
         var (adding, removing, origins) = (Optional(Adding), Optional(Removing), Optional(Origins));
-        var moves = from p in adding.Keys.Union(removing.Keys).Where(replicas.ContainsKey)
+        var moves = from p in adding.Keys.Union(removing.Keys).Where(p => p < replicas.Length)
                     let target = replicas[p].RemoveRange(removing.GetValueOrDefault(p, []))
                     let origin = origins.GetValueOrDefault(p, replicas[p].RemoveRange(adding.GetValueOrDefault(p, [])))
                     where !target.IsEmpty && !origin.IsEmpty
                     select KeyValuePair.Create(p, new PartitionMove(origin, target));
         // An id that can't be read counts as missing, because the controller would drop a topic that it can't read.
         var id = json.TryGetProperty("topic_id", out var text) ? TopicUuid.Parse(text.ToString()) : null;
-        return new([.. replicas.Values])
+        return new([.. replicas])
         {
             Id = id ?? TopicUuid.None,
             Moves = moves.ToImmutableSortedDictionary(),
@@ -68,6 +67,19 @@ public static partial class ZnodeJson
             json.TryGetProperty(name, out var lists) && lists.ValueKind == JsonValueKind.Object
                 ? ByPartition(lists)
                 : NewTopic.NoAssignment;
+    }
+
+    private static ImmutableArray<BrokerId>[] AllPartitions(JsonElement lists)
+    {
+        var all = new ImmutableArray<BrokerId>[lists.GetPropertyCount()];
+        foreach (var list in lists.EnumerateObject())
+        {
+            var partition = int.Parse(list.Name, NumberStyles.None, CultureInfo.InvariantCulture);
+            if (partition >= all.Length || !all[partition].IsDefault)
+                throw new FormatException("a partition number is missing");
+            all[partition] = ImmutableCollectionsMarshal.AsImmutableArray(Brokers(list.Value));
+        }
+        return all;
     }
 
     private static ImmutableSortedDictionary<int, ImmutableArray<BrokerId>> ByPartition(JsonElement lists) =>

@@ -219,8 +219,12 @@ public static partial class ZnodeJson
         w.WriteEndArray();
     }
 
-    private static IEnumerable<BrokerId> Brokers(JsonElement array) =>
-        array.EnumerateArray().Select(e => new BrokerId(e.GetInt32()));
+    private static BrokerId[] Brokers(JsonElement array)
+    {
+        var brokers = new BrokerId[array.GetArrayLength()];
+        for (var at = 0; at < brokers.Length; at++) brokers[at] = new(array[at].GetInt32());
+        return brokers;
+    }
 
     private static byte[] Json(Action<Utf8JsonWriter> members)
     {

@@ -145,9 +145,19 @@ public partial class Controller
     protected virtual BrokerId ElectLeader(ControllerState s, PartitionId id, PartitionView view, BrokerSet isr,
         BrokerSet elr, BrokerSet lastKnown)
     {
+        foreach (var replica in view.Replicas)
+            if (isr.Contains(replica) && IsLive(s, replica) && !s.ShuttingDown.Contains(replica)) return replica;
+        return ElectOther(s, id, view, isr, elr, lastKnown);
+    }
+
+    /// <summary>Chooses a leader when no member of the ISR is live and stays.</summary>
+    [Rule("CTRL-LEAD-4")]
+    private BrokerId ElectOther(ControllerState s, PartitionId id, PartitionView view, BrokerSet isr, BrokerSet elr,
+        BrokerSet lastKnown)
+    {
         var live = view.Replicas.Where(r => IsLive(s, r)).ToImmutableArray();
         var staying = live.RemoveAll(s.ShuttingDown.Contains);
-        var clean = First(staying, isr) ?? First(live, isr) ?? First(staying, elr) ?? First(live, elr)
+        var clean = First(live, isr) ?? First(staying, elr) ?? First(live, elr)
             ?? (isr.IsEmpty && elr.IsEmpty ? First(live, lastKnown) : null);
         if (clean is { } leader) return leader;
         if (live.IsEmpty || !(view.WantsUnclean || AllowsUnclean(s, id.Topic))) return BrokerId.None;
