@@ -43,8 +43,22 @@ internal static class ConfigZnodes
         await RemoveOlderNotifications(client, made[^1].Path).ConfigureAwait(false);
     }
 
+    /// <summary>Returns the entity that a notification names, or null if it has another form.</summary>
+    public static string? EntityIn(ReadOnlyMemory<byte> notification)
+    {
+        try
+        {
+            using var json = JsonDocument.Parse(notification);
+            return json.RootElement.TryGetProperty("entity_path", out var path) ? path.GetString() : null;
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
+        {
+            return null;
+        }
+    }
+
     /// <summary>Deletes old notifications about changed settings from ZooKeeper. Brokers need only the newest one,
-    /// because any notification makes them reread all settings.</summary>
+    /// because one that has missed any reads all settings again.</summary>
     private static async Task RemoveOlderNotifications(ZooKeeperClient client, string? newest)
     {
         try

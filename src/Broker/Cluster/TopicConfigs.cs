@@ -60,6 +60,9 @@ public sealed class TopicConfigs(BrokerSettings settings,
         }
     }
 
+    /// <summary>The number of topics whose settings this broker knows.</summary>
+    internal int Count => Volatile.Read(ref _cached).Count;
+
     /// <summary>Reads this broker's settings from ZooKeeper again. Returns whether the settings have changed.</summary>
     public async Task<bool> ReadBroker()
     {

@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Text;
 using Reference.Clients.Kafka;
+using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
 using Reference.Integration.Storage;
 using Reference.Integration.ZooKeeper.Client;
@@ -8,6 +10,7 @@ using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
+using Blob = Reference.Coordination.Blob;
 
 namespace Reference.Integration.Configuration;
 
@@ -147,6 +150,42 @@ public sealed class ManyPartitions : ConfiguredCluster
         await using var session = await ClientSession.ConnectAsync($"127.0.0.1:{EnsemblePort}");
         Assert.InRange((await session.Client.ExistsAsync("/isr_change_notification"))!.Value.Cversion, 1, 400);
         Assert.Empty(Directory.GetDirectories(Folder.At("2")));
+    }
+
+    [Fact, Trait("Rule", "CTRL-CONFIG-4")]
+    public async Task Of_many_topics_a_broker_reads_the_one_that_a_notification_names_unless_it_has_missed_one()
+    {
+        Limits = new() { LogsWithoutJournal = 0 };
+        var broker = await Start(1);
+        await broker.Send(Apis.CreateTopics, new CreateTopicsRequest
+        {
+            TimeoutMs = (int)Limit.TotalMilliseconds,
+            Topics = [.. Enumerable.Range(0, 101).Select(n => new CreatableTopic { Name = $"t{n}" })],
+        });
+        await using var session = await ClientSession.ConnectAsync($"127.0.0.1:{EnsemblePort}");
+        foreach (var topic in (string[])["t0", "t1"]) await Change(topic, Notification(topic));
+
+        await session.Client.MultiAsync(Shrinking("t9"));
+        await Change("t2", Notification("t2"));
+        Assert.False(await IsShrunk("t9"));
+
+        await Change("t3", Notification("t3"), Notification("t4"));
+        await Until(() => IsShrunk("t9"));
+
+        async Task Change(string topic, params Operation[] notifications)
+        {
+            await session.Client.MultiAsync([Shrinking(topic), .. notifications]);
+            await Until(() => IsShrunk(topic));
+        }
+
+        async Task<bool> IsShrunk(string t) => (await Produce(broker, t, Batch)).Error == ErrorCode.MessageTooLarge;
+
+        static Operation Shrinking(string topic) => new SetDataOperation($"/config/topics/{topic}",
+            Blob.Wrap("""{"version":1,"config":{"max.message.bytes":"20"}}"""u8.ToArray()), -1);
+
+        static Operation Notification(string topic) => new CreateOperation("/config/changes/config_change_",
+            Blob.Wrap(Encoding.UTF8.GetBytes($$"""{"version":2,"entity_path":"topics/{{topic}}"}""")),
+            Coordination.CreateMode.PersistentSequential);
     }
 
     [Fact, Trait("Rule", "CTRL-TOPIC-8"), Trait("Setting", "max.replicas.per.broker")]
