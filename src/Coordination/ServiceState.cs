@@ -91,14 +91,14 @@ public sealed partial class ServiceState : IFingerprinted
 
     private Applied ApplyOne(long zxid, Header header, Operation operation) => operation switch
     {
-        Create o =>
-            ResultWithEvent(o.Path, Tree.Create(o.Path, o.Data, o.Acl, o.EphemeralOwner, zxid, header.WallMs), zxid,
-                WatchEventType.Created, o.Sequential),
-        SetData o =>
-            ResultWithEvent(o.Path, Tree.SetData(o.Path, o.Data, o.Version, zxid, header.WallMs), zxid,
-                WatchEventType.DataChanged, false),
-        Delete o => ResultWithEvent(o.Path, Tree.Delete(o.Path, zxid), zxid, WatchEventType.Deleted, false),
-        DeleteContainer o => ResultWithEvent(o.Path, Tree.Delete(o.Path, zxid), zxid, WatchEventType.Deleted, false),
+        Create o => ResultWithEvent(
+            Tree.Create(o.Path, o.Data, o.Acl, o.EphemeralOwner, zxid, header.WallMs, out var created), zxid,
+            new(WatchEventType.Created, o.Path, o.Sequential), created.Stat),
+        SetData o => ResultWithEvent(
+            Tree.SetData(o.Path, o.Data, o.Version, zxid, header.WallMs, out var changed), zxid,
+            new(WatchEventType.DataChanged, o.Path, false), changed.Stat),
+        Delete o => ResultOfDeletion(o.Path, zxid),
+        DeleteContainer o => ResultOfDeletion(o.Path, zxid),
         SetAcl o => ResultWithoutEvent(o.Path, Tree.SetAcl(o.Path, o.Acl, o.Aversion), zxid),
         Check o => ResultWithoutEvent(o.Path, Tree, zxid),
         CreateSession o => ResultWithoutZnode(WithSession(header.Session, new(o.TimeoutMs, o.Password), zxid)),
@@ -108,9 +108,11 @@ public sealed partial class ServiceState : IFingerprinted
         _ => throw new InvalidOperationException($"a transaction can't contain the operation {operation}"),
     };
 
-    private Applied ResultWithEvent(string path, Tree tree, long zxid, WatchEventType type, bool sequential) =>
-        new(new(tree, Sessions, _sessionsHash, zxid), [new(type, path, sequential)],
-            [tree.Find(path)?.Stat ?? default]);
+    private Applied ResultWithEvent(Tree tree, long zxid, Change change, Stat stat) =>
+        new(new(tree, Sessions, _sessionsHash, zxid), [change], [stat]);
+
+    private Applied ResultOfDeletion(string path, long zxid) =>
+        ResultWithEvent(Tree.Delete(path, zxid), zxid, new(WatchEventType.Deleted, path, false), default);
 
     /// <summary>Builds the result of a successful <c>setACL</c> or <c>check</c> operation. These two operations never
     /// trigger a watch, so the result contains no watch events.</summary>

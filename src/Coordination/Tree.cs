@@ -74,12 +74,15 @@ public sealed partial class Tree : IFingerprinted
     public IEnumerable<KeyValuePair<string, Node>> Nodes => Subtree("/");
 
     /// <summary>Creates a znode and adds it to the children of its parent. Returns the new tree.</summary>
-    internal Tree Create(string path, Blob data, AclList acl, long owner, long zxid, long wallMs)
+    internal Tree Create(string path, Blob data, AclList acl, long owner, long zxid, long wallMs) =>
+        Create(path, data, acl, owner, zxid, wallMs, out _);
+
+    internal Tree Create(string path, Blob data, AclList acl, long owner, long zxid, long wallMs, out Node created)
     {
         var above = Paths.Parent(path);
         var parent = Get(above);
         if (acl.Equals(parent.Acl)) acl = parent.Acl;       // each transaction brings a copy of its own
-        var created = new Node(data, acl, zxid, zxid, zxid, wallMs, wallMs, 0, 0, 0, owner);
+        created = new Node(data, acl, zxid, zxid, zxid, wallMs, wallMs, 0, 0, 0, owner);
         var grown = parent.WithChild(NameIn(path), created, Layout);
         if (grown.ChildMap.Count == parent.ChildMap.Count || path == "/")
             throw new InvalidOperationException($"a transaction creates {path}, which already exists");
@@ -111,11 +114,14 @@ public sealed partial class Tree : IFingerprinted
             ApproximateSize - path.Length - gone.Data.Length).Counted(path, -1, -gone.Data.Length);
     }
 
-    internal Tree SetData(string path, Blob data, int version, long zxid, long wallMs)
+    internal Tree SetData(string path, Blob data, int version, long zxid, long wallMs) =>
+        SetData(path, data, version, zxid, wallMs, out _);
+
+    internal Tree SetData(string path, Blob data, int version, long zxid, long wallMs, out Node changed)
     {
         var node = Get(path);
-        return Replace(path, node, node.WithData(data, version, zxid, wallMs))
-            .Counted(path, 0, data.Length - node.Data.Length);
+        changed = node.WithData(data, version, zxid, wallMs);
+        return Replace(path, node, changed).Counted(path, 0, data.Length - node.Data.Length);
     }
 
     internal Tree SetAcl(string path, AclList acl, int aversion)
