@@ -68,7 +68,9 @@ public sealed class Sequence<T> : IReadOnlyList<T>
         if (count == 0) return this;
         if (count == Count) return Empty;
         var start = _start + count;
-        return start > Width && start > _end / 2 ? Copy(start, _end) : new(_root, _shift, _tail, start, _end);
+
+        // Removed items stay in memory until the next copy, and with them all that they refer to.
+        return start > Width && start > _end / 4 ? Copy(start, _end) : new(_root, _shift, _tail, start, _end);
     }
 
     /// <summary>Removes the given number of items from the end, and returns the new sequence.</summary>
