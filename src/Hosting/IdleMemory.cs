@@ -8,6 +8,8 @@ public sealed class IdleMemory(IClock clock)
     private const long CheckIntervalMs = 5_000;
     // an idle process, which only sends heartbeats, allocates less than this between two checks
     private const long IdleBytes = 4L << 20;
+    // Compacting many small objects takes a few tenths of a second, which even a trickle of requests would feel.
+    private const long ManyObjectsBytes = 96L << 20, SilentBytes = 128L << 10;
     private const long WorthwhileBytes = 2L << 20;  // the minimum allocation between two collections
 
     private const long MaxHeapBytes = 512L << 20;      // to collect a larger heap would stop the process for too long
@@ -20,7 +22,8 @@ public sealed class IdleMemory(IClock clock)
         while (!cancellation.IsCancellationRequested)
         {
             var now = GC.GetTotalAllocatedBytes();
-            if (now - before < IdleBytes && now - returned > Math.Max(WorthwhileBytes, live)
+            if (now - before < (HasManyObjects() ? SilentBytes : IdleBytes)
+                && now - returned > Math.Max(WorthwhileBytes, live)
                 && GC.GetTotalMemory(forceFullCollection: false) < MaxHeapBytes)
             {
                 GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
@@ -37,4 +40,7 @@ public sealed class IdleMemory(IClock clock)
             }
         }
     }
+
+    private static bool HasManyObjects() => GC.GetGCMemoryInfo().GenerationInfo is [_, var middle, var old, ..]
+        && middle.SizeAfterBytes + old.SizeAfterBytes > ManyObjectsBytes;
 }

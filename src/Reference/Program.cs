@@ -1,1 +1,2 @@
+if (args is ["ensemble", ..]) Reference.Hosting.ShortPauses.Restart();
 return await Reference.Commands.Root.RunAsync(args);
