@@ -15,6 +15,8 @@ namespace Reference.Ensemble.ClientProtocol;
 /// server's loop calls the methods whose names begin with "Run".</remarks>
 public sealed class ClientConnection : IDisposable
 {
+    private const int MaxReplyBytes = 1000 << 20, FloodRequests = 128;
+
     private readonly ClientMemory.Client _connection;
     private readonly FrameReader _reader;
     private readonly ReplyQueue _replies;
@@ -121,9 +123,13 @@ public sealed class ClientConnection : IDisposable
         while (await _reader.ReadAsync().ConfigureAwait(false))
         {
             await RoomAsync().ConfigureAwait(false);
+            if (_closing && Outstanding >= _settings.MaxOutstanding) return;    // no reply will make room
             await _backend.RoomAsync().ConfigureAwait(false);
-            AddBufferedRequests(new Moment(_clock.NowMs, _clock.WallMs));
+            var added = AddBufferedRequests(new Moment(_clock.NowMs, _clock.WallMs));
             _backend.Wake();
+
+            // While more requests arrive, no read waits. This thread also reads the sockets of other clients.
+            if (added >= FloodRequests) await Task.Yield();
         }
     }
 
@@ -226,9 +232,11 @@ public sealed class ClientConnection : IDisposable
         Abort();
     }
 
-    private void AddBufferedRequests(Moment now)
+    /// <summary>Passes on the requests that have arrived and are within the limit, and returns their number.</summary>
+    private int AddBufferedRequests(Moment now)
     {
-        while (_outstanding < _settings.MaxOutstanding && _reader.TryRead(out var frame))
+        var count = 0;
+        for (; _outstanding < _settings.MaxOutstanding && _reader.TryRead(out var frame); count++)
         {
             if (Login.Pass(RequestReading.Read(frame.Span, out var xid), frame.Span, ref xid) is not { } request)
                 continue;
@@ -237,6 +245,7 @@ public sealed class ClientConnection : IDisposable
             Stats.CountReceived();
             _backend.Add(new Requested(Id, xid, request, now));
         }
+        return count;
     }
 
     /// <summary>Encodes a reply or a watch event just before the server sends it to the client. A request counts
@@ -270,9 +279,20 @@ public sealed class ClientConnection : IDisposable
         var nowMs = _clock.NowMs;
         var request = TakeInFlight(reply.Xid, nowMs, out var receivedMs);
         if (reply.Xid == SpecialXid.Auth) Login.Write(frames, reply);
-        else ReplyWriting.Write(frames, reply, request);
+        else ReplyWriting.Write(frames, WithinLimit(reply), request);
         Stats.CountReply(reply.Xid, reply.Zxid, RequestType.Of(request, reply.Xid), nowMs, nowMs - receivedMs);
         if (Interlocked.Decrement(ref _outstanding) <= _settings.MaxOutstanding / 2) FreeRoom();
+    }
+
+    /// <summary>Returns a reply, or an error in its place if it needs more memory than all clients may have.</summary>
+    [Rule("LIMIT-RESPONSE-5")]
+    private Reply WithinLimit(Reply reply)
+    {
+        var limit = Math.Min(_settings.Ensemble.QueuedMaxBytes, MaxReplyBytes);
+        if (!ReplySize.IsLong(reply.Result) || !ReplySize.Exceeds(reply.Result, limit)) return reply;
+        Login.Report(RefusalKind.Limit, $"a reply would have more than the {limit} bytes that "
+            + (limit < MaxReplyBytes ? "queuedMaxBytes allows" : "any reply can have"));
+        return reply with { Result = new ErrorResult(ErrorCode.MarshallingError) };
     }
 
     /// <summary>Removes and returns the pending request with the id <c>xid</c>. Returns null for special requests such

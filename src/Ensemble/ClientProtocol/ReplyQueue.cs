@@ -75,6 +75,7 @@ public sealed class ReplyQueue(
             {
                 foreach (var effect in _encoding)
                 {
+                    if (effect is Reply reply && ReplySize.IsLong(reply.Result)) await Task.Yield();    // off the loop
                     encode(_frames, effect);
                     if (_frames.Length >= WriteBytes) await WriteAsync().ConfigureAwait(false);
                 }

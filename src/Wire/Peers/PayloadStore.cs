@@ -3,9 +3,8 @@ using Reference.Zab;
 
 namespace Reference.Wire.Peers;
 
-/// <summary>Copies the bytes of small transactions into blocks that they share. A history keeps transactions long enough
-/// for the garbage collector to move each twice, which costs it far less for a block than for a hundred
-/// arrays.</summary>
+/// <summary>Copies the bytes of small transactions into blocks that they share. A history keeps them long enough for
+/// the garbage collector to move each twice, which costs far less for one block than for a hundred arrays.</summary>
 internal sealed class PayloadStore
 {
     private const int BlockBytes = 16 * 1024, MaxSharedBytes = BlockBytes / 16;
