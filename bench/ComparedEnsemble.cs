@@ -33,11 +33,14 @@ internal sealed class ComparedEnsemble : IDisposable
 
     public static IEnumerable<int> Ids => Enumerable.Range(1, Size);
 
-    public double Megabytes => _servers.Sum(server =>
+    public double Megabytes => Ids.Sum(MegabytesOf);
+
+    public double MegabytesOf(int id)
     {
-        server!.Refresh();
+        var server = _servers[id - 1]!;
+        server.Refresh();
         return server.WorkingSet64 / 1e6;
-    });
+    }
 
     public string AddressOf(int id) => $"127.0.0.1:{PortOf(id)}";
 
