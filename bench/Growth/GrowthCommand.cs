@@ -7,6 +7,8 @@ internal static class GrowthCommand
 {
     private static readonly Trial[] Trials =
     [
+        new ManyZnodes(),
+        new ManySessions(),
         new SteadyRecords(),
     ];
 
