@@ -43,7 +43,7 @@ internal static class IdentityProvider
                 Signer.SignData(Encoding.UTF8.GetBytes(text), HashAlgorithmName.SHA256, RSASignaturePadding.Pkcs1));
     }
 
-    /// <summary>The exponent is a prime, so Fermat's theorem says how many moduli it takes to reach a multiple.</summary>
+    /// <summary>Uses Fermat's little theorem, since the exponent is a prime.</summary>
     private static BigInteger InverseOfExponent(BigInteger modulus) =>
         (1 + (Exponent - BigInteger.ModPow(modulus, Exponent - 2, Exponent)) * modulus) / Exponent;
 

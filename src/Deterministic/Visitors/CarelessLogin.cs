@@ -75,7 +75,8 @@ internal sealed class CarelessLogin(Visit visit) : Visitor(visit)
         var answer = ScramAnswer.Of(mechanism, _saltedPassword, greeting, token, Any("", Nonce) + challenge.Nonce);
         var isAdmitted = await SendAsync(answer.Text) is not null;
         if (challenge.Salt is [Tenant.Salt]) Demand(isAdmitted, "the right proof is refused");
-        else ExpectRefusal(isAdmitted, "a login without a credential");
+        // The tenant's credential can reach the broker between the challenge and the proof.
+        else ExpectRefusal(isAdmitted && greeting.User != Tenant.User, "a login without a credential");
     }
 
     /// <summary>Logs in with a bearer token that is valid for long, for a moment, or not at all.</summary>

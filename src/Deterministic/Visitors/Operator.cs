@@ -32,7 +32,8 @@ internal sealed class Operator(Visit visit) : Visitor(visit)
         foreach (var producer in producers.Where(producer => producer.CoordinatorEpoch > 0))
         {
             var epoch = producer.CoordinatorEpoch;
-            var marker = Admin.AbortTransactionAsync(log, producer.ProducerId, (short)producer.ProducerEpoch, epoch - 1);
+            var marker =
+                Admin.AbortTransactionAsync(log, producer.ProducerId, (short)producer.ProducerEpoch, epoch - 1);
             await marker.ConfigureAwait(ConfigureAwaitOptions.ContinueOnCapturedContext
                 | ConfigureAwaitOptions.SuppressThrowing);
             if (marker.IsCompletedSuccessfully)

@@ -15,6 +15,8 @@ internal sealed class StaleReader(Visit visit) : Visitor(visit)
 
     protected override async Task StepAsync()
     {
+        // Only a client that has seen little gets into a server that has been cut off for long.
+        if (OneIn(4)) (_handshake, _seen) = (RawSession.New(TimeoutMs), SeenZnodes.None);
         using var session = await RawSession.OpenAsync(Visit.Access, Random, _handshake with { ReadOnly = true });
         if (session.Granted.TimeOutMs == 0)
         {
@@ -33,8 +35,9 @@ internal sealed class StaleReader(Visit visit) : Visitor(visit)
                 Successes++;
             }
             if (!isReadOnly) return;
-            var write = await session.AskAsync(Opcode.SetData, new SetDataRecord { Path = Register.Path, Version = -1 });
-            ExpectRefusal(write.Error != ErrorCode.NotReadOnly, "a write to a read-only server");
+            var write = new SetDataRecord { Path = Register.Path, Version = -1 };
+            ExpectRefusal((await session.AskAsync(Opcode.SetData, write)).Error != ErrorCode.NotReadOnly,
+                "a write to a read-only server");
             await Clock.Delay(Random.Next(500), default);
         }
         while (!OneIn(4));

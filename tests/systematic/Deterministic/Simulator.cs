@@ -2,6 +2,7 @@ using Reference.Deterministic;
 using Reference.Deterministic.Rewriting;
 using Reference.Deterministic.Runs;
 using Reference.Deterministic.Scheduling;
+using Reference.Deterministic.Visitors;
 using Plan = Reference.Deterministic.Runs.Plan;
 
 namespace Reference.Systematic.Deterministic;
@@ -89,20 +90,35 @@ public class SimulatorTests
         Assert.Empty(run.Findings);
         Assert.InRange(run.Minutes.Single().Acknowledged, 2000, long.MaxValue);
         Assert.InRange(Correct.Rules.Intersect(run.Covered).Count(), Correct.Rules.Count * 3 / 4, Correct.Rules.Count);
+        string[] ofSecurity = ["SEC-SASL-4", "SEC-SASL-6", "SEC-ACL-13", "SEC-QUOTA-4", "SEC-ZK-3"];
+        Assert.Empty(ofSecurity.Except(run.Covered));
     }
 
     [Fact, Trait("Tier", "Full")]
-    public void A_secured_cluster_serves_its_tenant_and_no_stranger_while_brokers_fail()
+    public void Servers_that_are_cut_off_serve_reads_and_rejoin_with_an_observer()
     {
-        var run = Correct.Run(Plan.Draw(seed: 1, minutes: 5).First(plan => plan.Mix!.IsSecured));
+        Fault[] splits =
+        [
+            new(0, 15_000, FaultKind.Isolation, 1, Plan.Clients),
+            new(0, 15_000, FaultKind.Isolation, Plan.FourthServer, Plan.Clients),
+        ];
+        var mix = new Mix(Focus.Ensemble, (int)Visiting.StaleReader, ZnodeMs: 200, SnapCount: 50, EnsembleSlownessMs: 0)
+        {
+            Fourth = Fourth.Observer,
+            HasReadOnlyMode = true,
+        };
+
+        var run = Correct.Run(new(1, 1, BrokersFlush: false, [.. splits]) { Mix = mix });
+
         Assert.Empty(run.Findings);
-        Assert.Empty(new[] { "SEC-SASL-4", "SEC-ACL-13", "SEC-QUOTA-4", "SEC-ZK-3" }.Except(run.Covered));
+        Assert.Empty(new[] { "ZAB-OBS-2", "COORD-RO-2", "COORD-RO-3", "COORD-RO-4" }.Except(run.Covered));
     }
 
     [Theory]
     [InlineData("C3", "ZAB-INV-8"), InlineData("C11", "COORD-INV-15"), InlineData("D10", "REPL-INV-15")]
     [InlineData("D16", "took sequence number"), InlineData("E7", "a Heartbeat succeeded")]
-    [InlineData("E14", "an invented controller epoch")]
+    [InlineData("E14", "an invented controller epoch"), InlineData("D6", "CTRL-INV-13")]
+    [InlineData("H5", "after its token has expired"), InlineData("H20", "the response of another connection")]
     public void A_bug_of_the_zoo_is_found(string bug, string finding) => Assert.Contains(finding,
         Plan.Draw(seed: 1, minutes: 20).Select(plan => Correct.Run(plan with { Bug = bug }))
             .First(run => run.HasFailed).Findings[0]);
