@@ -1,4 +1,3 @@
-using System.Text;
 using Reference.Systematic.Zab;
 using Reference.Zab;
 using Step = Reference.Kernel.Step<Reference.Zab.NodeState, Reference.Zab.Effect>;
@@ -8,7 +7,7 @@ namespace Reference.Systematic.Scripts;
 /// <summary>An ensemble of servers that agree on one order of transactions.</summary>
 internal sealed class EnsembleScene : Scene
 {
-    private readonly SmallEnsemble _ensemble;
+    private readonly ScriptedEnsemble _ensemble;
     private readonly int[] _servers;
 
     public EnsembleScene(int servers)
@@ -30,10 +29,10 @@ internal sealed class EnsembleScene : Scene
 
     protected override void PrintState()
     {
-        var committed = _ensemble.Ensemble.Log.Select(e => e.Zxid).ToHashSet();
+        var committed = _ensemble.History.Log.Select(e => e.Zxid).ToHashSet();
         foreach (var id in _servers)
         {
-            var history = _ensemble.Ensemble.Disks[new(id)].History;
+            var history = _ensemble.History.Disks[new(id)].History;
             var entries = history.Entries.ToLookup(e => committed.Contains(e.Zxid), TextOf);
             var known = entries[true];
             if (history.Base > Zxid.Zero) known = known.Prepend($"snapshot {history.Base}");
@@ -109,9 +108,9 @@ internal sealed class EnsembleScene : Scene
         if (delivered.Length > 0) yield return $"{id} {(after.Leading is null ? "applies" : "commits")} {delivered}";
     }
 
-    private static string TextOf(Entry entry) => $"{entry.Zxid} \"{Encoding.UTF8.GetString(entry.Txn.Bytes.Span)}\"";
+    private string TextOf(Entry entry) => $"{entry.Zxid} \"{_ensemble.TextOf(entry.Txn)}\"";
 
-    private static string TextOf(Message message) => message switch
+    private string TextOf(Message message) => message switch
     {
         Notification { Standing: Standing.Looking } m => $"NOTIFICATION vote for {m.Vote.Candidate}",
         Notification m => $"NOTIFICATION {m.Vote.Candidate} leads",
@@ -125,7 +124,7 @@ internal sealed class EnsembleScene : Scene
         _ => $"{message}",
     };
 
-    private static string TextOf(Write write) => write switch
+    private string TextOf(Write write) => write switch
     {
         AcceptEpoch w => $"writes accepted epoch {w.Epoch} to disk",
         EnterEpoch w => $"writes current epoch {w.Epoch} to disk",

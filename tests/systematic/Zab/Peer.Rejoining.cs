@@ -33,7 +33,7 @@ public class PeerRejoiningTests
     [Fact, Trait("Rule", "ZAB-VOTE-2")]
     public void A_new_ensemble_elects_a_leader_only_after_all_its_servers_have_started()
     {
-        var ensemble = new SmallEnsemble();
+        var ensemble = new ScriptedEnsemble();
         foreach (var id in (int[])[1, 2, 3]) ensemble.LoseDisk(id);
         ensemble.Start(1, 2).Run();
         Assert.All([ensemble[1], ensemble[2]], s => Assert.Equal((Phase.Election, false), (s.Phase, s.HasVote)));
@@ -46,7 +46,7 @@ public class PeerRejoiningTests
     [Fact, Trait("Rule", "ZAB-VOTE-1")]
     public void A_server_that_gains_its_vote_late_still_completes_a_quorum()
     {
-        var ensemble = new SmallEnsemble();
+        var ensemble = new ScriptedEnsemble();
         foreach (var id in (int[])[1, 2, 3]) ensemble.LoseDisk(id);
         ensemble.HoldDisk(1);
         ensemble.Start(1, 2, 3);
@@ -65,7 +65,7 @@ public class PeerRejoiningTests
     [Fact, Trait("Rule", "ZAB-VOTE-2")]
     public void Two_servers_with_empty_disks_elect_no_leader_while_the_third_has_data()
     {
-        var ensemble = new SmallEnsemble().Start(1, 2, 3).Run();
+        var ensemble = new ScriptedEnsemble().Start(1, 2, 3).Run();
         ensemble.Propose(ensemble.Leader, "a");
         ensemble.Run();
         foreach (var id in (int[])[1, 2, 3]) ensemble.Kill(id);
@@ -81,7 +81,7 @@ public class PeerRejoiningTests
     [Trait("Rule", "ZAB-VOTE-3"), Trait("Rule", "ZAB-VOTE-4")]
     public void A_server_that_lost_its_disk_copies_the_history_and_gains_its_vote_again(int emptied)
     {
-        var ensemble = new SmallEnsemble().Start(1, 2, 3).Run();
+        var ensemble = new ScriptedEnsemble().Start(1, 2, 3).Run();
         ensemble.Propose(ensemble.Leader, "a");
         ensemble.Run();
         ensemble.LoseDisk(emptied);

@@ -10,19 +10,19 @@ public class PeerTests
     [Fact, Trait("Rule", "ZAB-SYNC-11")]
     public void Three_new_servers_elect_the_greatest_id_and_commit_in_order()
     {
-        var run = new SmallEnsemble().Start(1, 2, 3).Run();
+        var run = new ScriptedEnsemble().Start(1, 2, 3).Run();
         Assert.Equal(3, run.Leader);
         foreach (var text in new[] { "a", "b", "c" }) run.Propose(3, text);
         run.Run();
 
         for (var id = 1; id <= 3; id++) Assert.Equal([Z(1, 1), Z(1, 2), Z(1, 3)], run.Applied(id));
-        Assert.All(Enumerable.Range(1, 3), id => Assert.Contains(new Activate(1, new(3)), run.Effects(id)));
+        Assert.All(Enumerable.Range(1, 3), id => Assert.Contains((id, new Activate(1, new(3))), run.Effects));
     }
 
     [Fact, Trait("Rule", "ZAB-QUORUM-1")]
     public void A_single_server_is_its_own_quorum()
     {
-        var run = new SmallEnsemble(1).Start(1).Run();
+        var run = new ScriptedEnsemble(1).Start(1).Run();
         run.Propose(1, "a");
         run.Run();
         Assert.Equal([Z(1, 1)], run.Applied(1));
@@ -31,7 +31,7 @@ public class PeerTests
     [Fact, Trait("Rule", "ZAB-ELECT-6")]
     public void A_server_that_starts_late_joins_the_established_leader()
     {
-        var run = new SmallEnsemble().Start(1, 2).Run();
+        var run = new ScriptedEnsemble().Start(1, 2).Run();
         Assert.Equal(2, run.Leader);
         run.Start(3).Run();
         run.Fire(3, Alarm.ElectionResend);
@@ -43,7 +43,7 @@ public class PeerTests
     [Fact, Trait("Rule", "ZAB-BEAT-1")]
     public void After_a_leader_dies_the_other_servers_keep_every_committed_transaction()
     {
-        var run = new SmallEnsemble().Start(1, 2, 3).Run();
+        var run = new ScriptedEnsemble().Start(1, 2, 3).Run();
         run.Propose(3, "a");
         run.Run().Kill(3);
         run.Run();
@@ -56,27 +56,26 @@ public class PeerTests
     [Fact, Trait("Rule", "ZAB-SYNC-4")]
     public void A_follower_that_missed_the_last_transactions_gets_DIFF()
     {
-        var run = new SmallEnsemble().Start(1, 2, 3).Run();
+        var run = new ScriptedEnsemble().Start(1, 2, 3).Run();
         run.Propose(3, "a");
         run.Run().Kill(1);
         run.Propose(3, "b");
         run.Run().Start(1).Run();
         run.Fire(1, Alarm.ElectionResend);
         run.Run();
-        Assert.Contains((3, 1, new Diff(Z(1, 1))), run.Sent);
+        Assert.Contains((3, 1, new Diff(Z(1, 1))), run.Delivered);
         Assert.Equal([Z(1, 1), Z(1, 2)], run.Applied(1));
     }
 
     [Fact, Trait("Rule", "ZAB-SYNC-5")]
     public void A_deposed_leader_gets_TRUNC_and_removes_its_uncommitted_transactions()
     {
-        var run = new SmallEnsemble().Start(1, 2, 3).Run();
+        var run = new ScriptedEnsemble().Start(1, 2, 3).Run();
         run.Propose(3, "a");
         run.Run();
         run.Cut(1, 3);
         run.Cut(2, 3);
         run.Propose(3, "lost");
-        run.Fire(3, Alarm.QuorumCheck);     // the first check still counts servers that were heard before the cut
         run.Fire(3, Alarm.QuorumCheck);
         run.Run();
         Assert.Equal(2, run.Leader);
@@ -87,7 +86,7 @@ public class PeerTests
         run.Run();
         run.Fire(3, Alarm.ElectionResend);
         run.Run();
-        Assert.Contains((2, 3, new Trunc(Z(1, 1))), run.Sent);
+        Assert.Contains((2, 3, new Trunc(Z(1, 1))), run.Delivered);
         Assert.Equal([Z(1, 1), Z(2, 1)], run.Applied(3));
         Assert.Equal(run[2].Durable, run[3].Durable);
     }
@@ -95,7 +94,7 @@ public class PeerTests
     [Fact, Trait("Rule", "ZAB-SYNC-6")]
     public void A_follower_that_missed_more_than_the_leader_has_in_memory_gets_SNAP()
     {
-        var run = new SmallEnsemble().Start(1, 2, 3).Run();
+        var run = new ScriptedEnsemble().Start(1, 2, 3).Run();
         run.Kill(1);
         run.Propose(3, "a");
         run.Propose(3, "b");
@@ -104,7 +103,7 @@ public class PeerTests
         run.Run().Start(1).Run();
         run.Fire(1, Alarm.ElectionResend);
         run.Run();
-        Assert.Contains(run.Sent, m => m is (3, 1, Snap { Zxid: var zxid }) && zxid == Z(1, 3));
+        Assert.Contains(run.Delivered, m => m is (3, 1, Snap { Zxid: var zxid }) && zxid == Z(1, 3));
         Assert.Equal([Z(1, 1), Z(1, 2), Z(1, 3)], run.Applied(1));
 
         run.Kill(1);
@@ -115,7 +114,7 @@ public class PeerTests
     [Fact, Trait("Rule", "ZAB-SYNC-3")]
     public void A_transaction_that_is_proposed_during_synchronization_reaches_the_follower()
     {
-        var run = new SmallEnsemble().Start(2, 3).Run();
+        var run = new ScriptedEnsemble().Start(2, 3).Run();
         run.Start(1);
         run.HoldDisk(1);
         run.Run();
@@ -131,7 +130,7 @@ public class PeerTests
     [Fact, Trait("Rule", "ZAB-BCAST-2")]
     public void A_leader_whose_numbers_are_used_up_begins_a_new_epoch()
     {
-        var run = new SmallEnsemble(lastCounter: 2).Start(1, 2, 3).Run();
+        var run = new ScriptedEnsemble(lastCounter: 2).Start(1, 2, 3).Run();
         for (var i = 0; i < 3; i++) run.Propose(3, "x");
         run.Run();
         run.Propose(run.Leader, "y");
@@ -143,7 +142,7 @@ public class PeerTests
     [Fact, Trait("Rule", "ZAB-DISK-3")]
     public void Committed_transactions_survive_a_crash_of_all_servers()
     {
-        var run = new SmallEnsemble().Start(1, 2, 3).Run();
+        var run = new ScriptedEnsemble().Start(1, 2, 3).Run();
         run.Propose(3, "a");
         run.Run();
         for (var id = 1; id <= 3; id++) run.Kill(id);
