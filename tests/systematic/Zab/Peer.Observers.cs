@@ -12,20 +12,20 @@ public class ObserverTests
     [Fact, Trait("Rule", "ZAB-OBS-1")]
     public void An_observer_delivers_every_transaction_and_never_acknowledges_one()
     {
-        var ensemble = new SmallEnsemble(observers: 1).Start(1, 2, 3, 4).Run();
+        var ensemble = new ScriptedEnsemble(observers: 1).Start(1, 2, 3, 4).Run();
 
         ensemble.Propose(ensemble.Leader, "a");
         ensemble.Run();
 
         Assert.Equal([Z(1, 1)], ensemble.Applied(4));
-        Assert.DoesNotContain(ensemble.Sent, sent => sent is (4, _, Ack));
+        Assert.DoesNotContain(ensemble.Delivered, sent => sent is (4, _, Ack));
         Assert.False(ensemble[4].HasVote);
     }
 
     [Fact, Trait("Rule", "ZAB-OBS-1")]
     public void Observers_make_no_quorum_with_a_single_voter()
     {
-        var ensemble = new SmallEnsemble(observers: 2).Start(1, 2, 3, 4, 5).Run();
+        var ensemble = new ScriptedEnsemble(observers: 2).Start(1, 2, 3, 4, 5).Run();
         ensemble.Kill(1);
         ensemble.Kill(2);
 
@@ -41,7 +41,7 @@ public class ObserverTests
     [Fact, Trait("Rule", "ZAB-OBS-2")]
     public void An_observer_follows_each_new_leader_and_comes_back_with_an_empty_disk()
     {
-        var ensemble = new SmallEnsemble(observers: 1).Start(1, 2, 3).Run();
+        var ensemble = new ScriptedEnsemble(observers: 1).Start(1, 2, 3).Run();
         ensemble.Propose(3, "a");
         ensemble.Run().Start(4).Run();
 
