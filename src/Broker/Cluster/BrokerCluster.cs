@@ -165,7 +165,8 @@ public sealed partial class BrokerCluster : ICluster
             Dialer.ConnectAsync(Dialer.Listener, address.Host, address.Port, $"broker-{Self}", giveUp.Token);
         try
         {
-            if (await Task.WhenAny([connecting, late]).ConfigureAwait(false) == connecting)
+            // A stopping broker cancels the attempt before it has told the caller to end.
+            if (await Task.WhenAny([connecting, late]).ConfigureAwait(false) == connecting && !connecting.IsCanceled)
                 return await connecting.ConfigureAwait(false);
             _ = connecting.ContinueWith(Discard, CancellationToken.None, TaskContinuationOptions.ExecuteSynchronously,
                 TaskScheduler.Default);
