@@ -12,6 +12,9 @@ namespace Reference.Wire.Traces;
 /// <summary>All kinds of state machines whose steps can be recorded and replayed.</summary>
 public static class TracedCores
 {
+    // A controller takes few steps, so only with more than a thousand partitions is it too large to hash in each.
+    private const int PartitionsPerItem = 125;
+
     /// <summary>Describes how to trace and replay ZAB's state machine. A trace stores the server's settings
     /// (<see cref="PeerSettings"/>) and the initial data on its disk (<see cref="Durable"/>).</summary>
     public static readonly TracedCore<NodeState, Zab.Input, Zab.Effect> Broadcast = new("broadcast",
@@ -53,7 +56,11 @@ public static class TracedCores
     public static readonly TracedCore<ControllerState, Replication.Controllers.Input, Replication.Controllers.Effect>
         ClusterController = new("controller",
             header => (ControllerState.Initial, new Controller((ControllerSettings)header[0]).Take),
-            ControllerState.Invariants, ControllerState.StepInvariants);
+            ControllerState.Invariants, ControllerState.StepInvariants)
+        {
+            QuickHash = QuickHash,
+            CountItems = s => s.Partitions.Count / PartitionsPerItem,
+        };
 
     /// <summary>Describes how to trace and replay the state machine that registers a broker in ZooKeeper. A trace
     /// stores the <see cref="RegistrarSettings"/> and the initial <see cref="RegistrarState"/>.</summary>
@@ -94,6 +101,23 @@ public static class TracedCores
         Broadcast, Service, PartitionReplica, ClusterController, Registration, GroupCoordinator, GroupMember,
         Transactions,
     ];
+
+    private static ulong QuickHash(ControllerState s)
+    {
+        var none = ControllerState.Initial;
+        var fingerprint = new Fingerprint();
+        fingerprint.Add(s with
+        {
+            Writes = none.Writes,
+            Topics = none.Topics,
+            Partitions = none.Partitions,
+            ToCheck = none.ToCheck,
+            Outboxes = none.Outboxes,
+        });
+        foreach (var count in (int[])[s.Writes.Count, s.Topics.Count, s.Partitions.Count, s.ToCheck.Count])
+            fingerprint.Add(count);
+        return fingerprint.Value;
+    }
 
     private static ulong QuickHash(NodeState s)
     {
