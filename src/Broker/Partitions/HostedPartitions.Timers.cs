@@ -7,6 +7,10 @@ namespace Reference.Broker.Partitions;
 /// the expiry of producers.</summary>
 public sealed partial class HostedPartitions
 {
+    // Thousands of followers that retry all the time would take the processor from what they are waiting for.
+    private const int RetriesPerMs = 10, LongestRetryMs = 1000;
+
+    private long _nextRetriesMs;
     private long? _compactionPauseMs;       // null during a round of compactions
     private int _producerExpiryPeriodMs;
 
@@ -38,7 +42,7 @@ public sealed partial class HostedPartitions
         HostAlarm.Checkpoint => Settings.HighWatermarkCheckpointIntervalMs,
         HostAlarm.ProducerExpiry =>
             (int)Math.Clamp(Math.Min(Live.ProducerIdExpirationMs, Live.TransactionalIdExpirationMs) / 4, 100, 600_000),
-        _ => RetryMs,
+        _ => (int)Math.Clamp(_nextRetriesMs - Clock.NowMs, RetryMs, LongestRetryMs),
     };
 
     private void PauseCompaction() =>
@@ -94,6 +98,7 @@ public sealed partial class HostedPartitions
 
         var wanted = _alarmed[alarm].ToArray();
         _alarmed[alarm].Clear();
+        if (alarm == HostAlarm.Retry) _nextRetriesMs = Clock.NowMs + wanted.Length / RetriesPerMs;
         foreach (var partition in wanted) partition.Fire((ReplicaAlarm)alarm);
     }
 

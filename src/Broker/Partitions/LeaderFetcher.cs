@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Reference.Clients.Kafka;
-using Reference.Hosting;
 using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Wire.Messages;
@@ -45,7 +44,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private const int PreemptAfterMs = 20;
 
     // A new connection repeats all partitions. So with many, the fetcher rather asks for short waits and sits them out.
-    private const int ManyPartitions = 1000, WaitOfManyMs = 100, PreemptManyAfterMs = 1000, RetryManyMs = 500;
+    private const int ManyPartitions = 1000, WaitOfManyMs = 100, PreemptManyAfterMs = 1000;
     // While the follower flushes, its fetch requests ask the leader to wait only a fraction of the flush's duration so
     // far. Once a flush has taken LongestFlushMs, the requests use the normal wait. The follower may then have to
     // reconnect to acknowledge the flush, but this adds only about a tenth to the delay.
@@ -161,8 +160,6 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             catch (IOException e)
             {
                 Disconnect();
-                // Each replica will ask again at once, which for thousands is work that their next leaders need more.
-                if (HasMany()) await host.Clock.TryDelay(RetryManyMs, closing).ConfigureAwait(false);
                 ReportUnreachable(e);
             }
             catch (OperationCanceledException) when (closing.IsCancellationRequested)
