@@ -10,6 +10,8 @@ internal static class GrowthCommand
         new ManyZnodes(),
         new ManySessions(),
         new SteadyRecords(),
+        new ManyReplicas(),
+        new ManyGroups(),
     ];
 
     public static Command Create(Option<string?> dir, Option<string> program)
