@@ -28,7 +28,7 @@ internal sealed class LogExcerpt(IFile file, Func<bool> isIntact) : IFile, IHasH
 
     public SafeFileHandle? Handle => (file as IHasHandle)?.Handle;
 
-    [Rule("LOG-READ-4")]
+    [Rule("LOG-READ-5")]
     public int Read(long offset, Span<byte> buffer)
     {
         try

@@ -10,7 +10,7 @@ public sealed partial class PartitionLog
 
     /// <summary>Finds the batches that <see cref="Read(long, int, bool, long)"/> would return. Returns null if they are
     /// better copied, or if one of them isn't committed or needs its checksum verified.</summary>
-    [Rule("LOG-READ-4")]
+    [Rule("LOG-READ-5")]
     internal LogExcerpt? TryExcerpt(long offset, int maxBytes, long below, long highWatermark)
     {
         if (offset >= Math.Min(below, highWatermark) || maxBytes < MinExcerptBytes) return null;

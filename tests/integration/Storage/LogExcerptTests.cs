@@ -5,7 +5,7 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Storage;
 
-[Trait("Rule", "LOG-READ-4")]
+[Trait("Rule", "LOG-READ-5")]
 public class LogExcerptTests : LogOnDisk
 {
     private const int BatchCount = 40, Megabyte = 1 << 20;
