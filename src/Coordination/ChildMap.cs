@@ -80,20 +80,32 @@ internal sealed partial class ChildMap : IReadOnlyCollection<string>
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
+    /// <summary>Returns the leaves in ascending order. The methods that take an index are for them.</summary>
+    public IEnumerable<ChildMap> Leaves() => _isInner ? _items.SelectMany(page => ((ChildMap)page).Leaves()) : [this];
+
+    public ReadOnlySpan<char> NameAt(int at) => _names[at] is { } name ? name : _pack!.NameAt((int)_items[at]);
+
+    public Node NodeAt(int at) => LooseAt(at) ?? _pack!.NodeAt((int)_items[at]);
+
+    /// <summary>Returns a znode, or null if it is packed.</summary>
+    public Node? LooseAt(int at) => _items[at] as Node;
+
+    /// <inheritdoc cref="Pack.PeekAt"/>
+    public Node PeekAt(int at, out ReadOnlySpan<byte> data)
+    {
+        if (LooseAt(at) is not { } node) return _pack!.PeekAt((int)_items[at], out data);
+        data = node.Data.Span;
+        return node;
+    }
+
     private static int CountOf(object item) => item is ChildMap page ? page.Count : 1;
 
     private static int DescendantsOf(object item) =>
         item is ChildMap page ? page.Descendants : 1 + ((item as Node)?.ChildMap.Descendants ?? 0);
 
-    private ReadOnlySpan<char> NameAt(int at) => _names[at] is { } name ? name : _pack!.NameAt((int)_items[at]);
-
     private string TextAt(int at) => _names[at] ?? NameAt(at).ToString();
 
-    private Node NodeAt(int at) => _items[at] as Node ?? _pack!.NodeAt((int)_items[at]);
-
     private (string, Node) EntryAt(int at) => (TextAt(at), NodeAt(at));
-
-    private IEnumerable<ChildMap> Leaves() => _isInner ? _items.SelectMany(page => ((ChildMap)page).Leaves()) : [this];
 
     /// <summary>Returns this page with the child in it. The caller splits the page if it has become too wide.</summary>
     private ChildMap Put(ReadOnlySpan<char> name, Node node, Layout layout)

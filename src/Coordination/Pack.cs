@@ -41,13 +41,24 @@ internal sealed class Pack
         _names.AsSpan()[(index == 0 ? 0 : _rows[index - 1].NameEnd).._rows[index].NameEnd];
 
     /// <summary>Makes a new object for a znode.</summary>
-    public Node NodeAt(int index)
+    public Node NodeAt(int index) => NodeAt(index, DataAt(index));
+
+    /// <summary>Returns a znode's data without a copy, and a znode whose own data tells only whether it has
+    /// any.</summary>
+    public Node PeekAt(int index, out ReadOnlySpan<byte> data)
+    {
+        data = DataAt(index);
+        return NodeAt(index, []);
+    }
+
+    private ReadOnlySpan<byte> DataAt(int index) =>
+        _data.AsSpan((index == 0 ? 0 : _rows[index - 1].DataEnd).._rows[index].DataEnd);
+
+    private Node NodeAt(int index, ReadOnlySpan<byte> data)
     {
         ref readonly var row = ref _rows[index];
-        var start = index == 0 ? 0 : _rows[index - 1].DataEnd;
-        var data = row.HasData ? Blob.Of(_data.AsSpan(start..row.DataEnd)) : Blob.None;
-        return new(data, row.DataHash, _acls[Math.Min(index, _acls.Length - 1)], row.Czxid, row.Mzxid, row.Czxid,
-            row.CtimeMs, row.MtimeMs, row.Version, 0, 0, 0, ChildMap.Empty);
+        return new(row.HasData ? Blob.Of(data) : Blob.None, row.DataHash, _acls[Math.Min(index, _acls.Length - 1)],
+            row.Czxid, row.Mzxid, row.Czxid, row.CtimeMs, row.MtimeMs, row.Version, 0, 0, 0, ChildMap.Empty);
     }
 
     /// <summary>The numbers of one znode, and where its name and its data end.</summary>

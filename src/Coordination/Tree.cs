@@ -202,18 +202,6 @@ public sealed partial class Tree : IFingerprinted
     {
         var node = Get(top);
         yield return new(top, node);
-        var parents = new Stack<(string Path, IEnumerator<(string Name, Node Node)> Children)>();
-        parents.Push((top, node.ChildMap.Entries().GetEnumerator()));
-        while (parents.TryPeek(out var parent))
-        {
-            if (!parent.Children.MoveNext())
-            {
-                parents.Pop();
-                continue;
-            }
-            (var path, node) = (Paths.Child(parent.Path, parent.Children.Current.Name), parent.Children.Current.Node);
-            yield return new(path, node);
-            if (node.HasChildren) parents.Push((path, node.ChildMap.Entries().GetEnumerator()));
-        }
+        for (var walk = new TreeWalk(top, node); walk.MoveNext();) yield return new(walk.Path.ToString(), walk.Node);
     }
 }

@@ -20,7 +20,7 @@ public sealed class ZabServerOptions
     public required string Folder { get; init; }
 
     /// <summary>The server writes a snapshot after about this many commands and reads, or after 32 MiB of
-    /// log.</summary>
+    /// log. For a state above 64 MiB, that is half the state's size, up to 128 MiB.</summary>
     public int SnapshotEvery { get; init; } = 100_000;
 
     /// <summary>How long a command or a read waits for a leader and for its result, in all.</summary>

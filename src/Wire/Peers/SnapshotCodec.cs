@@ -17,13 +17,8 @@ public static class SnapshotCodec
     {
         var buffer = new ArrayBufferWriter<byte>(PartBytes);
         WriteHead(buffer, state);
-        foreach (var (path, node) in state.Tree.Nodes)
-        {
-            WriteNode(buffer, path, node);
-            if (buffer.WrittenCount < PartBytes) continue;
+        for (var walk = new TreeWalk("/", state.Tree.Find("/")!); FillPart(buffer, walk); buffer.ResetWrittenCount())
             yield return buffer.WrittenMemory;
-            buffer.ResetWrittenCount();
-        }
         yield return buffer.WrittenMemory;
     }
 
@@ -67,14 +62,29 @@ public static class SnapshotCodec
             writer.Write(session.Password);
         }
         writer.WriteArrayHeader(state.Tree.Count);
+        var root = state.Tree.Find("/")!;
+        WriteNode(ref writer, "/", root, root.Data.Span);
         writer.Flush();
     }
 
-    private static void WriteNode(IBufferWriter<byte> buffer, string path, Node node)
+    /// <summary>Adds znodes to a part, and returns whether it is full.</summary>
+    private static bool FillPart(ArrayBufferWriter<byte> buffer, TreeWalk walk)
     {
-        var writer = new MessagePackWriter(buffer);
+        while (buffer.WrittenCount < PartBytes && walk.MoveNext())
+        {
+            var writer = new MessagePackWriter(buffer);
+            WriteNode(ref writer, walk.Path, walk.Peek(out var data), data);
+            writer.Flush();
+        }
+        return buffer.WrittenCount >= PartBytes;
+    }
+
+    private static void WriteNode(ref MessagePackWriter writer, ReadOnlySpan<char> path, Node node,
+        ReadOnlySpan<byte> data)
+    {
         writer.Write(path);
-        writer.Write(node.Data);
+        if (node.Data.IsNone) writer.WriteNil();
+        else writer.Write(data);
         writer.Write(node.Acl);
         writer.Write(node.Czxid);
         writer.Write(node.Mzxid);
@@ -85,15 +95,14 @@ public static class SnapshotCodec
         writer.Write(node.Aversion);
         writer.Write(node.Creations);
         writer.Write(node.EphemeralOwner);
-        writer.Flush();
     }
 
     private static KeyValuePair<string, Node> ReadNode(ref MessagePackReader reader, Dictionary<AclList, AclList> lists)
     {
         var path = reader.ReadText();
         var data = reader.ReadBlob();
-        var read = reader.ReadAclList();
-        if (!lists.TryGetValue(read, out var acl)) lists.Add(read, acl = read);
+        var acl = reader.ReadAclList();
+        if (!ReferenceEquals(acl, AclList.Open) && !lists.TryAdd(acl, acl)) acl = lists[acl];
         return new(path, new(data, acl,
             reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(), reader.ReadInt64(),
             reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt32(), reader.ReadInt64()));

@@ -136,7 +136,8 @@ public sealed class LargeStateTests : IDisposable
         var state = ServiceState.Initial;
         for (var i = 0; i < znodes; i++)
         {
-            var create = new Create($"/n{i}", Blob.Wrap(new byte[sizeOf(i)]), AclList.Open, 0, false);
+            var data = i % 11 == 0 ? Blob.None : Blob.Wrap([.. Enumerable.Repeat((byte)i, sizeOf(i))]);
+            var create = new Create($"/n{i}", data, i % 7 == 0 ? AclList.ReadOnly : AclList.Open, 0, false);
             state = state.Apply(i + 1, new(default, create)).State;
         }
         return state;
