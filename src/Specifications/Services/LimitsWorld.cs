@@ -74,6 +74,9 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
     {
         _wallMs += Dice.Below(3);
         Events.Take(this, move);
+        Require("COORD-TTL-2", "a server keeps track of exactly the znodes that it may have to clean up",
+            _state.Committed.Tree.Containers.SetEquals(WithMode(CreateMode.Container))
+            && _state.Committed.Tree.WithTtl.SetEquals(WithMode(CreateMode.PersistentWithTtl)));
         foreach (var root in Roots)
             Require("COORD-QUOTA-1", "a subtree shows what it uses, while it has a quota",
                 Read($"{Folder}{root}/zookeeper_stats")
@@ -83,6 +86,8 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
     private static string ParentOf(string path) => path[..path.LastIndexOf('/')];
 
     private IEnumerable<string> Within(string root) => _znodes.Keys.Where(path => Watch.IsInSubtree(path, root));
+
+    private IEnumerable<string> WithMode(CreateMode mode) => _znodes.Keys.Where(p => _znodes[p].Creation.Mode == mode);
 
     private int BytesIn(string root) => Within(root).Sum(path => _znodes[path].Bytes);
 

@@ -23,7 +23,7 @@ internal sealed class SessionGateWorld(Rules rules) : RandomWorld<SessionGateWor
         new("send a request", w => w.Request()),
         new("send credentials", w => w.Authenticate(w.Dice.AnyOf(Digest, Digest, Ip, X509, Sasl))),
         new("ask for a challenge", w => w.LogIn(), w => w._nonce is null),
-        new("respond", w => w.Respond(w._nonce!), w => w._nonce is not null),
+        new("respond", w => w.Respond(w._hasTried && w.Dice.OneIn(2) ? "" : w._nonce!), w => w._nonce is not null),
         new("a trace hides a password", w => w.HidePassword()),
         new("!the client leaves", w => w.Connect()),
     ];
@@ -38,8 +38,6 @@ internal sealed class SessionGateWorld(Rules rules) : RandomWorld<SessionGateWor
     public static IReadOnlyList<string> Kinds { get; } = Events.Kinds();
 
     public static IReadOnlyList<string> Goals { get; } = [Proved, Kept];
-
-    private Blob Challenge => BlobOf($"realm=\"{Realm}\",nonce=\"{_nonce}\",charset=utf-8,algorithm=md5-sess");
 
     private bool MayPass => _settings.RequiredSchemes.IsEmpty
         || _settings.RequiredSchemes.Intersect(_proven.Select(one => one.Scheme)).Any();
@@ -78,6 +76,9 @@ internal sealed class SessionGateWorld(Rules rules) : RandomWorld<SessionGateWor
     private static string Latin1OrUtf8(string text) => text.Contains('Ω') ? Utf8(text) : text;
 
     private static Blob BlobOf(string bytes) => Blob.Of(Encoding.Latin1.GetBytes(bytes));
+
+    private static Blob ChallengeWith(string nonce) =>
+        BlobOf($"realm=\"{Realm}\",nonce=\"{nonce}\",charset=utf-8,algorithm=md5-sess");
 
     private static string Hash(string bytes) => Encoding.Latin1.GetString(Md5(Encoding.Latin1.GetBytes(bytes)));
 
@@ -119,10 +120,11 @@ internal sealed class SessionGateWorld(Rules rules) : RandomWorld<SessionGateWor
         var random = BlobOf($"{Dice.Below(int.MaxValue)}");
         var (step, hasUsers) = (_gate.TakeSasl(_state, Blob.None, random), !_settings.Passwords.IsEmpty);
         if (hasUsers) _nonce = Convert.ToBase64String(random.Span);
-        Judge("a first token", step, ErrorCode.Ok, [], hasUsers ? Challenge : default, hasFailed: !hasUsers);
+        var challenge = hasUsers ? ChallengeWith(_nonce!) : default;
+        Judge("a first token", step, ErrorCode.Ok, [], challenge, hasFailed: !hasUsers);
     }
 
-    /// <summary>Answers the challenge, even if the connection has had its one try.</summary>
+    /// <summary>Answers the challenge, even if the connection has had its one try and the nonce is gone.</summary>
     private void Respond(string nonce)
     {
         var user = Dice.OneIn(8) ? "nobody" : Dice.AnyIn(Users);
@@ -143,7 +145,7 @@ internal sealed class SessionGateWorld(Rules rules) : RandomWorld<SessionGateWor
             ["digest-uri"] = $"zookeeper/{Realm}",
         };
         if (actsAs is not null) f["authzid"] = Utf8(actsAs);
-        var own = Mechanism.Answer(Challenge, user, password, BlobOf("own"), actsAs);
+        var own = Mechanism.Answer(ChallengeWith(nonce), user, password, BlobOf("own"), actsAs);
         Require("SEC-ZK-1", "our client signs as the RFC says, and only answers a challenge",
             own?.Confirmation == BlobOf($"rspauth={Sign(Latin1OrUtf8, "")}")
             && Mechanism.Answer(BlobOf(Dice.AnyOf("realm=x", "nonce")), user, password, Blob.None) is null);
