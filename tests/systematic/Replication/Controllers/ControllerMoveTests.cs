@@ -48,6 +48,20 @@ public class ControllerMoveTests
         Assert.Same(before, cluster.Store);
     }
 
+    [Fact, Trait("Rule", "CTRL-TOPIC-4")]
+    public void A_request_for_partitions_that_has_waited_for_the_write_of_a_move_is_answered_with_that_write()
+    {
+        var cluster = WithTopic(1, 2);
+        var move = cluster.Call(c => new MovePartitions(c, [new(T0, Ids(3, 2))], 1000));
+        var growth = cluster.Call(c => new CreatePartitions(c, [new("t", 2, [])], 1000, ValidateOnly: false));
+        Assert.DoesNotContain(growth, cluster.Answers.Keys);
+
+        while (!cluster.Answers.ContainsKey(move)) Assert.True(cluster.Step());
+
+        var answer = Assert.IsType<AnswerTopics>(cluster.Answers.GetValueOrDefault(growth));
+        Assert.Equal(ErrorCode.ReassignmentInProgress, Assert.Single(answer.Topics).Error);
+    }
+
     [Fact, Trait("Rule", "CTRL-MOVE-1")]
     public void Each_partition_of_a_request_has_its_own_result()
     {

@@ -42,6 +42,16 @@ public class RegistrarTests
         Assert.Equal(RegistrarPhase.Registering, afterSecond.Phase);
     }
 
+    [Fact, Trait("Rule", "CTRL-REG-4")]
+    public void A_broker_does_not_give_up_while_it_looks_whether_its_id_has_become_free()
+    {
+        var waiting = Registrar.Take(Looking(), new Found([Cluster, Entry("other", session: 6)])).State;
+        var rereading = Registrar.Take(waiting, new Changed(Own)).State;
+        var overdue = Registrar.Take(rereading, new AlarmFired(new RegistrationDue())).State;
+        var free = Registrar.Take(overdue, new Found([Cluster, new(Own, null)])).State;
+        Assert.Equal(RegistrarPhase.Registering, free.Phase);
+    }
+
     [Fact, Trait("Rule", "CTRL-REG-2"), Trait("Rule", "CTRL-REG-3")]
     public void A_broker_does_not_rely_on_the_registration_of_an_earlier_session()
     {

@@ -48,6 +48,11 @@ public class ReplicaDeletionTests
         Assert.False(step.State.HasLeftoverEpochs);
     }
 
+    /// <summary>Logs store the id, so another formula would make brokers take them for an earlier topic's.</summary>
+    [Fact, Trait("Rule", "CTRL-ID-1")]
+    public void Every_release_derives_the_same_topic_id() =>
+        Assert.Equal("LM_D0_G9hXGAAAAAAAAABQ", $"{TopicUuid.Derive("orders", czxid: 5, createdMs: 1_700_000_000_000)}");
+
     [Fact, Trait("Rule", "LOG-ID-1")]
     public void A_log_with_another_id_is_an_earlier_topics_unless_Kafkas_id_was_dropped()
     {

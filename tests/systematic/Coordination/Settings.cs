@@ -1,0 +1,15 @@
+using Reference.Coordination;
+
+namespace Reference.Systematic.Coordination;
+
+public class SettingsTests
+{
+    [Fact]
+    public void The_defaults_are_those_that_operators_are_told()
+    {
+        var s = new Settings(new(1));
+
+        Assert.Equal((4_000, 40_000, 1_000), (s.MinSessionTimeoutMs, s.MaxSessionTimeoutMs, s.HeartbeatMs));
+        Assert.Equal((60_000, 10_000, 0), (s.ContainerCheckMs, s.MaxDeletionsPerCheck, s.UnusedContainerMs));
+    }
+}
