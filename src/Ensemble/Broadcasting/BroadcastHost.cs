@@ -46,6 +46,7 @@ internal sealed class BroadcastHost : IDisposable
         await _looping.ConfigureAwait(false);
         _storage.Close();
         await _storing.ConfigureAwait(false);
+        await _loop.LastSnapshot.ConfigureAwait(false);     // it deletes files, which the next server may be reading
         await ports.ConfigureAwait(false);
     }
 
