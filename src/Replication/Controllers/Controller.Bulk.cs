@@ -48,6 +48,12 @@ public partial class Controller
     private bool AwaitsBulk(ControllerState s, PartitionsCall call) => call.Waiting.Count > Bulk
         && s.Outboxes.Values.Any(outbox => !outbox.IsBackingOff && HasBulkOfMetadata(outbox));
 
+    /// <summary>Rounds of notifications overlap, and one whose deletion is in flight may have had the same ones.
+    /// </summary>
+    private bool MayRepeatBulk(ControllerState s, ImmutableArray<MetadataEntry> notes) =>
+        s.Writes.Any(w => w is RemoveNotifications { From.Kind: MetadataKind.IsrChanges })
+        && notes.Sum(note => ((PartitionList)note.Node!.Value).Partitions.Length) > Bulk;
+
     private bool HasBulkOfMetadata(Outbox outbox) =>
         outbox.Metadata.Count > Bulk || (outbox.InFlight as UpdateMetadata)?.Partitions.Length > Bulk;
 

@@ -142,6 +142,7 @@ public partial class Controller
         if (!s.IsController) return Ignore(s, "this broker is not the controller");
         var existing = notes.Where(n => n.Node is not null).ToImmutableArray();
         if (existing.IsEmpty) return Done(s);
+        if (MayRepeatBulk(s, existing)) return Ignore(s, "the deletion of earlier notifications starts the next round");
         var partitions = existing.SelectMany(n => ((PartitionList)n.Node!.Value).Partitions)
             .Where(s.Partitions.ContainsKey).Distinct().Order();
         var removals = existing.Select(n => new RemoveEntry(n.Key));

@@ -75,6 +75,22 @@ public class ControllerBulkTests
         Assert.Equal([0, 1], Assert.IsType<LeaderAndIsr>(sent[2]).Partitions.Select(o => o.Partition.Partition));
     }
 
+    [Fact, Trait("Rule", "CTRL-ISR-1")]
+    public void Notifications_that_arrive_at_any_pace_all_reach_the_metadata()
+    {
+        for (var steps = 0; steps < 12; steps++)
+        {
+            var cluster = Started();
+            for (var p = 0; p < Partitions; p++)
+            {
+                Assert.True(cluster.WriteIsr(new("t", p), [cluster.StateOf("t", p)!.Leader], []));
+                for (var left = steps; left > 0; left--) cluster.Step();
+            }
+            cluster.Run();
+            cluster.AssertHealed();
+        }
+    }
+
     [Fact, Trait("Rule", "CTRL-LEAD-10"), Trait("Rule", "CTRL-SEND-5")]
     public void Work_that_waits_is_done_after_any_crashes_and_power_failures()
     {
