@@ -57,15 +57,19 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
     {
         var (focus, all) = (Foci[run % Foci.Length], (int)Visiting.All);
         var isOnEnsemble = focus == Focus.Ensemble;
+        var (hasReadOnlyMode, hasRacks) = (run % 4 < 2, run % 4 == 2);
         var visitors = run == 0 ? all : random.Next(all + 1) | random.Next(all + 1);
+        // No ordinary client would use these features.
+        if (hasReadOnlyMode) visitors |= (int)Visiting.StaleReader;
+        if (hasRacks) visitors |= (int)Visiting.Impostor;
         return new(focus, visitors & (int)(isOnEnsemble ? Visiting.OfEnsemble : Visiting.All),
             random.Any(1, 2) * (isOnEnsemble ? 100 : 500), SnapCount: random.Any(10, 50, 300),
             EnsembleSlownessMs: random.Any(0, 3, 10, 20))
         {
             IsSecured = run % 3 == 0,
             Fourth = Fourths[run % Fourths.Length],
-            HasReadOnlyMode = run % 4 < 2,
-            HasRacks = run % 4 == 2,
+            HasReadOnlyMode = hasReadOnlyMode,
+            HasRacks = hasRacks,
             LastCounter = isOnEnsemble ? (uint)random.Next(MinCounters, 2 * MinCounters) : uint.MaxValue,
             HasSlowLinks = run % 4 != 3,
         };
