@@ -16,9 +16,12 @@ internal sealed class Ballast(ClusterAccess access, int partitions, int znodes, 
 {
     private const string Root = "/ballast";
     private const int PartitionsPerTopic = 100, TopicsPerRequest = 10, ZnodesPerParent = 1000, ZnodeBytes = 100;
+    private const int RecordsBefore = 50;
     private const int WriteEveryMs = 100, TimeoutMs = 3000, CreationTimeoutMs = 120_000, MaxAttempts = 20;
 
     private readonly List<(int Partition, long Offset, byte[] Value)> _acknowledged = [];
+    private readonly Random _random = new(seed);
+    private int _sent;
 
     public string Summary => $"{partitions} further partitions with {_acknowledged.Count} records, and {znodes} "
         + "further znodes";
@@ -37,6 +40,7 @@ internal sealed class Ballast(ClusterAccess access, int partitions, int znodes, 
             foreach (var topic in await new AdminClient(cluster, CreationTimeoutMs).CreateTopicsAsync(some))
                 if (topic.Error is not (ErrorCode.None or ErrorCode.TopicAlreadyExists))
                     throw new KafkaException(topic.Error, $"creating topic {topic.Name}");
+        for (var n = 0; n < Math.Min(partitions, RecordsBefore); n++) await WriteOneAsync(cluster);
         if (znodes == 0) return;
         await using var client = access.NewZooKeeperClient();
         await CreateAllAsync(client, [new CreateOperation(Root, Blob.None)]);
@@ -51,20 +55,7 @@ internal sealed class Ballast(ClusterAccess access, int partitions, int znodes, 
     public async Task WriteAsync(CancellationToken stop)
     {
         using var cluster = access.NewKafkaClient();
-        var random = new Random(seed);
-        for (var n = 0; partitions > 0 && await access.Clock.TryDelay(WriteEveryMs, stop); n++)
-        {
-            var (partition, value) = (random.Next(partitions), Encoding.ASCII.GetBytes($"record {n}"));
-            try
-            {
-                if (await ProduceAsync(cluster, partition, value) is { Error: ErrorCode.None } stored)
-                    _acknowledged.Add((partition, stored.BaseOffset, value));
-            }
-            catch (IOException)
-            {
-                // The record may be stored or not.
-            }
-        }
+        while (partitions > 0 && await access.Clock.TryDelay(WriteEveryMs, stop)) await WriteOneAsync(cluster);
     }
 
     public async Task CheckAsync()
@@ -106,6 +97,20 @@ internal sealed class Ballast(ClusterAccess access, int partitions, int znodes, 
             {
                 await access.Clock.Delay(WriteEveryMs, default);
             }
+        }
+    }
+
+    private async Task WriteOneAsync(ClusterClient cluster)
+    {
+        var (partition, value) = (_random.Next(partitions), Encoding.ASCII.GetBytes($"record {_sent++}"));
+        try
+        {
+            if (await ProduceAsync(cluster, partition, value) is { Error: ErrorCode.None } stored)
+                _acknowledged.Add((partition, stored.BaseOffset, value));
+        }
+        catch (IOException)
+        {
+            // The record may be stored or not.
         }
     }
 
