@@ -93,9 +93,15 @@ public partial class Controller
         Commit(s, new RemoveTopic(name, entries), entries.Select(e => new RemoveEntry(e)));
 
     /// <summary>The controller couldn't delete a topic's znodes, because one of these znodes doesn't exist. The
-    /// controller tries again without the missing znode.</summary>
+    /// controller tries again without the missing znode, unless it has meanwhile seen the topic go. Otherwise a later
+    /// try could hit a new topic with the same name.</summary>
     private Step OnRemovalRefused(ControllerState s, RemoveTopic m, int failedIndex) =>
-        m.Entries.Length == 1 ? OnRemoved(s, m.Topic) : RemoveZnodes(s, m.Topic, m.Entries.RemoveAt(failedIndex));
+        !IsBeingDeleted(s, m.Topic) ? Done(s)
+        : m.Entries.Length == 1 ? OnRemoved(s, m.Topic)
+        : RemoveZnodes(s, m.Topic, m.Entries.RemoveAt(failedIndex));
+
+    private static bool IsBeingDeleted(ControllerState s, string name) =>
+        s.Topics.GetValueOrDefault(name) is { Deleting: true };
 
     private static Step OnRemoved(ControllerState s, string name) =>
         DropTopic(s with { Deletions = s.Deletions.Remove(name) }, name);
