@@ -52,7 +52,8 @@ public sealed partial class ControllerWorld
             : EpochOf(id);
         Give(Dice.AnyOf<Input>(new Unanswered(id, epoch), new Answered(id, epoch, ErrorCode.None, [])));
         Require("CTRL-SEND-2", "a response from an earlier registration changes nothing",
-            Kernel.Fingerprint.Of(before) == Kernel.Fingerprint.Of(_state));
+            _controller is Overwhelmed      // any input may let it go on with work that it has put off
+            || Kernel.Fingerprint.Of(before) == Kernel.Fingerprint.Of(_state));
     }
 
     private void NoteRequest(Input input, ImmutableArray<Effect> effects, Write? denied)

@@ -75,15 +75,25 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
     public static IReadOnlyList<string> Goals { get; } =
         [Recovered, .. RareEffects.Select(goal => goal.Name), .. ControllerState.Goals.Select(goal => goal.Name)];
 
+    /// <summary>Orders its work as if two partitions were thousands.</summary>
+    private sealed class Overwhelmed(ControllerSettings settings) : Controller(settings)
+    {
+        protected override int Bulk => 2;
+    }
+
     private RandomTopics Random => new(Dice, OddValueRarity);
 
     private ControllerSettings Settings => _controller.Settings;
 
     protected override void Start()
     {
-        _controller = rules.New<Controller>(Random.ControllerSettings(Me));
+        var settings = Random.ControllerSettings(Me);
+        var isCorrect = rules.ClassOf(typeof(Controller)) == typeof(Controller);
+        _controller = isCorrect && Dice.OneIn(4) ? new Overwhelmed(settings) : rules.New<Controller>(settings);
         Note(() => $"broker {Me} runs the controller's code with {Settings}");
         (_deletesTopics, _lossRarity, _errorRarity) = (Dice.OneIn(2), Dice.AnyOf(2, 16), Dice.AnyOf(2, 30));
+        // The properties expect a replica's failure to be handled at once, but this controller may put that off.
+        if (_controller is Overwhelmed) _errorRarity = int.MaxValue;
         (_racks, _movesPartitions) = (Dice.AnyOf(1, 1, 2, 3), Dice.OneIn(2));
         _defaults = new(Settings.MinInsyncReplicas, Settings.UncleanLeaderElection);
         foreach (var id in RandomTopics.Brokers) Register(id);
@@ -126,7 +136,8 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
         CheckAnswersAreDue(input);
         _duties = _duties.RemoveAll(duty => duty.IsDone(this));
         _failed = [];
-        if (IsCalm && Broken is null) CheckCalm();
+        // With very many partitions, the controller may also wait for its brokers (CTRL-LEAD-10).
+        if (IsCalm && Broken is null && (_controller is not Overwhelmed || IsIdle)) CheckCalm();
     }
 
     private void CarryOut(Effect effect, Input input, bool resigns)
@@ -155,7 +166,7 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
     private void SetTimer(SetAlarm set)
     {
         Require("CTRL", "retries and the checks for preferred leaders wait as long as the settings say",
-            set.Alarm is CallDue
+            set.Alarm is CallDue || (_controller is Overwhelmed && set.Alarm is RetryBroker && set.AfterMs > 0)
             || set.AfterMs == (set.Alarm is RetryBroker ? Settings.RetryMs : Settings.LeaderImbalanceCheckMs));
         _timers = _timers.Remove(set.Alarm).Add(set.Alarm);
     }
