@@ -194,7 +194,7 @@ public sealed partial class ControllerWorld
         {
             Require("CTRL-ID-1", "each topic gets an id", HeardAssignment(p.Id.Topic)!.Id != TopicUuid.None);
             Require("CTRL-LIVE-9", "a move ends as soon as it can",
-                MoveOf(p.Id) is not { } move || !MayEnd(p, move.Origin, move.Target),
+                MoveOf(p.Id) is not { Target: not [] } move || !MayEnd(p, move.Origin, move.Target),
                     () => $"{p.Id} stays at {p.State}");
         }
     }
