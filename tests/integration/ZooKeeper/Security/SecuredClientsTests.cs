@@ -67,7 +67,7 @@ public sealed class SecuredClientsTests : IAsyncLifetime
         await StartAsync(target, "enforce.auth.enabled=true", "enforce.auth.schemes=sasl,x509");
 
         var right = await ZkCliAsync(Password, "create /z data auth::cdrwa\ngetAcl /z\nwhoami\nquit\n");
-        var wrong = await ZkCliAsync("guess", "get /z\nquit\n");
+        var wrong = await ZkCliAsync("guess", "get /z\nquit\n", after: "state:AuthFailed");
 
         Assert.Contains("'x509,'CN=cli\n: cdrwa\n'sasl,'ann\n: cdrwa\n", right, StringComparison.Ordinal);
         Assert.All(["ip: 127.0.0.1\n", "x509: CN=cli\n", "sasl: ann\n"],
@@ -91,8 +91,21 @@ public sealed class SecuredClientsTests : IAsyncLifetime
     }
 
     /// <summary>Runs zkCli's class directly, because Debian's script leaves out jars that TLS needs.</summary>
-    private async Task<string> ZkCliAsync(string password, string commands) =>
-        (await RunAsync(Cli.Wrap("/usr/bin/java").WithStandardInputPipe(PipeSource.FromString(commands)).WithArguments(
+    /// <param name="after">What zkCli must print before it gets the commands. It prints events on another thread, for
+    /// which it doesn't wait when it ends.</param>
+    private async Task<string> ZkCliAsync(string password, string commands, string after = "")
+    {
+        var printed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var input = PipeSource.Create(async (stream, cancellation) =>
+        {
+            await printed.Task.WaitAsync(cancellation);
+            await PipeSource.FromString(commands).CopyToAsync(stream, cancellation);
+        });
+        var lines = PipeTarget.ToDelegate(line =>
+        {
+            if (line.Contains(after, StringComparison.Ordinal)) printed.TrySetResult();
+        });
+        return (await RunAsync((input | Cli.Wrap("/usr/bin/java") | lines).WithArguments(
         [
             "-XX:TieredStopAtLevel=1", "-cp", ApacheZooKeeper.ClassPath, "-Dzookeeper.client.secure=true",
             "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty",
@@ -100,6 +113,7 @@ public sealed class SecuredClientsTests : IAsyncLifetime
             .. _files.Stores("-Dzookeeper.ssl.", _files.Keys("CN=cli")),
             "org.apache.zookeeper.ZooKeeperMain", "-server", _secure,
         ]))).StandardOutput;
+    }
 
     /// <summary>Starts a server with SASL users and a secure port, and returns its plain address.</summary>
     private async Task<string> StartAsync(string target, params string[] more)
