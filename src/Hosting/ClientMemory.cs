@@ -1,7 +1,5 @@
 using Microsoft.Extensions.Logging;
 
-using Microsoft.Win32.SafeHandles;
-
 namespace Reference.Hosting;
 
 /// <summary>Limits the memory that a server uses for its clients. The limit covers requests that are still arriving,
@@ -95,7 +93,7 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
 
     /// <summary>A client's connection, which also keeps track of the memory for the client's requests and
     /// responses.</summary>
-    public sealed class Client : IConnection, ISendsFiles
+    public sealed class Client : IConnection
     {
         /// <summary>The largest number of bytes that the server sends in one write. Longer data is split, so that the
         /// server notices whether a slow client still reads.</summary>
@@ -140,9 +138,6 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
         }
 
         internal bool IsAborted => _isAborted;
-
-        /// <summary>Whether the connection can send a file without a copy, which it can't with TLS.</summary>
-        internal bool SendsFiles => _connection is TcpConnection { IsPolled: true };
 
         /// <summary>Returns how many bytes of records the next response is allowed to contain. Returns 0 if no memory
         /// is left.</summary>
@@ -201,16 +196,6 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
             {
                 Volatile.Write(ref _writesSinceMs, Never);
             }
-        }
-
-        async ValueTask<int> ISendsFiles.TrySendAsync(SafeFileHandle file, long offset, int length)
-        {
-            if (_connection is not ISendsFiles sender) return 0;
-            Volatile.Write(ref _writesSinceMs, _memory._clock.NowMs);
-            var sent = await sender.TrySendAsync(file, offset, length).ConfigureAwait(false);
-            Volatile.Write(ref _wroteMs, _memory._clock.NowMs);
-            Volatile.Write(ref _writesSinceMs, Never);
-            return sent;
         }
 
         /// <inheritdoc/>

@@ -143,15 +143,12 @@ public sealed class FileDisk : IDisk, IDisposable
         }
     }
 
-    private sealed class OpenFile(string path, string full, SafeFileHandle handle, Flusher flusher)
-        : IFile, IHasHandle
+    private sealed class OpenFile(string path, string full, SafeFileHandle handle, Flusher flusher) : IFile
     {
         private const int ZerosLength = 64 * 1024;
         private static readonly byte[] Zeros = new byte[ZerosLength];
 
         public string Path { get; } = path;
-
-        public SafeFileHandle Handle => handle;
 
         public long Length => RandomAccess.GetLength(handle);
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Runtime.CompilerServices;
 
 namespace Reference.Hosting;
 
@@ -13,11 +14,6 @@ public sealed class TcpNetwork : INetwork
 
     /// <summary>The network that all parts of a process share.</summary>
     public static readonly TcpNetwork Instance = new();
-
-    /// <summary>On Linux, this network's connections continue on the threads of <see cref="Epoll"/>.</summary>
-    internal static readonly TcpNetwork Polled = new() { _polls = OperatingSystem.IsLinux() };
-
-    private bool _polls;
 
     /// <summary>Makes .NET process network data on the thread that received it, to avoid a thread switch. Call this
     /// method before opening the first socket.</summary>
@@ -33,7 +29,7 @@ public sealed class TcpNetwork : INetwork
     /// <inheritdoc/>
     public IListener ListenForClients(IPEndPoint endpoint) => Listen(endpoint, forClients: true);
 
-    private Listener Listen(IPEndPoint endpoint, bool forClients)
+    private static Listener Listen(IPEndPoint endpoint, bool forClients)
     {
         if (endpoint.Address.Equals(IPAddress.IPv6Any) && !Socket.OSSupportsIPv6)
             endpoint = new(IPAddress.Any, endpoint.Port);
@@ -44,7 +40,7 @@ public sealed class TcpNetwork : INetwork
             if (endpoint.Address.Equals(IPAddress.IPv6Any)) socket.DualMode = true;
             socket.Bind(endpoint);
             socket.Listen(Backlog);
-            return new Listener(socket, forClients, _polls);
+            return new Listener(socket, forClients);
         }
         catch (SocketException e)
         {
@@ -70,12 +66,11 @@ public sealed class TcpNetwork : INetwork
         Socket? socket = null;
         try
         {
-            if (_polls) return await PolledSocket.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
             socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
             if (IPAddress.TryParse(host, out var address))
                 await socket.ConnectAsync(new IPEndPoint(address, port), cancellation).ConfigureAwait(false);
             else await socket.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
-            return new TcpConnection(socket, (IPEndPoint)socket.RemoteEndPoint!, polled: null);
+            return new Connection(socket);
         }
         catch (Exception e) when (e is SocketException or ArgumentException or NotSupportedException)
         {
@@ -91,7 +86,7 @@ public sealed class TcpNetwork : INetwork
         }
     }
 
-    private sealed class Listener(Socket socket, bool forClients, bool polls) : IListener
+    private sealed class Listener(Socket socket, bool forClients) : IListener
     {
         private bool _disposed;
 
@@ -107,8 +102,7 @@ public sealed class TcpNetwork : INetwork
                     accepted = await socket.AcceptAsync(cancellation).ConfigureAwait(false);
                     if (forClients && !Descriptors.IsForClients(accepted.Handle)) throw Refusal();
                     accepted.NoDelay = true;
-                    var remote = (IPEndPoint)accepted.RemoteEndPoint!;
-                    return new TcpConnection(accepted, remote, polls ? PolledSocket.Accepted(accepted) : null);
+                    return new Connection(accepted);
                 }
                 catch (Exception e) when (e is SocketException or ObjectDisposedException && _disposed)
                 {
@@ -152,5 +146,61 @@ public sealed class TcpNetwork : INetwork
             _disposed = true;
             socket.Dispose();
         }
+    }
+
+    private sealed class Connection(Socket socket) : IConnection
+    {
+        public IPEndPoint Remote { get; } = Unmapped((IPEndPoint)socket.RemoteEndPoint!);
+
+        [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+        public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+        {
+            try
+            {
+                return await socket.ReceiveAsync(buffer, cancellation).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is SocketException or ObjectDisposedException)
+            {
+                throw new IOException($"the connection with {Remote} broke: {e.Message}", e);
+            }
+        }
+
+        [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+        public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+        {
+            try
+            {
+                while (bytes.Length > 0)
+                {
+                    var sent = await socket.SendAsync(bytes, cancellation).ConfigureAwait(false);
+                    bytes = bytes[sent..];
+                }
+            }
+            catch (Exception e) when (e is SocketException or ObjectDisposedException)
+            {
+                throw new IOException($"the connection with {Remote} broke: {e.Message}", e);
+            }
+        }
+
+        public void KeepAlive(int seconds)
+        {
+            try
+            {
+                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
+                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, seconds);
+                socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            }
+            catch (Exception e) when (e is SocketException or ObjectDisposedException)
+            {
+                // Setting a socket option can fail if the connection is broken. The next read then reports the error.
+            }
+        }
+
+        public void Abort() => socket.Close(timeout: 0);
+
+        public void Dispose() => socket.Dispose();
+
+        private static IPEndPoint Unmapped(IPEndPoint endpoint) =>
+            endpoint.Address.IsIPv4MappedToIPv6 ? new(endpoint.Address.MapToIPv4(), endpoint.Port) : endpoint;
     }
 }

@@ -15,9 +15,9 @@ public sealed partial class HostedPartition
 
     internal long LastStableOffset => host.Replica.LastStableOffset(State, log.Transactions);
 
-    /// <summary>Returns the aborted transactions for a response that ends at the given offset.</summary>
-    internal AbortedTransaction[] AbortedIn(StableRead read, long end) =>
-        host.Replica.AbortedIn(log.Transactions, read with { UpTo = end }) is { IsEmpty: false } aborted
+    /// <summary>Returns the aborted transactions for a response that holds these batches.</summary>
+    internal AbortedTransaction[] AbortedIn(StableRead read, RecordSlice sent) =>
+        host.Replica.AbortedIn(log.Transactions, read with { UpTo = sent.NextOffset }) is { IsEmpty: false } aborted
             ? [.. aborted.Select(ToWire)]
             : [];
 

@@ -190,13 +190,6 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         }
     }
 
-    internal void CountSent(LogExcerpt excerpt, bool toFollower)
-    {
-        if (toFollower) _traffic.ReplicationBytesOut += excerpt.Bytes;
-        else (_traffic.BytesOut, _traffic.RecordsOut) =
-            (_traffic.BytesOut + excerpt.Bytes, _traffic.RecordsOut + excerpt.Records);
-    }
-
     private void MarkComplete()
     {
         log.IsIncomplete = false;

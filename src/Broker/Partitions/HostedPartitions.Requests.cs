@@ -16,9 +16,6 @@ public sealed partial class HostedPartitions
     /// <summary>The isolation level at which a consumer reads below the last stable offset.</summary>
     internal const sbyte ReadCommitted = 1;
 
-    /// <summary>The files that <see cref="ResponseRecords"/> keep open. Connections' threads change it too.</summary>
-    internal int OpenExcerpts;
-
     /// <inheritdoc/>
     public ValueTask<ProduceResponse> Produce(ProduceRequest request, Caller caller)
     {

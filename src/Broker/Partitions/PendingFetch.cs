@@ -117,7 +117,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     {
         if (!mustAnswer && !MayHaveEnough()) return false;
         var response = new FetchResponse { SessionId = _session.Id };
-        var slices = new ResponseRecords(host, caller.Memory);
+        var slices = new Slices(caller.Memory);
         var wanted = IsFollower ? request.MaxBytes : Math.Min(request.MaxBytes, host.Settings.FetchMaxBytes);
         var limit = caller.IsThrottled ? 0 : caller.Memory.Grant(Math.Max(wanted, 1), IsFollower);
         var bytes = Read(response, slices, limit, out var isUrgent);
@@ -153,7 +153,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     /// exceed the limit only if it consists of a single large batch.</summary>
     /// <remarks>If <paramref name="limit"/> is 0, this method reads no records.</remarks>
     [Rule("FETCH-READ-1"), Rule("LIMIT-RESPONSE-2")]
-    private int Read(FetchResponse response, ResponseRecords slices, int limit, out bool isUrgent)
+    private int Read(FetchResponse response, Slices slices, int limit, out bool isUrgent)
     {
         var topics = new List<(FetchedPartition First, List<FetchPartitionResult> Partitions)>();
         var bytes = 0;
@@ -183,26 +183,19 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         return bytes;
     }
 
-    private int AddRecords(FetchedPartition wanted, in Offer offer, FetchPartitionResult result,
-        ResponseRecords slices, int room, bool isFirst)
+    private int AddRecords(FetchedPartition wanted, in Offer offer, FetchPartitionResult result, Slices slices,
+        int room, bool isFirst)
     {
         var (partition, below) = (offer.Partition!, offer.Fetchable.UpTo);
         var maxBytes = Math.Min(offer.IsSlowed ? host.LeaderLimit.Portion(wanted.MaxBytes) : wanted.MaxBytes, room);
-        long next;
-        if (Old is null && slices.HasRoomForExcerpt
-            && partition.Log.TryExcerpt(wanted.Offset, maxBytes, below, offer.Fetchable.HighWatermark) is { } excerpt)
-            (result.Records, next) = (slices.Add(partition, excerpt), excerpt.NextOffset);
-        else
-        {
-            var slice = Old?.Read(partition.Log, wanted, maxBytes, isFirst, below, result)
-                ?? partition.Log.Read(wanted.Offset, maxBytes, isFirst, below);
-            if (slice.Length == 0) return 0;
-            (result.Records, next) = (slices.Add(partition, slice), slice.NextOffset);
-        }
-        var bytes = result.Records.Length;
-        if (IsReadCommitted) result.AbortedTransactions = partition.AbortedIn(wanted.Stable!.Value, next);
-        if (IsFollower && partition.Throttled.AsLeader) host.LeaderLimit.Charge(bytes, offer.IsSlowed);
-        return bytes;
+        var slice = Old?.Read(partition.Log, wanted, maxBytes, isFirst, below, result)
+            ?? partition.Log.Read(wanted.Offset, maxBytes, isFirst, below);
+        if (slice.Length == 0) return 0;
+        slices.Add(partition, slice);
+        result.Records = new(slice.Memory);
+        if (IsReadCommitted) result.AbortedTransactions = partition.AbortedIn(wanted.Stable!.Value, slice);
+        if (IsFollower && partition.Throttled.AsLeader) host.LeaderLimit.Charge(slice.Length, offer.IsSlowed);
+        return slice.Length;
     }
 
     /// <summary>Returns whether a partition's entry in a fetch response tells the client anything new.</summary>
@@ -220,4 +213,32 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     }
 
     private void Complete() => Answers.Give(this, () => _done.SetResult(_response!), _bytes);
+
+    /// <summary>Owns the buffers that contain the records of a fetch response. The buffers are released after the
+    /// response has been sent.</summary>
+    private sealed class Slices(ClientMemory.Client memory) : IDisposable
+    {
+        private readonly List<(HostedPartition Partition, RecordSlice Slice)> _slices = [];
+
+        public void Add(HostedPartition partition, RecordSlice slice)
+        {
+            memory.Take(slice.Capacity);
+            _slices.Add((partition, slice));
+        }
+
+        public void CountAsSent(bool toFollower)
+        {
+            foreach (var (partition, slice) in _slices) partition.CountSent(slice.Memory.Span, toFollower);
+        }
+
+        public void Dispose()
+        {
+            foreach (var (_, slice) in _slices)
+            {
+                memory.Release(slice.Capacity);
+                slice.Release();
+            }
+            _slices.Clear();
+        }
+    }
 }

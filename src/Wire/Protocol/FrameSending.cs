@@ -22,12 +22,6 @@ public static class FrameSending
 
     private static async ValueTask SendFileAsync(IConnection connection, IFile file, long offset, int length)
     {
-        if (connection is ISendsFiles sender && file is IHasHandle { Handle: { } handle })
-        {
-            // The last byte is read, so that the file can still refuse to have the frame completed.
-            for (var sent = 1; sent > 0 && length > 1; (offset, length) = (offset + sent, length - sent))
-                sent = await sender.TrySendAsync(handle, offset, length - 1).ConfigureAwait(false);
-        }
         var buffer = ArrayPool<byte>.Shared.Rent(Math.Min(length, FileChunkBytes));
         try
         {

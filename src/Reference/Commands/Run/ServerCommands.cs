@@ -97,7 +97,7 @@ public static class ServerCommands
                 CheckInvariants = parsed.GetValue(CheckInvariants),
             };
             using var diagnostics = new BrokerDiagnostics(settings);
-            await using var broker = new KafkaBroker(settings, TcpNetwork.Polled, new FileDisk(settings.LogDir),
+            await using var broker = new KafkaBroker(settings, TcpNetwork.Instance, new FileDisk(settings.LogDir),
                 new SystemClock(), loggers, diagnostics.Observers);
             // Lock the folder first: if a broker is started twice, that error is clearer than "admin port in use".
             broker.LockLogDir();
