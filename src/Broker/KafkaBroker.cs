@@ -88,6 +88,9 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     /// the file system.</summary>
     public IReadOnlyList<IDisk>? OtherDisks { get; init; }
 
+    /// <summary>The network for the session with the ensemble, if it differs from the broker's.</summary>
+    internal INetwork? EnsembleNetwork { get; init; }
+
     /// <summary>The broker's id. If the settings have none, it is −1 until the broker has started.</summary>
     public int Id => settings.BrokerId;
 
@@ -194,7 +197,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
             throw new UserError("the broker has no id. Set broker.id, or broker.id.generation.enable=true");
         string[] topics = [.. Dirs.Partitions.Select(p => p.Topic).Distinct()];
         var check = new ClusterCheck(Dirs.Roots, settings.ZooKeeperConnect, meta?.ClusterId, topics);
-        var ensemble = new EnsembleStart(settings, network, clock, logs.CreateLogger("ensemble"));
+        var ensemble = new EnsembleStart(settings, EnsembleNetwork ?? network, clock, logs.CreateLogger("ensemble"));
         _session = ensemble.NewSession();
         var id = await ensemble.OpenAsync(_session, check, _closing.Token).ConfigureAwait(false);
         settings = settings with { BrokerId = id };

@@ -1,6 +1,6 @@
+using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
-using System.Runtime.CompilerServices;
 
 namespace Reference.Hosting;
 
@@ -15,13 +15,24 @@ public sealed class TcpNetwork : INetwork
     /// <summary>The network that all parts of a process share.</summary>
     public static readonly TcpNetwork Instance = new();
 
+    /// <summary>Gives each connection that it opens a <see cref="SocketWaiter"/>.</summary>
+    internal static readonly TcpNetwork WithOwnThreads = new() { _hasOwnThreads = true };
+
+    private bool _hasOwnThreads;
+
     /// <summary>Makes .NET process network data on the thread that received it, to avoid a thread switch. Call this
     /// method before opening the first socket.</summary>
     /// <remarks>This helps a process in which everything waits for one event loop. Without the change of threads, a
     /// single write took a third less time. .NET offers this setting only as an environment variable, which it reads
     /// when the first socket is created.</remarks>
-    public static void CompleteInline() =>
+    public static void CompleteInline()
+    {
+        const string Threads = "DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT";
         Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
+        // A thread that serves more sockets sleeps less often. The other half of the cores is for the thread pool.
+        var half = Math.Max(1, Environment.ProcessorCount / 2).ToString(CultureInfo.InvariantCulture);
+        Environment.SetEnvironmentVariable(Threads, Environment.GetEnvironmentVariable(Threads) ?? half);
+    }
 
     /// <inheritdoc/>
     public IListener Listen(IPEndPoint endpoint) => Listen(endpoint, forClients: false);
@@ -70,11 +81,13 @@ public sealed class TcpNetwork : INetwork
             if (IPAddress.TryParse(host, out var address))
                 await socket.ConnectAsync(new IPEndPoint(address, port), cancellation).ConfigureAwait(false);
             else await socket.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
-            return new Connection(socket);
+            await SocketThreads.LeaveAsync();
+            return new TcpConnection(socket, _hasOwnThreads ? new(socket) : null);
         }
         catch (Exception e) when (e is SocketException or ArgumentException or NotSupportedException)
         {
             socket?.Dispose();
+            await SocketThreads.LeaveAsync();
             if (e is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
                 throw new ConnectionRefusedException(host, port);
             throw new IOException($"can't connect to {Addresses.Join(host, port)}: {e.Message}", e);
@@ -100,9 +113,10 @@ public sealed class TcpNetwork : INetwork
                 try
                 {
                     accepted = await socket.AcceptAsync(cancellation).ConfigureAwait(false);
+                    await SocketThreads.LeaveAsync();
                     if (forClients && !Descriptors.IsForClients(accepted.Handle)) throw Refusal();
                     accepted.NoDelay = true;
-                    return new Connection(accepted);
+                    return new TcpConnection(accepted);
                 }
                 catch (Exception e) when (e is SocketException or ObjectDisposedException && _disposed)
                 {
@@ -146,61 +160,5 @@ public sealed class TcpNetwork : INetwork
             _disposed = true;
             socket.Dispose();
         }
-    }
-
-    private sealed class Connection(Socket socket) : IConnection
-    {
-        public IPEndPoint Remote { get; } = Unmapped((IPEndPoint)socket.RemoteEndPoint!);
-
-        [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
-        public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
-        {
-            try
-            {
-                return await socket.ReceiveAsync(buffer, cancellation).ConfigureAwait(false);
-            }
-            catch (Exception e) when (e is SocketException or ObjectDisposedException)
-            {
-                throw new IOException($"the connection with {Remote} broke: {e.Message}", e);
-            }
-        }
-
-        [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
-        public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
-        {
-            try
-            {
-                while (bytes.Length > 0)
-                {
-                    var sent = await socket.SendAsync(bytes, cancellation).ConfigureAwait(false);
-                    bytes = bytes[sent..];
-                }
-            }
-            catch (Exception e) when (e is SocketException or ObjectDisposedException)
-            {
-                throw new IOException($"the connection with {Remote} broke: {e.Message}", e);
-            }
-        }
-
-        public void KeepAlive(int seconds)
-        {
-            try
-            {
-                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
-                socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, seconds);
-                socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-            }
-            catch (Exception e) when (e is SocketException or ObjectDisposedException)
-            {
-                // Setting a socket option can fail if the connection is broken. The next read then reports the error.
-            }
-        }
-
-        public void Abort() => socket.Close(timeout: 0);
-
-        public void Dispose() => socket.Dispose();
-
-        private static IPEndPoint Unmapped(IPEndPoint endpoint) =>
-            endpoint.Address.IsIPv4MappedToIPv6 ? new(endpoint.Address.MapToIPv4(), endpoint.Port) : endpoint;
     }
 }

@@ -3,6 +3,7 @@ using Reference.Broker.Logins;
 using Reference.Broker.Partitions;
 using Reference.Broker.Quotas;
 using Reference.Hosting;
+using Reference.Wire.Batches;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -91,7 +92,13 @@ public sealed class ServerConnection(
             while (login is not { IsDismissed: true } && await frames.ReadAsync().ConfigureAwait(false) is { } frame)
             {
                 if (_pause.IsOn) await _pause.WaitAsync(connection).ConfigureAwait(false);
-                if (login is null || await PassesAsync(login, frame).ConfigureAwait(false)) Take(frame);
+                if (login is { IsComplete: false }) await SocketThreads.LeaveAsync();
+                if (login is null || await PassesAsync(login, frame).ConfigureAwait(false))
+                {
+                    var reply = Read(frame);
+                    if (!IsBrief(reply.Request)) await SocketThreads.LeaveAsync();
+                    Begin(reply);
+                }
                 else frames.MaximumLength = MaxFrameBytes(login);
                 await _budget.WaitForRoomAsync().ConfigureAwait(false);
             }
@@ -142,23 +149,36 @@ public sealed class ServerConnection(
         _replies.Post(new(answer.Api, answer.Header, new(answer.Message), null, 0, times.NowUs, IsBare: answer.IsBare));
     }
 
-    private void Take(Frame frame)
+    private void Begin(Reply reply)
     {
-        Reply reply;
         try
         {
-            reply = Begin(frame);
+            if (reply.Request is { } request && !IsReadOnly(reply.Api.Key))
+                reply = reply with { Response = Handle(reply.Api, reply.Header, request, reply.Bytes) };
         }
         catch
         {
-            frame.Dispose();
+            reply.Request?.Dispose();
             throw;
         }
         _budget.Take(reply.Bytes);
         _replies.Post(reply);
     }
 
-    private Reply Begin(Frame frame)
+    private Reply Read(Frame frame)
+    {
+        try
+        {
+            return Decode(frame);
+        }
+        catch
+        {
+            frame.Dispose();
+            throw;
+        }
+    }
+
+    private Reply Decode(Frame frame)
     {
         var receivedUs = times.NowUs;
         var reader = new WireReader(frame.Bytes);
@@ -178,9 +198,17 @@ public sealed class ServerConnection(
         var bytes = frame.Bytes.Length;
         if (request is ProduceRequest) request.Hold(frame);
         else frame.Dispose();
-        return new(api, header, IsReadOnly(api.Key) ? null : Handle(api, header, request, bytes), request, bytes,
-            receivedUs);
+        return new(api, header, null, request, bytes, receivedUs);
     }
+
+    /// <summary>Returns whether a short request of this kind needs little time, so that it can stay on one of the
+    /// <see cref="SocketThreads"/>. A few compressed bytes can stand for many.</summary>
+    private static bool IsBrief(Message? request) => request is FetchRequest
+        || (request is ProduceRequest produce && Array.TrueForAll(produce.Topics, topic =>
+            Array.TrueForAll(topic.Partitions, partition => IsUncompressed(partition.Records.Memory.Span))));
+
+    private static bool IsUncompressed(ReadOnlySpan<byte> records) => records.Length >= RecordBatch.HeaderSize
+        && !OldMessage.Begins(records) && new RecordBatch(records).Compression == Compression.None;
 
     private ValueTask<Message?> Handle(Api api, RequestHeader header, Message request, int bytes)
     {
@@ -219,6 +247,7 @@ public sealed class ServerConnection(
                     Release(reply);
                     continue;
                 }
+                if (reply.Response is null && !IsBrief(reply.Request)) await SocketThreads.LeaveAsync();
                 var response = reply.Response ?? Handle(reply.Api, reply.Header, reply.Request!, reply.Bytes);
                 var sendsFirst = !broken && writer.Length > 0 && !response.IsCompleted;
                 if (sendsFirst) broken = !await FlushAsync(writer).ConfigureAwait(false);

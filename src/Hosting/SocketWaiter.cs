@@ -1,0 +1,67 @@
+using System.Net.Sockets;
+
+namespace Reference.Hosting;
+
+/// <summary>Waits for one socket's bytes on a thread of its own, on which the reader then continues. So that reader
+/// goes on even while a slow disk holds one of the <see cref="SocketThreads"/>.</summary>
+internal sealed class SocketWaiter : IDisposable
+{
+    private readonly object _gate = new();
+    private readonly Socket _socket;
+    private TaskCompletionSource? _asked;
+    private bool _ended;
+
+    public SocketWaiter(Socket socket)
+    {
+        _socket = socket;
+        new Thread(Run) { IsBackground = true, Name = "socket waiter" }.UnsafeStart();
+    }
+
+    /// <summary>Ends when a read would not have to wait, also because the socket is closed.</summary>
+    public Task WaitAsync(CancellationToken cancellation)
+    {
+        lock (_gate)
+        {
+            if (_ended) return Task.CompletedTask;
+            _asked = new();
+            Monitor.Pulse(_gate);
+            return _asked.Task.WaitAsync(cancellation);
+        }
+    }
+
+    /// <summary>Ends the thread. Close the socket first, because that ends a wait.</summary>
+    public void Dispose()
+    {
+        lock (_gate)
+        {
+            _ended = true;
+            Monitor.Pulse(_gate);
+        }
+    }
+
+    private void Run()
+    {
+        while (Next() is { } asked)
+        {
+            try
+            {
+                _socket.Poll(Timeout.Infinite, SelectMode.SelectRead);
+            }
+            catch (Exception e) when (e is SocketException or ObjectDisposedException)
+            {
+                // The read reports it.
+            }
+            asked.SetResult();
+        }
+    }
+
+    private TaskCompletionSource? Next()
+    {
+        lock (_gate)
+        {
+            while (_asked is null && !_ended) Monitor.Wait(_gate);
+            (var asked, _asked) = (_asked, null);
+            return asked;
+        }
+    }
+}

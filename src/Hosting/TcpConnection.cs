@@ -1,0 +1,98 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.CompilerServices;
+
+namespace Reference.Hosting;
+
+/// <summary>A connection of <see cref="TcpNetwork"/>. Only while it exchanges few bytes does its reader stay on one of
+/// the <see cref="SocketThreads"/>.</summary>
+/// <param name="waiter">Waits for bytes instead of .NET's threads, or null. The connection disposes it.</param>
+internal sealed class TcpConnection(Socket socket, SocketWaiter? waiter = null) : IConnection
+{
+    // Each read counts as some bytes, or a fast sender of tiny requests could keep the thread.
+    private const int BriefBytes = 16 * 1024, BytesOfARead = 2048;
+
+    private long _bytesSinceWait;
+    private volatile bool _hasWrittenMuch;
+
+    public IPEndPoint Remote { get; } = Unmapped((IPEndPoint)socket.RemoteEndPoint!);
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
+    public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
+    {
+        try
+        {
+            if (waiter is not null) await waiter.WaitAsync(cancellation).ConfigureAwait(false);
+            var receiving = socket.ReceiveAsync(buffer, cancellation);
+            if (!receiving.IsCompleted) _bytesSinceWait = 0;
+            var count = await receiving.ConfigureAwait(false);
+            if (waiter is null && !IsBrief(count)) await SocketThreads.LeaveAsync();
+            return count;
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            await SocketThreads.LeaveAsync();
+            throw Broke(e);
+        }
+    }
+
+    [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder))]
+    public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    {
+        if (bytes.Length > BriefBytes) _hasWrittenMuch = true;
+        try
+        {
+            while (bytes.Length > 0)
+            {
+                var sending = socket.SendAsync(bytes, cancellation);
+                var waits = !sending.IsCompleted;
+                bytes = bytes[await sending.ConfigureAwait(false)..];
+                if (waits) await SocketThreads.LeaveAsync();
+            }
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            throw Broke(e);
+        }
+    }
+
+    public void KeepAlive(int seconds)
+    {
+        try
+        {
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
+            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, seconds);
+            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // Setting a socket option can fail if the connection is broken. The next read then reports the error.
+        }
+    }
+
+    public void Abort()
+    {
+        socket.Close(timeout: 0);
+        waiter?.Dispose();
+    }
+
+    public void Dispose()
+    {
+        socket.Dispose();
+        waiter?.Dispose();
+    }
+
+    /// <summary>A short request after a large response probably asks for another. The end of a connection isn't brief
+    /// either, because it can begin a failover.</summary>
+    private bool IsBrief(int count)
+    {
+        var wroteMuch = _hasWrittenMuch;
+        if (wroteMuch) _hasWrittenMuch = false;
+        return (_bytesSinceWait += count + BytesOfARead) <= BriefBytes && count > 0 && !wroteMuch;
+    }
+
+    private IOException Broke(Exception e) => new($"the connection with {Remote} broke: {e.Message}", e);
+
+    private static IPEndPoint Unmapped(IPEndPoint endpoint) =>
+        endpoint.Address.IsIPv4MappedToIPv6 ? new(endpoint.Address.MapToIPv4(), endpoint.Port) : endpoint;
+}
