@@ -217,6 +217,8 @@ public sealed class FileDisk : IDisk, IDisposable
             Flush();
         }
 
+        public void Reserve(long offset, long length) => Posix.Reserve(handle, offset, length);
+
         public void Flush()
         {
             try

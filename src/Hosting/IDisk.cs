@@ -83,6 +83,13 @@ public interface IFile : IDisposable
     /// stays the same.</summary>
     void Preallocate(long length);
 
+    /// <summary>Asks for space on the disk for bytes that will be appended. The file keeps its length and content, and
+    /// <see cref="SetLength"/> gives the space back. It never fails, because the writes work without it.</summary>
+    void Reserve(long offset, long length)
+    {
+        // Only a real file system gains from it.
+    }
+
     /// <summary>Makes all written data durable. Blocks the thread until the disk has finished.</summary>
     void Flush();
 

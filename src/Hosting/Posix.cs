@@ -8,6 +8,7 @@ public static partial class Posix
 {
     private const int ReadOnly = 0;
     private const int CloseOnExec = 0x80000;
+    private const int KeepSize = 1;
 
     /// <summary>Makes a file's data durable, so that it survives a power failure. Metadata such as the time of the last
     /// change can be lost.</summary>
@@ -24,6 +25,12 @@ public static partial class Posix
         if (OperatingSystem.IsWindows()) return;
         using var handle = OpenIgnoringLock(folder) ?? throw Failed($"open {folder}");
         if (FSync(handle) != 0) throw Failed($"fsync {folder}");
+    }
+
+    /// <inheritdoc cref="IFile.Reserve"/>
+    internal static void Reserve(SafeFileHandle file, long offset, long length)
+    {
+        if (OperatingSystem.IsLinux() && Environment.Is64BitProcess) _ = Allocate(file, KeepSize, offset, length);
     }
 
     /// <summary>Opens a file or folder for reading, even if another process has locked the file. Returns null if the
@@ -56,6 +63,9 @@ public static partial class Posix
 
     [LibraryImport("libc", EntryPoint = "fdatasync", SetLastError = true)]
     private static partial int FDataSync(SafeFileHandle file);
+
+    [LibraryImport("libc", EntryPoint = "fallocate")]
+    private static partial int Allocate(SafeFileHandle file, int mode, long offset, long length);
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int FSync(SafeFileHandle file);

@@ -77,6 +77,12 @@ internal sealed partial class FilePool
             use.File.Preallocate(length);
         }
 
+        public void Reserve(long offset, long length)
+        {
+            using var use = Use(changes: false);
+            use.File.Reserve(offset, length);
+        }
+
         public void Flush()
         {
             if (IsOnDisk()) return;

@@ -118,6 +118,7 @@ public sealed partial class PartitionLog : IDisposable
         if (MustRoll(first, batches.Length) && !MustDeferRoll(first, batches.Length)) Roll(first.BaseOffset);
         if (Active.Size == 0) _activeSinceMs = _clock.WallMs;
         PreallocateIfAsked();
+        Active.Reserve(batches.Length, Settings.SegmentBytes);
         Active.Append(batches, Settings.IndexIntervalBytes);
         NoteProducers(batches);
     }
@@ -318,10 +319,13 @@ public sealed partial class PartitionLog : IDisposable
     private RecordSlice Read(Segment segment, int position, int maxBytes, bool minOneBatch, long below)
     {
         var length = Math.Min(Math.Max(maxBytes, 0), segment.Size - position);
-        if (minOneBatch) length = Math.Max(length, SizeAt(segment, position));
+        var hasFirst = length >= RecordBatch.HeaderSize && position + length == segment.Size;
+        if (minOneBatch && !hasFirst) length = Math.Max(length, SizeAt(segment, position));
         if (length < RecordBatch.HeaderSize) return RecordSlice.Empty;
         var buffer = ArrayPool<byte>.Shared.Rent(length);
         var bytes = buffer.AsSpan(0, segment.Log.Read(position, buffer.AsSpan(0, length)));
+        if (minOneBatch && hasFirst)
+            _ = bytes.Length == length ? SizeIn(bytes, segment, position) : SizeAt(segment, position);
         var whole = 0;
         long next = 0;
         while (bytes.Length - whole >= RecordBatch.HeaderSize)
@@ -365,6 +369,12 @@ public sealed partial class PartitionLog : IDisposable
     {
         Span<byte> header = stackalloc byte[RecordBatch.LengthEnd];
         segment.Log.Read(position, header);
+        return SizeIn(header, segment, position);
+    }
+
+    /// <exception cref="CorruptFileException">No batch at this position can have the header's size.</exception>
+    private static int SizeIn(ReadOnlySpan<byte> header, Segment segment, int position)
+    {
         var size = new RecordBatch(header).Size;
         return size >= RecordBatch.HeaderSize && size <= segment.Size - position
             ? size

@@ -8,10 +8,13 @@ namespace Reference.Broker.Storage;
 /// segment's first offset.</summary>
 public sealed class Segment : IDisposable
 {
+    private const int MinReserveBytes = 2 << 20, MaxReserveBytes = 64 << 20, ReserveShare = 8;
+
     private readonly IDisk _disk;
     private int _sinceIndexed;          // bytes in the log file since the last index entry
     private long _maxTimestampOffset;   // last offset of the batch with the timestamp MaxTimestamp
     private bool _isPreallocated;
+    private long _reservedUpTo;
 
     private Segment(IDisk disk, string folder, long baseOffset, bool create, IFile? standIn = null)
     {
@@ -94,6 +97,7 @@ public sealed class Segment : IDisposable
     public void Append(ReadOnlySpan<byte> batches, int indexInterval)
     {
         Log.Write(Size, batches);
+        if (!batches.IsEmpty && new RecordBatch(batches).Size < batches.Length) BeginGathering();
         while (batches.Length > 0)
         {
             var batch = new RecordBatch(batches);
@@ -101,6 +105,20 @@ public sealed class Segment : IDisposable
             IndexBatch(batch.LastOffset, batch.MaxTimestamp, Size, size, indexInterval);
             batches = batches[size..];
         }
+        EndGathering();
+    }
+
+    /// <inheritdoc cref="SegmentIndex.BeginGathering"/>
+    internal void BeginGathering()
+    {
+        OffsetIndex.BeginGathering();
+        TimeIndex.BeginGathering();
+    }
+
+    internal void EndGathering()
+    {
+        TimeIndex.EndGathering();
+        OffsetIndex.EndGathering();
     }
 
     /// <summary>Updates the segment's end offset, timestamps and indexes after a batch has been written to the
@@ -149,7 +167,18 @@ public sealed class Segment : IDisposable
     {
         Log.SetLength(Size);
         SizeAtOpen = Math.Min(SizeAtOpen, Size);
-        _isPreallocated = false;
+        (_isPreallocated, _reservedUpTo) = (false, 0);
+    }
+
+    /// <summary>Gets a large segment the space for its next batches, in steps that grow with it. Otherwise ext4 lets
+    /// an append wait while it finds space for the earlier ones, which takes up to a second on a busy disk.</summary>
+    [Rule("LOG-ROLL-3")]
+    internal void Reserve(int bytes, int maxSize)
+    {
+        var (end, ahead) = ((long)Size + bytes, Math.Min(Size / ReserveShare, MaxReserveBytes));
+        if (end <= _reservedUpTo || end > maxSize || ahead < MinReserveBytes) return;
+        _reservedUpTo = Math.Min(end + ahead, maxSize);
+        Log.Reserve(Size, _reservedUpTo - Size);
     }
 
     /// <summary>Extends the log file with zeros, which <see cref="Seal"/> cuts off again.</summary>
@@ -190,9 +219,9 @@ public sealed class Segment : IDisposable
     public void Seal()
     {
         TimeIndex.Add(MaxTimestamp, _maxTimestampOffset);
-        if (!_isPreallocated) return;
-        CutTail();
-        Log.Flush();        // Recovery takes zeros at the end of a sealed segment for damage.
+        var hasZeros = _isPreallocated;
+        if (hasZeros || _reservedUpTo > Size) CutTail();
+        if (hasZeros) Log.Flush();        // Recovery takes zeros at the end of a sealed segment for damage.
     }
 
     /// <summary>Flushes all files of the segment to disk.</summary>

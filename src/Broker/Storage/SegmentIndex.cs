@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Buffers.Binary;
 using Reference.Hosting;
 
@@ -108,6 +109,13 @@ public sealed class TimeIndex(IFile file, long baseOffset) : SegmentIndex(file, 
 /// can find them.</summary>
 public abstract class SegmentIndex(IFile file, int entrySize) : IDisposable
 {
+    private const int GatheredBytes = 4096;
+
+    private readonly byte[] _last = new byte[entrySize];
+    private int _lastAt = -1;       // the number of the entry in _last
+    private byte[]? _gathered;
+    private int _gatheredBytes;
+
     public int Count { get; private set; } = (int)(file.Length / entrySize);
 
     /// <summary>Whether the index file contains only complete entries.</summary>
@@ -118,7 +126,7 @@ public abstract class SegmentIndex(IFile file, int entrySize) : IDisposable
     {
         if (count == Count && HasWholeEntries) return;
         file.SetLength((long)count * entrySize);
-        Count = count;
+        (Count, _lastAt) = (count, -1);
     }
 
     /// <summary>Flushes the index to disk.</summary>
@@ -126,16 +134,46 @@ public abstract class SegmentIndex(IFile file, int entrySize) : IDisposable
 
     public void Dispose() => file.Dispose();
 
+    /// <summary>Collects new entries for one write, until <see cref="EndGathering"/>. Meanwhile, only the last entry
+    /// can be read.</summary>
+    internal void BeginGathering() => _gathered ??= ArrayPool<byte>.Shared.Rent(GatheredBytes);
+
+    internal void EndGathering()
+    {
+        if (_gathered is not { } buffer) return;
+        WriteGathered();
+        _gathered = null;
+        ArrayPool<byte>.Shared.Return(buffer);
+    }
+
     /// <summary>Returns the key by which the index entries are sorted.</summary>
     private protected abstract long KeyOf(ReadOnlySpan<byte> entry);
 
     private protected void Add(ReadOnlySpan<byte> entry)
     {
-        file.Write((long)Count * entrySize, entry);
-        Count++;
+        if (_gathered is null) file.Write((long)Count * entrySize, entry);
+        else
+        {
+            if (_gathered.Length - _gatheredBytes < entrySize) WriteGathered();
+            entry.CopyTo(_gathered.AsSpan(_gatheredBytes));
+            _gatheredBytes += entrySize;
+        }
+        entry.CopyTo(_last);
+        _lastAt = Count++;
     }
 
-    private protected void Read(int index, Span<byte> entry) => file.Read((long)index * entrySize, entry);
+    private protected void Read(int index, Span<byte> entry)
+    {
+        if (index == _lastAt) _last.CopyTo(entry);
+        else file.Read((long)index * entrySize, entry);
+    }
+
+    private void WriteGathered()
+    {
+        var bytes = _gathered.AsSpan(0, _gatheredBytes);
+        _gatheredBytes = 0;
+        if (!bytes.IsEmpty) file.Write((long)Count * entrySize - bytes.Length, bytes);
+    }
 
     /// <summary>Finds the last entry whose key isn't larger than the given key. Returns the entry's number, or −1 if
     /// there is no such entry.</summary>

@@ -83,6 +83,7 @@ public static class SegmentRecovery
     private static BatchScanner Reindex(Segment segment, LogSettings settings, Action<int, long> onBatch)
     {
         segment.Reset();
+        segment.BeginGathering();
         var scanner = new BatchScanner(segment, 0);
         while (scanner.MoveNext(verify: true))
         {
@@ -93,6 +94,7 @@ public static class SegmentRecovery
             segment.IndexBatch(scanner.LastOffset, scanner.MaxTimestamp, scanner.Position, scanner.Size,
                 settings.IndexIntervalBytes);
         }
+        segment.EndGathering();
         return scanner;
     }
 
