@@ -27,10 +27,22 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         _routes[(int)api.Key]?.Handle(api, request, caller) ?? Serve(api, request, caller);
 
     /// <summary>Serves a request that has no route, or the part of one that its route leaves.</summary>
-    internal async ValueTask<Message?> Serve(Api api, Message request, Caller caller) => request switch
+    internal ValueTask<Message?> Serve(Api api, Message request, Caller caller) => request switch
     {
-        ProduceRequest r => Answer(r, await partitions.Produce(r, caller).ConfigureAwait(false)),
-        FetchRequest r => await partitions.Fetch(r, caller).ConfigureAwait(false),
+        ProduceRequest r => ProduceAsync(r, caller),
+        FetchRequest r => FetchAsync(r, caller),
+        _ => ServeRareAsync(api, request, caller),
+    };
+
+    private async ValueTask<Message?> ProduceAsync(ProduceRequest request, Caller caller) =>
+        Answer(request, await partitions.Produce(request, caller).ConfigureAwait(false));
+
+    private async ValueTask<Message?> FetchAsync(FetchRequest request, Caller caller) =>
+        await partitions.Fetch(request, caller).ConfigureAwait(false);
+
+    /// <remarks>A call that waits allocates room for all these awaits, so the frequent requests stay apart.</remarks>
+    private async ValueTask<Message?> ServeRareAsync(Api api, Message request, Caller caller) => request switch
+    {
         ListOffsetsRequest r => await partitions.ListOffsets(r, caller).ConfigureAwait(false),
         OffsetForLeaderEpochRequest r => await partitions.OffsetForLeaderEpoch(r, caller).ConfigureAwait(false),
         DeleteRecordsRequest r => await partitions.DeleteRecords(r).ConfigureAwait(false),

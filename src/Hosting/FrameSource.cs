@@ -61,34 +61,35 @@ public sealed class FrameSource(IConnection connection, int maximumLength) : IDi
     /// <exception cref="IOException">The connection broke.</exception>
     public async ValueTask<Frame?> ReadAsync()
     {
-        if (!await FillAsync(Prefix).ConfigureAwait(false)) return null;
-        var length = BinaryPrimitives.ReadInt32BigEndian(_chunk.Bytes.AsSpan(_start));
-        if (length < 0) throw new MalformedFrameException($"a frame has the negative length {length}");
-        if (length > MaximumLength)
-            throw new MalformedFrameException($"a frame has {length} bytes, more than the {MaximumLength} allowed");
-        var isWhole = await FillAsync(Prefix + length).ConfigureAwait(false);
-        if (length > ChunkBytes) connection.SetPartialFrameBytes(0);
-        if (!isWhole) throw new MalformedFrameException($"the connection ended inside a frame of {length} bytes");
+        int count;
+        while (_end - _start < (count = BytesNeeded()))
+        {
+            MakeRoom(count);
+            var read = await connection.ReadAsync(_chunk.Bytes.AsMemory(_end), default).ConfigureAwait(false);
+            if (read > 0) _end += read;
+            else if (_end == _start) return null;
+            else throw new MalformedFrameException($"the connection ended after {_end - _start} bytes of a frame");
+        }
+        if (count > ChunkBytes) connection.SetPartialFrameBytes(0);
         _chunk.Hold();
-        var frame = new Frame(_chunk.Bytes.AsMemory(_start + Prefix, length), _chunk);
-        _start += Prefix + length;
+        var frame = new Frame(_chunk.Bytes.AsMemory(_start + Prefix, count - Prefix), _chunk);
+        _start += count;
         return frame;
     }
 
     /// <inheritdoc/>
     public void Dispose() => _chunk.Release();
 
-    private async ValueTask<bool> FillAsync(int count)
+    /// <summary>Returns the size of the next frame with its prefix, or only that of the prefix until it has arrived.
+    /// </summary>
+    private int BytesNeeded()
     {
-        while (_end - _start < count)
-        {
-            MakeRoom(count);
-            var read = await connection.ReadAsync(_chunk.Bytes.AsMemory(_end), default).ConfigureAwait(false);
-            if (read > 0) _end += read;
-            else if (_end == _start) return false;
-            else throw new MalformedFrameException($"the connection ended after {_end - _start} bytes of a frame");
-        }
-        return true;
+        if (_end - _start < Prefix) return Prefix;
+        var length = BinaryPrimitives.ReadInt32BigEndian(_chunk.Bytes.AsSpan(_start));
+        if (length < 0) throw new MalformedFrameException($"a frame has the negative length {length}");
+        if (length > MaximumLength)
+            throw new MalformedFrameException($"a frame has {length} bytes, more than the {MaximumLength} allowed");
+        return Prefix + length;
     }
 
     /// <summary>Makes sure that the buffer has room for more bytes. The buffer grows step by step while a long frame

@@ -56,18 +56,8 @@ public sealed class FollowerSession
             SessionId = _id,
             SessionEpoch = _epoch,
             RackId = self.Value.ToString(CultureInfo.InvariantCulture),     // for the versions without Replica
-            Topics = [.. changed.GroupBy(fetch => fetch.Topic).Select(topic => new FetchTopic
-            {
-                Name = topic.Key.Name,
-                TopicId = topic.Key.Id,
-                Partitions = [.. topic.Select(fetch => ToWire(settings, fetch))],
-            })],
-            ForgottenTopics = [.. forgotten.GroupBy(known => known.Topic).Select(topic => new ForgottenTopic
-            {
-                Name = topic.Key.Name,
-                TopicId = topic.Key.Id,
-                Partitions = [.. topic.Select(known => known.Partition.Id.Partition)],
-            })],
+            Topics = TopicsOf(settings, changed),
+            ForgottenTopics = forgotten.Count == 0 ? [] : ToWire(forgotten),
         };
         _throttledMaxBytes = ThrottledMaxBytes;
         return request;
@@ -95,6 +85,24 @@ public sealed class FollowerSession
     private bool IsSame(PartitionFetch known, PartitionFetch wanted) =>
         known with { HighWatermark = wanted.HighWatermark } == wanted
         && (!wanted.MayPause || _throttledMaxBytes == ThrottledMaxBytes);
+
+    private FetchTopic[] TopicsOf(BrokerSettings settings, List<PartitionFetch> changed) => changed is [var only]
+        ? [ToWire(only.Topic, [ToWire(settings, only)])]
+        : [.. changed.GroupBy(fetch => fetch.Topic)
+            .Select(topic => ToWire(topic.Key, [.. topic.Select(fetch => ToWire(settings, fetch))]))];
+
+    private static FetchTopic ToWire((string Name, Guid Id) topic, FetchPartition[] partitions) =>
+        new() { Name = topic.Name, TopicId = topic.Id, Partitions = partitions };
+
+    private static ForgottenTopic[] ToWire(List<PartitionFetch> forgotten) =>
+    [
+        .. forgotten.GroupBy(known => known.Topic).Select(topic => new ForgottenTopic
+        {
+            Name = topic.Key.Name,
+            TopicId = topic.Key.Id,
+            Partitions = [.. topic.Select(known => known.Partition.Id.Partition)],
+        }),
+    ];
 
     private FetchPartition ToWire(BrokerSettings settings, PartitionFetch request) => new()
     {

@@ -174,12 +174,12 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
             if (topics.Count == 0 || !topics[^1].First.IsOf(wanted.Id.Topic, wanted.TopicId)) topics.Add((wanted, []));
             topics[^1].Partitions.Add(result);
         }
-        response.Topics = [.. topics.Select(topic => new FetchTopicResult
+        response.Topics = new FetchTopicResult[topics.Count];
+        for (var at = 0; at < topics.Count; at++)
         {
-            Name = topic.First.Id.Topic,
-            TopicId = topic.First.TopicId,
-            Partitions = [.. topic.Partitions],
-        })];
+            var (named, results) = topics[at];
+            response.Topics[at] = new() { Name = named.Id.Topic, TopicId = named.TopicId, Partitions = [.. results] };
+        }
         return bytes;
     }
 
