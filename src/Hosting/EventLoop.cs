@@ -19,6 +19,10 @@ public sealed class EventLoop<T>(string name, int capacity, Action<T> handle, Ac
     /// <summary>An object with which other classes can check that their code runs on this event loop.</summary>
     public LoopScope Scope { get; } = new(name);
 
+    /// <summary>How many items that arrive during a batch are still handled on its thread. If all items are brief, a
+    /// few of them cost less than a thread switch.</summary>
+    internal int ExtraItems { get; init; }
+
     /// <inheritdoc cref="LoopScope.AssertInside"/>
     public void AssertInside() => Scope.AssertInside();
 
@@ -26,13 +30,17 @@ public sealed class EventLoop<T>(string name, int capacity, Action<T> handle, Ac
     /// ends with this exception.</summary>
     public async Task RunAsync()
     {
+        var extra = 0;
         while (await Inbox.DrainAsync().ConfigureAwait(false) is { } batch)
         {
             Handle(batch);
 
             // The thread that posted the item has run this batch, so an idle loop responds without a thread switch.
             // If more items wait, the loop continues on another thread and returns this one.
-            if (Inbox.Count > 0) await Task.Yield();
+            var waiting = Inbox.Count;
+            if (waiting > 0 && (extra += waiting) <= ExtraItems) continue;
+            extra = 0;
+            if (waiting > 0) await Task.Yield();
         }
     }
 

@@ -34,7 +34,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         TraceWriter? trace, IStepObserver<NodeState, Input, Effect>? observer, ILogger logger)
     {
         (_service, _settings, _clock, _trace, _logger) = (service, settings, clock, trace, logger);
-        _loop = new($"ensemble server {settings.MyId}", Capacity, Handle, Flush);
+        _loop = new($"ensemble server {settings.MyId}", Capacity, Handle, Flush) { ExtraItems = 4 };
         _alarms = new(clock, PostAlarm);
         var peerSettings = new PeerSettings(new(settings.MyId), [.. settings.Servers.Keys.Select(id => new NodeId(id))])
         {

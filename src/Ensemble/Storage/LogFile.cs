@@ -9,7 +9,9 @@ namespace Reference.Ensemble.Storage;
 public sealed class LogFile : IDisposable
 {
     private const int ZeroAhead = 1024 * 1024;
-    private static readonly byte[] Zeros = new byte[ZeroAhead];
+
+    // Linux caches a large write as one large page, and each later write and sync in it would visit all its blocks.
+    private static readonly byte[] Zeros = new byte[16 * 1024];
 
     private readonly IFile _file;
     private readonly LogEnd _synced;
@@ -87,7 +89,8 @@ public sealed class LogFile : IDisposable
     public async Task SyncAsync()
     {
         var end = _end + _group.WrittenCount;
-        for (; _length < end; _length += Zeros.Length) _file.Write(_length, Zeros);
+        if (_length < end)
+            for (var ahead = end + ZeroAhead; _length < ahead; _length += Zeros.Length) _file.Write(_length, Zeros);
         _file.Write(_end, _group.WrittenSpan);
         _group.ResetWrittenCount();
         await _file.FlushAsync().ConfigureAwait(false);

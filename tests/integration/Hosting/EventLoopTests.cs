@@ -44,6 +44,27 @@ public sealed class EventLoopTests
         Assert.True(borrowed);
     }
 
+    [Theory, InlineData(0), InlineData(3)]
+    public async Task A_loop_returns_the_thread_after_its_extra_items(int extra)
+    {
+        var loop = new EventLoop<Action>("the chain", 10, run => run(), () => { }) { ExtraItems = extra };
+        var (borrowed, left) = (0, 10);
+        var running = await Task.Factory.StartNew(loop.RunAsync);      // without the test's synchronization context
+        var poster = new Thread(() => loop.Inbox.Post(Next));
+
+        poster.Start();
+        await running;
+
+        Assert.Equal(1 + extra, borrowed);
+
+        void Next()
+        {
+            if (!Thread.CurrentThread.IsThreadPoolThread) borrowed++;
+            if (--left > 0) loop.Inbox.Post(Next);
+            else loop.Inbox.Close();
+        }
+    }
+
     [Fact]
     public async Task A_closed_queue_returns_its_last_item_and_refuses_later_ones()
     {
