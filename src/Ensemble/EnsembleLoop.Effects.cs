@@ -2,6 +2,7 @@ using System.Buffers;
 using MessagePack;
 using Microsoft.Extensions.Logging;
 using Reference.Ensemble.Broadcasting;
+using Reference.Ensemble.Storage;
 using Reference.Wire.Peers;
 using Reference.Zab;
 using Service = Reference.Coordination;
@@ -31,7 +32,9 @@ public sealed partial class EnsembleLoop : IReplicatedService
     IEnumerable<ReadOnlyMemory<byte>> IReplicatedService.Snapshot() => SnapshotCodec.Parts(_service.State.Committed);
 
     void IReplicatedService.Restore(Zxid zxid, ReadOnlyMemory<byte> snapshot) =>
-        Take(new Service.Restored(SnapshotCodec.Read(snapshot)));
+        Take(new Service.Restored(SplitSnapshot.Is(snapshot)
+            ? SnapshotCodec.ReadParts(SplitSnapshot.PartsOf(snapshot))
+            : SnapshotCodec.Read(snapshot)));
 
     void IReplicatedService.Activate(int epoch, NodeId leader)
     {

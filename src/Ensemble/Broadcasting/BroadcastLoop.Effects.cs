@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Reference.Ensemble.Peers;
+using Reference.Ensemble.Storage;
 using Reference.Zab;
 
 namespace Reference.Ensemble.Broadcasting;
@@ -12,8 +13,10 @@ internal sealed partial class BroadcastLoop
     /// disconnected follower catch up without receiving the whole snapshot.</summary>
     private const int RetainedTransactions = 1000;
 
+    private const int ManyEffects = 1000;
+
     private readonly SnapshotSchedule _snapshots;
-    private bool _isTakingSnapshot;
+    private bool _isTakingSnapshot, _isActive;
 
     /// <summary>The size of the last snapshot on disk.</summary>
     public long SnapshotBytes => _snapshots.SnapshotBytes;
@@ -26,7 +29,23 @@ internal sealed partial class BroadcastLoop
         var step = _broadcast.Take(input);
         if (step.Ignored is { } why && _logger.IsEnabled(LogLevel.Debug))
             _logger.LogDebug("{Input} ignored: {Why}", input, why);
-        foreach (var effect in step.Effects) Run(effect);
+        var effects = step.Effects.AsSpan();
+        if (!_isActive && effects.Length > ManyEffects) effects = CatchUp(effects);
+        foreach (var effect in effects) Run(effect);
+    }
+
+    /// <summary>Carries out the deliveries and messages at the start of a long step, and returns the rest. The messages
+    /// leave first, so that a new leader's followers apply their history while it applies its own. Only the time tells
+    /// the difference, because a service that isn't active sends nothing.</summary>
+    private ReadOnlySpan<Effect> CatchUp(ReadOnlySpan<Effect> effects)
+    {
+        var count = 0;
+        for (; count < effects.Length && effects[count] is Zab.Send or Deliver; count++)
+            if (effects[count] is Send send) Run(send);
+        foreach (var link in _links.Values) link.Flush();
+        foreach (var effect in effects[..count])
+            if (effect is Deliver) Run(effect);
+        return effects[count..];
     }
 
     private void Run(Effect effect)
@@ -40,7 +59,7 @@ internal sealed partial class BroadcastLoop
                 Storage.Add(e.Write);
                 break;
             case Deliver e:
-                _snapshots.Add(e.Txn.Bytes.Length);
+                _snapshots.Add(e.Txn.Bytes.Length, isServing: _isActive);
                 _service.Deliver(e.Zxid, e.Txn);
                 break;
             case SetAlarm e:
@@ -66,21 +85,22 @@ internal sealed partial class BroadcastLoop
                 if (_links.Remove(e.Peer, out var closing)) closing.Close(e.Why);
                 break;
             case Restore e:
-                _logger.LogInformation("the service now has the state of the leader's snapshot of {Zxid}, {Content}",
-                    e.Zxid, e.Content);
+                _snapshots.Written(SplitSnapshot.LengthOf(e.Content.Bytes));
+                _logger.LogInformation("the service now has the state of the leader's snapshot of {Zxid}, {Bytes} B",
+                    e.Zxid, SnapshotBytes);
                 _service.Restore(e.Zxid, e.Content.Bytes);
-                _snapshots.Written(e.Content.Bytes.Length);
                 break;
             case TakeSnapshot e:
                 LastSnapshot = TakeSnapshotAsync(e.Zxid, _service.Snapshot());
                 break;
             case Activate e:
-                _nextWarningMs = null;
+                (_nextWarningMs, _isActive) = (null, true);
                 _logger.LogInformation("epoch {Epoch} is established, led by server {Leader}", e.Epoch, e.Leader);
                 _service.Activate(e.Epoch, e.Leader);
                 break;
             case Depose e:
                 _logger.LogInformation("left the epoch: {Why}", e.Why);
+                _isActive = false;
                 _proposals.Clear();
                 _service.Depose(e.Why);
                 break;
@@ -116,7 +136,7 @@ internal sealed partial class BroadcastLoop
     {
         _isTakingSnapshot = false;
         _snapshots.Written(written.Bytes);
-        if (written.Bytes > PeerLink.MaxSnapshotBytes / 4 * 3 && !_settings.IsStandalone)
+        if (_settings.HostsMachine && !_settings.IsStandalone && written.Bytes > PeerLink.MaxSnapshotBytes / 4 * 3)
             _logger.LogWarning("the snapshot has {Bytes} bytes. Beyond {Limit}, a server that has fallen behind can't "
                 + "copy it from its leader: delete data", written.Bytes, PeerLink.MaxSnapshotBytes);
         Take(new SnapshotTaken(written.Zxid));

@@ -16,6 +16,7 @@ internal sealed class SnapshotSchedule
     private readonly EnsembleSettings _settings;
     private long _maxTransactions, _maxBytes;
     private (long Transactions, long Bytes) _since;
+    private bool _isCatchingUp;
 
     /// <param name="settings">If they set <c>snapCount</c>, it holds for every size of the state.</param>
     /// <param name="snapshotBytes">The size of the snapshot from which the server has started.</param>
@@ -27,10 +28,12 @@ internal sealed class SnapshotSchedule
 
     public long SnapshotBytes { get; private set; }
 
-    public bool IsDue => _since.Transactions >= _maxTransactions || _since.Bytes >= _maxBytes;
+    public bool IsDue => !_isCatchingUp && (_since.Transactions >= _maxTransactions || _since.Bytes >= _maxBytes);
 
-    /// <summary>Counts a delivered transaction.</summary>
-    public void Add(int bytes) => _since = (_since.Transactions + 1, _since.Bytes + bytes);
+    /// <summary>Counts a delivered transaction. After one that a server delivers before it serves, a snapshot waits for
+    /// the next, so that it doesn't delay the start of the service.</summary>
+    public void Add(int bytes, bool isServing = true) =>
+        (_since, _isCatchingUp) = ((_since.Transactions + 1, _since.Bytes + bytes), !isServing);
 
     /// <summary>Notes that a snapshot with all delivered transactions is being written.</summary>
     public void Begun() => _since = default;

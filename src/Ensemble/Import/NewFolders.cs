@@ -12,9 +12,6 @@ internal static class NewFolders
     /// <summary>The files are written in this subfolder, which no server looks at.</summary>
     private const string Staging = "import.tmp";
 
-    /// <summary>A follower accepts no larger snapshot from its leader.</summary>
-    private const long MaxSnapshotBytes = 1L << 30;
-
     /// <summary>Refuses a folder that has more than the configuration of a server. This method only reads.</summary>
     /// <exception cref="UserError">The folder isn't empty.</exception>
     [Rule("COORD-IMPORT-3")]
@@ -72,17 +69,11 @@ internal static class NewFolders
     private static async Task WriteServerAsync(string folder, ServiceState state)
     {
         using var disk = new FileDisk(folder);
-        var (zxid, bytes) = (new Zxid(state.LastZxid), 0L);
+        var zxid = new Zxid(state.LastZxid);
         disk.CreateFolder(StorageNames.Folder);
         using (var snapshot = SnapshotFile.Begin(disk, zxid))
         {
-            foreach (var part in SnapshotCodec.Parts(state))
-            {
-                if ((bytes += part.Length) > MaxSnapshotBytes)
-                    throw new UserError("the znodes need more than 1 GiB, which is all that an ensemble can copy "
-                        + "between its servers. Nothing was imported");
-                snapshot.Write(part.Span);
-            }
+            foreach (var part in SnapshotCodec.Parts(state)) snapshot.Write(part.Span);
             await snapshot.CompleteAsync().ConfigureAwait(false);
             snapshot.Publish();
         }

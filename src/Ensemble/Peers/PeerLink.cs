@@ -1,5 +1,6 @@
 using MessagePack;
 using Microsoft.Extensions.Logging;
+using Reference.Ensemble.Storage;
 using Reference.Hosting;
 using Reference.Wire.Peers;
 using Reference.Zab;
@@ -34,8 +35,11 @@ public interface ILinkEvents
 public sealed class PeerLink(
     NodeId peer, IConnection connection, FrameReader reader, ILinkEvents events, ILogger logger)
 {
-    /// <summary>The largest snapshot that a server takes from its leader. It has to fit into one array.</summary>
+    /// <summary>The largest snapshot of a user's state machine, which gets it as one array.</summary>
     internal const int MaxSnapshotBytes = 2000 << 20;
+
+    /// <summary>A larger snapshot of znodes stays in its parts.</summary>
+    private const int MaxWholeBytes = 1 << 30;
 
     /// <summary>The limit on the number of bytes that are queued for sending to another server. If the queue exceeds
     /// the limit, this server closes the connection.</summary>
@@ -46,7 +50,7 @@ public sealed class PeerLink(
     private readonly object _gate = new();
     private readonly List<byte[]> _snapshot = [];
     private readonly PayloadStore _payloads = new();
-    private int _snapshotBytes;
+    private long _snapshotBytes;
     private FrameWriter? _writer;
     private List<object>? _behindSnapshot;
     private string? _closeReason;
@@ -157,30 +161,25 @@ public sealed class PeerLink(
                 events.Received(this, HostsMachine ? content.ReadPayload() : ServiceMessageCodec.Read(ref content));
                 break;
             case SnapshotChunk:
-                if ((long)_snapshotBytes + frame.Length > MaxSnapshotBytes)
+                if (HostsMachine && _snapshotBytes + frame.Length > MaxSnapshotBytes)
                     throw new MalformedFrameException($"the snapshot has more than {MaxSnapshotBytes} bytes");
                 _snapshot.Add(frame[1..].ToArray());
                 _snapshotBytes += frame.Length - 1;
                 break;
             case SnapshotEnd:
-                events.Received(this, new Snap(content.ReadZxid(), new(JoinSnapshot())));
+                events.Received(this, new Snap(content.ReadZxid(), new(TakeSnapshot())));
                 break;
             default:
                 throw new MalformedFrameException($"a frame of the unknown kind {kind}");
         }
     }
 
-    private byte[] JoinSnapshot()
+    private ReadOnlyMemory<byte> TakeSnapshot()
     {
-        var (whole, at) = (new byte[_snapshotBytes], 0);
-        foreach (var part in _snapshot)
-        {
-            part.CopyTo(whole, at);
-            at += part.Length;
-        }
+        var content = SplitSnapshot.Of(_snapshot, HostsMachine ? MaxSnapshotBytes : MaxWholeBytes);
         _snapshot.Clear();
         _snapshotBytes = 0;
-        return whole;
+        return content;
     }
 
     private void Encode(object message)

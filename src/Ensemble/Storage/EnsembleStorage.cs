@@ -169,7 +169,7 @@ public sealed class EnsembleStorage : IDisposable
     private async Task InstallAsync(InstallSnapshot write)
     {
         using var file = SnapshotFile.BeginInstall(_disk, write.Zxid);
-        file.Write(write.Content.Bytes.Span);
+        foreach (var part in SplitSnapshot.PartsOf(write.Content.Bytes)) file.Write(part.Span);
         await file.CompleteAsync().ConfigureAwait(false);
         _log.Add(LogRecordKind.InstallSnapshot, _last = write.Zxid, []);
         await _log.SyncAsync().ConfigureAwait(false);

@@ -50,6 +50,34 @@ public sealed class LargeStateTests : IDisposable
         Assert.Equal(expected, count);
     }
 
+    [Fact]
+    public void A_snapshot_that_falls_due_before_a_server_serves_waits_for_the_next_write()
+    {
+        var schedule = new SnapshotSchedule(ConfiguredServer.SettingsOf(_folder.Path, "snapCount=10"), 0);
+
+        for (var i = 0; i < 20; i++) schedule.Add(1, isServing: false);
+        Assert.False(schedule.IsDue);
+
+        schedule.Add(1, isServing: true);
+        Assert.True(schedule.IsDue);
+    }
+
+    [Theory, InlineData(100_000, true), InlineData(Megabyte, false)]
+    public async Task A_snapshot_from_the_leader_is_installed_even_if_it_fits_into_no_array(int maxWhole, bool isSplit)
+    {
+        var state = StateWith(znodes: 300, _ => 1000);
+        var content = SplitSnapshot.Of([.. SnapshotCodec.Parts(state).Select(part => part.ToArray())], maxWhole);
+
+        await using (var before = new ServerOnDisk(_folder))
+            await before.WriteAsync(new Zab.AcceptEpoch(1), new Zab.InstallSnapshot(new(state.LastZxid), new(content)));
+        await using var after = new ServerOnDisk(_folder);
+
+        Assert.Equal(isSplit, SplitSnapshot.Is(content));
+        Assert.Equal(state.Hash, SnapshotCodec.ReadParts(SplitSnapshot.PartsOf(content)).Hash);
+        Assert.Equal(state.Hash, SnapshotCodec.Read(after.Recovered.Snapshot!.Value).Hash);
+        Assert.Equal(after.Recovered.Snapshot.Value.Length, SplitSnapshot.LengthOf(content));
+    }
+
     [Theory, InlineData(1_000), InlineData(20_011), InlineData(Megabyte)]
     public void A_snapshot_is_read_from_parts_that_end_anywhere(int partBytes)
     {
