@@ -63,9 +63,16 @@ internal sealed class ComparedEnsemble : IDisposable
         server?.WaitForExit();
     }
 
+    /// <summary>Kills the servers at the same moment, as a power failure does.</summary>
+    public void KillAll()
+    {
+        foreach (var server in _servers) server?.Kill();
+        foreach (var id in Ids) Kill(id);
+    }
+
     public void Dispose()
     {
-        foreach (var id in Ids) Kill(id);
+        KillAll();
         Directory.Delete(_folder, recursive: true);
     }
 

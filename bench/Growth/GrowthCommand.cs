@@ -9,6 +9,7 @@ internal static class GrowthCommand
     [
         new ManyZnodes(),
         new ManySessions(),
+        new SingleWrites(),
         new SteadyRecords(),
         new ManyReplicas(),
         new ManyGroups(),

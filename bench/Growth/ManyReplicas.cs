@@ -13,7 +13,8 @@ internal sealed record ManyReplicas() : Trial("replicas", "replicas", 100_000)
 {
     private const string Busy = "busy";
     private const int Descriptors = 4096, PartitionsPerTopic = 100, TopicsPerRequest = 100;
-    private const int PollMs = 20, IdleSeconds = 5, ProduceSeconds = 2, RequestsUnderWay = 5, TimeoutMs = 120_000;
+    private const int RestSeconds = 2, IdleSeconds = 5, ProduceSeconds = 4;
+    private const int PollMs = 20, RequestsUnderWay = 5, TimeoutMs = 120_000;
 
     public override async Task<Figure[]> RunAsync(Subject subject, int size, string folder,
         CancellationToken cancellation)
@@ -30,7 +31,7 @@ internal sealed record ManyReplicas() : Trial("replicas", "replicas", 100_000)
         var topics = Enumerable.Range(0, (size + 2) / 3).Chunk(PartitionsPerTopic)
             .Select((partitions, n) => Topic($"idle-{n:D4}", partitions.Length));
         var created = await SecondsOf(() => CreateAsync(client, topics).WaitAsync(cancellation));
-        await Task.Delay(TimeSpan.FromSeconds(ProduceSeconds), cancellation);
+        await Task.Delay(TimeSpan.FromSeconds(RestSeconds), cancellation);
         var beside = await ProduceAsync(client, ProduceSeconds, cancellation);
         var cpu = Measurement.CpuSeconds(cluster.Brokers);
         await Task.Delay(TimeSpan.FromSeconds(IdleSeconds), cancellation);
@@ -54,7 +55,7 @@ internal sealed record ManyReplicas() : Trial("replicas", "replicas", 100_000)
             var rejoined = await SecondsOf(() => WaitForIsrsAsync(cluster, victim, LocalCluster.Size, cancellation));
             if (!isController) figures.Add(new("it starts, until it is in all ISRs", "s", rejoined, Scaling.Total));
             await ElectPreferredAsync(client).WaitAsync(cancellation);
-            await Task.Delay(TimeSpan.FromSeconds(ProduceSeconds), cancellation);
+            await Task.Delay(TimeSpan.FromSeconds(RestSeconds), cancellation);
         }
         var stopped = await SecondsOf(cluster.Brokers.First().StopAsync);
         return [.. figures, new("a broker hands over and stops", "s", stopped, Scaling.Total)];

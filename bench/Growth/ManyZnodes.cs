@@ -33,7 +33,7 @@ internal sealed record ManyZnodes() : Trial("znodes", "znodes", 1_000_000)
         var creating = await LoadAsync(ensemble, size, Create, cancellation);
         var megabytes = ComparedEnsemble.Ids.Max(ensemble.MegabytesOf);
         var clock = Stopwatch.StartNew();
-        foreach (var id in ComparedEnsemble.Ids) ensemble.Kill(id);
+        ensemble.KillAll();
         await ensemble.ServeAsync();
         var restartSeconds = clock.Elapsed.TotalSeconds;
         var listingMs = await ListAsync(ensemble, size, cancellation);
