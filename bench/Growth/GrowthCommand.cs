@@ -11,6 +11,7 @@ internal static class GrowthCommand
         new ManySessions(),
         new SingleWrites(),
         new SteadyRecords(),
+        new WarmRecords(),
         new ManyReplicas(),
         new ManyGroups(),
     ];

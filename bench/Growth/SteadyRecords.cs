@@ -16,6 +16,19 @@ internal sealed record SteadyRecords() : Trial("steady", "MB written before", 10
     public override async Task<Figure[]> RunAsync(Subject subject, int size, string folder,
         CancellationToken cancellation)
     {
+        var (ms, cores) = await MeasureAsync(subject, WarmUpSeconds, size, folder, cancellation);
+        return
+        [
+            new("1,000 records a second: median", "ms", ms[ms.Length / 2], Scaling.Flat),
+            new("1,000 records a second: p99", "ms", ms[ms.Length * 99 / 100], Scaling.Flat),
+            new("1,000 records a second: all servers", "cores", cores, Scaling.Flat),
+        ];
+    }
+
+    /// <summary>Returns the latencies in ascending order, and the cores that the servers have used meanwhile.</summary>
+    internal static async Task<(double[] Ms, double Cores)> MeasureAsync(Subject subject, int warmUpSeconds,
+        int megabytes, string folder, CancellationToken cancellation)
+    {
         await using var cluster = subject.Cluster(folder);
         cluster.Start();
         await ClusterProbe.WaitUntilServing(cluster, cancellation);
@@ -24,17 +37,11 @@ internal sealed record SteadyRecords() : Trial("steady", "MB written before", 10
             new CreatableTopic { Name = Topic, PartitionCount = 3, ReplicationFactor = 3 });
 
         using var steady = Producer(cluster, lingerMs: 0);
-        Pace(steady, WarmUpSeconds, cancellation);
-        Fill(cluster, size, cancellation);
+        Pace(steady, warmUpSeconds, cancellation);
+        Fill(cluster, megabytes, cancellation);
         var (cpu, clock) = (Measurement.CpuSeconds(cluster.Processes), Stopwatch.StartNew());
         var ms = Pace(steady, Seconds, cancellation);
-        var cores = (Measurement.CpuSeconds(cluster.Processes) - cpu) / clock.Elapsed.TotalSeconds;
-        return
-        [
-            new("1,000 records a second: median", "ms", ms[ms.Length / 2], Scaling.Flat),
-            new("1,000 records a second: p99", "ms", ms[ms.Length * 99 / 100], Scaling.Flat),
-            new("1,000 records a second: all servers", "cores", cores, Scaling.Flat),
-        ];
+        return (ms, (Measurement.CpuSeconds(cluster.Processes) - cpu) / clock.Elapsed.TotalSeconds);
     }
 
     private static IProducer<Null, byte[]> Producer(LocalCluster cluster, int lingerMs) =>
