@@ -6,27 +6,34 @@ namespace Reference.Hosting;
 
 /// <summary>A connection of <see cref="TcpNetwork"/>. Only while it exchanges few bytes does its reader stay on one of
 /// the <see cref="SocketThreads"/>.</summary>
-/// <param name="waiter">Waits for bytes instead of .NET's threads, or null. The connection disposes it.</param>
-internal sealed class TcpConnection(Socket socket, SocketWaiter? waiter = null) : IConnection
+internal sealed class TcpConnection : IConnection
 {
     // Each read counts as some bytes, or a fast sender of tiny requests could keep the thread.
     private const int BriefBytes = 16 * 1024, BytesOfARead = 2048;
 
+    private readonly Socket _socket;
+    private readonly SocketWaiter? _waiter;
     private long _bytesSinceWait;
     private volatile bool _hasWrittenMuch;
 
-    public IPEndPoint Remote { get; } = Unmapped((IPEndPoint)socket.RemoteEndPoint!);
+    public TcpConnection(Socket socket, bool hasOwnThread = false)
+    {
+        (_socket, Remote) = (socket, Unmapped((IPEndPoint)socket.RemoteEndPoint!));
+        if (hasOwnThread) _waiter = new(socket);
+    }
+
+    public IPEndPoint Remote { get; }
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
         try
         {
-            if (waiter is not null) await waiter.WaitAsync(cancellation).ConfigureAwait(false);
-            var receiving = socket.ReceiveAsync(buffer, cancellation);
+            if (_waiter is not null) await _waiter.WaitAsync(cancellation).ConfigureAwait(false);
+            var receiving = _socket.ReceiveAsync(buffer, cancellation);
             if (!receiving.IsCompleted) _bytesSinceWait = 0;
             var count = await receiving.ConfigureAwait(false);
-            if (waiter is null && !IsBrief(count)) await SocketThreads.LeaveAsync();
+            if (_waiter is null && !IsBrief(count)) await SocketThreads.LeaveAsync();
             return count;
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
@@ -44,7 +51,7 @@ internal sealed class TcpConnection(Socket socket, SocketWaiter? waiter = null) 
         {
             while (bytes.Length > 0)
             {
-                var sending = socket.SendAsync(bytes, cancellation);
+                var sending = _socket.SendAsync(bytes, cancellation);
                 var waits = !sending.IsCompleted;
                 bytes = bytes[await sending.ConfigureAwait(false)..];
                 if (waits) await SocketThreads.LeaveAsync();
@@ -60,9 +67,9 @@ internal sealed class TcpConnection(Socket socket, SocketWaiter? waiter = null) 
     {
         try
         {
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
-            socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, seconds);
-            socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+            _socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
+            _socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, seconds);
+            _socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
         {
@@ -72,14 +79,14 @@ internal sealed class TcpConnection(Socket socket, SocketWaiter? waiter = null) 
 
     public void Abort()
     {
-        socket.Close(timeout: 0);
-        waiter?.Dispose();
+        _socket.Close(timeout: 0);
+        _waiter?.Dispose();
     }
 
     public void Dispose()
     {
-        socket.Dispose();
-        waiter?.Dispose();
+        _socket.Dispose();
+        _waiter?.Dispose();
     }
 
     /// <summary>A short request after a large response probably asks for another. The end of a connection isn't brief

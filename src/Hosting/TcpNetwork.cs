@@ -82,7 +82,7 @@ public sealed class TcpNetwork : INetwork
                 await socket.ConnectAsync(new IPEndPoint(address, port), cancellation).ConfigureAwait(false);
             else await socket.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
             await SocketThreads.LeaveAsync();
-            return new TcpConnection(socket, _hasOwnThreads ? new(socket) : null);
+            return new TcpConnection(socket, _hasOwnThreads);
         }
         catch (Exception e) when (e is SocketException or ArgumentException or NotSupportedException)
         {

@@ -3,7 +3,6 @@ using Reference.Broker.Logins;
 using Reference.Broker.Partitions;
 using Reference.Broker.Quotas;
 using Reference.Hosting;
-using Reference.Wire.Batches;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -96,7 +95,7 @@ public sealed class ServerConnection(
                 if (login is null || await PassesAsync(login, frame).ConfigureAwait(false))
                 {
                     var reply = Read(frame);
-                    if (!IsBrief(reply.Request)) await SocketThreads.LeaveAsync();
+                    if (!BriefWork.Is(reply.Request)) await SocketThreads.LeaveAsync();
                     Begin(reply);
                 }
                 else frames.MaximumLength = MaxFrameBytes(login);
@@ -201,15 +200,6 @@ public sealed class ServerConnection(
         return new(api, header, null, request, bytes, receivedUs);
     }
 
-    /// <summary>Returns whether a short request of this kind needs little time, so that it can stay on one of the
-    /// <see cref="SocketThreads"/>. A few compressed bytes can stand for many.</summary>
-    private static bool IsBrief(Message? request) => request is FetchRequest
-        || (request is ProduceRequest produce && Array.TrueForAll(produce.Topics, topic =>
-            Array.TrueForAll(topic.Partitions, partition => IsUncompressed(partition.Records.Memory.Span))));
-
-    private static bool IsUncompressed(ReadOnlySpan<byte> records) => records.Length >= RecordBatch.HeaderSize
-        && !OldMessage.Begins(records) && new RecordBatch(records).Compression == Compression.None;
-
     private ValueTask<Message?> Handle(Api api, RequestHeader header, Message request, int bytes)
     {
         var (version, correlation, client) = (header.Version, header.CorrelationId, header.ClientId);
@@ -247,7 +237,7 @@ public sealed class ServerConnection(
                     Release(reply);
                     continue;
                 }
-                if (reply.Response is null && !IsBrief(reply.Request)) await SocketThreads.LeaveAsync();
+                if (reply.Response is null && !BriefWork.Is(reply.Request)) await SocketThreads.LeaveAsync();
                 var response = reply.Response ?? Handle(reply.Api, reply.Header, reply.Request!, reply.Bytes);
                 var sendsFirst = !broken && writer.Length > 0 && !response.IsCompleted;
                 if (sendsFirst) broken = !await FlushAsync(writer).ConfigureAwait(false);

@@ -1,5 +1,7 @@
 using Microsoft.Extensions.Logging;
+using Reference.Broker.Connections;
 using Reference.Clients.Kafka;
+using Reference.Hosting;
 using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Wire.Messages;
@@ -260,6 +262,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         _isUnreachable = false;
         if (_session.UsesIds) foreach (var topic in response.Topics) topic.Name = _inFlight.NameOf(topic.TopicId);
         var answers = FetchedBatches.In(response, _inFlight.All);
+        if (answers.Count > BriefWork.MaxPartitions) await SocketThreads.LeaveAsync();
         if (answers.Count > 0) await host.Do(() => Apply(answers)).ConfigureAwait(false);
     }
 
