@@ -99,7 +99,10 @@ public static class ServerCommands
             SocketThreads.Use();
             using var diagnostics = new BrokerDiagnostics(settings);
             await using var broker = new KafkaBroker(settings, TcpNetwork.Instance, new FileDisk(settings.LogDir),
-                new SystemClock(), loggers, diagnostics.Observers) { EnsembleNetwork = TcpNetwork.WithOwnThreads };
+                new SystemClock(), loggers, diagnostics.Observers)
+            {
+                EnsembleNetwork = TcpNetwork.WithOwnThreads,
+            };
             // Lock the folder first: if a broker is started twice, that error is clearer than "admin port in use".
             broker.LockLogDir();
             using var admin =
