@@ -10,9 +10,6 @@ internal static class SocketThreads
 {
     private static bool _areUsed;
 
-    /// <summary>Whether the caller may be keeping other sockets waiting.</summary>
-    public static bool IsCurrent => _areUsed && !Thread.CurrentThread.IsThreadPoolThread;
-
     /// <summary>Must be called before the process opens its first socket.</summary>
     public static void Use()
     {
@@ -20,7 +17,12 @@ internal static class SocketThreads
         _areUsed = true;
     }
 
-    /// <summary>Continues in the thread pool, unless the caller is there already.</summary>
+    /// <summary>In a broker, continues in the thread pool.</summary>
     public static ConfiguredTaskAwaitable LeaveAsync() =>
-        Task.CompletedTask.ConfigureAwait(IsCurrent ? ConfigureAwaitOptions.ForceYielding : ConfigureAwaitOptions.None);
+        _areUsed ? ToPoolAsync() : Task.CompletedTask.ConfigureAwait(false);
+
+    /// <summary>Continues in the thread pool, in any process. An ensemble server does all its work on these threads,
+    /// but no socket that is always ready may keep one.</summary>
+    public static ConfiguredTaskAwaitable ToPoolAsync() => Task.CompletedTask.ConfigureAwait(
+        Thread.CurrentThread.IsThreadPoolThread ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding);
 }

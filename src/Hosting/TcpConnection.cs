@@ -8,12 +8,11 @@ namespace Reference.Hosting;
 /// the <see cref="SocketThreads"/>.</summary>
 internal sealed class TcpConnection : IConnection
 {
-    // Each read counts as some bytes, or a fast sender of tiny requests could keep the thread.
-    private const int BriefBytes = 16 * 1024, BytesOfARead = 2048;
+    private const int BriefBytes = 16 * 1024, MaxReadsInARow = 8;
 
     private readonly Socket _socket;
     private readonly SocketWaiter? _waiter;
-    private long _bytesSinceWait;
+    private long _bytesSinceWait, _readsSinceWait;
     private volatile bool _hasWrittenMuch;
 
     public TcpConnection(Socket socket, bool hasOwnThread = false)
@@ -31,9 +30,11 @@ internal sealed class TcpConnection : IConnection
         {
             if (_waiter is not null) await _waiter.WaitAsync(cancellation).ConfigureAwait(false);
             var receiving = _socket.ReceiveAsync(buffer, cancellation);
-            if (!receiving.IsCompleted) _bytesSinceWait = 0;
+            if (!receiving.IsCompleted) _bytesSinceWait = _readsSinceWait = 0;
             var count = await receiving.ConfigureAwait(false);
-            if (_waiter is null && !IsBrief(count)) await SocketThreads.LeaveAsync();
+            if (_waiter is not null) return count;
+            if (++_readsSinceWait > MaxReadsInARow) await SocketThreads.ToPoolAsync();
+            if (!IsBrief(count)) await SocketThreads.LeaveAsync();
             return count;
         }
         catch (Exception e) when (e is SocketException or ObjectDisposedException)
@@ -95,7 +96,7 @@ internal sealed class TcpConnection : IConnection
     {
         var wroteMuch = _hasWrittenMuch;
         if (wroteMuch) _hasWrittenMuch = false;
-        return (_bytesSinceWait += count + BytesOfARead) <= BriefBytes && count > 0 && !wroteMuch;
+        return (_bytesSinceWait += count) <= BriefBytes && count > 0 && !wroteMuch;
     }
 
     private IOException Broke(Exception e) => new($"the connection with {Remote} broke: {e.Message}", e);

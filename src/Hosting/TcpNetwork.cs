@@ -113,7 +113,8 @@ public sealed class TcpNetwork : INetwork
                 try
                 {
                     accepted = await socket.AcceptAsync(cancellation).ConfigureAwait(false);
-                    await SocketThreads.LeaveAsync();
+                    // While thousands of clients return, no accept waits, and an election needs the sockets' thread.
+                    await SocketThreads.ToPoolAsync();
                     if (forClients && !Descriptors.IsForClients(accepted.Handle)) throw Refusal();
                     accepted.NoDelay = true;
                     return new TcpConnection(accepted);
