@@ -29,7 +29,12 @@ internal sealed record ManyGroups() : Trial("groups", "groups", 1000)
         {
             var clock = Stopwatch.StartNew();
             foreach (var some in all.Chunk(GroupsAtOnce * Members))
-                await Task.WhenAll(some.Select(member => member.EnterAsync())).WaitAsync(cancellation);
+            {
+                // One member's failure ends the trial, because its group would wait for it for ever.
+                await foreach (var entered in
+                    Task.WhenEach(some.Select(member => member.EnterAsync())).WithCancellation(cancellation))
+                    await entered;
+            }
             var formed = clock.Elapsed.TotalSeconds;
             for (var round = 0; round < CommitsBefore; round++) await CommitAllAsync();
 
