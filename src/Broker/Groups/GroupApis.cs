@@ -215,11 +215,8 @@ public sealed partial class GroupApis(
 
     /// <summary>Passes a request to the coordinator of a consumer group. If this broker doesn't coordinate the group,
     /// the response is an error.</summary>
-    private Task<GroupAnswer> Ask(string group, Func<long, long, GroupInput> input)
-    {
-        var index = cluster.View.Topics.TryGetValue(InternalTopics.ConsumerOffsets, out var partitions)
-            ? OffsetsTopic.PartitionOf(group, partitions.Count)
-            : 0;
-        return groups.Ask(index, input);
-    }
+    /// <remarks>A broker can lead partitions of the new offsets topic before its metadata has the topic. It then can't
+    /// know a group's partition, so it asks one that nobody leads.</remarks>
+    private Task<GroupAnswer> Ask(string group, Func<long, long, GroupInput> input) => groups.Ask(
+        CoordinatorLookup.PartitionOf(cluster.View, InternalTopics.ConsumerOffsets, group)?.Partition ?? -1, input);
 }
