@@ -45,8 +45,7 @@ internal sealed record ManyGroups() : Trial("groups", "groups", 1000)
             return
             [
                 new("forming the groups", "s", formed, Scaling.Total),
-                new("the coordinator is killed, until all commit again", "s", clock.Elapsed.TotalSeconds,
-                    Scaling.Total),
+                new("coordinator killed, until all commit", "s", clock.Elapsed.TotalSeconds, Scaling.Total),
             ];
         }
         finally
