@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Reference.Checking.Purity;
 using Reference.Checking.Tools.Sharding;
 
 namespace Reference.Checking.Tools;
@@ -10,7 +11,7 @@ public static class CheckingProgram
     private const int WrongUsage = 2;
 
     /// <summary>Runs the command that the arguments name, with the given simulations. Returns 0 if no check fails, 1 if
-    /// a check fails, and 2 for wrong arguments or an unusable file.</summary>
+    /// a check fails or can't judge the code, and 2 for wrong arguments or an unusable file.</summary>
     public static int Run(string[] arguments, params IReadOnlyList<ExploredWorld> worlds)
     {
         var parsed = Commands(worlds).Parse(arguments);
@@ -18,6 +19,11 @@ public static class CheckingProgram
         {
             var exitCode = parsed.Invoke(new() { EnableDefaultExceptionHandler = false });
             return parsed.Errors.Count > 0 ? WrongUsage : exitCode;
+        }
+        catch (RefusalException refusal)
+        {
+            Console.Error.WriteLine(refusal.Message);
+            return 1;
         }
         catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException)
         {

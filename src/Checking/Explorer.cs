@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Numerics;
+using Reference.Checking.Purity;
 
 namespace Reference.Checking;
 
@@ -15,8 +16,12 @@ public static class Explorer
 
     /// <summary>Visits every state of a model, and evaluates all invariants. The explorer stops early if it finds a
     /// broken invariant or reaches a limit.</summary>
+    /// <exception cref="InvalidOperationException">The model changes a state in place, isn't deterministic, or leaves
+    /// something that matters out of its fingerprint.</exception>
     public static Exploration Run<TState>(IModel<TState> model, Bounds? bounds = null) =>
-        new Search<TState>(model, bounds ?? new()).Run();
+        AuditedModel<TState>.IsNeededBy(model.GetType())
+            ? new Search<AuditedModel<TState>.Hashed>(new AuditedModel<TState>(model), bounds ?? new()).Run()
+            : new Search<TState>(model, bounds ?? new()).Run();
 
     private struct Item<TState>
     {
@@ -61,8 +66,7 @@ public static class Explorer
                 while (_next < _level.Count && _stop is null)
                 {
                     if (_workers.Length == 1 || _level.Count == 1) _workers[0].Work();
-                    else Parallel.ForEach(_workers, new ParallelOptions { MaxDegreeOfParallelism = _workers.Length },
-                        w => w.Work());
+                    else WorkInParallel();
                     if (IsFull) _seen.Grow();
                 }
                 if (_stop is not null) break;
@@ -70,6 +74,18 @@ public static class Explorer
                 hash.Add(EndLevel());
             }
             return BuildResult(hash.Value);
+        }
+
+        private void WorkInParallel()
+        {
+            try
+            {
+                Parallel.ForEach(_workers, new() { MaxDegreeOfParallelism = _workers.Length }, w => w.Work());
+            }
+            catch (AggregateException all) when (all.InnerException is RefusalException refusal)
+            {
+                throw refusal;
+            }
         }
 
         private bool IsFull => Volatile.Read(ref _states) > _seen.Capacity / 2;

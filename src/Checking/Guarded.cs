@@ -1,3 +1,5 @@
+using Reference.Checking.Purity;
+
 namespace Reference.Checking;
 
 /// <summary>Wraps a simulation, so that an exception in a state machine counts as a broken invariant.</summary>
@@ -92,8 +94,8 @@ public static class Thrown
 
     /// <summary>Returns whether a bug in a protocol's state machine could have caused this exception. Other exceptions,
     /// such as <c>OutOfMemoryException</c>, abort the simulation.</summary>
-    public static bool IsCoreFailure(Exception e) =>
-        e is not (OutOfMemoryException or OperationCanceledException or ThreadInterruptedException or TimeoutException);
+    public static bool IsCoreFailure(Exception e) => e is not (OutOfMemoryException or OperationCanceledException
+        or ThreadInterruptedException or TimeoutException or RefusalException);
 
     /// <summary>Converts an exception that a state machine has thrown into a report of a broken invariant.</summary>
     public static Broken Of(Exception e) =>

@@ -4,7 +4,7 @@ namespace Reference.Checking;
 /// states a run can begin, and which states can follow each state.</summary>
 /// <typeparam name="TState">An immutable state. A small struct is fastest, but any object will do.</typeparam>
 /// <remarks>The explorer calls a model from several threads at once. <see cref="Expand"/> must always offer the same
-/// next states in the same order. Otherwise the explorer can't reconstruct the run that breaks an invariant.</remarks>
+/// next states in the same order, and the explorer calls it again to check that.</remarks>
 public interface IModel<TState>
 {
     /// <summary>The names of the kinds of event, such as "crash". The explorer reports how many events of each kind
@@ -32,7 +32,7 @@ public interface IModel<TState>
     void Expand(in TState state, Successors<TState> to);
 
     /// <summary>Returns the invariant that is false in this state, or null if all invariants are true.</summary>
-    /// <remarks>The explorer calls this method once for each distinct state. If the invariant is about a step, report
+    /// <remarks>The explorer calls this method for each distinct state. If the invariant is about a step, report
     /// it with <see cref="Successors{TState}.Add"/> instead.</remarks>
     Broken? Judge(in TState state) => null;
 

@@ -13,9 +13,14 @@ public static class FairCycles
     /// <remarks>The search uses one thread, and keeps all transitions in memory. If <paramref name="bounds"/> ends the
     /// search early, the search may miss failures, but never reports a false one.</remarks>
     public static Exploration Explore<TState>(IModel<TState> model, ProgressProperty<TState> property,
-        Bounds? bounds = null)
+        Bounds? bounds = null) => AuditedModel<TState>.IsNeededBy(model.GetType())
+        ? Search(new AuditedModel<TState>(model), property, state => property.Holds(state.State), bounds)
+        : Search(model, property, property.Holds, bounds);
+
+    private static Exploration Search<TState, TOriginal>(IModel<TState> model, ProgressProperty<TOriginal> property,
+        Func<TState, bool> holds, Bounds? bounds)
     {
-        var graph = new StateGraph<TState>(model, property);
+        var graph = new StateGraph<TState>(model, holds);
         var explored = Explorer.Run(graph, (bounds ?? new()) with { Workers = 1 });
         if (explored.Violation is not null) return explored;
 

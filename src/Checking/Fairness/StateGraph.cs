@@ -34,7 +34,7 @@ internal sealed class Vertex(int number)
 
 /// <summary>Wraps a model, and records the graph of its states and transitions during a search. This class isn't
 /// thread-safe.</summary>
-internal sealed class StateGraph<TState>(IModel<TState> model, ProgressProperty<TState> property)
+internal sealed class StateGraph<TState>(IModel<TState> model, Func<TState, bool> hasArrived)
     : Successors<TState>, IModel<StateGraph<TState>.Visit>
 {
     private readonly Dictionary<ulong, Vertex> _vertices = [];
@@ -65,7 +65,7 @@ internal sealed class StateGraph<TState>(IModel<TState> model, ProgressProperty<
     {
         (_from, _explorer, _isLimited) = (_vertices[visit.Fingerprint], to, false);
         model.Expand(visit.State, this);
-        if (!_isLimited && !property.Holds(visit.State)) Waiting.Add(_from);
+        if (!_isLimited && !hasArrived(visit.State)) Waiting.Add(_from);
     }
 
     public override void Add(Move move, in TState next, Broken? broken = null, ulong reached = 0)

@@ -54,14 +54,13 @@ internal sealed partial class Growth(INetwork start)
         foreach (var (name, field) in fields.OrderByDescending(field => field.Value.Values.Count).Take(FieldsShown))
             yield return $"{name} ({field.Values.Count} values, the latest is {Short(field.Latest)})";
         if (_lookalikes.Count > Few && _lookalikes.Number >= firstRecent)
-            yield return $"{_lookalikes.Of}, in a part that ToString doesn't show (most collections are compared by "
-                + "reference, so equal ones count as different)";
+            yield return $"{_lookalikes.Of}, in a part that ToString doesn't show";
     }
 
     private void Read(object value, int number)
     {
         var (owner, text) = value is Addressed { Message: var message }
-            ? (message is IConvertible ? "a message" : $"the message {NameOf(message)}", $"{message}")
+            ? (message.Value is IConvertible ? "a message" : $"the message {NameOf(message)}", $"{message}")
             : ("a node's state", $"{value}");
         if (!_texts.Add(HashOf($"{owner} {value}"))) _lookalikes = (_lookalikes.Count + 1, number, owner);
         var fields = RecordField().Matches(text);
@@ -82,12 +81,13 @@ internal sealed partial class Growth(INetwork start)
         return hash.Value;
     }
 
-    private static string NameOf(object message) => message is Enum or string ? $"{message}" : message.GetType().Name;
+    private static string NameOf(Known message) =>
+        message.Value is Enum or string ? $"{message}" : message.Value.GetType().Name;
 
     private static string Short(string text) =>
         string.Concat(text.Take(LongestValue).Select(c => char.IsControl(c) ? ' ' : c))
         + (text.Length > LongestValue ? "…" : "");
 
-    [GeneratedRegex(@"(\w+) = ([^,{}]*)")]
+    [GeneratedRegex(@"(\w+) = (\[[^\]]*\]|\{[^}]*\}|[^,{}]*)")]
     private static partial Regex RecordField();
 }

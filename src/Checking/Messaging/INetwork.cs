@@ -11,7 +11,7 @@ internal interface INetwork
     int InFlight { get; }
 
     /// <summary>The messages that are in flight.</summary>
-    IEnumerable<object> Messages { get; }
+    IEnumerable<Known> Messages { get; }
 }
 
-internal sealed record Addressed(int From, int To, object Message);
+internal sealed record Addressed(int From, int To, Known Message);

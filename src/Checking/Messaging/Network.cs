@@ -7,9 +7,9 @@ internal sealed class Network<TState, TMessage>
     : IWorld<Network<TState, TMessage>>, INarrator<Network<TState, TMessage>>, INetwork
     where TState : notnull where TMessage : notnull
 {
-    private readonly Protocol<TState, TMessage> _protocol;
+    private readonly Handlers<TState, TMessage> _handlers;
     private readonly Dictionary<object, int> _numbers;
-    private readonly TState[] _nodes;
+    private readonly Known[] _nodes;
     private readonly List<Envelope> _inFlight;
     private readonly Envelope? _delivered;
 
@@ -20,24 +20,28 @@ internal sealed class Network<TState, TMessage>
 
     /// <summary>A message that has been sent but not yet delivered. <c>Arrival</c> is the simulation event that will
     /// deliver it. Two envelopes have the same <c>Number</c> if their sender, receiver and content are equal.</summary>
-    private sealed record Envelope(Move Arrival, int From, int To, TMessage Message, int Number);
+    private sealed record Envelope(Move Arrival, int From, int To, Known Message, int Number);
 
-    public Network(Protocol<TState, TMessage> protocol)
+    public Network(Protocol<TState, TMessage> protocol) : this(new Handlers<TState, TMessage>(protocol))
     {
-        (_protocol, _numbers, _nodes, _inFlight) = (protocol, [], new TState[protocol.Nodes], []);
-        _sent = new int[protocol.Nodes, protocol.Nodes];
-        for (var node = 1; node <= protocol.Nodes; node++) Apply(node, protocol.Start(node));
+    }
+
+    public Network(Handlers<TState, TMessage> handlers)
+    {
+        (_handlers, _numbers, _nodes, _inFlight) = (handlers, [], new Known[handlers.Protocol.Nodes], []);
+        _sent = new int[_nodes.Length, _nodes.Length];
+        for (var node = 1; node <= _nodes.Length; node++) Apply(node, handlers.Take(Handler.Start, node));
         Broken = Judge();
     }
 
     private Network(Network<TState, TMessage> before, Envelope delivered)
     {
-        (_protocol, _numbers, _delivered) = (before._protocol, before._numbers, delivered);
+        (_handlers, _numbers, _delivered) = (before._handlers, before._numbers, delivered);
         (_nodes, _inFlight) = ([.. before._nodes], [.. before._inFlight]);
         _sent = (int[,])before._sent.Clone();
         _inFlight.Remove(delivered);
         var (_, from, to, message, _) = delivered;
-        Apply(to, _protocol.Receive(to, _nodes[to - 1], from, message));
+        Apply(to, _handlers.Take(Handler.Receive, to, _nodes[to - 1], from, message));
         Broken = Judge();
     }
 
@@ -58,7 +62,7 @@ internal sealed class Network<TState, TMessage>
 
     int INetwork.InFlight => _inFlight.Count;
 
-    IEnumerable<object> INetwork.Messages => _inFlight.Select(envelope => (object)envelope.Message);
+    IEnumerable<Known> INetwork.Messages => _inFlight.Select(envelope => envelope.Message);
 
     public void Moves(List<Move> moves) => moves.AddRange(_inFlight.Select(envelope => envelope.Arrival));
 
@@ -76,10 +80,10 @@ internal sealed class Network<TState, TMessage>
         return f.Value;
     }
 
-    private void Apply(int node, Step<TState, Protocol<TState, TMessage>.Send> step)
+    private void Apply(int node, Outcome step)
     {
         _nodes[node - 1] = step.State;
-        foreach (var (to, message) in step.Effects)
+        foreach (var (to, message, _, _) in step.Effects)
         {
             if (to < 1 || to > _nodes.Length)
                 throw new InvalidOperationException($"node {node} sends {message} to node {to}, which doesn't exist");
@@ -89,7 +93,7 @@ internal sealed class Network<TState, TMessage>
         _inFlight.Sort((a, b) => a.Number - b.Number);
     }
 
-    private Broken? Judge() => _protocol.Invariants.FirstOrDefault(invariant => !invariant.Holds(_nodes)) is { } broken
+    private Broken? Judge() => _handlers.Judge(_nodes) is { } broken
         ? new(broken.Rule, broken.Claim, string.Join("; ", Facts))
         : null;
 

@@ -5,7 +5,7 @@ internal enum TimedMove { Deliver, Timer, Restart, Crash, Lose }
 
 /// <summary>An event that is still to come: the arrival of a message, a timer, or the restart of a node that is down.
 /// Each object is one event, however alike two of them are.</summary>
-internal sealed class Pending(TimedMove kind, int node, int from, object? message, Interval due)
+internal sealed class Pending(TimedMove kind, int node, int from, Known? message, Interval due)
 {
     public TimedMove Kind => kind;
 
@@ -14,7 +14,7 @@ internal sealed class Pending(TimedMove kind, int node, int from, object? messag
     /// <summary>The sender of a message. For other events, the node itself.</summary>
     public int From => from;
 
-    public object? Message => message;
+    public Known? Message => message;
 
     /// <summary>The real time from the step that caused this event until the event happens.</summary>
     public Interval Due => due;

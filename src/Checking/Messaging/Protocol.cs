@@ -5,9 +5,9 @@ namespace Reference.Checking.Messaging;
 /// <typeparam name="TState">The immutable state of one node.</typeparam>
 /// <typeparam name="TMessage">An immutable message. Diagrams show the result of its <c>ToString</c>.</typeparam>
 /// <param name="nodes">The number of nodes. Nodes are counted from 1.</param>
-/// <remarks>States and messages are compared with <c>Equals</c>, so records of numbers and strings work well. Most
-/// collections are compared by reference, which makes the explorer visit equal states again and again. For timers
-/// and crashes, derive from <see cref="TimedProtocol{TState, TMessage}"/>.</remarks>
+/// <remarks>States and messages are compared by value: field by field, and collections by their items. A step must
+/// depend only on its arguments, and change nothing in place. Otherwise the check throws an exception that names the
+/// field or call. For timers and crashes, derive from <see cref="TimedProtocol{TState, TMessage}"/>.</remarks>
 public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnull where TMessage : notnull
 {
     /// <summary>Asks the network to carry a message to a node.</summary>
@@ -36,6 +36,8 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
     /// an exception, the method draws a shortest run that ends in this failure.</summary>
     /// <remarks>A long search prints its progress every five seconds. It also says what keeps growing, as does a search
     /// that a bound has stopped.</remarks>
+    /// <exception cref="InvalidOperationException">The protocol changes something in place, or isn't deterministic.
+    /// </exception>
     public Exploration Explore(TextWriter output, Bounds? bounds = null)
     {
         var world = ToWorld(GetType().Name);
@@ -56,11 +58,15 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
 
     private protected virtual bool HasReductions => false;
 
-    private protected virtual Stage MakeStage(string name) =>
-        new Stage<Network<TState, TMessage>>(() => new(this)) { World = name, Nodes = nodes };
+    private protected virtual Stage MakeStage(string name)
+    {
+        var handlers = Handlers<TState, TMessage>.SharedAmongRuns(this);
+        return new Stage<Network<TState, TMessage>>(() => new(handlers())) { World = name, Nodes = nodes };
+    }
 
     private protected virtual Exploration Search(string name, ExplorationRequest request, TextWriter progress) =>
-        NetworkSearch.Run(name, new Network<TState, TMessage>(this), request, progress);
+        NetworkSearch.Run(name, new Network<TState, TMessage>(new Handlers<TState, TMessage>(this, request.Seed)),
+            request, progress);
 
     /// <summary>Addresses a message to every node, including its sender.</summary>
     protected ImmutableArray<Send> ToAll(TMessage message) =>

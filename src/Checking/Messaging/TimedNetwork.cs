@@ -8,26 +8,34 @@ internal sealed class TimedNetwork<TState, TMessage> : IWorld<TimedNetwork<TStat
     where TState : notnull where TMessage : notnull
 {
     private readonly TimedProtocol<TState, TMessage> _protocol;
-    private readonly TState[] _nodes;
+    private readonly Handlers<TState, TMessage> _handlers;
+    private readonly Known[] _nodes;
     private readonly List<Pending> _pending;
     private readonly int _crashes;
     private readonly VisitedZones? _visited;
     private Zone _zone;
 
-    /// <param name="protocol">The protocol to simulate.</param>
-    /// <param name="visited">An empty set if this simulation is for one search, which then skips what it can.</param>
-    public TimedNetwork(TimedProtocol<TState, TMessage> protocol, VisitedZones? visited = null)
+    /// <summary>Starts a single run, in which the protocol may decide at random.</summary>
+    public TimedNetwork(TimedProtocol<TState, TMessage> protocol)
+        : this(new Handlers<TState, TMessage>(protocol) { IsForOneRun = true })
     {
-        _visited = visited;
-        (_protocol, Numbers, _nodes, _pending, _zone) = (protocol, [], new TState[protocol.Nodes], [], Zone.Empty);
-        for (var node = 1; node <= protocol.Nodes; node++) Apply(node, protocol.Start(node));
+    }
+
+    /// <param name="handlers">Those of a timed protocol.</param>
+    /// <param name="visited">An empty set if this simulation is for one search, which then skips what it can.</param>
+    public TimedNetwork(Handlers<TState, TMessage> handlers, VisitedZones? visited = null)
+    {
+        (_handlers, _protocol, _visited) = (handlers, (TimedProtocol<TState, TMessage>)handlers.Protocol, visited);
+        (Numbers, _nodes, _pending, _zone) = ([], new Known[_protocol.Nodes], [], Zone.Empty);
+        for (var node = 1; node <= _nodes.Length; node++) Apply(node, handlers.Take(Handler.Start, node));
         Broken = Judge();
     }
 
     private TimedNetwork(TimedNetwork<TState, TMessage> before, Move move)
     {
         (_protocol, Numbers, _crashes, _zone) = (before._protocol, before.Numbers, before._crashes, before._zone);
-        (_nodes, _pending, _visited) = ([.. before._nodes], [.. before._pending], before._visited);
+        (_nodes, _pending) = ([.. before._nodes], [.. before._pending]);
+        (_handlers, _visited) = (before._handlers, before._visited);
         switch ((TimedMove)move.Kind)
         {
             case TimedMove.Crash:
@@ -59,7 +67,7 @@ internal sealed class TimedNetwork<TState, TMessage> : IWorld<TimedNetwork<TStat
     public IEnumerable<string> Facts =>
         _nodes.Select((state, index) => $"node {index + 1} is {(IsDown(index + 1) ? "down, with " : "")}{state}");
 
-    public IReadOnlyList<TState> Nodes => _nodes;
+    public IReadOnlyList<Known> Nodes => _nodes;
 
     /// <summary>The events to come, the oldest first.</summary>
     public IReadOnlyList<Pending> Pending => _pending;
@@ -70,7 +78,7 @@ internal sealed class TimedNetwork<TState, TMessage> : IWorld<TimedNetwork<TStat
 
     public int InFlight => _pending.Count(pending => pending.Kind == TimedMove.Deliver);
 
-    public IEnumerable<object> Messages => _pending.Where(p => p.Kind == TimedMove.Deliver).Select(p => p.Message!);
+    public IEnumerable<Known> Messages => _pending.Where(p => p.Kind == TimedMove.Deliver).Select(p => p.Message!);
 
     public void Moves(List<Move> moves)
     {
@@ -146,9 +154,9 @@ internal sealed class TimedNetwork<TState, TMessage> : IWorld<TimedNetwork<TStat
         var (pending, node) = (_pending[index], _pending[index].Node);
         _zone = _zone.After(index);
         _pending.RemoveAt(index);
-        if (pending.Kind == TimedMove.Restart) Apply(node, _protocol.Restart(node, _nodes[node - 1]));
+        if (pending.Kind == TimedMove.Restart) Apply(node, _handlers.Take(Handler.Restart, node, _nodes[node - 1]));
         else if (!IsDown(node))
-            Apply(node, _protocol.Receive(node, _nodes[node - 1], pending.From, (TMessage)pending.Message!));
+            Apply(node, _handlers.Take(Handler.Receive, node, _nodes[node - 1], pending.From, pending.Message));
     }
 
     private void Crash(int node)
@@ -157,11 +165,11 @@ internal sealed class TimedNetwork<TState, TMessage> : IWorld<TimedNetwork<TStat
         _zone = _zone.With(Interval.Any).After(_pending.Count);
         for (var index = _pending.Count - 1; index >= 0; index--)
             if (IsAt(index, TimedMove.Timer, node, node)) Drop(index);
-        _nodes[node - 1] = _protocol.AfterCrash(node, _nodes[node - 1]);
+        _nodes[node - 1] = _handlers.Take(Handler.AfterCrash, node, _nodes[node - 1]).State;
         Add(new(TimedMove.Restart, node, node, null, Interval.Any) { Number = -node });
     }
 
-    private void Apply(int node, Step<TState, Protocol<TState, TMessage>.Send> step)
+    private void Apply(int node, Outcome step)
     {
         _nodes[node - 1] = step.State;
         List<Pending> timers = [];
@@ -180,7 +188,7 @@ internal sealed class TimedNetwork<TState, TMessage> : IWorld<TimedNetwork<TStat
         }
     }
 
-    private void Send(int node, int to, TMessage message)
+    private void Send(int node, int to, Known message)
     {
         if (to < 1 || to > _nodes.Length)
             throw new InvalidOperationException($"node {node} sends {message} to node {to}, which doesn't exist");
@@ -189,16 +197,19 @@ internal sealed class TimedNetwork<TState, TMessage> : IWorld<TimedNetwork<TStat
         Add(new(TimedMove.Deliver, to, node, message, due) { Number = number });
     }
 
-    private void ReplaceTimer(int node, Protocol<TState, TMessage>.Send effect, List<Pending> newTimers)
+    private void ReplaceTimer(int node, Effect effect, List<Pending> newTimers)
     {
         var number = NumberOf(new Addressed(node, node, effect.Message));
-        if (_pending.FindIndex(p => p.Kind == TimedMove.Timer && p.Number == number) is >= 0 and var running)
-            Drop(running);
-        newTimers.RemoveAll(timer => timer.Number == number);
+        if (_pending.FindIndex(IsReplaced) is >= 0 and var running) Drop(running);
+        newTimers.RemoveAll(IsReplaced);
         if (effect.Duration is not { } duration) return;
 
         var due = Interval.Of(duration, ClockDrift);
         newTimers.Add(new(TimedMove.Timer, node, node, effect.Message, due) { Duration = duration, Number = number });
+
+        // A message's own Equals may leave out a field, so that all timers of its type replace each other.
+        bool IsReplaced(Pending timer) => timer.Kind == TimedMove.Timer && timer.Node == node
+            && (timer.Number == number || timer.Message!.Value.Equals(effect.Message.Value));
     }
 
     private void Add(Pending pending)
@@ -213,7 +224,7 @@ internal sealed class TimedNetwork<TState, TMessage> : IWorld<TimedNetwork<TStat
         _pending.RemoveAt(index);
     }
 
-    private Broken? Judge() => _protocol.Invariants.FirstOrDefault(invariant => !invariant.Holds(_nodes)) is { } broken
+    private Broken? Judge() => _handlers.Judge(_nodes) is { } broken
         ? new(broken.Rule, broken.Claim, string.Join("; ", Facts))
         : null;
 

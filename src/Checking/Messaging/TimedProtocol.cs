@@ -62,15 +62,19 @@ public abstract class TimedProtocol<TState, TMessage>(int nodes) : Protocol<TSta
     /// <summary>Returns the effect that stops the node's timer with an equal message, if one is running.</summary>
     protected static Send CancelTimer(TMessage message) => new(0, message) { IsForTimer = true };
 
-    private protected override Stage MakeStage(string name) =>
-        new TimedStage<TState, TMessage>(new(() => new(this)) { World = name, Nodes = Nodes })
+    private protected override Stage MakeStage(string name)
+    {
+        var handlers = Handlers<TState, TMessage>.SharedAmongRuns(this);
+        return new TimedStage<TState, TMessage>(new(() => new(handlers())) { World = name, Nodes = Nodes })
         {
             World = name,
             Nodes = Nodes,
         };
+    }
 
     private protected override Exploration Search(string name, ExplorationRequest request, TextWriter progress) =>
-        NetworkSearch.Run(name, new TimedNetwork<TState, TMessage>(this, request.Reduced ? new() : null), request,
+        NetworkSearch.Run(name,
+            new TimedNetwork<TState, TMessage>(new(this, request.Seed), request.Reduced ? new() : null), request,
             progress);
 
     private protected override bool HasReductions => true;

@@ -21,8 +21,8 @@ public class GrowthTests
         "still growing: messages in flight (up to 31, of which 31 are Ping)", Report(new Endless(v => v, copies: 2)));
 
     [Fact]
-    public void A_stopped_search_suspects_a_collection_if_states_print_alike() =>
-        Assert.Contains("compared by reference", Report(new Endless(voter => voter with { Votes = [1] })));
+    public void A_stopped_search_names_the_collection_that_grows() => Assert.Contains(
+        "still growing: Votes in", Report(new Endless(voter => voter with { Votes = [.. voter.Votes ?? [], 1] })));
 
     [Fact]
     public void Heartbeats_pile_up_without_a_bound_on_their_delay() =>

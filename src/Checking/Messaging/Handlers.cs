@@ -1,0 +1,212 @@
+using System.Numerics;
+using Reference.Checking.Purity;
+
+namespace Reference.Checking.Messaging;
+
+/// <summary>The methods of a protocol that take a step.</summary>
+internal enum Handler { Start, Receive, AfterCrash, Restart }
+
+internal sealed record Effect(int To, Known Message, bool IsForTimer, TimeSpan? Duration);
+
+internal sealed record Outcome(Known State, Effect[] Effects)
+{
+    public uint Uses { get; set; }
+}
+
+/// <summary>The only way from a simulation to the user's code. It remembers the outcome of each step, and refuses code
+/// that changes anything in place, or whose outcome depends on more than the values of its arguments.</summary>
+/// <remarks>A search visits equal states once, and shares a node's state among many of them. With such code it would
+/// skip runs, and still report a fixpoint.</remarks>
+internal sealed class Handlers<TState, TMessage> where TState : notnull where TMessage : notnull
+{
+    private const int MostForRandomRuns = 200_000;
+    private const string ByTwin = "for equal values, so it depends on the order within a set or dictionary, or it "
+        + "compares by reference. Sort the items, use records, and compare collections by SequenceEqual or SetEquals.";
+
+    private readonly Protocol<TState, TMessage> _protocol;
+    private readonly ulong _seed, _surroundings;
+    private readonly UserCode _code = new();
+    private readonly Dictionary<ulong, Known> _known = [];
+    private readonly Dictionary<Call, Outcome> _outcomes = [];
+    private readonly HashSet<ulong> _judged = [];
+    private readonly Queue<Action> _due = [];
+    private readonly Lock _lock = new();
+
+    private readonly record struct Call(Handler Handler, int Node, Known? State, int From, Known? Message);
+
+    public Handlers(Protocol<TState, TMessage> protocol, ulong seed = 0)
+    {
+        if (!UserCode.IsReadable)
+            throw new RefusalException("a native program can't read its own states. Run it with dotnet.");
+        (_protocol, _seed) = (protocol, seed);
+        _surroundings = HashOf(ReadSurroundings());
+    }
+
+    public Protocol<TState, TMessage> Protocol => _protocol;
+
+    /// <summary>Whether each step is taken anew and unchecked. That is sound for one run that is never repeated.
+    /// </summary>
+    public bool IsForOneRun { get; init; }
+
+    /// <summary>Returns a function that gives each random run the outcomes of the earlier ones, unless they have become
+    /// too many or the protocol has changed.</summary>
+    public static Func<Handlers<TState, TMessage>> SharedAmongRuns(Protocol<TState, TMessage> protocol)
+    {
+        Handlers<TState, TMessage>? shared = null;
+        return () => shared is { } old && old.IsReusable() ? old : shared = new(protocol);
+    }
+
+    public Outcome Take(Handler handler, int node, Known? state = null, int from = 0, Known? message = null)
+    {
+        var call = new Call(handler, node, state, from, message);
+        if (IsForOneRun) return OutcomeOf(Invoke(call, state?.Value, message?.Value));
+        lock (_lock)
+        {
+            if (!_outcomes.TryGetValue(call, out var outcome)) outcome = Learn(call);
+            if (BitOperations.IsPow2(++outcome.Uses)) Confirm(call, state?.Value, message?.Value,
+                $"for the same arguments. {UserCode.Advice}");
+            DoWhatIsDue();
+            return outcome;
+        }
+    }
+
+    /// <summary>Returns the first invariant that these states break.</summary>
+    public Invariant<IReadOnlyList<TState>>? Judge(Known[] nodes)
+    {
+        var states = Array.ConvertAll(nodes, node => (TState)node.Value);
+        if (!Array.Exists(nodes, node => node.IsMutable || node.HasIdentity)) return BrokenBy(states);
+
+        var hash = new Fingerprint(_seed);
+        foreach (var node in nodes) hash.Add(node.Hash);
+        lock (_lock) return _judged.Add(hash.Value) ? JudgeFirst(nodes, states) : BrokenBy(states);
+    }
+
+    private Outcome Learn(Call call)
+    {
+        var outcome = _outcomes[call] = Run(call, call.State?.Value, call.Message?.Value);
+        call.State?.ForEachTwin(twin => Confirm(call, twin, call.Message?.Value, ByTwin), _due);
+        call.Message?.ForEachTwin(twin => Confirm(call, call.State?.Value, twin, ByTwin), _due);
+        return outcome;
+    }
+
+    private void Confirm(Call call, object? state, object? message, string reason)
+    {
+        var (first, difference) = (_outcomes[call], (string?)null);
+        try
+        {
+            var again = Run(call, state, message);
+            if (again.State != first.State)
+                difference = $"state{Read(first.State.Value, "").PathTo(Read(again.State.Value, ""))}";
+            else if (!InOneOrder(again).SequenceEqual(InOneOrder(first))) difference = "set of messages or timers";
+        }
+        catch (Exception e) when (Thrown.IsCoreFailure(e))
+        {
+            difference = $"result ({e.GetType().Name})";
+        }
+        if (difference is not null)
+            throw new RefusalException($"{NameOf(call)} returns a different {difference} {reason}");
+
+        // Only among the effects for one timer does the order matter, and the sort keeps it.
+        static IEnumerable<Effect> InOneOrder(Outcome outcome) =>
+            outcome.Effects.OrderBy(effect => (effect.To, effect.Message.Hash));
+    }
+
+    private Outcome Run(Call call, object? state, object? message)
+    {
+        List<(string, object?)> arguments = [];
+        if (call.State is { IsMutable: true }) arguments.Add(("state", state));
+        if (call.Message is { IsMutable: true }) arguments.Add(("message", message));
+        var before = ReadSurroundings();
+        var step = Unchanged(NameOf(call), arguments, () => Invoke(call, state, message));
+        foreach (var ((name, old), (_, now)) in before.Zip(ReadSurroundings()))
+            if (old.Hash != now.Hash)
+                throw new RefusalException($"{NameOf(call)} changes {name}{old.PathTo(now)}, which all runs share. "
+                    + "Move it into the node's state, or mark it [NotInFingerprint] if no result depends on it.");
+        return OutcomeOf(step);
+    }
+
+    private Outcome OutcomeOf(Step<TState, Protocol<TState, TMessage>.Send> step) => new(Intern(step.State, "state"),
+        [.. step.Effects.Select(e => new Effect(e.To, Intern(e.Message, "message"), e.IsForTimer, e.Duration))]);
+
+    private Step<TState, Protocol<TState, TMessage>.Send> Invoke(Call call, object? state, object? message) =>
+        (call.Handler, _protocol as TimedProtocol<TState, TMessage>) switch
+        {
+            (Handler.Start, _) => _protocol.Start(call.Node),
+            (Handler.Receive, _) => _protocol.Receive(call.Node, (TState)state!, call.From, (TMessage)message!),
+            (Handler.AfterCrash, var timed) => new(timed!.AfterCrash(call.Node, (TState)state!), []),
+            (_, var timed) => timed!.Restart(call.Node, (TState)state!),
+        };
+
+    private Invariant<IReadOnlyList<TState>>? JudgeFirst(Known[] nodes, TState[] states)
+    {
+        var broken = Watched(states);
+        foreach (var (index, node) in nodes.Index())
+            node.ForEachTwin(twin =>
+            {
+                TState[] others = [.. states[..index], (TState)twin, .. states[(index + 1)..]];
+                if (Watched(others) is var other && other?.Rule != broken?.Rule)
+                    throw new RefusalException($"the invariant {(other ?? broken)!.Rule} varies {ByTwin}");
+            }, _due);
+        DoWhatIsDue();
+        return broken;
+
+        Invariant<IReadOnlyList<TState>>? Watched(TState[] all) => Unchanged("an invariant",
+            [.. all.Index().Where(at => nodes[at.Index].IsMutable).Select(at => ($"nodes[{at.Index}]", at.Item))],
+            () => BrokenBy(all));
+    }
+
+    private Invariant<IReadOnlyList<TState>>? BrokenBy(TState[] states) =>
+        _protocol.Invariants.FirstOrDefault(invariant => !invariant.Holds(states));
+
+    private T Unchanged<T>(string caller, List<(string Name, object? Value)> arguments, Func<T> run)
+    {
+        var before = arguments.ConvertAll(argument => Read(argument.Value, argument.Name));
+        var result = run();
+        foreach (var ((name, value), old) in arguments.Zip(before))
+            if (Read(value, name) is var now && now.Hash != old.Hash)
+                throw new RefusalException($"{caller} changes {name}{old.PathTo(now)} in place, although other runs "
+                    + "share it. Change a copy, or use an immutable type such as ImmutableHashSet.");
+        return result;
+    }
+
+    private Known Intern(object value, string name)
+    {
+        var shape = Read(value, name);
+        if (!_known.TryGetValue(shape.Hash, out var known)) return _known[shape.Hash] = new(value, shape);
+        known.Meet(value, shape, _due);
+        return known;
+    }
+
+    private Shape Read(object? value, string name) => new ShapeReader(_code, _seed, isStrict: true).Read(value, name);
+
+    /// <summary>Reads the protocol's fields, and the static fields that its code uses.</summary>
+    private List<(string Name, Shape Shape)> ReadSurroundings()
+    {
+        var reader = new ShapeReader(_code, _seed, isStrict: false);
+        List<(string, Shape)> all = [("this", reader.Read(_protocol, "this"))];
+
+        // Reading a field can lead to more code, and so to more fields.
+        for (var at = 0; at < _code.Statics.Count; at++)
+        {
+            var name = $"{_code.Statics[at].DeclaringType!.Name}.{Layout.NameOf(_code.Statics[at])}";
+            all.Add((name, reader.Read(_code.Statics[at].GetValue(null), name)));
+        }
+        return all;
+    }
+
+    private bool IsReusable()
+    {
+        lock (_lock)
+            return _outcomes.Count + _judged.Count < MostForRandomRuns && HashOf(ReadSurroundings()) == _surroundings;
+    }
+
+    private void DoWhatIsDue()
+    {
+        while (_due.TryDequeue(out var work)) work();
+    }
+
+    private string NameOf(Call call) => $"{_protocol.GetType().Name.Split('`')[0]}.{call.Handler}";
+
+    private static ulong HashOf(List<(string Name, Shape Shape)> all) =>
+        all.Aggregate(0ul, (hash, each) => hash * 31 + each.Shape.Hash);
+}

@@ -1,0 +1,32 @@
+using System.Collections.Concurrent;
+using System.Reflection;
+
+namespace Reference.Checking.Purity;
+
+/// <summary>Tells the user's code, which is examined, from ours and from the platform's.</summary>
+internal static class Owners
+{
+    private static readonly string[] Platform = ["System", "Microsoft", "xunit", "nunit"];
+
+    private static readonly string[] OurProjects =
+    [
+        "Kernel", "Zab", "Coordination", "Replication", "Checking", "Worlds", "Specifications", "Simulation", "Page",
+        "Mutation",
+    ];
+
+    private static readonly ConcurrentDictionary<Assembly, Owner> Known = new();
+
+    private enum Owner { Platform, We, User }
+
+    public static bool IsPlatform(this Type type) => OwnerOf(type) == Owner.Platform;
+
+    public static bool IsUsers(this Type type) => OwnerOf(type) == Owner.User;
+
+    private static Owner OwnerOf(Type type) => Known.GetOrAdd(type.Assembly, static assembly =>
+        (assembly.GetName().Name ?? "").Split('.') switch
+        {
+            ["Reference", var project, ..] when OurProjects.Contains(project) => Owner.We,
+            [var vendor, ..] when Platform.Contains(vendor) => Owner.Platform,
+            _ => Owner.User,
+        });
+}
