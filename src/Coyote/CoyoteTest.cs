@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.SystematicTesting;
+using Reference.Coyote.Races;
 
 namespace Reference.Coyote;
 
@@ -23,8 +24,8 @@ public static class CoyoteTest
     /// </param>
     /// <param name="runs">How many orders to try.</param>
     /// <param name="configure">Changes Coyote's settings, except the strategy, the seed and the number of runs.</param>
-    /// <exception cref="InvalidOperationException">A run threw, deadlocked, didn't end, or called something that Coyote
-    /// can't control. The message says how to replay it.</exception>
+    /// <exception cref="InvalidOperationException">A run threw, deadlocked, didn't end, raced on a collection, or
+    /// called something that Coyote can't control. The message says how to replay it.</exception>
     public static void Run(Func<Task> test, int runs = 1000, Action<Configuration>? configure = null) =>
         Explore(test, runs, configure, configuration => TestingEngine.Create(configuration, test));
 
@@ -47,14 +48,20 @@ public static class CoyoteTest
         var replay = Environment.GetEnvironmentVariable(ReplayVariable);
         foreach (var series in string.IsNullOrEmpty(replay) ? Series.Of(runs) : [Series.Parse(replay)])
         {
-            var configuration = Strict();
-            configure?.Invoke(configuration);
-            using var engine = create(series.ApplyTo(configuration));
+            using var engine = create(Configure(series, configure));
             var last = 0u;
             engine.RegisterStartIterationCallBack(run => last = run);
             engine.Run();
             if (engine.TestReport.BugReports.FirstOrDefault() is { } bug) throw Failure(bug, series.NameOf(last));
         }
+    }
+
+    private static Configuration Configure(Series series, Action<Configuration>? configure)
+    {
+        var configuration = Strict().WithMemoryAccessRaceCheckingEnabled(series.LooksForRaces);
+        configure?.Invoke(configuration);
+        Accesses.Enable(configuration, series.LooksForRaces);
+        return series.ApplyTo(configuration);
     }
 
     /// <summary>By default, Coyote lets a run pass that it couldn't control or that didn't end.</summary>

@@ -9,9 +9,19 @@ internal sealed record Series(string Strategy, uint FirstSeed, uint Runs)
 {
     private const string Random = "random", Probabilistic = "probabilistic";
 
-    public static IEnumerable<Series> Of(int runs) =>
-        new Series[] { new(Random, 1, (uint)(runs - runs / 2)), new(Probabilistic, 1, (uint)(runs / 2)) }
-            .Where(series => series.Runs > 0);
+    /// <summary>Runs with a higher seed also switch tasks at accesses to memory and collections. The others switch only
+    /// where code synchronizes, so they have fewer orders, and are likelier to hit a rare one among them.</summary>
+    private const uint LastCoarseSeed = 1_000_000;
+
+    public bool LooksForRaces => FirstSeed > LastCoarseSeed;
+
+    public static IEnumerable<Series> Of(int runs) => new Series[]
+    {
+        new(Random, LastCoarseSeed + 1, ((uint)runs + 3) / 4),
+        new(Random, 1, ((uint)runs + 1) / 4),
+        new(Probabilistic, LastCoarseSeed + 1, ((uint)runs + 2) / 4),
+        new(Probabilistic, 1, (uint)runs / 4),
+    }.Where(series => series.Runs > 0);
 
     /// <summary>Returns the single run that <see cref="NameOf"/> has named.</summary>
     public static Series Parse(string name) =>

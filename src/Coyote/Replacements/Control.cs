@@ -3,6 +3,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Races;
 using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
 
 namespace Reference.Coyote.Replacements;
@@ -15,7 +16,7 @@ internal static class Control
     /// <summary>Whether Coyote schedules the caller. Only then can it pause one.</summary>
     public static bool IsOn => !Operation.PauseUntilAsync(static () => false).GetAwaiter().IsCompleted;
 
-    public static bool SwitchesAtLocks => SwitchesAtLocksIn(ConfigurationOf(RuntimeProvider.Current));
+    public static bool SwitchesAtLocks => SwitchesAtLocksIn(Accesses.ConfigurationOf(RuntimeProvider.Current));
 
     /// <summary>Tells Coyote that only code under its control completes the task.</summary>
     public static TTask Adopt<TTask>(TTask task) where TTask : Task
@@ -66,15 +67,19 @@ internal static class Control
             ExceptionProvider.ThrowUncontrolledInvocationException(call);
     }
 
+    /// <summary>Reports a call that is about to use a clock with the system's timers.</summary>
+    public static void CheckClock(TimeProvider? clock, string call)
+    {
+        if (IsOn && clock?.GetType().GetMethod(nameof(clock.CreateTimer))!.DeclaringType == typeof(TimeProvider))
+            ReportConcurrency(call);
+    }
+
     public static void ReportConcurrency(string call) => ExceptionProvider.ThrowUncontrolledInvocationException(call);
 
     public static void ReportData(string call) => ExceptionProvider.ThrowUncontrolledDataInvocationException(call);
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "RegisterKnownControlledTask")]
     private static extern void Register([UnsafeAccessorType(Runtime)] object runtime, Task task);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "Configuration")]
-    private static extern ref Configuration ConfigurationOf([UnsafeAccessorType(Runtime)] object runtime);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "IsLockAccessRaceCheckingEnabled")]
     private static extern ref bool SwitchesAtLocksIn(Configuration configuration);

@@ -8,7 +8,7 @@ namespace Reference.Coyote.Replacements;
 [Replaces(typeof(Lock))]
 internal static class Locks
 {
-    private static readonly ConditionalWeakTable<ICoyoteRuntime, ConditionalWeakTable<Lock, Holding>> Runs = [];
+    private static readonly ConditionalWeakTable<ICoyoteRuntime, ConditionalWeakTable<object, Holding>> Runs = [];
 
     public static void Enter(this Lock self)
     {
@@ -55,13 +55,13 @@ internal static class Locks
         else self.Dispose();
     }
 
-    private static Holding HoldingOf(Lock self) =>
+    internal static Holding HoldingOf<T>(T self) where T : class =>
         Runs.GetOrCreateValue(RuntimeProvider.Current).GetOrCreateValue(self);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_lockObj")]
     private static extern ref Lock? LockOf(ref Lock.Scope scope);
 
-    private sealed class Holding
+    internal sealed class Holding
     {
         private Thread? _holder;
         private int _depth;
@@ -73,14 +73,26 @@ internal static class Locks
         public bool TryEnter(int timeoutMs)
         {
             if (Control.SwitchesAtLocks) Operation.ScheduleNext();
-            if (timeoutMs == Timeout.Infinite) Operation.PauseUntil(IsAvailableTo(Thread.CurrentThread));
-            else if (timeoutMs > 0 && !IsAvailable) SchedulingPoint.Yield();
+            if (timeoutMs > 0 && !IsAvailable) SchedulingPoint.Yield();
+            if (timeoutMs != Timeout.Infinite && !IsAvailable) return false;
+            Take();
+            return true;
+        }
+
+        /// <summary>Waits for the lock, and switches tasks only if it must.</summary>
+        public void Take()
+        {
+            Operation.PauseUntil(IsAvailableTo(Thread.CurrentThread));
 
             // Coyote ends every pause when the run is over.
-            if (!IsAvailable) return timeoutMs == Timeout.Infinite ? throw new ThreadInterruptedException() : false;
+            if (!IsAvailable) throw new ThreadInterruptedException();
             _holder = Thread.CurrentThread;
             _depth++;
-            return true;
+        }
+
+        public void Release()
+        {
+            if (--_depth == 0) _holder = null;
         }
 
         public void Exit()
@@ -89,7 +101,7 @@ internal static class Locks
 
             // Without a switch while the lock is held, no TryEnter would ever fail.
             if (Control.SwitchesAtLocks) Operation.ScheduleNext();
-            if (--_depth == 0) _holder = null;
+            Release();
         }
 
         /// <summary>Coyote evaluates the condition on other threads.</summary>

@@ -92,13 +92,46 @@ internal static class Tasks
     public static Task Delay(int milliseconds, CancellationToken cancellation) =>
         IsOn ? Delay(TimeSpan.FromMilliseconds(milliseconds), cancellation) : Task.Delay(milliseconds, cancellation);
 
-    public static Task Delay(TimeSpan delay) => Delay(delay, default);
+    public static Task Delay(TimeSpan delay) => Delay(delay, CancellationToken.None);
 
     /// <summary>Coyote's own delay may end at any step, even if it is infinite or was cancelled before.</summary>
     public static Task Delay(TimeSpan delay, CancellationToken cancellation) =>
         IsOn && (delay == Timeout.InfiniteTimeSpan || cancellation.IsCancellationRequested)
             ? Adopt(new TaskCompletionSource().Task.WaitAsync(cancellation))
             : CoyoteTask.Delay(delay, cancellation);
+
+    public static Task Delay(TimeSpan delay, TimeProvider clock) => Delay(delay, clock, default);
+
+    /// <summary>The original reports a cancellation on the thread pool.</summary>
+    public static Task Delay(TimeSpan delay, TimeProvider clock, CancellationToken cancellation)
+    {
+        if (!IsOn) return Task.Delay(delay, clock, cancellation);
+        CheckClock(clock, "System.Threading.Tasks.Task.Delay");
+        return Adopt(cancellation.IsCancellationRequested
+            ? Task.FromCanceled(cancellation)
+            : Task.Delay(delay, clock).WaitAsync(cancellation));
+    }
+
+    public static Task WaitAsync(this Task self, TimeSpan timeout, TimeProvider clock) =>
+        WaitAsync(self, timeout, clock, default);
+
+    public static Task WaitAsync(this Task self, TimeSpan timeout, TimeProvider clock, CancellationToken cancellation)
+    {
+        if (!IsOn || self.IsCompleted) return self.WaitAsync(timeout, clock, cancellation);
+        CheckClock(clock, "System.Threading.Tasks.Task.WaitAsync");
+        return Adopt(OffPool(self).WaitAsync(timeout, clock, cancellation));
+    }
+
+    public static Task<T> WaitAsync<T>(this Task<T> self, TimeSpan timeout, TimeProvider clock) =>
+        WaitAsync(self, timeout, clock, default);
+
+    public static Task<T> WaitAsync<T>(
+        this Task<T> self, TimeSpan timeout, TimeProvider clock, CancellationToken cancellation)
+    {
+        if (!IsOn || self.IsCompleted) return self.WaitAsync(timeout, clock, cancellation);
+        CheckClock(clock, "System.Threading.Tasks.Task.WaitAsync");
+        return Adopt(OffPool(self).WaitAsync(timeout, clock, cancellation));
+    }
 
     /// <summary>The original runs the callbacks on the thread pool.</summary>
     public static Task CancelAsync(this CancellationTokenSource self)

@@ -7,7 +7,7 @@ internal static class Timers
     public static ITimer CreateTimer(
         this TimeProvider self, TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
-        if (self == TimeProvider.System) Control.ReportConcurrency("System.TimeProvider.CreateTimer");
+        Control.CheckClock(self, "System.TimeProvider.CreateTimer");
         return self.CreateTimer(callback, state, dueTime, period);
     }
 

@@ -22,10 +22,11 @@ internal static class AssemblyPass
         if (module.Assembly.CustomAttributes.Any(a => a.AttributeType.Name == nameof(RewritingSignatureAttribute)))
             return;
 
-        var changed = false;
         foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(method => method.HasBody))
-            changed |= new MethodPass(method.Body, replacements).Run();
-        if (!changed) return;
+        {
+            new AccessPass(method.Body, replacements).Run();
+            new MethodPass(method.Body, replacements).Run();
+        }
         AllowAccessToReplacements(module);
         module.Write(path, new WriterParameters { WriteSymbols = hasSymbols });
     }

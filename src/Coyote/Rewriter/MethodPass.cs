@@ -13,8 +13,7 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
     private readonly Dictionary<string, VariableDefinition> _valueTasks = [];
     private bool _changed;
 
-    /// <summary>Returns whether the method has changed.</summary>
-    public bool Run()
+    public void Run()
     {
         foreach (var instruction in body.Instructions.ToArray())
         {
@@ -22,11 +21,11 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
             var isCall = instruction.OpCode.FlowControl == FlowControl.Call;
             if (MayReplace(instruction, call) && replacements.For(call, _module) is { } replacement)
                 Change(instruction, isCall ? OpCodes.Call : OpCodes.Ldftn, replacement);
+            else if (isCall && UncontrolledCalls.TakesClockLast(call)) CheckClock(instruction, call);
             else if (isCall && UncontrolledCalls.ReporterOf(call) is { } reporter) Report(instruction, call, reporter);
             else if (isCall && IsValueTask(call.ReturnType)) CheckResult(instruction, call);
         }
         if (_changed) body.OptimizeMacros();
-        return _changed;
     }
 
     /// <summary>A replacement calls a virtual method virtually, so it must not stand in for <c>base.Method()</c>.
@@ -45,17 +44,24 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
     {
         var original = Instruction.Create(instruction.OpCode, call);
         Change(instruction, OpCodes.Ldstr, UncontrolledCalls.NameOf(call));
-        Append(instruction, CallTo(reporter), original);
+        body.Append(instruction, CallTo(reporter), original);
+    }
+
+    private void CheckClock(Instruction instruction, MethodReference call)
+    {
+        BeginChange();
+        body.Prepend(instruction, Instruction.Create(OpCodes.Dup),
+            Instruction.Create(OpCodes.Ldstr, UncontrolledCalls.NameOf(call)), CallTo(nameof(Control.CheckClock)));
     }
 
     /// <summary>Coyote adds a check of its own, which is valid code only if the result goes into a variable.</summary>
     private void CheckResult(Instruction instruction, MethodReference call)
     {
         BeginChange();
-        var type = WithArguments(call.ReturnType, call);
+        var type = call.ReturnType.WithArgumentsOf(call);
         if (!_valueTasks.TryGetValue(type.FullName, out var result))
             body.Variables.Add(_valueTasks[type.FullName] = result = new(type));
-        Append(instruction,
+        body.Append(instruction,
             Instruction.Create(OpCodes.Stloc, result),
             Instruction.Create(OpCodes.Ldloc, result),
             Instruction.Create(OpCodes.Box, type),
@@ -64,41 +70,13 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
             Instruction.Create(OpCodes.Ldloc, result));
     }
 
-    /// <summary>Fills the type arguments of a call into a type from its signature.</summary>
-    private static TypeReference WithArguments(TypeReference type, MethodReference call) => type switch
-    {
-        GenericParameter { Type: GenericParameterType.Method } parameter =>
-            ((GenericInstanceMethod)call).GenericArguments[parameter.Position],
-        GenericParameter parameter => ((GenericInstanceType)call.DeclaringType).GenericArguments[parameter.Position],
-        ArrayType array => new ArrayType(WithArguments(array.ElementType, call), array.Rank),
-        GenericInstanceType generic => Instance(generic.ElementType,
-            generic.GenericArguments.Select(argument => WithArguments(argument, call))),
-        _ => type,
-    };
-
-    private static GenericInstanceType Instance(TypeReference type, IEnumerable<TypeReference> arguments)
-    {
-        var instance = new GenericInstanceType(type);
-        foreach (var argument in arguments) instance.GenericArguments.Add(argument);
-        return instance;
-    }
-
     private Instruction CallTo(string name) =>
-        Instruction.Create(OpCodes.Call, _module.ImportReference(replacements.OfControl(name)));
+        Instruction.Create(OpCodes.Call, _module.ImportReference(replacements.MethodOf(typeof(Control), name)));
 
     private void Change(Instruction instruction, OpCode code, object operand)
     {
         BeginChange();
         (instruction.OpCode, instruction.Operand) = (code, operand);
-    }
-
-    private void Append(Instruction last, params Instruction[] added)
-    {
-        foreach (var instruction in added)
-        {
-            body.GetILProcessor().InsertAfter(last, instruction);
-            last = instruction;
-        }
     }
 
     /// <summary>Makes all jumps long, because added code can put a short one out of reach.</summary>

@@ -26,8 +26,8 @@ internal sealed class ReplacementTable : IDisposable
         }
     }
 
-    public MethodDefinition OfControl(string name) =>
-        _module.GetType(typeof(Control).FullName).Methods.Single(method => method.Name == name);
+    public MethodDefinition MethodOf(Type type, string name) =>
+        _module.GetType(type.FullName).Methods.Single(method => method.Name == name);
 
     /// <summary>Returns the replacement as <paramref name="caller"/> must name it, or null if there is none.</summary>
     public MethodReference? For(MethodReference call, ModuleDefinition caller)
@@ -39,7 +39,8 @@ internal sealed class ReplacementTable : IDisposable
             .. (call as GenericInstanceMethod)?.GenericArguments ?? [],
         ];
         var signature = Signature(call.DeclaringType, call.Name, arguments.Length,
-            call.Parameters.Select(parameter => parameter.ParameterType));
+            call.Parameters.Select(parameter => parameter.ParameterType),
+            (call.DeclaringType as GenericInstanceType)?.GenericArguments.Count ?? 0);
         if (!_bySignature.TryGetValue(signature, out var replacement)) return null;
 
         var imported = caller.ImportReference(replacement);
@@ -54,16 +55,21 @@ internal sealed class ReplacementTable : IDisposable
     private static CustomAttribute? Find(ICustomAttributeProvider member, string name) =>
         member.CustomAttributes.FirstOrDefault(attribute => attribute.AttributeType.Name == name);
 
-    private static string Signature(TypeReference owner, string name, int arity, IEnumerable<TypeReference> types) =>
-        $"{owner.GetElementType().FullName}.{name}`{arity}({string.Join(',', types.Select(NameOf))})";
+    private static string Signature(
+        TypeReference owner, string name, int arity, IEnumerable<TypeReference> types, int shift = 0) =>
+        $"{owner.GetElementType().FullName}.{name}`{arity}({NamesOf(types, shift)})";
 
-    private static string NameOf(TypeReference type) => type switch
+    private static string NamesOf(IEnumerable<TypeReference> types, int shift) =>
+        string.Join(',', types.Select(type => NameOf(type, shift)));
+
+    /// <param name="shift">The number of the declaring type's type parameters, which a replacement lists first.</param>
+    private static string NameOf(TypeReference type, int shift) => type switch
     {
+        GenericParameter { Type: GenericParameterType.Method } parameter => $"!{shift + parameter.Position}",
         GenericParameter parameter => $"!{parameter.Position}",
-        GenericInstanceType generic =>
-            $"{generic.ElementType.FullName}<{string.Join(',', generic.GenericArguments.Select(NameOf))}>",
-        ArrayType array => $"{NameOf(array.ElementType)}[]",
-        ByReferenceType reference => $"{NameOf(reference.ElementType)}&",
+        GenericInstanceType generic => $"{generic.ElementType.FullName}<{NamesOf(generic.GenericArguments, shift)}>",
+        ArrayType array => $"{NameOf(array.ElementType, shift)}[]",
+        ByReferenceType reference => $"{NameOf(reference.ElementType, shift)}&",
         _ => type.FullName,
     };
 }

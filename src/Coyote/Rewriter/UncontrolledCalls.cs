@@ -14,6 +14,11 @@ internal static class UncontrolledCalls
     /// <summary>Returns the name as Coyote prints it: with the namespace, and without type arguments.</summary>
     public static string NameOf(MethodReference call) => $"{TypeOf(call)}.{call.Name}";
 
+    /// <summary>Whether the call is under control if the clock that it gets is a fake.</summary>
+    public static bool TakesClockLast(MethodReference call) =>
+        TypeOf(call) == "System.Threading.CancellationTokenSource"
+        && call.Parameters is [_, { ParameterType.Name: nameof(TimeProvider) }];
+
     private static bool IsConcurrency(MethodReference call) => (TypeOf(call), call.Name) switch
     {
         ("System.Threading.CancellationTokenSource", ".ctor") => call.HasParameters,

@@ -1,0 +1,87 @@
+using System.Collections;
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Linq.Expressions;
+using System.Runtime.CompilerServices;
+using Microsoft.Coyote.Rewriting;
+using Microsoft.Coyote.Runtime;
+using Microsoft.Coyote.Specifications;
+
+namespace Reference.Coyote.Races;
+
+/// <summary>Fails a run in which two tasks are inside one collection that isn't thread-safe, and one changes it.
+/// </summary>
+/// <remarks>A collection's code isn't rewritten, so no switch could make it go wrong. Instead a task pauses at the
+/// start of its call, with all its locks. If another gets there meanwhile, nothing keeps the two apart, so the alarm is
+/// never false.</remarks>
+internal sealed class Overlaps
+{
+    private ImmutableList<Visit> _paused = [];
+    private ImmutableDictionary<Delegate, Delegate> _watched = ImmutableDictionary<Delegate, Delegate>.Empty;
+
+    private sealed record Visit(object Collection, string Call, bool Writes, StackTrace Stack);
+
+    /// <summary>Rewritten code calls this before it calls a method of a collection, or passes one to .NET.</summary>
+    public static void Before(object? target, string call, bool writes, int site)
+    {
+        if (Accesses.Current is not { } run) return;
+        if (!run.Checks.Collections || UnsafeCollections.Behind(target) is not { } collection) Accesses.Before(site);
+        else Enter(run, collection, call, writes && !ReplacesOneItem(collection, call), site);
+    }
+
+    /// <summary>The same for a target whose type is a type parameter.</summary>
+    public static void BeforeGeneric<T>(ref T target, string call, bool writes, int site) where T : allows ref struct
+    {
+        if (!typeof(T).IsValueType) Before(Unsafe.As<T, object>(ref target), call, writes, site);
+    }
+
+    /// <summary>Adds the check to a delegate such as <c>list.Add</c>. Equal delegates stay equal.</summary>
+    public static Delegate Watch(Delegate method, string call, bool writes, int site) =>
+        Accesses.OfThread is not { Checks.Collections: true } run ? method
+            : ImmutableInterlocked.GetOrAdd(ref run.Overlaps._watched, method, _ =>
+            {
+                Action check = () => Before(method.Target, call, writes, site);
+                var signature = method.GetType().GetMethod("Invoke")!;
+                var first = Expression.Lambda(method.GetType(),
+                    Expression.Block(
+                        Expression.Invoke(Expression.Constant(check)), Expression.Default(signature.ReturnType)),
+                    signature.GetParameters().Select(parameter => Expression.Parameter(parameter.ParameterType)));
+                return Delegate.Combine(first.Compile(preferInterpretation: true), method);
+            });
+
+    public static void Enter(Accesses run, object collection, string call, bool writes, int site)
+    {
+        // A Hashtable allows readers beside one writer.
+        if (collection is Hashtable && !writes) return;
+        foreach (var other in run.Overlaps._paused)
+            if (other.Collection == collection && (writes || other.Writes) && !Accesses.IsInsideCoyote(null))
+                Fail(other, new(collection, call, writes, new()));
+        if (run.Chooses(site, isWanted: true) is not { } stack) return;
+
+        var visit = new Visit(collection, call, writes, stack);
+        ImmutableInterlocked.Update(ref run.Overlaps._paused, all => all.Add(visit));
+        try
+        {
+            Operation.ScheduleNext();
+        }
+        finally
+        {
+            ImmutableInterlocked.Update(ref run.Overlaps._paused, all => all.RemoveAll(it => it.Stack == stack));
+        }
+    }
+
+    /// <summary>Tasks may fill different places of a list, as they may those of an array.</summary>
+    private static bool ReplacesOneItem(object collection, string call) =>
+        collection is IList and not IDictionary && call.EndsWith(".set_Item", StringComparison.Ordinal);
+
+    private static void Fail(Visit first, Visit second) => Specification.Assert(false, "{0}",
+        $"Race on a {first.Collection.GetType().Name.Split('`')[0]}, which isn't thread-safe. Two tasks use it at "
+        + $"once, and no lock keeps them apart:\n  {Describe(first)}\n  {Describe(second)}");
+
+    private static string Describe(Visit visit)
+    {
+        var caller = visit.Stack.GetFrames().Select(frame => frame.GetMethod()).FirstOrDefault(method =>
+            method is not null && RewritingEngine.IsAssemblyRewritten(method.Module.Assembly));
+        return $"{visit.Call} in {caller?.DeclaringType}.{caller?.Name}";
+    }
+}

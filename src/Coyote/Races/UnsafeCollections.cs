@@ -1,0 +1,48 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using System.Reflection;
+
+namespace Reference.Coyote.Races;
+
+/// <summary>The mutable types of .NET that only one task at a time may change.</summary>
+internal static class UnsafeCollections
+{
+    private const BindingFlags Own =
+        BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic | BindingFlags.DeclaredOnly;
+
+    /// <summary>The fields in which views, read-only wrappers and queries keep their collection.</summary>
+    private static readonly string[] SourceFields = ["_source", "_dictionary", "m_dictionary", "_dict", "_set", "list"];
+
+    private static readonly ConcurrentDictionary<Type, (bool IsUnsafe, FieldInfo? Source)> Known = new();
+
+    public static bool Include(string? space, string name) => (space, name.Split('`')[0]) is
+        ("System.Collections.Generic", "List" or "Dictionary" or "HashSet" or "Queue" or "Stack" or "LinkedList"
+            or "SortedDictionary" or "SortedList" or "SortedSet" or "PriorityQueue" or "OrderedDictionary")
+        or ("System.Collections", "ArrayList" or "Hashtable" or "Queue" or "Stack" or "SortedList" or "BitArray")
+        or ("System.Collections.ObjectModel", "Collection" or "ObservableCollection")
+        or ("System.Text", "StringBuilder")
+        or ("System", "Random");
+
+    /// <summary>Returns the unsafe collection that an object is or shows, or null.</summary>
+    public static object? Behind(object? target)
+    {
+        while (target is not null)
+        {
+            var (isUnsafe, source) = Known.GetOrAdd(target.GetType(), static type => (IsUnsafe(type), SourceOf(type)));
+            if (isUnsafe) return target;
+            target = source?.GetValue(target);
+        }
+        return null;
+    }
+
+    /// <summary>A subclass that overrides a method may take a lock there.</summary>
+    private static bool IsUnsafe(Type type) => (!type.IsNested && Include(type.Namespace, type.Name))
+        || (type.BaseType is { } parent && IsUnsafe(parent) && !type.GetMethods(Own).Any(method =>
+            method.GetBaseDefinition().DeclaringType is var first && first != type && first != typeof(object)));
+
+    private static FieldInfo? SourceOf(Type type) => type.IsAssignableTo(typeof(IEnumerable))
+        && type.Namespace is "System.Linq" or "System.Collections.Generic" or "System.Collections.ObjectModel"
+            ? type.GetFields(Own).FirstOrDefault(field => SourceFields.Contains(field.Name))
+                ?? SourceOf(type.BaseType!)
+            : null;
+}
