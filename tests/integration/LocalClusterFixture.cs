@@ -1,4 +1,5 @@
 using Reference.Commands;
+using Reference.Tests;
 
 namespace Reference.Integration;
 
@@ -8,12 +9,21 @@ public sealed class LocalClusterFixture : IAsyncLifetime
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("local-cluster-").FullName;
     private int _names;
+    private LocalCluster _cluster = null!;
 
-    public LocalCluster Cluster { get; private set; } = null!;
+    public LocalCluster Cluster
+    {
+        get
+        {
+            foreach (var process in _cluster.Processes)
+                Supervision.ShowOnFailure(process.Name, () => process.LastLines(int.MaxValue));
+            return _cluster;
+        }
+    }
 
     public async Task InitializeAsync()
     {
-        Cluster = LocalCluster.OnFreePorts(_folder);
+        _cluster = LocalCluster.OnFreePorts(_folder);
         Cluster.Start();
         await EnsureServingAsync();
     }

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Runtime.InteropServices;
+using Reference.Tests;
 using Xunit.Abstractions;
-using Xunit.Sdk;
 
 [assembly: TestFramework("Reference.Systematic.LowPriority", "Reference.Systematic")]
 
@@ -9,7 +9,7 @@ namespace Reference.Systematic;
 
 /// <summary>Lowers the CPU priority of all tests in this assembly. The integration tests run at the same time, and
 /// their servers need enough CPU time to answer heartbeats promptly.</summary>
-public sealed class LowPriority : XunitTestFramework
+public sealed class LowPriority : Supervision
 {
     private const int SingleProcess = 0, Niceness = 10, BatchPolicy = 3;
 

@@ -1,6 +1,5 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
-using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Broker;
 using Reference.Broker.Settings;
 using Reference.Broker.Storage;
@@ -38,7 +37,7 @@ public abstract class ConfiguredCluster : IAsyncLifetime
 
     private protected StorageLimits Limits { get; set; } = new();
 
-    private protected ILoggerFactory Loggers { get; set; } = NullLoggerFactory.Instance;
+    private protected ILoggerFactory Loggers { get; set; } = new ServerLogs("the brokers");
 
     public Task InitializeAsync()
     {
@@ -51,7 +50,7 @@ public abstract class ConfiguredCluster : IAsyncLifetime
             Whitelist = ["*"],
         };
         var disk = new FileDisk(settings.DataDir);
-        _ensemble = EnsembleServer.Open(settings, Network, disk, Clock, NullLoggerFactory.Instance);
+        _ensemble = EnsembleServer.Open(settings, Network, disk, Clock, new ServerLogs("the ensemble"));
         _open.AddRange([_ensemble, disk]);
         _ensembleRuns = _ensemble.RunAsync();
         return Task.CompletedTask;

@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Text;
 using Reference.Commands;
 using Reference.Integration.Hosting;
+using Reference.Tests;
 
 namespace Reference.Integration.Faults;
 
@@ -21,6 +22,7 @@ internal sealed class ServerProcess : IAsyncDisposable
         _process.Start();
         _process.BeginOutputReadLine();
         _process.BeginErrorReadLine();
+        Supervision.ShowOnFailure($"{start.ArgumentList[0]} (pid {Pid})", () => (Output + Errors).Split('\n'));
     }
 
     public int Pid => _process.Id;

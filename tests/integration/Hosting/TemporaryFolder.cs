@@ -21,5 +21,9 @@ internal sealed class TemporaryFolder : IDisposable
         return copy;
     }
 
-    public void Dispose() => Directory.Delete(Path, recursive: true);
+    public void Dispose()
+    {
+        ServerLogs.KeepThoseIn(Path);
+        Directory.Delete(Path, recursive: true);
+    }
 }

@@ -3,6 +3,7 @@ using Reference.Broker;
 using Reference.Broker.Settings;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
+using Reference.Integration.Hosting;
 
 namespace Reference.Integration.Kafka;
 
@@ -39,10 +40,7 @@ internal sealed class TestBroker : IAsyncDisposable
             GroupInitialRebalanceDelayMs = 0,
         };
         var disk = new FileDisk(data);
-        var logs = log ?? LoggerFactory.Create(b => b.AddSimpleConsole(o => o.SingleLine = true).SetMinimumLevel(
-            Environment.GetEnvironmentVariable("BROKER_LOG") is { } level
-                ? Enum.Parse<LogLevel>(level)
-                : LogLevel.Warning));
+        var logs = log ?? new ServerLogs($"broker {id}");
         var kafkaBroker = new KafkaBroker(change?.Invoke(settings) ?? settings, network ?? TcpNetwork.Instance,
             disk, clock ?? SystemClock.Instance, logs, BrokerObservers.None);
         var broker = new TestBroker(kafkaBroker, disk, data, folder is null);

@@ -1,8 +1,8 @@
 using System.Net;
-using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Ensemble;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
+using Reference.Integration.Hosting;
 using Reference.Integration.ZooKeeper.Servers;
 
 namespace Reference.Integration.Kafka;
@@ -40,7 +40,8 @@ internal sealed class TestEnsemble : IAsyncDisposable
             };
             var disk = new FileDisk(settings.DataDir);
             var network = networkOf?.Invoke(id) ?? TcpNetwork.Instance;
-            var server = EnsembleServer.Open(settings, network, disk, SystemClock.Instance, NullLoggerFactory.Instance);
+            var logs = new ServerLogs($"ensemble server {id}");
+            var server = EnsembleServer.Open(settings, network, disk, SystemClock.Instance, logs);
             ensemble._servers.Add((server, disk, server.RunAsync()));
         }
         return ensemble;

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Text.RegularExpressions;
 using CliWrap;
+using Reference.Tests;
 
 namespace Reference.Integration.Operating;
 
@@ -13,11 +14,14 @@ internal sealed class BackgroundProcess : IAsyncDisposable
     private readonly ConcurrentQueue<string> _lines = [];
     private readonly Task _running;
 
-    public BackgroundProcess(string program, params string[] arguments) => _running = Cli.Wrap(program)
-        .WithArguments(arguments)
-        .WithStandardOutputPipe(PipeTarget.ToDelegate(_lines.Enqueue))
-        .WithStandardErrorPipe(PipeTarget.ToDelegate(_lines.Enqueue))
-        .ExecuteAsync(_kill.Token).Task;
+    public BackgroundProcess(string program, params string[] arguments)
+    {
+        Supervision.ShowOnFailure(Path.GetFileName(program), () => _lines);
+        _running = Cli.Wrap(program).WithArguments(arguments)
+            .WithStandardOutputPipe(PipeTarget.ToDelegate(_lines.Enqueue))
+            .WithStandardErrorPipe(PipeTarget.ToDelegate(_lines.Enqueue))
+            .ExecuteAsync(_kill.Token).Task;
+    }
 
     /// <summary>Waits until the program has printed a text that matches a regular expression, and returns this text.
     /// The test fails if the program ends first.</summary>

@@ -1,8 +1,10 @@
+using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Reference.Testing.Machines;
 
 namespace Reference.Integration.ZooKeeper.Servers;
 
@@ -116,21 +118,16 @@ internal sealed class ApacheZooKeeper : IServers
 /// <summary>Finds free ports for the servers that tests start.</summary>
 internal static class Ports
 {
-    private static readonly HashSet<int> Given = [];
+    private static readonly ConcurrentQueue<Port> Reserved = [];
 
-    /// <summary>Returns a free port. No other test gets the same port.</summary>
+    /// <summary>Returns a free port. It stays reserved, so that the system gives it to no other socket while its
+    /// server is down.</summary>
     public static int Free()
     {
-        while (true)
-        {
-            using var listener = new TcpListener(IPAddress.Loopback, 0);
-            listener.Start();
-            var port = ((IPEndPoint)listener.LocalEndpoint).Port;
-            lock (Given)
-            {
-                if (Given.Add(port)) return port;
-            }
-        }
+        var port = new Port();
+        Reserved.Enqueue(port);
+        port.Lend();
+        return port.Endpoint.Port;
     }
 }
 
