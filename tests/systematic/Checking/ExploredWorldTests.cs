@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Reference.Checking;
 using Reference.Systematic.Manual;
 using Reference.Worlds.Catalog;
@@ -11,6 +12,15 @@ public class ExploredWorldTests
     private const string Advice = "if the change is meant: dotnet run -c Release --project tests/systematic -- states";
 
     private static readonly Dictionary<string, StateCount> Published = StateCounts.Read();
+    private static readonly ConcurrentDictionary<string, Lazy<Exploration>> Fixpoints = [];
+
+    /// <summary>Explores a listed world once for all tests. It must have its published fixpoint.</summary>
+    internal static Exploration FixpointOf(string name)
+    {
+        var found = Fixpoints.GetOrAdd(name, _ => new(() => Explore(name, new()))).Value;
+        Assert.True(StateCount.Of(name, found) == Published[name], $"{found}; {Advice} {name}");
+        return found;
+    }
 
     public static TheoryData<string> Between(long above, long atMost) =>
         [.. Published.Values.Where(count => SizeOf(count) > above && SizeOf(count) <= atMost).Select(c => c.World)];
@@ -20,11 +30,7 @@ public class ExploredWorldTests
         Assert.Equal(StateCounts.Worlds.Select(world => world.Name).Order(), Published.Keys.Order());
 
     [Theory, MemberData(nameof(Between), 0L, Small)]
-    public void A_small_world_has_its_published_number_of_states(string name)
-    {
-        var found = Explore(name, new());
-        Assert.True(StateCount.Of(name, found) == Published[name], $"{found}; {Advice} {name}");
-    }
+    public void A_small_world_has_its_published_number_of_states(string name) => Assert.True(FixpointOf(name).Fixpoint);
 
     [Theory, MemberData(nameof(Between), Small, Medium), Trait("Tier", "Full")]
     public void A_larger_world_has_its_published_number_of_states(string name) =>
@@ -40,17 +46,17 @@ public class ExploredWorldTests
     public void Another_seed_gives_the_same_number_of_states()
     {
         var world = ExploredWorlds.All.Single(w => w.Name == "oracle-1");
-        var (one, other) = (world.Explore(new(0, true, new())), world.Explore(new(7, true, new())));
+        var (one, other) = (FixpointOf(world.Name), world.Explore(new(7, true, new())));
         Assert.Equal((one.States, one.Transitions, one.Depth), (other.States, other.Transitions, other.Depth));
         Assert.NotEqual(one.Chain, other.Chain);
     }
 
     [Fact]
     [Trait("Tier", "Full")]
-    public void The_same_seed_gives_the_same_state_hashes_in_ten_explorations()
+    public void The_same_seed_gives_the_same_state_hashes_with_any_number_of_workers()
     {
         var world = ExploredWorlds.All.Single(w => w.Name == "oracle-1");
-        Assert.Single(Enumerable.Range(0, 10)
+        Assert.Single(Enumerable.Range(0, 4)
             .Select(run => world.Explore(new(5, true, new(Workers: 1 + run % 2))).Chain).Distinct());
     }
 

@@ -42,7 +42,7 @@ public class ProgressTests
     [Trait("Tier", "Full")]
     public void Every_election_ends_after_two_crashes()
     {
-        var explored = ElectionCheck.TwoCrashes.Explore(Rules.Correct, seed: 0, new());
+        var explored = Checking.ExploredWorldTests.FixpointOf("election-ends-2");
         Assert.True(explored.Fixpoint, $"{explored}");
         Assert.NotEqual(0, explored.Reached["elected"]);
     }

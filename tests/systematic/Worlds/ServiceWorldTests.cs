@@ -73,25 +73,22 @@ public class ServiceWorldTests
     // Explores small worlds completely. The expected number of states shows when a change of the code changes a world.
     // The commands `explore service3m` and `explore service2t` explore the two larger worlds.
     [Theory]
-    [InlineData("service1", 46_624,
+    [InlineData("service1",
         "a leader had several outstanding transactions", "a multi failed", "a multi succeeded",
         "a sequential znode was created", "a read waited for a write", "transactions were replayed")]
-    [InlineData("service1r", 58_770,
+    [InlineData("service1r",
         "transactions were replayed", "a proposal was lost", "a proposal outlived its leader", "a multi succeeded")]
-    [InlineData("service2", 176_287,
+    [InlineData("service2",
         "a client had seen newer data than its server", "a reconnected client got a missed event", "a watch fired",
         "a session closed", "a session moved", "a server caught up by a snapshot",
         "a deposed server closed its connections")]
-    [InlineData("service3", 170_197,
+    [InlineData("service3",
         "a server was left behind", "a sync was answered", "a leader had several outstanding transactions",
         "a proposal was lost")]
     [Trait("Tier", "Full")]
-    public void No_state_of_a_small_world_breaks_an_invariant(string name, long states, params string[] goals)
+    public void No_state_of_a_small_world_breaks_an_invariant(string name, params string[] goals)
     {
-        var found = Explorer.Run(
-            new WorldModel<ServiceWorld>(() => ServiceWorlds.Start(ServiceWorlds.All[name], Rules.Correct)));
-        Assert.True(found is { Fixpoint: true, Violation: null }, found.ToString());
-        Assert.Equal(states, found.States);
+        var found = Checking.ExploredWorldTests.FixpointOf(name);
         foreach (var goal in goals) Assert.True(found.Reached[goal] > 0, $"no run reached '{goal}'");
     }
 

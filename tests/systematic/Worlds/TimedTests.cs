@@ -32,8 +32,6 @@ public class TimedTests
     }
 
     [Theory, Trait("Rule", "ZAB-TIME-1"), Trait("Rule", "ZAB-TIME-2"), Trait("Rule", "ZAB-TIME-3")]
-    [InlineData(3, 0, 0, 2, 0, 24_898)]
-    [InlineData(2, 1, 0, 3, 0, 8_440)]
     [InlineData(2, 0, 0, 2, 1, 224_265)]
     [Trait("Tier", "Full")]
     public void No_state_of_a_small_world_with_clocks_breaks_an_invariant(

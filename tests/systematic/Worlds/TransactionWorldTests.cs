@@ -13,12 +13,6 @@ public sealed class TransactionWorldTests
 {
     private static readonly Bounds OneThread = new(Workers: 1);
 
-    public static TheoryData<string> Small => [.. TransactionWorlds.Exhausted.Keys];
-
-    [Theory, MemberData(nameof(Small)), Trait("Tier", "Full")]
-    public void A_small_world_reaches_a_fixpoint(string name) =>
-        AssertClean(Explore(TransactionWorlds.Exhausted[name], Rules.Correct));
-
     [Theory, InlineData("txn"), InlineData("txn39"), InlineData("txn-group")]
     public void Random_runs_of_a_large_world_break_nothing(string name)
     {
@@ -81,7 +75,7 @@ public sealed class TransactionWorldTests
     [Fact, Trait("Rule", "GROUP-TOPIC-1"), Trait("Rule", "GROUP-TOPIC-2"), Trait("Tier", "Full")]
     public void Offsets_follow_their_topic_unless_complete_metadata_is_taken_for_a_change()
     {
-        AssertClean(Explore(() => new TopicIdWorld(Rules.Correct)));
+        AssertClean(Checking.ExploredWorldTests.FixpointOf("topic-ids"));
         Assert.NotNull(Explore(() => new TopicIdWorld(Rules.Correct.With(typeof(DoubtsNothing)))).Violation);
     }
 
