@@ -14,8 +14,8 @@ public sealed class PublicApiTests
         var release = await ReleasedBuild.Last;
         var names = Directory.GetFiles(release.Folder, "Reference*.dll").Select(file => Path.GetFileName(file))
             .Except(Generators).Order().ToList();
-        Assert.Contains("Reference.Simulation.dll", names);
-        await Checkout.Run("dotnet", "build", "src/Simulation", "-c", "Release", "--no-restore");
+        Assert.Contains("Reference.Coyote.dll", names);
+        await Checkout.Run("dotnet", "build", "src/Coyote", "-c", "Release", "--no-restore");
         await Checkout.Run("dotnet", "tool", "restore");
 
         await Checkout.Run("dotnet", "apicompat", "--enable-rule-cannot-change-parameter-name",
@@ -23,7 +23,7 @@ public sealed class PublicApiTests
             "--right", string.Join(',', names.Select(Today)));
     }
 
-    private static string Today(string assembly) => Path.Combine(assembly == "Reference.Simulation.dll"
-        ? Installed.InRepository("src/Simulation/bin/Release/net10.0")
+    private static string Today(string assembly) => Path.Combine(assembly == "Reference.Coyote.dll"
+        ? Installed.InRepository("src/Coyote/bin/Release/net10.0")
         : AppContext.BaseDirectory, assembly);
 }

@@ -12,14 +12,22 @@ internal sealed record ReleasedBuild(string Commit, string Folder, string Progra
     /// <summary>The release that wrote data format 1. It kept its commands in <c>src/Broker</c>.</summary>
     private const string FormatOne = "a8fe47f2a3283874933296d6a81549cce5bdfc15";
 
+    /// <summary>The release that wrote data format 2, and the oldest that upgrades one process at a time.</summary>
+    private const string FormatTwo = "a29dc141e3ce5623cd507a6e7629baed4257ed6b";
+
     private static readonly ConcurrentDictionary<string, Lazy<Task<ReleasedBuild>>> Builds = [];
 
     /// <summary>The commit that the file <c>eng/released-commit</c> names.</summary>
     public static Task<ReleasedBuild> Last => Of(
         File.ReadAllText(Installed.InRepository("eng/released-commit")).Trim(),
-        program: "Reference", projects: ["Reference", "Simulation"]);
+        program: "Reference", projects: ["Reference", "Testing", "Coyote"]);
 
-    public static Task<ReleasedBuild> First => Of(FormatOne, program: "Reference.Broker", projects: ["Broker"]);
+    public static Task<ReleasedBuild> Named(string name) => name switch
+    {
+        "first" => Of(FormatOne, program: "Reference.Broker", projects: ["Broker"]),
+        "second" => Of(FormatTwo, program: "Reference", projects: ["Reference"]),
+        _ => Last,
+    };
 
     /// <summary>Prepares a cluster whose processes run this release.</summary>
     public LocalCluster ClusterIn(TemporaryFolder folder, bool trace = false)
@@ -56,7 +64,8 @@ internal sealed record ReleasedBuild(string Commit, string Folder, string Progra
         await System.Formats.Tar.TarFile.ExtractToDirectoryAsync(source.At("source.tar"), source.Path, false);
         foreach (var project in projects)
             await Checkout.Run("dotnet", "build", source.At($"src/{project}"), "-c", "Release",
-                "-o", folder + ".partial", "-p:BuildPage=false", "-p:RunAnalyzers=false", "-p:NuGetAudit=false");
+                "-o", folder + ".partial", "-p:BuildPage=false", "-p:RunAnalyzers=false", "-p:NuGetAudit=false",
+                "-p:DebugType=none", "-p:GenerateDocumentationFile=false");
         Directory.Move(folder + ".partial", folder);
     }
 }

@@ -18,11 +18,12 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
 
     /// <summary>The first order keeps old leaders over new followers for as long as it can. The second order upgrades
     /// the brokers under an old ensemble, and the leaders first.</summary>
-    [Theory, InlineData("ensemble first, leaders last"), InlineData("brokers first, leaders first")]
-    public async Task A_cluster_upgrades_one_process_at_a_time_and_no_write_fails(string order)
+    [Theory, InlineData("last", "ensemble first, leaders last"), InlineData("last", "brokers first, leaders first")]
+    [InlineData("second", "ensemble first, leaders last")]
+    public async Task A_cluster_upgrades_one_process_at_a_time_and_no_write_fails(string release, string order)
     {
         using var folder = new TemporaryFolder();
-        await using var cluster = (await ReleasedBuild.Last).ClusterIn(folder);
+        await using var cluster = (await ReleasedBuild.Named(release)).ClusterIn(folder);
         cluster.Start();
         await ClusterProbe.WaitUntilServing(cluster, default);
         await ClusterContent.CreateTopic(cluster, Topic, Partitions);

@@ -16,11 +16,11 @@ namespace Reference.Integration.Release;
 [Collection(OwnProcesses.Name), Trait("Tier", "Full")]
 public sealed class SavedRunTests
 {
-    [Fact]
-    public async Task The_traces_of_the_release_replay_or_name_the_step_that_differs()
+    [Theory, InlineData("last"), InlineData("second")]
+    public async Task The_traces_of_a_release_replay_or_name_the_step_that_differs(string release)
     {
         using var folder = new TemporaryFolder();
-        await using var cluster = (await ReleasedBuild.Last).ClusterIn(folder, trace: true);
+        await using var cluster = (await ReleasedBuild.Named(release)).ClusterIn(folder, trace: true);
         cluster.Start();
         await ClusterProbe.WaitUntilServing(cluster, default);
         await ClusterContent.Write(cluster);
@@ -36,11 +36,11 @@ public sealed class SavedRunTests
         });
     }
 
-    [Fact]
-    public async Task The_saved_runs_of_the_release_replay_or_name_the_step_that_differs()
+    [Theory, InlineData("last"), InlineData("second")]
+    public async Task The_saved_runs_of_a_release_replay_or_name_the_step_that_differs(string name)
     {
         using var folder = new TemporaryFolder();
-        var release = await ReleasedBuild.Last;
+        var release = await ReleasedBuild.Named(name);
         string[] searches =
             ["zoo A1 B3 C11 D1 D8 E1 E7 E13", "break ZAB-SYNC-9 --naive", "simulate --seed 1 --bug early-ack"];
         foreach (var search in searches)
@@ -58,10 +58,10 @@ public sealed class SavedRunTests
             $"{Regex.Escape(file)}: the run (still breaks|.* differs at step)", replayed.StandardOutput));
     }
 
-    [Fact]
-    public async Task The_page_addresses_of_the_release_open()
+    [Theory, InlineData("last"), InlineData("second")]
+    public async Task The_page_addresses_of_a_release_open(string release)
     {
-        var addresses = AddressesOf(await ReleasedBuild.Last).Select(Address.Parse).ToList();
+        var addresses = AddressesOf(await ReleasedBuild.Named(release)).Select(Address.Parse).ToList();
         Assert.NotEmpty(addresses);
         Assert.All(addresses, address =>
         {

@@ -8,11 +8,12 @@ public sealed class StoredDataTests
 {
     [Theory]
     [InlineData("last", "clean stop"), InlineData("last", "kill -9")]
+    [InlineData("second", "clean stop"), InlineData("second", "kill -9")]
     [InlineData("first", "clean stop"), InlineData("first", "kill -9")]
     public async Task The_data_of_a_release_opens_whole(string release, string end)
     {
         using var folder = new TemporaryFolder();
-        var build = await (release == "last" ? ReleasedBuild.Last : ReleasedBuild.First);
+        var build = await ReleasedBuild.Named(release);
         await using var cluster = build.ClusterIn(folder);
         cluster.Start();
         await ClusterProbe.WaitUntilServing(cluster, default);
