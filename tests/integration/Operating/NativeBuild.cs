@@ -19,7 +19,8 @@ public sealed class NativeBuild : IDisposable
 
     /// <summary>Starts to compile the program to a native executable, in a low-priority process. Later calls return the
     /// same task.</summary>
-    public static Task<BufferedCommandResult> Start() => _publishing ??= PublishAsync((_folder = new()).Path);
+    public static Task<BufferedCommandResult> Start() => _publishing ??=
+        PublishAsync((_folder = new()).Path, "-p:CppCompilerAndLinker=gcc");
 
     /// <summary>Completes when no build of the native executable is under way.</summary>
     public static Task Ended => _publishing ?? Task.CompletedTask;
@@ -33,7 +34,7 @@ public sealed class NativeBuild : IDisposable
     }
 
     /// <summary>Builds the static executable, and returns its path. It waits for the other build, whose compiled code
-    /// it links again.</summary>
+    /// it links again, with clang if that is installed.</summary>
     public async Task<string> StaticFileAsync(string folder)
     {
         await FileAsync();
