@@ -26,7 +26,7 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
     /// The last quarter stays available for replication, and for responses that contain no records.</summary>
     private const int ReserveDivisor = 4;
 
-    private const long ReclaimIntervalMs = 50;
+    private const long ReclaimIntervalMs = 50, RoomIntervalMs = 5;
 
     private readonly object _gate = new();
     private readonly IClock _clock = clock;
@@ -49,6 +49,8 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
         lock (_gate) _clients.Add(client);
         return client;
     }
+
+    private bool IsExceeded => Used > limit;
 
     private int Grant(int wanted, bool isFollower)
     {
@@ -169,6 +171,19 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
             var more = bytes - Interlocked.Exchange(ref _partialFrameBytes, bytes);
             if (more > 0) Take(more);
             else if (more < 0) Release(-more);
+        }
+
+        /// <summary>Waits, before a request's buffer grows, until the clients are within the limit again. A closed
+        /// connection frees its memory only when its task runs, and a burst of new ones could be served first.</summary>
+        [Rule("LIMIT-REQUEST-1")]
+        internal async ValueTask UntilWithinLimitAsync()
+        {
+            for (var waitedMs = 0L; _memory.IsExceeded && !_isAborted && waitedMs < MaxSilenceMs;)
+            {
+                await _memory._clock.Delay(RoomIntervalMs, default).ConfigureAwait(false);
+                waitedMs += RoomIntervalMs;
+            }
+            if (_isAborted) throw new IOException("the connection was closed");
         }
 
         /// <inheritdoc/>

@@ -45,15 +45,18 @@ public sealed class FrameReader(IConnection connection, int maximumLength, int c
     /// <exception cref="IOException">The connection broke.</exception>
     public async ValueTask<bool> FillAsync(int count)
     {
-        Reserve(GrowthLimit(count));
-        while (_end - _start < count)
+        do
         {
+            if (GrowthLimit(count) > _buffer.Length && connection is ClientMemory.Client client)
+                await client.UntilWithinLimitAsync().ConfigureAwait(false);
+            Reserve(GrowthLimit(count));
+            if (_end - _start >= count) break;
             if (count > capacity) connection.SetPartialFrameBytes(_buffer.Length);
             var read = await connection.ReadAsync(_buffer.AsMemory(_end), default).ConfigureAwait(false);
             if (read == 0) return false;
             _end += read;
-            if (_end - _start < count) Reserve(GrowthLimit(count));
         }
+        while (_end - _start < count);
         if (count > capacity) connection.SetPartialFrameBytes(0);
         return true;
     }

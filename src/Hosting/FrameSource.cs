@@ -64,6 +64,8 @@ public sealed class FrameSource(IConnection connection, int maximumLength) : IDi
         int count;
         while (_end - _start < (count = BytesNeeded()))
         {
+            if (count > ChunkBytes && _chunk.Bytes.Length - _start < count && connection is ClientMemory.Client client)
+                await client.UntilWithinLimitAsync().ConfigureAwait(false);
             MakeRoom(count);
             var read = await connection.ReadAsync(_chunk.Bytes.AsMemory(_end), default).ConfigureAwait(false);
             if (read > 0) _end += read;

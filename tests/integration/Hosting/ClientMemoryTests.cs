@@ -76,6 +76,23 @@ public sealed class ClientMemoryTests : IClock, IDisposable
         Assert.Equal(0, _memory.Used);
     }
 
+    /// <summary>The closed connections never free their memory here, as when their tasks wait for a thread.</summary>
+    [Theory, InlineData("broker"), InlineData("ensemble"), Trait("Rule", "LIMIT-REQUEST-1")]
+    public void A_burst_of_half_requests_exceeds_the_limit_by_one_at_most(string server)
+    {
+        const int Claimed = 500_000, Buffer = 512 * 1024;
+        var memory = new ClientMemory(4 * Buffer, "the limit", new ManualClock(), _warnings);
+
+        for (var stranger = 0; stranger < 20; stranger++)
+        {
+            var client = memory.Add(new SilentClient([0, 0x07, 0xA1, 0x20, .. new byte[17_000]]));
+            _ = server == "broker" ? new FrameSource(client, Claimed).ReadAsync().AsTask()
+                : (Task)new FrameReader(client, Claimed).ReadAsync().AsTask();
+        }
+
+        Assert.InRange(memory.Used, 4 * Buffer, 6 * Buffer - 1);
+    }
+
     [Fact, Trait("Rule", "LIMIT-RESPONSE-3")]
     public void A_client_that_does_not_read_stays_connected_while_there_is_enough_memory()
     {
@@ -88,15 +105,17 @@ public sealed class ClientMemoryTests : IClock, IDisposable
         Assert.False(silent.IsAborted);
     }
 
-    /// <summary>A connection to a client that neither sends nor reads anything.</summary>
-    private sealed class SilentClient : IConnection
+    /// <summary>A connection to a client that reads nothing, and sends only the given bytes.</summary>
+    private sealed class SilentClient(byte[]? sent = null) : IConnection
     {
+        private readonly MemoryStream _sent = new(sent ?? []);
+
         public bool IsAborted { get; private set; }
 
         public IPEndPoint Remote { get; } = new(IPAddress.Loopback, 1);
 
         public ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation) =>
-            new(new TaskCompletionSource<int>().Task);
+            _sent.Read(buffer.Span) is > 0 and var count ? new(count) : new(new TaskCompletionSource<int>().Task);
 
         public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation) =>
             new(new TaskCompletionSource().Task);
