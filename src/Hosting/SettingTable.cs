@@ -92,7 +92,7 @@ internal sealed class SettingTable
     }
 
     /// <summary>Returns the Levenshtein distance between two keys, whatever their case.</summary>
-    private static int Distance(string a, string b)
+    public static int Distance(string a, string b)
     {
         (a, b) = (a.ToLowerInvariant(), b.ToLowerInvariant());
         var row = Enumerable.Range(0, b.Length + 1).ToArray();

@@ -52,7 +52,8 @@ public static class Root
     private static string Mistakes(ParseResult parsed, string[] arguments) => arguments.Any(Secrets.IsAssignedIn)
         ? "An argument is wrong, and isn't shown because it may be part of a secret. Check the names of the options, "
             + "and put quotes around each value that has blanks."
-        : string.Join(' ', parsed.Errors.Select(e => OneLine(e.Message)));
+        : Misspelling.InNames(parsed)
+            ?? string.Join(' ', parsed.Errors.Select(e => Misspelling.Shorten(OneLine(e.Message))));
 
     private static string OneLine(string text) =>
         string.Join(' ', text.Split((char[]?)null, StringSplitOptions.RemoveEmptyEntries));

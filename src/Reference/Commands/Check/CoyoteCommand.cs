@@ -114,7 +114,8 @@ internal sealed class CoyoteCommand
     {
         if (name is null || PlantedBug.Named(name).Length > 0) return name;
         var bug = ZooBugs.Find(name.ToUpperInvariant()) ?? ZooBugs.Each.FirstOrDefault(b => b.Name == name)
-            ?? throw new UserError($"There is no bug '{name}'. The command coyote without arguments suggests some.");
+            ?? throw new UserError($"There is no bug '{name}'.{Misspelling.Hint(name, SimulateCommand.Bugs)} "
+                + "The command coyote without arguments suggests some.");
         return SimulatedZoo.RunsInServers(bug) ? bug.Id
             : throw new UserError($"Bug {bug.Id} is in a model of the controller, which no server runs. "
                 + $"To see it found: zoo {bug.Id}");

@@ -89,10 +89,10 @@ public static class SimulateCommand
 
     private static ZooBug ZooBugOf(string name) =>
         ZooBugs.Each.FirstOrDefault(bug => name.Equals(bug.Id, StringComparison.OrdinalIgnoreCase) || name == bug.Name)
-        ?? throw new UserError($"There is no bug {name}. Choose from: {string.Join(' ', Bugs)}.");
+        ?? throw new UserError($"There is no bug {name}.{Misspelling.Hint(name, Bugs)} See simulate --help.");
 
-    private static IEnumerable<string> Bugs =>
-        PlantedBug.All.Select(bug => bug.Name).Concat(ZooBugs.Each.Select(bug => bug.Id));
+    internal static IEnumerable<string> Bugs =>
+        PlantedBug.All.Select(bug => bug.Name).Concat(ZooBugs.Each.SelectMany(bug => (string[])[bug.Id, bug.Name]));
 
     private static int Search(int seed, int minutes, string? bug, Shard? shard, string? json)
     {

@@ -152,6 +152,7 @@ public static class ServerCommands
         var help = $"See Reference {parsed.CommandResult.Command.Name} --help.";
         if (parsed.GetValue(Trace) is "") throw new UserError($"--trace needs the name of a file. {help}");
         if (parsed.UnmatchedTokens is not [var first, ..]) return;
+        if (first is ['-', ..] && Misspelling.InNames(parsed) is { } slip) throw new UserError($"{slip} {help}");
         throw new UserError(first.StartsWith("--", StringComparison.Ordinal) || parsed.GetValue(Override) is null or []
             ? $"Unrecognized command or argument '{Properties.Shown(first.Split('=')[0])}'. {help}"
             : $"An argument belongs to no option. Write --override key=value for each setting, without blanks. {help}");
