@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Reference.Hosting;
 
-/// <summary>Splits a text into keys and values by the rules of Java's <c>Properties.load</c>.</summary>
+/// <summary>Reads and writes keys and values by the rules of Java's <c>Properties.load</c>.</summary>
 internal static class PropertiesSyntax
 {
     private static readonly char[] Blanks = [' ', '\t', '\f'];
@@ -32,6 +32,11 @@ internal static class PropertiesSyntax
             joined.Clear();
         }
     }
+
+    /// <summary>Returns a line from which we and Java read the same value. Java reads only ASCII alike
+    /// everywhere.</summary>
+    public static string Line(string key, string? value) => $"{key}=" + string.Concat((value ?? "").Select((c, at) =>
+        c == '\\' ? @"\\" : c is < ' ' or > '~' || (c, at) == (' ', 0) ? $@"\u{(int)c:x4}" : $"{c}"));
 
     private static Assignment Split(int number, string line)
     {

@@ -18,13 +18,9 @@ public sealed record MetaProperties(int BrokerId, string? ClusterId, string? Dir
     public static MetaProperties? Read(IDisk disk)
     {
         if (!disk.Exists(Name)) return null;
-        var entries = TextFile.Read(disk, Name)
-            .Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
-            .Where(line => line[0] is not ('#' or '!'))
-            .Select(line => line.Split('=', 2, StringSplitOptions.TrimEntries))
-            .Where(pair => pair.Length == 2)
-            .GroupBy(pair => pair[0], pair => pair[1])
-            .ToDictionary(values => values.Key, values => values.Last());
+        Dictionary<string, string> entries = [];
+        foreach (var line in PropertiesSyntax.Read(TextFile.Read(disk, Name)))
+            if (line is { Key: { } key, Value: { } value }) entries[key] = value.Trim();
         if (entries.GetValueOrDefault("version") == "1")
             throw new UserError($"{Path.Combine(disk.Root, Name)} has the newer format version 1, which Kafka writes "
                 + "in KRaft mode. This broker keeps its metadata in ZooKeeper: choose another log.dirs");
@@ -53,7 +49,7 @@ public sealed record MetaProperties(int BrokerId, string? ClusterId, string? Dir
                 + $"{ClusterId}. Choose another log.dirs or zookeeper.connect");
         if (stored != this)
             TextFile.Replace(disk, Name, string.Create(CultureInfo.InvariantCulture,
-                $"#\ncluster.id={ClusterId}\nversion=0\nbroker.id={BrokerId}\n"
+                $"#\n{PropertiesSyntax.Line("cluster.id", ClusterId)}\nversion=0\nbroker.id={BrokerId}\n"
                 + $"{(Directory is null ? "" : $"directory.id={Directory}\n")}"));
     }
 }

@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using static Reference.Hosting.PropertiesSyntax;
 
 namespace Reference.Hosting.Tls;
 
@@ -30,15 +31,11 @@ internal sealed class ClusterSecrets
         foreach (var server in Servers) Keep($"{server}.pem", () => _authority.Issue($"CN={server}", Hosts).Pem);
         Keep($"{User}.pem", () => _authority.Issue($"CN={User}").Pem);
         (Password, var ofBrokers) = (KeepPassword(User), KeepPassword("broker"));
-        SecretFile.Write(At("broker.jaas"), $$"""
-            KafkaServer {
-                {{PlainModule}} required
-                    username="broker" password="{{ofBrokers}}"
-                    user_broker="{{ofBrokers}}"
-                    user_{{User}}="{{Password}}";
-            };
-
-            """);
+        EditableFile.Write(At("broker.jaas"),
+        [
+            "KafkaServer {", $"    {PlainModule} required", $"        username=\"broker\" password=\"{ofBrokers}\"",
+            $"        user_broker=\"{ofBrokers}\"", $"        user_{User}=\"{Password}\";", "};",
+        ], wasOurs: _ => false, isSecret: true);
     }
 
     public string Folder { get; }
@@ -115,9 +112,15 @@ internal sealed class ClusterSecrets
             Line("zookeeper.ssl.truststore.location", Authority),
         ]);
 
-        static void Write(string file, IEnumerable<string> lines) =>
-            SecretFile.Write(file, string.Concat(lines.Select(line => $"{line}\n")));
+        static void Write(string file, IEnumerable<string> lines) => EditableFile.Write(file, [.. lines],
+            line => NamesFile(line) || EditableFile.KeyOf(line) == "bootstrap.servers", isSecret: true);
     }
+
+    /// <summary>Returns whether a line of settings has the path of one of these files.</summary>
+    public static bool NamesFile(string line) =>
+        line.Contains("secrets", StringComparison.Ordinal) && line.TrimEnd() is var text
+        && Servers.Append(User).Append("ca").Select(name => $"{name}.pem").Append("broker.jaas")
+            .Any(name => text.EndsWith(name, StringComparison.Ordinal));
 
     /// <summary>Gives brokers and ensemble servers new keys, and returns their certificates as PEM.</summary>
     public string[] ReplaceServerCertificates()
@@ -159,8 +162,4 @@ internal sealed class ClusterSecrets
         if (!File.Exists(At(name))) SecretFile.Write(At(name), make());
         return File.ReadAllText(At(name));
     }
-
-    /// <summary>Java reads only ASCII alike everywhere, and takes a backslash for an escape.</summary>
-    private static string Line(string key, string path) =>
-        $"{key}={string.Concat(path.Select(c => c is '\\' or < ' ' or > '~' ? $@"\u{(int)c:x4}" : $"{c}"))}";
 }

@@ -31,12 +31,13 @@ public sealed class SecuredLocalCluster : IDisposable
         Assert.Contains("add --secure", plain.StandardError);
     }
 
-    [InstalledFact(Installed.Kcat), Trait("Tier", "Full"), Trait("Advisory", "CVE-2026-24308")]
-    public Task The_printed_settings_work_as_they_are() => ServesAsync(ClusterProcess.OwnProgram, _folder.At("dé ta"));
+    [InstalledFact(Installed.Kcat, Installed.ZkCli), Trait("Tier", "Full"), Trait("Advisory", "CVE-2026-24308")]
+    public Task The_printed_settings_work_as_they_are() =>
+        ServesAsync(ClusterProcess.OwnProgram, _folder.At("dé ta"), withZkCli: true);
 
     /// <summary>Runs <c>cluster --secure</c> with a build of the program, and returns the files that a broker has
     /// mapped into its memory.</summary>
-    internal static async Task<string> ServesAsync(string program, string folder)
+    internal static async Task<string> ServesAsync(string program, string folder, bool withZkCli = false)
     {
         var layout = LocalCluster.OnFreePorts(folder);
         await using var cluster = new BackgroundProcess(program, "cluster", "--secure", "--dir", folder,
@@ -50,6 +51,11 @@ public sealed class SecuredLocalCluster : IDisposable
         Assert.Equal(Operator.Lines(1000), Operator.AssertSuccess(read));
         var status = Operator.AssertSuccess(await Shell(await cluster.UntilItPrints("(?<=^status: ).*")));
         Assert.Matches("(?s)follower.*controller", status);
+        if (withZkCli)
+        {
+            var listed = await Shell($"LC_ALL=C.UTF-8 {await cluster.UntilItPrints("(?<=^zkCli: ).*")}");
+            Assert.Contains("[1, 2, 3]", listed.StandardOutput);
+        }
         var wrong = await Shell($"kcat -F {kcat} -X sasl.password=wrong -L -m 3");
         Assert.Contains("SASL authentication error", wrong.StandardError);
         var password = File.ReadAllText(Path.Combine(LocalCluster.SecretsIn(folder), "admin.password")).Trim();

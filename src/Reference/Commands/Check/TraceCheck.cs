@@ -35,7 +35,8 @@ public sealed class TraceCheck
     /// <summary>Lists the traces in a folder and its direct subfolders. Empty files are left out, because a process can
     /// be killed before it writes anything.</summary>
     private static IEnumerable<string> TracesIn(string folder) => Directory.GetDirectories(folder).Append(folder)
-        .SelectMany(subfolder => Directory.GetFiles(subfolder, "trace.*"))
+        .SelectMany(subfolder => Directory.GetFiles(subfolder, "trace*"))     // Wine matches nothing with "trace.*".
+        .Where(file => Path.GetFileName(file).Split('.')[0] == "trace")
         .Where(file => new FileInfo(file).Length > 0)
         .Order(StringComparer.Ordinal);
 

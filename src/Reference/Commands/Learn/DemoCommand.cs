@@ -42,7 +42,8 @@ public static class DemoCommand
     {
         var lines = DemoInput.Lines(input, records);
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-demo-").FullName;
-        await using var cluster = LocalCluster.OnFreePorts(folder, trace: true, checkInvariants: true);
+        ClusterOptions options = new(Trace: true, CheckInvariants: true) { IsPatient = true };
+        await using var cluster = LocalCluster.OnFreePorts(folder, options);
         using var stop = new StopSignal(untilStdinEnds: false);
         var live = new LiveCluster(cluster.Ensemble, cluster.Brokers, mayKill: false);
         using var page = await PageServer.OpenAsync(0, live.RespondAsync);

@@ -14,8 +14,8 @@ public static class ClusterCommand
     {
         var dir = new Option<string?>("--dir")
         {
-            Description = "The folder for configuration, data and logs. Without this option, the cluster uses a "
-                + "temporary folder and deletes it at the end.",
+            Description = "The folder for configuration, data and logs. Your edits of its files stay. Without this "
+                + "option, the cluster uses a temporary folder and deletes it at the end.",
         };
         var ports = new Option<int>("--ports")
         {
@@ -47,32 +47,41 @@ public static class ClusterCommand
             Description = "Use TLS, logins and ACLs. The cluster makes certificates and the user admin, and prints the "
                 + "settings for clients.",
         };
+        var overrides = new Option<string[]>("--override")
+        {
+            Description = "A setting key=value for all brokers or ensemble servers, which overrides their files during "
+                + "this start. You can repeat this option.",
+        };
         var command = new Command("cluster",
             "Run three ensemble servers and three brokers on this machine until Ctrl-C. Example: cluster --dir data")
         {
-            dir, ports, ensemblePorts, livePort, trace, check, secure,
+            dir, ports, ensemblePorts, livePort, trace, check, secure, overrides,
         };
         foreach (var option in new[] { ports, ensemblePorts })
             option.CustomParser = argument => NumberRange.Read(argument, option.Name, 1, 65535 - 102);
         command.SetAction((parsed, _) => RunAsync(parsed.GetValue(dir), parsed.GetValue(ports),
-            parsed.GetValue(ensemblePorts), parsed.GetValue(livePort), parsed.GetValue(trace), parsed.GetValue(check),
-            parsed.GetValue(secure)));
+            parsed.GetValue(ensemblePorts), parsed.GetValue(livePort),
+            new(parsed.GetValue(trace), parsed.GetValue(check))
+            {
+                IsSecured = parsed.GetValue(secure),
+                IsPatient = true,
+                Overrides = parsed.GetValue(overrides) ?? [],
+            }));
         return command;
     }
 
-    private static async Task<int> RunAsync(string? dir, int ports, int ensemblePorts, int livePort, bool trace,
-        bool check, bool secure)
+    private static async Task<int> RunAsync(string? dir, int ports, int ensemblePorts, int livePort,
+        ClusterOptions options)
     {
         if (dir is "" || File.Exists(dir)) throw new UserError($"--dir {dir}: must name a folder");
-        if (!secure && dir is not null && Directory.Exists(LocalCluster.SecretsIn(dir)))
+        if (!options.IsSecured && dir is not null && Directory.Exists(LocalCluster.SecretsIn(dir)))
             throw new UserError($"--dir {dir}: this cluster is a secured one, whose znodes admit only brokers with a "
                 + "certificate: add --secure, or name another folder");
         using var stop = new StopSignal(untilStdinEnds: false);
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-").FullName;
         try
         {
-            await using var cluster = LocalCluster.Prepare(folder, ports, ensemblePorts, trace, check);
-            if (secure) cluster.Secure();
+            await using var cluster = LocalCluster.Prepare(folder, ports, ensemblePorts, options);
             string[] login = cluster.Secrets is { } secrets ? ["--command-config", secrets.JavaFile] : [];
             var live = new LiveCluster(cluster.Ensemble, cluster.Brokers, mayKill: true)
             {
@@ -122,7 +131,10 @@ public static class ClusterCommand
                     "yellow");
                 if (code is not 137) foreach (var line in process.LastLines(3)) Screen.Line("  " + line, "grey");
                 var verb = process.Kind == ServerKind.Ensemble ? "ensemble" : "broker";
-                Screen.Line($"to restart it: {ShellLine.Of(verb, "--config", process.Configuration)}", "grey");
+                var overrides = process.Overrides.Select(word =>
+                    Secrets.IsAssignedIn(word) ? $"{word.Split('=')[0]}=..." : word);
+                var restart = ShellLine.Of([verb, "--config", process.Configuration, .. overrides]);
+                Screen.Line($"to restart it: {restart}", "grey");
             }
         }
         finally
@@ -151,10 +163,20 @@ public static class ClusterCommand
             $"security: SASL_SSL with ACLs. These files log in as {ClusterSecrets.User}, a super user:", "bold");
         Screen.Line($"kcat: kcat -F {ShellLine.Quoted(secrets.KcatFile)} -L");
         Screen.Line($"Java: --command-config {ShellLine.Quoted(secrets.JavaFile)}");
-        Screen.Line($"zkCli: zkCli.sh -client-configuration {ShellLine.Quoted(secrets.ZooKeeperFile)} -server "
+        Screen.Line($"zkCli: {ZkCli()} -client-configuration {ShellLine.Quoted(secrets.ZooKeeperFile)} -server "
             + $"{cluster.Ensemble.First().Address} ls /brokers/ids");
         Screen.Line("status: " + ShellLine.Of("status", "--command-config", secrets.JavaFile,
             "--ensemble", cluster.EnsembleAddresses, "--zk-tls-config-file", secrets.ZooKeeperFile));
         Screen.Line("Ctrl-C stops all processes", "grey");
+    }
+
+    /// <summary>Debian's script leaves out jars that TLS needs, and ignores the variable CLASSPATH.</summary>
+    private static string ZkCli()
+    {
+        const string Script = "/usr/share/zookeeper/bin/zkCli.sh";
+        var jars = ((string[])["codec", "resolver", "transport-native-unix-common"])
+            .Select(name => $":/usr/share/java/netty-{name}.jar");
+        return !File.Exists(Script) ? "zkCli.sh"
+            : $"CLIENT_JVMFLAGS='-cp /etc/zookeeper/conf:/usr/share/java/zookeeper.jar{string.Concat(jars)}' {Script}";
     }
 }

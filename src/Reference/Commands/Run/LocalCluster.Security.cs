@@ -16,10 +16,6 @@ public sealed partial class LocalCluster
     /// <summary>The network by which a super user reaches the ensemble.</summary>
     internal INetwork EnsembleNetwork { get; private set; } = TcpNetwork.Instance;
 
-    /// <summary>A broker gives each ensemble server a third of this time to connect, and a process's first TLS
-    /// handshake is slow.</summary>
-    private int BrokerSessionMs => Secrets is null ? 1000 : 3000;
-
     internal static string SecretsIn(string folder) => Path.Combine(folder, "secrets");
 
     /// <summary>Configures all processes with TLS, logins and ACLs. Secrets from an earlier start stay valid.</summary>
@@ -38,6 +34,6 @@ public sealed partial class LocalCluster
         var clock = SystemClock.Instance;
         EnsembleNetwork = new TlsContext(Secrets.Client, clock, NullLogger.Instance).Over(TcpNetwork.Instance);
         KafkaNetwork = new SaslNetwork(EnsembleNetwork, SaslLogin.Plain(ClusterSecrets.User, Secrets.Password), clock);
-        foreach (var process in _processes) WriteConfiguration(process, Ensemble.First().Port);
+        WriteSettings();
     }
 }

@@ -62,7 +62,7 @@ public static class ClusterProbe
 
     /// <summary>Waits until the ensemble has a leader and two followers, and each broker knows all brokers and the
     /// controller.</summary>
-    /// <exception cref="UserError">A process has ended, or the cluster isn't ready after 60 seconds.</exception>
+    /// <exception cref="UserError">A process has ended, or the cluster isn't ready after five minutes.</exception>
     public static async Task WaitUntilServing(LocalCluster cluster, CancellationToken cancellation)
     {
         var clock = Stopwatch.StartNew();
@@ -73,9 +73,11 @@ public static class ClusterProbe
                     throw new UserError($"{process.Name} ended with exit code {code}: "
                         + (process.LastLines(1).FirstOrDefault() ?? "it logged nothing")
                         + $" (its log: {process.LogFile})");
-            if (clock.Elapsed > TimeSpan.FromSeconds(60))
-                throw new UserError($"the cluster isn't ready after 60 s: look at the logs in {cluster.Folder}");
-            await Task.Delay(cluster.Secrets is null ? PollIntervalMs : BetweenHandshakesMs, cancellation);
+            if (clock.Elapsed > TimeSpan.FromMinutes(5))
+                throw new UserError($"the cluster isn't ready after 5 minutes: look at the logs in {cluster.Folder}");
+            // On a busy machine, questions take the time that the servers need to start.
+            var leastMs = cluster.Secrets is null ? PollIntervalMs : BetweenHandshakesMs;
+            await Task.Delay((int)Math.Clamp(clock.ElapsedMilliseconds / 50, leastMs, 1000), cancellation);
         }
     }
 

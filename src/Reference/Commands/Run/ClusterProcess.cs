@@ -1,0 +1,178 @@
+using System.Diagnostics;
+using System.Globalization;
+using Reference.Hosting;
+using Reference.Live;
+
+namespace Reference.Commands;
+
+/// <summary>One process of a local cluster. The process is an ensemble server or a broker.</summary>
+public sealed class ClusterProcess(ServerKind kind, int id, int port, string folder, bool trace, bool checkInvariants)
+    : ILocalServer, IDisposable
+{
+    private Process? _process;
+    private int _startCount;
+
+    /// <summary>The path of this program's executable file, or of its assembly if it is installed as a .NET
+    /// tool.</summary>
+    public static string OwnProgram { get; } = ProgramFile.Own();
+
+    /// <summary>The path of the executable file that <see cref="Start"/> runs.</summary>
+    public string Program { get; set; } = OwnProgram;
+
+    public ServerKind Kind { get; } = kind;
+
+    /// <summary>The id of the ensemble server or of the broker, from 1 to 3.</summary>
+    public int Id { get; } = id;
+
+    /// <summary>The port where clients connect.</summary>
+    public int Port { get; } = port;
+
+    /// <summary>The HTTP port for health checks and metrics.</summary>
+    public int AdminPort => Port + LocalCluster.AdminPortOffset;
+
+    public string AdminUrl => $"http://127.0.0.1:{AdminPort}";
+
+    /// <summary>The folder with the configuration, data, log and traces of this process.</summary>
+    public string Folder { get; } = folder;
+
+    /// <summary>An ensemble server's <c>dataDir</c>, or a broker's <c>log.dirs</c>.</summary>
+    internal IReadOnlyList<string> DataFolders { get; set; } = [Path.Combine(folder, "data")];
+
+    /// <summary>Arguments that give the server settings beyond its file.</summary>
+    internal IReadOnlyList<string> Overrides { get; set; } = [];
+
+    /// <summary>The name of the process and of its folder, such as <c>broker-1</c>.</summary>
+    public string Name => $"{(Kind == ServerKind.Ensemble ? "ensemble" : "broker")}-{Id}";
+
+    /// <summary>The address where clients connect.</summary>
+    public string Address => $"127.0.0.1:{Port}";
+
+    /// <summary>The path of the configuration file.</summary>
+    public string Configuration => Path.Combine(Folder, Kind == ServerKind.Ensemble ? "zoo.cfg" : "server.properties");
+
+    /// <summary>The path of the file to which the process logs.</summary>
+    public string LogFile => Path.Combine(Folder, "server.log");
+
+    /// <summary>The paths of the trace files, with the oldest file first. Each start of the process creates a new
+    /// file.</summary>
+    public IEnumerable<string> Traces => Enumerable.Range(1, _startCount).Select(TraceFile).Where(File.Exists);
+
+    /// <summary>The process id, or 0 if the process was never started.</summary>
+    public int Pid { get; private set; }
+
+    /// <summary>Whether the process is running.</summary>
+    public bool IsRunning => _process is { HasExited: false };
+
+    /// <summary>Completes with the exit code when the process ends.</summary>
+    public Task<int> Ended { get; private set; } = Task.FromResult(0);
+
+    /// <summary>The command-line arguments with which a user can start this server manually.</summary>
+    public string CommandLine => $"{(Kind == ServerKind.Ensemble ? "ensemble" : "broker")} --config {Configuration}";
+
+    /// <summary>Starts the process. Its output goes to <see cref="LogFile"/>.</summary>
+    public void Start()
+    {
+        _startCount++;
+        var start = ProgramFile.StartInfo(Program);
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        start.ArgumentList.Add(Kind == ServerKind.Ensemble ? "ensemble" : "broker");
+        start.ArgumentList.Add("--config");
+        start.ArgumentList.Add(Configuration);
+        start.ArgumentList.Add("--until-stdin-ends");
+        foreach (var argument in Overrides) start.ArgumentList.Add(argument);
+        if (trace)
+        {
+            start.ArgumentList.Add("--trace");
+            start.ArgumentList.Add(TraceFile(_startCount));
+        }
+        if (checkInvariants) start.ArgumentList.Add("--check-invariants");
+
+        var logStream = new FileStream(LogFile, FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
+        var log = new StreamWriter(logStream) { AutoFlush = true };
+        var process = new Process { StartInfo = start };
+        process.OutputDataReceived += Write;
+        process.ErrorDataReceived += Write;
+        process.Start();
+        process.BeginOutputReadLine();
+        process.BeginErrorReadLine();
+        _process = process;
+        Pid = process.Id;
+        File.WriteAllText(Path.Combine(Folder, "pid"), Pid.ToString(CultureInfo.InvariantCulture) + "\n");
+        Ended = Watch();
+
+        void Write(object sender, DataReceivedEventArgs line)
+        {
+            if (line.Data is null) return;
+            try
+            {
+                lock (log) log.WriteLine(line.Data);
+            }
+            catch (IOException)
+            {
+                // The disk is full: the line is lost, but the other processes go on.
+            }
+        }
+
+        async Task<int> Watch()
+        {
+            await process.WaitForExitAsync();
+            lock (log) log.Dispose();
+            return process.ExitCode;
+        }
+    }
+
+    /// <summary>Kills the process, as <c>kill -9</c> does.</summary>
+    public void Kill() => _process?.Kill();
+
+    /// <summary>Pauses the process with SIGSTOP. The process keeps its connections and its memory.</summary>
+    public void Pause()
+    {
+        if (IsRunning) Posix.Pause(Pid, paused: true);
+    }
+
+    /// <summary>Resumes the process with SIGCONT. Does nothing if the process isn't paused.</summary>
+    public void Resume()
+    {
+        if (IsRunning) Posix.Pause(Pid, paused: false);
+    }
+
+    /// <summary>Closes the standard input of the process, which then stops. If the process still runs after 20 seconds,
+    /// it is killed.</summary>
+    public async Task StopAsync()
+    {
+        if (_process is not { HasExited: false } process) return;
+        try
+        {
+            process.StandardInput.Close();
+        }
+        catch (IOException)
+        {
+            // The process has just ended by itself.
+        }
+        using var timeout = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        try
+        {
+            await process.WaitForExitAsync(timeout.Token);
+        }
+        catch (OperationCanceledException)
+        {
+            process.Kill();
+        }
+        await Ended;
+    }
+
+    /// <summary>Returns the last lines that the process has logged.</summary>
+    public IReadOnlyList<string> LastLines(int count) => File.Exists(LogFile) ? [.. ReadShared().TakeLast(count)] : [];
+
+    /// <inheritdoc/>
+    public void Dispose() => _process?.Dispose();
+
+    private IEnumerable<string> ReadShared()
+    {
+        using var reader =
+            new StreamReader(new FileStream(LogFile, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+        while (reader.ReadLine() is { } line) yield return line;
+    }
+
+    private string TraceFile(int number) => Path.Combine(Folder, $"trace.{number}");
+}
