@@ -5,15 +5,15 @@ namespace Reference.Checking;
 /// <summary>Draws a counterexample as a sequence diagram, for a terminal or for a Markdown page (Mermaid).</summary>
 public static class Diagram
 {
-    private const int Left = 8, Gap = 34;
+    private const int Left = 8, Gap = 34, Width = 120, MinRoom = 40;
 
     /// <summary>Draws a counterexample as a sequence diagram of plain text, for a terminal.</summary>
     public static void Write(Counterexample run, TextWriter to, bool colours = false)
     {
-        foreach (var line in Header(run)) to.WriteLine(line);
+        foreach (var line in Header(run).SelectMany(line => Wrapped(line))) to.WriteLine(line);
         foreach (var entry in run.Events)
             foreach (var line in Rows(entry, run.Nodes)) to.WriteLine(colours ? Coloured(entry.Kind, line) : line);
-        foreach (var line in Footer(run)) to.WriteLine(line);
+        foreach (var line in Footer(run).SelectMany(line => Wrapped(line, indent: "    "))) to.WriteLine(line);
     }
 
     /// <summary>Returns the lines above a sequence diagram: a title, and a row with the numbers of the nodes.</summary>
@@ -45,6 +45,7 @@ public static class Diagram
         for (var node = 1; node <= nodes; node++) Put(row, X(node), "│");
         var rules = entry.Rules.IsDefaultOrEmpty ? ""
             : $"  [{string.Join(' ', entry.Rules.Take(3))}{(entry.Rules.Length > 3 ? " …" : "")}]";
+        var lanes = row.ToString();
         Put(row, 0, $"{entry.Move,4}");
         if (entry is { Kind: RunEventKind.Difference, From: > 0 }) entry = entry with { Node = entry.From, From = 0 };
         if (entry.From != entry.Node
@@ -61,22 +62,11 @@ public static class Diagram
             Put(row, X(b), entry.Kind != RunEventKind.Message ? "┤" : entry.Node == b ? "▶" : "┤");
             var inside = label.Length <= shaft.Length - 6;
             if (inside) Put(row, X(a) + 1 + (shaft.Length - label.Length) / 2 - 1, $" {label} ");
-            yield return Beside(row, (inside ? "" : $" {label}") + rest + rules, inside ? nodes : b);
-            yield break;
+            return Beside(row, lanes, (inside ? "" : $" {label}") + rest + rules, inside ? nodes : b, end: "");
         }
         var mark = entry.Kind switch { RunEventKind.Fault => "✗", RunEventKind.Difference => "►", _ => "●" };
-        var text = entry.Text + rules;
-        var room = Math.Max(70, X(nodes) + 50 - X(entry.Node));
-        var first = true;
-        foreach (var part in Wrapped(text, room))
-        {
-            var line = new StringBuilder(row.ToString());
-            if (!first) Put(line, 0, "    ");
-            if (first) Put(line, X(entry.Node), mark);
-            Put(line, X(entry.Node) + 1, $" {part} ");
-            first = false;
-            yield return line.ToString().TrimEnd();
-        }
+        Put(row, X(entry.Node), mark);
+        return Beside(row, lanes, $" {entry.Text}{rules}", entry.Node, end: " ");
     }
 
     /// <summary>Draws a counterexample as a sequence diagram, and returns the diagram in Mermaid's text
@@ -123,10 +113,17 @@ public static class Diagram
 
     private static int X(int node) => Left + 2 + (node - 1) * Gap;
 
-    private static string Beside(StringBuilder row, string text, int node)
+    /// <summary>Writes a text to the right of a node's lane. What doesn't fit goes on in further rows.</summary>
+    private static List<string> Beside(StringBuilder row, string lanes, string text, int node, string end)
     {
-        Put(row, X(node) + 1, text);
-        return row.ToString().TrimEnd();
+        List<string> lines = [];
+        foreach (var part in Wrapped(text, Math.Max(MinRoom, Width - X(node) - 1), indent: "   "))
+        {
+            Put(row, X(node) + 1, part + end);
+            lines.Add(row.ToString().TrimEnd());
+            row = new(lanes);
+        }
+        return lines;
     }
 
     private static void Put(StringBuilder row, int at, string text)
@@ -135,14 +132,15 @@ public static class Diagram
         for (var i = 0; i < text.Length; i++) row[at + i] = text[i];
     }
 
-    private static IEnumerable<string> Wrapped(string text, int width)
+    /// <summary>Breaks a text at blanks into lines that fit a terminal.</summary>
+    internal static IEnumerable<string> Wrapped(string text, int width = Width, string indent = "")
     {
         while (text.Length > width)
         {
             var at = text.LastIndexOf(' ', width);
-            if (at <= 0) break;
-            yield return text[..at];
-            text = "  " + text[(at + 1)..];
+            if (at <= indent.Length) break;
+            yield return text[..at].TrimEnd();
+            text = indent + text[(at + 1)..];
         }
         yield return text;
     }

@@ -60,7 +60,8 @@ public static class BreakCommand
             if (RuleBreaking.Areas.Contains(id))
                 return BreakArea(id, parsed.GetValue(seed), parsed.GetValue(runs), !parsed.GetValue(naive));
             var entry = EmbeddedSpec.Rules()[id];
-            Console.Out.WriteLine($"{id}  {entry.Text}\n  {entry.Why}\n");
+            foreach (var line in $"{id}  {entry.Text}\n  {entry.Why}\n".Split('\n')
+                .SelectMany(text => Diagram.Wrapped(text, indent: "  "))) Console.Out.WriteLine(line);
             var noticed = RuleBreaking.Search(
                 id, entry.Why, parsed.GetValue(seed), parsed.GetValue(runs), !parsed.GetValue(naive));
             string? file = null;
@@ -71,7 +72,7 @@ public static class BreakCommand
                 Console.Out.WriteLine($"Broken by: {noticed.Bug}\n");
                 if (parsed.GetValue(mermaid)) Console.Out.Write(Diagram.Mermaid(kept));
                 else Diagram.Write(kept, Console.Out, colours: !Console.IsOutputRedirected);
-                Console.Out.WriteLine($"\nThe run is saved in {file}. To repeat it step by step: replay {file} --step");
+                Console.Out.WriteLine($"\nThe run is saved. To repeat it step by step: replay {file} --step");
             }
             else if (noticed is not null)
                 Console.Out.WriteLine($"Broken by: {noticed.Bug}. All invariants hold, but no run of "
