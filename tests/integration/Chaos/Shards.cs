@@ -1,4 +1,5 @@
 using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
 using CliWrap.Buffered;
 using Reference.Commands;
 using Reference.Integration.Clients;
@@ -24,6 +25,23 @@ public sealed class ShardsTests
         var refused = await Run("merge", shards[1..]);
         Assert.Equal(2, refused.ExitCode);
         Assert.Contains("Shard 1/4", refused.StandardError);
+    }
+
+    [Fact]
+    public async Task The_shards_of_a_soak_add_up()
+    {
+        using var folder = new TemporaryFolder();
+        const string Soak = "soak --seed 5 --minutes 0.01 --only zab --shard";
+        var shards = await Task.WhenAll(Run($"{Soak} 1/2 --json", folder.At("1.json")),
+            Run($"{Soak} 2/2 --json", folder.At("2.json")));
+
+        var merged = await Run("merge", folder.Path);
+
+        Assert.All(shards.Append(merged), ran => Assert.EndsWith("seed 5: no run failed\n", ran.StandardOutput));
+        Assert.Equal(shards.Sum(RunsOf), RunsOf(merged));
+
+        static int RunsOf(BufferedCommandResult ran) =>
+            int.Parse(Regex.Match(ran.StandardOutput, @"(?m)^walk +([\d,]+)").Groups[1].Value.Replace(",", ""));
     }
 
     [Theory]

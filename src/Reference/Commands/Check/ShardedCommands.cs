@@ -14,6 +14,6 @@ internal static class ShardedCommands
         // A native executable lacks the other commands.
         if (!RuntimeFeature.IsDynamicCodeSupported) return MergeCommand.Make(walk);
         return MergeCommand.Make(walk, ("simulate", SimulateCommand.Merged), ("mutate", MutateCommand.Report),
-            ("coyote", CoyoteCommand.Merged));
+            ("coyote", CoyoteCommand.Merged), (SoakCommand.Name, SoakCommand.Merged));
     }
 }
