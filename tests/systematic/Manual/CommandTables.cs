@@ -19,16 +19,22 @@ internal static class CommandTables
             page.Append($"\n## {title}\n");
             foreach (var command in commands.Select(listed => listed.Make()))
             {
-                page.Append($"\n### {command.Name}\n\n{Wrapped(Escaped(command.Description))}\n");
-                string[][] rows =
-                [
-                    .. command.Arguments.Where(a => !a.Hidden).Select(RowOf),
-                    .. command.Options.Where(o => !o.Hidden).Select(RowOf),
-                ];
-                if (rows.Length > 0) page.Append('\n').Append(GeneratedPart.Table([["option", "meaning"], .. rows]));
+                Describe(page, command, $"### {command.Name}");
+                foreach (var part in command.Subcommands) Describe(page, part, $"#### {command.Name} {part.Name}");
             }
         }
         return page.Append('\n').ToString();
+    }
+
+    private static void Describe(StringBuilder page, Command command, string heading)
+    {
+        page.Append($"\n{heading}\n\n{Wrapped(Escaped(command.Description))}\n");
+        string[][] rows =
+        [
+            .. command.Arguments.Where(a => !a.Hidden).Select(RowOf),
+            .. command.Options.Where(o => !o.Hidden).Select(RowOf),
+        ];
+        if (rows.Length > 0) page.Append('\n').Append(GeneratedPart.Table([["option", "meaning"], .. rows]));
     }
 
     private static string[] RowOf(Argument argument) =>

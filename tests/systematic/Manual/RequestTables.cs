@@ -76,9 +76,10 @@ internal static class RequestTables
     }
 
     /// <summary>Gives the server's decoder a request without a body. Only an opcode that it serves makes it look for
-    /// the body.</summary>
+    /// the body. A connection's login takes SASL before the decoder sees it.</summary>
     private static bool IsServed(Opcode opcode)
     {
+        if (opcode == Opcode.Sasl) return true;
         var frame = new byte[8];
         BinaryPrimitives.WriteInt32BigEndian(frame.AsSpan(4), (int)opcode);
         try
