@@ -174,7 +174,7 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
         }
 
         /// <summary>Waits, before a request's buffer grows, until the clients are within the limit again. A closed
-        /// connection frees its memory only when its task runs, and a burst of new ones could be served first.</summary>
+        /// connection frees its memory only when its task runs, and a burst of new ones may come first.</summary>
         [Rule("LIMIT-REQUEST-1")]
         internal async ValueTask UntilWithinLimitAsync()
         {
