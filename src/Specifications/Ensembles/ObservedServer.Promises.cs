@@ -20,7 +20,7 @@ internal sealed partial class ObservedServer
     /// <summary>Who has promised this leader's epoch, even if the link broke later.</summary>
     private ImmutableHashSet<NodeId> _promised = [];
 
-    /// <summary>What each voter has acknowledged to this leader, even if the link broke later.</summary>
+    /// <summary>The most that each voter has acknowledged to this leader, even if the link broke later.</summary>
     private ImmutableDictionary<NodeId, Zxid> _acked = [];
 
     private History Log => Written.History;

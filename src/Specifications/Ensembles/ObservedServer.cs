@@ -124,7 +124,8 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         if (message is not Notification || Last.Before.Leader is null) link = link with { AliveMs = NowMs };
         Links = Links.SetItem(from, link = link.After(message, isSent: false));
         if (message is AckEpoch { Promised: true } && link.IsMember) _promised = _promised.Add(from);
-        if (message is Ack or AckNewLeader && link.Votes) _acked = _acked.SetItem(from, link.Acked);
+        if (message is Ack or AckNewLeader && link.Votes && link.Acked >= _acked.GetValueOrDefault(from))
+            _acked = _acked.SetItem(from, link.Acked);
         return true;
     }
 
