@@ -71,12 +71,19 @@ public partial class Controller
     {
         var added = s with { Brokers = s.Brokers.SetItem(broker.Id, broker) };
         if (s.Phase != ControllerPhase.Active) return Done(added);
-        var marked = RecheckReplicas(added, broker.Id, (id, view) => MarkIfSuspect(id, view, broker));
+        var marked =
+            RecheckReplicas(added, broker.Id, (id, view) => MarkIfSuspect(id, EndEpochOf(broker, view), broker));
         var notified = QueueBrokerList(marked);
         var outbox = InitialOutbox(notified, broker, AllMetadata(notified));
         return Done(notified with { Outboxes = notified.Outboxes.SetItem(broker.Id, outbox) },
             new ConnectBroker(broker));
     }
+
+    /// <summary>A broker that registers, and that a stored state already names as the leader, has led under an earlier
+    /// registration. A write in flight ends that epoch anyway.</summary>
+    [Rule("CTRL-BROKER-4")]
+    private static PartitionView EndEpochOf(RegisteredBroker broker, PartitionView view) =>
+        view.State?.Leader == broker.Id && !view.IsWriting ? view with { NeedsNewEpoch = true } : view;
 
     /// <summary>Returns whether a broker may have lost acknowledged records, for example in a power failure. The broker
     /// itself reports this risk when it registers in ZooKeeper.</summary>

@@ -9,16 +9,38 @@ public partial class Controller
     /// <summary>The most partitions that the controller checks as they come.</summary>
     protected virtual int Bulk => 1000;
 
-    /// <summary>Of very many partitions, those that need a leader go first, at once if a broker has just come or gone.
-    /// The others wait until those leaders are stored and announced.</summary>
+    /// <summary>Of very many partitions, those that need a leader go first, however busy the controller is. The others
+    /// wait until those leaders are stored and announced.</summary>
     [Rule("CTRL-LEAD-10")]
-    private Step CheckPartitions(ControllerState s, bool haveBrokersChanged)
+    private Step CheckPartitions(ControllerState before, Input input, ControllerState s)
     {
-        if (s.ToCheck.Count <= Bulk) return ElectLeaders(s, _ => true);
-        if (!haveBrokersChanged && IsBusy(s)) return Done(s);
-        return ElectLeaders(s, view => view.State is { } state && !KeepsLeader(s, view, state, state.Isr))
-            .Then(s => IsBusy(s) ? Done(s) : ElectLeaders(s, _ => true));
+        if (s.ToCheck.Count <= Bulk) return ElectLeaders(s, s.ToCheck);
+        var concerned = IsBusy(s) ? ConcernedBy(before, input, s) : s.ToCheck;
+        return ElectLeaders(s, [.. concerned.Where(id => NeedsLeader(s, s.Partitions[id]))])
+            .Then(s => IsBusy(s) ? Done(s) : ElectLeaders(s, s.ToCheck));
     }
+
+    /// <summary>A leader that has restarted gets no command in its old epoch, so it leaves its partition idle
+    /// too.</summary>
+    private bool NeedsLeader(ControllerState s, PartitionView view) => view.State is { } state
+        && (view.NeedsNewEpoch || !KeepsLeader(s, view, state, state.Isr.Except(view.Suspects)));
+
+    /// <summary>Returns the waiting partitions for which an input can have made an election necessary or possible. To
+    /// look at all of them after each input would take quadratic time.</summary>
+    private static IEnumerable<PartitionId> ConcernedBy(ControllerState before, Input input, ControllerState s) =>
+        input switch
+        {
+            _ when before.Phase != s.Phase || HaveBrokersChanged(before, s) => s.ToCheck,
+            HoldElections or DefaultsChanged or Found { Entries: [{ Key.Kind: MetadataKind.TopicSettings }, ..] } =>
+                s.ToCheck,
+            Found m => m.Entries.Where(e => e.Key.Kind == MetadataKind.Partition).Select(e => e.Key.PartitionId)
+                .Distinct().Where(s.ToCheck.Contains),
+            Wrote when before.Writes is [ChangeLeaders written, ..] =>
+                written.Changes.Select(c => c.Partition).Where(s.ToCheck.Contains),
+            Answered m => m.Partitions.Where(p => p.Error != ErrorCode.None).Select(p => p.Partition)
+                .Distinct().Where(s.ToCheck.Contains),
+            _ => [],
+        };
 
     /// <summary>One broker without a backlog is enough to go on, so that a slow one holds up nobody.</summary>
     private bool IsBusy(ControllerState s) =>

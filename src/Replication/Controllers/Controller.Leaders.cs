@@ -11,14 +11,14 @@ public partial class Controller
     /// While the state of a partition is being written, the controller makes no other decision about this
     /// partition.</summary>
     /// <param name="s">The controller's state.</param>
-    /// <param name="isDue">Says which partitions to check now.</param>
-    private Step ElectLeaders(ControllerState s, Func<PartitionView, bool> isDue)
+    /// <param name="due">The waiting partitions to check now.</param>
+    private Step ElectLeaders(ControllerState s, IReadOnlyCollection<PartitionId> due)
     {
-        if (s.ToCheck.IsEmpty) return Done(s);
+        if (due.Count == 0) return Done(s);
         var changes = ImmutableArray.CreateBuilder<PartitionChange>();
         var partitions = s.Partitions.ToBuilder();
         var toCheck = s.ToCheck.ToBuilder();
-        foreach (var id in s.ToCheck)
+        foreach (var id in due)
         {
             var view = s.Partitions[id];
             if (s.Topics[id.Topic].Deleting)
@@ -26,7 +26,7 @@ public partial class Controller
                 toCheck.Remove(id);
                 continue;
             }
-            if (view.IsWriting || !view.IsLoaded || !isDue(view)) continue;
+            if (view.IsWriting || !view.IsLoaded) continue;
             toCheck.Remove(id);
             var decided = Decide(s, id, view);
             if (decided is not null)

@@ -14,7 +14,7 @@ public partial class Controller(ControllerSettings settings)
 
     /// <summary>Returns the controller's state after an input, and the effects that the broker must carry out in the
     /// given order.</summary>
-    public Step Take(ControllerState s, Input input) => Reconcile(s, input switch
+    public Step Take(ControllerState s, Input input) => Reconcile(s, input, input switch
     {
         Connected m => OnConnected(s, m),
         Disconnected => OnSessionLost(s, "the connection to the ensemble is lost"),
@@ -41,11 +41,11 @@ public partial class Controller(ControllerSettings settings)
 
     /// <summary>After each input, the controller does the work that the new state requires, such as electing leaders
     /// and sending requests to brokers.</summary>
-    private Step Reconcile(ControllerState before, Step step)
+    private Step Reconcile(ControllerState before, Input input, Step step)
     {
         if (step.State.Phase == ControllerPhase.Loading && step.State.PendingReads == 0) step = step.Then(OnLoaded);
         if (step.State.Phase != ControllerPhase.Active) return step;
-        return step.Then(RunDeletions).Then(s => CheckPartitions(s, HaveBrokersChanged(before, s)))
+        return step.Then(RunDeletions).Then(s => CheckPartitions(before, input, s))
             .Then(ChangeTopics).Then(ClearLossReports).Then(SendRequests).Then(AnswerCalls);
     }
 

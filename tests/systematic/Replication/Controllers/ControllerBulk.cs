@@ -49,6 +49,36 @@ public class ControllerBulkTests
         Assert.DoesNotContain(StatesOf(cluster), state => state.Isr.Contains(others[0]));
     }
 
+    [Fact, Trait("Rule", "CTRL-LEAD-10")]
+    public void A_new_controller_replaces_dead_leaders_in_the_step_in_which_it_takes_over()
+    {
+        var cluster = Started();
+        var dead = cluster.Active.Id;
+
+        cluster.Kill(dead);
+        cluster.EndSession(dead);
+        while (!cluster.Nodes.Values.Any(node => node.IsUp && node.State.Phase == ControllerPhase.Active))
+            Assert.True(cluster.Step());
+
+        AssertReplacesEveryLeader(cluster.Active.State, dead);
+    }
+
+    [Fact, Trait("Rule", "CTRL-LEAD-10")]
+    public void A_leader_that_dies_while_its_partition_is_written_is_replaced_right_after_that_write()
+    {
+        var cluster = Started();
+        var others = cluster.Nodes.Keys.Where(id => id != cluster.Active.Id).ToArray();
+
+        foreach (var id in others) cluster.Kill(id);
+        foreach (var id in others) cluster.Refuse(id);
+
+        while (cluster.Step())
+            foreach (var dead in cluster.Active.State.Doubted) AssertReplacesEveryLeader(cluster.Active.State, dead);
+    }
+
+    private static void AssertReplacesEveryLeader(ControllerState s, BrokerId dead) =>
+        Assert.DoesNotContain(s.Partitions.Values, view => view.State!.Leader == dead && !view.IsWriting);
+
     [Fact, Trait("Rule", "CTRL-SEND-5")]
     public void A_new_controller_sends_its_own_decisions_before_what_it_repeats()
     {

@@ -10,6 +10,7 @@ public class WriteInFlightTests
     private static readonly PartitionId Partition = new("t", 0);
 
     private readonly Controller _controller = new(new(new BrokerId(1)));
+    private readonly SmallCluster _cluster = new();
 
     [Fact, Trait("Rule", "CTRL-BROKER-4")]
     public void A_leader_that_the_controller_failed_to_replace_gets_a_new_leader_epoch()
@@ -26,6 +27,20 @@ public class WriteInFlightTests
         Assert.Equal((Leader, old.LeaderEpoch.Next), (next.Leader, next.LeaderEpoch));
     }
 
+    [Fact, Trait("Rule", "CTRL-BROKER-4")]
+    public void A_leader_that_returns_before_the_controller_has_replaced_it_gets_a_new_leader_epoch()
+    {
+        var idle = IdleController();
+        var without = idle with { Brokers = idle.Brokers.Remove(Leader), Outboxes = idle.Outboxes.Remove(Leader) };
+
+        var after = _controller.Take(without with { PendingReads = 1 },
+            new Found([_cluster.Store.Read(MetadataKey.Broker(Leader))])).State;
+
+        var next = Assert.IsType<ChangeLeaders>(Assert.Single(after.Writes)).Changes[0].State;
+        Assert.Equal((Leader, idle.Partitions[Partition].State!.LeaderEpoch.Next), (next.Leader, next.LeaderEpoch));
+        Assert.Empty(after.Outboxes[Leader].Orders);
+    }
+
     [Fact, Trait("Rule", "CTRL-REBOOT-4")]
     public void The_controller_forgets_a_registration_that_it_has_overwritten()
     {
@@ -36,11 +51,10 @@ public class WriteInFlightTests
         Assert.DoesNotContain(Follower, after.Brokers.Keys);
     }
 
-    private static ControllerState IdleController()
+    private ControllerState IdleController()
     {
-        var cluster = new SmallCluster();
-        cluster.StartAll();
-        cluster.Create(SmallCluster.Topic("t", ImmutableDictionary<string, string?>.Empty, 3, 2, 1));
-        return cluster.Active.State;
+        _cluster.StartAll();
+        _cluster.Create(SmallCluster.Topic("t", ImmutableDictionary<string, string?>.Empty, 3, 2, 1));
+        return _cluster.Active.State;
     }
 }

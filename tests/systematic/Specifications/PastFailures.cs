@@ -1,0 +1,50 @@
+using System.Globalization;
+using Reference.Checking;
+using Reference.Specifications.Catalog;
+
+namespace Reference.Systematic.Specifications;
+
+/// <summary>Repeats shrunk runs that only long walks have found.</summary>
+public class PastFailuresTests
+{
+    [Fact, Trait("Rule", "CTRL-BROKER-4")]
+    public void A_leader_that_returns_to_a_busy_new_controller_gets_a_new_epoch() => AssertClean("spec-controller", """
+        start 0 0 362, !faults stop 0 0 1463557510, a client changes topics 0 0 2014945770,
+        a write meets a conflict 0 0 924967327, brokers start or stop 0 0 807142751,
+        brokers start or stop 0 0 147257323, a client changes topics 0 0 1489259924,
+        brokers start or stop 0 0 320348568, the controller catches up 0 0 1694618048,
+        a write meets a conflict 0 0 898730135, brokers start or stop 0 0 1981324459,
+        brokers change during a read 0 0 2075203383, several replies arrive 0 0 125135923,
+        !the connection breaks 0 0 343189517, connect 0 0 949002529, several replies arrive 0 0 464403140,
+        several replies arrive 0 0 1005686995, several replies arrive 0 0 681825361,
+        brokers start or stop 0 0 898052155, brokers respond 0 0 655015688, several replies arrive 0 0 1159184503,
+        brokers respond 0 0 100188514
+        """);
+
+    [Fact, Trait("Rule", "ZAB-BEAT-1")]
+    public void A_smaller_ack_on_a_later_link_takes_back_no_acknowledgement() => AssertClean("spec-zab-server", """
+        start 0 0 20, connect 0 2 1050560178, valid message 0 2 1112420463, valid message 0 2 2039867923,
+        disk 0 0 1117989863, valid message 0 2 2128273519, valid message 0 2 334869296, disk 0 0 1642654682,
+        !silence 0 0 120955191, !restart 0 0 1900987683, connect 0 2 116197201, valid message 0 2 918331741,
+        valid message 0 2 2128020780, disk 0 0 1716466451, valid message 0 2 737754332, valid message 0 2 695392917,
+        !disconnect 0 0 2056512144, connect 0 2 1480504884, valid message 0 2 898344956,
+        valid message 0 2 1235661993, valid message 0 2 976313545, valid message 0 2 343709417, disk 0 0 2005961381
+        """);
+
+    /// <param name="world">The world's name.</param>
+    /// <param name="run">The moves as a saved run has them, with commas between them.</param>
+    private static void AssertClean(string world, string run)
+    {
+        var stage = SpecifiedWorlds.All.Single(entry => entry.Name == world).Unguarded(new(Rules.Correct, []));
+        var moves = run.Split(',', StringSplitOptions.TrimEntries).Select(text => text.Split(' ')).Select(words =>
+            new Move(stage.Kinds.ToList().IndexOf(string.Join(' ', words[..^3])),
+                Number(words[^3]), Number(words[^2]), Number(words[^1]))).ToList();
+
+        var (broken, done) = stage.Replay(moves);
+
+        Assert.Null(broken);
+        Assert.InRange(done.Length, moves.Count - 3, moves.Count);
+
+        static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
+    }
+}
