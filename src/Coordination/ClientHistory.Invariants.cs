@@ -24,11 +24,15 @@ public sealed partial record ClientHistory
         "if reports reach the leader within a heartbeat, a session expires only after its client was silent for the "
             + "whole timeout");
 
+    [Rule("COORD-INV-34")]
+    public static readonly Invariant<ClientHistory> SessionsKeepTheirOrder = InvariantOf("COORD-INV-34",
+        "a write takes effect before the responses on its session's later connections, or never");
+
     /// <summary>All invariants that compare requests with their responses.</summary>
     public static readonly ImmutableArray<Invariant<ClientHistory>> Invariants =
     [
         TransactionsDoWhatTheirRequestsAsk, WritesAndSyncsAreLinearizable, ReadsShowTheTransactionTheyName,
-        WatchersHearOfChanges, SessionsHeardInTimeStay,
+        WatchersHearOfChanges, SessionsHeardInTimeStay, SessionsKeepTheirOrder,
     ];
 
     private static Invariant<ClientHistory> InvariantOf(string rule, string claim) =>

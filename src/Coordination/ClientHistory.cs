@@ -89,6 +89,8 @@ public sealed partial record ClientHistory : IFingerprinted
                 ConnectRequested { Session.Value: 0 } i
                     when step.State.Connections.TryGetValue(i.Connection, out var c) =>
                     next.AfterRequest(i.Connection, 0, c.Session, new OpenSessionRequest(i.TimeoutMs, i.Password)),
+                ConnectRequested { Session.Value: not 0 } i =>
+                    next with { Newest = Newest.SetItem(i.Session, i.Connection) },
                 Requested { Xid: > 0 } i =>
                     next.AfterRequest(i.Connection, i.Xid, before.Connections[i.Connection].Session, i.Request),
                 Delivered i => next.CheckTransaction(i, step.State),
@@ -103,6 +105,7 @@ public sealed partial record ClientHistory : IFingerprinted
                 AnswerConnect e when e.Session != SessionId.None =>
                     next with { Connections = next.Connections.SetItem(e.Connection, e.Session) },
                 Notify e => next.AfterWatchEvent(e),
+                Reply e when before.IsInEpoch && before.Epoch == Epoch => next.OrderReply(e).CheckReply(server, e),
                 Reply e => next.CheckReply(server, e),
                 Close e => next.WithoutConnection(e.Connection),
                 _ => next,
@@ -146,7 +149,7 @@ public sealed partial record ClientHistory : IFingerprinted
             now = operation is CloseSession ? before.EndSession(header.Session, d.Zxid).After : before;
             next = this;
         }
-        next = next with { ModelByZxid = next.ModelByZxid.Add(d.Zxid, now) };
+        next = next.OrderWrite(d) with { ModelByZxid = next.ModelByZxid.Add(d.Zxid, now) };
         if (now.Matches(after.Committed)) return next;
         return next.WithViolation("COORD-INV-17",
             $"after {operation} ({header}), there should be {now}, but there is {Specification.Of(after.Committed)}; "

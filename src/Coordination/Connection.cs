@@ -73,6 +73,9 @@ public static class ConnectionPhases
 /// writes.</summary>
 public readonly partial record struct Pending(int Xid, Request Request) : IFingerprinted
 {
+    /// <summary>Whether the server has made the request itself, so that the client expects no response.</summary>
+    internal bool IsUnasked { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"{Xid} {Request}");
 }

@@ -32,9 +32,12 @@ public sealed partial record Revalidate(ConnectionId Connection, SessionId Sessi
 /// 0 means that the leader has refused.</summary>
 public sealed partial record Revalidated(ConnectionId Connection, SessionId Session, int TimeoutMs) : Message
 {
+    /// <summary>Whether the leader has proposed writes of this session that aren't committed yet.</summary>
+    public bool HasWritesInFlight { get; init; }
+
     /// <inheritdoc/>
-    public override string ToString() =>
-        string.Create(CultureInfo.InvariantCulture, $"REVALIDATED {Session}{Connection} {TimeoutMs} ms");
+    public override string ToString() => string.Create(CultureInfo.InvariantCulture,
+        $"REVALIDATED {Session}{Connection} {TimeoutMs} ms{(HasWritesInFlight ? ", with writes in flight" : "")}");
 }
 
 /// <summary>A leader of an older release tells a server that a client's session has moved to another server. The

@@ -31,7 +31,7 @@ public partial class Server
             Password = request.Password,
             TimeoutMs = request.TimeoutMs,
         };
-        return Submit(s, caller, 0, request, i.At);
+        return Submit(s, caller, new(0, request), i.At);
     }
 
     /// <summary>Returns whether a client has already seen newer data than this server has. The server refuses such a
@@ -40,7 +40,7 @@ public partial class Server
     protected virtual bool IsAhead(ServerState s, long lastZxidSeen) => lastZxidSeen > s.Committed.LastZxid;
 
     /// <summary>The leader moves a client's session to another server if the client has sent the correct password.
-    /// After the move, the client can write only through its new server.</summary>
+    /// After the move, the client can write only through its new connection.</summary>
     [Rule("COORD-MOVE-2")]
     protected virtual Step OnRevalidate(ServerState s, ServerId from, Revalidate m, Moment at)
     {
@@ -49,9 +49,31 @@ public partial class Server
             || !session.Password.FixedTimeEquals(m.Password))
             return Send(s, from, new Revalidated(m.Connection, m.Session, 0), at);
 
-        s = s with { Leadership = Touch(l, m.Session, at) with { Owners = l.Owners.SetItem(m.Session, from) } };
-        return Send(s, from, new Revalidated(m.Connection, m.Session, session.TimeoutMs), at);
+        l = Touch(l, m.Session, at) with
+        {
+            Owners = l.Owners.SetItem(m.Session, from),
+            ResumedOn = l.ResumedOn.SetItem(m.Session, m.Connection),
+        };
+        var granted = new Revalidated(m.Connection, m.Session, session.TimeoutMs)
+        {
+            HasWritesInFlight = HasWritesInFlight(l, m.Session),
+        };
+        return Send(s with { Leadership = l }, from, granted, at);
     }
+
+    /// <summary>Returns whether a session has writes that aren't committed yet. The committed ones reach the session's
+    /// new server before the leader's answer does.</summary>
+    [Rule("COORD-ORDER-3")]
+    protected virtual bool HasWritesInFlight(Leadership l, SessionId session) =>
+        l.Outstanding.Any(proposal => proposal.Transaction.Header.Session == session);
+
+    /// <summary>Makes a new connection wait for the writes of its predecessors, by a <c>sync</c> that the server sends
+    /// in the client's name.</summary>
+    [Rule("COORD-ORDER-3")]
+    private Step AwaitEarlierWrites(ServerState s, Revalidated m, Moment at) =>
+        m.HasWritesInFlight && s.Attached.GetValueOrDefault(m.Session) == m.Connection
+            ? Submit(s, s.Connections[m.Connection], new(0, new SyncRequest("/")) { IsUnasked = true }, at)
+            : new(s, []);
 
     /// <summary>The leader has decided whether a client is allowed to continue its session at this server. This server
     /// now accepts or refuses the client.</summary>

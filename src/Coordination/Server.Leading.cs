@@ -30,13 +30,13 @@ public partial class Server
         return Propose(s, l, prepared, header, at);
     }
 
-    /// <summary>Returns an error if the session has ended or has moved to another server. A request to end a session
-    /// counts from any server, because no later write can be out of order with it.</summary>
+    /// <summary>Returns an error if the session has ended or has moved. A request to end a session counts from any
+    /// connection, because no later write can be out of order with it.</summary>
     private ErrorCode CheckSession(Leadership l, ServerId from, Forward m)
     {
         if (!IsOpen(l.Proposed, m.Session)) return ErrorCode.SessionExpired;
-        if (m.Request is not CloseSessionRequest && HasSessionMoved(l, from, m.Session)) return ErrorCode.SessionMoved;
-        return ErrorCode.Ok;
+        if (m.Request is CloseSessionRequest) return ErrorCode.Ok;
+        return HasSessionMoved(l, from, m.Session) || IsSuperseded(l, m) ? ErrorCode.SessionMoved : ErrorCode.Ok;
     }
 
     /// <summary>Returns whether a session is still open. The leader treats a session as closed as soon as it has
@@ -50,6 +50,12 @@ public partial class Server
     protected virtual bool HasSessionMoved(Leadership l, ServerId from, SessionId session) =>
         l.Owners.TryGetValue(session, out var owner) && owner != from;
 
+    /// <summary>Returns whether a write comes from a connection that the session has since replaced. A follower still
+    /// forwards such writes until it has the leader's answer.</summary>
+    [Rule("COORD-MOVE-3")]
+    private static bool IsSuperseded(Leadership l, Forward m) =>
+        l.ResumedOn.TryGetValue(m.Session, out var newest) && newest != m.Connection;
+
     /// <summary>Proposes a transaction. The leader checks later writes as if this transaction were already
     /// committed.</summary>
     private Step Propose(ServerState s, Leadership l, PreparedWrite prepared, Header header, Moment at)
@@ -59,8 +65,12 @@ public partial class Server
         l = prepared.Operation switch
         {
             CreateSession o => Register(l, header, o.TimeoutMs, at),
-            CloseSession =>
-                l with { Deadlines = l.Deadlines.Remove(header.Session), Owners = l.Owners.Remove(header.Session) },
+            CloseSession => l with
+            {
+                Deadlines = l.Deadlines.Remove(header.Session),
+                Owners = l.Owners.Remove(header.Session),
+                ResumedOn = l.ResumedOn.Remove(header.Session),
+            },
             _ => l,
         };
         l = l with { Proposed = applied.State, Outstanding = l.Outstanding.Add(new(transaction, applied)) };

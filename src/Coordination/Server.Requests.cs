@@ -16,7 +16,7 @@ public partial class Server
         if (i.Request is AuthRequest auth) return OnAuth(s, c, i.Xid, auth);
         if (s.Role == Role.ReadOnly && i.Request is WriteRequest refused) return RefuseWrite(s, c, i.Xid, refused);
         if (i.Request is WriteRequest write)
-            return Submit(s, write is CloseSessionRequest ? Closing(c) : c, i.Xid, write, i.At);
+            return Submit(s, write is CloseSessionRequest ? Closing(c) : c, new(i.Xid, write), i.At);
         if (MustWait(c)) return new(With(s, c with { Waiting = c.Waiting.Add(new(i.Xid, i.Request)) }), []);
 
         var effects = ImmutableArray.CreateBuilder<Effect>(1);
@@ -56,9 +56,9 @@ public partial class Server
 
     /// <summary>Forwards a write to the leader. The client gets its response when this server has applied the write's
     /// transaction.</summary>
-    private Step Submit(ServerState s, Connection c, int xid, WriteRequest request, Moment at) =>
-        Send(With(s, c with { Waiting = c.Waiting.Add(new(xid, request)) }), s.Leader,
-            new Forward(c.Session, c.Id, xid, c.Identities, request), at);
+    private Step Submit(ServerState s, Connection c, Pending write, Moment at) =>
+        Send(With(s, c with { Waiting = c.Waiting.Add(write) }), s.Leader,
+            new Forward(c.Session, c.Id, write.Xid, c.Identities, (WriteRequest)write.Request), at);
 
     /// <summary>Responds to the write that caused the given transaction, if the write's client is waiting on this
     /// server. Then answers the reads that were queued after that write.</summary>
@@ -75,9 +75,10 @@ public partial class Server
         c = c with { Waiting = c.Waiting.RemoveFirst(1) };
         var error = transaction.Operation is Fail fail ? fail.Error : ErrorCode.Ok;
         if (write is OpenSessionRequest) return error == ErrorCode.Ok ? Open(s, c, effects) : Refuse(s, c, effects);
-        if (error == ErrorCode.SessionMoved) return Close(s, c, "the session has moved to another server", effects);
+        if (error == ErrorCode.SessionMoved) return Close(s, c, "the session has moved to another connection", effects);
 
-        effects.Add(Reply(s, c, first.Xid, ResultOf(write, transaction.Operation, applied.Stats)));
+        if (!first.IsUnasked)
+            effects.Add(Reply(s, c, first.Xid, ResultOf(write, transaction.Operation, applied.Stats)));
         if (write is CloseSessionRequest || error == ErrorCode.SessionExpired)
             return Close(s, c, "the session has ended", effects);
 

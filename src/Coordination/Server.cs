@@ -47,7 +47,9 @@ public partial class Server(Settings settings)
     {
         Forward m => OnForward(s, from, m, at),
         Revalidate m => OnRevalidate(s, from, m, at),
-        Revalidated m => OnRevalidated(s, from, m),
+        Revalidated m => OnRevalidated(s, from, m) is var step && step.Ignored is null
+            ? step.Then(after => AwaitEarlierWrites(after, m, at))
+            : step,
         Moved m => OnMoved(s, from, m),
         Touched m => OnTouched(s, m, at),
         _ => throw new InvalidOperationException($"the service can't handle the message {message}"),

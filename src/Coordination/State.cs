@@ -70,4 +70,10 @@ public sealed partial record Leadership(
     Sequence<Proposal> Outstanding,
     ImmutableSortedDictionary<SessionId, long> Deadlines,
     ImmutableSortedSet<(long AtMs, SessionId Session)> ExpiryChecks,
-    ImmutableSortedDictionary<SessionId, ServerId> Owners) : IFingerprinted;
+    ImmutableSortedDictionary<SessionId, ServerId> Owners) : IFingerprinted
+{
+    /// <summary>The connection on which each session was last resumed under this leader, at the server in
+    /// <see cref="Owners"/>.</summary>
+    public ImmutableSortedDictionary<SessionId, ConnectionId> ResumedOn { get; init; } =
+        ImmutableSortedDictionary<SessionId, ConnectionId>.Empty;
+}

@@ -39,7 +39,9 @@ internal sealed record Property(string Rule, string Claim)
         WritesAndSyncsAreLinearizable = new("COORD-INV-18",
             "writes and syncs are linearizable: each takes effect between its request and its response"),
         WatchersHearOfChanges = new("COORD-INV-20",
-            "a client that watches a znode gets the event before any response that shows the change");
+            "a client that watches a znode gets the event before any response that shows the change"),
+        SessionsKeepTheirOrder = new("COORD-INV-34",
+            "a write takes effect before the responses on its session's later connections, or never");
 
     public Violation Broken(Harm harm, string facts) => new(this, harm, facts);
 }

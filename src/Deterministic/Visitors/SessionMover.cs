@@ -46,7 +46,7 @@ internal sealed class SessionMover(Visit visit) : Visitor(visit)
         if (await SucceedsAsync(first, Overwrite(watched)))
             Judge(SeenEpochs.None.Begin($"session 0x{id:x}", 2).Accept($"session 0x{id:x}", 1, "a write"));
 
-        await EndAsync(second, root);
+        await EndAsync(await LeaveWriteBehindAsync(second, $"{root}/left"), root);
         Expect(await other.AskAsync(Opcode.Sync, new PathRecord { Path = root }));
         if (await other.AskAsync(Opcode.GetChildren, new ReadRecord { Path = root }) is { IsOk: true } children)
             Judge(_seen.ReadBackChildren(root, children.As<NamesRecord>().Names!).FirstOrDefault());
@@ -70,6 +70,20 @@ internal sealed class SessionMover(Visit visit) : Visitor(visit)
         var timeoutUs = 1000 * session.Granted.TimeOutMs;
         await Process.Running.Sleep(timeoutUs + Random.Next(timeoutUs / 2));
         session.Send(Opcode.Create, Creation($"/sleeper-{_lives}", CreateMode.Ephemeral, AclList.Open));
+    }
+
+    /// <summary>Reconnects without waiting for a creation. If the first read misses the znode, it must never
+    /// appear.</summary>
+    private async Task<RawSession> LeaveWriteBehindAsync(RawSession old, string path)
+    {
+        old.Send(Opcode.Create, Creation(path, CreateMode.Ephemeral, AclList.Open));
+        var next = await OpenAsync(old.Resumption);
+        if (next.Granted.TimeOutMs == 0) throw new IOException("the session has expired");
+        var first = await next.AskAsync(Opcode.Exists, new ReadRecord { Path = path });
+        Expect(await next.AskAsync(Opcode.Sync, new PathRecord { Path = path }));
+        if ((await next.AskAsync(Opcode.Exists, new ReadRecord { Path = path })).IsOk && !first.IsOk)
+            Judge(Property.SessionsKeepTheirOrder.Broken(Harm.WentBack, $"{path}: its session missed it at first"));
+        return next;
     }
 
     /// <summary>Closes the session, with a creation right behind the request.</summary>

@@ -7,11 +7,20 @@ namespace Reference.Specifications.Services;
 /// <param name="Since">The index of the last proposal when the client connected.</param>
 internal sealed record Client(ConnectRequested Hello, int Node, int Since, KnownCaller Caller)
 {
+    /// <summary>The request by which a server waits for a session's earlier connections. It has no response.</summary>
+    public static readonly Pending ServersSync = new(0, new SyncRequest("/"));
+
     public ConnectionId Id => Hello.Connection;
 
     public SessionId Session => Caller.Session;
 
     public bool IsConfirmed { get; init; }
+
+    /// <summary>The index in the log of the last write that the session has sent on an earlier connection.</summary>
+    public int MustSee { get; init; }
+
+    /// <summary>Whether the present step has confirmed a session that the client had before.</summary>
+    public bool HasJustReturned { get; init; }
 
     /// <summary>Whether the connection can't go on, so that the server must close it.</summary>
     public bool IsOver { get; init; }

@@ -7,11 +7,31 @@ internal sealed partial class SpecifiedService
 {
     private ImmutableArray<Message> _recentMessages = [];
 
+    /// <summary>For each confirmation by a leader, the session's last uncommitted write at that time.</summary>
+    private ImmutableDictionary<Revalidated, int> _uncommittedAt = [];
+
+    /// <summary>Returns the index in the log that a resumed session's reads must wait for, or 0. Committed writes need
+    /// no check, because a real link delivers them before the leader's answer.</summary>
+    private int LastUncommittedWrite(Client client, Input confirmation) => confirmation switch
+    {
+        Received { Message: Revalidated m } => _uncommittedAt.GetValueOrDefault(m),
+        ConnectRequested when _servers[client.Node].Leads => LastUncommittedWrite(client.Node, client.Session),
+        _ => 0,
+    };
+
+    private int LastUncommittedWrite(int leader, SessionId session) => Enumerable.Range(0, _log.Length)
+        .LastOrDefault(index => index > _servers[leader].Position && _log[index].Header.Session == session);
+
     private void Send(int node, SendServer e)
     {
         if (e.Message is Forward m)
             Require(Caused, WriteOf(node, m.Connection, m.Session) is { } asked && AreEqual(asked, m), e);
-        if (e.Message is Revalidated { TimeoutMs: > 0 } granted) Grant(granted.Session, e.To);
+        if (e.Message is Revalidated { TimeoutMs: > 0 } granted)
+        {
+            Grant(granted.Session, e.To, granted.Connection);
+            if (!_uncommittedAt.ContainsKey(granted))
+                _uncommittedAt = _uncommittedAt.Add(granted, LastUncommittedWrite(node, granted.Session));
+        }
         var to = NodeOf(e.To);
         Store(to, _servers[to] with { Inbox = _servers[to].Inbox.Add((_servers[node].Id, e.Message)) });
         _recentMessages = WithNewest(_recentMessages, e.Message);

@@ -13,23 +13,26 @@ internal sealed partial class SpecifiedService
             + "silent for its whole timeout, or the deletion of an emptied container"),
         HasMoved = new("COORD-INV-25", "a write fails as moved only if its session has moved");
 
-    /// <summary>Each time that this leader gives a session to a server begins an epoch of that session.</summary>
+    /// <summary>Each time that this leader gives a session to a connection begins an epoch of that session.</summary>
     private SeenEpochs _sessionEpochs = SeenEpochs.None;
 
-    private ImmutableList<(SessionId Session, ServerId Server)> _grants = [];
+    /// <summary>The connection is none for a new session, which has had no other.</summary>
+    private ImmutableList<(SessionId Session, ServerId Server, ConnectionId Connection)> _grants = [];
 
-    private void Grant(SessionId session, ServerId server)
+    private void Grant(SessionId session, ServerId server, ConnectionId connection)
     {
         _sessionEpochs = _sessionEpochs.Begin($"session {session}", _grants.Count);
-        _grants = _grants.Add((session, server));
+        _grants = _grants.Add((session, server, connection));
         Hear([session]);
     }
 
     /// <summary>Returns a client's latest write, in the form in which the leader needs it. A new client learns here
-    /// which session its server has chosen.</summary>
+    /// which session its server has chosen. For one that has just returned, the server may send a sync.</summary>
     private Forward? WriteOf(int node, ConnectionId connection, SessionId chosen)
     {
         var client = Find(node, connection);
+        if (client is { HasJustReturned: true })
+            Store(client = client with { HasJustReturned = false, Waiting = [Client.ServersSync] });
         if (client is not { IsOver: false, Waiting: [.., { Request: WriteRequest write } last] }) return null;
         if (write is OpenSessionRequest)
             Store(client = client with { Caller = client.Caller with { Session = chosen } });
@@ -58,7 +61,7 @@ internal sealed partial class SpecifiedService
         if (asked?.Request is OpenSessionRequest open && written.Result is DoneResult)
         {
             sessions = sessions.Add(asked.Session, new(open.TimeoutMs, open.Password));
-            Grant(asked.Session, origin);
+            Grant(asked.Session, origin, ConnectionId.None);
         }
         _log = _log.Add(new(zxid, proposed, written, sessions));
     }
@@ -67,7 +70,9 @@ internal sealed partial class SpecifiedService
     {
         var data = _log[^1].Data;
         var isFenced = asked.Request is not (OpenSessionRequest or CloseSessionRequest);
-        var (epoch, isOpen) = (_grants.LastIndexOf((asked.Session, origin)), data.Sessions.Contains(asked.Session));
+        var epoch = _grants.FindLastIndex(grant => grant == (asked.Session, origin, asked.Connection)
+            || grant == (asked.Session, origin, ConnectionId.None));
+        var isOpen = data.Sessions.Contains(asked.Session);
         var stale = isFenced && isOpen ? _sessionEpochs.Accept($"session {asked.Session}", epoch, "a write") : null;
         if (proposed is not Fail { Error: ErrorCode.SessionMoved })
         {

@@ -12,6 +12,7 @@ internal sealed partial class SpecifiedService
         Writes = new("COORD-INV-18", "a write gets the response that the map of znodes gives at its place in the log"),
         Reads = new("COORD-INV-19", "a read shows the map of znodes after the transaction that its response names"),
         Events = new("COORD-INV-20", "a client gets exactly the events of its watches, before any later response"),
+        Ordered = new("COORD-INV-34", "a resumed session's responses wait for its earlier writes"),
         Admitted = new("COORD-INV-24", "a client gets its session if and only if it is open and the password is right"),
         Closes = new("COORD-INV-25", "a server closes a connection if and only if it or its session can't go on"),
         Answered = new("COORD-LIVE-2", "a request waits only for a message or a transaction that is on its way");
@@ -79,7 +80,9 @@ internal sealed partial class SpecifiedService
         {
             var isOver = entry.Sessions.Count < before.Sessions.Count && client.Session == entry.Header.Session
                 || AppliedFor(client) is ErrorResult { Error: ErrorCode.SessionMoved or ErrorCode.SessionExpired };
-            Store(client.After(before.Data, entry.Written) with { IsOver = isOver });
+            var isSynced = AppliedFor(client) is not null && client.Waiting[0] == Client.ServersSync;
+            var waiting = isSynced ? client.Waiting[1..] : client.Waiting;
+            Store(client.After(before.Data, entry.Written) with { IsOver = isOver, Waiting = waiting });
         }
     }
 
@@ -103,12 +106,13 @@ internal sealed partial class SpecifiedService
             : answer == _vouchedFor || TrueAnswersTo(client).Any(open =>
                 answer == (open is null ? refusal : new(client.Id, client.Session, open.TimeoutMs, open.Password)));
         Require(Admitted, isTrue && !client.IsConfirmed && !client.IsOver, answer);
+        client = client with { HasJustReturned = answer != refusal && client.Hello.Session != SessionId.None };
         Store(client with { IsConfirmed = answer != refusal, IsOver = answer == refusal, Waiting = [] });
         if (answer == refusal) return;
 
         End(c => c.Node == client.Node && c.Session == client.Session && c.IsConfirmed && c.Id != client.Id);
         if (client.Hello.Session != SessionId.None && _servers[client.Node] is { Leads: true } leader)
-            Grant(client.Session, leader.Id);
+            Grant(client.Session, leader.Id, client.Id);
         _recentSessions = WithNewest(_recentSessions, answer with { IsReadOnly = false });
         var isHonest = _readers.TryGetValue(client.Session, out var old) && client.Hello.LastZxidSeen >= old.Zxid;
         var (reader, zxid) = isHonest ? (old.Reader, old.Zxid) : (client.Id.Value, 0);
@@ -126,6 +130,7 @@ internal sealed partial class SpecifiedService
         var isRight = result is not (null or ErrorResult { Error: ErrorCode.SessionMoved })
             && AreEqual(reply, new Reply(client.Id, reply.Xid, applied.Zxid, result));
         Require(request is WriteRequest ? Writes : Reads, isRight, (request, result, reply));
+        Require(Ordered, request is AuthRequest || _servers[client.Node].Position >= client.MustSee, reply);
         NoteRead(client, reply);
         if (result is ErrorResult { Error: ErrorCode.AuthFailed } || request is CloseSessionRequest)
             client = client with { IsOver = true };
@@ -165,7 +170,7 @@ internal sealed partial class SpecifiedService
                 && (first.Request is not WriteRequest || _servers[node].IsReadOnly || AppliedFor(client) is not null);
             Require(Closes, !client.IsOver, client.Id);
             Require(Answered, !waitsInVain, client.Id);
-            CheckEvents(client);
+            CheckEvents(client with { HasJustReturned = false });
         }
     }
 

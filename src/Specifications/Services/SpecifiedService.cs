@@ -177,7 +177,9 @@ internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<Specif
             case Propose e: OnProposal(node, input, e.Transaction); break;
             case SendServer e: Send(node, e); break;
             case SetAlarm e: SetTimer(node, e); break;
-            case AnswerConnect e when Addressee(node, e.Connection) is { } client: OnAnswer(client, e); break;
+            case AnswerConnect e when Addressee(node, e.Connection) is { } client:
+                OnAnswer(client with { MustSee = LastUncommittedWrite(client, input) }, e);
+                break;
             case Reply e when Addressee(node, e.Connection) is { } client: OnReply(client, e); break;
             case Notify e when Addressee(node, e.Connection) is { } client:
                 Store(client with { Events = (client.Events.Due, client.Events.Got.Add(e)) });

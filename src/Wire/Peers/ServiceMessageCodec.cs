@@ -6,7 +6,8 @@ namespace Reference.Wire.Peers;
 /// <summary>Encodes the messages that servers exchange about clients and their sessions, in MessagePack. A message
 /// begins with a number that identifies its kind.</summary>
 /// <remarks>Times to live come at the end of a forwarded write, where a leader that knows none overlooks them. It then
-/// refuses the znode's mode with BadArguments, and keeps the link.</remarks>
+/// refuses the znode's mode with BadArguments, and keeps the link. Likewise, <see cref="Revalidated"/> mentions writes
+/// in flight at its end.</remarks>
 public static class ServiceMessageCodec
 {
     public static void Write(ref MessagePackWriter writer, Message message)
@@ -38,6 +39,7 @@ public static class ServiceMessageCodec
                 writer.Write(m.Connection.Value);
                 writer.Write(m.Session.Value);
                 writer.Write(m.TimeoutMs);
+                if (m.HasWritesInFlight) writer.Write(true);
                 break;
             case Moved m:
                 writer.Write(4);
@@ -62,7 +64,10 @@ public static class ServiceMessageCodec
             1 => new Forward(reader.ReadSessionId(), reader.ReadConnectionId(), reader.ReadInt32(),
                 ReadIdentities(ref reader), WithTtls(ReadRequest(ref reader), ref reader)),
             2 => new Revalidate(reader.ReadConnectionId(), reader.ReadSessionId(), reader.ReadBlob()),
-            3 => new Revalidated(reader.ReadConnectionId(), reader.ReadSessionId(), reader.ReadInt32()),
+            3 => new Revalidated(reader.ReadConnectionId(), reader.ReadSessionId(), reader.ReadInt32())
+            {
+                HasWritesInFlight = !reader.End && reader.ReadBoolean(),
+            },
             4 => new Moved(reader.ReadSessionId()),
             5 => new Touched(ReadSessions(ref reader)),
             _ => throw Fields.Unknown("service message", kind),

@@ -50,6 +50,7 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(5, typeof(Follower), nameof(Follower.LogStart))]
 [AddedInFormat(5, typeof(FetchReceived), nameof(FetchReceived.LogStart), nameof(FetchReceived.LastEpoch))]
 [AddedInFormat(5, typeof(ReplicaState), nameof(ReplicaState.HasLeftoverEpochs))]
+[AddedInFormat(6, typeof(Revalidated), nameof(Revalidated.HasWritesInFlight))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

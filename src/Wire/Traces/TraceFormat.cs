@@ -16,9 +16,9 @@ internal static class TraceFormat
 
     /// <summary>The format that this build writes, and the oldest that it reads. <see cref="TraceCodec"/> lists the
     /// properties that each format adds.</summary>
-    public const int Current = 5, Oldest = 3;
+    public const int Current = 6, Oldest = 3;
 
-    public static ReadOnlySpan<byte> Magic => "RFTRACE5"u8;
+    public static ReadOnlySpan<byte> Magic => "RFTRACE6"u8;
 
     /// <summary>Returns the format that the first bytes of a file name.</summary>
     /// <exception cref="InvalidDataException">The file isn't a trace that this build can read.</exception>
@@ -37,7 +37,7 @@ internal static class TraceFormat
     public static bool HashesAlike(int format, string kind) => kind switch
     {
         "broadcast" => format >= 5,
-        "service" => format >= 5,
+        "service" => format >= 6,
         "replica" => format >= 5,
         "coordinator" => format >= 5,
         "controller" => format >= 5,

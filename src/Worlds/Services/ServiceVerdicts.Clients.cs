@@ -41,6 +41,22 @@ internal sealed partial class ServiceVerdicts
             new($"Yet the response “{Text(reply.Result)}” of server {Server} is for another request.", "", Server));
     }
 
+    private Verdict OvertakenWrite(string invariant)
+    {
+        const string headline = "A client's read overtakes its own write.";
+        if (seen.Input is Delivered d && ClientHistoryAfter(0).Violations.ContainsKey(invariant))
+            return new(headline,
+                AtClient(d.Transaction.Header.Connection, "has reconnected, and got a response without its write.",
+                    "The client concludes that the write is lost."),
+                AtLastZxid($"Yet transaction {ZxidText(d.Zxid)} carries out that write now."));
+        var (reply, history) = FirstWrongReply(invariant);
+        var written = history.LastWrites[history.Connections[reply.Connection]].Zxid;
+        return new(headline,
+            AtClient(reply.Connection, $"has written transaction {ZxidText(written)} on an earlier connection."),
+            AtLastZxid($"Yet server {Server} responds with the state after transaction {ZxidText(reply.Zxid)}.",
+                "The client concludes that the write is lost."));
+    }
+
     private Verdict WatchNotRestored()
     {
         var input = (Requested)seen.Input;

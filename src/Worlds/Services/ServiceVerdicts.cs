@@ -41,6 +41,7 @@ internal sealed partial class ServiceVerdicts(ServiceWorld world, ObservedStep s
         "COORD-INV-18" or "COORD-INV-19" => WrongResponse(broken.Invariant),
         "COORD-INV-20" => MissedChange(broken.Invariant),
         "COORD-INV-22" => EarlyExpiry(session => world.ClientHistory.LastHeard.GetValueOrDefault(session).LastMs),
+        "COORD-INV-34" => OvertakenWrite(broken.Invariant),
         _ => ImpossibleInput(),
     };
 

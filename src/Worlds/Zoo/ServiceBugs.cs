@@ -90,3 +90,13 @@ public class SnapshotReplaysTwice(Settings settings) : Server(settings)
     /// <inheritdoc/>
     protected override bool IsUnapplied(ServerState s, long zxid) => true;
 }
+
+/// <summary>Bug C18: a server orders a client's requests only within one connection. So a client that reconnects
+/// doesn't find the znode that it has just asked for, and asks again. A lock's first znode then blocks everybody until
+/// the session ends.</summary>
+/// <remarks>Source: ZooKeeper's <c>CommitProcessor</c> queues requests by session.</remarks>
+public class OrderWithinAConnection(Settings settings) : Server(settings)
+{
+    /// <inheritdoc/>
+    protected override bool HasWritesInFlight(Leadership l, SessionId session) => false;
+}

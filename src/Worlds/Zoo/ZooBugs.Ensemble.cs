@@ -162,6 +162,8 @@ public static partial class ZooBugs
             [typeof(VersionCheckAtApply)], Named("service3"), BySimulation, "COORD-INV-17"),
         new("C16", "COORD-APPLY-2", "A restarted server repeats transactions that its snapshot contains.",
             [typeof(SnapshotReplaysTwice)], Named("service1r"), BySimulation, "COORD-INV-10"),
+        new("C18", "COORD-ORDER-3", "After a client has reconnected, its reads overtake its earlier writes.",
+            [typeof(OrderWithinAConnection)], Named("service2"), BySimulation, "COORD-INV-34"),
     ];
 
     /// <summary>Harmless modifications of the protocol's code, which test the simulations for false alarms. The

@@ -162,6 +162,55 @@ public class ServerConnectionsTests
         service.AssertInvariants();
     }
 
+    [Theory, Trait("Rule", "COORD-ORDER-3")]
+    [InlineData(1, 1), InlineData(2, 2), InlineData(1, 2), InlineData(2, 1), InlineData(2, 3)]
+    public void A_read_and_its_watch_wait_for_the_writes_of_the_previous_connection(int first, int second)
+    {
+        var service = new SmallService().Elect(1);
+        var client = new SmallClient(service).Connect(first);
+        service.HoldsCommits = true;
+        client.Send(Requests.Create("/lock"));
+        service.DeliverAll();
+
+        Assert.True(client.Connect(second).IsOpen);
+        var xid = client.Send(new GetDataRequest("/lock", Watch: true));
+        Assert.Empty(client.Replies);
+        service.HoldsCommits = false;
+        service.DeliverAll().AssertInvariants();
+
+        var reply = Assert.Single(client.Receive().Replies);
+        Assert.Equal((xid, typeof(DataResult)), (reply.Xid, reply.Result.GetType()));
+        Assert.Empty(client.Events);
+    }
+
+    [Fact, Trait("Rule", "COORD-ORDER-3")]
+    public void A_session_without_writes_in_flight_reads_at_once_and_costs_no_transaction()
+    {
+        var service = new SmallService().Elect(1);
+        var (client, other) = (new SmallClient(service).Connect(2), new SmallClient(service).Connect(1));
+        service.HoldsCommits = true;
+        other.Send(Requests.Create("/a"));
+        var transactions = service.Log.Count;
+
+        client.Connect(3).Send(new ExistsRequest("/a", false));
+
+        Assert.Equal((1, transactions), (client.Replies.Count, service.Log.Count));
+    }
+
+    [Fact, Trait("Rule", "COORD-MOVE-3")]
+    public void A_write_on_the_old_connection_is_refused_while_its_server_waits_to_confirm_the_new_one()
+    {
+        var service = new SmallService().Elect(1);
+        var client = new SmallClient(service).Connect(2);
+        var connection = service.Connect(2, 0, client.Session, client.Password);
+
+        client.Send(Requests.Create("/late"));
+        service.DeliverAll().AssertInvariants();
+
+        Assert.Null(service[1].Committed.Tree.Find("/late"));
+        Assert.Equal(connection, service[2].Attached[client.Session]);
+    }
+
     [Fact, Trait("Rule", "COORD-ROLE-1")]
     public void A_closed_connection_loses_its_watches_but_its_session_goes_on()
     {

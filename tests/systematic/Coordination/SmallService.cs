@@ -15,6 +15,7 @@ internal sealed class SmallService
     private readonly SortedDictionary<(int From, int To), Queue<Input>> _links = [];
     private readonly SortedDictionary<int, int> _delivered = [];
     private readonly List<Delivered> _log = [];
+    private readonly Queue<Delivered> _uncommitted = [];
     private int _epoch;
     private uint _counter;
     private int[] _cutOff = [];
@@ -47,6 +48,17 @@ internal sealed class SmallService
     public string? Broken { get; private set; }
 
     public int Leader { get; private set; }
+
+    /// <summary>While this is true, proposals find no quorum, but messages pass.</summary>
+    public bool HoldsCommits
+    {
+        get;
+        set
+        {
+            field = value;
+            while (!value && _uncommitted.TryDequeue(out var proposal)) Commit(proposal);
+        }
+    }
 
     public long NowMs { get; set; } = 1_000;
 
@@ -171,7 +183,8 @@ internal sealed class SmallService
             case Propose when id != Leader: break;
             case Propose e:
                 _log.Add(new(((long)_epoch << 32) + ++_counter, e.Transaction));
-                foreach (var to in _states.Keys.Except(_cutOff)) _links[(id, to)].Enqueue(_log[^1]);
+                if (HoldsCommits) _uncommitted.Enqueue(_log[^1]);
+                else Commit(_log[^1]);
                 break;
             case SendServer e when _cutOff.Contains(id) || _cutOff.Contains(e.To.Value): break;
             case SendServer e: _links[(id, e.To.Value)].Enqueue(new Received(new(id), e.Message, default)); break;
@@ -180,6 +193,11 @@ internal sealed class SmallService
             case Notify e: Sent[e.Connection.Value].Add(e); break;
             case Close e: Sent[e.Connection.Value].Add(e); break;
         }
+    }
+
+    private void Commit(Delivered proposal)
+    {
+        foreach (var to in _states.Keys.Except(_cutOff)) _links[(Leader, to)].Enqueue(proposal);
     }
 
     private void Check(int id, ServerState before, Input input, ServerState after)
