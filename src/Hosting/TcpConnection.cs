@@ -23,6 +23,10 @@ internal sealed class TcpConnection : IConnection
 
     public IPEndPoint Remote { get; }
 
+    /// <summary>Whether <see cref="Dispose"/> ends the stream in order even while a read waits. By itself, .NET then
+    /// resets the connection.</summary>
+    public bool EndsInOrder { get; init; }
+
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
@@ -86,8 +90,21 @@ internal sealed class TcpConnection : IConnection
 
     public void Dispose()
     {
+        if (EndsInOrder && _socket.Connected) EndStream();
         _socket.Dispose();
         _waiter?.Dispose();
+    }
+
+    private void EndStream()
+    {
+        try
+        {
+            _socket.Shutdown(SocketShutdown.Send);
+        }
+        catch (Exception e) when (e is SocketException or ObjectDisposedException)
+        {
+            // The connection has just broken.
+        }
     }
 
     /// <summary>A short request after a large response probably asks for another. The end of a connection isn't brief

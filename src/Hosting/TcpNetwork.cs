@@ -117,7 +117,7 @@ public sealed class TcpNetwork : INetwork
                     await SocketThreads.ToPoolAsync();
                     if (forClients && !Descriptors.IsForClients(accepted.Handle)) throw Refusal();
                     accepted.NoDelay = true;
-                    return new TcpConnection(accepted);
+                    return new TcpConnection(accepted) { EndsInOrder = true };
                 }
                 catch (Exception e) when (e is SocketException or ObjectDisposedException && _disposed)
                 {

@@ -108,7 +108,7 @@ public sealed class KafkaServer(
         }
         foreach (var (port, _) in _listeners) port.Dispose();
         _disposed.Cancel();
-        foreach (var connection in open) connection.Abort();
+        foreach (var connection in open) connection.End();
     }
 
     private async Task CloseIdleAsync()

@@ -47,16 +47,18 @@ public sealed class ServerConnection(
 
     /// <summary>Processes the client's requests until the connection ends. An invalid request closes the connection,
     /// but this method throws no exception.</summary>
+    [Rule("LIMIT-CONNECT-3")]
     public async Task RunAsync()
     {
         var sending = SendAllAsync();
         using var login = Logins is null ? null : new ConnectionLogin(Logins, connection, this);
-        await ReceiveAllAsync(login).ConfigureAwait(false);
+        var isIntact = await ReceiveAllAsync(login).ConfigureAwait(false);
         _replies.Close();
-        // An abort resets the connection, which could take the login's error with it.
-        var isDone = login is { IsDismissed: true } && await EndsSoonAsync(sending).ConfigureAwait(false);
+        // An abort resets the connection, which could take the last responses with it.
+        if (login is { IsDismissed: true }) isIntact = await EndsSoonAsync(sending).ConfigureAwait(false);
+        if (isIntact) await sending.ConfigureAwait(false);
+        else connection.Abort();
         await _closed.CancelAsync().ConfigureAwait(false);
-        if (!isDone) connection.Abort();
         await sending.ConfigureAwait(false);
         connection.Dispose();
         _closed.Dispose();
@@ -71,7 +73,14 @@ public sealed class ServerConnection(
         log.LogInformation(
             "{Remote}: closed, because the connection was idle for longer than connections.max.idle.ms allows",
             connection.Remote);
-        connection.Abort();
+        End();
+    }
+
+    /// <summary>Closes the connection without waiting for responses, but in order if the client still reads.</summary>
+    internal void End()
+    {
+        if (connection.HasUnread) connection.Abort();
+        else connection.Dispose();
     }
 
     /// <summary>Closes the connection immediately.</summary>
@@ -83,7 +92,8 @@ public sealed class ServerConnection(
         return sending.IsCompleted;
     }
 
-    private async Task ReceiveAllAsync(ConnectionLogin? login)
+    /// <summary>Returns false if the connection has broken, so that no response can reach the client.</summary>
+    private async Task<bool> ReceiveAllAsync(ConnectionLogin? login)
     {
         using var frames = new FrameSource(connection, MaxFrameBytes(login));
         try
@@ -110,11 +120,13 @@ public sealed class ServerConnection(
         catch (IOException e)
         {
             log.LogDebug("{Remote}: {Reason}", connection.Remote, e.Message);
+            return false;
         }
         catch (Exception e)
         {
             log.LogError(e, "{Remote}: closed, because a request couldn't be read", connection.Remote);
         }
+        return true;
     }
 
     private int MaxFrameBytes(ConnectionLogin? login) =>
@@ -270,7 +282,8 @@ public sealed class ServerConnection(
                 connection.Remote, reply.Api.Key, reply.Header.Version);
         }
         Release(reply);
-        connection.Abort();
+        if (reply.Answer is null) await FlushAsync(writer).ConfigureAwait(false);       // the responses before it
+        End();
         return false;
     }
 

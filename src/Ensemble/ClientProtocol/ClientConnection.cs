@@ -229,7 +229,7 @@ public sealed class ClientConnection : IDisposable
     private void CutOff(string why)
     {
         if (!_closing) Login.Report(RefusalKind.Limit, why);
-        Abort();
+        Dispose();
     }
 
     /// <summary>Passes on the requests that have arrived and are within the limit, and returns their number.</summary>

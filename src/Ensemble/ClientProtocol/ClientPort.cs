@@ -163,8 +163,11 @@ public sealed partial class ClientPort : IDisposable
         var connection = new ClientConnection(
             id, _memory.Add(accepted), _settings, _clock, _backend, Broken, new(_gate, accepted, _audit));
         var ms = _settings.ConnectTimeoutMs;
-        using var deadline =
-            new Deadline(_clock, ms, () => Abort(connection, $"the client sent no connect request within {ms} ms"));
+        using var deadline = new Deadline(_clock, ms, () =>
+        {
+            LogClosed(connection, $"the client sent no connect request within {ms} ms");
+            connection.Dispose();
+        });
         try
         {
             if (await connection.FirstBytesAsync().ConfigureAwait(false) is not { } first) return;

@@ -20,6 +20,9 @@ internal sealed class RecordStream(IConnection connection) : Stream
     private int _gatheredCount, _aheadStart, _aheadEnd;
     private bool _isShakingHands = true, _expectsMore;
 
+    /// <summary>How many threads may be inside the SslStream. Negative once none may enter.</summary>
+    private int _users;
+
     public override bool CanRead => true;
 
     public override bool CanWrite => true;
@@ -35,6 +38,16 @@ internal sealed class RecordStream(IConnection connection) : Stream
     }
 
     public void EndHandshake() => _isShakingHands = false;
+
+    /// <summary>Precedes each read and write of the SslStream. <see cref="Leave"/> follows, even if this
+    /// throws.</summary>
+    public void Enter() => ObjectDisposedException.ThrowIf(Interlocked.Increment(ref _users) < 0, this);
+
+    public void Leave() => Interlocked.Decrement(ref _users);
+
+    /// <summary>Keeps all reads and writes out for good, unless one is at work. SslStream guards those against each
+    /// other, but not against its shutdown.</summary>
+    public bool TryLockOut() => Interlocked.CompareExchange(ref _users, int.MinValue / 2, 0) == 0;
 
     public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation = default)
     {
@@ -111,15 +124,21 @@ internal sealed class RecordStream(IConnection connection) : Stream
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellation)
     {
-        if (!_expectsMore)
+        var ahead = _expectsMore ? ArrayPool<byte>.Shared.Rent(BufferBytes) : null;
+        var target = ahead is null ? buffer : ahead;
+        int count;
+        Leave();
+        try
         {
-            var count = await connection.ReadAsync(buffer, cancellation).ConfigureAwait(false);
-            _expectsMore = count == buffer.Length;
-            return count;
+            count = await connection.ReadAsync(target, cancellation).ConfigureAwait(false);
         }
-        var ahead = ArrayPool<byte>.Shared.Rent(BufferBytes);
-        _aheadEnd = await connection.ReadAsync(ahead, cancellation).ConfigureAwait(false);
-        (_ahead, _aheadStart, _expectsMore) = (ahead, 0, _aheadEnd == ahead.Length);
+        finally
+        {
+            Enter();
+        }
+        _expectsMore = count == target.Length;
+        if (ahead is null) return count;
+        (_ahead, _aheadStart, _aheadEnd) = (ahead, 0, count);
         return TakeAhead(buffer.Span);
     }
 

@@ -15,6 +15,7 @@ internal sealed class TlsConnection(
     /// <summary>In TLS 1.3, a client's handshake ends before the server has judged its certificate.</summary>
     private volatile bool _mayYetBeRefused = isClient;
 
+    private readonly bool _isClient = isClient;
     private volatile bool _isClosed;
 
     private readonly IPlaintextWatcher? _watcher = (connection as PeekedConnection)?.Inner as IPlaintextWatcher;
@@ -40,11 +41,16 @@ internal sealed class TlsConnection(
         int count;
         try
         {
+            records.Enter();
             count = await tls.ReadAsync(buffer, cancellation).ConfigureAwait(false);
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
             throw Broken(e);
+        }
+        finally
+        {
+            records.Leave();
         }
         if (_mayYetBeRefused) _mayYetBeRefused = false;
         return count;
@@ -56,6 +62,7 @@ internal sealed class TlsConnection(
         _watcher?.OnWrite(bytes.Span);
         try
         {
+            records.Enter();
             while (bytes.Length > 0)
             {
                 var next = Math.Min(bytes.Length, RecordStream.GatherBytes);
@@ -68,6 +75,10 @@ internal sealed class TlsConnection(
         catch (Exception e) when (e is not OperationCanceledException)
         {
             throw Broken(e);
+        }
+        finally
+        {
+            records.Leave();
         }
     }
 
@@ -83,9 +94,26 @@ internal sealed class TlsConnection(
 
     public void Dispose()
     {
+        var wasOpen = !_isClosed;
         _isClosed = true;
+        if (wasOpen && !_isClient && records.TryLockOut()) _ = SayGoodbyeAsync();
         connection.Dispose();
         tls.Dispose();
+    }
+
+    /// <summary>Sends <c>close_notify</c>, without which OpenSSL's clients report a truncated stream. Nobody waits for
+    /// a client that leaves no room for it.</summary>
+    [Rule("LIMIT-CONNECT-3")]
+    private async Task SayGoodbyeAsync()
+    {
+        try
+        {
+            await tls.ShutdownAsync().ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is not OutOfMemoryException)
+        {
+            // The connection has broken, so nobody would read it.
+        }
     }
 
     private IOException Broken(Exception e)
