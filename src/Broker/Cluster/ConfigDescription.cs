@@ -3,6 +3,7 @@ using Reference.Broker.Settings;
 using Reference.Hosting;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
+using static Reference.Broker.Cluster.SettingSources;
 
 namespace Reference.Broker.Cluster;
 
@@ -11,13 +12,8 @@ namespace Reference.Broker.Cluster;
 public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster cluster)
 {
     private const sbyte TopicType = 2, BrokerType = 4;
-    private const sbyte FromTopic = 1, FromBroker = 2, FromAllBrokers = 3, FromFile = 4, FromDefault = 5;
 
-    private static readonly string[] Throttles =
-    [
-        "leader.replication.throttled.rate", "follower.replication.throttled.rate",
-        "replica.alter.log.dirs.io.max.bytes.per.second",
-    ];
+    private SettingSources Sources => new(settings, cluster.Configs.Broker.OfAll, cluster.Configs.Broker.Own);
 
     public async Task<DescribeConfigsResponse> DescribeAsync(DescribeConfigsRequest request)
     {
@@ -29,10 +25,12 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
         {
             foreach (var config in result.Configs)
             {
+                var name = result.Type == TopicType ? config.Name : BaseOf(config.Name);
                 var row = result.Type == TopicType
-                    ? KnownTopicSetting.All.FirstOrDefault(s => s.Name == config.Name)?.Row
+                    ? KnownTopicSetting.All.FirstOrDefault(s => s.Name == name)?.Row
                     : BrokerKeys.Table.Find(config.Name);
-                config.Type = row is null ? SettingTypes.Unknown : SettingTypes.Of(config.Name, row.Form);
+                var typed = name == config.Name ? row : BrokerKeys.Table.Find(name);
+                config.Type = typed is null ? SettingTypes.Unknown : SettingTypes.Of(name, typed.Form);
                 if (request.IncludeDocumentation && row is not null) config.Documentation = DocumentationOf(row);
             }
         }
@@ -70,7 +68,8 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
         BrokerType when resource.Name.Length == 0 =>
             Found(resource,
                 cluster.Configs.Broker.OfAll.Select(s => Foreign(s.Key, s.Value, FromAllBrokers, synonyms))),
-        BrokerType when resource.Name == Text(settings.BrokerId) => Found(resource, DescribeBroker(synonyms)),
+        BrokerType when int.TryParse(resource.Name, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture,
+            out var id) && id == settings.BrokerId => Found(resource, DescribeBroker(synonyms)),
         BrokerType =>
             Refused(resource, ErrorCode.InvalidRequest,
                 $"Broker {settings.BrokerId} doesn't know the settings of broker {resource.Name}. Ask that broker."),
@@ -79,16 +78,20 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
 
     private IEnumerable<DescribedConfig> DescribeTopic(TopicSettings topic, bool synonyms)
     {
+        var (broker, inherited) = (Sources, TopicSettings.Of(cluster.Configs.Broker.Settings));
         foreach (var setting in KnownTopicSetting.All)
         {
-            List<ConfigSynonym> sources = [];
-            var own = topic.Overrides.TryGetValue(setting.Name, out var stored) && setting.IsAllowed(stored);
-            if (own) sources.Add(new() { Name = setting.Name, Value = setting.Of(topic), Source = FromTopic });
-            if (BrokerKeys.Table.Find(setting.BrokerName) is { } row) sources.AddRange(SourcesOf(row.Name, row));
+            var (name, form) = (setting.Name, setting.Row.Form);
+            var sources = setting.BrokerName is "" ? [] : broker.Of(setting.BrokerName);
+            var own = topic.Overrides.TryGetValue(name, out var stored) && setting.IsAllowed(stored);
+            var isTiered = name.StartsWith("local.", StringComparison.Ordinal);
+            var value = own ? stored : isTiered ? sources[0].Value : setting.Of(inherited);
+            value = Spell(value, form, SettingTypes.Of(name, form));
+            if (own) sources.Insert(0, new() { Name = name, Value = value, Source = FromTopic });
             yield return new()
             {
-                Name = setting.Name,
-                Value = setting.Of(topic),
+                Name = name,
+                Value = value,
                 Source = sources.FirstOrDefault()?.Source ?? FromDefault,
                 IsDefault = !own,
                 Synonyms = synonyms ? [.. sources] : [],
@@ -100,21 +103,22 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
 
     private IEnumerable<DescribedConfig> DescribeBroker(bool synonyms)
     {
+        var (broker, live) = (Sources, cluster.Configs.Broker.Settings);
         var names = BrokerKeys.Table.Rows.Where(row => !row.IsPattern).Select(row => row.Name);
-        var stores = cluster.Configs.Broker.Own.Keys.Where(name => DynamicStores.FormOf(name) is not null);
-        foreach (var name in names.Union(settings.FileValues.Keys).Union(stores).Order(StringComparer.Ordinal))
+        foreach (var name in names.Union(broker.Given).Order(StringComparer.Ordinal))
         {
-            var row = BrokerKeys.Table.Find(name)!;
-            var sources = SourcesOf(name, row).ToList();
+            var sources = broker.Of(name);
             var source = sources.FirstOrDefault()?.Source ?? FromDefault;
             // Kafka lists a throttle only while it is set, and tools conclude from that whether one is left over.
             if (source == FromDefault && Throttles.Contains(name)) continue;
+            var value = !IsShownAsGiven(name) && BrokerKeys.Obeyed(name)?.Of is { } of
+                ? of(live)
+                : sources.FirstOrDefault()?.Value;
+            var form = BrokerKeys.Table.Find(name)?.Form;
             yield return new()
             {
                 Name = name,
-                Value = BrokerKeys.Obeyed(name)?.Of is { } of
-                    ? of(cluster.Configs.Broker.Settings)
-                    : sources.FirstOrDefault()?.Value,
+                Value = Spell(value, form, SettingTypes.Of(name, form)),
                 ReadOnly = DynamicSettings.FormOf(name) is null,
                 IsSensitive = BrokerKeys.MayBeSecret(name),
                 Source = source,
@@ -122,26 +126,6 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
                 Synonyms = synonyms ? [.. sources] : [],
             };
         }
-    }
-
-    /// <summary>Returns the places that give a broker setting a value, beginning with the one that counts.</summary>
-    private IEnumerable<ConfigSynonym> SourcesOf(string name, Setting row)
-    {
-        var (_, all, own) = cluster.Configs.Broker;
-        if (own.TryGetValue(name, out var mine) && DynamicSettings.Read(name, mine) is not null)
-            yield return new() { Name = name, Value = mine, Source = FromBroker };
-        if (all.TryGetValue(name, out var shared) && DynamicSettings.Read(name, shared) is not null)
-            yield return new() { Name = name, Value = shared, Source = FromAllBrokers };
-
-        var standIns = ObeyedKeys.All.Where(key => key.StandsInFor == name).Select(key => key.Name).Reverse();
-        var written = standIns.Prepend(name).Where(settings.FileValues.ContainsKey).ToList();
-        foreach (var key in written)
-            yield return new() { Name = key, Value = settings.FileValues[key], Source = FromFile };
-        // A program can make the settings without a file.
-        if (written.Count == 0 && BrokerKeys.Obeyed(name)?.Of is { } of && of(settings) != of(ObeyedKeys.Defaults))
-            yield return new() { Name = name, Value = of(settings), Source = FromFile };
-        if (row.Default is not null && !row.IsPattern)
-            yield return new() { Name = name, Value = row.Default, Source = FromDefault };
     }
 
     /// <summary>Describes a value as it stands in a znode. Another program may have written it, so the value of an
@@ -155,6 +139,7 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
             Name = name,
             Value = shown,
             Source = source,
+            ReadOnly = source != FromTopic && DynamicSettings.FormOf(name) is null,
             IsSensitive = isSecret,
             Synonyms = synonyms ? [new() { Name = name, Value = shown, Source = source }] : [],
         };
@@ -169,6 +154,4 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
 
     private static DescribeConfigsResult Refused(ConfigResource resource, ErrorCode error, string why) =>
         new() { Error = error, ErrorMessage = why, Type = resource.Type, Name = resource.Name };
-
-    private static string Text(long number) => number.ToString(CultureInfo.InvariantCulture);
 }

@@ -7,11 +7,11 @@ namespace Reference.Broker.Settings;
 internal static class AuthorizerKeys
 {
     public const string ClassName = "kafka.security.authorizer.AclAuthorizer";
+    public const string DefaultBuilder = "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder";
 
     private const string OldClassName = "kafka.security.auth.SimpleAclAuthorizer";
     private const string Class = "authorizer.class.name", SuperUsers = "super.users";
     private const string AllowEveryone = "allow.everyone.if.no.acl.found";
-    private const string DefaultBuilder = "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder";
 
     public static BrokerKey[] All() =>
     [

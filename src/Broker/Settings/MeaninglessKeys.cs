@@ -8,6 +8,8 @@ namespace Reference.Broker.Settings;
 /// value that Kafka can't read is refused here too, and Kafka's default for DescribeConfigs.</summary>
 internal static class MeaninglessKeys
 {
+    private const string Assignors = "org.apache.kafka.coordinator.group.assignor";
+
     private static readonly SettingForm Whole = Long(), Version = TopicConfigs.AnyVersion;
 
     public static Setting[] All() =>
@@ -55,7 +57,7 @@ internal static class MeaninglessKeys
             ("listener.name.*", Text, null)),
         .. Because("the authorizer is built in, uses the broker's own session, and loads before any port opens",
             ("authorizer.zookeeper.*", Text, null), ("early.start.listeners", Text, null),
-            ("principal.builder.class", Text, null)),
+            ("principal.builder.class", Text, AuthorizerKeys.DefaultBuilder)),
         .. Because("brokers store no passwords",
             ("password.encoder.cipher.algorithm", Text, "AES/CBC/PKCS5Padding"),
             ("password.encoder.iterations", Whole, "4096"), ("password.encoder.key.length", Whole, "128"),
@@ -88,7 +90,8 @@ internal static class MeaninglessKeys
             ("remote.log.manager.task.retry.backoff.ms", Whole, "500"),
             ("remote.log.manager.task.retry.jitter", Real, "0.2"), ("remote.log.manager.thread.pool.size", Whole, "10"),
             ("remote.log.metadata.custom.metadata.max.bytes", Whole, "128"),
-            ("remote.log.metadata.manager.class.name", Text, null),
+            ("remote.log.metadata.manager.class.name", Text,
+                "org.apache.kafka.server.log.remote.metadata.storage.TopicBasedRemoteLogMetadataManager"),
             ("remote.log.metadata.manager.class.path", Text, null),
             ("remote.log.metadata.manager.impl.prefix", Text, "rlmm.config."),
             ("remote.log.metadata.manager.listener.name", Text, null),
@@ -119,7 +122,8 @@ internal static class MeaninglessKeys
         .. Because("a transaction coordinator reads its log in pieces of a fixed size",
             ("transaction.state.log.load.buffer.size", Whole, "5242880")),
         .. Because("groups use only the classic protocol",
-            ("group.consumer.assignors", Text, null), ("group.consumer.heartbeat.interval.ms", Whole, "5000"),
+            ("group.consumer.assignors", Text, $"{Assignors}.UniformAssignor,{Assignors}.RangeAssignor"),
+            ("group.consumer.heartbeat.interval.ms", Whole, "5000"),
             ("group.consumer.max.heartbeat.interval.ms", Whole, "15000"),
             ("group.consumer.max.session.timeout.ms", Whole, "60000"), ("group.consumer.max.size", Whole, "2147483647"),
             ("group.consumer.migration.policy", Text, "disabled"),

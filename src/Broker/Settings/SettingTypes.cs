@@ -7,10 +7,9 @@ namespace Reference.Broker.Settings;
 /// which Kafka is more precise.</remarks>
 internal static class SettingTypes
 {
-    public const sbyte Unknown = 0;
+    public const sbyte Unknown = 0, Double = 6, List = 7;
 
-    private const sbyte Boolean = 1, Text = 2, Int = 3, Short = 4, Long = 5, Double = 6, List = 7, Class = 8;
-    private const sbyte Password = 9;
+    private const sbyte Boolean = 1, Text = 2, Int = 3, Short = 4, Long = 5, Class = 8, Password = 9;
 
     private static readonly HashSet<string> Longs =
     [

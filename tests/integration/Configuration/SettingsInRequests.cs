@@ -19,7 +19,7 @@ public sealed class SettingsInRequests : ConfiguredCluster
 
         var all = await Settings(broker, Broker, "1");
 
-        Assert.Equal(("3600000", FromFile), ValueOf("log.retention.ms"));
+        Assert.Equal((null, FromDefault), ValueOf("log.retention.ms"));
         Assert.Equal(("1", FromFile), ValueOf("log.retention.hours"));
         Assert.Equal(("1", FromFile), ValueOf("num.partitions"));
         Assert.Equal(("16", FromFile), ValueOf("num.io.threads"));
@@ -40,7 +40,47 @@ public sealed class SettingsInRequests : ConfiguredCluster
         var all = await Settings(broker, Topic, "t");
 
         Assert.Equal((36, "false", "3600000"), (all.Count, all["preallocate"].Value, all["retention.ms"].Value));
-        Assert.Equal(["log.retention.hours", "log.retention.ms"], all["retention.ms"].Synonyms.Select(s => s.Name));
+        Assert.Equal("false: 1 preallocate=false, 5 log.preallocate=false", Line(all["preallocate"]));
+        Assert.All(["retention.ms", "segment.ms", "segment.jitter.ms", "flush.ms"],
+            name => Assert.Equal((FromDefault, 0), (all[name].Source, all[name].Synonyms.Length)));
+    }
+
+    /// <summary>The expected lines follow Kafka's <c>ConfigHelper</c>.</summary>
+    [Fact]
+    public async Task Values_and_synonyms_are_those_of_Kafka()
+    {
+        var broker = await Start(1, "log.retention.minutes=2", "log.roll.ms=7", "log.local.retention.ms=9",
+            "log.message.timestamp.difference.max.ms=8", "num.io.threads=+4", "log.cleaner.min.cleanable.ratio=1",
+            "listener.name.plaintext.max.connections=50", "max.connections=60");
+        await Create(broker, "t", [1], "min.cleanable.dirty.ratio=0.0001", "message.timestamp.difference.max.ms=3");
+        await Set(broker, Broker, "", "log.retention.ms", "5");
+        await Set(broker, Broker, "1", "log.retention.ms", "6");
+        await Set(broker, Broker, "1", "leader.replication.throttled.rate", "100");
+        const string Max = "9223372036854775807";
+
+        var (topic, own) = (await Settings(broker, Topic, "t"), await Settings(broker, Broker, "1"));
+
+        Assert.Equal("6: 2 log.retention.ms=6, 3 log.retention.ms=5, 4 log.retention.minutes=2, "
+            + "5 log.retention.hours=168", Line(topic["retention.ms"]));
+        Assert.Equal("7: 4 log.roll.ms=7, 5 log.roll.hours=168", Line(topic["segment.ms"]));
+        Assert.Equal("9: 4 log.local.retention.ms=9, 5 log.local.retention.ms=-2", Line(topic["local.retention.ms"]));
+        Assert.Equal($"8: 5 log.message.timestamp.after.max.ms={Max}", Line(topic["message.timestamp.after.max.ms"]));
+        Assert.Equal("1.0E-4: 1 min.cleanable.dirty.ratio=1.0E-4, 4 log.cleaner.min.cleanable.ratio=1, "
+            + "5 log.cleaner.min.cleanable.ratio=0.5", Line(topic["min.cleanable.dirty.ratio"]));
+        Assert.Equal("2: 4 log.retention.minutes=2, 5 log.retention.hours=168", Line(own["log.retention.minutes"]));
+        Assert.Equal("168: 5 log.retention.hours=168", Line(own["log.retention.hours"]));
+        Assert.Equal("1: 4 node.id=1, 5 node.id=-1", Line(own["node.id"]));
+        Assert.Equal("1: 4 broker.id=1, 5 broker.id=-1", Line(own["broker.id"]));
+        Assert.Equal("4: 4 num.io.threads=+4, 5 num.io.threads=8", Line(own["num.io.threads"]));
+        Assert.Equal("100: 2 leader.replication.throttled.rate=100", Line(own["leader.replication.throttled.rate"]));
+        Assert.Equal("50: 4 listener.name.plaintext.max.connections=50, 4 max.connections=60, "
+            + "5 max.connections=2147483647", Line(own["listener.name.plaintext.max.connections"]));
+        Assert.Equal((Max, "1.0"),
+            (own["log.message.timestamp.after.max.ms"].Value, own["log.cleaner.min.cleanable.ratio"].Value));
+        Assert.Equal(4, own["log.dirs"].Synonyms.Single().Source);
+        Assert.All(["log.flush.interval.ms", "log.roll.jitter.ms", "advertised.listeners",
+            "inter.broker.listener.name", "zookeeper.connection.timeout.ms"],
+            name => Assert.Equal("null: ", Line(own[name])));
     }
 
     [Fact, Trait("Rule", "CTRL-TOPIC-6")]
@@ -83,6 +123,9 @@ public sealed class SettingsInRequests : ConfiguredCluster
             Assert.DoesNotContain("hunter2", result.ErrorMessage, StringComparison.Ordinal);
         }
     }
+
+    private static string Line(DescribedConfig config) =>
+        $"{config.Value ?? "null"}: {string.Join(", ", config.Synonyms.Select(s => $"{s.Source} {s.Name}={s.Value}"))}";
 
     private static async Task<AlterConfigsResult> Set(
         KafkaConnection broker, sbyte type, string name, string key, string value) =>
