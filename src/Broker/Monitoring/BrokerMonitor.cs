@@ -48,7 +48,8 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
     }
 
     /// <inheritdoc/>
-    public string? WhyNotHealthy => registrar.Trouble ?? cluster.Troubles.Current ?? controller.Trouble;
+    public string? WhyNotHealthy =>
+        registrar.Trouble ?? cluster.Troubles.Current ?? controller.Trouble ?? partitions.RefusedReplicas.Trouble;
 
     /// <inheritdoc/>
     public Task PingAsync() =>

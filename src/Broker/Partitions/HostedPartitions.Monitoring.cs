@@ -11,6 +11,8 @@ public sealed partial class HostedPartitions
 
     internal Durations Flushes { get; } = new();
 
+    internal RefusedReplicas RefusedReplicas { get; }
+
     /// <summary>Takes a snapshot of all replicas. Any thread can call this method.</summary>
     public Task<PartitionsReport> SnapshotAsync()
     {
@@ -23,6 +25,14 @@ public sealed partial class HostedPartitions
         Post(work);
         return report;
     }
+
+    /// <summary>Notes that this broker has refused a follower. Anybody may claim to be one, so that counts as harm only
+    /// if this broker leads and lacks that replica in its ISR.</summary>
+    internal void NoteRefusal(ReplicaRefusal refusal) => RefusedReplicas.Note(refusal with
+    {
+        DoesHarm = Find(refusal.Partition)?.State is { Lead: { } lead, Partition: { } state }
+            && !state.Isr.Contains(refusal.Other) && lead.Followers.Any(follower => follower.Broker == refusal.Other),
+    });
 
     internal void CountIsrChange(PartitionState? before, PartitionState after)
     {

@@ -45,8 +45,7 @@ public sealed partial class HostedPartitions
             Topics = [.. request.Topics.Select(topic => new OffsetForLeaderTopicResult
             {
                 Name = topic.Name,
-                Partitions =
-                    [.. topic.Partitions.Select(partition => EpochEndOf(new(topic.Name, partition.Index), partition))],
+                Partitions = [.. topic.Partitions.Select(p => EpochEndFor(request.ReplicaId, topic.Name, p))],
             })],
         });
 
@@ -112,6 +111,14 @@ public sealed partial class HostedPartitions
         var (work, result) = Work.WithResult(ask);
         Post(work);
         return new(result);
+    }
+
+    private EpochEndOffset EpochEndFor(int replica, string topic, OffsetForLeaderPartition asked)
+    {
+        var id = new PartitionId(topic, asked.Index);
+        var end = EpochEndOf(id, asked);
+        if (replica >= 0 && end.Error != ErrorCode.None) NoteRefusal(new(IsOwn: true, new(replica), id, end.Error));
+        return end;
     }
 
     private EpochEndOffset EpochEndOf(PartitionId id, OffsetForLeaderPartition asked)

@@ -65,6 +65,7 @@ public sealed partial class HostedPartitions : IPartitions
             (settings, folders, cluster, clock, log, observers, afterBatch);
         Replica = new(cluster.Self, settings.ReplicaLagTimeMaxMs);
         Sessions = new(settings.FetchSessionSlots);
+        RefusedReplicas = new(clock, log);
         LeaderLimit = new(clock, () => Live.LeaderThrottledRate);
         FollowerLimit = new(clock, () => Live.FollowerThrottledRate);
         _moves = new(this, folders, new(clock, () => Live.AlterLogDirsRate));

@@ -216,6 +216,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             foreach (var query in queries)
             {
                 if (!TryRemove(query) || !ends.TryGetValue(query.Partition.Id, out var end)) continue;
+                if (end.Error != ErrorCode.None) NoteOutcome(query.Partition.Id, end.Error);
                 var offset = query.Partition.Log.BatchStartAt(end.EndOffset);
                 query.Partition.Take(new EpochEndAnswered(
                     query.LeaderEpoch, query.Asked, (ReplicaError)end.Error, new(new(end.LeaderEpoch), offset)));
@@ -257,7 +258,11 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         }
         using var response = await answer.ConfigureAwait(false);
         Volatile.Write(ref _sentAtMs, long.MaxValue);
-        if (!_session.Accept(response)) return;
+        if (!_session.Accept(response))
+        {
+            NoteOutcome(_inFlight.All.Keys.First(), response.Error);
+            return;
+        }
         if (_isUnreachable) log.LogInformation("broker {Leader} can be reached again", leader);
         _isUnreachable = false;
         if (_session.UsesIds) foreach (var topic in response.Topics) topic.Name = _inFlight.NameOf(topic.TopicId);
@@ -332,11 +337,19 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             if (fetched.Fault is { } fault)
                 log.LogError("broker {Leader} sent a batch for {Partition} that can't be appended: {Fault}",
                     leader, fetched.Request.Partition.Id, fault);
+            else NoteOutcome(fetched.Request.Partition.Id, (ErrorCode)fetched.Answer.Error);
             if (fetched.Request.Partition.Throttled.AsFollower)
                 host.FollowerLimit.Charge(fetched.Bytes.Length, fetched.Request.MayPause);
             if (TryRemove(fetched.Request)) fetched.Request.Partition.Receive(fetched.Answer, fetched.Bytes);
             if (!fetched.Bytes.IsEmpty) _flushingSinceMs[fetched.Request.Partition.Id] = host.Clock.NowMs;
         }
+    }
+
+    private void NoteOutcome(PartitionId id, ErrorCode error)
+    {
+        if (error == ErrorCode.None) host.RefusedReplicas.End(isOwn: false, leader, id);
+        else if (error is not (ErrorCode.FetchSessionIdNotFound or ErrorCode.InvalidFetchSessionEpoch))
+            host.RefusedReplicas.Note(new(IsOwn: false, leader, id, error));
     }
 
     /// <summary>Tells the follower replicas that use this fetcher that their leader is unreachable. Each replica

@@ -166,6 +166,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
             var wanted = awake[(first + n) % count];
             var offer = OfferFor(wanted);
             var result = ResultOf(wanted, offer, response);
+            if (IsFollower) NoteOutcome(offer.Partition?.Id ?? host.NameOf(wanted) ?? wanted.Id, result.Error);
             isUrgent |= offer.IsUrgent;
             wanted.QuietIn = IsQuiet(wanted, offer) ? offer.Partition : null;
             if (wanted.Offset < offer.Fetchable.UpTo && result.Error == ErrorCode.None && bytes < limit)
@@ -181,6 +182,13 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
             response.Topics[at] = new() { Name = named.Id.Topic, TopicId = named.TopicId, Partitions = [.. results] };
         }
         return bytes;
+    }
+
+    private void NoteOutcome(PartitionId id, ErrorCode error)
+    {
+        if (error == ErrorCode.None) host.RefusedReplicas.End(isOwn: true, new(ReplicaId), id);
+        else if (Terms() is var (follower, named, registered, _, _, _, _))
+            host.NoteRefusal(new(IsOwn: true, follower, id, error) { Epochs = (named, registered) });
     }
 
     private int AddRecords(FetchedPartition wanted, in Offer offer, FetchPartitionResult result, Slices slices,

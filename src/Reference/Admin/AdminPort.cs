@@ -16,6 +16,7 @@ public sealed class AdminPort : HttpPort
 {
     private const string Index = """
         /health   200 while this process works, and otherwise 503 with the reason
+        /live     200 while this process responds, even if it has a trouble that no restart would end
         /ready    200 while this server can serve clients, and otherwise 503 with the reason
         /metrics  the metrics in the format of Prometheus
         /state    the state of the protocols as JSON
@@ -83,6 +84,7 @@ public sealed class AdminPort : HttpPort
         _ when context.Request.Method is not ("GET" or "HEAD") => RefuseMethod(context),
         _ when HasForeignHost(context) => RefuseHost(context),
         "/health" => Health(context, server),
+        "/live" => Live(context, server),
         "/ready" => server.WhyNotReady is { } why ? SendText(context, 503, why) : SendText(context, 200, "ready"),
         "/metrics" => SendLargePage(context, server.MetricsAsync, PrometheusPage.WriteAsync),
         "/state" => SendLargePage(context, server.StateAsync, WriteJson),
@@ -94,6 +96,12 @@ public sealed class AdminPort : HttpPort
     {
         context.Response.Headers.Allow = "GET, HEAD";
         return SendText(context, 405, "the admin port never changes anything: use GET");
+    }
+
+    private static async Task Live(HttpContext context, IMonitored server)
+    {
+        await server.PingAsync().WaitAsync(RequestTimeout);
+        await SendText(context, 200, "ok");
     }
 
     private static async Task Health(HttpContext context, IMonitored server)

@@ -104,6 +104,8 @@ public abstract class ConfiguredCluster : IAsyncLifetime
 
     private protected bool HasFailed(int id) => _brokers[id].Broker.Failed.IsFaulted;
 
+    private protected string? WhyNotHealthy(int id) => _brokers[id].Broker.Monitored.WhyNotHealthy;
+
     /// <summary>Returns the port of a listener. A broker without one of that name gives its first.</summary>
     private protected int PortOf(int id, string listener = "PLAINTEXT") =>
         (_brokers[id].Broker.Endpoints.GetValueOrDefault(listener) ?? _brokers[id].Broker.Endpoint!).Port;
