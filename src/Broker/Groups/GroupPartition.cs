@@ -1,4 +1,3 @@
-using Microsoft.Extensions.Logging;
 using Reference.Broker.Partitions;
 using Reference.Broker.Settings;
 using Reference.Hosting;
@@ -19,8 +18,6 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
     private const int InitialBatchBytes = 512;
 
     private readonly PartitionId _id = new(InternalTopics.ConsumerOffsets, index);
-    // The records that were skipped while loading the log, grouped by the reason.
-    private readonly Dictionary<string, (long Count, long First, string File)> _skipped = [];
 
     public CoordinatorState State
     {
@@ -58,47 +55,31 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
     private void RunLoad(int epoch)
     {
         host.LogInfo($"{_id}: loading the consumer groups, in leader epoch {epoch}");
-        _skipped.Clear();
+        var skipped = new SkippedRecords();
         host.Partitions.Post(new CommittedRead(host.Partitions, _id, new(epoch),
-            (read, slice) => host.Post(() => LoadBatches(epoch, read, slice)),
-            isComplete => host.Post(() => OnReadEnded(epoch, isComplete))));
+            (read, slice) => host.Post(() => LoadBatches(epoch, read, slice, skipped)),
+            isComplete => host.Post(() => OnReadEnded(epoch, isComplete, skipped))));
     }
 
-    private void LoadBatches(int epoch, CommittedRead read, RecordSlice slice)
+    private void LoadBatches(int epoch, CommittedRead read, RecordSlice slice, SkippedRecords skipped)
     {
         try
         {
-            Take(new RecordsRead(epoch, OffsetsRecords.Read(slice.Memory.Span, CountSkipped)));
+            Take(new RecordsRead(epoch, OffsetsRecords.Read(slice.Memory.Span,
+                (offset, why) => skipped.AddUnknown(offset, why, read.File),
+                (offset, why) => skipped.AddMalformed(offset, why, read.File))));
             read.ReadNext();
-        }
-        catch (DamagedRecordException e)
-        {
-            host.Log.LogError("{Partition}: the record at offset {Offset} of {File} is damaged ({Why}). The "
-                + "consumer groups of this partition have no coordinator while the log has this record. Use dump-log "
-                + "to look at the record. Then delete all records below offset {Next} with DeleteRecords, and restart "
-                + "this broker. A group that loses its last commit continues where its auto.offset.reset says",
-                _id, e.Offset, read.File, e.Message, e.Offset + 1);
-            Take(new Resigned(epoch));
         }
         finally
         {
             slice.Release();
         }
-
-        void CountSkipped(long offset, string why)
-        {
-            var (count, first, file) = _skipped.GetValueOrDefault(why, (0, offset, read.File));
-            _skipped[why] = (count + 1, first, file);
-        }
     }
 
-    private void OnReadEnded(int epoch, bool isComplete)
+    private void OnReadEnded(int epoch, bool isComplete, SkippedRecords skipped)
     {
         if (!isComplete) return;
-        foreach (var (why, (count, first, file)) in _skipped)
-            host.Log.LogWarning("{Partition}: skipped {Count} records of an unknown type ({Why}). "
-                + "The first one is at offset {Offset} of {File}",
-                _id, count, why, first, file);
+        skipped.Report(host.Log, _id);
         if (host.Topics is { } topics) topics.LookUp(TopicWatch.TopicsOf(this), report => Activate(epoch, report));
         else Activate(epoch, _ => { });
     }

@@ -96,33 +96,28 @@ internal sealed class TransactionPartition(
             });
     }
 
-    private void RunLoad(int epoch) => _loop.Partitions.Post(new CommittedRead(_loop.Partitions, _id, new(epoch),
-        (read, slice) => _loop.Post(() => LoadBatches(epoch, read, slice)),
-        isComplete => _loop.Post(() =>
-        {
-            if (!isComplete) return;
-            Take(new LoadFinished(epoch));
-            _loop.LogInfo($"{_id}: coordinating {State.Entries.Count} transactional ids, in leader epoch {epoch}");
-        })));
-
-    private void LoadBatches(int epoch, CommittedRead read, RecordSlice slice)
+    private void RunLoad(int epoch)
     {
-        List<long> skipped = [];
+        var skipped = new SkippedRecords();
+        _loop.Partitions.Post(new CommittedRead(_loop.Partitions, _id, new(epoch),
+            (read, slice) => _loop.Post(() => LoadBatches(epoch, read, slice, skipped)),
+            isComplete => _loop.Post(() =>
+            {
+                if (!isComplete) return;
+                skipped.Report(_loop.Log, _id);
+                Take(new LoadFinished(epoch));
+                _loop.LogInfo($"{_id}: coordinating {State.Entries.Count} transactional ids, in leader epoch {epoch}");
+            })));
+    }
+
+    private void LoadBatches(int epoch, CommittedRead read, RecordSlice slice, SkippedRecords skipped)
+    {
         try
         {
-            Take(new TransactionsRead(epoch, TransactionRecords.Read(slice.Memory.Span, skipped.Add)));
-            if (skipped.Count > 0)
-                _loop.Log.LogWarning("{Partition}: skipped {Count} records of an unknown type. The first one is at "
-                    + "offset {Offset} of {File}", _id, skipped.Count, skipped[0], read.File);
+            Take(new TransactionsRead(epoch, TransactionRecords.Read(slice.Memory.Span,
+                (offset, why) => skipped.AddUnknown(offset, why, read.File),
+                (offset, why) => skipped.AddMalformed(offset, why, read.File))));
             read.ReadNext();
-        }
-        catch (DamagedRecordException e)
-        {
-            _loop.Log.LogError("{Partition}: the record at offset {Offset} of {File} is damaged ({Why}). The "
-                + "transactional ids of this partition have no coordinator while the log has this record. Use dump-log "
-                + "to look at it, and let a replica whose copy is sound lead the partition",
-                _id, e.Offset, read.File, e.Message);
-            Take(new TermEnded(epoch));
         }
         finally
         {

@@ -9,14 +9,14 @@ using Reference.Wire.Protocol;
 namespace Reference.Wire.Offsets;
 
 /// <summary>Reads and writes the records of the topic <c>__consumer_offsets</c>. New records have the format of Kafka
-/// 2.4. Older formats can be read.</summary>
+/// 2.4. Older formats can be read, and so can the flexible version 4 of values.</summary>
 /// <remarks>A key and a value each begin with a version (int16). Keys of versions 0 and 1 name a committed offset, and
 /// keys of version 2 name a group. A record without a value deletes what its key names. The header
 /// <c>topic-id</c> of an offset holds the two int64 of its <see cref="TopicId"/>. It is a header because readers that
 /// don't know it pass over it.</remarks>
 public static class OffsetsRecords
 {
-    private const short OffsetKeyVersion = 1, GroupKeyVersion = 2, ValueVersion = 3;
+    private const short OffsetKeyVersion = 1, GroupKeyVersion = 2, ValueVersion = 3, FlexibleVersion = 4;
     private const string TopicIdHeader = "topic-id";
     private const int MaxBatchBytes = 100 * 1024 * 1024;
 
@@ -72,15 +72,20 @@ public static class OffsetsRecords
     /// <param name="batches">One or several whole batches.</param>
     /// <param name="onSkipped">Receives the offset of each skipped record or batch, and the reason.</param>
     /// <exception cref="DamagedRecordException">A record has a known type, but its bytes are malformed.</exception>
+    public static ImmutableArray<GroupRecord> Read(ReadOnlySpan<byte> batches, Action<long, string> onSkipped) =>
+        Read(batches, onSkipped, (offset, why) => throw new DamagedRecordException(offset, why));
+
+    /// <summary>Also skips the malformed records of known types, and tells <paramref name="onMalformed"/>.</summary>
     [Rule("GROUP-LOAD-5")]
-    public static ImmutableArray<GroupRecord> Read(ReadOnlySpan<byte> batches, Action<long, string> onSkipped)
+    internal static ImmutableArray<GroupRecord> Read(
+        ReadOnlySpan<byte> batches, Action<long, string> onSkipped, Action<long, string> onMalformed)
     {
         var records = ImmutableArray.CreateBuilder<GroupRecord>();
         while (batches.Length > 0)
         {
             var batch = new RecordBatch(batches);
             batches = batches[batch.Size..];
-            if (!batch.IsControl) Read(batch, records, onSkipped);
+            if (!batch.IsControl) Read(batch, records, onSkipped, onMalformed);
             else if (ControlBatch.MarkerOf(batch) is { } marker)
                 records.Add(new MarkerRecord(marker.ProducerId, marker.Kind == BatchKind.Commit));
             else onSkipped(batch.BaseOffset, "a control batch that is no marker");
@@ -98,7 +103,7 @@ public static class OffsetsRecords
         if (type is < 0 or > GroupKeyVersion) return $"a key of version {type}; 0 to {GroupKeyVersion} are known";
         if (value is null || value.Length < sizeof(short)) return null;
         var version = BinaryPrimitives.ReadInt16BigEndian(value);
-        return version is < 0 or > ValueVersion ? $"a value of version {version}; 0 to {ValueVersion} are known" : null;
+        return version is < 0 or > FlexibleVersion ? UnknownValue(version) : null;
     }
 
     /// <summary>Reads a record from the bytes of its key and its value.</summary>
@@ -111,44 +116,46 @@ public static class OffsetsRecords
         {
             case 0 or OffsetKeyVersion:
                 var offsetKey = OffsetKey.Layout.For(version, flexible: false).Read(ref reader);
-                reader.ExpectEnd();
                 return new OffsetRecord(offsetKey.Group, new(offsetKey.Topic, offsetKey.Partition),
                     Read(OffsetValue.Layout, value) is { } o
                         ? new(o.Offset, o.LeaderEpoch, o.Metadata, o.CommitTimestamp)
                         : null);
             case GroupKeyVersion:
                 var group = GroupKey.Layout.For(version, flexible: false).Read(ref reader);
-                reader.ExpectEnd();
                 return new GenerationRecord(group.Group,
-                    Read(GroupValue.Layout, value) is { } g ? Generation(g) : null);
+                    Read(GroupValue.Layout, value) is { } g ? Generation(Checked(g)) : null);
             default:
                 throw new MalformedRequestException($"a key of version {version}; 0 to {GroupKeyVersion} are known");
         }
     }
 
-    private static void Read(RecordBatch batch, ImmutableArray<GroupRecord>.Builder to, Action<long, string> onSkipped)
+    private static void Read(RecordBatch batch, ImmutableArray<GroupRecord>.Builder to, Action<long, string> onSkipped,
+        Action<long, string> onMalformed)
     {
-        var at = batch.BaseOffset;
         try
         {
             var reader = new RecordReader(batch, Decompression.All(batch, MaxBatchBytes));
             while (reader.MoveNext())
             {
-                at = reader.Offset;
                 var key = reader.HasKey ? reader.Key.ToArray() : null;
                 var value = reader.HasValue ? reader.Value.ToArray() : null;
-                if (WhyUnknown(key, value) is { } type) onSkipped(at, type);
-                else to.Add(InTransactionOf(batch, WithTopicId(Of(key!, value), reader.Headers())));
+                try
+                {
+                    if (WhyUnknown(key, value) is { } type) onSkipped(reader.Offset, type);
+                    else to.Add(InTransactionOf(batch, WithTopicId(Of(key!, value), reader.Headers())));
+                }
+                catch (MalformedRequestException e)
+                {
+                    // Only a later coordinator writes version 4, so we can't tell damage from a format that we lack.
+                    if (value is [0, (byte)FlexibleVersion, ..]) onSkipped(reader.Offset, "a value of version 4");
+                    else onMalformed(reader.Offset, e.Message);
+                }
             }
         }
         catch (UnreadableRecordsException e)
         {
             // Coordinators write only readable batches, so no coordinator wrote this batch.
             onSkipped(batch.BaseOffset, e.Message);
-        }
-        catch (MalformedRequestException e)
-        {
-            throw new DamagedRecordException(at, e.Message);
         }
     }
 
@@ -174,6 +181,14 @@ public static class OffsetsRecords
         return stored with { Value = offset with { TopicId = id } };
     }
 
+    /// <summary>A coordinator relies on these of each generation that it has stored.</summary>
+    private static GroupValue Checked(GroupValue g) =>
+        g.Members.DistinctBy(m => m.MemberId).Count() < g.Members.Length
+            ? throw new MalformedRequestException("a generation that lists a member twice")
+        : g.Members.Length > 0 && !g.Members.Any(m => m.MemberId == g.Leader)
+            ? throw new MalformedRequestException("a generation whose leader is no member")
+        : g;
+
     private static StoredGeneration Generation(GroupValue g) => new(
         g.ProtocolType.Length == 0 ? null : g.ProtocolType, g.Generation, g.Protocol, g.Leader, g.CurrentStateTimestamp,
         [.. g.Members.Select(m => new StoredMember(
@@ -186,12 +201,14 @@ public static class OffsetsRecords
         if (value is null) return null;
         var reader = new WireReader(value);
         var version = reader.Int16();
-        if (version is < 0 or > ValueVersion)
-            throw new MalformedRequestException($"a value of version {version}; 0 to {ValueVersion} are known");
-        var read = layout.For(version, flexible: false).Read(ref reader);
-        reader.ExpectEnd();
-        return read;
+        if (version is < 0 or > FlexibleVersion) throw new MalformedRequestException(UnknownValue(version));
+
+        // Like Kafka, we pass over any bytes after the last field.
+        return layout.For(version, flexible: version == FlexibleVersion).Read(ref reader);
     }
+
+    private static string UnknownValue(short version) =>
+        $"a value of version {version}; 0 to {FlexibleVersion} are known";
 
     private static byte[] Write<T>(Layout<T> layout, short version, T what) where T : class, new()
     {

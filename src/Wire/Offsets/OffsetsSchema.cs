@@ -20,7 +20,7 @@ public sealed class OffsetKey
 }
 
 /// <summary>An offset that a group has committed for one partition. Brokers write version 3 of this format, and can
-/// read versions 0 to 3.</summary>
+/// read versions 0 to 4.</summary>
 public sealed class OffsetValue
 {
     public long Offset;
@@ -49,7 +49,7 @@ public sealed class GroupKey
 }
 
 /// <summary>A consumer group's membership after a rebalance, as stored in the topic <c>__consumer_offsets</c>. Brokers
-/// write this record value with schema version 3, and can read versions 0 to 3.</summary>
+/// write this record value with schema version 3, and can read versions 0 to 4.</summary>
 public sealed class GroupValue
 {
     public string ProtocolType = "";

@@ -50,30 +50,29 @@ internal static class TransactionRecords
         return writer.ToArray();
     }
 
-    /// <summary>Decodes whole batches. Like Kafka, it skips records whose key has an unknown type.</summary>
-    /// <exception cref="DamagedRecordException">A record can't be read.</exception>
-    public static ImmutableArray<TransactionRecord> Read(ReadOnlySpan<byte> batches, Action<long> onSkipped)
+    /// <summary>Decodes whole batches. Like Kafka, it skips records whose key has an unknown type. It also
+    /// skips those that are malformed, at which Kafka stops.</summary>
+    public static ImmutableArray<TransactionRecord> Read(
+        ReadOnlySpan<byte> batches, Action<long, string> onSkipped, Action<long, string> onMalformed)
     {
         var records = ImmutableArray.CreateBuilder<TransactionRecord>();
         while (batches.Length > 0)
         {
             var batch = new RecordBatch(batches);
             batches = batches[batch.Size..];
-            var at = batch.BaseOffset;
             try
             {
                 var reader = new RecordReader(batch, Decompression.All(batch, MaxBatchBytes));
                 while (reader.MoveNext())
                 {
-                    at = reader.Offset;
-                    if (batch.IsControl || reader.Key is not [0, (byte)KeyVersion, ..]) onSkipped(at);
-                    else records.Add(new(IdOf(reader.Key.ToArray()),
-                        reader.HasValue ? TransactionOf(reader.Value.ToArray(), reader.Headers()) : null));
+                    if (batch.IsControl || reader.Key is not [0, (byte)KeyVersion, ..])
+                        onSkipped(reader.Offset, "a key whose version isn't 0");
+                    else if (Decode(reader, onMalformed) is { } record) records.Add(record);
                 }
             }
-            catch (Exception e) when (e is MalformedRequestException or UnreadableRecordsException)
+            catch (UnreadableRecordsException e)
             {
-                throw new DamagedRecordException(at, e.Message);
+                onSkipped(batch.BaseOffset, e.Message);
             }
         }
         return records.ToImmutable();
@@ -88,13 +87,25 @@ internal static class TransactionRecords
     public static ImmutableSortedSet<PartitionId> PartitionsOf(IEnumerable<TopicPartitions> topics) =>
         [.. topics.SelectMany(topic => topic.Partitions, (topic, index) => new PartitionId(topic.Name, index))];
 
+    private static TransactionRecord? Decode(in RecordReader reader, Action<long, string> onMalformed)
+    {
+        try
+        {
+            return new(IdOf(reader.Key.ToArray()),
+                reader.HasValue ? TransactionOf(reader.Value.ToArray(), reader.Headers()) : null);
+        }
+        catch (MalformedRequestException e)
+        {
+            onMalformed(reader.Offset, e.Message);
+            return null;
+        }
+    }
+
     private static string IdOf(byte[] key)
     {
         var reader = new WireReader(key);
         reader.Int16();
-        var id = reader.String(compact: false) ?? throw new MalformedRequestException("a key without an id");
-        reader.ExpectEnd();
-        return id;
+        return reader.String(compact: false) ?? throw new MalformedRequestException("a key without an id");
     }
 
     private static Transaction TransactionOf(byte[] bytes, IReadOnlyList<RecordHeader> headers)
@@ -104,7 +115,8 @@ internal static class TransactionRecords
         if (version is not (ValueVersion or FlexibleValueVersion))
             throw new MalformedRequestException($"a value of version {version}; 0 and 1 are known");
         var value = Value.Layout.For(version, flexible: version == FlexibleValueVersion).Read(ref reader);
-        reader.ExpectEnd();
+        if (value.ProducerId < 0 || value.ProducerEpoch < 0)
+            throw new MalformedRequestException("a transaction without a producer");
         var phase = (TransactionPhase)value.Status;
         if (phase is < TransactionPhase.Empty or > TransactionPhase.CompleteAbort)
             throw new MalformedRequestException($"a transaction in state {value.Status}; 0 to 5 are known");

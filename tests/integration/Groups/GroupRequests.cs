@@ -136,7 +136,7 @@ public sealed class GroupRequests : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "GROUP-LOAD-5")]
-    public async Task A_coordinator_skips_records_of_unknown_types_and_stops_at_a_damaged_record()
+    public async Task A_coordinator_skips_records_of_unknown_types_and_malformed_ones()
     {
         var onePerPartition = Enumerable.Range(0, 100)
             .Select(i => string.Create(CultureInfo.InvariantCulture, $"group {i}"))
@@ -168,12 +168,12 @@ public sealed class GroupRequests : IAsyncLifetime
         await WriteAsAdmin([0, 1, 0, 7], [1], partition);
         await Stop();
         await Start();
-        var error = await WaitForWarning("is damaged");
-        Assert.Contains($"__consumer_offsets-{partition}: the record at offset 3 ", error, StringComparison.Ordinal);
-        Assert.Contains("DeleteRecords", error, StringComparison.Ordinal);
+        var error = await WaitForWarning("malformed");
+        Assert.Matches($"^__consumer_offsets-{partition}: .* at offset 3 ", error);
+        await WaitForCoordinator(damaged);
         await WaitForCoordinator(healthy);
         Assert.Equal([ErrorCode.None], await Commit(healthy, ("t", 0, 5, "")));
-        Assert.Equal([ErrorCode.NotCoordinator], await Commit(damaged, ("t", 0, 5, "")));
+        Assert.Equal([ErrorCode.None], await Commit(damaged, ("t", 0, 6, "")));
     }
 
     /// <summary>Writes a record to the internal topic <c>__consumer_offsets</c>. The request uses the administrator's
