@@ -16,6 +16,10 @@ public sealed partial class Node : IFingerprinted
     // which is set in the id of every session that our servers open.
     private const long TtlMark = -1L << 56, TtlBits = MaxTtlMs << 1;
 
+    // An imported session of Apache's server 255 can have an id that looks like that. As an owner it gets these bits,
+    // which in an id would mean that the server's machine had run for 34 years.
+    private const long SessionMark = ~TtlBits & ~1L;
+
     private readonly ulong _dataHash;
 
     /// <summary>Creates a znode without children.</summary>
@@ -106,10 +110,16 @@ public sealed partial class Node : IFingerprinted
     /// <summary>The znode's metadata, such as its version and the size of its data.</summary>
     public Stat Stat =>
         new(Czxid, Mzxid, CtimeMs, MtimeMs, Version, 2 * Creations - ChildMap.Count, Aversion,
-            IsEphemeral ? EphemeralOwner : 0, Data.Length, ChildMap.Count, Pzxid);
+            IsEphemeral ? Session.Value : 0, Data.Length, ChildMap.Count, Pzxid);
 
     /// <summary>Returns the <see cref="EphemeralOwner"/> of a znode with this time to live.</summary>
     internal static long OwnerForTtl(long ttlMs) => TtlMark | ttlMs << 1;
+
+    internal static long OwnerForSession(long id) => (id & ~TtlBits) == TtlMark ? id | SessionMark : id;
+
+    /// <summary>The session that owns the znode, if it is ephemeral.</summary>
+    internal SessionId Session =>
+        new((EphemeralOwner & ~TtlBits) == SessionMark ? TtlMark | (EphemeralOwner & TtlBits) : EphemeralOwner);
 
     internal Node WithData(Blob data, int version, long zxid, long wallMs) =>
         new(data, Fingerprint.Of(data), Acl, Czxid, zxid, Pzxid, CtimeMs, wallMs, version, Aversion, Creations,

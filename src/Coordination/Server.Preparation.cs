@@ -89,7 +89,7 @@ public partial class Server
 
         var owner = r.Mode switch
         {
-            CreateMode.Ephemeral or CreateMode.EphemeralSequential => caller.Value,
+            CreateMode.Ephemeral or CreateMode.EphemeralSequential => Node.OwnerForSession(caller.Value),
             CreateMode.Container => Node.ContainerOwner,
             _ => r.HasTtl ? Node.OwnerForTtl(r.TtlMs) : 0,
         };

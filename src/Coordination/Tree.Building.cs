@@ -19,8 +19,7 @@ public sealed partial class Tree
             hash += HashOf(path, node);
             size += path.Length + node.Data.Length;
             if (node.IsEphemeral)
-                ephemerals[new(node.EphemeralOwner)] =
-                    ephemerals.GetValueOrDefault(new(node.EphemeralOwner), NoPaths).Add(path);
+                ephemerals[node.Session] = ephemerals.GetValueOrDefault(node.Session, NoPaths).Add(path);
             if (node.IsContainer) containers.Add(path);
             if (node.TtlMs > 0) withTtl.Add(path);
         }

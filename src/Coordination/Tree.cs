@@ -89,7 +89,7 @@ public sealed partial class Tree : IFingerprinted
         return new Tree(
             With(_root, above, grown, Layout),
             created.IsEphemeral
-                ? Ephemerals.SetItem(new(owner), Ephemerals.GetValueOrDefault(new(owner), NoPaths).Add(path))
+                ? Ephemerals.SetItem(created.Session, Ephemerals.GetValueOrDefault(created.Session, NoPaths).Add(path))
                 : Ephemerals,
             created.IsContainer ? Containers.Add(path) : Containers,
             created.TtlMs > 0 ? WithTtl.Add(path) : WithTtl,
@@ -106,7 +106,7 @@ public sealed partial class Tree : IFingerprinted
         var shrunk = parent.WithoutChild(NameIn(path), zxid, Layout);
         return new Tree(
             With(_root, above, shrunk, Layout),
-            gone.IsEphemeral ? WithoutEphemeral(new(gone.EphemeralOwner), path) : Ephemerals,
+            gone.IsEphemeral ? WithoutEphemeral(gone.Session, path) : Ephemerals,
             gone.IsContainer ? Containers.Remove(path) : Containers,
             gone.TtlMs > 0 ? WithTtl.Remove(path) : WithTtl,
             Quotas,

@@ -21,8 +21,13 @@ internal sealed record ApacheFolder(string DataDir, string LogDir)
     /// <summary>Returns the state with which Apache ZooKeeper would start on these folders.</summary>
     /// <exception cref="UserError">The folders aren't Apache's, or lack files.</exception>
     /// <exception cref="CorruptFileException">A file is damaged.</exception>
+    public ServiceState Read(Action<string> warn) => Read(warn, out _);
+
+    /// <param name="warn">Gets what the import passes over.</param>
+    /// <param name="lastZxid">The last zxid in the files. The state has a higher one if the last epoch has no
+    /// transaction, or if the server was standalone, whose zxids have no epoch.</param>
     [Rule("COORD-IMPORT-1")]
-    public ServiceState Read(Action<string> warn)
+    public ServiceState Read(Action<string> warn, out long lastZxid)
     {
         var (snapshots, logs) = (FilesIn(DataDir, "snapshot."), FilesIn(LogDir, "log."));
         RefuseIncomplete(snapshots, logs);
@@ -30,9 +35,11 @@ internal sealed record ApacheFolder(string DataDir, string LogDir)
         foreach (var (file, _) in logs.Skip(logs.FindLastIndex(log => log.Zxid <= tree.Zxid + 1)))
             if (ApacheLog.Replay(file, tree)) warn($"{file} ends with an unfinished write, which is left out");
 
-        if (damage is not null && tree.Zxid < snapshots[^1].Zxid) throw damage;
+        // No log has the zxid with which an epoch begins.
+        if (damage is not null && tree.Zxid < snapshots[^1].Zxid && (uint)snapshots[^1].Zxid != 0) throw damage;
         if (damage is not null) warn($"{damage.File} is damaged, so its data comes from older files");
         CheckWhole(tree, warn);
+        lastZxid = tree.Zxid;
         return Conversion.Of(tree, Math.Max(tree.Zxid, Zab.Zxid.Of(Math.Max(1, CurrentEpoch()), 0).Value), warn);
     }
 

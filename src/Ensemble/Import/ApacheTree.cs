@@ -38,7 +38,7 @@ internal sealed class ApacheTree
     {
         Remove(path);
         Znodes[path] = znode;
-        if (znode.Owner is 0 or Node.ContainerOwner || znode.TtlMs > 0) return;
+        if (znode.Owner is 0 or Node.ContainerOwner) return;
         if (!_owned.TryGetValue(znode.Owner, out var paths)) _owned[znode.Owner] = paths = [];
         paths.Add(path);
     }

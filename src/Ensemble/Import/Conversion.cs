@@ -18,13 +18,15 @@ internal static class Conversion
         if (!tree.Znodes.ContainsKey("/")) throw new UserError($"the snapshot has no root. {ApacheFolder.Remedy}");
         foreach (var (path, builtIn) in ApacheTree.New().Znodes) tree.Znodes.TryAdd(path, builtIn);
         DropComputedData(tree);
+        var hasServer255 = tree.Sessions.Keys.Any(session => session >>> 56 == 255);
 
         // A parent's path is a prefix of its children's, so it sorts before them.
         var nodes = tree.Znodes.OrderBy(znode => znode.Key, StringComparer.Ordinal)
-            .Select(znode => KeyValuePair.Create(znode.Key, NodeOf(tree, znode.Key, znode.Value))).ToList();
+            .Select(znode => KeyValuePair.Create(znode.Key, NodeOf(tree, znode.Key, znode.Value, hasServer255)))
+            .ToList();
         foreach (var (path, node) in nodes)
         {
-            if (node.IsEphemeral && tree.Sessions.TryAdd(node.EphemeralOwner, OrphanTimeoutMs))
+            if (node.IsEphemeral && tree.Sessions.TryAdd(node.Session.Value, OrphanTimeoutMs))
                 warn($"the session of the ephemeral znode {path} has ended, so the first leader deletes its znodes");
         }
         if (nodes.MaxBy(node => node.Value.Data.Length) is { Value.Data.Length: > DefaultMaxBuffer } largest)
@@ -47,14 +49,15 @@ internal static class Conversion
                 znode.Data = [];
     }
 
-    private static Node NodeOf(ApacheTree tree, string path, ApacheZnode znode)
+    private static Node NodeOf(ApacheTree tree, string path, ApacheZnode znode, bool hasServer255)
     {
         if (znode.Acl is null || !path.StartsWith('/') || !tree.Znodes.ContainsKey(Paths.Parent(path)))
             throw new UserError($"the znode {Properties.Shown(path)} has no {(znode.Acl is null ? "ACL" : "parent")}, "
                 + $"so a log is missing. {ApacheFolder.Remedy}");
+        var ttlMs = tree.Sessions.ContainsKey(znode.Owner) ? 0 : znode.TtlMs(hasServer255);
         return new(Blob.Wrap(znode.Data), znode.Acl, znode.Czxid, znode.Mzxid, znode.Pzxid, znode.CtimeMs,
             znode.MtimeMs, znode.Version, znode.Aversion, znode.Creations,
-            znode.TtlMs > 0 ? Node.OwnerForTtl(znode.TtlMs) : znode.Owner);
+            ttlMs > 0 ? Node.OwnerForTtl(ttlMs) : Node.OwnerForSession(znode.Owner));
     }
 
     /// <summary>Returns the password that Apache gave to a session's client. It stores none, but draws 16 bytes from

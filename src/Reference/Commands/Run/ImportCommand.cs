@@ -49,11 +49,14 @@ internal static class ImportCommand
         if (targets.Contains("")) throw new Hosting.UserError("--to is empty: give the dataDir of a new server");
         string[] folders = [.. targets.Select(Path.GetFullPath).Select(Path.TrimEndingDirectorySeparator).Distinct()];
         foreach (var folder in folders) NewFolders.RefuseUnlessEmpty(folder);
-        var state = source.Read(Screen.Warn);
+        var state = source.Read(Screen.Warn, out var lastZxid);
         await NewFolders.WriteAsync(folders, state);
 
         Screen.Line($"Imported {state.Tree.Count} znodes and {state.Sessions.Count} sessions, up to the zxid "
-            + $"0x{state.LastZxid:x}, into {string.Join(", ", folders)}.");
+            + $"0x{lastZxid:x}, into {string.Join(", ", folders)}.");
+        if (state.LastZxid != lastZxid)
+            Screen.Line($"The new ensemble goes on after 0x{state.LastZxid:x}, where an epoch begins. "
+                + "ZooKeeper's srvr has shown one of these two zxids.");
         Screen.Line($"Start the ensemble once every voter has this import. Its hash is {state.Hash:x16}.");
     }
 }
