@@ -14,4 +14,9 @@ public sealed class CorruptFileException(string file, long offset, string what, 
 
     /// <summary>The place where the damage begins, in bytes from the start of the file.</summary>
     public long Offset { get; } = offset;
+
+    /// <summary>Has one line for each bad file that was found.</summary>
+    public override string Message => string.Join('\n', [base.Message, .. Further]);
+
+    internal string[] Further { get; set; } = [];
 }

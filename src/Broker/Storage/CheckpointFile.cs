@@ -24,10 +24,11 @@ internal sealed class CheckpointFile
 
     private int _timesLowered;
 
-    /// <exception cref="CorruptFileException">The file isn't a valid checkpoint file.</exception>
-    public CheckpointFile(IDisk disk, string path)
+    /// <param name="faults">Gets the file's damage. The file then counts as deleted, which is the remedy.</param>
+    public CheckpointFile(IDisk disk, string path, StartFaults faults)
     {
-        (_disk, _path, _highest) = (disk, path, OffsetCheckpoint.Read(disk, path));
+        (_disk, _path, _highest) = (disk, path, []);
+        faults.Try(() => _highest = OffsetCheckpoint.Read(disk, path));
         _latest = [.. _highest];
     }
 

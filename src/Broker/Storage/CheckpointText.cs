@@ -12,7 +12,11 @@ public static class CheckpointText
     private const string Remedy =
         "Delete the file. The broker gets its contents again from the logs and from the other replicas.";
 
-    /// <summary>Reads all entries of a checkpoint file. Returns an empty list if the file is missing.</summary>
+    private const string RemedyForStarts = "Delete the file. Records that DeleteRecords has removed from the first "
+        + "segment of a log can then be read again, so repeat such requests.";
+
+    /// <summary>Reads all entries of a checkpoint file. Returns an empty list if the file is missing, or ends
+    /// before the number of entries. Kafka creates these files empty.</summary>
     /// <exception cref="CorruptFileException">The file has another format.</exception>
     public static List<(string[] Values, long Offset)> Read(IDisk disk, string path)
     {
@@ -26,6 +30,7 @@ public static class CheckpointText
             lines.Add((text[at..end].TrimEnd('\r'), at));
             at = end + 1;
         }
+        if (lines is [] or [("0", _)]) return [];
         if (lines.Count < 2 || lines[0].Text != "0") throw Corrupt(disk, path, 0, "the file must begin with version 0");
         if (!int.TryParse(lines[1].Text, NumberStyles.None, CultureInfo.InvariantCulture, out var count)
             || count != lines.Count - 2)
@@ -44,7 +49,8 @@ public static class CheckpointText
     }
 
     public static CorruptFileException Corrupt(IDisk disk, string path, long offset, string what) =>
-        new(Path.Combine(disk.Root, path), offset, what, Remedy);
+        new(Path.Combine(disk.Root, path), offset, what,
+            path == OffsetCheckpoint.LogStart ? RemedyForStarts : Remedy);
 }
 
 /// <summary>Reads small text files, and replaces their whole contents.</summary>

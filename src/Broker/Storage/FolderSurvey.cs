@@ -7,22 +7,33 @@ namespace Reference.Broker.Storage;
 /// stays as it was.</summary>
 internal sealed class FolderSurvey
 {
+    /// <summary>The log of KRaft's metadata, which remains from a migration that was taken back.</summary>
+    private const string KRaftFolder = "__cluster_metadata-0";
+
     private readonly long _ledgerModifiedMs;
 
     /// <exception cref="UserError">The directory holds something that the broker must not open.</exception>
     public FolderSurvey(IDisk disk)
     {
         Disk = disk;
-        foreach (var name in OffsetCheckpoint.All) FormatVersion.RefuseNewer(disk, name, known: 0);
+        var faults = new StartFaults();
+        foreach (var name in OffsetCheckpoint.All) faults.Try(() => FormatVersion.RefuseNewer(disk, name, known: 0));
         using (var ledger = LogLedger.Read(disk))
         {
-            (HasLedger, _ledgerModifiedMs) = (ledger is not null, ledger?.ModifiedMs ?? 0);
-            Listed = [.. ledger?.Entries.Keys ?? []];
+            IsBackFromKafka = ledger is not null && KafkaLeftovers.HasRunSince(disk, ledger.ModifiedMs);
+            (HasLedger, _ledgerModifiedMs) = (ledger is not null && !IsBackFromKafka, ledger?.ModifiedMs ?? 0);
+            Listed = HasLedger ? [.. ledger!.Entries.Keys] : [];
         }
-        Notes = LogJournal.Read(disk, out var isWhole);
+        var isWhole = true;
+        Notes = IsBackFromKafka ? [] : LogJournal.Read(disk, out isWhole);
         IsJournalWhole = isWhole;
-        foreach (var name in disk.List("").Where(name => !disk.Exists(name))) Sort(name);
+        foreach (var name in disk.List("").Where(name => !disk.Exists(name))) faults.Try(() => Sort(name));
+        faults.ThrowIfAny();
     }
+
+    /// <summary>Whether Kafka has changed the logs since this broker ran, so that its own notes on them are outdated.
+    /// </summary>
+    public bool IsBackFromKafka { get; }
 
     public IDisk Disk { get; }
 
@@ -43,6 +54,9 @@ internal sealed class FolderSurvey
     /// <summary>The folders of partitions whose deletion was interrupted.</summary>
     public List<string> Deleted { get; } = [];
 
+    /// <summary>The folders of partitions in which Kafka has left a compaction unfinished.</summary>
+    public List<string> Swapping { get; } = [];
+
     /// <summary>The copies that were to replace the logs of other directories.</summary>
     public List<(string Folder, PartitionId Partition)> Futures { get; } = [];
 
@@ -56,7 +70,8 @@ internal sealed class FolderSurvey
     [Rule("LOG-DIR-3")]
     private void Sort(string folder)
     {
-        if (LogFiles.IsNameForDeletion(folder)) Deleted.Add(folder);
+        if (folder == KRaftFolder) Strangers.Add(folder);
+        else if (LogFiles.IsNameForDeletion(folder)) Deleted.Add(folder);
         else if (LogFiles.PartitionOfFuture(folder) is { } moving) Futures.Add((folder, moving));
         else if (LogFiles.PartitionOf(folder) is { } partition) Examine(folder, partition);
         else if (folder.EndsWith(LogFiles.DeletedFolderSuffix, StringComparison.Ordinal))
@@ -74,6 +89,7 @@ internal sealed class FolderSurvey
         PartitionMetadata.RefuseNewer(Disk, folder);
         KafkaLogs.RefuseUnsupported(Disk, folder, names, ownUntilMs: isListed ? _ledgerModifiedMs : long.MinValue);
         Partitions.Add(partition);
+        if (names.Any(name => name.EndsWith(KafkaLeftovers.SwapSuffix, StringComparison.Ordinal))) Swapping.Add(folder);
     }
 
     private UserError Foreign(string folder, string likeness) =>

@@ -28,27 +28,42 @@ internal static class KafkaLogs
             if (suffix is not (Segment.LogSuffix or ".log.swap")) continue;
             using var file = disk.Open($"{folder}/{name}", create: false);
             var path = Path.Combine(disk.Root, folder, name);
-            if (suffix is Segment.LogSuffix && file.ModifiedMs > ownUntilMs) ReadHeaders(file, path);
-            if (suffix is ".log.swap")
-                throw new UserError($"{path}: Kafka stopped in the middle of a compaction, so the other files may "
-                    + "lack records. Start Kafka on this folder once, and stop it cleanly");
+            if (suffix is Segment.LogSuffix && file.ModifiedMs <= ownUntilMs) continue;
+            var size = Walk(file, 0).Size;
+            RefuseOldMessage(file, size, path);
+            if (suffix is ".log.swap" && size < file.Length)
+                throw new UserError($"{path} is damaged. Kafka stopped in the middle of a compaction, so the other "
+                    + "files may lack records. Move the folder of this partition out of log.dirs, and the broker "
+                    + "copies the partition from another replica");
         }
     }
 
-    /// <summary>Stops at the first damage, which recovery reports.</summary>
-    private static void ReadHeaders(IFile file, string path)
+    /// <summary>Follows the headers of a segment's batches as far as they are whole and of format 2. Returns the size
+    /// of these batches, and the offset after them.</summary>
+    public static (long Size, long End) Walk(IFile file, long baseOffset)
     {
         Span<byte> header = stackalloc byte[RecordBatch.HeaderSize];
-        for (long at = 0, end = file.Length; file.Read(at, header) >= MinMessageBytes;)
+        var (at, end, length) = (0L, baseOffset, file.Length);
+        while (file.Read(at, header) == header.Length)
         {
             var batch = new RecordBatch(header);
-            if (batch.Size < MinMessageBytes || batch.Size > end - at) return;
-            if (batch.Magic is 0 or 1 && IsIntactMessage(Read(file, at, batch.Size)))
-                throw new UserError($"{path} has messages of format {batch.Magic}, which Kafka wrote before version "
-                    + $"0.11. This broker reads only format 2. {Remedy}");
-            if (batch.Magic != RecordBatch.CurrentMagic || batch.Size < RecordBatch.HeaderSize) return;
-            at += batch.Size;
+            if (batch.Magic != RecordBatch.CurrentMagic) break;
+            if (batch.Size < header.Length || batch.Size > length - at) break;
+            (at, end) = (at + batch.Size, batch.NextOffset);
         }
+        return (at, end);
+    }
+
+    /// <summary>Anything else at this position is damage, which recovery reports.</summary>
+    private static void RefuseOldMessage(IFile file, long at, string path)
+    {
+        Span<byte> header = stackalloc byte[RecordBatch.HeaderSize];
+        if (file.Read(at, header) < MinMessageBytes) return;
+        var batch = new RecordBatch(header);
+        if (batch.Size < MinMessageBytes || batch.Size > file.Length - at) return;
+        if (batch.Magic is 0 or 1 && IsIntactMessage(Read(file, at, batch.Size)))
+            throw new UserError($"{path} has messages of format {batch.Magic}, which Kafka wrote before version "
+                + $"0.11. This broker reads only format 2. {Remedy}");
     }
 
     /// <summary>In the formats 0 and 1, the length is followed by a CRC-32 of the rest.</summary>

@@ -55,13 +55,7 @@ internal sealed class LogDirs : IDisposable
     public static bool IgnoresCaseOn(IDisk disk) => disk.Exists(LockFile.ToUpperInvariant());
 
     /// <exception cref="UserError">A directory holds something that the broker must not open.</exception>
-    public IReadOnlyList<FolderSurvey> Surveys => field ??=
-    [
-        .. _disks.Zip(Stored, (disk, own) => new FolderSurvey(disk)
-        {
-            HasBeenAway = Stored.Any(other => own?.IsForgottenBy(other) == true),
-        }),
-    ];
+    public IReadOnlyList<FolderSurvey> Surveys => field ??= SurveyAll();
 
     private FolderSet?[] Stored => field ??= [.. _disks.Select(FolderSet.Read)];
 
@@ -142,6 +136,18 @@ internal sealed class LogDirs : IDisposable
     {
         foreach (var held in _locks) held.Dispose();
         foreach (var disk in _opened) disk.Dispose();
+    }
+
+    private List<FolderSurvey> SurveyAll()
+    {
+        var (surveys, faults) = (new List<FolderSurvey>(), new StartFaults());
+        foreach (var (disk, own) in _disks.Zip(Stored))
+            faults.Try(() => surveys.Add(new(disk)
+            {
+                HasBeenAway = Stored.Any(other => own?.IsForgottenBy(other) == true),
+            }));
+        faults.ThrowIfAny();
+        return surveys;
     }
 
     private UserError InUse(IDisk disk)

@@ -33,7 +33,8 @@ internal static class LogFiles
     public static bool IsOfLog(string name) =>
         name is LeaderEpochFile.Name or PartitionMetadata.Name
         || IsLeftOver(name)
-        || (OfSegment(name) is var (_, suffix) && IsKind(suffix));
+        || (OfSegment(name) is var (_, suffix) && (IsKind(suffix) || (Path.GetExtension(suffix)
+            is KafkaLeftovers.SwapSuffix && IsKind(Path.GetFileNameWithoutExtension(suffix)))));
 
     /// <summary>Returns whether a file remains from a deletion, a compaction or a replacement.</summary>
     public static bool IsLeftOver(string name) =>

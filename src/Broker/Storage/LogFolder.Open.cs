@@ -12,16 +12,17 @@ public sealed partial class LogFolder
         "The broker copies these logs from other replicas before it joins the ISR or leads";
     private const int MaxListed = 5;
 
-    /// <summary>Opens the directory's ledger and checkpoints. <see cref="OpenLogs"/> must follow.</summary>
+    /// <summary>Opens the directory's ledger and checkpoints. <see cref="OpenLogs"/> and
+    /// <see cref="CompleteOpening"/> must follow.</summary>
     /// <param name="forgotten">Partitions that the broker should have, although no directory knows them.</param>
     internal LogFolder(FolderSurvey found, IClock clock, ILogger log, string? bootId, bool stoppedCleanly,
-        bool tailKept, IReadOnlyList<PartitionId> forgotten)
+        bool tailKept, IReadOnlyList<PartitionId> forgotten, StartFaults faults)
     {
         (_disk, _clock, _log, _bootId) = (found.Disk, clock, log, bootId);
         (StoppedCleanly, TailKept) = (stoppedCleanly, tailKept);
-        _highWatermarkFile = new(_disk, OffsetCheckpoint.HighWatermark);
-        _recoveryPointFile = new(_disk, OffsetCheckpoint.RecoveryPoint);
-        _logStartFile = new(_disk, OffsetCheckpoint.LogStart);
+        _highWatermarkFile = new(_disk, OffsetCheckpoint.HighWatermark, faults);
+        _recoveryPointFile = new(_disk, OffsetCheckpoint.RecoveryPoint, faults);
+        _logStartFile = new(_disk, OffsetCheckpoint.LogStart, faults);
         _ledger = LogLedger.Open(_disk, forgotten);
         _journal = new(_disk, found.Notes);
         if (found.HasBeenAway && found.Listed.Count > 0) DistrustLogs();
@@ -51,6 +52,22 @@ public sealed partial class LogFolder
     internal static bool HasKeptTail(IDisk disk, string? bootId) => WasStoppedCleanly(disk)
         || (bootId is not null && disk.Exists(BootIdFile) && TextFile.Read(disk, BootIdFile).Trim() == bootId);
 
+    /// <summary>Deletes what would be outdated after a run of Kafka: our own notes if it has just had one, and Kafka's
+    /// marks, by which the next start would think so again.</summary>
+    [Rule("LOG-DIR-7")]
+    internal static void TakeFromKafka(FolderSurvey found)
+    {
+        var disk = found.Disk;
+        foreach (var name in found.IsBackFromKafka ? [BootIdFile, LogJournal.Name, LogLedger.Name] : (string[])[])
+        {
+            disk.Delete(name);
+            disk.FlushFolder("");
+        }
+        if (disk.Exists(KafkaLeftovers.CleanerCheckpoint)) disk.Delete(KafkaLeftovers.CleanerCheckpoint);
+        if (WasStoppedCleanly(disk) && TextFile.Read(disk, CleanShutdown) != "")
+            TextFile.Replace(disk, CleanShutdown, "");
+    }
+
     /// <summary>Moves the checkpoints and the ledger lines of partitions from another directory to this one. They are
     /// on this disk before they leave the other.</summary>
     [Rule("LOG-DIR-1")]
@@ -68,7 +85,7 @@ public sealed partial class LogFolder
         foreach (var partition in partitions) from._ledger.Remove(partition);
     }
 
-    internal void OpenLogs(FolderSurvey found, Func<string, LogSettings> settingsOf)
+    internal void OpenLogs(FolderSurvey found, Func<string, LogSettings> settingsOf, StartFaults faults)
     {
         if (!StoppedCleanly)
             _log.LogWarning("{Folder}: the last shutdown wasn't clean, so the broker now verifies the end of each log",
@@ -76,14 +93,29 @@ public sealed partial class LogFolder
         foreach (var name in found.Strangers)
             _log.LogWarning("{Folder} isn't a partition, so the broker leaves it alone", LogFiles.Shown(_disk, name));
         foreach (var name in found.Deleted) DeleteFiles(name);
+        foreach (var name in found.Swapping) KafkaLeftovers.FinishCompaction(_disk, name, _log);
         foreach (var partition in found.Partitions)
         {
-            _logs[partition] = PartitionLog.Open(
+            if (!Lists(partition)) TakeFromKafka(partition, !found.HasLedger && settingsOf(partition.Topic).Compacts);
+            faults.Try(() => _logs[partition] = PartitionLog.Open(
                 _disk, _clock, partition.ToString(), settingsOf(partition.Topic), StoppedCleanly,
                 _recoveryPointFile.HighestOf(partition), _logStartFile.HighestOf(partition), _log,
                 lostPower: !TailKept, _ledger.Entries.GetValueOrDefault(partition),
-                _highWatermarkFile.HighestOf(partition));
+                _highWatermarkFile.HighestOf(partition)));
         }
+    }
+
+    private void TakeFromKafka(PartitionId partition, bool mayHaveGaps)
+    {
+        var (folder, recoveryPoint) = (partition.ToString(), _recoveryPointFile.HighestOf(partition));
+        KafkaLeftovers.TrimZeros(_disk, folder, recoveryPoint);
+        if (mayHaveGaps && KafkaLeftovers.CompactedUpTo(_disk, folder, recoveryPoint) is var flushed
+            && flushed > recoveryPoint)
+            _recoveryPointFile.Set(partition, flushed);
+    }
+
+    internal void CompleteOpening(FolderSurvey found, Func<string, LogSettings> settingsOf)
+    {
         FindLost();
         RecoverCheckpoints();
         ApplyJournal(found, settingsOf);

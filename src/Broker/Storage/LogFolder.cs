@@ -9,7 +9,8 @@ namespace Reference.Broker.Storage;
 /// <summary>Manages the directory in which a broker stores its partition logs and checkpoints.</summary>
 public sealed partial class LogFolder
 {
-    private const string CleanShutdown = ".kafka_cleanshutdown", BootIdFile = ".boot-id";
+    internal const string CleanShutdown = ".kafka_cleanshutdown";
+    private const string BootIdFile = ".boot-id";
 
     private readonly IDisk _disk;
     private readonly IClock _clock;

@@ -41,6 +41,7 @@ internal sealed partial class LogFolders(params LogFolder[] folders)
     {
         var interrupted = RecoverMoves(found);
         var present = PartitionsIn(found);
+        foreach (var one in found) LogFolder.TakeFromKafka(one);
         // A partition that was moved by hand was last written under the marks of the directory that still lists it.
         var written = found.Where(one => one.Listed.Overlaps(present)
             || one.Partitions.Any(partition => !found.Any(other => other.Listed.Contains(partition)))).ToList();
@@ -52,13 +53,16 @@ internal sealed partial class LogFolders(params LogFolder[] folders)
         // ask ZooKeeper in place.
         List<PartitionId> forgotten =
             [.. assigned.Where(p => !present.Contains(p) && !found.Any(one => one.Listed.Contains(p)))];
+        var faults = new StartFaults();
         var opened = found.OrderBy(one => one.HasLedger).Select((one, at) => (Found: one,
-            Folder: new LogFolder(one, clock, log, bootId, stoppedCleanly, tailKept, at == 0 ? forgotten : [])))
+            Folder: new LogFolder(one, clock, log, bootId, stoppedCleanly, tailKept, at == 0 ? forgotten : [], faults)))
             .ToDictionary(pair => pair.Found, pair => pair.Folder);
         foreach (var to in found)
             foreach (var from in found.Where(from => from != to))
                 opened[to].TakeOver([.. to.Partitions.Where(from.Listed.Contains)], opened[from]);
-        foreach (var one in found) opened[one].OpenLogs(one, settingsOf);
+        foreach (var one in found) opened[one].OpenLogs(one, settingsOf, faults);
+        faults.ThrowIfAny();
+        foreach (var one in found) opened[one].CompleteOpening(one, settingsOf);
         return new([.. found.Select(one => opened[one])])
         {
             Interrupted = [.. interrupted.Select(move => (move.Partition, opened[move.Target]))],
@@ -136,14 +140,14 @@ internal sealed partial class LogFolders(params LogFolder[] folders)
     [Rule("LOG-DIR-1")]
     private static HashSet<PartitionId> PartitionsIn(IReadOnlyList<FolderSurvey> found)
     {
-        var holders = new Dictionary<PartitionId, FolderSurvey>();
+        var (holders, doubles) = (new Dictionary<PartitionId, FolderSurvey>(), new List<string>());
         foreach (var one in found)
         {
             foreach (var partition in one.Partitions.Where(partition => !holders.TryAdd(partition, one)))
-                throw new UserError($"partition {partition} is in two folders of log.dirs: "
+                doubles.Add($"partition {partition} is in two folders of log.dirs: "
                     + $"{holders[partition].Disk.Root} and {one.Disk.Root}. Keep the copy that the broker used last, "
                     + "and move the other out of log.dirs");
         }
-        return [.. holders.Keys];
+        return doubles.Count == 0 ? [.. holders.Keys] : throw new UserError(string.Join('\n', doubles));
     }
 }

@@ -7,8 +7,9 @@ namespace Reference.Broker.Storage;
 public static class SegmentRecovery
 {
     private const string Remedy =
-        "Stop the broker, delete the folder of this partition, and start the broker again. The broker then copies "
-            + "the partition from the other replicas.";
+        "Stop the broker, move the folder of this partition out of log.dirs, and start the broker again. It then "
+            + "copies the partition from the other replicas. If there are none, cut the file at that offset instead, "
+            + "which gives up its later records, and set unclean.leader.election.enable=true for the topic.";
 
     /// <summary>Checks a segment whose records are known to be on disk. If the indexes are undamaged, this method
     /// verifies only the last batches.</summary>

@@ -97,7 +97,6 @@ public class LogFolderTests : LogOnDisk
     }
 
     [Theory]
-    [InlineData("")]
     [InlineData("x\n0\n")]
     [InlineData("0\n2\nt 0 0\n")]
     [InlineData("0\n1\nt 0\n")]

@@ -121,7 +121,7 @@ public sealed class OtherPeoplesFiles : LogOnDisk
     }
 
     [Fact, Trait("Rule", "LOG-DIR-5")]
-    public async Task An_unfinished_compaction_of_Kafkas_is_refused()
+    public async Task A_damaged_result_of_Kafkas_compaction_is_refused()
     {
         await WriteLogAsync();
         Put(Segment.PathOf("t-0", 0, ".log.swap"), new byte[34]);

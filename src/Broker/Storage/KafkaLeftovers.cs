@@ -1,0 +1,128 @@
+using Microsoft.Extensions.Logging;
+using Reference.Hosting;
+
+namespace Reference.Broker.Storage;
+
+/// <summary>Finishes what Apache Kafka has left unfinished in a log directory, so that our own recovery finds only what
+/// our brokers leave.</summary>
+internal static class KafkaLeftovers
+{
+    /// <summary>Marks a whole result of Kafka's compaction, which was about to replace its segments.</summary>
+    public const string SwapSuffix = ".swap";
+
+    /// <summary>Kafka creates this file at each start, and our brokers delete it. Its offsets wouldn't apply to the
+    /// logs that we hand back.</summary>
+    public const string CleanerCheckpoint = "cleaner-offset-checkpoint";
+
+    private const string SwappedLog = Segment.LogSuffix + SwapSuffix;
+
+    /// <summary>Returns whether Kafka has run on a directory since our broker last wrote its ledger.</summary>
+    public static bool HasRunSince(IDisk disk, long ledgerModifiedMs)
+    {
+        using IFile mark = OpenOrMissing(LogFolder.CleanShutdown), cleaner = OpenOrMissing(CleanerCheckpoint);
+
+        // Only Kafka writes anything into the mark of a clean shutdown.
+        return mark.Length > 0 || cleaner.ModifiedMs > ledgerModifiedMs;
+
+        IFile OpenOrMissing(string name) => disk.Exists(name) ? disk.Open(name, create: false) : MissingFile.Instance;
+    }
+
+    /// <summary>Completes or undoes a compaction, as Kafka would. It renames the results from <c>.cleaned</c> to
+    /// <c>.swap</c>, the last one first, and only then touches the old segments.</summary>
+    [Rule("LOG-DIR-7")]
+    public static void FinishCompaction(IDisk disk, string folder, ILogger log)
+    {
+        var files = FilesIn(disk, folder);
+        var undecided = files.Where(file => file.Suffix.EndsWith(LogCompaction.Suffix, StringComparison.Ordinal))
+            .Select(file => file.BaseOffset).Append(long.MaxValue).Min();
+        var swaps = files.Where(file => file.Suffix.EndsWith(SwapSuffix, StringComparison.Ordinal))
+            .ToLookup(file => file.BaseOffset, file => file.Suffix);
+        foreach (var swap in swaps)
+        {
+            var (from, hasLog) = (swap.Key, swap.Contains(SwappedLog) && swap.Key < undecided);
+            var end = Math.Max(from + 1, hasLog ? Walk(disk, folder, from, SwappedLog).End : 0);
+
+            // Without its offset index, recovery rebuilds all indexes of a segment.
+            foreach (var (baseOffset, suffix) in files.Where(file => file.BaseOffset >= from && file.BaseOffset < end))
+                if (suffix is Segment.IndexSuffix or Segment.TimeIndexSuffix || (hasLog && suffix == Segment.LogSuffix))
+                    disk.Delete(Segment.PathOf(folder, baseOffset, suffix));
+            disk.FlushFolder(folder);
+            if (hasLog)
+            {
+                var path = Segment.PathOf(folder, from, Segment.LogSuffix);
+                disk.Rename(path + SwapSuffix, path);
+                log.LogInformation("{File}: completed a compaction of Kafka's", Path.Combine(disk.Root, path));
+            }
+            foreach (var suffix in swap) disk.Delete(Segment.PathOf(folder, from, suffix));
+            disk.FlushFolder(folder);
+        }
+    }
+
+    /// <summary>Cuts off the zeros of preallocated segments, unless records are missing in their place.</summary>
+    [Rule("LOG-DIR-7")]
+    public static void TrimZeros(IDisk disk, string folder, long recoveryPoint)
+    {
+        var bases = BasesIn(disk, folder);
+        foreach (var (index, baseOffset) in bases.Index())
+        {
+            ClearIfPreallocated(disk, Segment.PathOf(folder, baseOffset, Segment.TimeIndexSuffix));
+            using var file = disk.Open(Segment.PathOf(folder, baseOffset, Segment.LogSuffix), create: false);
+
+            // Most batches end in one zero, which is their last record's number of headers.
+            if (file.Length < 2 || !HasOnlyZeros(file, file.Length - 2)) continue;
+            var (size, end) = KafkaLogs.Walk(file, baseOffset);
+            var isComplete = index + 1 < bases.Count ? end == bases[index + 1] : end >= recoveryPoint;
+            if (size == file.Length || !isComplete || !HasOnlyZeros(file, size)) continue;
+            file.SetLength(size);
+            file.Flush();
+        }
+    }
+
+    /// <summary>Returns the recovery point of a compacted log. Kafka flushes all that it compacts, but stores the point
+    /// only once a minute. Above the point, recovery would take a gap for the work of a power failure.</summary>
+    [Rule("LOG-DIR-7")]
+    public static long CompactedUpTo(IDisk disk, string folder, long recoveryPoint)
+    {
+        var bases = BasesIn(disk, folder);
+        foreach (var (baseOffset, next) in bases.Zip(bases.Skip(1)))
+        {
+            if (next <= recoveryPoint) continue;
+            var (isWhole, end) = Walk(disk, folder, baseOffset, Segment.LogSuffix);
+            if (!isWhole) break;
+            if (end < next) recoveryPoint = next;
+        }
+        return recoveryPoint;
+    }
+
+    /// <summary>Recovery would take the last zeros of a time index for the segment's largest timestamp.</summary>
+    private static void ClearIfPreallocated(IDisk disk, string path)
+    {
+        const int EntryBytes = 12;
+        if (!disk.Exists(path)) return;
+        using var file = disk.Open(path, create: false);
+        if (file.Length < EntryBytes || !HasOnlyZeros(file, file.Length - EntryBytes)) return;
+        file.SetLength(0);
+        file.Flush();
+    }
+
+    private static (bool IsWhole, long End) Walk(IDisk disk, string folder, long baseOffset, string suffix)
+    {
+        using var file = disk.Open(Segment.PathOf(folder, baseOffset, suffix), create: false);
+        var (size, end) = KafkaLogs.Walk(file, baseOffset);
+        return (size == file.Length, end);
+    }
+
+    private static bool HasOnlyZeros(IFile file, long from)
+    {
+        var buffer = new byte[Math.Min(file.Length - from, 1 << 20)];
+        for (; file.Read(from, buffer) is > 0 and var count; from += count)
+            if (buffer.AsSpan(0, count).ContainsAnyExcept((byte)0)) return false;
+        return true;
+    }
+
+    private static List<long> BasesIn(IDisk disk, string folder) =>
+        [.. FilesIn(disk, folder).Where(file => file.Suffix == Segment.LogSuffix).Select(file => file.BaseOffset)];
+
+    private static List<(long BaseOffset, string Suffix)> FilesIn(IDisk disk, string folder) =>
+        [.. disk.List(folder).Where(LogFiles.IsOfLog).Select(LogFiles.OfSegment).OfType<(long, string)>().Order()];
+}
