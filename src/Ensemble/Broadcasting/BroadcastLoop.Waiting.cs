@@ -51,6 +51,7 @@ internal sealed partial class BroadcastLoop
                 + $"'{StorageNames.Initialize}' in the data folders of {majority} others and restart these servers";
         return $"It takes {majority} servers with a vote: start those that don't respond. If their data is gone for "
             + $"good, stop all servers, copy the folder '{StorageNames.Folder}' of the server with the newest data to "
-            + "the others, and start all servers. Data that only the lost folders contained is then lost";
+            + "the others in the place of theirs, and start all servers. With dataLogDir, do the same with the files "
+            + $"{StorageNames.LogPrefix}* there. Data that only the lost folders contained is then lost";
     }
 }

@@ -36,7 +36,7 @@ internal static class FormatMark
         if (found <= known) return;
         throw new UserError($"{Path.Combine(disk.Root, path)} has format version {found}, which is newer than this "
             + $"release's version {known}. Nothing was changed: start the newer release on this folder. "
-            + "If none has run here, restore the folder from a backup");
+            + $"If none has run here, the file is damaged. {LogContent.Remedy}");
     }
 
     private static long InHeader(ReadOnlySpan<byte> start) =>

@@ -14,9 +14,10 @@ namespace Reference.Ensemble.Storage;
 public sealed record LogContent(string Name, long Sequence, Zxid First,
     IReadOnlyList<(LogRecord Record, long End)> Records, long End, long Used)
 {
-    private const string Remedy =
-        "Restore this server's folder from a backup. If all other servers are healthy, you can instead move the "
-            + "folder version-2 out of dataDir and dataLogDir: this server then copies everything from its leader";
+    internal const string Remedy =
+        "If the other servers are healthy, move the folder version-2 out of dataDir and dataLogDir: this server then "
+            + "copies everything from its leader. Otherwise restore all servers from one backup. Never restore one "
+            + "server of several, because it would vote with old data";
 
     /// <summary>The length of the incomplete write at the end of the file, in bytes. A crash can leave such a
     /// write.</summary>

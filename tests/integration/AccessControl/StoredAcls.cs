@@ -55,8 +55,9 @@ public sealed class StoredAcls : GuardedBroker
         await Until(async () => (await Fetch(alice, Topic)).Error == ErrorCode.None);
     }
 
-    [Fact, Trait("Rule", "SEC-ACL-4"), Trait("Setting", "allow.everyone.if.no.acl.found")]
-    public async Task A_damaged_znode_closes_its_topic_until_an_operator_repairs_it()
+    [Theory, Trait("Rule", "SEC-ACL-4"), Trait("Setting", "allow.everyone.if.no.acl.found")]
+    [InlineData(false), InlineData(true)]
+    public async Task A_damaged_znode_closes_its_topic_until_an_operator_repairs_it(bool isDeleted)
     {
         await BeginGuarded("allow.everyone.if.no.acl.found=true");
         await using var ensemble = await Operator();
@@ -70,7 +71,8 @@ public sealed class StoredAcls : GuardedBroker
         var removed = await Broker.Send(Apis.DeleteAcls, new() { Filters = [new()] });
         Assert.Contains("/kafka-acl/Topic/t", added.Results[0].ErrorMessage);
         Assert.Contains("/kafka-acl/Topic/t", removed.Results[0].ErrorMessage);
-        await ensemble.Client.SetDataAsync("/kafka-acl/Topic/t", Utf8(AliceReads));
+        if (isDeleted) await ensemble.Client.DeleteAsync("/kafka-acl/Topic/t");
+        else await ensemble.Client.SetDataAsync("/kafka-acl/Topic/t", Utf8(AliceReads));
         await Until(async () => (await Fetch(alice, Topic)).Error == ErrorCode.None);
     }
 

@@ -109,6 +109,10 @@ public sealed class Credentials(SaslCluster cluster)
         Assert.Equal("erin UnknownServerError; alice DuplicateResource; bob None 1:4096 2:4096;  ResourceNotFound",
             await DescribeAsync("erin", "alice", "bob", "alice", ""));
         Assert.False(await GetsInAsync(cluster.Brokers[1], SaslLogin.ScramSha256("erin", "")));
+
+        Assert.Equal(ErrorCode.None, await AlterAsync(new() { Upsertions = [Upsertion("erin", "again")] }));
+        await UntilEverywhere(SaslLogin.ScramSha256("erin", "again"), getsIn: true);
+        Assert.Equal(ErrorCode.None, await AlterAsync(new() { Deletions = [new() { Name = "erin", Mechanism = 1 }] }));
     }
 
     [Theory, InlineData("PLAINTEXT"), InlineData("SASL"), Trait("Rule", "SEC-SASL-2")]
