@@ -1,5 +1,5 @@
-using System.Globalization;
 using System.Text.RegularExpressions;
+using Reference.Hosting.Patterns;
 
 namespace Reference.Broker.Settings;
 
@@ -9,35 +9,41 @@ internal sealed partial class PrincipalRules
 {
     public const string Form = "a list of DEFAULT and of rules such as RULE:^CN=(.*?),OU=.*$/$1/L";
 
-    public static readonly PrincipalRules Default = new([subject => subject]);
+    public static readonly PrincipalRules Default = new([new(_ => true, subject => subject)]);
 
     private static readonly TimeSpan MatchLimit = TimeSpan.FromSeconds(1);
 
-    private readonly List<Func<string, string?>> _rules;
+    private readonly List<Mapping> _rules;
 
-    private PrincipalRules(List<Func<string, string?>> rules) => _rules = rules;
+    private PrincipalRules(List<Mapping> rules) => _rules = rules;
 
     /// <summary>Returns null if the text is malformed.</summary>
-    public static PrincipalRules? Parse(string text)
+    public static PrincipalRules? Parse(string text) => Parse(text, out _);
+
+    /// <summary>Like the other overload, but also tells what is wrong with a pattern or a replacement.</summary>
+    public static PrincipalRules? Parse(string text, out string? fault)
     {
+        fault = null;
         var found = NextRule().Matches(text);
         if (found.Count == 0 || found.Sum(rule => rule.Length) < text.Length) return null;
         try
         {
-            return new([.. found.Select(RuleOf)]);
+            return new([.. found.Select(MappingOf)]);
         }
-        catch (ArgumentException)
+        catch (FormatException e)
         {
+            fault = e.Message;
             return null;
         }
     }
 
-    /// <summary>Returns null if no rule applies.</summary>
+    /// <summary>Returns null if no rule gives a name.</summary>
+    [Rule("SEC-TLS-7")]
     public string? NameOf(string subject)
     {
         try
         {
-            return _rules.Select(rule => rule(subject)).FirstOrDefault(name => name is not null);
+            return _rules.Find(rule => rule.Applies(subject))?.NameOf(subject);
         }
         catch (RegexMatchTimeoutException)
         {
@@ -45,37 +51,30 @@ internal sealed partial class PrincipalRules
         }
     }
 
-    private static Func<string, string?> RuleOf(Match rule)
+    private static Mapping MappingOf(Match rule)
     {
-        if (!rule.Groups["pattern"].Success) return subject => subject;
-        var (replacement, letters) = (rule.Groups["replacement"].Value, rule.Groups["case"].Value);
-        var pattern = new Regex(rule.Groups["pattern"].Value, RegexOptions.CultureInvariant, MatchLimit);
-        var whole = new Regex($@"\A(?:{pattern})\z", RegexOptions.CultureInvariant, MatchLimit);
-        return subject =>
+        if (!rule.Groups["pattern"].Success) return Default._rules[0];
+        var (pattern, letters) = (new JavaPattern(rule.Groups["pattern"].Value, MatchLimit), rule.Groups["case"].Value);
+
+        // Kafka takes a reference to a group that doesn't exist as text, unless there is no group at all.
+        var replacement = pattern.ReadReplacement(GroupNumber().Replace(rule.Groups["replacement"].Value, found =>
+            found.Value is ['$', var digit] && pattern.GroupCount > 0 && digit - '0' > pattern.GroupCount
+                ? $@"\{found}"
+                : found.Value));
+        return new(pattern.Whole.IsMatch, subject => (letters, pattern.Anywhere.Replace(subject, replacement)) switch
         {
-            if (!whole.IsMatch(subject)) return null;
-            var name = pattern.Replace(subject, match => Expand(replacement, match));
-            return letters switch { "L" => name.ToLowerInvariant(), "U" => name.ToUpperInvariant(), _ => name };
-        };
+            ("L", var name) => JavaCase.Lower(name),
+            ("U", var name) => JavaCase.Upper(name),
+            (_, var name) => name,
+        });
     }
 
-    /// <summary>Fills in a replacement by Java's rules: a backslash quotes, and a reference takes as many digits as
-    /// still name a group.</summary>
-    private static string Expand(string replacement, Match match) => Placeholder().Replace(replacement, found =>
-    {
-        if (found.Groups["quoted"].Success) return found.Groups["quoted"].Value;
-        if (found.Groups["name"].Success) return match.Groups[found.Groups["name"].Value].Value;
-        var digits = found.Groups["digits"].Value;
-        for (var length = digits.Length; length > 0; length--)
-            if (int.Parse(digits[..length], CultureInfo.InvariantCulture) is var group && group < match.Groups.Count)
-                return match.Groups[group].Value + digits[length..];
-        return found.Value;
-    });
-
-    [GeneratedRegex(
-        @"\G\s*(?:DEFAULT|RULE:(?<pattern>(?:\\.|[^\\/])*)/(?<replacement>(?:\\.|[^\\/])*)/(?<case>[LU]?))\s*(?:,|\z)")]
+    [GeneratedRegex(@"\G[\s,]*(?:DEFAULT|RULE:(?<pattern>(?:\\.|[^\\/])*)/(?<replacement>(?:\\.|[^\\/])*)/"
+        + @"(?<case>[LU]?))\s*(?:,[\s,]*|\z)")]
     private static partial Regex NextRule();
 
-    [GeneratedRegex(@"\\(?<quoted>.)|\$\{(?<name>\w+)\}|\$(?<digits>[0-9]{1,4})")]
-    private static partial Regex Placeholder();
+    [GeneratedRegex(@"\\.|\$[0-9]")]
+    private static partial Regex GroupNumber();
+
+    private sealed record Mapping(Func<string, bool> Applies, Func<string, string?> NameOf);
 }

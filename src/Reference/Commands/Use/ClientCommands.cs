@@ -109,9 +109,9 @@ public static class ClientCommands
             }));
             return 1;
         }
-        catch (RegexMatchTimeoutException e)
+        catch (RegexMatchTimeoutException)
         {
-            throw new UserError(Printable.Of($"the regular expression {e.Pattern} takes too long: simplify it"));
+            throw new UserError("the regular expression takes too long: simplify it");
         }
         catch (OperationCanceledException)
         {

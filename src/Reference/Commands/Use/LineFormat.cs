@@ -1,5 +1,6 @@
 using System.Text;
-using System.Text.RegularExpressions;
+using System.Text.Unicode;
+using Reference.Hosting.Patterns;
 using Reference.Wire.Batches;
 
 namespace Reference.Commands;
@@ -14,7 +15,7 @@ internal sealed class LineFormat
 
     private readonly byte[]? _keySeparator, _headersEnd, _nullMarker;
     private readonly byte[] _nameSeparator = [];
-    private readonly Regex? _headersSeparator;
+    private readonly JavaPattern? _headersSeparator;
     private readonly bool _ignoresErrors;
 
     /// <param name="properties">The settings of the reader.</param>
@@ -29,9 +30,8 @@ internal sealed class LineFormat
         if (properties.Bool("parse.headers", false))
         {
             (_headersEnd, _nameSeparator) = (Mark(Delimiter, "\t"), Mark(NameSeparator, ":"));
-            // Latin-1 has one character for each byte, so the expression can search bytes of any kind.
-            var separator = Encoding.Latin1.GetString(Mark(Separator, ","));
-            _headersSeparator = TopicPattern.Of(Separator, separator.Length == 1 ? Regex.Escape(separator) : separator);
+            var separator = Encoding.UTF8.GetString(Mark(Separator, ","));
+            _headersSeparator = TopicPattern.Of(Separator, separator.Length == 1 ? $@"\Q{separator}" : separator);
         }
         else properties.WithoutEffect("it needs parse.headers=true", Delimiter, Separator, NameSeparator);
         if (properties.Raw(NullMarker) is not null) _nullMarker = Mark(NullMarker, "");
@@ -70,11 +70,11 @@ internal sealed class LineFormat
 
     private List<RecordHeader> Headers(byte[] field)
     {
-        var pairs = _headersSeparator!.Split(Encoding.Latin1.GetString(field)).ToList();
-        while (pairs is [_, .., ""]) pairs.RemoveAt(pairs.Count - 1);
-        return pairs.ConvertAll(text =>
+        // Latin-1 has one character for each byte, so the expression can search bytes of any kind.
+        var encoding = Utf8.IsValid(field) ? Encoding.UTF8 : Encoding.Latin1;
+        return _headersSeparator!.Split(encoding.GetString(field)).ConvertAll(text =>
         {
-            var pair = Encoding.Latin1.GetBytes(text);
+            var pair = encoding.GetBytes(text);
             var at = pair.AsSpan().IndexOf(_nameSeparator);
             if (at < 0) return _ignoresErrors ? new(Encoding.UTF8.GetString(pair), null) : throw Missing(NameSeparator);
             var name = OrNull(pair.AsSpan(..at))
