@@ -32,6 +32,8 @@ internal static class EnsembleLinkKeys
             p.Report(AclKey, $"{AclKey} is refused: it asks for ACLs that admit only brokers, but this broker has no "
                 + $"identity at the ensemble. Let {JaasFile.Key} name a JAAS file with a section Client, or set "
                 + $"{EnsembleAccess.TlsKey} and zookeeper.ssl.keystore.location");
+        if (setsAcl && access is { Login: null, Tls: { } tls })
+            access = access with { Tls = tls with { WhySubjectStays = "the ACLs of the brokers' znodes name" } };
         return settings with { EnsembleAccess = access, ZooKeeperSetAcl = setsAcl };
     }
 

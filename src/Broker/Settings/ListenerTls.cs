@@ -9,6 +9,7 @@ namespace Reference.Broker.Settings;
 internal sealed record ListenerTls(TlsSettings Tls, PrincipalRules Principals)
 {
     private const string Prefix = "listener.name.", Auth = "ssl.client.auth", Rules = "ssl.principal.mapping.rules";
+    private const string NewSubject = "ssl.allow.dn.changes";
 
     private static readonly ImmutableArray<Setting> General =
     [
@@ -28,7 +29,7 @@ internal sealed record ListenerTls(TlsSettings Tls, PrincipalRules Principals)
             "If empty, the broker doesn't check the host names of other brokers.") with { MayBeEmpty = true },
         Setting.Obeyed("ssl.enabled.protocols", "TLSv1.2,TLSv1.3", "The versions of TLS."),
         Setting.Obeyed("ssl.cipher.suites", "", "The cipher suites, by default OpenSSL's.") with { MayBeEmpty = true },
-        Setting.Obeyed("ssl.allow.dn.changes", "false", "Whether a new certificate may have another subject.")
+        Setting.Obeyed(NewSubject, "false", "Whether a new certificate may have another subject.")
             with { Form = Flag },
         Setting.Obeyed("ssl.allow.san.changes", "false", "Whether a new certificate may lack a host of the old one.")
             with { Form = Flag },
@@ -80,11 +81,14 @@ internal sealed record ListenerTls(TlsSettings Tls, PrincipalRules Principals)
     {
         var prefix = PrefixOf(name);
         var keys = new TlsKeys(p, [prefix, ""]);
+        var isForBrokers = name == settings.InterBrokerListenerName || name == settings.ControlPlaneListenerName;
         var tls = keys.ReadKafka() with
         {
-            AllowsNewSubject = p.Bool(keys.Key("ssl.allow.dn.changes"), false),
+            WhySubjectStays = p.Bool(keys.Key(NewSubject), false) ? null : $"needs {NewSubject}=true",
             AllowsFewerHosts = p.Bool(keys.Key("ssl.allow.san.changes"), false),
-            MustTrustItself = name == settings.InterBrokerListenerName,
+            Roles = TlsRoles.Server,
+            MustTrustItself = isForBrokers,
+            OwnHost = isForBrokers ? settings.Listeners.First(l => l.Name == name).Advertised?.Host : null,
         };
         if (tls.Keys is null)
             p.Report("listeners", $"the listener {name} uses TLS, but has no key store: set ssl.keystore.location");
@@ -98,8 +102,10 @@ internal sealed record ListenerTls(TlsSettings Tls, PrincipalRules Principals)
                 + "public authority: set ssl.truststore.location");
 
         var text = p.Text(keys.Key(Rules), "DEFAULT");
-        var rules = PrincipalRules.Parse(text);
-        if (rules is null) p.Report(p.Invalid(keys.Key(Rules), text, PrincipalRules.Form));
+        var rules = PrincipalRules.Parse(text, out var fault);
+        if (fault is not null)
+            p.Report(keys.Key(Rules), $"{keys.Key(Rules)} has a rule that can't be used: {Properties.Shown(fault)}");
+        else if (rules is null) p.Report(p.Invalid(keys.Key(Rules), text, PrincipalRules.Form));
         return new(tls, rules ?? PrincipalRules.Default);
     }
 }

@@ -24,7 +24,9 @@ internal sealed record EnsembleAccess(TlsSettings? Tls, ZooKeeperLogin? Login)
         foreach (var key in (string[])["zookeeper.ssl.keystore.location", "zookeeper.ssl.truststore.location"])
             if (!usesTls && p.Find(key) is not null)
                 p.Warn(key, $"{key} has no effect without {TlsKey}=true");
-        return new(usesTls ? TlsSettings.Read(p, "zookeeper.") : null, p.Try(() => ReadLogin(p), null));
+        var tls = usesTls ? TlsSettings.Read(p, "zookeeper.") : null;
+        return new(tls is null ? null : tls with { Roles = TlsRoles.Client, IsOfZooKeeper = true },
+            p.Try(() => ReadLogin(p), null));
     }
 
     public ZooKeeperClientSettings ApplyTo(ZooKeeperClientSettings settings, IClock clock, ILogger log) =>

@@ -56,7 +56,7 @@ internal sealed record EnsembleSecurity
             HasPlainPort = OnlyAddress(p, own) is null,
             UnifiesClientPort = unified,
             ClientTls = clientTls,
-            PeerTls = peerTls is null ? null : ForPeers(p, peerTls),
+            PeerTls = peerTls is null ? null : ForPeers(p, peerTls, dials) with { OwnHost = own?.Host },
             DialsWithTls = dials,
             AcceptsPlainPeers = !dials || takesBoth,
         };
@@ -98,7 +98,7 @@ internal sealed record EnsembleSecurity
             return null;
         }
         p.Required(keys, $"the file with this server's key and certificate, for the TLS that {switches} asks for");
-        var tls = TlsSettings.ReadZooKeeper(p, prefix);
+        var tls = TlsSettings.ReadZooKeeper(p, prefix) with { Roles = TlsRoles.Server };
 
         // Without a trust store, any certificate that a public authority has sold would get in.
         if (tls.ClientAuth != ClientAuth.None || prefix != "ssl.")
@@ -106,14 +106,14 @@ internal sealed record EnsembleSecurity
         return tls;
     }
 
-    private static TlsSettings ForPeers(Properties p, TlsSettings tls)
+    private static TlsSettings ForPeers(Properties p, TlsSettings tls, bool dials)
     {
         const string AuthKey = "ssl.quorum.clientAuth", NameKey = "ssl.quorum.hostnameVerification";
         if (tls.ClientAuth != ClientAuth.Required)
             p.Warn(AuthKey, $"{AuthKey}=need applies, because a server without a certificate could be anybody");
         if (!tls.ChecksHostName)
             p.Warn(NameKey, $"{NameKey}=false lets the holder of any trusted certificate vote as any server");
-        return tls with { ClientAuth = ClientAuth.Required };
+        return tls with { ClientAuth = ClientAuth.Required, Roles = dials ? tls.Roles | TlsRoles.Client : tls.Roles };
     }
 }
 

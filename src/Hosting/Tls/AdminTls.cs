@@ -30,7 +30,11 @@ internal sealed record AdminTls(TlsSettings Tls, bool AllowsPlaintext)
         if (needsCertificate && !isForced)
             p.Report(Auth, $"{Auth}=true needs {Force}=true, because HTTP would admit everybody");
         if (!isForced && !isUnified) return null;
-        var tls = read() with { ClientAuth = needsCertificate ? ClientAuth.Required : ClientAuth.None };
+        var tls = read() with
+        {
+            ClientAuth = needsCertificate ? ClientAuth.Required : ClientAuth.None,
+            Roles = TlsRoles.Server,
+        };
         if (tls.Keys is null) p.Report(isForced ? Force : Both, $"HTTPS on the admin port needs {keyFile}");
         if (needsCertificate && tls.Trust is null) p.Report(Auth, $"{Auth}=true needs {trustFile}");
         return new(tls, AllowsPlaintext: !isForced);

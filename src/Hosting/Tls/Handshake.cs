@@ -1,45 +1,19 @@
 using System.Net.Security;
 using System.Security.Cryptography;
-using System.Security.Cryptography.X509Certificates;
 
 namespace Reference.Hosting.Tls;
 
-/// <summary>One TLS handshake. It judges the peer's certificate, and puts a failure into an operator's words.</summary>
-/// <remarks>Sessions aren't resumed, so each connection is judged by today's trust store.</remarks>
-internal sealed class Handshake(
-    IConnection connection, TlsSettings settings, KeyStore? keys, TrustStore trust, CipherSuitesPolicy? suites)
+/// <summary>One TLS handshake over a connection. It puts a failure into an operator's words.</summary>
+internal sealed class Handshake(IConnection connection, HandshakeSide side)
 {
-    private X509Certificate2? _peer;
-    private string? _refusal;
-
     /// <summary>A record with the fatal alert <c>bad_certificate</c> (RFC 5246, 7.2).</summary>
     private static ReadOnlySpan<byte> BadCertificate => [21, 3, 3, 0, 2, 2, 42];
 
-    public Task<TlsConnection> AsServerAsync() => RunAsync(isClient: false, tls => tls.AuthenticateAsServerAsync(
-        new SslServerAuthenticationOptions
-        {
-            ServerCertificateContext = keys?.Context ?? throw new TlsException("this server has no key store"),
-            ClientCertificateRequired = settings.ClientAuth != ClientAuth.None,
-            CertificateChainPolicy = trust.PolicyFor(peerIsServer: false),
-            RemoteCertificateValidationCallback = (_, peer, chain, _) => Admit(peer, chain, host: null),
-            EnabledSslProtocols = settings.Protocols,
-            CipherSuitesPolicy = suites,
-            AllowRenegotiation = false,
-            AllowTlsResume = false,
-        }));
+    public Task<TlsConnection> AsServerAsync() =>
+        RunAsync(isClient: false, tls => tls.AuthenticateAsServerAsync(side.AsServer()));
 
-    public Task<TlsConnection> AsClientAsync(string host) => RunAsync(isClient: true, tls =>
-        tls.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
-        {
-            TargetHost = host.Trim('[', ']'),
-            ClientCertificateContext = keys?.Context,
-            CertificateChainPolicy = trust.PolicyFor(peerIsServer: true),
-            RemoteCertificateValidationCallback = (_, peer, chain, _) => Admit(peer, chain, host),
-            EnabledSslProtocols = settings.Protocols,
-            CipherSuitesPolicy = suites,
-            AllowRenegotiation = false,
-            AllowTlsResume = false,
-        }));
+    public Task<TlsConnection> AsClientAsync(string host) =>
+        RunAsync(isClient: true, tls => tls.AuthenticateAsClientAsync(side.AsClient(host)));
 
     private async Task<TlsConnection> RunAsync(bool isClient, Func<SslStream, Task> authenticate)
     {
@@ -53,11 +27,11 @@ internal sealed class Handshake(
         catch (Exception e)
         {
             await tls.DisposeAsync().ConfigureAwait(false);
-            await TellPeerAsync(records, refusesClient: _refusal is not null && !isClient).ConfigureAwait(false);
-            throw new TlsException(_refusal ?? Explain(e, isClient)) { IsVerdict = _refusal is not null };
+            await TellPeerAsync(records, refusesClient: side.Refusal is not null && !isClient).ConfigureAwait(false);
+            throw new TlsException(side.Refusal ?? Explain(e, isClient)) { IsVerdict = side.Refusal is not null };
         }
         records.EndHandshake();
-        return new(connection, records, tls, _peer, isClient);
+        return new(connection, records, tls, side.Peer, isClient);
     }
 
     /// <summary>Sends the last words of a failed handshake. On Linux, <see cref="SslStream"/> refuses a certificate
@@ -75,33 +49,6 @@ internal sealed class Handshake(
         {
             // The peer has left, and the handshake's own failure says more.
         }
-    }
-
-    /// <param name="peer">The peer's certificate, if it has shown one.</param>
-    /// <param name="chain">Its issuers.</param>
-    /// <param name="host">The server to which this process has connected, or null if this process is the
-    /// server.</param>
-    private bool Admit(X509Certificate? peer, X509Chain? chain, string? host)
-    {
-        if (peer is null || chain is null)
-        {
-            if (host is null && settings.ClientAuth != ClientAuth.Required) return true;
-            _refusal = "it showed no certificate, but needs one here";
-            return false;
-        }
-        _peer = X509CertificateLoader.LoadCertificate(peer.GetRawCertData());
-        _refusal = trust.Refuse(chain)
-            ?? (host is not null && settings.ChecksHostName ? RefuseHost(_peer, host) : null);
-        return _refusal is null;
-    }
-
-    [Rule("SEC-TLS-2")]
-    private static string? RefuseHost(X509Certificate2 peer, string host)
-    {
-        if (Certificates.IsFor(peer, host)) return null;
-        var hosts = Properties.Shown(string.Join(", ", Certificates.HostsOf(peer)));
-        return $"the certificate of {Certificates.Show(peer)} isn't for the host {Properties.Shown(host)}"
-            + (hosts.Length > 0 ? $", but for {hosts}" : "");
     }
 
     private static string Explain(Exception e, bool isClient)

@@ -8,11 +8,11 @@ namespace Reference.Hosting.Tls;
 /// mapping rules are written for that form, and .NET's differs.</summary>
 internal static class JavaName
 {
-    private const string Special = ",=+<>#;\"\\";
+    private const string Special = ",=+<>#;\"\\", CommonName = "2.5.4.3";
 
     private static readonly Dictionary<string, string> Keywords = new()
     {
-        ["2.5.4.3"] = "CN",
+        [CommonName] = "CN",
         ["2.5.4.6"] = "C",
         ["2.5.4.7"] = "L",
         ["2.5.4.8"] = "ST",
@@ -37,6 +37,11 @@ internal static class JavaName
             return Hex(name.RawData);
         }
     }
+
+    /// <summary>Returns the most specific common name, or null if there is none.</summary>
+    public static string? CommonNameOf(X500DistinguishedName name) => name.EnumerateRelativeDistinguishedNames()
+        .FirstOrDefault(part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonName)
+        ?.GetSingleElementValue();
 
     private static string PartOf(AsnReader set)
     {

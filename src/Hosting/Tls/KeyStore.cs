@@ -9,6 +9,8 @@ internal sealed class KeyStore
 {
     public const string Kind = "key store";
 
+    private volatile Request? _request;
+
     private KeyStore(X509Certificate2 own, X509Certificate2Collection chain)
     {
         (Certificate, Chain) = (own, chain);
@@ -25,6 +27,16 @@ internal sealed class KeyStore
     /// <summary>The host names and addresses for which the certificate is valid.</summary>
     public IEnumerable<string> Hosts => Certificates.HostsOf(Certificate);
 
+    /// <summary>Returns the context of a server that asks for a certificate from the given authorities.</summary>
+    public SslStreamCertificateContext AskingFor(TrustStore trust)
+    {
+        if (_request is { } known && known.Trust == trust) return known.Context;
+        var context = trust.Named is not { } named ? Context : SslStreamCertificateContext.Create(
+            Certificate, Chain, offline: true, SslCertificateTrust.CreateForX509Collection(named, true));
+        _request = new(trust, context);
+        return context;
+    }
+
     /// <exception cref="InvalidDataException">The store can't be used. The message says why.</exception>
     public static KeyStore Of(byte[] bytes, StoreSource source)
     {
@@ -38,4 +50,6 @@ internal sealed class KeyStore
             throw new InvalidDataException($"its certificate can't be used ({e.Message})");
         }
     }
+
+    private sealed record Request(TrustStore Trust, SslStreamCertificateContext Context);
 }

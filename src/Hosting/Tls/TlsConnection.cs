@@ -32,8 +32,9 @@ internal sealed class TlsConnection(
 
     public TlsCipherSuite CipherSuite { get; } = tls.NegotiatedCipherSuite;
 
-    /// <summary>Returns whether the peer's certificate is for a host name or an address.</summary>
-    public bool PeerIs(string host) => peer is not null && Certificates.IsFor(peer, host);
+    /// <summary>Returns whether the peer's certificate is for a host name or an address, as ensemble servers
+    /// judge each other.</summary>
+    public bool PeerIs(string host) => peer is not null && Certificates.IsFor(peer, host, asZooKeeper: true);
 
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     public async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellation)

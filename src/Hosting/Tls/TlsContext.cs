@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Security;
 using Microsoft.Extensions.Logging;
 
 namespace Reference.Hosting.Tls;
@@ -9,9 +8,6 @@ namespace Reference.Hosting.Tls;
 /// <exception cref="UserError">A store can't be used. The message names it.</exception>
 internal sealed class TlsContext(TlsSettings settings, IClock clock, ILogger log)
 {
-    private readonly CipherSuitesPolicy? _suites =
-        settings.CipherSuites.IsEmpty || OperatingSystem.IsWindows() ? null : new(settings.CipherSuites);
-
     public TlsSettings Settings => settings;
 
     public TlsStores Stores { get; } = new(settings, log);
@@ -52,7 +48,7 @@ internal sealed class TlsContext(TlsSettings settings, IClock clock, ILogger log
     private Handshake NewHandshake(IConnection connection)
     {
         var (keys, trust) = Stores.Current;
-        return new(connection, settings, keys, trust, _suites);
+        return new(connection, new(settings, keys, trust));
     }
 
     [Rule("SEC-TLS-4")]
@@ -69,7 +65,7 @@ internal sealed class TlsContext(TlsSettings settings, IClock clock, ILogger log
         {
             return await Task.Run(shake, CancellationToken.None).ConfigureAwait(false);
         }
-        catch (IOException)
+        catch (Exception)
         {
             connection.Dispose();
             cancellation.ThrowIfCancellationRequested();

@@ -14,7 +14,7 @@ internal sealed class TlsKeys(Properties p, string[] prefixes)
         if (Find("ssl.engine.factory.class") is not null)
             p.Report(Key("ssl.engine.factory.class"), $"{Key("ssl.engine.factory.class")} is refused: this program "
                 + "loads no Java classes. Give it a key store and a trust store instead");
-        return new()
+        return WithAVersion("ssl.cipher.suites", new()
         {
             Keys = KafkaStore(KeyStore.Kind, KeyStore.Of, "ssl.keystore.", "key", "certificate.chain"),
             Trust = KafkaStore(TrustStore.Kind, TrustStore.Of, "ssl.truststore.", "certificates"),
@@ -22,22 +22,23 @@ internal sealed class TlsKeys(Properties p, string[] prefixes)
             ChecksHostName = ReadIdentification(),
             Protocols = ReadProtocols("ssl.enabled.protocols") ?? Both,
             CipherSuites = ReadSuites("ssl.cipher.suites"),
-        };
+        });
     }
 
     public TlsSettings ReadZooKeeper()
     {
         RefuseRevocationChecks("crl", "ocsp");
         var newest = Choose("protocol", 0, "TLSv1.3", "TLS", "TLSv1.2") == 2 ? SslProtocols.Tls12 : Both;
-        return new()
+        return WithAVersion("ciphersuites", new()
         {
+            IsOfZooKeeper = true,
             Keys = ZooKeeperStore(KeyStore.Kind, KeyStore.Of, "keyStore."),
             Trust = ZooKeeperStore(TrustStore.Kind, TrustStore.Of, "trustStore."),
             ClientAuth = (ClientAuth)Choose("clientAuth", 2, "none", "want", "need"),
             ChecksHostName = p.Bool(Key("hostnameVerification"), true),
             Protocols = ReadProtocols("enabledProtocols") ?? newest,
             CipherSuites = ReadSuites("ciphersuites"),
-        };
+        });
     }
 
     /// <summary>Returns the key that decides a setting.</summary>
@@ -152,6 +153,14 @@ internal sealed class TlsKeys(Properties p, string[] prefixes)
         if (suites.Count > 0 && OperatingSystem.IsWindows())
             p.Report(key, $"{key} is refused: on Windows, only the system can choose the cipher suites");
         return suites.ToImmutable();
+    }
+
+    private TlsSettings WithAVersion(string suites, TlsSettings tls)
+    {
+        if (tls.UsableProtocols == SslProtocols.None)
+            p.Report(Key(suites), $"{Key(suites)} has no suite of the enabled version of TLS. Those of TLSv1.2 have "
+                + "_WITH_ in their names, and those of TLSv1.3 don't");
+        return tls;
     }
 
     private void RefuseRevocationChecks(params string[] names)

@@ -14,6 +14,15 @@ internal enum ClientAuth
     Required,
 }
 
+/// <summary>The sides that a process takes in handshakes.</summary>
+[Flags]
+internal enum TlsRoles
+{
+    None = 0,
+    Server = 1,
+    Client = 2,
+}
+
 /// <summary>The TLS settings of one port, or of the connections that a process opens.</summary>
 internal sealed record TlsSettings
 {
@@ -31,10 +40,32 @@ internal sealed record TlsSettings
     public SslProtocols Protocols { get; init; } = SslProtocols.Tls12 | SslProtocols.Tls13;
 
     /// <summary>The allowed cipher suites, or none for the defaults of the system.</summary>
-    public ImmutableArray<TlsCipherSuite> CipherSuites { get; init; } = [];
+    public ImmutableArray<TlsCipherSuite> CipherSuites
+    {
+        get;
+        init => (field, SuitesPolicy) =
+            (value, value.IsEmpty || OperatingSystem.IsWindows() ? null : new CipherSuitesPolicy(value));
+    } = [];
 
-    /// <summary>Whether a certificate that replaces the own one may have another subject.</summary>
-    public bool AllowsNewSubject { get; init; } = true;
+    /// <summary>The versions that have a cipher suite. Offering another would make each handshake fail.</summary>
+    public SslProtocols UsableProtocols => CipherSuites.IsEmpty ? Protocols : Protocols & CipherSuites.Aggregate(
+        SslProtocols.None, (all, suite) => all | ((int)suite >> 8 == 0x13 ? SslProtocols.Tls13 : SslProtocols.Tls12));
+
+    /// <summary>The cipher suites in the form that a handshake needs, or null for the defaults.</summary>
+    public CipherSuitesPolicy? SuitesPolicy { get; private init; }
+
+    /// <summary>The roles in which the stores are tried before they are used.</summary>
+    public TlsRoles Roles { get; init; }
+
+    /// <summary>The host that the other servers dial and check, if there is one.</summary>
+    public string? OwnHost { get; init; }
+
+    /// <summary>Whether hosts are checked as ZooKeeper checks them.</summary>
+    public bool IsOfZooKeeper { get; init; }
+
+    /// <summary>Why a certificate that replaces the own one needs the same subject, or null if it doesn't. The words
+    /// follow "which".</summary>
+    public string? WhySubjectStays { get; init; }
 
     /// <summary>Whether a certificate that replaces the own one may lack some of its hosts.</summary>
     public bool AllowsFewerHosts { get; init; } = true;

@@ -11,18 +11,26 @@ internal sealed class TlsStores
     private readonly object _gate = new();
     private readonly TlsSettings _settings;
     private readonly ILogger _log;
-    private Seen _seenKeys, _seenTrust;
+    private Seen _seenKeys, _seenTrust, _takenKeys, _takenTrust;
     private KeyStore? _keys;
     private TrustStore _trust;
-    private bool _areKeysRefused;
 
     /// <exception cref="UserError">A store can't be used. The message names it.</exception>
     public TlsStores(TlsSettings settings, ILogger log)
     {
         (_settings, _log) = (settings, log);
-        (_seenKeys, _seenTrust) = (Seen.Of(settings.Keys), Seen.Of(settings.Trust));
-        _trust = OpenTrust(_seenTrust);
-        _keys = OpenKeys(_seenKeys, _trust);
+        (_takenKeys, _takenTrust) = (_seenKeys, _seenTrust) = (Seen.Of(settings.Keys), Seen.Of(settings.Trust));
+        (_trust, _keys) = (OpenTrust(_seenTrust), _seenKeys.Open(KeyStore.Kind, KeyStore.Of));
+        if (Try(_keys, _trust, settings.MustTrustItself) is { } failure)
+        {
+            var message = settings.Keys is null
+                ? $"TLS can't be used: {failure.Message}"
+                : Unusable(KeyStore.Kind, settings.Keys, failure.Message);
+
+            // A mere client can do with a certificate that is meant for something else, if no server asks for it.
+            if (settings.Roles != TlsRoles.Client || !failure.IsVerdict) throw new UserError(message);
+            log.LogWarning("{Reason}", message);
+        }
         if (_keys is not null && Certificates.WhyOutOfDate(_keys.Certificate) is { } why)
             log.LogWarning("the certificate in the key store {Store} {Why}, so others refuse it", settings.Keys, why);
     }
@@ -39,73 +47,123 @@ internal sealed class TlsStores
         }
     }
 
-    /// <summary>Tests whether other stores could replace the present ones.</summary>
+    /// <summary>Tests whether other stores could replace the present ones, while other servers still have
+    /// those.</summary>
     /// <exception cref="UserError">They can't.</exception>
     public void Check(StoreSource? keys, StoreSource? trust)
     {
-        lock (_gate) OpenKeys(Seen.Of(keys), OpenTrust(Seen.Of(trust)));
+        lock (_gate)
+        {
+            var (next, present) = (OpenSuccessors(Seen.Of(keys), Seen.Of(trust)), (_keys, _trust));
+            if (!_settings.MustTrustItself || Trial.Between(_settings, present, present) is not null) return;
+            if ((Trial.Between(_settings, present, next) ?? Trial.Between(_settings, next, present)) is { } failure)
+                throw new UserError("servers with the old and the new stores would refuse each other, because "
+                    + $"{failure.Message}. First add the new authority to all trust stores");
+        }
+    }
+
+    /// <summary>Returns whether these are the sources that it follows.</summary>
+    public bool Follows(StoreSource? keys, StoreSource? trust)
+    {
+        lock (_gate) return keys == _seenKeys.Source && trust == _seenTrust.Source;
     }
 
     /// <summary>Follows other sources from now on.</summary>
     public void Follow(StoreSource? keys, StoreSource? trust)
     {
-        lock (_gate) if (keys != _seenKeys.Source || trust != _seenTrust.Source) Reload(keys, trust);
+        lock (_gate) if (!Follows(keys, trust)) Reload(keys, trust);
     }
 
+    /// <summary>Takes both stores, or else the one that works with the other's last good content. The refused one gets
+    /// another chance with each change, since a new certificate may come before its authority.</summary>
     [Rule("SEC-TLS-3")]
     private void Reload(StoreSource? keySource, StoreSource? trustSource)
     {
         var (keys, trust) = (Seen.Of(keySource), Seen.Of(trustSource));
-        var (keysDiffer, trustDiffers) = (!keys.IsLike(_seenKeys), !trust.IsLike(_seenTrust));
+        if (keys.IsLike(_seenKeys) && trust.IsLike(_seenTrust)) return;
         (_seenKeys, _seenTrust) = (keys, trust);
-        if (trustDiffers && Try(() => _trust = OpenTrust(trust)))
-            _log.LogInformation("loaded the new trust store {Store}", trustSource?.Name ?? "of the system");
-
-        // A new certificate may have come before its authority.
-        if (!keysDiffer && !(trustDiffers && _areKeysRefused)) return;
-        _areKeysRefused = !Try(() => _keys = OpenKeys(keys, _trust));
-        if (!_areKeysRefused && _keys is { Certificate: var own })
-            _log.LogInformation("loaded the new key store {Store}: {Subject}, valid until {End}",
-                keySource, Certificates.Show(own), Certificates.Show(own.NotAfter));
+        if (!keys.IsLike(_takenKeys) && !trust.IsLike(_takenTrust) && Take(keys, trust) is null) return;
+        foreach (var refusal in (string?[])[Take(_takenKeys, trust), Take(keys, _takenTrust)])
+            if (refusal is not null) _log.LogWarning("{Reason}. The previous one stays in use", refusal);
     }
 
-    private bool Try(Action load)
+    /// <summary>Returns why the stores are refused, or null if they are now in use.</summary>
+    private string? Take(Seen keys, Seen trust)
     {
+        var (areKeysNew, isTrustNew) = (!keys.IsLike(_takenKeys), !trust.IsLike(_takenTrust));
         try
         {
-            load();
-            return true;
+            if (areKeysNew || isTrustNew) (_keys, _trust) = OpenSuccessors(keys, trust);
         }
         catch (UserError e)
         {
-            _log.LogWarning("{Reason}. The previous one stays in use", e.Message);
-            return false;
+            return e.Message;
         }
+        (_takenKeys, _takenTrust) = (keys, trust);
+        if (isTrustNew)
+            _log.LogInformation("loaded the new trust store {Store}", trust.Source?.Name ?? "of the system");
+        if (areKeysNew && _keys is { Certificate: var own })
+            _log.LogInformation("loaded the new key store {Store}: {Subject}, valid until {End}",
+                keys.Source, Certificates.Show(own), Certificates.Show(own.NotAfter));
+        return null;
     }
 
-    private static TrustStore OpenTrust(Seen seen) => seen.Open(TrustStore.Kind, TrustStore.Of) ?? TrustStore.OfSystem;
-
-    private KeyStore? OpenKeys(Seen seen, TrustStore trust) => seen.Open(KeyStore.Kind, (bytes, source) =>
+    /// <exception cref="UserError">The stores can't replace the present ones.</exception>
+    private (KeyStore? Keys, TrustStore Trust) OpenSuccessors(Seen seenKeys, Seen seenTrust)
     {
-        var keys = KeyStore.Of(bytes, source);
-        if (_keys is not null && RefuseSuccessor(_keys, keys) is { } why) throw new InvalidDataException(why);
-        return _settings.MustTrustItself && trust.Refuse(keys) is { } distrust
-            ? throw new InvalidDataException($"the other servers would refuse it, because {distrust}")
-            : keys;
-    });
+        var areKeysNew = !seenKeys.IsLike(_takenKeys);
+        var trust = seenTrust.IsLike(_takenTrust) ? _trust : OpenTrust(seenTrust);
+        var keys = areKeysNew ? seenKeys.Open(KeyStore.Kind, KeyStore.Of) : _keys;
 
-    private string? RefuseSuccessor(KeyStore old, KeyStore next)
+        // Servers need not share an authority, but those that do must go on doing so.
+        var isShared = _settings.MustTrustItself || (_settings.Roles == (TlsRoles.Server | TlsRoles.Client)
+            && _keys is not null && _trust.Refuse(_keys) is null);
+        if (areKeysNew && (RefuseSuccessor(_keys, keys) ?? Try(keys, trust, isShared)?.Message) is { } why)
+            throw new UserError(Unusable(KeyStore.Kind, seenKeys.Source, why));
+
+        // New trust isn't to blame for what fails already, such as a certificate that has expired.
+        if (!areKeysNew && Try(keys, trust, isShared) is { } failure && Try(_keys, _trust, isShared) is null)
+            throw new UserError(Unusable(TrustStore.Kind, seenTrust.Source, failure.Message));
+        return (keys, trust);
+    }
+
+    /// <summary>Returns why a handshake fails in one of the roles, or null if none does.</summary>
+    /// <param name="keys">The own keys.</param>
+    /// <param name="trust">The own trust.</param>
+    /// <param name="isShared">Whether the other servers have such stores too.</param>
+    [Rule("SEC-TLS-6")]
+    private TlsException? Try(KeyStore? keys, TrustStore trust, bool isShared)
     {
+        if (!isShared)
+            return (_settings.Roles.HasFlag(TlsRoles.Server) ? Trial.AsServer(_settings, keys, trust) : null)
+                ?? (_settings.Roles.HasFlag(TlsRoles.Client) ? Trial.AsClient(_settings, keys) : null);
+        var failure = Trial.Between(_settings, (keys, trust), (keys, trust));
+        return failure is { IsVerdict: true } ? new($"servers would refuse each other: {failure.Message}") : failure;
+    }
+
+    private string? RefuseSuccessor(KeyStore? old, KeyStore? next)
+    {
+        if (old is null || next is null) return null;
+
         // A certificate that isn't valid yet is no worse than one that has expired.
         var wasValid = Certificates.WhyOutOfDate(old.Certificate) is null;
         if (wasValid && Certificates.WhyOutOfDate(next.Certificate) is { } why) return $"its certificate {why}";
         var (before, after) = (JavaName.Of(old.Certificate.SubjectName), JavaName.Of(next.Certificate.SubjectName));
-        if (!_settings.AllowsNewSubject && before != after)
-            return $"its subject is {after} instead of {before}, which needs ssl.allow.dn.changes=true";
-        return !_settings.AllowsFewerHosts && old.Hosts.Except(next.Hosts).FirstOrDefault() is { } lost
-            ? $"its certificate lacks the name {lost}, which needs ssl.allow.san.changes=true"
+        if (_settings.WhySubjectStays is { } reason && before != after)
+            return $"its subject is {Properties.Shown(after)} instead of {Properties.Shown(before)}, which {reason}";
+        if (!_settings.AllowsFewerHosts && old.Hosts.Except(next.Hosts).FirstOrDefault() is { } lost)
+            return $"its certificate lacks the name {Properties.Shown(lost)}, which needs ssl.allow.san.changes=true";
+        return _settings is { ChecksHostName: true, OwnHost: { } host } && IsFor(old, host) && !IsFor(next, host)
+            ? $"its certificate isn't for the host {host}, so the other servers would refuse it"
             : null;
+
+        bool IsFor(KeyStore keys, string own) => Certificates.IsFor(keys.Certificate, own, _settings.IsOfZooKeeper);
     }
+
+    private static TrustStore OpenTrust(Seen seen) => seen.Open(TrustStore.Kind, TrustStore.Of) ?? TrustStore.OfSystem;
+
+    private static string Unusable(string kind, StoreSource? store, string why) =>
+        $"the {kind} {store?.Name ?? "of the system"} can't be used: {why}";
 
     /// <summary>The bytes of a store at one moment, or why they can't be read.</summary>
     private readonly record struct Seen(StoreSource? Source, byte[] Bytes, string? Fault)
@@ -134,7 +192,7 @@ internal sealed class TlsStores
             }
             catch (InvalidDataException e)
             {
-                throw new UserError($"the {kind} {Source} can't be used: {Properties.Shown(e.Message)}");
+                throw new UserError(Unusable(kind, Source, Properties.Shown(e.Message)));
             }
         }
     }
