@@ -1,11 +1,12 @@
 using Reference.Broker.Access;
 using Reference.Broker.Connections;
+using Reference.Broker.Logins;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
 namespace Reference.Broker;
 
-/// <summary>Loads the ACLs, and puts their gate before all handlers.</summary>
+/// <summary>Loads the logins and the ACLs, and puts the ACLs' gate before all handlers.</summary>
 public sealed partial class KafkaBroker
 {
     private AclWatch? _acls;
@@ -13,6 +14,16 @@ public sealed partial class KafkaBroker
     private Task LoadAclsAsync() => settings.Authorizer is null
         ? Task.CompletedTask
         : (_acls = new(_cluster!, clock, _closing.Token)).StartAsync(_session!);
+
+    private async Task<ImmutableDictionary<string, LoginDesk>> OpenLoginsAsync()
+    {
+        if (settings.Authorizer is not null || !settings.Logins.Listeners.IsEmpty)
+            await _cluster!.ReadSecretAsync().ConfigureAwait(false);
+        var desks = await LoginDesk.OpenAllAsync(settings.Logins, _cluster!, _audit, clock, _log, _closing.Token)
+            .ConfigureAwait(false);
+        foreach (var desk in desks.Values) _cluster!.Background.Run(desk.Refreshing);
+        return desks;
+    }
 
     private void RouteAcls(RequestDispatch dispatch) => dispatch.Route(
         _acls is null ? AclRequests.Disabled : new AclRequests(_acls, new(_acls, clock, _closing.Token)),
@@ -22,7 +33,7 @@ public sealed partial class KafkaBroker
     private IRequestHandler Guard(IRequestHandler handler)
     {
         if (settings.Authorizer is not { } authorizer) return handler;
-        TopicFacts topics = new(settings.AutoCreateTopicsEnable, FindTopicAsync);
+        TopicFacts topics = new(settings.AutoCreateTopicsEnable, FindTopicAsync, _cluster!.IsCreator);
         var gate = new AccessGate(handler, new(authorizer), () => _acls!.Acls, topics, _audit);
         _partitions!.RightsOf = caller => new Rights(gate, Apis.Fetch, caller);
         return gate;

@@ -143,8 +143,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         Monitored = new StartingBroker(settings.BrokerId, "opening its logs");
         await OpenLogs(check.Topics).ConfigureAwait(false);
         await LoadAclsAsync().ConfigureAwait(false);
-        var logins =
-            await LoginDesk.OpenAllAsync(settings.Logins, _cluster!, _audit, clock, _log).ConfigureAwait(false);
+        var logins = await OpenLoginsAsync().ConfigureAwait(false);
         var endpoints = Listen(logins);
         await Register(check.Cluster, endpoints).ConfigureAwait(false);
         _session!.CheckLaterSessions((check with { Cluster = _cluster!.ClusterId }).BeforeSessionAsync);

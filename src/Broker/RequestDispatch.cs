@@ -46,7 +46,8 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         ListOffsetsRequest r => await partitions.ListOffsets(r, caller).ConfigureAwait(false),
         OffsetForLeaderEpochRequest r => await partitions.OffsetForLeaderEpoch(r, caller).ConfigureAwait(false),
         DeleteRecordsRequest r => await partitions.DeleteRecords(r).ConfigureAwait(false),
-        MetadataRequest r => await creation.MetadataAsync(r, caller.Version, caller.Listener).ConfigureAwait(false),
+        MetadataRequest r =>
+            await creation.MetadataAsync(r, caller.Version, caller.Listener, caller.TryCharge).ConfigureAwait(false),
         ApiVersionsRequest => ApiVersionsAnswer.All(),
         CreateTopicsRequest r => configs.WithSettings(await controller.CreateTopicsAsync(r).ConfigureAwait(false), r),
         DeleteTopicsRequest r => await controller.DeleteTopicsAsync(r).ConfigureAwait(false),

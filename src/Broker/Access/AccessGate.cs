@@ -41,4 +41,6 @@ internal sealed class AccessGate(IRequestHandler handler, Authorizer authorizer,
 
 /// <param name="CreatesMissing">Whether the broker creates the missing topics that clients ask for.</param>
 /// <param name="FindAsync">Returns the name of the topic with an id, or the error for a request to delete it.</param>
-internal sealed record TopicFacts(bool CreatesMissing, Func<Guid, Task<(string? Name, ErrorCode Error)>> FindAsync);
+/// <param name="IsCreator">Returns whether a client id proves that a broker passes on such a creation.</param>
+internal sealed record TopicFacts(
+    bool CreatesMissing, Func<Guid, Task<(string? Name, ErrorCode Error)>> FindAsync, Func<string?, bool> IsCreator);

@@ -74,8 +74,12 @@ internal static partial class Needs
             topics.RemoveAll(IsMissing);
             hidden.UnionWith(missing[false]);
             if (missing[true].Any())
-                topics.AddRange((await Ask(missing[true].Select(name => new MetadataTopicName { Name = name }),
-                    create: true).ConfigureAwait(false)).Topics);
+            {
+                var created = await Ask(missing[true].Select(name => new MetadataTopicName { Name = name }),
+                    create: true).ConfigureAwait(false);
+                topics.AddRange(created.Topics);
+                response.ThrottleTimeMs = created.ThrottleTimeMs;
+            }
         }
         if (r.IncludeTopicAuthorizedOperations)
             foreach (var topic in topics.Where(t => t.Name is not null))

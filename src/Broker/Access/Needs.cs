@@ -46,8 +46,8 @@ internal static partial class Needs
     [
         For(Apis.Metadata).By(DescribeTopicsAsync),
         For(Apis.CreateTopics)
-            .Each(r => ref r.Topics, (_, t, rights) => rights.IsBroker || MayCreate(t.Name, rights), r => ref r.Topics,
-                (_, t) => NotCreated(t.Name, Need.ErrorFor(Topic)))
+            .Each(r => ref r.Topics, (_, t, rights) => rights.IsCreatingBroker || MayCreate(t.Name, rights),
+                r => ref r.Topics, (_, t) => NotCreated(t.Name, Need.ErrorFor(Topic)))
             .Showing(HideFromCreator),
         For(Apis.DeleteTopics).By(DeleteTopicsAsync),
         For(Apis.CreatePartitions).OnEach(Topic, Alter, r => ref r.Topics, t => t.Name, r => ref r.Results,

@@ -24,10 +24,13 @@ internal sealed class Rights(AccessGate gate, Api api, Caller caller) : IFetchRi
 
     public TopicFacts Topics => gate.Topics;
 
-    /// <summary>Whether a broker asks, for its own work. The name that it gives itself proves nothing, but keeps an
-    /// ordinary client's rights what Kafka makes them.</summary>
+    /// <summary>Whether a broker asks for offsets. The name that it gives itself proves nothing, but ClusterAction may
+    /// fetch every topic anyway.</summary>
     public bool IsBroker =>
         caller.ClientId?.StartsWith(BrokerClientId, StringComparison.Ordinal) == true && MayOnCluster(ClusterAction);
+
+    /// <summary>Whether a broker passes on the creation of a topic, which it has authorized itself.</summary>
+    public bool IsCreatingBroker => Topics.IsCreator(caller.ClientId) && MayOnCluster(ClusterAction);
 
     string IFetchRights.Owner => caller.Principal + caller.Host;
 

@@ -152,7 +152,10 @@ public sealed partial class BrokerCluster : ICluster
     }
 
     /// <inheritdoc/>
-    public async Task<KafkaConnection> Connect(BrokerId broker, CancellationToken cancellation)
+    public Task<KafkaConnection> Connect(BrokerId broker, CancellationToken cancellation) =>
+        ConnectAs($"broker-{Self}", broker, cancellation);
+
+    internal async Task<KafkaConnection> ConnectAs(string clientId, BrokerId broker, CancellationToken cancellation)
     {
         if (!View.Brokers.TryGetValue(broker.Value, out var address))
             throw new IOException($"broker {broker} isn't registered");
@@ -161,8 +164,7 @@ public sealed partial class BrokerCluster : ICluster
             address = address with { Host = ours.Host, Port = ours.Port };
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closing);
         var late = _clock.Delay(ConnectMs, giveUp.Token);
-        var connecting =
-            Dialer.ConnectAsync(Dialer.Listener, address.Host, address.Port, $"broker-{Self}", giveUp.Token);
+        var connecting = Dialer.ConnectAsync(Dialer.Listener, address.Host, address.Port, clientId, giveUp.Token);
         try
         {
             // A stopping broker cancels the attempt before it has told the caller to end.

@@ -26,14 +26,16 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
     public Task<MetadataResponse> MetadataAsync(MetadataRequest request, short version) =>
         MetadataAsync(request, version, listener: null);
 
-    /// <summary>Handles a Metadata request that came by the given listener.</summary>
+    /// <summary>Handles a Metadata request that came by the given listener, from a client that may have a quota
+    /// (<see cref="Connections.Caller.TryCharge"/>).</summary>
     [Rule("CTRL-META-4")]
-    internal async Task<MetadataResponse> MetadataAsync(MetadataRequest request, short version, string? listener)
+    internal async Task<MetadataResponse> MetadataAsync(
+        MetadataRequest request, short version, string? listener, Func<int, bool>? tryCharge = null)
     {
         await cluster.WaitForMetadataAsync().ConfigureAwait(false);
         var all = cluster.View;
         var seen = listener is null ? all : all.On(listener);
-        var response = await Answer(seen, request, version).ConfigureAwait(false);
+        var response = await Answer(seen, request, version, tryCharge).ConfigureAwait(false);
         if (request.IncludeClusterAuthorizedOperations)
             response.ClusterAuthorizedOperations = MetadataAnswer.AllOnCluster;
         if (request.IncludeTopicAuthorizedOperations)
@@ -46,7 +48,8 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
         return response;
     }
 
-    private async Task<MetadataResponse> Answer(ClusterView view, MetadataRequest request, short version)
+    private async Task<MetadataResponse> Answer(
+        ClusterView view, MetadataRequest request, short version, Func<int, bool>? tryCharge)
     {
         var response = MetadataAnswer.Of(view, cluster.ClusterId);
         if (request.Topics is null || (version == 0 && request.Topics.Length == 0))
@@ -61,7 +64,8 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
         if (byId[true].Any() && version < FirstVersionThatAsksById)
             throw new MalformedRequestException($"Metadata {version} can't ask for a topic by its id. Use version 12");
         var names = byId[false].Select(t => t.Name).Distinct();
-        var named = await Task.WhenAll([.. names.Select(name => Topic(view, name, create))]).ConfigureAwait(false);
+        var named = await Task.WhenAll([.. names.Select(name => Topic(view, name, create, tryCharge))])
+            .ConfigureAwait(false);
         response.Topics = [.. named, .. byId[true].Select(t => t.TopicId).Distinct().Select(id => Topic(view, id))];
         return response;
     }
@@ -70,12 +74,12 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
         ? MetadataAnswer.Topic(view, name, view.Topics[name])
         : new() { Name = null!, TopicId = id, Error = ErrorCode.UnknownTopicId };
 
-    private async Task<MetadataTopic> Topic(ClusterView view, string name, bool create)
+    private async Task<MetadataTopic> Topic(ClusterView view, string name, bool create, Func<int, bool>? tryCharge)
     {
         if (view.Topics.TryGetValue(name, out var partitions)) return MetadataAnswer.Topic(view, name, partitions);
         if (!MetadataAnswer.IsTopicName(name)) return MetadataAnswer.Missing(name, ErrorCode.InvalidTopicException);
         if (!create) return MetadataAnswer.Missing(name, ErrorCode.UnknownTopicOrPartition);
-        var error = await CreateAsync(name).ConfigureAwait(false);
+        var error = await CreateAsync(name, tryCharge).ConfigureAwait(false);
         var isInvalid = error
             is ErrorCode.InvalidReplicationFactor or ErrorCode.InvalidTopicException or ErrorCode.InvalidPartitions;
         return MetadataAnswer.Missing(name, isInvalid ? error : ErrorCode.LeaderNotAvailable);
@@ -84,12 +88,25 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
     /// <summary>Asks the controller to create a topic. If the controller doesn't respond within half a second, returns
     /// LEADER_NOT_AVAILABLE.</summary>
     /// <remarks>Calls for the same topic share one request to the controller.</remarks>
-    public async Task<ErrorCode> CreateAsync(string name)
+    public Task<ErrorCode> CreateAsync(string name) => CreateAsync(name, tryCharge: null);
+
+    private async Task<ErrorCode> CreateAsync(string name, Func<int, bool>? tryCharge)
     {
+        if (name is InternalTopics.ConsumerOffsets or InternalTopics.TransactionState || _inFlight.ContainsKey(name))
+            tryCharge = null;
+        if (tryCharge?.Invoke(settings.NumPartitions) == false) return ErrorCode.LeaderNotAvailable;
         var creation = _inFlight.GetOrAdd(name, Create);
+        if (tryCharge is not null) cluster.Background.Run(RefundIfFailedAsync(creation, tryCharge));
         return await IsDoneWithin(creation, ResponseWaitMs).ConfigureAwait(false)
             ? await creation.ConfigureAwait(false)
             : ErrorCode.LeaderNotAvailable;
+    }
+
+    /// <summary>After a timeout, the controller still goes on.</summary>
+    private async Task RefundIfFailedAsync(Task<ErrorCode> creation, Func<int, bool> tryCharge)
+    {
+        if (await creation.ConfigureAwait(false) is not (ErrorCode.None or ErrorCode.RequestTimedOut))
+            tryCharge(-settings.NumPartitions);
     }
 
     private CreatableTopic ToCreate(string name) => name switch
@@ -132,7 +149,7 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
     {
         var at = new Replication.BrokerId(cluster.View.Controller);
         if (at == cluster.Self) return await controller.CreateTopicsAsync(request).ConfigureAwait(false);
-        using var connection = await cluster.Connect(at, default).ConfigureAwait(false);
+        using var connection = await cluster.ConnectAs(cluster.CreatorId, at, default).ConfigureAwait(false);
         var answer = connection.Send(Apis.CreateTopics, request);
         return await IsDoneWithin(answer, CreationTimeoutMs).ConfigureAwait(false)
             ? await answer.ConfigureAwait(false)

@@ -35,6 +35,10 @@ public readonly record struct Caller(
     /// <summary>Lets a quota hold back the connection's further requests.</summary>
     internal ConnectionPause? Pause { get; init; }
 
+    /// <summary>Charges the client's quota for partitions that it creates by asking for them, and returns whether it
+    /// may. A negative number gives them back.</summary>
+    internal Func<int, bool>? TryCharge { get; init; }
+
     /// <summary>Whether the client is beyond its quota of bytes, so that a fetch gets no records.</summary>
     internal bool IsThrottled { get; init; }
 }

@@ -1,87 +1,82 @@
-using Microsoft.IdentityModel.JsonWebTokens;
-using Microsoft.IdentityModel.Tokens;
+using System.Text.Json;
 using Reference.Broker.Settings;
 using Reference.Hosting;
 using Reference.Replication.Logins;
 
 namespace Reference.Broker.Logins;
 
-/// <summary>Checks the signature and the claims of bearer tokens. A fault never quotes the token.</summary>
+/// <summary>Checks the signature and the claims of bearer tokens, as Kafka's validator does. A fault never quotes the
+/// token.</summary>
 internal sealed class BearerCheck(BearerSettings settings, SigningKeys keys, IClock clock)
 {
-    private const int MaxTokenLength = 128 * 1024;
-
-    /// <summary>With a symmetric algorithm, a public key would serve as the secret.</summary>
-    private static readonly string[] Algorithms =
-        ["RS256", "RS384", "RS512", "PS256", "PS384", "PS512", "ES256", "ES384", "ES512"];
-
-    private readonly JsonWebTokenHandler _handler = new();
+    private const long MaxSeconds = 1L << 40;
 
     [Rule("SEC-SASL-6")]
     public async Task<BearerChecked> CheckAsync(string text)
     {
-        if (Parse(text) is not { } token) return Refused("the token isn't a JWT, or has a malformed claim");
-        if (!Algorithms.Contains(token.Alg))
-            return Refused($"the token is unsigned, or its algorithm isn't one of {string.Join(", ", Algorithms)}");
-        if (!await IsSignedAsync(token).ConfigureAwait(false))
-            return Refused($"no key of {settings.Keys} has signed the token");
-        if (!token.TryGetPayloadValue(settings.SubjectClaim, out string? subject) || string.IsNullOrWhiteSpace(subject))
-            return Refused($"the token has no claim {settings.SubjectClaim}");
-        if (!TryTime(token, "exp", out var expiresMs) || !TryTime(token, "iat", out _))
-            return Refused($"the token of {subject} lacks the claim exp or iat");
+        if (BearerToken.Parse(text) is not { } token) return Refused("the token isn't a JWT");
+        if (!SigningKey.Algorithms.Contains(token.Algorithm))
+            return Refused(
+                $"the token is unsigned, or its algorithm isn't one of {string.Join(", ", SigningKey.Algorithms)}");
+        if (token.HasCriticalExtensions) return Refused("the token's header crit asks for an unknown extension");
+        if (!(await keys.GetAsync(token.KeyId).ConfigureAwait(false)).Any(key => key.HasSigned(token)))
+            return Refused($"no key of {settings.Keys} has signed the token. A key must be meant for the token's "
+                + "algorithm, and one for RSA needs 2048 bits");
+        try
+        {
+            return Check(token.Claims);
+        }
+        catch (Exception e) when (e is InvalidOperationException or FormatException)
+        {
+            return Refused("the token has a malformed claim");
+        }
+    }
 
-        var (nowMs, skewMs) = (clock.WallMs, settings.SkewSeconds * 1000L);
+    private BearerChecked Check(JsonElement claims)
+    {
+        var (issuer, audiences) = (claims.Text("iss"), claims.Texts("aud"));
+        _ = (claims.Text("sub"), claims.Text("jti"));       // they must be texts, even if nothing uses them
+        if (Trim(claims.Text(settings.SubjectClaim)) is not [_, ..] subject)
+            return Refused($"the token has no claim {settings.SubjectClaim}");
+        if (MsOf(claims, "exp") is not { } expiresMs || MsOf(claims, "iat") is not { } issuedMs)
+            return Refused($"the token of {subject} lacks the claim exp or iat");
+        if (issuedMs < 0) throw new FormatException();
+
+        var (nowMs, skewMs, beginsMs) = (clock.WallMs, settings.SkewSeconds * 1000L, MsOf(claims, "nbf") ?? 0);
         if (nowMs >= expiresMs + skewMs)
             return Refused($"the token of {subject} expired {(nowMs - expiresMs) / 1000} s ago");
-        if (TryTime(token, "nbf", out var beginsMs) && nowMs < beginsMs - skewMs)
+        if (nowMs < beginsMs - skewMs)
             return Refused($"the token of {subject} isn't valid for another {(beginsMs - nowMs) / 1000} s");
-        if (settings.Issuer is not null && token.Issuer != settings.Issuer)
-            return Refused($"the token of {subject} has the issuer {token.Issuer}, not {settings.Issuer}");
-        if (settings.Audiences.IsEmpty ? token.Audiences.Any() : !token.Audiences.Any(settings.Audiences.Contains))
-            return Refused($"the token of {subject} has the audience [{string.Join(", ", token.Audiences)}], which "
+        if (expiresMs + skewMs < Math.Max(issuedMs, beginsMs))
+            return Refused($"the token of {subject} ends before it begins");
+        if (settings.Issuer is not null && issuer != settings.Issuer)
+            return Refused($"the token of {subject} has the issuer {issuer}, not {settings.Issuer}");
+        if (!(audiences?.Any(settings.Audiences.Contains) ?? settings.Audiences.IsEmpty))
+            return Refused($"the token of {subject} has the audience [{string.Join(", ", audiences ?? [])}], which "
                 + $"isn't in {LoginKeys.Audience.Name}");
+        if (HasBadScope(claims))
+            return Refused($"the token of {subject} has an empty or repeated value in its claim {settings.ScopeClaim}");
 
         return new(clock.NowMs, subject, expiresMs - nowMs + (nowMs < expiresMs ? 0 : skewMs), "");
     }
 
+    private bool HasBadScope(JsonElement claims)
+    {
+        if (claims.Member(settings.ScopeClaim)?.ValueKind is not (JsonValueKind.String or JsonValueKind.Array))
+            return false;
+        var scopes = claims.Texts(settings.ScopeClaim)!.Select(Trim).ToList();
+        return scopes.Contains("") || scopes.Distinct().Count() < scopes.Count;
+    }
+
     private BearerChecked Refused(string fault) => new(clock.NowMs, null, 0, fault);
 
-    private static JsonWebToken? Parse(string text)
-    {
-        // Five parts would be an encrypted token, which can be compressed too.
-        if (text.Length > MaxTokenLength || text.AsSpan().Count('.') != 2) return null;
-        try
-        {
-            var token = new JsonWebToken(text);
-            _ = (token.Alg, token.Kid, token.Issuer, token.Audiences);
-            return token;
-        }
-        catch (Exception e) when (e is not OutOfMemoryException)
-        {
-            return null;    // the library has many kinds of errors, and reads some parts only when they are asked for
-        }
-    }
+    private static long? MsOf(JsonElement claims, string name) => claims.Member(name)?.GetDouble() is { } seconds
+        ? (long)Math.Clamp(seconds, -MaxSeconds, MaxSeconds) * 1000
+        : null;
 
-    /// <summary>The library checks only the signature, because it would judge times by the machine's clock.</summary>
-    private async Task<bool> IsSignedAsync(JsonWebToken token)
-    {
-        var rules = new TokenValidationParameters
-        {
-            IssuerSigningKeys = await keys.GetAsync(token.Kid).ConfigureAwait(false),
-            ValidAlgorithms = Algorithms,
-            RequireSignedTokens = true,
-            ValidateLifetime = false,
-            ValidateIssuer = false,
-            ValidateAudience = false,
-        };
-        return (await _handler.ValidateTokenAsync(token, rules).ConfigureAwait(false)).IsValid;
-    }
-
-    private static bool TryTime(JsonWebToken token, string claim, out long ms)
-    {
-        const long MaxSeconds = 1L << 40;
-        var isGiven = token.TryGetPayloadValue(claim, out long seconds);
-        ms = Math.Clamp(seconds, 0, MaxSeconds) * 1000;
-        return isGiven;
-    }
+    /// <summary>Removes only what Java's <c>trim</c> removes, so that no other name becomes a user's.</summary>
+    private static string? Trim(string? text) =>
+        text?.AsSpan().IndexOfAnyExceptInRange('\0', ' ') is >= 0 and var first
+            ? text[first..(text.AsSpan().LastIndexOfAnyExceptInRange('\0', ' ') + 1)]
+            : text?[..0];
 }

@@ -8,7 +8,8 @@ namespace Reference.Broker.Logins;
 /// <summary>The users that a cluster keeps in its ensemble.</summary>
 internal interface IStoredUsers
 {
-    string ClusterId { get; }
+    /// <inheritdoc cref="IAccounts.Seed"/>
+    string Seed { get; }
 
     /// <summary>Returns a value of the user's znode, or null if there is none.</summary>
     string? SettingOf(string user, string key);
@@ -22,22 +23,25 @@ internal sealed record LoginDesk(
 
     public BearerCheck? Bearer { get; private init; }
 
+    /// <summary>Reads the keys for bearer tokens whenever they are old, until the broker closes.</summary>
+    public Task Refreshing { get; private init; } = Task.CompletedTask;
+
     /// <exception cref="UserError">The keys for bearer tokens can't be read.</exception>
-    public static async Task<ImmutableDictionary<string, LoginDesk>> OpenAllAsync(
-        LoginSettings settings, IStoredUsers cluster, AuditLog audit, IClock clock, ILogger log)
+    public static async Task<ImmutableDictionary<string, LoginDesk>> OpenAllAsync(LoginSettings settings,
+        IStoredUsers cluster, AuditLog audit, IClock clock, ILogger log, CancellationToken closing)
     {
         var desks = ImmutableDictionary.CreateBuilder<string, LoginDesk>();
         foreach (var (name, logins) in settings.Listeners)
         {
             var desk = new LoginDesk(name, logins, new StoredAccounts(logins, cluster), audit, clock);
-            desks[name] = await desk.OpenAsync(log).ConfigureAwait(false);
+            desks[name] = await desk.OpenAsync(log, closing).ConfigureAwait(false);
         }
         return desks.ToImmutable();
     }
 
     /// <summary>Returns the desk with its keys for bearer tokens.</summary>
     /// <exception cref="UserError">The keys can't be read.</exception>
-    public async Task<LoginDesk> OpenAsync(ILogger log)
+    public async Task<LoginDesk> OpenAsync(ILogger log, CancellationToken closing = default)
     {
         // If the machine's cryptography is missing, the start must fail, and not the first stranger's login.
         SaslText.AreSameSecret("", "");
@@ -51,13 +55,12 @@ internal sealed record LoginDesk(
         {
             throw new UserError($"{LoginKeys.Jwks.Name}: {e.Message}");
         }
-        return this with { Bearer = new(bearer, keys, Clock) };
+        return this with { Bearer = new(bearer, keys, Clock), Refreshing = keys.KeepFreshAsync(closing) };
     }
 
     private sealed class StoredAccounts(ListenerLogins settings, IStoredUsers cluster) : IAccounts
     {
-        /// <summary>The cluster's id is random, and a client learns it only after its login.</summary>
-        public string Seed => cluster.ClusterId;
+        public string Seed => cluster.Seed;
 
         public string? PasswordOf(string user) => settings.Passwords.GetValueOrDefault(user);
 

@@ -1,45 +1,63 @@
+using System.Text.Json;
 using Microsoft.Extensions.Logging;
-using Microsoft.IdentityModel.Tokens;
 using Reference.Broker.Settings;
 using Reference.Hosting;
 
 namespace Reference.Broker.Logins;
 
-/// <summary>The identity provider's public keys. A login makes the broker read them again if they are old, or if its
-/// token names a key that they lack, as after a rotation.</summary>
+/// <summary>The identity provider's public keys. The broker reads them again when they are old, and when a token names
+/// a key that they lack, as after a rotation. Only that token's login waits for the provider.</summary>
 /// <remarks>Strangers choose the names in their tokens, so reads run one at a time, with pauses. While reads fail, the
 /// last keys stay in use.</remarks>
 internal sealed class SigningKeys(BearerSettings settings, IClock clock, ILogger log)
 {
     private readonly object _gate = new();
-    private Loaded _loaded = new("", [], 0);
+    private (string Text, ImmutableArray<SigningKey> Keys) _loaded = ("", []);
     private Task _reading = Task.CompletedTask;
-    private long _nextReadMs, _pauseMs = settings.PauseMs.Min;
+    private long _dueMs, _nextReadMs, _pauseMs = settings.PauseMs.Min;
 
     /// <exception cref="IOException">The keys can't be read.</exception>
     public async Task LoadAsync()
     {
         var text = await settings.Keys.ReadAsync(null, default).ConfigureAwait(false);
-        Volatile.Write(ref _loaded, new(text, Parse(text), clock.NowMs));
+        var keys = Parse(text);
+        lock (_gate)
+        {
+            if (text != _loaded.Text) _pauseMs = settings.PauseMs.Min;
+            (_loaded, _dueMs) = ((text, keys), clock.NowMs + Math.Min(settings.RefreshMs, int.MaxValue));
+        }
     }
 
-    /// <param name="id">The key that a token names, or an empty text.</param>
-    public async Task<ImmutableArray<SecurityKey>> GetAsync(string id)
+    /// <summary>Otherwise the first login after a quiet time could use a key that was revoked long ago.</summary>
+    public async Task KeepFreshAsync(CancellationToken closing)
     {
-        var loaded = Volatile.Read(ref _loaded);
-        var isKnown = id.Length == 0 || loaded.Keys.Any(key => key.KeyId == id);
-        if (isKnown && clock.NowMs - loaded.AtMs < settings.RefreshMs) return loaded.Keys;
+        while (!closing.IsCancellationRequested)
+        {
+            Task next;
+            lock (_gate)
+                next = clock.NowMs < _dueMs ? clock.Delay(Math.Max(_dueMs - clock.NowMs, 1), closing) : Read();
+            await next.ConfigureAwait(false);
+        }
+    }
+
+    /// <param name="id">The key that a token names, if it names one.</param>
+    [Rule("SEC-SASL-13")]
+    public async Task<ImmutableArray<SigningKey>> GetAsync(string? id)
+    {
         Task reading;
         lock (_gate)
         {
-            if (_reading.IsCompleted && clock.NowMs >= _nextReadMs) _reading = ReadAgainAsync(loaded.Text);
-            reading = _reading;
+            if (clock.NowMs >= _dueMs) Read();
+            if (id is null || _loaded.Keys.Any(key => key.Id == id)) return _loaded.Keys;
+            reading = clock.NowMs >= _nextReadMs ? Read() : _reading;
         }
         await reading.ConfigureAwait(false);
-        return Volatile.Read(ref _loaded).Keys;
+        lock (_gate) return _loaded.Keys;
     }
 
-    private async Task ReadAgainAsync(string before)
+    private Task Read() => _reading.IsCompleted ? _reading = ReadAgainAsync() : _reading;
+
+    private async Task ReadAgainAsync()
     {
         try
         {
@@ -48,28 +66,23 @@ internal sealed class SigningKeys(BearerSettings settings, IClock clock, ILogger
         catch (IOException e)
         {
             log.LogWarning("the broker keeps its keys for bearer tokens: {Reason}", e.Message);
+            lock (_gate) _dueMs = Math.Max(_dueMs, clock.NowMs + _pauseMs);
         }
-        lock (_gate)
-        {
-            if (_loaded.Text != before) _pauseMs = settings.PauseMs.Min;
-            (_nextReadMs, _pauseMs) = (clock.NowMs + _pauseMs, Math.Min(2 * _pauseMs, settings.PauseMs.Max));
-        }
+        lock (_gate) (_nextReadMs, _pauseMs) = (clock.NowMs + _pauseMs, Math.Min(2 * _pauseMs, settings.PauseMs.Max));
     }
 
     /// <summary>A set without keys is valid: with it, the provider revokes all tokens.</summary>
-    private ImmutableArray<SecurityKey> Parse(string text)
+    private ImmutableArray<SigningKey> Parse(string text)
     {
         try
         {
-            if (text.Contains("\"keys\"", StringComparison.Ordinal))
-                return [.. new JsonWebKeySet(text).GetSigningKeys().Where(key => key is AsymmetricSecurityKey)];
+            if (JsonElement.Parse(text.TrimStart('\uFEFF')).Member("keys") is { } keys)
+                return [.. keys.EnumerateArray().Select(SigningKey.Of).OfType<SigningKey>()];
         }
-        catch (Exception e) when (e is not OutOfMemoryException)
+        catch (Exception e) when (e is JsonException or InvalidOperationException)
         {
-            // The library has many kinds of errors, and their messages quote the file.
+            // Its message would quote the file.
         }
         throw new IOException($$"""{{settings.Keys}} isn't a JWKS, which has the form {"keys":[…]}""");
     }
-
-    private sealed record Loaded(string Text, ImmutableArray<SecurityKey> Keys, long AtMs);
 }

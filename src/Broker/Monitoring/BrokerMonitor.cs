@@ -84,12 +84,16 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
         ["kind"] = "broker",
         ["id"] = cluster.Self.Value,
         ["controllerId"] = cluster.View.Controller,
-        ["registration"] = StateJson.Of(await registrar.StateAsync().ConfigureAwait(false)),
+        ["registration"] = StateJson.Of(Veiled(await registrar.StateAsync().ConfigureAwait(false))),
         ["controller"] = StateJson.Of(await controller.StateAsync().ConfigureAwait(false)),
         ["replicas"] = replicas.Partitions.OrderBy(p => p.Id).ToJson(StateJson.Of),
         ["traffic"] = StateJson.Of(replicas.Traffic, server.Times.SummarizeProduce()),
         ["groups"] = (await groups.GroupsAsync().ConfigureAwait(false)).ToJson(StateJson.Of),
     };
+
+    /// <summary>Where clients must log in, they learn the cluster's id only afterwards.</summary>
+    private Replication.Controllers.RegistrarState Veiled(Replication.Controllers.RegistrarState state) =>
+        cluster.Settings.Logins.Listeners.IsEmpty ? state : state with { Cluster = null };
 
     /// <summary>Asks the leaders for the high watermarks of all partitions that the given groups read. If a leader
     /// doesn't respond in time, its partitions are missing from the result.</summary>

@@ -14,14 +14,35 @@ internal sealed class MutationGate(IRequestHandler inner, QuotaAccounts accounts
 {
     private const string Why = "The throttling quota has been exceeded. Wait, or raise controller_mutation_rate.";
     private const ErrorCode Exceeded = ErrorCode.ThrottlingQuotaExceeded;
+    private const int MaxAskingWaitMs = 1000;
 
     /// <inheritdoc/>
     public ValueTask<Message?> Handle(Api api, Message request, Caller caller) =>
         request is CreateTopicsRequest { ValidateOnly: false } or CreatePartitionsRequest { ValidateOnly: false }
-            or DeleteTopicsRequest
-        && accounts.QuotaOf(QuotaKind.Mutations, caller) is { } quota
-            ? MeterAsync(api, request, caller, quota)
+            or DeleteTopicsRequest or MetadataRequest
+        && accounts.QuotaOf(QuotaKind.Mutations, caller) is { } quota && !cluster.IsCreator(caller.ClientId)
+            ? request is MetadataRequest
+                ? MeterAskingAsync(api, request, caller, quota)
+                : MeterAsync(api, request, caller, quota)
             : inner.Handle(api, request, caller);
+
+    /// <summary>A client in debt gets no topic by asking for it. Its wait is short, because its connection also serves
+    /// the topics that exist.</summary>
+    [Rule("SEC-QUOTA-5")]
+    private async ValueTask<Message?> MeterAskingAsync(Api api, Message request, Caller caller, Quota quota)
+    {
+        var waitMs = 0;
+        var response = await inner.Handle(api, request, caller with { TryCharge = TryCharge }).ConfigureAwait(false);
+        api.Throttle(response!, accounts.Pause(QuotaKind.Mutations, quota, caller, Math.Min(waitMs, MaxAskingWaitMs)));
+        return response;
+
+        bool TryCharge(int partitions)
+        {
+            if (partitions > 0 && (waitMs = accounts.Charge(QuotaKind.Mutations, quota, 0)) > 0) return false;
+            accounts.Charge(QuotaKind.Mutations, quota, partitions);
+            return true;
+        }
+    }
 
     [Rule("SEC-QUOTA-5")]
     private async ValueTask<Message?> MeterAsync(Api api, Message request, Caller caller, Quota quota)

@@ -49,6 +49,9 @@ internal static class LoginKeys
     public static readonly Setting SubjectClaim =
         Row(OAuth + "sub.claim.name", BearerSettings.DefaultSubjectClaim, "The claim that names the user.");
 
+    public static readonly Setting ScopeClaim = Row(OAuth + "scope.claim.name", BearerSettings.DefaultScopeClaim,
+        "The claim with the scope, which must be missing or well-formed. It grants nothing: ACLs do.");
+
     public static readonly Setting Skew = Number(OAuth + "clock.skew.seconds", Int(0),
         BearerSettings.DefaultSkewSeconds, "How far the issuer's clock may differ from the broker's.");
 
@@ -79,7 +82,7 @@ internal static class LoginKeys
     private static Setting[] OfListeners() =>
     [
         Enabled, MaxLifetime, FailureDelay, Timeout, MaxFrame,
-        Jwks, JwksRefresh, MinPause, MaxPause, Audience, Issuer, SubjectClaim, Skew, TokenUrl,
+        Jwks, JwksRefresh, MinPause, MaxPause, Audience, Issuer, SubjectClaim, ScopeClaim, Skew, TokenUrl,
     ];
 
     private static Setting Row(string name, string? otherwise, string meaning) =>

@@ -116,6 +116,7 @@ internal sealed class LoginReader(Properties p, JaasFile? file, string listener)
             Audiences = [.. p.List(KeyOf(Audience.Name, Bearer), "")],
             Issuer = p.Find(KeyOf(Issuer.Name, Bearer)),
             SubjectClaim = p.Text(KeyOf(SubjectClaim.Name, Bearer), SubjectClaim.Default!),
+            ScopeClaim = p.Text(KeyOf(ScopeClaim.Name, Bearer), ScopeClaim.Default!),
             SkewSeconds = (int)Number(Skew, Bearer),
             RefreshMs = Number(JwksRefresh, Bearer),
             PauseMs = (Number(MinPause, Bearer), Number(MaxPause, Bearer)),

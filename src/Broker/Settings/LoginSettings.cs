@@ -47,7 +47,7 @@ internal sealed record BearerSettings(OAuthEndpoint Keys)
 {
     public const int DefaultSkewSeconds = 30, DefaultMinPauseMs = 100, DefaultMaxPauseMs = 10_000;
     public const int DefaultRefreshMs = 3_600_000;
-    public const string DefaultSubjectClaim = "sub";
+    public const string DefaultSubjectClaim = "sub", DefaultScopeClaim = "scope";
 
     /// <summary>A token must name one of these, or none at all if the list is empty.</summary>
     public ImmutableArray<string> Audiences { get; init; } = [];
@@ -56,6 +56,8 @@ internal sealed record BearerSettings(OAuthEndpoint Keys)
     public string? Issuer { get; init; }
 
     public string SubjectClaim { get; init; } = DefaultSubjectClaim;
+
+    public string ScopeClaim { get; init; } = DefaultScopeClaim;
 
     public int SkewSeconds { get; init; } = DefaultSkewSeconds;
 

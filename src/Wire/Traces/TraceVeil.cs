@@ -95,7 +95,7 @@ internal sealed class TraceVeil(bool hidesAll, byte[] key)
     {
         var bytes = payload.Bytes.Span;
         var isSecret = hidesAll || bytes.IndexOf("/config/users/"u8) >= 0 || bytes.IndexOf("/config/brokers/"u8) >= 0
-            || bytes.IndexOf("digest"u8) >= 0;
+            || bytes.IndexOf("/config/brokers.secret"u8) >= 0 || bytes.IndexOf("digest"u8) >= 0;
         return isSecret && !bytes.IsEmpty ? new(StandInFor(bytes)) : payload;
     }
 
@@ -105,7 +105,8 @@ internal sealed class TraceVeil(bool hidesAll, byte[] key)
         var isSecret = hidesAll
             ? !path.StartsWith("/zookeeper/", StringComparison.Ordinal)
             : path.Contains("/config/users/", StringComparison.Ordinal)
-                || path.Contains("/config/brokers/", StringComparison.Ordinal);
+                || path.Contains("/config/brokers/", StringComparison.Ordinal)
+                || path.EndsWith("/config/brokers.secret", StringComparison.Ordinal);
         if (!isSecret || data.Length == 0) return data;
         HasHidden = true;
         return Blob.Wrap(new byte[data.Length]);

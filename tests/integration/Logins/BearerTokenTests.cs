@@ -1,5 +1,10 @@
+using System.Buffers.Text;
 using System.Security.Cryptography;
+using System.Text;
 using System.Text.Json.Nodes;
+using Microsoft.Extensions.Logging;
+using Org.BouncyCastle.Crypto.Parameters;
+using Org.BouncyCastle.Math.EC.Rfc8032;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Integration.Hosting;
@@ -33,6 +38,13 @@ public sealed class BearerTokenTests
     [InlineData("iss", null, "has the issuer"), InlineData("iss", "\"x\"", "has the issuer x, not test-issuer")]
     [InlineData("aud", null, "has the audience []"), InlineData("aud", "\"kafka/\"", "has the audience [kafka/]")]
     [InlineData("aud", """["x","other"]""", "User:alice"), InlineData("exp", "1900000000.5", "User:alice")]
+    [InlineData("sub", "7", "malformed claim"), InlineData("sub", """["alice"]""", "malformed claim")]
+    [InlineData("sub", "\" bob \"", "User:bob"), InlineData("jti", "7", "malformed claim")]
+    [InlineData("exp", "\"1900000000\"", "malformed claim"), InlineData("nbf", "true", "malformed claim")]
+    [InlineData("nbf", "1e30", "isn't valid for another"), InlineData("aud", """["kafka",7]""", "malformed claim")]
+    [InlineData("iat", "-1", "malformed claim"), InlineData("iat", "1900000000", "ends before it begins")]
+    [InlineData("iat", "1800000900", "User:alice"), InlineData("scope", "\"a b\"", "User:alice")]
+    [InlineData("scope", "\"\"", "claim scope"), InlineData("scope", """["a","a"]""", "claim scope")]
     public async Task Each_claim_is_checked(string claim, string? json, string outcome)
     {
         using var port = await StartAsync();
@@ -43,6 +55,86 @@ public sealed class BearerTokenTests
         });
 
         Assert.Contains(outcome, await TryAsync(port, token));
+    }
+
+    [Theory]
+    [InlineData("", "", true), InlineData(""","kid":"rsa","typ":"at+jwt" """, "", true)]
+    [InlineData(""","kid":"other" """, "", false), InlineData(""","kid":"ec" """, "", false)]
+    [InlineData(""","crit":["x"],"x":1""", "", false), InlineData(""","alg":"RS256" """, "", false)]
+    [InlineData("", """ "use":"enc", """, false), InlineData("", """ "use":"sig","alg":"RS256", """, true)]
+    [InlineData("", """ "key_ops":["encrypt"], """, false), InlineData("", """ "key_ops":["verify"], """, true)]
+    [InlineData("", """ "alg":"RS512", """, false), InlineData(""","x5t":"a" """, """ "x5t":"b", """, false)]
+    [InlineData("", """ "kty":"RSA","kid":7,"n":[]},{"kty":"unknown"},{ """, true)]
+    public async Task The_header_must_fit_a_key_that_is_meant_for_it(string header, string key, bool isAccepted)
+    {
+        using var port = new LoginPort();
+        var token = port.Provider.Sign($$"""{"alg":"RS256"{{header}}}""", ClaimsOf(port), "RS256");
+        var keys = port.Provider.Jwks.Replace("{\"kty\":\"RSA", $"{{{key}\"kty\":\"RSA");
+
+        Assert.Equal(isAccepted, await TryAsync(port, keys, token) == "User:alice");
+    }
+
+    [Theory, InlineData("RS256", false), InlineData("ES384", false), InlineData("EdDSA", true)]
+    public async Task An_algorithm_needs_a_key_of_its_own_size(string algorithm, bool isAccepted)
+    {
+        using var port = new LoginPort();
+        var start = port.Provider.Sign($$"""{"alg":"{{algorithm}}"}""", ClaimsOf(port), "none");
+        var (signed, edwards) = (Encoding.UTF8.GetBytes(start[..^1]), new Ed25519PrivateKeyParameters(new byte[32]));
+        using var small = RSA.Create(1024);
+        var signature = new byte[64];
+        edwards.Sign(Ed25519.Algorithm.Ed25519, null, signed, signature);
+        if (algorithm == "ES384") signature = port.Provider.Curve.Key.SignData(signed, HashAlgorithmName.SHA384);
+        if (algorithm == "RS256") signature = small.SignData(signed, new("SHA256"), RSASignaturePadding.Pkcs1);
+        var keys = port.Provider.Jwks.Replace("[", $$"""
+            [{"kty":"RSA","n":"{{Base64Url.EncodeToString(small.ExportParameters(false).Modulus)}}","e":"AQAB"},
+            {"kty":"OKP","crv":"Ed25519","x":"{{Base64Url.EncodeToString(edwards.GeneratePublicKey().GetEncoded())}}"},
+            """);
+
+        var outcome = await TryAsync(port, keys, start + Base64Url.EncodeToString(signature));
+
+        Assert.Equal(isAccepted, outcome == "User:alice");
+    }
+
+    [Fact]
+    public async Task A_claim_may_occur_only_once()
+    {
+        using var port = await StartAsync();
+        var token = port.Provider.Sign("""{"alg":"RS256"}""", ClaimsOf(port)[..^1] + ""","sub":"admin"}""", "RS256");
+
+        Assert.Contains("isn't a JWT", await TryAsync(port, token));
+    }
+
+    [Theory, MemberData(nameof(Prefixes))]
+    [Trait("Setting", Key + "scope.claim.name"), Trait("Setting", Own + "scope.claim.name")]
+    public async Task A_setting_names_the_claim_with_the_scope(string prefix)
+    {
+        using var port = await StartAsync($"{prefix}scope.claim.name=scp");
+
+        Assert.Equal("User:alice", await TryAsync(port, port.Provider.Token("alice", c => c["scope"] = "")));
+        Assert.Contains("claim scp", await TryAsync(port, port.Provider.Token("alice", c => c["scp"] = "")));
+    }
+
+    [Fact, Trait("Rule", "SEC-SASL-13")]
+    public async Task Keys_are_read_again_without_a_login()
+    {
+        using var port = await StartAsync();
+
+        port.Advance(3_600_000);
+
+        await Operating.Operator.Until(() => Task.FromResult(port.Provider.Asked.Count == 2));
+    }
+
+    [Fact, Trait("Rule", "SEC-SASL-13")]
+    public async Task A_login_with_a_known_key_does_not_wait_for_a_silent_provider()
+    {
+        using var port = await StartAsync();
+        port.Provider.IsSilent = true;
+        port.Advance(3_600_000);
+
+        Assert.Equal("User:alice", await TryAsync(port, port.Provider.Token("alice")));
+
+        port.Log.LogWarning("the login is over");
+        Assert.Equal("the login is over", await port.Log.NextAsync());
     }
 
     [Theory, MemberData(nameof(Prefixes))]
@@ -149,6 +241,17 @@ public sealed class BearerTokenTests
 
         Assert.Contains($"{folder.At("keys")} isn't a JWKS", error.Message);
         Assert.DoesNotContain("s3cret", error.Message);
+    }
+
+    private static string ClaimsOf(LoginPort port) =>
+        Encoding.UTF8.GetString(Base64Url.DecodeFromChars(port.Provider.Token("alice").Split('.')[1]));
+
+    private static async Task<string> TryAsync(LoginPort port, string keys, string token)
+    {
+        using var folder = new TemporaryFolder();
+        File.WriteAllText(folder.At("keys"), keys);
+        await port.OpenAsync($"{Key}jwks.endpoint.url=file://{folder.At("keys")}");
+        return await TryAsync(port, token);
     }
 
     /// <summary>Returns the principal, or the broker's line about the refusal.</summary>

@@ -9,8 +9,8 @@ using Reference.Integration.ZooKeeper.Servers;
 
 namespace Reference.Integration.Logins;
 
-/// <summary>Signs tokens, and serves them and its keys over HTTP on loopback. It shares no code with the broker's
-/// library.</summary>
+/// <summary>Signs tokens, and serves them and its keys over HTTP on loopback. It shares no code with the
+/// broker.</summary>
 internal sealed class IdentityProvider : IDisposable
 {
     public const string Issuer = "test-issuer", Audience = "kafka", ClientSecret = "client-s3cret";
@@ -33,6 +33,9 @@ internal sealed class IdentityProvider : IDisposable
     public (string Id, ECDsa Key) Curve { get; set; } = ("ec", ECDsa.Create(ECCurve.NamedCurves.nistP256));
 
     public bool IsDown { get; set; }
+
+    /// <summary>Whether requests stay without a response.</summary>
+    public bool IsSilent { get; set; }
 
     /// <summary>The paths of all requests so far.</summary>
     public ConcurrentQueue<string> Asked { get; } = [];
@@ -60,7 +63,12 @@ internal sealed class IdentityProvider : IDisposable
             new() { ["sub"] = subject, ["iss"] = Issuer, ["aud"] = Audience, ["iat"] = now, ["exp"] = now + 3600 };
         change?.Invoke(claims);
         var header = $$"""{"alg":"{{algorithm}}","kid":"{{(algorithm == "ES256" ? Curve.Id : "rsa")}}"}""";
-        var signed = $"{Text(Encoding.UTF8.GetBytes(header))}.{Text(Encoding.UTF8.GetBytes(claims.ToJsonString()))}";
+        return Sign(header, claims.ToJsonString(), algorithm);
+    }
+
+    public string Sign(string header, string claims, string algorithm)
+    {
+        var signed = $"{Text(Encoding.UTF8.GetBytes(header))}.{Text(Encoding.UTF8.GetBytes(claims))}";
         var bytes = Encoding.UTF8.GetBytes(signed);
         lock (Rsa)
             return signed + "." + Text(algorithm switch
@@ -83,6 +91,7 @@ internal sealed class IdentityProvider : IDisposable
         {
             var context = await accepted;
             Asked.Enqueue(context.Request.Url!.AbsolutePath);
+            if (IsSilent) continue;
             var (status, body) = IsDown ? (503, "") : Answer(context.Request);
             (context.Response.StatusCode, context.Response.ContentType) = (status, "application/json");
             if (status == 302) context.Response.RedirectLocation = UrlOf("jwks");
