@@ -87,14 +87,27 @@ public sealed class KafkaServer(
         }
     }
 
+    /// <summary>Whatever goes wrong here ends only this connection.</summary>
     private async Task AdmitAsync(IConnection accepted, string? listener)
     {
-        var client = accepted.Remote.Address;
-        if (Limits is not null && !await Limits.Rates.AdmitAsync(client).ConfigureAwait(false)) accepted.Dispose();
-        else if (listener is not null && Tls?.Listeners.IsUsedBy(listener) == true)
-            await ServeTlsAsync(accepted, listener).ConfigureAwait(false);
-        else await ServeAsync(accepted, listener).ConfigureAwait(false);
-        Limits?.Remove(client, listener);
+        var remote = accepted.Remote;
+        try
+        {
+            if (Limits is not null && !await Limits.Rates.AdmitAsync(remote.Address).ConfigureAwait(false))
+                accepted.Dispose();
+            else if (listener is not null && Tls?.Listeners.IsUsedBy(listener) == true)
+                await ServeTlsAsync(accepted, listener).ConfigureAwait(false);
+            else await ServeAsync(accepted, listener).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            log.LogError(e, "{Remote}: closed, because serving the connection failed", remote);
+            accepted.Abort();
+        }
+        finally
+        {
+            Limits?.Remove(remote.Address, listener);
+        }
     }
 
     /// <inheritdoc/>
@@ -156,7 +169,13 @@ public sealed class KafkaServer(
         bool isOpen;
         lock (_gate) isOpen = !_ended && _connections.Add(connection);
         if (!isOpen) connection.Abort();
-        await connection.RunAsync().ConfigureAwait(false);
-        lock (_gate) _connections.Remove(connection);
+        try
+        {
+            await connection.RunAsync().ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_gate) _connections.Remove(connection);
+        }
     }
 }

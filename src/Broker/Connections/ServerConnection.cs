@@ -58,10 +58,12 @@ public sealed class ServerConnection(
         if (login is { IsDismissed: true }) isIntact = await EndsSoonAsync(sending).ConfigureAwait(false);
         if (isIntact) await sending.ConfigureAwait(false);
         else connection.Abort();
-        await _closed.CancelAsync().ConfigureAwait(false);
-        await sending.ConfigureAwait(false);
-        connection.Dispose();
-        _closed.Dispose();
+        using (_closed)
+        using (connection)
+        {
+            await _closed.CancelAsync().ConfigureAwait(false);
+            await sending.ConfigureAwait(false);
+        }
     }
 
     /// <summary>Closes the connection if the client has neither sent nor read anything since the given time. A client
@@ -162,16 +164,8 @@ public sealed class ServerConnection(
 
     private void Begin(Reply reply)
     {
-        try
-        {
-            if (reply.Request is { } request && !IsReadOnly(reply.Api.Key))
-                reply = reply with { Response = Handle(reply.Api, reply.Header, request, reply.Bytes) };
-        }
-        catch
-        {
-            reply.Request?.Dispose();
-            throw;
-        }
+        if (reply.Request is { } request && !IsReadOnly(reply.Api.Key))
+            reply = reply with { Response = Handle(reply.Api, reply.Header, request, reply.Bytes) };
         _budget.Take(reply.Bytes);
         _replies.Post(reply);
     }
@@ -212,6 +206,7 @@ public sealed class ServerConnection(
         return new(api, header, null, request, bytes, receivedUs);
     }
 
+    /// <summary>A failure shows in the result, and ends the connection after the earlier responses.</summary>
     private ValueTask<Message?> Handle(Api api, RequestHeader header, Message request, int bytes)
     {
         var (version, correlation, client) = (header.Version, header.CorrelationId, header.ClientId);
@@ -222,7 +217,14 @@ public sealed class ServerConnection(
             RequestBytes = bytes,
             Pause = _pause,
         };
-        return handler.Handle(api, request, caller);
+        try
+        {
+            return handler.Handle(api, request, caller);
+        }
+        catch (Exception e)
+        {
+            return ValueTask.FromException<Message?>(e);
+        }
     }
 
     /// <summary>Returns whether requests of the given type only read data. The broker starts a read-only request only
