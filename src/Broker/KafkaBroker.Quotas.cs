@@ -21,6 +21,10 @@ public sealed partial class KafkaBroker
     /// too.</summary>
     private QuotaGate Metered(IRequestHandler handler) => new(handler, _quotas!, clock);
 
-    private ConnectionLimits NewConnectionLimits() =>
-        new(() => _cluster!.Settings, new ConnectionRates(() => _cluster!.Settings, _quotas!, clock, _audit), _audit);
+    private ConnectionLimits NewConnectionLimits()
+    {
+        ConnectionLimits.CheckHosts(settings);
+        var rates = new ConnectionRates(() => _cluster!.Settings, _quotas!, clock, _audit);
+        return new(() => _cluster!.Settings, rates, _audit);
+    }
 }

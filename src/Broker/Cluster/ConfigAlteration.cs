@@ -5,6 +5,7 @@ using Reference.Coordination;
 using Reference.Replication.Controllers;
 using Reference.Wire.Messages;
 using ErrorCode = Reference.Wire.Protocol.ErrorCode;
+using Layer = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
 
 namespace Reference.Broker.Cluster;
 
@@ -46,6 +47,9 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
     {
         var isBroker = kind == ConfigKind.Broker;
         Func<string, string?, string?>? validate = isBroker ? DynamicSettings.Refuse : null;
+        if (isBroker && settings.PasswordEncoder is { } encoder)
+            changes = Array.ConvertAll(changes, c =>
+                c.Value is not null && DynamicStores.IsSecret(c.Name) ? c with { Value = encoder.Encode(c.Value) } : c);
         var outcome = current is null
             ? ConfigChanges.Replace(changes, validate)
             : ConfigChanges.Apply(current, changes, DefaultOf, validate);
@@ -57,6 +61,34 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
         return topic.Conflict is { } conflict
             ? new(Replication.Controllers.ErrorCode.InvalidConfig, conflict, TopicOverrides.None)
             : outcome with { Settings = new(values) };
+    }
+
+    /// <summary>Returns why this broker couldn't be reached with new dynamic settings, or null if it could.</summary>
+    /// <param name="before">The stored settings of this broker, or those of all brokers.</param>
+    /// <param name="after">What would replace them.</param>
+    /// <param name="isOwn">Whether they are this broker's.</param>
+    private string? Refuse(Layer before, Layer after, bool isOwn)
+    {
+        var (_, all, own) = cluster.Configs.Broker;
+        var (old, next) = (With(before), With(after));
+        var brokers = cluster.View.Brokers.Count;
+        foreach (var (_, why) in ConnectionKeys.LockOuts(next, brokers).Except(ConnectionKeys.LockOuts(old, brokers)))
+            return $"Cannot update the limits: {why}.";
+        foreach (var key in after.Keys.Except(before.Keys))
+            if (isOwn && ConnectionKeys.OfListener(key) is var (name, _) && settings.Listeners.All(l => l.Name != name))
+                return $"Cannot update {Hosting.Properties.Shown(key)}, because this broker has no such listener.";
+        try
+        {
+            if (!next.MaxConnectionsPerIpOverrides.Keys.SequenceEqual(old.MaxConnectionsPerIpOverrides.Keys))
+                Connections.ConnectionLimits.CheckHosts(next);
+        }
+        catch (Hosting.UserError e)
+        {
+            return $"Cannot update {e.Message}.";
+        }
+        return cluster.Tls.Refuse(after, isOwn);
+
+        BrokerSettings With(Layer layer) => DynamicSettings.Merge(settings, isOwn ? all : layer, isOwn ? layer : own);
     }
 
     private string DefaultOf(string name)
@@ -136,8 +168,8 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
             var (current, version) = await ConfigZnodes.ReadAsync(client, path).ConfigureAwait(false);
             var outcome = change(current, kind);
             if (kind == ConfigKind.Broker && outcome.Error == Replication.Controllers.ErrorCode.None
-                && cluster.Tls.Refuse(outcome.Settings.Values, isOwn: name != TopicConfigs.AllBrokers) is { } why)
-                return new(Replication.Controllers.ErrorCode.InvalidConfig, why, TopicOverrides.None);
+                && Refuse(current.Values, outcome.Settings.Values, isOwn: name != TopicConfigs.AllBrokers) is { } why)
+                return new(Replication.Controllers.ErrorCode.InvalidRequest, why, TopicOverrides.None);
             if (outcome.Error != Replication.Controllers.ErrorCode.None || validateOnly) return outcome;
             var data = Blob.Wrap(ZnodeJson.Write(outcome.Settings, 0));
             try

@@ -77,9 +77,11 @@ public sealed class TopicConfigs(BrokerSettings settings,
             if (!_readsOfBroker.TryApply(number)) return false;
             all ??= isFirst ? KeepAll : before.OfAll;
             own ??= isFirst ? KeepAll : before.Own;
-            var now = new BrokerConfigLayers(DynamicSettings.Merge(settings, all, own), all, own);
+            var (merged, ignored) = DynamicSettings.MergeSafely(settings, all, own);
+            var now = new BrokerConfigLayers(merged, all, own);
             if (before.OfAll.SequenceEqual(now.OfAll) && before.Own.SequenceEqual(now.Own)) return false;
             Volatile.Write(ref _layers, now);
+            foreach (var warning in ignored) WarnOfBroker?.Invoke(warning);
             foreach (var (name, value) in all.Except(before.OfAll).Union(own.Except(before.Own)))
                 if (DynamicSettings.Warning(name, value) is { } warning) WarnOfBroker?.Invoke(warning);
             Volatile.Write(ref _unknown, TopicSettings.Of(now.Settings, KeepTopic));

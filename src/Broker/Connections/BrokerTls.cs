@@ -15,6 +15,8 @@ internal sealed class BrokerTls(BrokerSettings settings, IClock clock, ILogger l
     private readonly ImmutableDictionary<string, TlsContext> _contexts =
         settings.Tls.ToImmutableDictionary(l => l.Key, l => new TlsContext(l.Value.Tls, clock, log));
 
+    private ImmutableSortedDictionary<string, string> _followed = ImmutableSortedDictionary<string, string>.Empty;
+
     public bool IsUsedBy(string listener) => _contexts.ContainsKey(listener);
 
     /// <summary>Returns the network by which this broker reaches a listener of other brokers.</summary>
@@ -52,10 +54,10 @@ internal sealed class BrokerTls(BrokerSettings settings, IClock clock, ILogger l
         {
             foreach (var (listener, tls) in _contexts)
             {
-                if (!keys.Exists(key => key.StartsWith(ListenerTls.PrefixOf(listener), StringComparison.Ordinal)))
-                    continue;
-                var stores = DynamicStores.Of(listener, tls.Settings, dynamic);
-                tls.Stores.Check(stores.Keys, stores.Trust);
+                var stores = DynamicStores.Of(listener, tls.Settings, dynamic, settings.PasswordEncoder);
+                if (keys.Exists(key => key.StartsWith(ListenerTls.PrefixOf(listener), StringComparison.Ordinal))
+                    || (isOwn && !tls.Stores.Follows(stores.Keys, stores.Trust)))
+                    tls.Stores.Check(stores.Keys, stores.Trust);
             }
             return null;
         }
@@ -69,12 +71,27 @@ internal sealed class BrokerTls(BrokerSettings settings, IClock clock, ILogger l
     /// <param name="dynamic">Returns the latest dynamic settings of this broker.</param>
     public void Follow(Func<ImmutableSortedDictionary<string, string>> dynamic)
     {
+        lock (_gate)
+        {
+            var latest = dynamic();
+            if (latest == _followed) return;
+            _followed = latest;
+            FollowAll();
+        }
+    }
+
+    private void FollowAll()
+    {
         foreach (var (listener, tls) in _contexts)
         {
-            lock (_gate)
+            try
             {
-                var stores = DynamicStores.Of(listener, tls.Settings, dynamic());
+                var stores = DynamicStores.Of(listener, tls.Settings, _followed, settings.PasswordEncoder);
                 tls.Stores.Follow(stores.Keys, stores.Trust);
+            }
+            catch (UserError e)
+            {
+                log.LogWarning("the listener {Listener} keeps its stores: {Reason}", listener, e.Message);
             }
         }
     }

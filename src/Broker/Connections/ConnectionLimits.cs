@@ -6,26 +6,24 @@ namespace Reference.Broker.Connections;
 
 /// <summary>Counts a broker's connections, and refuses those beyond <c>max.connections</c> or
 /// <c>max.connections.per.ip</c>.</summary>
-internal sealed class ConnectionLimits
+/// <param name="settings">Returns the settings with the changes that an operator has made.</param>
+/// <param name="rates">The limits on new connections.</param>
+/// <param name="audit">Hears of each refused connection.</param>
+internal sealed class ConnectionLimits(Func<BrokerSettings> settings, IConnectionRates rates, AuditLog audit)
 {
-    private readonly Func<BrokerSettings> _settings;
-    private readonly AuditLog _audit;
-    private readonly Dictionary<IPAddress, int> _overrides = [], _open = [];
+    private readonly Dictionary<IPAddress, int> _open = [];
     private readonly Dictionary<string, int> _ofListeners = [];
+    private volatile Overrides? _overrides;
     private int _all;
 
-    /// <param name="settings">Returns the settings with the changes that an operator has made.</param>
-    /// <param name="rates">The limits on new connections.</param>
-    /// <param name="audit">Hears of each refused connection.</param>
-    /// <exception cref="UserError">A host with a limit of its own has no address.</exception>
-    public ConnectionLimits(Func<BrokerSettings> settings, IConnectionRates rates, AuditLog audit)
-    {
-        (_settings, Rates, _audit) = (settings, rates, audit);
-        foreach (var (host, limit) in settings().MaxConnectionsPerIpOverrides)
-            _overrides[BrokerPorts.AddressOf(host, "max.connections.per.ip.overrides")] = limit;
-    }
+    public IConnectionRates Rates => rates;
 
-    public IConnectionRates Rates { get; }
+    /// <exception cref="UserError">A host with a limit of its own has no address.</exception>
+    public static void CheckHosts(BrokerSettings settings)
+    {
+        foreach (var host in settings.MaxConnectionsPerIpOverrides.Keys)
+            BrokerPorts.AddressOf(host, ConnectionKeys.Overrides);
+    }
 
     /// <summary>Where brokers have a listener of their own, clients can't lock them out.</summary>
     public static bool IsOnlyForBrokers(BrokerSettings settings, string? listener) => !settings.OtherListeners.IsEmpty
@@ -35,12 +33,13 @@ internal sealed class ConnectionLimits
     [Rule("SEC-QUOTA-6")]
     public bool TryAdd(IPAddress client, string? listener)
     {
+        var limits = settings();
+        var ofClient = LimitOf(client, limits);
         lock (_open)
         {
-            var (count, limits) = (_open.GetValueOrDefault(client), _settings());
+            var count = _open.GetValueOrDefault(client);
             var ofListener = _ofListeners.GetValueOrDefault(listener ?? "");
-            if (count >= _overrides.GetValueOrDefault(client, limits.MaxConnectionsPerIp))
-                return Refuse(client, "max.connections.per.ip");
+            if (count >= ofClient) return Refuse(client, ConnectionKeys.PerIp);
             if (_all >= limits.MaxConnections && !IsOnlyForBrokers(limits, listener))
                 return Refuse(client, QuotaSettings.ConnectionsKey);
             if (ofListener >= limits.Quotas.LimitOf(listener, QuotaSettings.ConnectionsKey))
@@ -60,10 +59,40 @@ internal sealed class ConnectionLimits
         }
     }
 
+    /// <summary>If none of the admitted hosts has an address any more, a limit of 0 would keep everybody out.</summary>
+    private int LimitOf(IPAddress client, BrokerSettings limits)
+    {
+        var (hosts, overrides) = (limits.MaxConnectionsPerIpOverrides, _overrides);
+        if (overrides?.OfHosts != hosts) _overrides = overrides = new(hosts, Resolve(hosts));
+        var admitsNobody = limits.MaxConnectionsPerIp == 0 && overrides.OfAddresses.Count == 0;
+        return overrides.OfAddresses.GetValueOrDefault(
+            client, admitsNobody ? int.MaxValue : limits.MaxConnectionsPerIp);
+    }
+
+    private Dictionary<IPAddress, int> Resolve(ImmutableSortedDictionary<string, int> hosts)
+    {
+        Dictionary<IPAddress, int> limits = [];
+        foreach (var (host, limit) in hosts)
+        {
+            try
+            {
+                limits[Addresses.Resolve(host)] = limit;
+            }
+            catch (UserError e)
+            {
+                audit.Refuse(RefusalKind.Limit, $"an entry of {ConnectionKeys.Overrides}", e.Message);
+            }
+        }
+        return limits;
+    }
+
     private bool Refuse(IPAddress client, string key)
     {
-        _audit.Refuse(RefusalKind.Limit, client.ToString(),
+        audit.Refuse(RefusalKind.Limit, client.ToString(),
             $"closed a new connection, because the limit {key} is reached. Raise it, or close other connections");
         return false;
     }
+
+    private sealed record Overrides(
+        ImmutableSortedDictionary<string, int> OfHosts, Dictionary<IPAddress, int> OfAddresses);
 }

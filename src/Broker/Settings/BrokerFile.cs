@@ -1,4 +1,3 @@
-using System.Globalization;
 using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
 using Reference.Hosting.Tls;
@@ -34,18 +33,21 @@ internal static class BrokerFile
         {
             Tls = ListenerTls.ReadAll(p, settings),
             AdminTls = AdminTls.OfBroker(p),
+            PasswordEncoder = p.Find(PasswordEncoder.Key) is { } secret ? new(secret) : null,
             Logins = LoginReader.Read(p,
                 [.. settings.Listeners.Where(l => l.Protocol.UsesSasl()).Select(l => l.Name)],
                 [settings.InterBrokerListenerName, settings.ControlPlaneListenerName]),
         };
         CheckId(p, settings, objection);
         CheckTimes(p, settings, objection);
+        if (settings.MaxConnectionsPerIp == 0 && p.Find(ConnectionKeys.Overrides) is null)
+            p.Report(ConnectionKeys.PerIp,
+                $"{ConnectionKeys.PerIp}=0 lets nobody connect: raise it, or set {ConnectionKeys.Overrides}");
         providers.RefuseUnreplaced(key =>
             BrokerKeys.Table.Find(key)?.Treatment == Treatment.Obeyed && WhyUnused(key, settings) is null);
         return settings with
         {
             ZooKeeperConnect = ReadEnsemble(p),
-            MaxConnectionsPerIpOverrides = ReadConnectionLimits(p, settings),
             Quotas = settings.Quotas.WithListeners(p, settings.Listeners),
             Authorizer = AuthorizerKeys.Read(p),
             AdminAddress = AdminSettings.Read(p),
@@ -99,23 +101,6 @@ internal static class BrokerFile
         {
             return false;
         }
-    }
-
-    private static ImmutableSortedDictionary<string, int> ReadConnectionLimits(Properties p, BrokerSettings s)
-    {
-        const string Key = "max.connections.per.ip.overrides";
-        var limits = s.MaxConnectionsPerIpOverrides;
-        foreach (var pair in p.List(Key, ""))
-        {
-            var colon = pair.LastIndexOf(':');
-            var host = pair[..Math.Max(colon, 0)].Trim().Trim('[', ']');
-            if (Addresses.IsHost(host) && SettingForm.Int(0).Read(pair[(colon + 1)..]) is { } number)
-                limits = limits.SetItem(host, int.Parse(number, CultureInfo.InvariantCulture));
-            else p.Report(p.Invalid(Key, p.Text(Key, ""), "a list of pairs host:number"));
-        }
-        if (s.MaxConnectionsPerIp == 0 && p.Find(Key) is null)
-            p.Report("max.connections.per.ip", $"max.connections.per.ip=0 lets nobody connect: raise it, or set {Key}");
-        return limits;
     }
 
     private static void CheckId(Properties p, BrokerSettings s, Objection objection)

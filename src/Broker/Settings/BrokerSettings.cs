@@ -332,6 +332,9 @@ public sealed partial record BrokerSettings
     /// <summary>The TLS of the admin port, or null if it has none.</summary>
     internal AdminTls? AdminTls { get; init; }
 
+    /// <summary>Null if the broker stores no secrets among its dynamic settings.</summary>
+    internal PasswordEncoder? PasswordEncoder { get; init; }
+
     /// <summary>The names of the Kafka settings that appear in the broker's configuration file, but have no effect in
     /// this implementation. The broker lists them when it starts.</summary>
     public IReadOnlyList<string> IgnoredKeys { get; init; } = [];

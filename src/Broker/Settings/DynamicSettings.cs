@@ -16,10 +16,14 @@ public static class DynamicSettings
         "background.threads", "log.cleaner.dedupe.buffer.size", "log.cleaner.io.buffer.load.factor",
         "log.cleaner.io.buffer.size", "log.cleaner.io.max.bytes.per.second", "log.cleaner.threads", "num.io.threads",
         "num.network.threads", "num.recovery.threads.per.data.dir", "num.replica.fetchers",
+        "log.local.retention.bytes", "log.local.retention.ms", "remote.fetch.max.wait.ms",
+        "remote.log.index.file.cache.total.size.bytes", "remote.log.manager.copy.max.bytes.per.second",
+        "remote.log.manager.fetch.max.bytes.per.second",
     ];
 
     /// <summary>Returns whether a setting can change while the broker runs.</summary>
-    public static bool IsDynamic(string name) => BrokerKeys.Obeyed(name) is { IsDynamic: true };
+    public static bool IsDynamic(string name) =>
+        BrokerKeys.Obeyed(name) is { IsDynamic: true } || ConnectionKeys.OfListener(name) is not null;
 
     /// <summary>Returns an error message if a setting can't get the new value, or null if the change is
     /// allowed.</summary>
@@ -39,8 +43,24 @@ public static class DynamicSettings
         foreach (var layer in layers)
             foreach (var (name, value) in layer)
                 if (Read(name, value) is { } plain && IsDynamic(name))
-                    file = BrokerKeys.Obeyed(name)!.With!(file, plain);
+                    file = ConnectionKeys.OfListener(name) is var (listener, key)
+                        ? file with { Quotas = file.Quotas.With(listener, key, plain) }
+                        : BrokerKeys.Obeyed(name)!.With!(file, plain);
         return file;
+    }
+
+    /// <summary>Like <see cref="Merge"/>, but leaves out limits that would let nobody in, and returns a warning for
+    /// each. Another program may have stored them, or a broker whose file differs.</summary>
+    internal static (BrokerSettings Settings, string[] Warnings) MergeSafely(BrokerSettings file,
+        ImmutableSortedDictionary<string, string> all, ImmutableSortedDictionary<string, string> own)
+    {
+        var merged = Merge(file, all, own);
+        var found = ConnectionKeys.LockOuts(merged, brokers: 1).Except(ConnectionKeys.LockOuts(file, 1)).ToList();
+        if (found is []) return (merged, []);
+        var keys = found.ConvertAll(limit => limit.Key);
+        if (keys.Contains(ConnectionKeys.PerIp)) keys.Add(ConnectionKeys.Overrides);
+        return (Merge(file, all.RemoveRange(keys), own.RemoveRange(keys)),
+            [.. found.Select(limit => $"the broker ignores a dynamic setting: {limit.Why}")]);
     }
 
     /// <summary>Returns the plain spelling of a value, or null if the setting can't get this value while the broker
@@ -49,7 +69,10 @@ public static class DynamicSettings
 
     /// <summary>Returns the values that a running broker accepts for a setting, or null if it accepts none.</summary>
     internal static SettingForm? FormOf(string name) =>
-        IsDynamic(name) || Tolerated.Contains(name) ? BrokerKeys.Table.Find(name)!.Form : DynamicStores.FormOf(name);
+        ConnectionKeys.OfListener(name) is not null ? SettingForm.Int(0)
+        : name.Split('.', 4) is ["listener", "name", _, "num.network.threads"] ? SettingForm.Int(1)
+        : IsDynamic(name) || Tolerated.Contains(name) ? BrokerKeys.Table.Find(name)!.Form
+        : DynamicStores.FormOf(name);
 
     /// <summary>Returns why a value from ZooKeeper has no effect, or null if it has one.</summary>
     internal static string? Warning(string name, string value)

@@ -23,7 +23,10 @@ internal static class QuotaKeys
         Key(ConnectionRateKey, int.MaxValue, q => q.ConnectionRate, (q, n) => q with { ConnectionRate = n },
             "The most connections that the broker accepts in a second.", min: 0) with { IsDynamic = true },
         .. ((string[])[ConnectionsKey, ConnectionRateKey]).Select(key => new BrokerKey(
-            Setting.Obeyed($"listener.name.*.{key}", null, $"Like `{key}`, for one listener."), null, null)),
+            Setting.Obeyed($"listener.name.*.{key}", null, $"Like `{key}`, for one listener."), null, null)
+        {
+            IsDynamic = true,
+        }),
     ];
 
     private static BrokerKey Key(string name, int max, Func<QuotaSettings, long> of,

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Reference.Hosting;
 using Reference.Replication.Quotas;
 
@@ -20,6 +21,11 @@ internal sealed record QuotaSettings
 
     public int LimitOf(string? listener, string key) =>
         OfListeners.GetValueOrDefault((listener ?? "", key), int.MaxValue);
+
+    public QuotaSettings With(string listener, string key, string limit) => this with
+    {
+        OfListeners = OfListeners.SetItem((listener, key), int.Parse(limit, CultureInfo.InvariantCulture)),
+    };
 
     /// <summary>Adds the limits that the file gives to single listeners.</summary>
     public QuotaSettings WithListeners(Properties p, IEnumerable<BrokerListener> listeners) => this with
