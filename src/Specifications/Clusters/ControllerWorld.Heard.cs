@@ -21,8 +21,9 @@ public sealed partial class ControllerWorld
     /// <summary>The topics whose deletion is under way, and all whose deletion was ever requested.</summary>
     private ImmutableHashSet<string> _doomed = [], _everDoomed = [];
 
-    /// <summary>The topics that the controller has seen disappear in its present term.</summary>
-    private ImmutableHashSet<string> _vanished = [];
+    /// <summary>The partitions that the controller has seen disappear in its present term. It can't withdraw others,
+    /// which were removed by hand before it loaded, even if it sees a namesake of their topic go.</summary>
+    private ImmutableHashSet<PartitionId> _vanished = [];
 
     private sealed record Partition(PartitionId Id, ImmutableArray<BrokerId> Replicas, PartitionState? State);
 
@@ -88,7 +89,7 @@ public sealed partial class ControllerWorld
         var isOfTopic = key.Kind is MetadataKind.Topic or MetadataKind.TopicSettings or MetadataKind.Partition;
         if (isOfTopic && node != Unread && !_heard.ContainsKey(MetadataKey.Topic(key.Name))) return;
         if (node is null && key.Kind == MetadataKind.Topic && _isActive && HeardAssignment(key.Name) is not null)
-            _vanished = _vanished.Add(key.Name);
+            _vanished = _vanished.Union(PartitionsOf(key.Name, Heard).Select(p => p.Id));
         _heard = node is null ? _heard.Remove(key) : _heard.SetItem(key, node);
         if (node is not null || key.Kind != MetadataKind.Topic) return;
         _heard = _heard.RemoveRange(_heard.Keys.Where(k => k.Name == key.Name && k.Kind != MetadataKind.Deletion));

@@ -105,11 +105,12 @@ public sealed partial class ControllerWorld
     private void WantAnyLeader(PartitionId id)
     {
         var live = HeardPartition(id)!.Replicas.Where(IsLive).Select(HeardEpoch).ToList();
-        var (epoch, absent) = (HeardPartition(id)!.State?.LeaderEpoch, RandomTopics.Brokers.RemoveAll(IsLive));
+        var epoch = HeardPartition(id)!.State?.LeaderEpoch;
+        var absent = RandomTopics.Brokers.Except(HeardPartition(id)!.Replicas.Where(IsLive)).ToList();
         _mayBeUnclean = _mayBeUnclean.Add(id);
         Owe("CTRL-LEAD-9", "an unclean election finds a leader if a replica stays live", w =>
             w.HasWantedLeader(id, isUnclean: true) || w._doomed.Contains(id.Topic) || live.Count == 0
-            // The winner may be a broker that has come back since, and is gone again when its election is stored.
+            // The winner may have come back or become a replica since, and be gone when its election is stored.
             || (w.HeardPartition(id)?.State is { } state && state.LeaderEpoch != epoch && absent.Contains(state.Leader))
             || live.Except(w.HeardPartition(id)?.Replicas.Where(w.IsLive).Select(w.HeardEpoch) ?? []).Any());
     }

@@ -83,7 +83,7 @@ public sealed partial class ControllerWorld
             var broker = _brokers[id.Value];
             var gone = broker.Cache.Keys.Where(p => _doomed.Contains(p.Topic)
                 || (_removedByHand.Contains(p.Topic) && HeardPartition(p)?.State is null
-                    && (HeardTopics.Contains(p.Topic) || !_vanished.Contains(p.Topic))));
+                    && (HeardTopics.Contains(p.Topic) || !_vanished.Contains(p))));
             Expect(ControllerProgress.BrokersLearnTheStoredState,
                 (new(id, broker.Brokers, broker.Cache.RemoveRange(gone), broker.Commands), _ensemble.Store));
             Require("CTRL-LIVE-10", "a registered broker deletes the log of a partition that has moved away", _wasDenied

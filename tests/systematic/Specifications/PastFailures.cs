@@ -21,6 +21,24 @@ public class PastFailuresTests
         brokers respond 0 0 100188514
         """);
 
+    [Fact]
+    public void A_controller_need_not_withdraw_a_partition_that_it_never_knew() => AssertClean("spec-controller", """
+        start 0 0 970, the controller catches up 0 0 946765519, a tool writes znodes 0 0 1963710659,
+        !faults stop 0 0 580321177, a client changes topics 0 0 1660144330, !faults stop 0 0 1878198323,
+        brokers start or stop 0 0 1981957535, a client changes topics 0 0 96412955,
+        the ensemble works 0 0 1592230993, !the connection breaks 0 0 140381569,
+        a tool writes znodes 0 0 1092910689, !faults stop 0 0 1386523268, a client changes topics 0 0 1797348750,
+        a tool writes znodes 0 0 340536900, !faults stop 0 0 1168032496
+        """);
+
+    [Fact, Trait("Rule", "CTRL-LEAD-9")]
+    public void An_unclean_election_is_spent_on_a_new_replica_that_dies_at_once() => AssertClean("spec-controller", """
+        start 0 0 758, !faults stop 0 0 192515492, brokers start or stop 0 0 171193246,
+        the controller catches up 0 0 1085041552, brokers start or stop 0 0 1613017395,
+        an operator acts 0 0 1734947815, an operator acts 0 0 374044359, the controller catches up 0 0 1268173275,
+        the controller catches up 0 0 900271344
+        """);
+
     [Fact, Trait("Rule", "ZAB-BEAT-1")]
     public void A_smaller_ack_on_a_later_link_takes_back_no_acknowledgement() => AssertClean("spec-zab-server", """
         start 0 0 20, connect 0 2 1050560178, valid message 0 2 1112420463, valid message 0 2 2039867923,
