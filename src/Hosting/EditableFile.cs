@@ -33,9 +33,16 @@ internal static class EditableFile
     private static IEnumerable<string> Merge(string[] present, string[] last, string[] next)
     {
         var known = present.Concat(last).Select(KeyOf).ToHashSet();
-        var outdated = last.Select(line => line.TrimEnd('\r')).Except(next.Append("")).ToHashSet();
+        var outdated = last.Select(Meaning).Except(next.Select(Meaning).Append("")).ToHashSet();
         return next.Where(line => !known.Contains(KeyOf(line))).Concat(present.SelectMany(line =>
-            outdated.Contains(line.TrimEnd('\r')) ? next.Where(other => KeyOf(other) == KeyOf(line)) : [line]));
+            outdated.Contains(Meaning(line)) ? next.Where(other => KeyOf(other) == KeyOf(line)) : [line]));
+    }
+
+    /// <summary>Another spelling of the same setting is no edit.</summary>
+    private static string Meaning(string line)
+    {
+        var setting = line.TrimEnd('\r').EndsWith('\\') ? null : PropertiesSyntax.Read(line).FirstOrDefault();
+        return setting is { Key: { } key, Value: { } value } ? $"{key}={value.Trim()}" : line.Trim();
     }
 
     /// <summary>Without a byte order mark, each byte counts as a character, so that it is written back as it

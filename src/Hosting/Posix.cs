@@ -55,6 +55,9 @@ public static partial class Posix
         if (Kill(process, signal) != 0) throw Failed($"kill -{signal} {process}");
     }
 
+    /// <summary>Sends SIGTERM to a process, unless it has ended.</summary>
+    internal static void Terminate(int process) => _ = Kill(process, signal: 15);
+
     private static IOException Failed(string call) =>
         new($"{call} failed: {Marshal.GetLastPInvokeErrorMessage()}", Marshal.GetLastPInvokeError());
 

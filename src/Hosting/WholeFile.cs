@@ -8,6 +8,7 @@ internal static class WholeFile
     /// one, from its first byte on, and any other keeps its permissions.</summary>
     public static void Replace(string path, byte[] bytes, bool isSecret)
     {
+        if (File.Exists(path)) path = File.ResolveLinkTarget(path, returnFinalTarget: true)?.FullName ?? path;
         var draft = $"{path}.new";
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write };
         if (!OperatingSystem.IsWindows())

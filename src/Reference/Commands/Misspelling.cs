@@ -11,13 +11,16 @@ internal static class Misspelling
     private const string Among = " Must be one of:";
 
     /// <summary>Returns a question to append to an error, or nothing if no name is near.</summary>
-    public static string Hint(string word, IEnumerable<string> names)
+    public static string Hint(string word, IEnumerable<string> names) =>
+        Nearest(word, names) is { } nearest && nearest != word ? $" Did you mean {nearest}?" : "";
+
+    /// <summary>Returns the name that is a few edits away, or that begins with the word.</summary>
+    public static string? Nearest(string word, IEnumerable<string> names)
     {
         var others = names.Where(name => name.TrimStart('-').Length > 1).ToList();
-        var nearest = SettingTable.Nearest(word, others) is (var near, true) && Resemble(word, near) ? near
+        return SettingTable.Nearest(word, others) is (var near, true) && Resemble(word, near) ? near
             : others.Where(name => word.Length > 3 && name.StartsWith(word, StringComparison.Ordinal))
                 .MinBy(name => name.Length);
-        return nearest is null || nearest == word ? "" : $" Did you mean {nearest}?";
     }
 
     /// <summary>Returns the error for a word that resembles one of the command's options or subcommands, or null if

@@ -32,6 +32,8 @@ public sealed class LocalClusterFiles : IDisposable
         var broker = LocalCluster.Prepare(_folder.At("old"), 1000, 2000).Brokers.First();
         Edit(broker.Configuration, "min.insync.replicas=2", "# mine, é\r\nmin.insync.replicas = 3");
         Edit(broker.Configuration, "group.initial.rebalance.delay.ms=0", "");
+        Edit(broker.Configuration, "log.dirs=", "log.dirs = ");
+        Edit(broker.Configuration, "admin.serverPort=1050", "admin.serverPort=8080");
         File.AppendAllText(broker.Configuration, "num.partitions=7\\");
         Directory.Move(_folder.At("old"), _folder.At("new"));
 
@@ -45,6 +47,7 @@ public sealed class LocalClusterFiles : IDisposable
         Assert.Equal(["3", null, "7", "SASL_SSL://127.0.0.1:3000", broker.DataFolders[0], "true"],
             keys.Select(key => Value(broker, key)));
         Assert.Null(Value(cluster.Ensemble.First(), "clientPort"));
+        Assert.Equal(8080, broker.AdminPort);
     }
 
     [Fact]
@@ -52,11 +55,14 @@ public sealed class LocalClusterFiles : IDisposable
     {
         var broker = LocalCluster.Prepare(_folder.Path, 1000, 2000).Brokers.First();
         Edit(broker.Configuration, "min.insync.replicas=2", "min.insync.replicas=3");
+        Edit(broker.Configuration, "broker-1/data", "disk-2/data");
+        Edit(broker.Configuration, "admin.serverPort=1050", "admin.serverPort=8080");
         foreach (var record in Directory.GetFiles(broker.Folder, ".*")) File.Delete(record);
 
         LocalCluster.Prepare(_folder.Path, 3000, 4000);
 
-        Assert.Equal("3", Value(broker, "min.insync.replicas"));
+        Assert.Equal(("3", "8080"), (Value(broker, "min.insync.replicas"), Value(broker, "admin.serverPort")));
+        Assert.EndsWith("disk-2/data", Value(broker, "log.dirs"));
         Assert.Equal("PLAINTEXT://127.0.0.1:3000", Value(broker, "listeners"));
     }
 
@@ -83,6 +89,35 @@ public sealed class LocalClusterFiles : IDisposable
 
         Assert.Matches(@"zoo.cfg:\d+: clientPort.*--ensemble-ports", error.Message);
         Assert.Equal("2181", Value(server, "clientPort"));
+    }
+
+    [Fact]
+    public void Edited_lines_lead_neither_to_the_old_ensemble_nor_to_the_data_of_the_original()
+    {
+        var broker = LocalCluster.Prepare(_folder.Path, 1000, 2000).Brokers.First();
+        Edit(broker.Configuration, ":2002", ":2002/kafka");
+        Edit(broker.Configuration, "/data", $"/data,{_folder.At("second")}");
+        Directory.CreateDirectory(Path.Combine(broker.DataFolders[0], "t-0"));
+        File.WriteAllText(Path.Combine(broker.DataFolders[0], "t-0", "0.log"), "");
+        using var copy = _folder.Copy();
+
+        Assert.Contains("zookeeper.connect", Refusal(_folder.Path, ensemblePort: 4000));
+        Assert.Contains("log.dirs", Refusal(copy.Path, ensemblePort: 2000));
+
+        static string Refusal(string folder, int ensemblePort) =>
+            Assert.Throws<UserError>(() => LocalCluster.Prepare(folder, 1000, ensemblePort)).Message;
+    }
+
+    [Fact]
+    public void A_linked_file_stays_a_link()
+    {
+        var file = LocalCluster.Prepare(_folder.Path, 1000, 2000).Brokers.First().Configuration;
+        File.Move(file, _folder.At("mine"));
+        File.CreateSymbolicLink(file, _folder.At("mine"));
+
+        LocalCluster.Prepare(_folder.Path, 3000, 2000);
+
+        Assert.Contains("127.0.0.1:3000", File.ReadAllText(_folder.At("mine")));
     }
 
     [Fact]

@@ -9,6 +9,8 @@ public sealed class Misspellings
     [InlineData("transactions --bootstrap-sever=localhost:1 list", "--bootstrap-server")]
     [InlineData("broker --config unused --overide a=b", "--override")]
     [InlineData("break ZAB-SYNK-9", "ZAB-SYNC-9")]
+    [InlineData("zoo A111", "A11")]
+    [InlineData("cluster --override sasl.enabled.mechanism=PLAIN", "sasl.enabled.mechanisms")]
     [InlineData("explore orcale-2", "oracle-2")]
     [InlineData("simulate --bug erly-ack", "early-ack")]
     [InlineData("cluster --override num.partitons=2", "num.partitions")]

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
+using Reference.Hosting;
 
 namespace Reference.Commands;
 
@@ -36,7 +38,16 @@ internal static class SimulationRuntime
         var start = ProgramFile.StartInfo(ClusterProcess.OwnProgram, arguments);
         foreach (var (variable, value) in Settings) start.Environment.TryAdd(variable, $"{value:x}");
         using var child = Process.Start(start)!;
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, PassOn);
+        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, PassOn);
         child.WaitForExit();
         return child.ExitCode;
+
+        // On Windows, only a console sends signals, and to both processes.
+        void PassOn(PosixSignalContext signal)
+        {
+            signal.Cancel = true;
+            if (!OperatingSystem.IsWindows()) Posix.Terminate(child.Id);
+        }
     }
 }

@@ -55,8 +55,9 @@ internal static class SoakCommand
         {
             if (parsed.GetValue(folder) is not { Length: > 0 } saved || File.Exists(saved))
                 throw new UserError($"--folder {parsed.GetValue(folder)}: must name a folder");
-            if (parsed.GetValue(json) is { } odd && (odd is "" || Directory.Exists(odd)))
-                throw new UserError($"--json {odd}: must name a file");
+            if ((parsed.GetValue(shard), parsed.GetValue(json), parsed.GetValue(seed)) is (not null, not null, null))
+                throw new UserError("--shard with --json needs --seed, because merge joins only shards of one seed.");
+            if (parsed.GetValue(json) is { } result) RefuseUnwritable(result);
             var checks = Chosen(SoakedCheck.All(saved), parsed.GetValue(only) ?? []);
             if (!SimulationRuntime.IsConfigured)
                 return SimulationRuntime.Run(parsed.Tokens.Select(token => token.Value));
@@ -68,7 +69,7 @@ internal static class SoakCommand
                 new(checks, chosen, part ?? Shard.Whole, PrintFailure), TimeSpan.FromMinutes(parsed.GetValue(minutes)));
             if (part is null || parsed.GetValue(json) is not { } file)
                 return Conclude(chosen, results, parsed.GetValue(json));
-            new ShardFile(Name, part.Value, new JsonObject { ["seed"] = chosen },
+            new ShardFile(Name, part.Value, new JsonObject { ["seed"] = chosen, ["checks"] = checks.Count },
                 ImmutableSortedDictionary<long, JsonNode>.Empty.Add(part.Value.Index, ToJson(results))).Save(file);
             return Conclude(chosen, results, json: null);
         });
@@ -88,7 +89,24 @@ internal static class SoakCommand
         if (words.Except(known).FirstOrDefault() is { } unknown)
             throw new UserError($"--only {unknown}: there is no such check.{Misspelling.Hint(unknown, known)} "
                 + "The commands walk --list and coyote name the worlds and scenarios.");
-        return words is [] ? all : all.FindAll(check => check.Name.Split(' ').Intersect(words).Any());
+        // "walk zab" means one world, and not all of them.
+        var named = all.FindAll(check => check.Name.Split(' ') is [_, var part] && words.Contains(part));
+        var whole = words.Except(named.Select(check => check.Name.Split(' ')[0])).ToList();
+        return all.FindAll(check => words is [] || named.Contains(check) || whole.Contains(check.Name.Split(' ')[0]));
+    }
+
+    /// <summary>Otherwise the result of a whole night could be lost.</summary>
+    private static void RefuseUnwritable(string json)
+    {
+        try
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(json))!);
+            File.AppendAllText(json, "");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException or ArgumentException)
+        {
+            throw new UserError($"--json {json}: can't be written ({e.Message}): name another file");
+        }
     }
 
     /// <summary>Shows the progress until the soak ends or the user interrupts it.</summary>

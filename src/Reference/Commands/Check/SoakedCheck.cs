@@ -68,7 +68,7 @@ internal sealed record SoakedCheck(string Name, double Share, Func<int, SoakedRu
     private static SoakedCheck Coyote(string scenario, Lazy<ScheduleSearch> search, double share, string folder) =>
         new($"coyote {scenario}", share, seed =>
         {
-            const int Schedules = ScheduleSearch.PerBatch;
+            const int Schedules = ScheduleSearch.PerBatch / 2;
             var trial = new Trial(scenario, Locks: seed % OneIn == 0);
             var strategy = CoyoteStrategies.Names[seed / OneIn % CoyoteStrategies.Names.Length];
             var command = $"coyote {scenario} --strategy {strategy} --seed {seed} --iterations {Schedules}";

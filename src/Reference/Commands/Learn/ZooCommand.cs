@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Reference.Hosting;
 using Reference.Worlds.Zoo;
 
 namespace Reference.Commands;
@@ -51,6 +52,10 @@ public static class ZooCommand
         {
             var named = parsed.GetValue(ids) ?? [];
             var unknown = named.Except(ZooBugs.All.Select(b => b.Id), StringComparer.OrdinalIgnoreCase).ToList();
+            if (unknown is [var slip]
+                && Misspelling.Nearest(slip, ZooBugs.All.SelectMany(b => (string[])[b.Id, b.Name])) is { } near)
+                throw new UserError($"unknown: {Printable.Of(slip)}. "
+                    + $"Did you mean {ZooBugs.All.First(b => near == b.Id || near == b.Name).Id}?");
             if (unknown.Count > 0)
             {
                 Console.Error.WriteLine($"unknown: {string.Join(", ", unknown)}. The zoo has these bugs:");

@@ -76,7 +76,8 @@ public static class ClusterCommand
         if (dir is "" || File.Exists(dir)) throw new UserError($"--dir {dir}: must name a folder");
         if (!options.IsSecured && dir is not null && Directory.Exists(LocalCluster.SecretsIn(dir)))
             throw new UserError($"--dir {dir}: this cluster is a secured one, whose znodes admit only brokers with a "
-                + "certificate: add --secure, or name another folder");
+                + "certificate: add --secure, or name another folder. If it has never run that way, delete its folder "
+                + "secrets");
         using var stop = new StopSignal(untilStdinEnds: false);
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-").FullName;
         try
@@ -91,7 +92,6 @@ public static class ClusterCommand
             };
             using var page = await PageServer.OpenAsync(livePort, live.RespondAsync);
             cluster.Start();
-            var deaths = cluster.Processes.Select(ReportEnd).ToArray();
             try
             {
                 await ClusterProbe.WaitUntilServing(cluster, stop.Token);
@@ -102,7 +102,7 @@ public static class ClusterCommand
                 return 1;
             }
             Describe(cluster, $"{page.Url}/{live.Fragment}");
-            await stop.Wait(Task.WhenAll(deaths));
+            await stop.Wait(Task.WhenAll(cluster.Processes.Select(ReportEnd)));
             while (!stop.Token.IsCancellationRequested && cluster.Processes.Any(process => process.IsRunning))
                 await stop.Wait(Task.WhenAll(cluster.Processes.Select(process => process.Ended)));
             if (!stop.Token.IsCancellationRequested)
@@ -132,7 +132,7 @@ public static class ClusterCommand
                 if (code is not 137) foreach (var line in process.LastLines(3)) Screen.Line("  " + line, "grey");
                 var verb = process.Kind == ServerKind.Ensemble ? "ensemble" : "broker";
                 var overrides = process.Overrides.Select(word =>
-                    Secrets.IsAssignedIn(word) ? $"{word.Split('=')[0]}=..." : word);
+                    Secrets.IsAssignedIn(word) || Secrets.MayContain(word) ? $"{word.Split('=')[0]}=..." : word);
                 var restart = ShellLine.Of([verb, "--config", process.Configuration, .. overrides]);
                 Screen.Line($"to restart it: {restart}", "grey");
             }

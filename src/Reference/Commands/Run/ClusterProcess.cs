@@ -28,7 +28,7 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
     public int Port { get; } = port;
 
     /// <summary>The HTTP port for health checks and metrics.</summary>
-    public int AdminPort => Port + LocalCluster.AdminPortOffset;
+    public int AdminPort { get; internal set; } = port + LocalCluster.AdminPortOffset;
 
     public string AdminUrl => $"http://127.0.0.1:{AdminPort}";
 

@@ -8,12 +8,14 @@ namespace Reference.Commands;
 
 public sealed partial class LocalCluster
 {
+    private const string AdminPortKey = "admin.serverPort";
+
     /// <summary>The keys that give each server its own id, addresses and folders.</summary>
     private static readonly string[] OwnKeys =
     [
         "broker.id", "node.id", "listeners", "advertised.listeners", "log.dir", "log.dirs", "zookeeper.connect",
         "dataDir", "dataLogDir", "clientPort", "clientPortAddress", "secureClientPort", "secureClientPortAddress",
-        "server.1", "server.2", "server.3", "admin.serverPort",
+        AdminPortKey,
     ];
 
     private static readonly string[] ShortTimeouts =
@@ -34,10 +36,12 @@ public sealed partial class LocalCluster
     {
         if (assignment.Split('=', 2, StringSplitOptions.TrimEntries) is not [{ Length: > 0 } key, _])
             throw new UserError("--override must be followed by one argument of the form key=value");
-        if (OwnKeys.Contains(key))
+        if (OwnKeys.Contains(key) || key.StartsWith("server.", StringComparison.Ordinal))
             throw new UserError($"--override {key}: this key differs from server to server, or follows from --dir, "
                 + "--ports and --ensemble-ports. Use these options, or edit a server's file in the folder");
-        var knowing = _processes.Where(process => KeysOf(process).Find(key) is not null).ToList();
+        // The ensemble ignores whole families of keys, which include many a misspelt key of the brokers.
+        var knowing = _processes.FindAll(process =>
+            KeysOf(process).Find(key) is not (null or { IsPattern: true, Treatment: Treatment.Meaningless }));
         var names = _processes.SelectMany(process => KeysOf(process).Rows).Select(row => row.Name);
         if (knowing is [])
             throw new UserError($"--override {Printable.Of(key)}: neither brokers nor ensemble servers know this key."
@@ -53,9 +57,10 @@ public sealed partial class LocalCluster
             var myId = Path.Combine(process.DataFolders[0], "myid");
             if (process.Kind == ServerKind.Ensemble && !File.Exists(myId)) File.WriteAllText(myId, $"{process.Id}\n");
             var lines = process.Kind == ServerKind.Ensemble ? EnsembleLines(process) : BrokerLines(process);
-            EditableFile.Write(
-                process.Configuration, [.. lines, $"admin.serverPort={process.AdminPort}"], WasOurs, isSecret: false);
-            RefuseOtherPort(process);
+            EditableFile.Write(process.Configuration,
+                [.. lines, $"{AdminPortKey}={process.Port + AdminPortOffset}"],
+                line => WasOurs(line.TrimEnd(), process), isSecret: false);
+            TakeEdits(process, Properties.ReadFile(process.Configuration));
         }
     }
 
@@ -81,21 +86,39 @@ public sealed partial class LocalCluster
 
     /// <summary>Recognizes the lines that depend on the options by their form: one address for each server, or one
     /// folder of the cluster's.</summary>
-    private static bool WasOurs(string line) => ShortTimeouts.Contains(line.TrimEnd()) || ClusterSecrets.NamesFile(line)
-        || OursByForm().IsMatch(line);
+    private static bool WasOurs(string line, ClusterProcess process) =>
+        line.Split('=') is [AdminPortKey, var text] && int.TryParse(text, out var port)
+            ? Regex.IsMatch(File.ReadAllText(process.Configuration), $@"[=:]{port - AdminPortOffset}\b")
+            : ShortTimeouts.Contains(line) || ClusterSecrets.NamesFile(line) || OursByForm().IsMatch(line);
 
-    [GeneratedRegex(@"^(listeners=\w+://127\.0\.0\.1:\d+|\w+PortAddress=127\.0\.0\.1"
-        + @"|(zookeeper\.connect|server\.\d)=(,?127\.0\.0\.1:\d+)+|[\w.]+Port=\d+"
-        + @"|(log\.dirs|dataDir)=[^,]+-\d[\\/]+data)\r?$")]
+    [GeneratedRegex(@"^(listeners=\w+://127\.0\.0\.1:\d+|(c|secureC)lientPort(=\d+|Address=127\.0\.0\.1)"
+        + @"|(zookeeper\.connect|server\.[123])=(,?127\.0\.0\.1:\d+)+"
+        + @"|(log\.dirs|dataDir)=[^,]+(broker|ensemble)-\d[\\/]+data)$")]
     private static partial Regex OursByForm();
 
-    /// <summary>Otherwise the cluster would wait for a server at an address where none listens.</summary>
-    private void RefuseOtherPort(ClusterProcess process)
+    /// <summary>An edited line no longer follows the options. With other ports, the cluster would wait for a server
+    /// where none listens, and a copy of its folder would run on the original's data.</summary>
+    private void TakeEdits(ClusterProcess process, Properties file)
     {
-        var file = Properties.ReadFile(process.Configuration);
-        var key = process.Kind == ServerKind.Broker ? "listeners" : ClientPortKey;
-        if (!file.List(key, "").Any(address => address.Split(':')[^1] == $"{process.Port}"))
-            throw new UserError($"{file.PlaceOf(key)} lacks the port {process.Port}, at which the cluster looks for "
-                + $"{process.Name}: correct the line, or choose other ports with {PortOptionOf(process)}");
+        var isBroker = process.Kind == ServerKind.Broker;
+        DemandOneOf(isBroker ? "listeners" : ClientPortKey, [process]);
+        if (isBroker) DemandOneOf("zookeeper.connect", [.. Ensemble]);
+        if (int.TryParse(file.Find(AdminPortKey), out var port) && port is > 0 and <= ushort.MaxValue)
+            process.AdminPort = port;
+
+        var (key, own) = (isBroker ? "log.dirs" : "dataDir", process.DataFolders[0]);
+        var named = file.Folders(key);
+        if (!named.Contains(own) && Directory.EnumerateDirectories(own).Any() && named.FirstOrDefault(folder =>
+            folder.EndsWith(Path.Combine(process.Name, "data"), StringComparison.Ordinal)) is { } other)
+            throw new UserError($"{file.PlaceOf(key)} names {other}, but {process.Name} has data in {own}: correct "
+                + "the line, or remove that data");
+
+        void DemandOneOf(string key, ClusterProcess[] servers)
+        {
+            var ports = file.List(key, "").Select(address => address.Split(':')[^1].Split('/')[0]);
+            if (!ports.Intersect(servers.Select(server => $"{server.Port}")).Any())
+                throw new UserError($"{file.PlaceOf(key)} lacks the port {servers[0].Port} of {servers[0].Name}: "
+                    + $"correct the line, or choose other ports with {PortOptionOf(servers[0])}");
+        }
     }
 }
