@@ -21,7 +21,7 @@ public sealed class SoakTests : IDisposable
 
         Assert.Subset(names, OurWorlds.ForRandomRuns().Select(world => $"walk {world.World}").ToHashSet());
         Assert.Subset(names, Simulation.Scenario.All.Select(scenario => $"coyote {scenario.Name}").ToHashSet());
-        Assert.Contains("simulate", names);
+        Assert.Subset(names, new HashSet<string> { "simulate", "storage" });
     }
 
     [Fact]

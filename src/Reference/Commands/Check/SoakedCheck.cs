@@ -4,6 +4,7 @@ using Reference.Checking.Tools.Coyote;
 using Reference.Checking.Tools.Sharding;
 using Reference.Deterministic;
 using Reference.Deterministic.Runs;
+using Reference.Deterministic.Storage;
 using Reference.Simulation;
 
 namespace Reference.Commands;
@@ -18,7 +19,7 @@ internal sealed record SoakedRuns(string Command, Func<(long Runs, string? Failu
 /// <param name="Draw">Chooses the runs of a turn from a seed.</param>
 internal sealed record SoakedCheck(string Name, double Share, Func<int, SoakedRuns> Draw)
 {
-    private const int RunsPerWalk = 20, ShortWalk = 250, LongWalk = 1000, OneIn = 4;
+    private const int RunsPerWalk = 20, RunsOfStorage = 50, ShortWalk = 250, LongWalk = 1000, OneIn = 4;
 
     /// <summary>After so many runs, <c>simulate</c> has had each combination of its kinds of clusters.</summary>
     private const int KindsOfPlans = 420, MinutesPerPlan = 2;
@@ -30,7 +31,7 @@ internal sealed record SoakedCheck(string Name, double Share, Func<int, SoakedRu
         return
         [
             .. worlds.Select(world => Walk(world, 0.4 / worlds.Length, folder)),
-            Simulate(0.25, folder),
+            Storage(0.15, folder), Simulate(0.25, folder),
             .. Scenario.All.Select(scenario => Coyote(scenario.Name, search, 0.2 / Scenario.All.Length, folder)),
         ];
     }
@@ -47,6 +48,19 @@ internal sealed record SoakedCheck(string Name, double Share, Func<int, SoakedRu
             return (result.Runs, $"{found.Broken}", file);
         });
     });
+
+    private static SoakedCheck Storage(double share, string folder)
+    {
+        var check = new Lazy<StorageCheck>(() => new());
+        return new(StorageReport.Name, share, seed => new($"storage --seed {seed} --runs {RunsOfStorage}", () =>
+        {
+            var report = check.Value.Search(seed, bug: null, runs => runs < RunsOfStorage);
+            if (report.Failure is not { } failure) return (report.Runs, null, null);
+            var file = Path.Combine(folder, $"storage-{seed}.json");
+            report.Save(file);
+            return (report.Runs, $"{failure.Broken}", file);
+        }));
+    }
 
     private static SoakedCheck Simulate(double share, string folder)
     {
