@@ -45,10 +45,13 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
     /// <param name="verify">Whether to verify the checksum of the batch.</param>
     public bool MoveNext(bool verify)
     {
+        var before = Size > 0 ? LastOffset : -1;
         Position += Size;
         Size = 0;
         if (Position == _end) return false;
-        Fault = ReadAt(Position, verify);
+        // The checksum doesn't cover the offset.
+        Fault = ReadAt(Position, verify)
+            ?? (verify && BaseOffset <= before ? $"offset {BaseOffset} again, after offset {before}" : null);
         return Fault is null;
     }
 

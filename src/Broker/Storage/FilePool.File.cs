@@ -191,9 +191,24 @@ internal sealed partial class FilePool
                 ObjectDisposedException.ThrowIf(_isDisposed, this);
                 var file = _file ?? Open(create: false);
                 (_users, _wasUsed) = (_users + 1, true);
-                return new(this, file, changes ? ++_changes : _changes);
+                if (changes) CountChange();
+                return new(this, file, _changes, changes);
             }
         }
+
+        /// <summary>A change counts again at its end, because a flush that began meanwhile may have missed it.
+        /// </summary>
+        [Rule("LOG-FLUSH-1")]
+        private void EndUse(bool hasChanged)
+        {
+            lock (_pool._gate)
+            {
+                _users--;
+                if (hasChanged) CountChange();
+            }
+        }
+
+        private void CountChange() => _changes++;
 
         private IFile Open(bool create)
         {
@@ -212,12 +227,9 @@ internal sealed partial class FilePool
         }
 
         /// <summary>Keeps the file from being retired until it is disposed.</summary>
-        private readonly record struct Usage(PooledFile Owner, IFile File, long Changes) : IDisposable
+        private readonly record struct Usage(PooledFile Owner, IFile File, long Changes, bool IsChange) : IDisposable
         {
-            public void Dispose()
-            {
-                lock (Owner._pool._gate) Owner._users--;
-            }
+            public void Dispose() => Owner.EndUse(IsChange);
         }
     }
 }

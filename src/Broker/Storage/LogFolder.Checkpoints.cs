@@ -44,14 +44,18 @@ public sealed partial class LogFolder
     /// <summary>Waits until all writes of checkpoint files that are in progress have finished.</summary>
     public Task WaitForCheckpointsAsync() => _writing;
 
-    /// <summary>Call this method before truncating a partition's log. If the truncation will remove committed records,
-    /// the method lowers the offsets in the checkpoint files, such as the high watermark. Otherwise it does
+    /// <summary>Call this method before truncating a partition's log. If the truncation will remove records that a
+    /// checkpoint file counts as committed, deleted or flushed, the method lowers the offset there. Otherwise it does
     /// nothing.</summary>
     [Rule("REPL-TRUNC-3")]
     public void PrepareTruncation(PartitionId partition, long end)
     {
         if (end < _highWatermarkFile.HighestOf(partition) || end < _logStartFile.HighestOf(partition))
             LowerCheckpoints(partition, end);
+        // Otherwise a power failure that tears the next records would look like damage to flushed ones.
+        var kept = _logs.TryGetValue(partition, out var log) ? log.KeptBy(end) : end;
+        if (kept < _recoveryPointFile.HighestOf(partition))
+            _recoveryPointFile.Lower(other => other == partition ? kept : long.MaxValue);
     }
 
     internal void LowerCheckpoints(PartitionId partition, long end)

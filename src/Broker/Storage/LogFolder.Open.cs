@@ -92,6 +92,7 @@ public sealed partial class LogFolder
                 _disk.Root);
         foreach (var name in found.Strangers)
             _log.LogWarning("{Folder} isn't a partition, so the broker leaves it alone", LogFiles.Shown(_disk, name));
+        _disk.FlushFolder("");      // The ledger must list no folder whose name a killed process has left unflushed.
         foreach (var name in found.Deleted) DeleteFiles(name);
         foreach (var name in found.Swapping) KafkaLeftovers.FinishCompaction(_disk, name, _log);
         foreach (var partition in found.Partitions)
@@ -145,7 +146,7 @@ public sealed partial class LogFolder
             log.Entry = entry ??= _ledger.Add(partition);
             log.IsIncomplete = log.HasLostData || (isInLedger && HasLost(log, entry));
             if (log.IsIncomplete) _lost.Add(partition);
-            if (log.HasLostData) entry.Set(LogLedger.Unknown, 0, 0);
+            if (log.HasLostData) entry.NoteLoss();
             log.UpdateLedger();
         }
         _lost.UnionWith(_ledger.Entries.Keys.Where(partition => !_logs.ContainsKey(partition)));

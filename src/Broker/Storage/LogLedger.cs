@@ -9,11 +9,11 @@ namespace Reference.Broker.Storage;
 /// <summary>Manages the file <c>log-ledger</c>, which contains the end offset of each partition log. With this file, a
 /// starting broker notices missing records.</summary>
 /// <remarks>Each partition has a line of 512 bytes. The line contains the log's end offset, its flushed offset, the
-/// number of segments, and the name of the partition. The broker overwrites a line in place, and flushes the change
-/// only if the new line expects less data. If the process is killed, the page cache still has both the line and the
-/// log. After a power failure, the broker compares the log with the flushed offset and the number of
-/// segments. This is version 0 of the file, and any other must begin with the mark of <see cref="FormatVersion"/>.
-/// </remarks>
+/// number of segments, and the name of the partition. A <c>+</c> before that number says that each segment begins
+/// where the one before it ends. The broker overwrites a line in place, and flushes the change only if the new line
+/// expects less data. If the process is killed, the page cache still has both the line and the log. After a power
+/// failure, the broker compares the log with the flushed offset and the number of segments. This is version 0 of the
+/// file, and any other must begin with the mark of <see cref="FormatVersion"/>.</remarks>
 public sealed class LogLedger : IDisposable
 {
     public const string Name = "log-ledger";
@@ -144,6 +144,9 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
 {
     private const int DurableAt = 21, SegmentsAt = 42;
 
+    // A release that doesn't know this mark ignores it, and erases it when it changes the line.
+    private const byte GaplessMark = (byte)'+';
+
     /// <summary>The total width, in bytes, of the fields <c>End</c>, <c>Durable</c> and <c>Segments</c>. Each line of
     /// the file <c>log-ledger</c> begins with these three fields.</summary>
     public const int Size = 52;
@@ -161,13 +164,16 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
     /// <summary>The log must have at least this many segments. If it has fewer, a segment file is missing.</summary>
     public int Segments { get; private set; } = segments;
 
+    /// <summary>Whether each segment must begin where the one before it ends. A gap is then a loss.</summary>
+    internal bool IsGapless { get; private set; }
+
     /// <summary>Parses one line of the file <c>log-ledger</c>. Returns null if the line is damaged.</summary>
     public static LedgerEntry? Parse(IFile file, long position, ReadOnlySpan<byte> line) =>
         long.TryParse(line[..(DurableAt - 1)], NumberStyles.None, CultureInfo.InvariantCulture, out var end)
         && long.TryParse(
             line[DurableAt..(SegmentsAt - 1)], NumberStyles.None, CultureInfo.InvariantCulture, out var durable)
         && int.TryParse(line[SegmentsAt..Size], NumberStyles.None, CultureInfo.InvariantCulture, out var segments)
-            ? new(file, position, end, durable, segments)
+            ? new(file, position, end, durable, segments) { IsGapless = line[SegmentsAt - 1] == GaplessMark }
             : null;
 
     /// <summary>Formats the first three fields of a line in the file <c>log-ledger</c>: a log's end offset, flushed
@@ -182,13 +188,18 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
 
     /// <summary>Saves the end offset, the flushed offset and the segment count of a partition's log in the ledger file.
     /// After a restart, the broker uses these numbers to detect lost records.</summary>
-    public void Set(long end, long durable, int segments)
+    public void Set(long end, long durable, int segments) => Set(end, durable, segments, IsGapless);
+
+    /// <inheritdoc cref="Set(long, long, int)"/>
+    internal void Set(long end, long durable, int segments, bool isGapless)
     {
-        if (end == End && durable == Durable && segments == Segments) return;
-        var expectsLess = durable < Durable || segments < Segments || End == LogLedger.Unknown;
-        (End, Durable, Segments) = (end, durable, segments);
+        if (end == End && durable == Durable && segments == Segments && isGapless == IsGapless) return;
+        var expectsLess = durable < Durable || segments < Segments || End == LogLedger.Unknown
+            || (IsGapless && !isGapless);
+        (End, Durable, Segments, IsGapless) = (end, durable, segments, isGapless);
         Span<byte> numbers = stackalloc byte[Size];
         Format(numbers, end, durable, segments);
+        if (isGapless) numbers[SegmentsAt - 1] = GaplessMark;
         file.Write(position, numbers);
         // Without this flush, a power failure could restore the old line, and the log would seem to have lost records.
         if (expectsLess) file.Flush();
@@ -198,4 +209,14 @@ public sealed class LedgerEntry(IFile file, long position, long end, long durabl
     /// back to offset <c>end</c>, and may shrink to a single segment. Without this note, a restarted broker would
     /// mistake the shorter log for data loss.</summary>
     public void Lower(long end) => Set(Math.Min(End, end), Math.Min(Durable, end), 1);
+
+    /// <summary>Precedes a gap between two segments that is no loss.</summary>
+    internal void AllowGap() => Set(End, Durable, Segments, isGapless: false);
+
+    /// <summary>Makes each later start report a loss. Call it before you destroy the evidence.</summary>
+    internal void NoteLoss()
+    {
+        Set(LogLedger.Unknown, 0, 0, isGapless: false);
+        file.Flush();
+    }
 }

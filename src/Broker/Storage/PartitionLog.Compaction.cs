@@ -52,6 +52,10 @@ public sealed partial class PartitionLog
             {
                 return new([], dirtyFrom, truncations, e);
             }
+            catch (Exception) when (truncations != _truncations)
+            {
+                return null;        // the segments have changed between two reads
+            }
         });
     }
 
@@ -81,7 +85,7 @@ public sealed partial class PartitionLog
     internal long Replace(CompactionResult result, long nowMs)
     {
         if (result.Fault is { } fault && result.Truncations == _truncations) throw fault;
-        var before = Size;
+        var (before, isPartial) = (Size, IsPartlyDeleted(result));
         LowerLedger(EndOffset);
         if (result.Truncations == _truncations && !result.Segments.IsEmpty) ForgetRemovedMarkers(result);
         foreach (var compacted in result.Segments)
@@ -92,11 +96,18 @@ public sealed partial class PartitionLog
         }
         if (result.Truncations != _truncations) return 0;
         if (!result.Segments.IsEmpty) _producerFiles.StoreAborted(_segments, Transactions);
+        if (isPartial) return before - Size;
         var below = Compaction.TombstonesBelow(_passes, Settings.Compaction.TombstonesKeptMs, nowMs);
         _passes = [.. _passes.Where(pass => pass.UpTo >= below), new(result.UpTo, nowMs)];
         _firstTombstone = result.FirstTombstone;
         return before - Size;
     }
+
+    /// <summary>Returns whether a new file is useless, although some of its segments remain. They stay dirty.
+    /// Otherwise a later compaction would remove a tombstone, but not the value that it hides.</summary>
+    [Rule("LOG-COMPACT-3")]
+    private bool IsPartlyDeleted(CompactionResult result) => result.Segments.Any(compacted =>
+        !_segments.Contains(compacted.Sources[0]) && _segments.Contains(compacted.Sources[^1]));
 
     /// <summary>Removes what relies on the markers that are about to go. A consumer that is told of an aborted
     /// transaction drops the producer's batches until it finds the marker, and a snapshot that has a transaction open
@@ -131,12 +142,13 @@ public sealed partial class PartitionLog
         _disk.FlushFolder(Folder);
         foreach (var source in compacted.Sources[1..])
             _disk.Delete(Segment.PathOf(Folder, source.BaseOffset, Segment.LogSuffix));
-        KeepDeleted(compacted.Sources[^1].NextOffset);
 
         var segment = Segment.Create(_disk, Folder, first.BaseOffset, exists: true);
+        segment.BeginIndexing();
         foreach (var (lastOffset, maxTimestamp, position, size) in compacted.Batches)
             segment.IndexBatch(lastOffset, maxTimestamp, position, size, Settings.IndexIntervalBytes);
         segment.Seal();
+        segment.EndIndexing();
         _segments.RemoveRange(at, compacted.Sources.Length);
         _segments.Insert(at, segment);
         _cursors.Clear();

@@ -34,39 +34,30 @@ public sealed partial class PartitionLog
         var lacksSegments = Math.Max(bases.Count, 1) < entry?.Segments;
         var epochs = LeaderEpochFile.Open(disk, folder);
         var segments = bases.Select(baseOffset => Segment.Open(disk, folder, baseOffset)).ToList();
-        if (lostPower && !lacksSegments
-            && TornSegment.IndexIn(segments, Math.Max(recoveryPoint, entry?.Durable ?? 0)) is >= 0 and var torn)
+        var failure = lostPower ? new PowerFailure(Math.Max(recoveryPoint, entry?.Durable ?? 0), entry) : null;
+        if (failure is not null && !lacksSegments && TornSegment.IndexIn(segments, failure) is >= 0 and var torn)
             DeleteAfter(torn, segments, disk, entry, log);
+        var isGapless = entry is { IsGapless: true };
+        var hasLostData = !isGapless && ReportShortSegments(segments, entry, log);
         var found = new List<(int Epoch, long StartOffset)>();
-        var hasLostData = false;
         for (var i = 0; i < segments.Count; i++)
+            hasLostData |= Recover(segments[i], i + 1 < segments.Count ? segments[i + 1].BaseOffset : null,
+                isLast: segments.Skip(i + 1).All(later => later.Log.Length == 0));
+        DeleteCopied(segments);
+        var knownEnd = failure?.FlushedUpTo ?? Math.Max(recoveryPoint, entry?.End ?? 0);
+        while (!stoppedCleanly && segments is [.., var before, { Size: 0 } last]
+            && Math.Max(before.NextOffset, knownEnd) < last.BaseOffset)
         {
-            var isDurable = stoppedCleanly || (i + 1 < segments.Count && segments[i + 1].BaseOffset <= recoveryPoint);
-            hasLostData |= isDurable && !(epochs.Entries.IsEmpty && segments[i].Log.Length > 0)
-                ? SegmentRecovery.CheckDurable(segments[i], settings, log)
-                : SegmentRecovery.Rebuild(segments[i], settings, isDurable ? long.MaxValue : recoveryPoint,
-                    segments.Skip(i + 1).All(later => later.Log.Length == 0), CollectEpoch, log);
-        }
-        for (var i = 1; i < segments.Count;)
-        {
-            var previousEnd = segments[i - 1].NextOffset;
-            if (segments[i].BaseOffset >= previousEnd || segments[i].NextOffset > previousEnd) i++;
-            else
-            {
-                segments[i].Delete();       // A compaction has already copied this segment into the previous one.
-                segments.RemoveAt(i);
-            }
-        }
-        while (segments.Count > 1 && segments[^1].Size == 0 && segments[^2].NextOffset < segments[^1].BaseOffset)
-        {
-            // The first batch of this new segment was lost together with the torn tail before it.
+            // The first batch of this new segment was lost, perhaps together with the torn tail before it.
             // The next start must not report this segment as lost, even if the broker crashes now.
             if (!lacksSegments) entry?.Lower(entry.End);
-            segments[^1].Delete();
+            last.Delete();
             segments.RemoveAt(segments.Count - 1);
         }
         if (segments.Count == 0) segments.Add(Segment.Create(disk, folder, startOffset));
-        hasLostData |= lostPower && HasHole(segments, recoveryPoint);
+        if (!lacksSegments) hasLostData |= ReportGaps(segments, isGapless ? 0 : failure?.FlushedUpTo, log);
+        // A killed process may have left names that aren't on disk yet, such as that of the last segment.
+        if (!stoppedCleanly) disk.FlushFolder(folder);
 
         var flushedUpTo = stoppedCleanly ? long.MaxValue : recoveryPoint;
         var opened = new PartitionLog(disk, clock, folder, settings, segments, epochs, startOffset, flushedUpTo, log)
@@ -82,6 +73,19 @@ public sealed partial class PartitionLog
             if (epoch > epochs.LastBefore(opened.EndOffset)) epochs.Assign(epoch, offset);
         return opened;
 
+        bool Recover(Segment segment, long? next, bool isLast)
+        {
+            var isDurable = stoppedCleanly || next <= recoveryPoint;
+            if (isDurable && !(epochs.Entries.IsEmpty && segment.Log.Length > 0))
+                return SegmentRecovery.CheckDurable(segment, settings, log);
+            if (isDurable || next is not null) segment.BeginIndexing();
+            var hasLost = SegmentRecovery.Rebuild(segment, settings, isDurable ? long.MaxValue : recoveryPoint, isLast,
+                CollectEpoch, log, failure);
+            if (next is not null) segment.Seal();
+            segment.EndIndexing();
+            return hasLost;
+        }
+
         void CollectEpoch(int epoch, long baseOffset)
         {
             if (epoch > (found.Count == 0 ? -1 : found[^1].Epoch)) found.Add((epoch, baseOffset));
@@ -93,7 +97,7 @@ public sealed partial class PartitionLog
     [Rule("LOG-RECOVER-1")]
     private static void DeleteAfter(int torn, List<Segment> segments, IDisk disk, LedgerEntry? entry, ILogger log)
     {
-        log.LogWarning("{File}: a power failure has destroyed the end of the file, which wasn't flushed yet. The log "
+        log.LogWarning("{File}: a power failure has destroyed a part of the file that wasn't flushed yet. The log "
             + "ends there, so the broker deletes the {Count} later segments",
             segments[torn].FullPath, segments.Count - torn - 1);
         entry?.Lower(entry.End);
@@ -105,11 +109,54 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Returns whether the unflushed part of the log has a gap between two segments. A power failure may have
-    /// caused it, even if <see cref="TornSegment"/> finds no proof.</summary>
-    [Rule("LOG-RECOVER-1")]
-    private static bool HasHole(List<Segment> segments, long recoveryPoint) => segments.Zip(segments.Skip(1))
-        .Any(pair => recoveryPoint <= pair.First.NextOffset && pair.First.NextOffset < pair.Second.BaseOffset);
+    /// <summary>Deletes the segments that a compaction has already copied into the one before them.</summary>
+    [Rule("LOG-COMPACT-5")]
+    private static void DeleteCopied(List<Segment> segments)
+    {
+        for (var i = 1; i < segments.Count;)
+        {
+            var previousEnd = segments[i - 1].NextOffset;
+            if (segments[i].BaseOffset >= previousEnd || segments[i].NextOffset > previousEnd) i++;
+            else
+            {
+                segments[i].Delete();
+                segments.RemoveAt(i);
+            }
+        }
+    }
+
+    /// <summary>Returns the segments that end before the next one begins.</summary>
+    private static IEnumerable<Segment> BeforeGaps(List<Segment> segments) =>
+        segments.SkipLast(1).Where((segment, at) => segment.NextOffset < segments[at + 1].BaseOffset);
+
+    /// <summary>Returns whether the log has a gap between two segments where that may be a loss.</summary>
+    /// <param name="from">The offset below which a gap is harmless, or null if all are.</param>
+    [Rule("LOG-RECOVER-1"), Rule("LOG-LEDGER-3")]
+    private static bool ReportGaps(List<Segment> segments, long? from, ILogger log)
+    {
+        var shortened = BeforeGaps(segments).Where(segment => segment.NextOffset >= from).ToList();
+        foreach (var segment in shortened)
+            log.LogError("{File} ends at offset {EndOffset}, and the records up to the next segment are missing",
+                segment.FullPath, segment.NextOffset);
+        return shortened.Count > 0;
+    }
+
+    /// <summary>Where a gap proves nothing, the indexes may. They are rebuilt once the ledger knows of the loss.
+    /// </summary>
+    [Rule("LOG-LEDGER-3")]
+    private static bool ReportShortSegments(List<Segment> segments, LedgerEntry? entry, ILogger log)
+    {
+        var shortened = segments.SkipLast(1)
+            .Where((segment, at) => TornSegment.IsShorterThanIndexes(segment, segments[at + 1].BaseOffset)).ToList();
+        foreach (var segment in shortened)
+        {
+            log.LogError("{File}: the end of the file is missing, since its indexes name later batches",
+                segment.FullPath);
+            entry?.NoteLoss();
+            segment.BeginIndexing();
+        }
+        return shortened.Count > 0;
+    }
 
     /// <summary>Returns the base offsets of a folder's segments in order, and deletes the files that interrupted work
     /// has left behind.</summary>
@@ -120,12 +167,12 @@ public sealed partial class PartitionLog
         foreach (var name in names)
             if (LogFiles.OfSegment(name) is (var baseOffset, Segment.LogSuffix)) bases.Add(baseOffset);
         bases.Sort();
-        foreach (var name in names.Where(name => LogFiles.IsLeftOver(name) || IsIndexWithoutLog(name)))
-            disk.Delete($"{folder}/{name}");
+        foreach (var name in names.Where(IsUseless)) disk.Delete($"{folder}/{name}");
         return bases;
 
-        bool IsIndexWithoutLog(string name) =>
-            LogFiles.OfSegment(name) is (var baseOffset, Segment.IndexSuffix or Segment.TimeIndexSuffix)
-            && bases.BinarySearch(baseOffset) < 0;
+        bool IsUseless(string name) => LogFiles.OfSegment(name)
+            is (var baseOffset, Segment.IndexSuffix or Segment.TimeIndexSuffix or Segment.IndexingSuffix)
+            ? bases.BinarySearch(baseOffset) < 0
+            : LogFiles.IsLeftOver(name);
     }
 }

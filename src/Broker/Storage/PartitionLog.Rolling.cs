@@ -28,12 +28,34 @@ public sealed partial class PartitionLog
         if (Settings.Preallocate) Active.Preallocate(Settings.SegmentBytes);
     }
 
+    /// <summary>Returns whether an offset is too far from a segment's name for the 32 bits of its indexes.</summary>
+    private static bool Overflows(long baseOffset, long offset) => offset - baseOffset > int.MaxValue;
+
+    /// <summary>Makes sure that the last segment can take the first of some batches. A new segment begins where the
+    /// log ends, even if compaction has left a gap before the batch, so that a gap between segments means a loss.
+    /// </summary>
+    [Rule("LOG-ROLL-1"), Rule("LOG-LEDGER-3")]
+    private void RollFor(RecordBatch first, int bytes)
+    {
+        if (Overflows(Active.BaseOffset, first.LastOffset) || (MustRoll(first, bytes) && !MustDeferRoll(bytes)))
+            Roll(Overflows(EndOffset, first.LastOffset) ? first.BaseOffset : EndOffset);
+    }
+
+    /// <summary>Returns the size of the first batches, as far as their offsets fit into the last segment.</summary>
+    [Rule("LOG-ROLL-1")]
+    private int BytesThatFit(ReadOnlySpan<byte> batches)
+    {
+        var bytes = new RecordBatch(batches).Size;
+        while (bytes < batches.Length && !Overflows(Active.BaseOffset, new RecordBatch(batches[bytes..]).LastOffset))
+            bytes += new RecordBatch(batches[bytes..]).Size;
+        return bytes;
+    }
+
     [Rule("LOG-ROLL-1")]
     private bool MustRoll(RecordBatch first, int bytes)
     {
         if (Active.Size == 0) return false;
         if (bytes > Settings.SegmentBytes - Active.Size) return true;
-        if (first.LastOffset + int.MaxValue / 2 - Active.BaseOffset > int.MaxValue) return true;
         if (Active.OffsetIndex.Count >= Settings.SegmentIndexBytes / OffsetEntryBytes) return true;
         // Sealing a segment takes one more entry.
         if (Active.TimeIndex.Count + 1 >= Settings.SegmentIndexBytes / TimeEntryBytes) return true;
@@ -52,16 +74,17 @@ public sealed partial class PartitionLog
     }
 
     /// <summary>Returns whether the log must keep writing to its current segment because the broker is short of file
-    /// descriptors. Always returns false if the segment would exceed its hard limit of 2 GB or 2^30 offsets.</summary>
+    /// descriptors. Always returns false if the segment would exceed its hard limit of 2 GB.</summary>
     [Rule("LIMIT-ACCEPT-3")]
-    private bool MustDeferRoll(RecordBatch first, int bytes)
-    {
-        var fits = Active.Size <= int.MaxValue - bytes && first.LastOffset - Active.BaseOffset <= int.MaxValue / 2;
-        return fits && !_disk.HasRoomForFiles;
-    }
+    private bool MustDeferRoll(int bytes) => Active.Size <= int.MaxValue - bytes && !_disk.HasRoomForFiles;
 
     private void Roll(long baseOffset)
     {
+        if (baseOffset > EndOffset)
+        {
+            Entry?.AllowGap();
+            _isGapless = false;
+        }
         Active.Seal();
         // Recovery expects a torn tail only before empty files, and the next file won't be empty.
         if (Settings.Preallocate) Active.Log.Flush();

@@ -20,6 +20,7 @@ public sealed partial class PartitionLog : IDisposable
     private readonly List<Segment> _segments;
     private readonly ReadCursors _cursors = new();
     private int _truncations;
+    private bool? _isGapless;       // null after segments have gone
 
     private PartitionLog(IDisk disk, IClock clock, string folder, LogSettings settings, List<Segment> segments,
         LeaderEpochFile epochs, long startOffset, long recoveryPoint, ILogger log)
@@ -60,7 +61,7 @@ public sealed partial class PartitionLog : IDisposable
     public int SegmentCount => _segments.Count;
 
     /// <summary>Whether the broker found at startup that this log has lost records. Either a segment file has been cut
-    /// short, or a power failure has left a gap between two segments. An interrupted last write doesn't count as a
+    /// short, or a power failure has left a hole before whole batches. An interrupted last write doesn't count as a
     /// loss.</summary>
     public bool HasLostData { get; private init; }
 
@@ -72,7 +73,11 @@ public sealed partial class PartitionLog : IDisposable
     /// <remarks>Until this method is called, each start of the broker finds the same damage.</remarks>
     public void CutTails()
     {
-        foreach (var segment in _segments) if (segment.Length > segment.Size) segment.CutTail();
+        foreach (var segment in _segments.Where(segment => segment.Length > segment.Size))
+        {
+            segment.CutTail();
+            segment.Log.Flush();
+        }
     }
 
     /// <summary>Whether the log has lost records and hasn't recovered from this loss yet.</summary>
@@ -94,7 +99,8 @@ public sealed partial class PartitionLog : IDisposable
     [Rule("LOG-LEDGER-1")]
     public void UpdateLedger()
     {
-        if (!IsIncomplete) Entry?.Set(EndOffset, RecoveryPoint, _segments.Count);
+        if (!IsIncomplete)
+            Entry?.Set(EndOffset, RecoveryPoint, _segments.Count, _isGapless ??= !BeforeGaps(_segments).Any());
     }
 
     /// <summary>Call this method before deleting records or segments on purpose. It reduces the log's expected length
@@ -102,12 +108,13 @@ public sealed partial class PartitionLog : IDisposable
     /// loss.</summary>
     private void LowerLedger(long end)
     {
+        _isGapless = null;
         if (!IsIncomplete) Entry?.Lower(end);
     }
 
     /// <summary>Appends batches to the end of the log. The batches must already have their final offsets.</summary>
     /// <remarks>The batches must have been checked before, and their first offset must be at least
-    /// <see cref="EndOffset"/>. One write appends all batches to the same segment.</remarks>
+    /// <see cref="EndOffset"/>. All go to the same segment, unless their offsets are too far apart.</remarks>
     public void Append(ReadOnlySpan<byte> batches)
     {
         var first = new RecordBatch(batches);
@@ -115,12 +122,16 @@ public sealed partial class PartitionLog : IDisposable
             throw new ArgumentException(
                 $"{Folder}: {first.ToString()} overlaps the log, which ends at offset {EndOffset}", nameof(batches));
         Settle();
-        if (MustRoll(first, batches.Length) && !MustDeferRoll(first, batches.Length)) Roll(first.BaseOffset);
-        if (Active.Size == 0) _activeSinceMs = _clock.WallMs;
-        PreallocateIfAsked();
-        Active.Reserve(batches.Length, Settings.SegmentBytes);
-        Active.Append(batches, Settings.IndexIntervalBytes);
-        NoteProducers(batches);
+        for (int bytes; !batches.IsEmpty; batches = batches[bytes..])
+        {
+            RollFor(new(batches), batches.Length);
+            bytes = BytesThatFit(batches);
+            if (Active.Size == 0) _activeSinceMs = _clock.WallMs;
+            PreallocateIfAsked();
+            Active.Reserve(bytes, Settings.SegmentBytes);
+            Active.Append(batches[..bytes], Settings.IndexIntervalBytes);
+            NoteProducers(batches[..bytes]);
+        }
     }
 
     /// <summary>Reads complete batches from one segment, starting with the first batch that ends at or after the given
@@ -162,23 +173,33 @@ public sealed partial class PartitionLog : IDisposable
     /// <remarks>This method also removes all leader epochs that start at or after <paramref name="offset"/>.</remarks>
     public void TruncateTo(long offset)
     {
-        Epochs.TruncateFromEnd(offset);
-        if (offset >= EndOffset) return;
-        LowerLedger(offset);
-        _truncations++;
-        _passes = [];
-        _cursors.Clear();
-        _producerFiles.DropSnapshots(other => other > offset);
-        _disk.FlushFolder(Folder);      // Not even a snapshot that was dropped earlier may come back.
-        while (_segments.Count > 1 && Active.BaseOffset >= offset) DeleteLast();
-        if (offset <= StartOffset) ReplaceAll(offset);
-        else Active.Truncate(offset);
-        Active.Log.Flush();
-        RecoveryPoint = Math.Min(RecoveryPoint, EndOffset);
-        StartOffset = Math.Min(StartOffset, EndOffset);
-        _highWatermark = Math.Min(_highWatermark, EndOffset);
-        if (Producers.LastOffset >= EndOffset) LoadProducers(_highWatermark);
+        if (offset < EndOffset)
+        {
+            var kept = KeptBy(offset);
+            var end = offset <= StartOffset || BatchStartAt(offset) == offset ? offset : kept;
+            LowerLedger(kept);
+            _truncations++;
+            _passes = [];
+            _cursors.Clear();
+            _producerFiles.DropSnapshots(other => other > offset);
+            _disk.FlushFolder(Folder);      // Not even a snapshot that was dropped earlier may come back.
+            while (_segments.Count > 1 && Active.BaseOffset >= offset) DeleteLast();
+            if (offset <= StartOffset) ReplaceAll(offset);
+            else Active.Truncate(kept);
+            Active.Log.Flush();
+            (RecoveryPoint, StartOffset, _highWatermark) =
+                (Math.Min(RecoveryPoint, end), Math.Min(StartOffset, end), Math.Min(_highWatermark, end));
+            if (Producers.LastOffset >= EndOffset) LoadProducers(_highWatermark);
+            // In a gap that compaction has left, only the name of a segment can tell a start where the log ends.
+            if (EndOffset < end) Roll(end);
+        }
+        Epochs.TruncateFromEnd(offset);     // last, so that no crash leaves a batch without its epoch
     }
+
+    /// <summary>Returns up to which offset the files stay, even if a crash interrupts a truncation.</summary>
+    internal long KeptBy(long truncation) => truncation >= EndOffset ? truncation
+        : truncation <= StartOffset ? 0
+        : _segments[IndexOf(truncation - 1)].EndBelow(truncation);
 
     /// <summary>Deletes all records of the log. The next appended record gets the given offset.</summary>
     /// <remarks>The change is on disk when this method returns.</remarks>
@@ -204,7 +225,7 @@ public sealed partial class PartitionLog : IDisposable
     /// <inheritdoc cref="RaiseStart(long)"/>
     /// <param name="keepsFiles">Whether to rename the segments' log files instead of deleting them.</param>
     /// <returns>The paths of the renamed files, for <see cref="DeleteFiles"/>.</returns>
-    [Rule("LOG-RETAIN-2")]
+    [Rule("LOG-RETAIN-2"), Rule("LOG-RECOVER-1")]
     internal List<string> RaiseStart(long offset, bool keepsFiles)
     {
         List<string> kept = [];
@@ -212,16 +233,14 @@ public sealed partial class PartitionLog : IDisposable
         StartOffset = Math.Min(offset, EndOffset);
         LowerLedger(EndOffset);
         if (StartOffset == EndOffset && Active.Size > 0) Roll(EndOffset);
-        long deletedUpTo = 0;
         while (_segments.Count > 1 && _segments[1].BaseOffset <= StartOffset)
         {
             _cursors.Clear();
-            deletedUpTo = _segments[0].NextOffset;
             if (keepsFiles) kept.Add(_segments[0].SetAside());
             _segments[0].Delete();
             _segments.RemoveAt(0);
+            _disk.FlushFolder(Folder);      // Otherwise it could come back torn, or without the next one.
         }
-        KeepDeleted(deletedUpTo);
         _producerFiles.DropSnapshots(other => other < _segments[0].BaseOffset);
         _producerFiles.DeleteAborted(other => other < _segments[0].BaseOffset);
         Epochs.TruncateFromStart(StartOffset);
@@ -251,6 +270,9 @@ public sealed partial class PartitionLog : IDisposable
     public void Flush()
     {
         foreach (var segment in _segments) if (segment.NextOffset > RecoveryPoint) segment.Flush();
+        // A flush in the background leaves out the last segment's indexes, which a clean start trusts.
+        if (Active.OffsetIndex.IsUnflushed) Active.OffsetIndex.Flush();
+        if (Active.TimeIndex.IsUnflushed) Active.TimeIndex.Flush();
         RecoveryPoint = EndOffset;
     }
 
@@ -386,14 +408,6 @@ public sealed partial class PartitionLog : IDisposable
         var at = _segments.Count - 1;
         while (at > 0 && _segments[at].BaseOffset > offset) at--;
         return at;
-    }
-
-    /// <summary>Flushes the deletion of segments that weren't on disk yet. Otherwise a power failure could bring one
-    /// back torn, and recovery would give up the flushed segments after it.</summary>
-    [Rule("LOG-RECOVER-1")]
-    private void KeepDeleted(long upTo)
-    {
-        if (upTo > RecoveryPoint) _disk.FlushFolder(Folder);
     }
 
     private void DeleteLast()

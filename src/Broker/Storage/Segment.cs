@@ -27,6 +27,10 @@ public sealed class Segment : IDisposable
 
     internal const string LogSuffix = ".log", IndexSuffix = ".index", TimeIndexSuffix = ".timeindex";
 
+    /// <summary>An empty file with this suffix says that the indexes may be torn. Kafka takes it for a leftover.
+    /// </summary>
+    internal const string IndexingSuffix = IndexSuffix + LogCompaction.Suffix;
+
     public string Folder { get; }
 
     /// <summary>The offset in the names of the segment's files. No record in the segment has a lower offset.</summary>
@@ -58,6 +62,9 @@ public sealed class Segment : IDisposable
     /// <summary>The length of the log file without preallocated space.</summary>
     internal long Length => _isPreallocated ? Size : Log.Length;
 
+    /// <summary>Whether <see cref="BeginIndexing"/> has had no end yet, perhaps because of a crash.</summary>
+    internal bool IsIndexing { get; private set; }
+
     public OffsetIndex OffsetIndex { get; }
 
     public TimeIndex TimeIndex { get; }
@@ -83,6 +90,7 @@ public sealed class Segment : IDisposable
     {
         var segment = new Segment(disk, folder, baseOffset, create: false);
         segment.SizeAtOpen = checked((int)segment.Log.Length);
+        segment.IsIndexing = disk.Exists(PathOf(folder, baseOffset, IndexingSuffix));
         return segment;
     }
 
@@ -119,6 +127,25 @@ public sealed class Segment : IDisposable
     {
         TimeIndex.EndGathering();
         OffsetIndex.EndGathering();
+    }
+
+    /// <summary>Precedes the rewriting of indexes that a start would otherwise trust.</summary>
+    [Rule("LOG-RECOVER-6")]
+    internal void BeginIndexing()
+    {
+        _disk.Open(PathOf(Folder, BaseOffset, IndexingSuffix), create: true).Dispose();
+        _disk.FlushFolder(Folder);
+        IsIndexing = true;
+    }
+
+    [Rule("LOG-RECOVER-6")]
+    internal void EndIndexing()
+    {
+        if (!IsIndexing) return;
+        OffsetIndex.Flush();
+        TimeIndex.Flush();
+        _disk.Delete(PathOf(Folder, BaseOffset, IndexingSuffix));
+        IsIndexing = false;
     }
 
     /// <summary>Updates the segment's end offset, timestamps and indexes after a batch has been written to the
@@ -158,6 +185,7 @@ public sealed class Segment : IDisposable
     {
         (Size, NextOffset, MaxTimestamp, FirstTimestamp, _maxTimestampOffset, _sinceIndexed) =
             (0, BaseOffset, -1, -1, BaseOffset, 0);
+        OffsetIndex.IsUnflushed = TimeIndex.IsUnflushed = true;     // even if a killed process has emptied them
         OffsetIndex.KeepFirst(0);
         TimeIndex.KeepFirst(0);
     }
@@ -187,6 +215,15 @@ public sealed class Segment : IDisposable
         if (_isPreallocated || length <= Size) return;
         Log.SetLength(length);
         _isPreallocated = true;
+    }
+
+    /// <summary>Returns the end of the last batch that lies wholly below an offset, or else the base offset.</summary>
+    internal long EndBelow(long offset)
+    {
+        var end = BaseOffset;
+        using var scanner = new BatchScanner(this, OffsetIndex.PositionBefore(offset - 1));
+        while (scanner.MoveNext(verify: false) && scanner.LastOffset < offset) end = scanner.LastOffset + 1;
+        return end;
     }
 
     /// <summary>Removes all batches that contain the given offset or later offsets.</summary>
@@ -236,6 +273,7 @@ public sealed class Segment : IDisposable
     internal string SetAside()
     {
         var path = PathOf(Folder, BaseOffset, LogSuffix);
+        Dispose();      // Otherwise a flush in the background could look for the file under its old name.
         _disk.Rename(path, path + LogFiles.DeletedSuffix);
         return path + LogFiles.DeletedSuffix;
     }

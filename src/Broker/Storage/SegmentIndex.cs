@@ -10,11 +10,12 @@ namespace Reference.Broker.Storage;
 public sealed class OffsetIndex(IFile file, long baseOffset) : SegmentIndex(file, entrySize: 8)
 {
     /// <summary>Adds an entry for a batch: the last offset of the batch, and the position of the batch in the log
-    /// file.</summary>
+    /// file. An offset that is too large for an entry gets none.</summary>
     public void Add(long offset, int position)
     {
+        if (offset - baseOffset > int.MaxValue) return;
         Span<byte> entry = stackalloc byte[8];
-        BinaryPrimitives.WriteInt32BigEndian(entry, checked((int)(offset - baseOffset)));
+        BinaryPrimitives.WriteInt32BigEndian(entry, (int)(offset - baseOffset));
         BinaryPrimitives.WriteInt32BigEndian(entry[4..], position);
         Add(entry);
     }
@@ -40,7 +41,7 @@ public sealed class OffsetIndex(IFile file, long baseOffset) : SegmentIndex(file
         Span<byte> entry = stackalloc byte[8];
         Read(Count - 1, entry);
         return BinaryPrimitives.ReadInt32BigEndian(entry) > 0
-            && BinaryPrimitives.ReadInt32BigEndian(entry[4..]) < logSize;
+            && BinaryPrimitives.ReadUInt32BigEndian(entry[4..]) < logSize;
     }
 
     private protected override long KeyOf(ReadOnlySpan<byte> entry) => BinaryPrimitives.ReadInt32BigEndian(entry);
@@ -61,7 +62,7 @@ public sealed class TimeIndex(IFile file, long baseOffset) : SegmentIndex(file, 
         if (timestamp <= Last.Timestamp) return;
         Span<byte> entry = stackalloc byte[12];
         BinaryPrimitives.WriteInt64BigEndian(entry, timestamp);
-        BinaryPrimitives.WriteInt32BigEndian(entry[8..], checked((int)(offset - baseOffset)));
+        BinaryPrimitives.WriteInt32BigEndian(entry[8..], (int)Math.Min(offset - baseOffset, int.MaxValue));
         Add(entry);
     }
 
@@ -121,16 +122,23 @@ public abstract class SegmentIndex(IFile file, int entrySize) : IDisposable
     /// <summary>Whether the index file contains only complete entries.</summary>
     public bool HasWholeEntries => file.Length == (long)Count * entrySize;
 
+    /// <summary>Whether the file may differ from what is on disk.</summary>
+    internal bool IsUnflushed { get; set; }
+
     /// <summary>Keeps the given number of entries, and removes all later entries.</summary>
     public void KeepFirst(int count)
     {
         if (count == Count && HasWholeEntries) return;
         file.SetLength((long)count * entrySize);
-        (Count, _lastAt) = (count, -1);
+        (Count, _lastAt, IsUnflushed) = (count, -1, true);
     }
 
     /// <summary>Flushes the index to disk.</summary>
-    public void Flush() => file.Flush();
+    public void Flush()
+    {
+        file.Flush();
+        IsUnflushed = false;
+    }
 
     public void Dispose() => file.Dispose();
 
@@ -159,7 +167,7 @@ public abstract class SegmentIndex(IFile file, int entrySize) : IDisposable
             _gatheredBytes += entrySize;
         }
         entry.CopyTo(_last);
-        _lastAt = Count++;
+        (_lastAt, IsUnflushed) = (Count++, true);
     }
 
     private protected void Read(int index, Span<byte> entry)

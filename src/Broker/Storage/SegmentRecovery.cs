@@ -18,22 +18,16 @@ public static class SegmentRecovery
     public static bool CheckDurable(Segment segment, LogSettings settings, ILogger log)
     {
         var length = segment.Log.Length;
-        if (!segment.OffsetIndex.HasWholeEntries
-            || !segment.TimeIndex.HasWholeEntries
-            || !segment.OffsetIndex.Fits(length)
-            || (length > settings.IndexIntervalBytes && segment.TimeIndex.Count == 0))
-        {
-            using var whole = Reindex(segment, settings, (_, _) => { });
-            return whole.Fault is not null && ReportMissingEnd(segment, whole, log);
-        }
+        var hasIndexes = !segment.IsIndexing && segment.OffsetIndex.HasWholeEntries && segment.TimeIndex.HasWholeEntries
+            && segment.OffsetIndex.Fits(length)
+            && (length <= settings.IndexIntervalBytes || segment.TimeIndex.Count > 0);
+        if (hasIndexes && TryRestore(segment)) return false;
 
-        using var scanner = new BatchScanner(segment, segment.OffsetIndex.PositionBefore(long.MaxValue));
-        long next = segment.BaseOffset, latest = -1;
-        while (scanner.MoveNext(verify: true))
-            (next, latest) = (scanner.LastOffset + 1, Math.Max(latest, scanner.MaxTimestamp));
-        segment.Restore(scanner.Position, next, FirstTimestamp(segment));
-        segment.RaiseMaxTimestamp(latest, next - 1);
-        return scanner.Fault is not null && ReportMissingEnd(segment, scanner, log);
+        segment.BeginIndexing();
+        using var whole = Reindex(segment, settings, (_, _) => { });
+        segment.Seal();
+        segment.EndIndexing();
+        return whole.Fault is not null && ReportMissingEnd(segment, whole, log);
     }
 
     /// <summary>Checks all batches of a segment that is possibly incomplete. Rebuilds the indexes, and removes an
@@ -44,23 +38,35 @@ public static class SegmentRecovery
     /// explains this.</returns>
     /// <exception cref="CorruptFileException">The segment has damage that is neither a torn tail nor a missing end of
     /// the file.</exception>
-    [Rule("LOG-RECOVER-1"), Rule("LOG-RECOVER-2")]
     public static bool Rebuild(Segment segment, LogSettings settings, long recoveryPoint, bool isLast,
-        Action<int, long> onBatch, ILogger log)
+        Action<int, long> onBatch, ILogger log) =>
+        Rebuild(segment, settings, recoveryPoint, isLast, onBatch, log, failure: null);
+
+    /// <param name="failure">The power failure that may have torn any unflushed page, or null.</param>
+    [Rule("LOG-RECOVER-1"), Rule("LOG-RECOVER-2")]
+    internal static bool Rebuild(Segment segment, LogSettings settings, long recoveryPoint, bool isLast,
+        Action<int, long> onBatch, ILogger log, PowerFailure? failure)
     {
         using var scanner = Reindex(segment, settings, onBatch);
         if (scanner.Fault is not { } fault) return false;
         if (segment.NextOffset < recoveryPoint || !isLast) return ReportMissingEnd(segment, scanner, log);
-        // The pages of a preallocated file reach the disk in any order, so a whole batch can follow a missing one.
-        if (!settings.Preallocate && scanner.HasLaterBatch(segment.NextOffset))
-            throw Corrupt(segment, scanner.Position, fault);
-
-        if (!(settings.Preallocate && scanner.IsAtZeros))
+        var hasHole = !settings.Preallocate && scanner.HasLaterBatch(segment.NextOffset);
+        if (hasHole)
+        {
+            if (failure is null || !failure.Explains(segment.NextOffset))
+                throw Corrupt(segment, scanner.Position, fault);
+            failure.Entry?.NoteLoss();
+            log.LogError("{File}: a power failure has left a hole at byte {Position} ({Fault}), which wasn't flushed "
+                + "yet. The batches after it are lost, and the log now ends at offset {EndOffset}",
+                segment.FullPath, scanner.Position, fault, segment.NextOffset);
+        }
+        else if (!(settings.Preallocate && scanner.IsAtZeros))
             log.LogWarning("{File}: torn tail at {Offset} ({Fault}). Cut off {Bytes} bytes, which an interrupted write "
                 + "had left. The log now ends at offset {EndOffset}",
                 segment.FullPath, scanner.Position, fault, segment.Log.Length - scanner.Position, segment.NextOffset);
         segment.CutTail();
-        return false;
+        segment.Log.Flush();        // Otherwise the next power failure could mix the old batches with new ones.
+        return hasHole;
     }
 
     /// <summary>Handles a damaged segment. If only the end of the file is missing, this method logs an error. For any
@@ -81,6 +87,22 @@ public static class SegmentRecovery
     public static CorruptFileException Corrupt(Segment segment, long position, string what) =>
         new(segment.FullPath, position, what, Remedy);
 
+    /// <summary>Reads a segment from its last index entry on. Returns false if one of the two is damaged.</summary>
+    private static bool TryRestore(Segment segment)
+    {
+        using var scanner = new BatchScanner(segment, segment.OffsetIndex.PositionBefore(long.MaxValue));
+        long next = segment.BaseOffset, latest = -1, latestAt = 0;
+        while (scanner.MoveNext(verify: true))
+        {
+            next = scanner.LastOffset + 1;
+            if (scanner.MaxTimestamp > latest) (latest, latestAt) = (scanner.MaxTimestamp, scanner.LastOffset);
+        }
+        if (scanner.Fault is not null) return false;
+        segment.Restore(scanner.Position, next, FirstTimestamp(segment));
+        segment.RaiseMaxTimestamp(latest, latestAt);
+        return true;
+    }
+
     private static BatchScanner Reindex(Segment segment, LogSettings settings, Action<int, long> onBatch)
     {
         segment.Reset();
@@ -88,9 +110,6 @@ public static class SegmentRecovery
         var scanner = new BatchScanner(segment, 0);
         while (scanner.MoveNext(verify: true))
         {
-            if (scanner.BaseOffset < segment.NextOffset)
-                throw Corrupt(segment, scanner.Position,
-                    $"offset {scanner.BaseOffset} again, after offset {segment.NextOffset - 1}");
             onBatch(scanner.LeaderEpoch, scanner.BaseOffset);
             segment.IndexBatch(scanner.LastOffset, scanner.MaxTimestamp, scanner.Position, scanner.Size,
                 settings.IndexIntervalBytes);

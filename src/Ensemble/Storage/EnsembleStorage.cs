@@ -74,6 +74,7 @@ public sealed class EnsembleStorage : IDisposable
                 }
                 else if (batch[i] is { } write)
                 {
+                    _log.SaveEnd();     // An epoch may rely on a snapshot that was installed just before.
                     await PersistAsync(write).ConfigureAwait(false);
                     PublishSize();
                     _persisted(1);
@@ -193,7 +194,11 @@ public sealed class EnsembleStorage : IDisposable
         var kept = snapshots[^_retain];
         foreach (var zxid in snapshots.SkipLast(_retain)) _disk.Delete(SnapshotFile.NameOf(zxid));
         var files = Recovery.LogFiles(_disk);
-        foreach (var (name, _, _) in files.Take(Recovery.CountObsolete(files, kept))) _disk.Delete(name);
+        foreach (var (name, _, _) in files.Take(Recovery.CountObsolete(files, kept)))
+        {
+            _disk.Delete(name);
+            _disk.FlushFolder(StorageNames.Folder);     // Coming back without the next would look like a loss.
+        }
         _disk.FlushFolder(StorageNames.Folder);
         _logger.LogInformation("deleted snapshots before {Kept}, and the log files that only they need", kept);
     }

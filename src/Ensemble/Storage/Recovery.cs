@@ -120,15 +120,12 @@ public static class Recovery
         List<Entry> entries = [];
         var payloads = new PayloadStore();
         LogFile? last = null;
-        foreach (var (name, _, _) in files.Skip(obsolete))
+        for (var at = obsolete; at < files.Count; at++)
         {
-            var isLast = name == files[^1].Name;
+            var (name, isLast) = (files[at].Name, at == files.Count - 1);
             var content = LogContent.Read(disk, name, isLast);
             var (records, end) = (content.Records, content.End);
-            if (isLast && LogEnd.Read(disk) is var (sequence, synced)
-                && (sequence, synced).CompareTo((content.Sequence, content.End)) > 0)
-                throw new MissingDataException($"the log was synced up to byte {synced} of file number {sequence}, but "
-                    + $"ends at byte {content.End} of file number {content.Sequence}, {name}");
+            if (!isLast) RequireWhole(content, files[at + 1].First, baseZxid);
             if (isLast && records.Count > 0 && records[^1].Record is { Kind: LogRecordKind.InstallSnapshot } install
                 && !snapshots.Contains(install.Zxid))
             {
@@ -136,6 +133,10 @@ public static class Recovery
                 records = [.. records.SkipLast(1)];
                 end = records.Count == 0 ? LogFormat.FileHeader : records[^1].End;
             }
+            if (isLast && LogEnd.Read(disk) is var (sequence, synced)
+                && (sequence, synced).CompareTo((content.Sequence, end)) > 0)
+                throw new MissingDataException($"the log was synced up to byte {synced} of file number {sequence}, but "
+                    + $"ends at byte {end} of file number {content.Sequence}, {name}");
             if (content.TornBytes > 0)
                 log.LogWarning("{File}: removed {Bytes} bytes of an incomplete write at offset {Offset}, which was "
                     + "never acknowledged",
@@ -145,6 +146,17 @@ public static class Recovery
         }
 
         return (new(baseZxid, [.. entries]), last!);
+    }
+
+    /// <summary>A log file is named for the zxid after the last record of the one before it, unless a snapshot was
+    /// ahead of the log.</summary>
+    [Rule("ZAB-DISK-7")]
+    private static void RequireWhole(LogContent content, Zxid next, Zxid baseZxid)
+    {
+        var expected = new Zxid(next.Value - 1);
+        var last = content.Records is [.., var (record, _)] ? record.Zxid : new(content.First.Value - 1);
+        if (last != expected && Math.Max(last.Value, expected.Value) > baseZxid.Value)
+            throw new MissingDataException($"{content.Name} ends with {last}, but it ended with {expected}");
     }
 
     private static void Apply(IDisk disk, string name, List<Entry> entries, LogRecord record, long after, Zxid baseZxid,
@@ -160,6 +172,8 @@ public static class Recovery
             case LogRecordKind.Truncate:
                 while (entries.Count > 0 && entries[^1].Zxid > record.Zxid) entries.RemoveAt(entries.Count - 1);
                 break;
+            case LogRecordKind.InstallSnapshot when record.Zxid > baseZxid:
+                throw new MissingDataException($"{SnapshotFile.NameOf(record.Zxid)} is missing");
             case LogRecordKind.InstallSnapshot:
                 entries.Clear();
                 break;

@@ -33,8 +33,8 @@ public static class Retention
         foreach (var segment in segments)
         {
             var isOld = settings.Ms >= 0 && segment.MaxTimestampMs >= 0 && nowMs - segment.MaxTimestampMs > settings.Ms;
-            if (segment.Bytes == 0 || segment.EndOffset > deletableUpTo || !(isOld || excess >= segment.Bytes))
-                return start;
+            if (segment.Bytes == 0) continue;       // It goes with the next one, if there is any.
+            if (segment.EndOffset > deletableUpTo || !(isOld || excess >= segment.Bytes)) return start;
             excess -= segment.Bytes;
             start = Math.Max(start, segment.EndOffset);
         }

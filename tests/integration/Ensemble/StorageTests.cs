@@ -51,6 +51,8 @@ public sealed class StorageTests
     [InlineData("version-2/currentEpoch", 0)]
     [InlineData("version-2/log.1", null)]
     [InlineData("version-2/log.1", 0)]
+    [InlineData("version-2/log.1", 32)]
+    [InlineData("version-2/log.1", 32 + 40)]
     [InlineData("version-2/log.100000003", null)]
     [InlineData("version-2/log.100000003", 0)]
     [InlineData("version-2/log.100000003", 32)]

@@ -33,6 +33,19 @@ public sealed class FilePoolTests
         Assert.Equal(isDiskStuck, _disk.BlockingFlushes > 0);
     }
 
+    [Fact, Trait("Rule", "LOG-FLUSH-1")]
+    public async Task A_flush_that_begins_during_a_write_does_not_count_for_it()
+    {
+        var file = _pool.Over(_disk).Open("log", create: true);
+        _disk.BeforeWrite = () => Assert.True(file.FlushAsync().IsCompletedSuccessfully);
+        file.Write(0, "record"u8);
+
+        await file.FlushAsync();
+        file.Dispose();
+
+        Assert.Equal(0, _disk.ClosedUnflushed);
+    }
+
     [Fact, Trait("Rule", "LIMIT-FILES-1")]
     public void The_pool_stops_growing_when_clients_have_taken_the_other_descriptors()
     {
@@ -91,6 +104,8 @@ public sealed class FilePoolTests
 
         public Task BackgroundFlush { get; set; } = Task.CompletedTask;
 
+        public Action BeforeWrite { get; set; } = () => { };
+
         public string? FailsOnce { get; set; }
 
         public int Opened { get; private set; }
@@ -121,6 +136,7 @@ public sealed class FilePoolTests
 
             public void Write(long offset, ReadOnlySpan<byte> bytes)
             {
+                disk.BeforeWrite();
                 file.Write(offset, bytes);
                 _isDirty = true;
             }
