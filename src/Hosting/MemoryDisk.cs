@@ -7,9 +7,9 @@ using Names = System.Collections.Immutable.ImmutableSortedDictionary<string, Ref
 namespace Reference.Hosting;
 
 /// <summary>Simulates a disk. A loss of power undoes some of the unflushed changes of each file.</summary>
-/// <remarks>Creations, renames and deletions of files become durable in the order in which they happened, as in ext4.
-/// Flushing one folder therefore also makes such changes in all other folders durable. Only one thread at a time
-/// may use the disk.</remarks>
+/// <remarks>Creations, renames and deletions of files become durable in the order in which they happened, as in ext4,
+/// unless the disk <see cref="KeepsAnySubset"/>. Flushing one folder therefore also makes such changes in all other
+/// folders durable. Only one thread at a time may use the disk.</remarks>
 internal class MemoryDisk(IClock clock) : IDisk
 {
     private const int NoSpace = 28;
@@ -18,6 +18,7 @@ internal class MemoryDisk(IClock clock) : IDisk
     // Snapshots of the directory tree, from the last flushed snapshot to the current one.
     // Each snapshot maps a file's path to the file, and a folder's path to null.
     private List<Names> _versions = [Nothing];
+    private StoredFolder? _tree;
 
     public string Root => "data";
 
@@ -28,6 +29,13 @@ internal class MemoryDisk(IClock clock) : IDisk
     /// promises.</summary>
     public bool FlushesFoldersApart { get; init; }
 
+    /// <summary>Whether a power failure keeps any subset of the unflushed pages and of the changes to names.</summary>
+    public bool KeepsAnySubset
+    {
+        get => _tree is not null;
+        init => _tree = value ? new() : null;
+    }
+
     /// <summary>The paths of all files.</summary>
     public IEnumerable<string> Files => Current.Keys.Where(Exists);
 
@@ -35,11 +43,20 @@ internal class MemoryDisk(IClock clock) : IDisk
 
     public void LosePower(Random random)
     {
-        _versions = [_versions[random.Next(_versions.Count)]];
-        foreach (var file in Current.Values) file?.LosePower(random);
+        if (_tree is null)
+        {
+            _versions = [_versions[random.Next(_versions.Count)]];
+            foreach (var file in Current.Values) file?.LosePower(random);
+            return;
+        }
+        var keptQuarters = random.Next(4);
+        _versions = [Nothing.AddRange(_tree.LosePower(Survives))];
+        foreach (var file in Current.Values) file?.LosePages(random, Survives);
+
+        bool Survives() => random.Next(4) < keptQuarters;
     }
 
-    public void Erase() => _versions = [Nothing];
+    public void Erase() => (_versions, _tree) = ([Nothing], KeepsAnySubset ? new() : null);
 
     public StoredFile Find(string path) => Current.GetValueOrDefault(path) ?? throw new FileNotFoundException(path);
 
@@ -52,27 +69,37 @@ internal class MemoryDisk(IClock clock) : IDisk
     {
         if (HasFolder(folder)) return;
         CreateFolder(FolderOf(folder));
+        BeforeUse(changes: true);
+        ParentOf(folder)?.Add(Path.GetFileName(folder), new StoredFolder());
         Change(Current.Add(folder, null));
     }
 
     public IFile Open(string path, bool create)
     {
+        BeforeUse(changes: create);
         if (!HasFolder(FolderOf(path))) throw new DirectoryNotFoundException(path);
-        if (create && !Exists(path)) Change(Current.Add(path, new() { ModifiedMs = clock.WallMs }));
+        if (create && !Exists(path))
+        {
+            var file = new StoredFile { ModifiedMs = clock.WallMs };
+            ParentOf(path)?.Add(Path.GetFileName(path), file);
+            Change(Current.Add(path, file));
+        }
         return new OpenFile(this, path, Find(path));
     }
 
-    public void Rename(string from, string to) => Change(Current.Remove(from).SetItem(to, Find(from)));
+    public void Rename(string from, string to) => Move(from, to, () => Current.Remove(from).SetItem(to, Find(from)));
 
-    public void RenameFolder(string from, string to) => Change(Current.RemoveRange(Below(from))
+    public void RenameFolder(string from, string to) => Move(from, to, () => Current.RemoveRange(Below(from))
         .AddRange(Below(from).Select(path => KeyValuePair.Create(to + path[from.Length..], Current[path]))));
 
-    public void Delete(string path) => Change(Current.Remove(path));
+    public void Delete(string path) => Move(path, null, () => Current.Remove(path));
 
-    public void DeleteFolder(string folder) => Change(Current.RemoveRange(Below(folder)));
+    public void DeleteFolder(string folder) => Move(folder, null, () => Current.RemoveRange(Below(folder)));
 
     public void FlushFolder(string folder)
     {
+        BeforeUse(changes: true);
+        _tree?.At(folder).Flush();
         if (!FlushesFoldersApart) _versions = [Current];
         else _versions = _versions.ConvertAll(names => names.RemoveRange(names.Where(IsFlushed).Select(n => n.Key))
             .SetItems(Current.Where(IsFlushed)));
@@ -85,6 +112,12 @@ internal class MemoryDisk(IClock clock) : IDisk
     public IDisposable TryLock(string path) => Open(path, create: true);
 
     public int? LockedBy(string path) => null;
+
+    /// <summary>Precedes each use of a file, and each change of a name.</summary>
+    protected virtual void BeforeUse(bool changes)
+    {
+        // A subclass may switch threads here, or end the process.
+    }
 
     /// <summary>Returns whether the caller may change the disk. Otherwise its change is dropped.</summary>
     protected virtual bool MayChange() => true;
@@ -109,10 +142,19 @@ internal class MemoryDisk(IClock clock) : IDisk
     private IEnumerable<string> Below(string folder) =>
         Current.Keys.Where(path => path == folder || path.StartsWith(folder + "/", StringComparison.Ordinal));
 
+    private StoredFolder? ParentOf(string path) => _tree?.At(FolderOf(path));
+
+    private void Move(string from, string? to, Func<Names> result)
+    {
+        BeforeUse(changes: true);
+        if (Current.ContainsKey(from)) ParentOf(from)?.Rename(Path.GetFileName(from), Path.GetFileName(to));
+        Change(result());
+    }
+
     private void Change(Names names)
     {
         if (!MayChange()) return;
-        if (WritesThrough) _versions.Clear();
+        if (WritesThrough || KeepsAnySubset) _versions.Clear();
         _versions.Add(names);
     }
 
@@ -139,15 +181,14 @@ internal class MemoryDisk(IClock clock) : IDisk
 
         public string Path => path;
 
-        public long Length => File.Length;
+        public long Length => Use(changes: false).Length;
 
-        public long ModifiedMs => File.ModifiedMs;
+        public long ModifiedMs => Use(changes: false).ModifiedMs;
 
-        private StoredFile File => _isClosed ? throw new ObjectDisposedException(path) : file;
+        public int Read(long offset, Span<byte> buffer) => Use(changes: false).Read(offset, buffer);
 
-        public int Read(long offset, Span<byte> buffer) => File.Read(offset, buffer);
-
-        public void Write(long offset, ReadOnlySpan<byte> bytes) => disk.Write(path, File, (int)offset, bytes);
+        public void Write(long offset, ReadOnlySpan<byte> bytes) =>
+            disk.Write(path, Use(changes: true), (int)offset, bytes);
 
         public void Write(long offset, IReadOnlyList<ReadOnlyMemory<byte>> parts)
         {
@@ -160,7 +201,7 @@ internal class MemoryDisk(IClock clock) : IDisk
 
         public void SetLength(long length)
         {
-            File.SetLength((int)length);
+            Use(changes: true).SetLength((int)length);
             if (disk.WritesThrough) Flush();
         }
 
@@ -170,14 +211,20 @@ internal class MemoryDisk(IClock clock) : IDisk
             Flush();
         }
 
-        public void Flush() => File.Flush(file.Changes);
+        public void Flush() => Use(changes: true).Flush(file.Changes);
 
         public Task FlushAsync()
         {
-            var flush = disk.FlushAsync(File);
+            var flush = disk.FlushAsync(Use(changes: true));
             return disk.ReportsFlushEarly(path) ? Task.CompletedTask : flush;
         }
 
         public void Dispose() => _isClosed = true;
+
+        private StoredFile Use(bool changes)
+        {
+            disk.BeforeUse(changes);
+            return _isClosed ? throw new ObjectDisposedException(path) : file;
+        }
     }
 }

@@ -4,6 +4,11 @@ namespace Reference.Hosting;
 /// the file take no memory.</summary>
 internal sealed class StoredFile
 {
+    /// <summary>The smallest page that a disk has, so that short files have several.</summary>
+    public const int PageBytes = 512;
+
+    private const int GarbageOneIn = 4;
+
     private readonly List<Change> _unflushed = [];
     private byte[] _bytes = [];
 
@@ -61,10 +66,43 @@ internal sealed class StoredFile
         _unflushed.Clear();
     }
 
+    /// <summary>Simulates a power failure that keeps the writes in no order. Each page, and the length, either survives
+    /// or goes back to any of its states since the last flush. A lost page past the flushed end may hold garbage.
+    /// </summary>
+    public void LosePages(Random random, Func<bool> survives)
+    {
+        if (_unflushed.Count == 0) return;
+        var (count, flushedLength) = (_unflushed.Count, _unflushed[0].OldLength);
+        var length = survives() ? Length : _unflushed[EarlierState()].OldLength;
+        var pages = _unflushed.SelectMany(change => change.Pages).Distinct().Where(_ => !survives());
+        var lost = pages.ToLookup(_ => EarlierState());
+        var kept = _bytes.ToArray();
+        for (var i = count - 1; i >= 0; i--)
+        {
+            _unflushed[i].OldBytes.CopyTo(Stored(_unflushed[i].At, _unflushed[i].OldBytes.Length));
+            foreach (var at in lost[i].Select(page => page * PageBytes))
+            {
+                var old = Stored(at, PageBytes);
+                if (at < flushedLength || random.Next(GarbageOneIn) > 0) old.CopyTo(kept.AsSpan(at));
+                else random.NextBytes(kept.AsSpan(at, old.Length));
+            }
+        }
+        (_bytes, Length) = (kept, length);
+        Stored(length, int.MaxValue).Clear();
+        _unflushed.Clear();
+
+        int EarlierState() => random.Next(2) * random.Next(count);
+    }
+
     public void FlipBit(int at, int bit) => _bytes[at] ^= (byte)(1 << bit);
 
     private Span<byte> Stored(int at, int count) =>
         at < _bytes.Length ? _bytes.AsSpan(at, Math.Min(count, _bytes.Length - at)) : [];
 
-    private readonly record struct Change(long Number, int At, byte[] OldBytes, int OldLength, bool CanTear);
+    private readonly record struct Change(long Number, int At, byte[] OldBytes, int OldLength, bool CanTear)
+    {
+        public IEnumerable<int> Pages => OldBytes.Length == 0
+            ? []
+            : Enumerable.Range(At / PageBytes, (At + OldBytes.Length - 1) / PageBytes - At / PageBytes + 1);
+    }
 }

@@ -17,6 +17,8 @@ internal sealed record Scenario(string Name, string Summary, Func<Run, Task> Pla
             "C5", "E5", "E6", "late-alarm"),
         new(Small, "One ensemble server loses power during two writes.", EnsembleFaults.LosePowerAsync, "early-ack"),
         .. HostSetup.All.Select(Of),
+        new("storage", "A log's threads overlap while it is killed and loses power.", StorageScript.PlayAsync,
+            "stale-producers") { Locks = true },
     ];
 
     /// <summary>Whether threads always switch at locks.</summary>

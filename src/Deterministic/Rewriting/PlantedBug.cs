@@ -28,20 +28,66 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Reference.Ensemble.Storage.AtomicFile", nameof(Mistakes.FlushFolder)),
     ];
 
-    public static PlantedBug[] Named(params string?[] names) => [.. All.Where(bug => names.Contains(bug.Name))];
+    /// <summary>The bugs for the check of the storage. Each leaves out a call.</summary>
+    internal static ImmutableArray<PlantedBug> OfStorage { get; } =
+    [
+        LeftOut("skipped-compaction", "Records count as compacted although their compacted file was dropped.",
+            "Broker.Storage.PartitionLog", "Replace", "IsPartlyDeleted"),
+        LeftOut("offset-overflow", "Only the first batch of an append decides whether a segment's offsets fit.",
+            "Broker.Storage.PartitionLog", "BytesThatFit", "Overflows"),
+        LeftOut("ordered-pages", "Recovery takes a lost page before whole batches for damage.",
+            "Broker.Storage.SegmentRecovery", "Rebuild", "Explains"),
+        LeftOut("missed-write", "A flush that begins during a write counts for that write.",
+            "Broker.Storage.FilePool", "EndUse", "CountChange"),
+        LeftOut("unnoticed-hole", "A start doesn't look for gaps between segments.",
+            "Broker.Storage.PartitionLog", "Open", "ReportGaps"),
+        LeftOut("stale-producers", "A truncation keeps what the removed batches said about their producers.",
+            "Broker.Storage.PartitionLog", "TruncateTo", "LoadProducers"),
+        LeftOut("forgotten-abort", "An aborted transaction isn't written to its segment's index.",
+            "Broker.Storage.PartitionLog", "NoteMarker", "AppendAborted"),
+        LeftOut("unflushed-compaction", "A compacted file replaces its segments before it is on disk.",
+            "Broker.Storage.LogCompaction", "Keep", "Flush"),
+        LeftOut("unlowered-ledger", "Retention deletes segments that the ledger still expects.",
+            "Broker.Storage.PartitionLog", "RaiseStart", "LowerLedger"),
+        LeftOut("unflushed-snapshot", "An ensemble server renames a snapshot, but doesn't flush the folder.",
+            "Ensemble.Storage.SnapshotFile", "Publish", "FlushFolder"),
+    ];
+
+    /// <summary>The method from which the call is left out, or null if a mistake replaces the call. A call that is
+    /// left out returns false, if anything.</summary>
+    private string? Caller { get; init; }
+
+    public static PlantedBug[] Named(params string?[] names) =>
+        [.. All.Concat(OfStorage).Where(bug => names.Contains(bug.Name))];
 
     internal void PlantIn(ModuleDefinition module)
     {
         if (!Type.StartsWith(module.Assembly.Name.Name + ".", StringComparison.Ordinal)) return;
         var calls = module.GetTypes().Where(type => type.FullName.StartsWith(Type, StringComparison.Ordinal))
-            .SelectMany(type => type.Methods).Where(method => method.HasBody)
+            .SelectMany(type => type.Methods).Where(method => method.HasBody && (Caller ?? method.Name) == method.Name)
             .SelectMany(method => method.Body.Instructions.Where(IsCall).Select(call => (method.Body, call))).ToList();
         if (calls.Count == 0) throw new InvalidOperationException($"{Type} no longer calls {Call}");
         foreach (var (body, call) in calls) Plant(body, call, module);
     }
 
-    private bool IsCall(Instruction i) =>
-        i.Operand is MethodReference { DeclaringType.Namespace: "Reference.Hosting" } called && called.Name == Call;
+    private static PlantedBug LeftOut(string name, string description, string type, string caller, string call) =>
+        new(name, description, $"Reference.{type}", call) { Caller = caller };
+
+    private static IEnumerable<Instruction> Nothing(MethodReference called) => Enumerable
+        .Repeat(OpCodes.Pop, called.Parameters.Count + (called.HasThis ? 1 : 0))
+        .Concat(called.ReturnType.MetadataType == MetadataType.Void ? [] : [OpCodes.Ldc_I4_0])
+        .Select(code => Instruction.Create(code));
+
+    private bool IsCall(Instruction i) => i.Operand is MethodReference called && called.Name == Call
+        && (Caller is not null || called.DeclaringType.Namespace == "Reference.Hosting");
+
+    private Instruction Mistake(MethodReference called, ModuleDefinition module)
+    {
+        var mistake = module.ImportReference(typeof(Mistakes).GetMethod(Call));
+        if (called.DeclaringType is GenericInstanceType generic)
+            mistake = new GenericInstanceMethod(mistake) { GenericArguments = { generic.GenericArguments[0] } };
+        return Instruction.Create(OpCodes.Call, mistake);
+    }
 
     /// <summary>Turns a call into <c>IsActive(Name) ? mistake(…) : call(…)</c>, so that runs with and without the bug
     /// can share the compiled code.</summary>
@@ -49,15 +95,13 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
     {
         body.SimplifyMacros();
         var called = (MethodReference)call.Operand;
-        var mistake = module.ImportReference(typeof(Mistakes).GetMethod(Call));
-        if (called.DeclaringType is GenericInstanceType generic)
-            mistake = new GenericInstanceMethod(mistake) { GenericArguments = { generic.GenericArguments[0] } };
+        var mistake = Caller is null ? [Mistake(called, module)] : Nothing(called);
         var isActive = module.ImportReference(typeof(Substitutes).GetMethod(nameof(Substitutes.IsActive)));
         var original = Instruction.Create(call.OpCode, called);
         Instruction[] choice =
         [
             Instruction.Create(OpCodes.Call, isActive), Instruction.Create(OpCodes.Brfalse, original),
-            Instruction.Create(OpCodes.Call, mistake), Instruction.Create(OpCodes.Br, call.Next), original,
+            .. mistake, Instruction.Create(OpCodes.Br, call.Next), original,
         ];
         (call.OpCode, call.Operand) = (OpCodes.Ldstr, Name);
         foreach (var instruction in Enumerable.Reverse(choice)) body.GetILProcessor().InsertAfter(call, instruction);

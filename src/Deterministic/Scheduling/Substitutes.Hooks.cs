@@ -25,12 +25,14 @@ public static partial class Substitutes
     public static void Enter(object gate, ref bool isTaken)
     {
         Chooser?.AwaitLock(() => IsFree(gate));
+        Chooser?.NoteLock(() => Monitor.IsEntered(gate));
         Monitor.Enter(gate, ref isTaken);
     }
 
     public static Lock.Scope EnterScope(Lock gate)
     {
         Chooser?.AwaitLock(() => IsFree(gate));
+        Chooser?.NoteLock(() => gate.IsHeldByCurrentThread);
         return gate.EnterScope();
     }
 

@@ -32,4 +32,10 @@ internal interface IChooser
 
     /// <summary>Lets other threads run until a lock is free.</summary>
     void AwaitLock(Func<bool> isFree);
+
+    /// <summary>Learns of a lock that the caller is about to take, and how to tell whether it still has it.</summary>
+    void NoteLock(Func<bool> isHeld)
+    {
+        // With a thread for each callback, the lock itself keeps the others out.
+    }
 }

@@ -52,6 +52,8 @@ internal static class CommandList
                 () => RuntimeFeature.IsDynamicCodeSupported ? SimulateCommand.Make() : NeedsCompiler("simulate")),
             new("coyote", "Let Coyote order the events in a cluster that fails over.",
                 () => RuntimeFeature.IsDynamicCodeSupported ? CoyoteCommand.Make() : NeedsCompiler("coyote")),
+            new("storage", "Compare a log with a model, across races and power failures.",
+                () => RuntimeFeature.IsDynamicCodeSupported ? StorageCommand.Make() : NeedsCompiler("storage")),
             new("soak", "Share some time among all random checks, with a fresh seed.",
                 () => RuntimeFeature.IsDynamicCodeSupported ? SoakCommand.Make() : NeedsCompiler("soak")),
             new("chaos", "Kill and pause real processes while clients write.", ChaosCommand.Make),

@@ -10,7 +10,7 @@ public class ClusterScenarioTests
 {
     private const int MaxSchedules = 200;
 
-    private static readonly Lazy<ScheduleSearch> Shared = new(() => new([.. PlantedBug.All]));
+    private static readonly Lazy<ScheduleSearch> Shared = new(() => new([.. PlantedBug.All, .. PlantedBug.OfStorage]));
 
     [Theory, Trait("Tier", "Full")]
     [InlineData("failover", "D1", "delay", "CTRL-INV-13", "REPL-INV-10")]
@@ -74,6 +74,18 @@ public class ClusterScenarioTests
         var found = Shared.Value.Exhaust(new(Scenario.Small, "early-ack"), seed: 1);
 
         Assert.Equal("HOST-DISK", found.Failure?.Broken.Invariant);
+        AssertReplays(found);
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public void Coyote_orders_the_threads_of_the_storage()
+    {
+        var clean = Search(new("storage"), "random", 5);
+        var found = Search(new("storage", "stale-producers"), "pct", MaxSchedules);
+
+        Assert.True(clean.Failure is null, $"{clean.Failure?.Broken}");
+        Assert.True(clean.Choices > 0 && clean.Reached.ContainsKey("power failure"));
+        Assert.StartsWith("STORE-", found.Failure?.Broken.Invariant);
         AssertReplays(found);
     }
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Runtime.CompilerServices;
 using Reference.Checking.Tools;
+using Reference.Deterministic.Storage;
 
 namespace Reference.Commands;
 
@@ -40,6 +41,8 @@ public static class ReplayCommand
                 return OfRun(SimulationReplay.Run(file, parsed.GetValue(runs.Step), parsed.GetValue(runs.Mermaid)));
             if (RuntimeFeature.IsDynamicCodeSupported && File.Exists(file) && Simulation.SearchReport.IsReport(file))
                 return CoyoteCommand.Replay(Simulation.SearchReport.LoadFailure(file), file);
+            if (RuntimeFeature.IsDynamicCodeSupported && File.Exists(file) && StorageReport.IsReport(file))
+                return StorageCommand.Replay(file);
             if (!Directory.Exists(file) && CounterexampleFile.IsCounterexample(file))
                 return OfRun(runs.Repeat(file, parsed));
             return TraceCheck.Run(file, (line, _) => Console.Out.WriteLine(line)) ? 0 : 1;
