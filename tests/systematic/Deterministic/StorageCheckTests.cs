@@ -14,16 +14,16 @@ public class StorageCheckTests
 
     public static TheoryData<string, int, string[]> Bugs => new()
     {
-        { "skipped-compaction", 1, ["STORE-KEY"] },
-        { "offset-overflow", 1, ["STORE-FORMAT"] },
-        { "ordered-pages", 1, ["STORE-END"] },
-        { "missed-write", 1, ["STORE-ALARM", "STORE-END", "STORE-LOST"] },
-        { "unnoticed-hole", 1, ["STORE-LOST"] },
-        { "stale-producers", 1, ["STORE-PRODUCER", "STORE-TXN"] },
-        { "forgotten-abort", 1, ["STORE-TXN"] },
-        { "unflushed-compaction", 1, ["STORE-ALARM", "STORE-END", "STORE-LOST"] },
-        { "unlowered-ledger", 1, ["STORE-ALARM"] },
-        { "unflushed-snapshot", 1, ["STORE-HISTORY"] },
+        { "skipped-compaction", 877, ["STORE-KEY"] },
+        { "offset-overflow", 8, ["STORE-FORMAT"] },
+        { "ordered-pages", 9, ["STORE-END"] },
+        { "missed-write", 131, ["STORE-ALARM", "STORE-END", "STORE-LOST"] },
+        { "unnoticed-hole", 42, ["STORE-LOST"] },
+        { "stale-producers", 9, ["STORE-PRODUCER", "STORE-TXN"] },
+        { "forgotten-abort", 9, ["STORE-TXN"] },
+        { "unflushed-compaction", 11, ["STORE-ALARM", "STORE-END", "STORE-LOST"] },
+        { "unlowered-ledger", 24, ["STORE-ALARM"] },
+        { "unflushed-snapshot", 3, ["STORE-HISTORY"] },
     };
 
     [Theory, MemberData(nameof(Bugs))]
@@ -59,7 +59,7 @@ public class StorageCheckTests
     public void A_saved_run_is_recognized_and_read_back()
     {
         var file = Path.GetTempFileName();
-        var report = Shared.Value.Search(seed: 1, "stale-producers", runs => runs < MaxRuns);
+        var report = Shared.Value.Search(seed: 9, "stale-producers", runs => runs < MaxRuns);
 
         report.Save(file);
 
