@@ -122,6 +122,7 @@ internal sealed partial class LogStore : IStore
         if (!_mayBeTorn && (_folders.TailKept || !HasGaps()))
             throw new BrokenException("STORE-ALARM", "a log that has lost nothing counts as complete",
                 $"it has {_log.StartOffset} to {_log.EndOffset}");
+        _mayBeTorn = true;      // Each start repeats the report until the log has been emptied.
         _model.Start = Math.Max(_model.Start, _log.StartOffset);
         new LogProperties(_run, _model, _log).CheckRecords(_model.Flushed);
     }

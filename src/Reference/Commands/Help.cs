@@ -20,7 +20,7 @@ internal sealed class Help : SynchronousCommandLineAction
 
         var output = parseResult.InvocationConfiguration.Output;
         var program = root.HelpName ?? root.Name;
-        output.WriteLine($"{About}\nUsage: {program} COMMAND [options] | COMMAND --help | --version\n");
+        output.WriteLine($"{About}\nUsage: {program} COMMAND [options] | COMMAND --help | --version");
         foreach (var (title, commands) in CommandList.Groups)
         {
             output.WriteLine($"{title}:");
