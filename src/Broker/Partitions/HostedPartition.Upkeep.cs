@@ -64,6 +64,7 @@ public sealed partial class HostedPartition
             return;
         }
         var saved = log.Replace(result, host.Clock.WallMs);
+        Future?.NoteTruncation(0);      // The copy will share this log's producers, so it needs the same batches.
         host.MarkChanged(this);
         _segments = log.SegmentCount;
         host.LogInfo($"{id}: compacted up to offset {result.UpTo}, which saved {saved} bytes");

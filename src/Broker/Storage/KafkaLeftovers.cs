@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Reference.Hosting;
+using Reference.Wire.Batches;
 
 namespace Reference.Broker.Storage;
 
@@ -88,10 +89,25 @@ internal static class KafkaLeftovers
         {
             if (next <= recoveryPoint) continue;
             var (isWhole, end) = Walk(disk, folder, baseOffset, Segment.LogSuffix);
-            if (!isWhole) break;
+            if (!isWhole || !HasRightChecksums(disk, Segment.PathOf(folder, baseOffset, Segment.LogSuffix))) break;
             if (end < next) recoveryPoint = next;
         }
         return recoveryPoint;
+    }
+
+    /// <summary>A lost page can leave the lengths of all batches as they were.</summary>
+    private static bool HasRightChecksums(IDisk disk, string path)
+    {
+        using var file = disk.Open(path, create: false);
+        var bytes = new byte[RecordBatch.HeaderSize];
+        for (long at = 0; file.Read(at, bytes.AsSpan(0, RecordBatch.HeaderSize)) > 0; at += new RecordBatch(bytes).Size)
+        {
+            var size = new RecordBatch(bytes).Size;
+            if (size > bytes.Length) bytes = new byte[size];
+            if (BatchFraming.Check(bytes.AsSpan(0, file.Read(at, bytes.AsSpan(0, size)))) != BatchFault.None)
+                return false;
+        }
+        return true;
     }
 
     /// <summary>Recovery would take the last zeros of a time index for the segment's largest timestamp.</summary>

@@ -39,12 +39,12 @@ public sealed partial class PartitionLog
             DeleteAfter(torn, segments, disk, entry, log);
         var isGapless = entry is { IsGapless: true };
         var hasLostData = !isGapless && ReportShortSegments(segments, entry, log);
+        var knownEnd = failure?.FlushedUpTo ?? Math.Max(recoveryPoint, entry?.End ?? 0);
         var found = new List<(int Epoch, long StartOffset)>();
         for (var i = 0; i < segments.Count; i++)
             hasLostData |= Recover(segments[i], i + 1 < segments.Count ? segments[i + 1].BaseOffset : null,
-                isLast: segments.Skip(i + 1).All(later => later.Log.Length == 0));
+                isLast: segments.Skip(i + 1).All(later => later.Log.Length == 0 && later.BaseOffset > knownEnd));
         DeleteCopied(segments);
-        var knownEnd = failure?.FlushedUpTo ?? Math.Max(recoveryPoint, entry?.End ?? 0);
         while (!stoppedCleanly && segments is [.., var before, { Size: 0 } last]
             && Math.Max(before.NextOffset, knownEnd) < last.BaseOffset)
         {

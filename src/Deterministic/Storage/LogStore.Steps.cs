@@ -107,6 +107,7 @@ internal sealed partial class LogStore
             if (done.GetAwaiter().GetResult() is not { } result) return;
             _run.Reach("compacted", $"up to {result.UpTo}");
             _log.Replace(result, _run.Clock.WallMs);
+            _future?.NoteTruncation(0);
         }
         else if (_compaction is null && _future is null)
         {

@@ -24,7 +24,7 @@ internal sealed partial class LogStore : IStore
     private readonly long _origin;
     private LogFolders _folders = null!;
     private PartitionLog _log = null!;
-    private bool _hasStoppedCleanly, _mayBeTorn, _isDamaged, _isShrinking, _hadGaps;
+    private bool _hasStoppedCleanly, _mayBeTorn, _isDamaged, _isShrinking, _hadGaps, _hasLostPower;
 
     public LogStore(StorageRun run)
     {
@@ -69,7 +69,7 @@ internal sealed partial class LogStore : IStore
     public void LosePower()
     {
         _mayBeTorn |= _model.Flushed < _model.End;
-        _model.Acknowledged = _model.Flushed;
+        (_model.Acknowledged, _hasLostPower) = (_model.Flushed, true);
     }
 
     /// <summary>Where a log has had gaps between its segments, only their indexes can show that one is shorter.
@@ -111,7 +111,7 @@ internal sealed partial class LogStore : IStore
         if (_log.IsIncomplete) JudgeLoss();
         else JudgeStart(wasClean);
         if (_log.IsIncomplete || _log.EndOffset < _origin) RestartAt(_origin);
-        _mayBeTorn = false;
+        _mayBeTorn = _hasLostPower = false;
     }
 
     private void JudgeLoss()
@@ -119,7 +119,7 @@ internal sealed partial class LogStore : IStore
         _run.Reach("loss reported");
         if (_isDamaged || (_isShrinking && _mayBeTorn)) return;
         // After a power failure, the log may not know that a gap between its segments was already flushed.
-        if (!_mayBeTorn && (_folders.TailKept || !HasGaps()))
+        if (!_mayBeTorn && !(_hasLostPower && HasGaps()))
             throw new BrokenException("STORE-ALARM", "a log that has lost nothing counts as complete",
                 $"it has {_log.StartOffset} to {_log.EndOffset}");
         _mayBeTorn = true;      // Each start repeats the report until the log has been emptied.

@@ -20,8 +20,8 @@ public class StorageCheckTests
         { "missed-write", 131, ["STORE-ALARM", "STORE-END", "STORE-LOST"] },
         { "unnoticed-hole", 42, ["STORE-LOST"] },
         { "stale-producers", 9, ["STORE-PRODUCER", "STORE-TXN"] },
-        { "forgotten-abort", 9, ["STORE-TXN"] },
-        { "unflushed-compaction", 11, ["STORE-ALARM", "STORE-END", "STORE-LOST"] },
+        { "forgotten-abort", 34, ["STORE-TXN"] },
+        { "unflushed-compaction", 14, ["STORE-ALARM", "STORE-END", "STORE-LOST"] },
         { "unlowered-ledger", 24, ["STORE-ALARM"] },
         { "unflushed-snapshot", 3, ["STORE-HISTORY"] },
     };
