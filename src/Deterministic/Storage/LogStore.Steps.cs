@@ -105,11 +105,13 @@ internal sealed partial class LogStore
         {
             _compaction = null;
             if (done.GetAwaiter().GetResult() is not { } result) return;
+            if (_run.OneIn(3)) DeleteRecords();
             _run.Reach("compacted", $"up to {result.UpTo}");
             _log.Replace(result, _run.Clock.WallMs);
             _future?.NoteTruncation(0);
+            Judge();        // before new records hide what it has done to a key
         }
-        else if (_compaction is null && _future is null)
+        if (_compaction is null && _future is null)
         {
             var stable = Math.Min(_highWatermark, _log.Transactions.FirstUnstable(_highWatermark));
             _compaction = _log.BeginCompaction(Math.Max(stable, _log.StartOffset), _run.Clock.WallMs, Rules);

@@ -14,13 +14,13 @@ public class StorageCheckTests
 
     public static TheoryData<string, int, string[]> Bugs => new()
     {
-        { "skipped-compaction", 877, ["STORE-KEY"] },
+        { "skipped-compaction", 201, ["STORE-KEY"] },
         { "offset-overflow", 8, ["STORE-FORMAT"] },
         { "ordered-pages", 9, ["STORE-END"] },
-        { "missed-write", 131, ["STORE-ALARM", "STORE-END", "STORE-LOST"] },
-        { "unnoticed-hole", 42, ["STORE-LOST"] },
+        { "missed-write", 94, ["STORE-ALARM", "STORE-END", "STORE-LOST"] },
+        { "unnoticed-hole", 109, ["STORE-LOST"] },
         { "stale-producers", 9, ["STORE-PRODUCER", "STORE-TXN"] },
-        { "forgotten-abort", 34, ["STORE-TXN"] },
+        { "forgotten-abort", 44, ["STORE-TXN"] },
         { "unflushed-compaction", 14, ["STORE-ALARM", "STORE-END", "STORE-LOST"] },
         { "unlowered-ledger", 24, ["STORE-ALARM"] },
         { "unflushed-snapshot", 3, ["STORE-HISTORY"] },
