@@ -218,12 +218,15 @@ public sealed class Segment : IDisposable
     }
 
     /// <summary>Returns the end of the last batch that lies wholly below an offset, or else the base offset.</summary>
+    /// <exception cref="CorruptFileException">A batch on the way is damaged.</exception>
     internal long EndBelow(long offset)
     {
         var end = BaseOffset;
         using var scanner = new BatchScanner(this, OffsetIndex.PositionBefore(offset - 1));
         while (scanner.MoveNext(verify: false) && scanner.LastOffset < offset) end = scanner.LastOffset + 1;
-        return end;
+        return scanner.Fault is { } fault && scanner.Position < Size
+            ? throw SegmentRecovery.Corrupt(this, scanner.Position, fault)
+            : end;
     }
 
     /// <summary>Removes all batches that contain the given offset or later offsets.</summary>

@@ -98,6 +98,8 @@ public static class SegmentRecovery
             if (scanner.MaxTimestamp > latest) (latest, latestAt) = (scanner.MaxTimestamp, scanner.LastOffset);
         }
         if (scanner.Fault is not null) return false;
+        // An entry for a lost batch would make a later start report the loss again.
+        if (segment.TimeIndex.Count > 0 && segment.TimeIndex.Last.Offset >= next) return false;
         segment.Restore(scanner.Position, next, FirstTimestamp(segment));
         segment.RaiseMaxTimestamp(latest, latestAt);
         return true;

@@ -94,6 +94,23 @@ public sealed class LogsAfterFaults : LogOnDisk
         folder.Abandon();
     }
 
+    [Fact, Trait("Rule", "LOG-LEDGER-3")]
+    public async Task A_loss_that_the_replica_has_accepted_is_not_reported_again()
+    {
+        await Write(flushed: Count).CloseAsync();
+        File.WriteAllBytes(Segments[2], []);
+        File.WriteAllBytes(Path.ChangeExtension(Segments[2], ".index"), []);       // as in any small segment
+        var folder = OpenFolder(Before);
+        Assert.True(folder.Logs[T].IsIncomplete);
+
+        folder.Logs[T].IsIncomplete = false;        // as a replica that leads without the lost records
+        await folder.CloseAsync();
+        folder = OpenFolder(Before);
+
+        Assert.Equal((false, Count), (folder.Logs[T].IsIncomplete, folder.Logs[T].EndOffset));
+        folder.Abandon();
+    }
+
     [Theory, Trait("Rule", "REPL-TRUNC-3"), InlineData(25), InlineData(32)]
     public void A_log_that_is_truncated_in_a_gap_ends_there_even_after_a_restart(long offset)
     {
@@ -106,6 +123,19 @@ public sealed class LogsAfterFaults : LogOnDisk
 
         Assert.Equal((false, offset), (folder.Logs[T].IsIncomplete, folder.Logs[T].EndOffset));
         folder.Abandon();
+    }
+
+    [Fact, Trait("Rule", "LOG-RECOVER-2")]
+    public async Task A_truncation_does_not_take_a_damaged_batch_for_a_gap()
+    {
+        await Write(flushed: Count).CloseAsync();
+        var bytes = File.ReadAllBytes(Segments[^1]);
+        bytes[BatchBytes + RecordBatch.MagicAt] = 0xab;
+        File.WriteAllBytes(Segments[^1], bytes);
+        using var log = Open();
+
+        Assert.Throws<CorruptFileException>(() => log.TruncateTo(Count - PerSegment + 2));
+        Assert.Equal((Count, Count * BatchBytes), (log.EndOffset, log.Size));
     }
 
     [Theory, Trait("Rule", "LOG-ROLL-1"), InlineData(0), InlineData(5_000_000_000)]
