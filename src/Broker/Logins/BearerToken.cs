@@ -14,6 +14,7 @@ internal sealed class BearerToken
         var header = ObjectOf(head);
         (Algorithm, KeyId) = (header.Text("alg") ?? "", header.Text("kid"));
         Thumbprints = (header.Text("x5t"), header.Text("x5t#S256"));
+        if (header.Text("cty")?.ToLowerInvariant() is "jwt" or "application/jwt") throw new FormatException();
         HasCriticalExtensions = header.TryGetProperty("crit", out _);
         Claims = ObjectOf(claims);
         (Signed, Signature) = (Encoding.ASCII.GetBytes($"{head}.{claims}"), Base64Url.DecodeFromChars(signature));
@@ -33,7 +34,7 @@ internal sealed class BearerToken
 
     public byte[] Signature { get; }
 
-    /// <summary>Returns null for any other text, such as an encrypted token, which has five parts.</summary>
+    /// <summary>Returns null for any other text, such as an encrypted token or one within another.</summary>
     public static BearerToken? Parse(string text)
     {
         try

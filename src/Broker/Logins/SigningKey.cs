@@ -37,7 +37,7 @@ internal sealed class SigningKey
             return VerifierOf(key) is { } verifier ? new(key.Clone(), verifier) : null;
         }
         catch (Exception e) when (e is FormatException or InvalidOperationException or CryptographicException
-            or ArgumentException)
+            or ArgumentException or NotSupportedException)
         {
             return null;
         }

@@ -51,11 +51,11 @@ internal static class DynamicStores
                 (var path, []) => StoreSource.File(path.Trim()),
                 _ => throw new UserError($"only one of {prefix}{store}location and {store}{inline[0]} may be set"),
             };
-            return source is null ? null : source with
-            {
-                Password = Find(store + "password") ?? old?.Password,
-                KeyPassword = Find("key.password") ?? old?.KeyPassword,
-            };
+
+            // Even without a store they are decrypted, which refuses those that would get into the znode as they are.
+            var password = Find(store + "password") ?? old?.Password;
+            var ofKey = Find("key.password") ?? old?.KeyPassword;
+            return source is null ? null : source with { Password = password, KeyPassword = ofKey };
         }
 
         string? Find(string name) => dynamic.TryGetValue(prefix + name, out var value) && IsSecret(prefix + name)

@@ -28,17 +28,20 @@ internal static class Certificates
         try
         {
             var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault();
-            var common = JavaName.CommonNameOf(certificate.SubjectName);
             if (IPAddress.TryParse(host.Trim('[', ']'), out var address))
                 return names?.EnumerateIPAddresses().Any(named => Plain(named).SequenceEqual(Plain(address)))
-                    ?? (asZooKeeper && common == host.Trim('[', ']'));
+                    ?? (asZooKeeper && Common() == host.Trim('[', ']'));
             var ascii = new IdnMapping().GetAscii(host.TrimEnd('.'));
-            return (names?.EnumerateDnsNames() ?? []).DefaultIfEmpty(common ?? "").Any(name => Covers(name, ascii));
+            return names?.EnumerateDnsNames().ToList() is [_, ..] hosts
+                ? hosts.Exists(name => Covers(name, ascii))
+                : Covers(Common() ?? "", ascii);
         }
         catch (Exception e) when (e is ArgumentException or CryptographicException)
         {
             return false;
         }
+
+        string? Common() => JavaName.CommonNameOf(certificate.SubjectName);
 
         static byte[] Plain(IPAddress a) => (a.IsIPv4MappedToIPv6 ? a.MapToIPv4() : a).GetAddressBytes();
     }

@@ -31,8 +31,15 @@ internal sealed class KeyStore
     public SslStreamCertificateContext AskingFor(TrustStore trust)
     {
         if (_request is { } known && known.Trust == trust) return known.Context;
-        var context = trust.Named is not { } named ? Context : SslStreamCertificateContext.Create(
-            Certificate, Chain, offline: true, SslCertificateTrust.CreateForX509Collection(named, true));
+        if (trust.Named is not { } named) return Context;
+
+        // .NET reads one list both now, to choose the issuers that it shows, and in each handshake, for the names. With
+        // the trusted certificates in it, it would drop a cross-signed issuer that some clients still need.
+        X509Certificate2Collection list = [.. Chain];
+        var context = SslStreamCertificateContext.Create(
+            Certificate, Chain, offline: true, SslCertificateTrust.CreateForX509Collection(list, true));
+        list.Clear();
+        list.AddRange(named);
         _request = new(trust, context);
         return context;
     }
@@ -43,7 +50,12 @@ internal sealed class KeyStore
         var content = StoreContent.Of(bytes, source, wantsKey: true);
         try
         {
-            return new(content.Own ?? throw new InvalidDataException("it has no private key"), content.Certificates);
+            var own = content.Own ?? throw new InvalidDataException("it has no private key");
+
+            // Windows shakes hands in another process, which can't use a key that exists only in this one's memory.
+            if (OperatingSystem.IsWindows() && bytes is not [0x30, >= 0x80, ..])
+                own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), password: null);
+            return new(own, content.Certificates);
         }
         catch (Exception e) when (e is CryptographicException or NotSupportedException)
         {

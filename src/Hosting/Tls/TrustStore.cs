@@ -61,9 +61,10 @@ internal sealed class TrustStore
     {
         if (chain.ChainElements.Count == 0) return "its certificate can't be read";
         var own = chain.ChainElements[0].Certificate;
-        if (IsAnchor(own)) return null;
         try
         {
+            // As in Java, a peer that is in the store stays trusted when it renews its certificate with the same key.
+            if (_trusted?.Any(trusted => HaveOneHolder(trusted, own)) == true) return null;
             if (Certificates.WhyNotFor(own, peerIsServer, keyUsages) is { } why)
                 return $"the certificate of {Certificates.Show(own)} {why}";
             if (this == OfAnybody || RefusePath(chain) is not { } refusal) return null;
@@ -149,6 +150,10 @@ internal sealed class TrustStore
 
     private static bool AreSame(X509Certificate2 a, X509Certificate2 b) =>
         a.RawDataMemory.Span.SequenceEqual(b.RawDataMemory.Span);
+
+    private static bool HaveOneHolder(X509Certificate2 a, X509Certificate2 b) =>
+        a.SubjectName.RawData.AsSpan().SequenceEqual(b.SubjectName.RawData)
+        && a.PublicKey.ExportSubjectPublicKeyInfo().AsSpan().SequenceEqual(b.PublicKey.ExportSubjectPublicKeyInfo());
 
     private static X509ChainStatusFlags FaultsOf(X509ChainElement element) =>
         element.ChainElementStatus.Aggregate(X509ChainStatusFlags.NoError, (all, one) => all | one.Status);

@@ -61,6 +61,7 @@ public sealed class BearerTokenTests
     [InlineData("", "", true), InlineData(""","kid":"rsa","typ":"at+jwt" """, "", true)]
     [InlineData(""","kid":"other" """, "", false), InlineData(""","kid":"ec" """, "", false)]
     [InlineData(""","crit":["x"],"x":1""", "", false), InlineData(""","alg":"RS256" """, "", false)]
+    [InlineData(""","cty":"JWT" """, "", false), InlineData(""","cty":"json" """, "", true)]
     [InlineData("", """ "use":"enc", """, false), InlineData("", """ "use":"sig","alg":"RS256", """, true)]
     [InlineData("", """ "key_ops":["encrypt"], """, false), InlineData("", """ "key_ops":["verify"], """, true)]
     [InlineData("", """ "alg":"RS512", """, false), InlineData(""","x5t":"a" """, """ "x5t":"b", """, false)]

@@ -35,6 +35,7 @@ public sealed class JavasVerdicts
     [InlineData("a trusted peer that has expired", true, true)]
     [InlineData("a trusted peer with only serverAuth", true, true)]
     [InlineData("a stranger with the name of a trusted peer", false, false)]
+    [InlineData("a trusted peer that is renewed with its key", true, true)]
     public async Task A_chain_is_judged_as_in_Java(string kind, bool asClient, bool asServer)
     {
         var (chain, trusted) = CaseOf(kind);
@@ -46,6 +47,23 @@ public sealed class JavasVerdicts
 
         Assert.Equal((asClient, asServer),
             (accepted.Server.IsCompletedSuccessfully, dialled.Client.IsCompletedSuccessfully));
+    }
+
+    [Fact, Trait("Rule", "SEC-TLS-1")]
+    public async Task A_server_that_trusts_its_new_root_still_shows_the_way_to_the_old_one()
+    {
+        var next = Authority("next");
+        var bridge = Of("CN=next", Root, [IsAuthority], next.Key);
+        var server = Good with
+        {
+            Keys = StoreSource.Inline(Of("CN=server", next).With(bridge).Pem),
+            Trust = StoreSource.Inline(Root.Pem + next.Pem),
+        };
+        var client = SettingsOf(Of("CN=alice", Root).With(), Root.Pem) with { ChecksHostName = false };
+
+        using var pair = await OfAsync(client, server);
+
+        Assert.True(pair.Client.IsCompletedSuccessfully && pair.Server.IsCompletedSuccessfully);
     }
 
     /// <summary>OpenSSL doesn't send such certificates, so there is no handshake.</summary>
@@ -74,6 +92,18 @@ public sealed class JavasVerdicts
     public void A_host_is_judged_as_in_Java(string subject, string named, string host, bool isAccepted) =>
         Assert.Equal(isAccepted,
             Certificates.IsFor(Of(subject, Root, named == "" ? [] : [Hosts(named)]).Certificate, host));
+
+    /// <summary>Some authorities write a <c>*</c> into a PrintableString, which can't have one.</summary>
+    [Fact, Trait("Rule", "SEC-TLS-2")]
+    public void A_malformed_common_name_does_not_spoil_the_alternative_names()
+    {
+        X500DistinguishedName subject = new([0x30, 12, 0x31, 10, 0x30, 8, 6, 3, 0x55, 4, 3, 0x13, 1, (byte)'*']);
+        var request = new CertificateRequest(subject, (ECDsa)Root.Key, HashAlgorithmName.SHA256);
+        request.CertificateExtensions.Add(Hosts("b.test"));
+        using var certificate = request.CreateSelfSigned(DateTimeOffset.UtcNow, DateTimeOffset.UtcNow.AddDays(1));
+
+        Assert.True(Certificates.IsFor(certificate, "b.test"));
+    }
 
     /// <summary>Java 17 takes it, but neither RFC 6125 nor Java 25 does.</summary>
     [Fact, Trait("Rule", "SEC-TLS-2")]
@@ -120,6 +150,8 @@ public sealed class JavasVerdicts
             "a trusted peer that has expired" => Pinned(Of("CN=peer", null, isExpired: true)),
             "a trusted peer with only serverAuth" => Pinned(Of("CN=peer", null, [Usage(TrustStore.ForServers)])),
             "a stranger with the name of a trusted peer" => ([Of("CN=peer", null)], [Of("CN=peer", null)]),
+            "a trusted peer that is renewed with its key" when Of("CN=peer", null) is var old =>
+                ([Of("CN=peer", null, key: old.Key)], [old]),
             "SHA-1" or "MD5" when Of("CN=r", null, [IsAuthority], Rsa.Value) is var r =>
                 ([Of("CN=peer", r, weakHash: kind.Replace("-", ""))], [r]),
             "a root that signs itself with MD5" => Under(Of("CN=r", null, [IsAuthority], Rsa.Value, "MD5")),

@@ -135,6 +135,18 @@ public sealed class Trials : ConfiguredCluster
         else Assert.Null(Assert.Single(Assert.Single(shown.Results[0].Configs).Synonyms).Value);
     }
 
+    [Fact]
+    public async Task A_password_is_not_stored_unencrypted_even_if_it_has_no_store()
+    {
+        var broker = await Start(1, Lines[..2]);
+        var request = Altering();
+        request.Resources[0].Configs = [new() { Name = "listener.name.ssl.ssl.truststore.password", Value = "x" }];
+
+        var result = (await broker.Send(Apis.IncrementalAlterConfigs, request)).Results[0];
+
+        Assert.Contains("needs password.encoder.secret", result.ErrorMessage);
+    }
+
     /// <summary>Java 17's ciphers have made the value, in Kafka's format.</summary>
     [Fact]
     public void A_password_that_Kafka_has_stored_needs_its_secret()
