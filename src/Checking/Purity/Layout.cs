@@ -42,15 +42,18 @@ internal sealed class Layout
         {
             Kind = type.ToString();
             HasIdentity = Form == Form.Fields && !type.IsValueType && !Overrides(type, nameof(GetHashCode));
-            IsMutable = core == typeof(StringBuilder) || !type.IsValueType && Members.Any(member => member.CanChange);
+
+            // A struct in a box can be changed through any of its interfaces.
+            var isShared = !type.IsValueType || (type.IsUsers() && type.GetInterfaces().Length > 0);
+            IsMutable = core == typeof(StringBuilder) || isShared && Members.Any(member => member.CanChange);
         }
         else
         {
             var item = interfaces.FirstOrDefault(each => each.Name == "IEnumerable`1")?.GenericTypeArguments[0];
             Kind = core == type && item is not null ? $"{Form} of {item}" : type.ToString();
             HasIdentity = true;
-            IsMutable = core.Namespace is not ("System.Collections.Immutable" or "System.Collections.Frozen")
-                && !IsSequence(core);
+            IsMutable = core.Name == "Builder" || !IsSequence(core)
+                && core.Namespace is not ("System.Collections.Immutable" or "System.Collections.Frozen");
             _comparer = core.GetProperty("Comparer") ?? core.GetProperty("KeyComparer");
             _default = core.Name is "ImmutableArray`1" or "ArraySegment`1"
                 ? RuntimeHelpers.GetUninitializedObject(type)

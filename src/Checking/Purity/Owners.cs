@@ -1,5 +1,7 @@
 using System.Collections.Concurrent;
+using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
+using System.Runtime.CompilerServices;
 
 namespace Reference.Checking.Purity;
 
@@ -26,7 +28,12 @@ internal static class Owners
         (assembly.GetName().Name ?? "").Split('.') switch
         {
             ["Reference", var project, ..] when OurProjects.Contains(project) => Owner.We,
-            [var vendor, ..] when Platform.Contains(vendor) => Owner.Platform,
+            [var vendor, ..] when Platform.Contains(vendor) && !RefersToUs(assembly) => Owner.Platform,
             _ => Owner.User,
         });
+
+    /// <summary>A user's assembly may be named like one of the platform's.</summary>
+    [UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Layout.Reason)]
+    private static bool RefersToUs(Assembly assembly) => RuntimeFeature.IsDynamicCodeSupported
+        && assembly.GetReferencedAssemblies().Any(other => other.Name is "Reference.Kernel" or "Reference.Checking");
 }

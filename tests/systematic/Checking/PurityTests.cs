@@ -24,6 +24,14 @@ public class PurityTests
     }
 
     [Fact]
+    public void A_builder_or_a_boxed_struct_that_is_changed_in_place_is_refused()
+    {
+        Refuses("state.Votes", new Ballot<ImmutableHashSet<int>.Builder>(ImmutableHashSet.CreateBuilder<int>()),
+            (s, from) => s.Votes.Add(from));
+        Refuses("state.Votes", new Ballot<IProgress<int>>(new LastVoter()), (s, from) => s.Votes.Report(from));
+    }
+
+    [Fact]
     public void A_message_that_is_changed_in_place_is_refused() =>
         Refuses("message.Count", new Voting<int>(0, (s, _, message) => s + message.Count++));
 
@@ -155,6 +163,11 @@ public class PurityTests
     {
         action();
         return value;
+    }
+
+    private record struct LastVoter(int Node) : IProgress<int>
+    {
+        public void Report(int value) => Node = value;
     }
 
     private sealed class Forgetful() : Voting<int>(0, (s, _, _) => s)
