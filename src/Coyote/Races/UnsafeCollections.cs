@@ -20,8 +20,12 @@ internal static class UnsafeCollections
             or "SortedDictionary" or "SortedList" or "SortedSet" or "PriorityQueue" or "OrderedDictionary")
         or ("System.Collections", "ArrayList" or "Hashtable" or "Queue" or "Stack" or "SortedList" or "BitArray")
         or ("System.Collections.ObjectModel", "Collection" or "ObservableCollection")
+        or ("System.Collections.Specialized", "NameValueCollection" or "OrderedDictionary" or "StringCollection")
         or ("System.Text", "StringBuilder")
         or ("System", "Random");
+
+    public static bool IsBuilder(string? space, string name) =>
+        (space, name) is ("System.Collections.Immutable", "Builder");
 
     /// <summary>Returns the unsafe collection that an object is or shows, or null.</summary>
     public static object? Behind(object? target)
@@ -37,6 +41,7 @@ internal static class UnsafeCollections
 
     /// <summary>A subclass that overrides a method may take a lock there.</summary>
     private static bool IsUnsafe(Type type) => (!type.IsNested && Include(type.Namespace, type.Name))
+        || IsBuilder(type.Namespace, type.Name)
         || (type.BaseType is { } parent && IsUnsafe(parent) && !type.GetMethods(Own).Any(method =>
             method.GetBaseDefinition().DeclaringType is var first && first != type && first != typeof(object)));
 

@@ -48,6 +48,7 @@ internal static partial class CollectionCalls
         var (space, name) = (type.Namespace, type.Name.Split('`')[0]);
         return type.GetElementType().DeclaringType is { } outer and not TypeDefinition
             ? name is "KeyCollection" or "ValueCollection" && IsCollection(outer)
+                || UnsafeCollections.IsBuilder(outer.Namespace, name)
             : UnsafeCollections.Include(space, name) || space == "System.Collections.ObjectModel"
                 || (space is "System.Collections" or "System.Collections.Generic" && Interfaces().IsMatch(name));
     }

@@ -30,6 +30,8 @@ internal static class UncontrolledCalls
         ("System.Threading.Monitor", "TryEnter") => true,
         ("System.Threading.Tasks.Task", "Start") => !call.HasParameters,
         ("System.Threading.Tasks.Parallel", "ForAsync" or "ForEachAsync") => true,
+        // Coyote's versions use one task, so they never race. Only the forms with a partitioner have no replacement.
+        ("System.Threading.Tasks.Parallel", "ForEach") => true,
         ("System.Collections.Concurrent.BlockingCollection", ".ctor") => true,
         ("System.Linq.ParallelEnumerable", "AsParallel") => true,
         (_, ".ctor") => call.DeclaringType.Namespace == "System.Threading.Tasks.Dataflow",

@@ -1,4 +1,6 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
+using System.Collections.Specialized;
 using System.Runtime.CompilerServices;
 using System.Text;
 
@@ -27,6 +29,8 @@ public class Races
         Race("Queue.Enqueue", () => new Queue<int>(), queue => queue.Enqueue(1));
         Race("Stack.TryPop", () => new Stack<int>(), stack => stack.TryPop(out _));
         Race("StringBuilder.Append", () => new StringBuilder(), text => text.Append('a'));
+        Race("Builder.Add", ImmutableList.CreateBuilder<int>, builder => builder.Add(1));
+        Race("NameValueCollection.Add", () => new NameValueCollection(), pairs => pairs.Add("a", "b"));
         Race("ICollection.Add", () => (ICollection<int>)new List<int>(), list => list.Add(1));
         Race("ICollection.Add", () => new SortedSet<int>(), AddTo);
         Race("TryAdd", () => (IDictionary<int, int>)new Dictionary<int, int>(), map => map.TryAdd(1, 1));
