@@ -38,6 +38,7 @@ public sealed class ServerConnection(
     private readonly List<Reply> _sending = [];
     private readonly string _host = $"/{connection.Remote.Address}";
     private string _principal = connection.CertificateSubject is { } subject ? $"User:{subject}" : Caller.Anonymous;
+    private volatile bool _hasStoppedReading;
 
     /// <inheritdoc cref="Caller.Listener"/>
     internal string? Listener { get; init; }
@@ -53,6 +54,7 @@ public sealed class ServerConnection(
         var sending = SendAllAsync();
         using var login = Logins is null ? null : new ConnectionLogin(Logins, connection, this);
         var isIntact = await ReceiveAllAsync(login).ConfigureAwait(false);
+        _hasStoppedReading = true;
         _replies.Close();
         // An abort resets the connection, which could take the last responses with it.
         if (login is { IsDismissed: true }) isIntact = await EndsSoonAsync(sending).ConfigureAwait(false);
@@ -67,11 +69,13 @@ public sealed class ServerConnection(
     }
 
     /// <summary>Closes the connection if the client has neither sent nor read anything since the given time. A client
-    /// that only waits for a response stays connected.</summary>
+    /// that only waits for a response stays connected, unless it has ended its stream, because then it may be gone.
+    /// </summary>
     [Rule("LIMIT-CONNECT-2")]
     public void AbortIfIdle(long sinceMs)
     {
-        if (connection.LastActiveMs > sinceMs || !(_budget.IsUnused || connection.HasUnread)) return;
+        if (connection.LastActiveMs > sinceMs || !(_budget.IsUnused || connection.HasUnread || _hasStoppedReading))
+            return;
         log.LogInformation(
             "{Remote}: closed, because the connection was idle for longer than connections.max.idle.ms allows",
             connection.Remote);

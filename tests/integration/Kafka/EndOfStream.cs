@@ -51,6 +51,19 @@ public sealed class EndOfStream : ConfiguredCluster
         Assert.Empty(await FirstNumbersUntilTheEnd(client.GetStream()));
     }
 
+    [Fact, Trait("Rule", "LIMIT-CONNECT-3")]
+    public async Task A_long_poll_keeps_no_connection_open_whose_client_has_ended_its_stream()
+    {
+        await Create(await Start(1, "connections.max.idle.ms=3000"), "t", [1]);
+        using var client = await Dial(PortOf(1));
+        var stream = client.GetStream();
+
+        await stream.WriteAsync(Convert.FromHexString(LongPoll.Replace("000000c8", "7fffffff")));
+        client.Client.Shutdown(SocketShutdown.Send);
+
+        Assert.Empty(await FirstNumbersUntilTheEnd(stream));
+    }
+
     [Theory, InlineData(SslProtocols.Tls12), InlineData(SslProtocols.Tls13), Trait("Rule", "LIMIT-CONNECT-3")]
     public async Task A_broker_ends_TLS_with_an_alert_after_its_last_response(SslProtocols version)
     {
