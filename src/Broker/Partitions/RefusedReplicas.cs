@@ -49,7 +49,7 @@ internal readonly record struct ReplicaRefusal(bool IsOwn, BrokerId Other, Parti
 /// <summary>Tells the operator, in the log and on the page <c>/health</c>, of followers that their leaders keep
 /// refusing. Any thread may use this class.</summary>
 /// <remarks>Each change of leader brings some refusals, so only those that last are reported.</remarks>
-[Rule("REPL-FETCH-5")]
+[Rule("REPL-FETCH-6")]
 internal sealed class RefusedReplicas(IClock clock, ILogger log)
 {
     private const int LastingMs = 3000, OverAfterMs = 5000, BetweenLinesMs = 60_000;

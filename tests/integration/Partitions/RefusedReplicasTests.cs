@@ -13,7 +13,7 @@ public sealed class RefusedReplicasTests : ConfiguredCluster
 
     public RefusedReplicasTests() => Loggers = _log.Factory;
 
-    [Fact, Trait("Rule", "REPL-FETCH-5"), Trait("Tier", "Full")]
+    [Fact, Trait("Rule", "REPL-FETCH-6"), Trait("Tier", "Full")]
     public async Task A_leader_says_once_why_it_refuses_a_replica_and_is_unhealthy_while_that_is_out_of_sync()
     {
         var leader = await Start(1);
@@ -33,7 +33,7 @@ public sealed class RefusedReplicasTests : ConfiguredCluster
         await Until(() => Task.FromResult(WhyNotHealthy(1) is null));
     }
 
-    [Fact, Trait("Rule", "REPL-FETCH-5"), Trait("Tier", "Full")]
+    [Fact, Trait("Rule", "REPL-FETCH-6"), Trait("Tier", "Full")]
     public async Task Both_sides_say_why_a_follower_stays_refused()
     {
         await using var brokers = new BrokersOnLoopback();
