@@ -24,6 +24,7 @@ internal sealed class FolderSurvey
             (HasLedger, _ledgerModifiedMs) = (ledger is not null && !IsBackFromKafka, ledger?.ModifiedMs ?? 0);
             Listed = HasLedger ? [.. ledger!.Entries.Keys] : [];
         }
+        MayBeKafkas = IsBackFromKafka || !disk.Exists(LogLedger.Name);
         var isWhole = true;
         Notes = IsBackFromKafka ? [] : LogJournal.Read(disk, out isWhole);
         IsJournalWhole = isWhole;
@@ -34,6 +35,9 @@ internal sealed class FolderSurvey
     /// <summary>Whether Kafka has changed the logs since this broker ran, so that its own notes on them are outdated.
     /// </summary>
     public bool IsBackFromKafka { get; }
+
+    /// <summary>Whether Kafka may have been the last to write the logs. Even a damaged ledger says otherwise.</summary>
+    public bool MayBeKafkas { get; }
 
     public IDisk Disk { get; }
 

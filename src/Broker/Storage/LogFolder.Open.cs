@@ -97,7 +97,7 @@ public sealed partial class LogFolder
         foreach (var name in found.Swapping) KafkaLeftovers.FinishCompaction(_disk, name, _log);
         foreach (var partition in found.Partitions)
         {
-            if (!Lists(partition)) TakeFromKafka(partition, !found.HasLedger && settingsOf(partition.Topic).Compacts);
+            if (!Lists(partition)) TakeFromKafka(partition, found.MayBeKafkas && settingsOf(partition.Topic).Compacts);
             faults.Try(() => _logs[partition] = PartitionLog.Open(
                 _disk, _clock, partition.ToString(), settingsOf(partition.Topic), StoppedCleanly,
                 _recoveryPointFile.HighestOf(partition), _logStartFile.HighestOf(partition), _log,

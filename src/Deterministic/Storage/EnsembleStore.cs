@@ -126,6 +126,7 @@ internal sealed class EnsembleStore : IStore
 
     private void Persisted(int count)
     {
+        if (Process.Running.IsDead) return;     // killed by a thread that had interrupted this one
         _states.RemoveRange(0, count);
         _unpersistedCuts = Math.Max(0, _unpersistedCuts - count);
         _run.Reach("persisted", $"{count} writes");

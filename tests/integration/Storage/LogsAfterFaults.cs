@@ -165,6 +165,20 @@ public sealed class LogsAfterFaults : LogOnDisk
         Assert.Equal(2, log.SegmentCount);
     }
 
+    [Fact, Trait("Rule", "LOG-RECOVER-1")]
+    public void A_torn_ledger_does_not_make_a_hole_pass_for_a_compaction_of_Kafkas()
+    {
+        Write(flushed: 3).Abandon();
+        File.WriteAllText(FullPath(LogLedger.Name), new string('?', 512));
+        foreach (var suffix in (string[])[".log", ".index", ".timeindex"])
+            File.WriteAllBytes(Path.ChangeExtension(Segments[2], suffix), []);
+
+        var folder = LogFolder.Open(Disk, Clock, _ => Small with { Compacts = true }, After, Logged);
+
+        Assert.True(folder.Logs[T].IsIncomplete);
+        folder.Abandon();
+    }
+
     [Fact, Trait("Rule", "LOG-RETAIN-1")]
     public void Retention_passes_an_empty_first_segment() =>
         Assert.Equal(9, Retention.StartAfter([new(0, 0, -1), new(9, 100, 1), new(9, 0, -1)], 0, new(5, -1), 100, 9));
