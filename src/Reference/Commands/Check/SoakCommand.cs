@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Diagnostics;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using System.Text.Json.Serialization;
 using Reference.Checking;
 using Reference.Checking.Tools.Sharding;
 using Reference.Hosting;
@@ -14,8 +15,6 @@ internal static class SoakCommand
     public const string Name = "soak";
 
     private const int MinProgressSeconds = 5, MaxProgressSeconds = 60, ProgressLines = 20;
-
-    private static readonly JsonSerializerOptions Format = new(JsonSerializerDefaults.Web) { WriteIndented = true };
 
     public static Command Make()
     {
@@ -78,7 +77,7 @@ internal static class SoakCommand
 
     public static int Merged(ShardFile all, string? json)
     {
-        var results = all.Items.Values.SelectMany(shard => shard.Deserialize<SoakResult[]>(Format)!).ToList();
+        var results = all.Items.Values.SelectMany(shard => shard.Deserialize(SoakJson.Default.Results)!).ToList();
         foreach (var failed in results.Where(result => result.Failure is not null)) PrintFailure(failed);
         return Conclude((int)all.Arguments["seed"]!, Sums(results, result => result.Check), json);
     }
@@ -154,5 +153,9 @@ internal static class SoakCommand
         [.. results.GroupBy(key).Select(same => same.Aggregate((sum, result) => sum.Plus(result)))];
 
     private static JsonNode ToJson(IReadOnlyList<SoakResult> results) =>
-        JsonSerializer.SerializeToNode(results, Format)!;
+        JsonSerializer.SerializeToNode(results, SoakJson.Default.Results)!;
 }
+
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
+[JsonSerializable(typeof(IReadOnlyList<SoakResult>), TypeInfoPropertyName = "Results")]
+internal sealed partial class SoakJson : JsonSerializerContext;
