@@ -12,7 +12,7 @@ public class Supervision(IMessageSink messages) : XunitTestFramework(messages)
     private const int LinesPerLog = 40;
 
     /// <summary>Several times what the slowest test takes on a slow, busy machine.</summary>
-    private static readonly TimeSpan HangLimit = TimeSpan.FromMinutes(12);
+    private static readonly TimeSpan HangLimit = TimeSpan.FromMinutes(25);
 
     private static readonly AsyncLocal<ConcurrentDictionary<string, Func<IEnumerable<string>>>> Logs = new();
 

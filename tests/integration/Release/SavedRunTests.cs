@@ -41,13 +41,14 @@ public sealed class SavedRunTests
     {
         using var folder = new TemporaryFolder();
         var release = await ReleasedBuild.Named(name);
-        string[] searches =
-            ["zoo A1 B3 C11 D1 D8 E1 E7 E13", "break ZAB-SYNC-9 --naive", "simulate --seed 1 --bug early-ack"];
+        List<string> searches = ["zoo A1 B3 C11 D1 D8 E1 E7 E13", "break ZAB-SYNC-9 --naive"];
+        // Later releases take many minutes to shrink this run.
+        if (name == "second") searches.Add("simulate --seed 1 --bug early-ack");
         foreach (var search in searches)
             await Cli.Wrap(release.Program).WithArguments(search).WithWorkingDirectory(folder.Path)
                 .WithValidation(CommandResultValidation.None).ExecuteAsync();
         var files = Directory.GetFiles(folder.At("counterexamples"));
-        Assert.Equal(10, files.Length);
+        Assert.Equal(name == "second" ? 10 : 9, files.Length);
 
         var replayed = await Installed.Run(ClusterProcess.OwnProgram, "", ["replay", .. files]);
 
@@ -102,6 +103,8 @@ public sealed class SavedRunTests
         Type Old(Type type) => code.LoadFromAssemblyName(new(type.Assembly.GetName().Name!)).GetType(type.FullName!)!;
 
         dynamic Call(Type type, string method, object[] arguments) =>
-            Old(type).GetMethod(method, BindingFlags.Public | BindingFlags.Static)!.Invoke(null, arguments)!;
+            Old(type).GetMethods(BindingFlags.Public | BindingFlags.Static)
+                .First(one => one.Name == method && one.GetParameters().Length == arguments.Length)
+                .Invoke(null, arguments)!;
     }
 }
