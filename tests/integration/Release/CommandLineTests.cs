@@ -25,11 +25,12 @@ public sealed class CommandLineTests
         foreach (var command in commands)
         {
             var help = await Help(program, command);
-            var flags = Matches(help, @"(?m)^  (-[^ ,]+(?:, -[^ ,]+)*)").SelectMany(names => names.Split(", "));
-            var values = Matches(help, @"(?m)^  <([^>]+\|[^>]+)>").SelectMany(names => names.Split('|'));
+            // A long list of values goes on in the next line, in the middle of a word.
+            var flags = Matches(help, @"(?m)^  (-[\w.?-]+(?:, -[\w.?-]+)*)(?= |$)").SelectMany(all => all.Split(", "));
+            var values = Matches(help, @"(?m)^  <([\w.-]+(?:\|[\w.-]+)+)[|>]").SelectMany(all => all.Split('|'));
             missing.AddRange(flags.Concat(values).Except(WordsOf(today[command])).Select(word => $"{command} {word}"));
         }
-        Assert.Empty(missing);
+        Assert.True(missing is [], string.Join(", ", missing));
     }
 
     [Theory]
@@ -72,6 +73,8 @@ public sealed class CommandLineTests
     [
         "-?", "-h", "--help", .. command.Options.SelectMany(option => option.Aliases.Append(option.Name)),
         .. command.Arguments.SelectMany(a => a.GetCompletions(System.CommandLine.Completions.CompletionContext.Empty))
+            .Select(value => value.Label),
+        .. command.Options.SelectMany(o => o.GetCompletions(System.CommandLine.Completions.CompletionContext.Empty))
             .Select(value => value.Label),
     ];
 
