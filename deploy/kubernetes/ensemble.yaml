@@ -99,11 +99,11 @@ spec:
             - {name: peers, containerPort: 2888}
             - {name: admin, containerPort: 8080}
           startupProbe:
-            httpGet: {path: /health, port: admin, scheme: HTTPS}
+            httpGet: {path: /live, port: admin, scheme: HTTPS}
             periodSeconds: 1
             failureThreshold: 600
           livenessProbe:
-            httpGet: {path: /health, port: admin, scheme: HTTPS}
+            httpGet: {path: /live, port: admin, scheme: HTTPS}
             timeoutSeconds: 6
             failureThreshold: 6
           readinessProbe:

@@ -7,6 +7,12 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The broker at {{ $labels.instance }} doesn't respond."
+      - alert: DiskStalls
+        expr: disk_stalled > 0
+        for: 0s
+        labels: {severity: critical}
+        annotations:
+          summary: "A disk of the server at {{ $labels.instance }} stalls. Its /health says more."
       - alert: UnderReplicatedPartitions
         expr: sum(kafka_server_replicamanager_underreplicatedpartitions) > 0
         for: 10s

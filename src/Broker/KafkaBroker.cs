@@ -64,7 +64,7 @@ public delegate IReadOnlyList<IStepObserver<TState, Input, Effect>> ObserversOf<
 public sealed partial class KafkaBroker(BrokerSettings settings, INetwork network, IDisk disk, IClock clock,
     ILoggerFactory logs, BrokerObservers observers) : IAsyncDisposable
 {
-    private const int ShutdownAnswerMs = 5000;
+    private const int ShutdownAnswerMs = 5000, MinProbeRoundMs = 1000;
 
     private readonly ILogger _log = logs.CreateLogger("broker");
     private readonly AuditLog _audit = new(logs, clock);
@@ -245,7 +245,10 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         var topics = new TopicCreation(settings, _cluster!, _controller!, clock, _log);
         var dispatch = new RequestDispatch(_cluster!, _partitions!, _controller!, topics, new(settings, _cluster!),
             new(settings, _cluster!, _partitions!.OnClusterChanged), _producerIds = new(_cluster!),
-            new(settings, _cluster!, _groups!, topics), new(_cluster!), _log);
+            new(settings, _cluster!, _groups!, topics), new(_cluster!), _log)
+        {
+            Contacts = _partitions.Contacts,
+        };
         RouteAcls(dispatch);
         dispatch.Route(new CredentialRequests(_cluster!.Entities), CredentialRequests.Keys);
         // A program that hosts a broker and brings its own loggers also decides their levels.
@@ -301,6 +304,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
                 Audit = _audit,
                 Acls = _acls,
                 Quotas = _quotas,
+                Disks = WatchDisks(),
             };
         _session.Add(_registrar.Listener);
         _cluster.Configs.Changed += _partitions.OnClusterChanged;
@@ -383,6 +387,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
             DeleteTopics = settings.DeleteTopicEnable,
             AutoLeaderRebalance = settings.AutoLeaderRebalanceEnable,
             LeaderImbalanceCheckMs = settings.LeaderImbalanceCheckIntervalSeconds * 1000,
+            ProbeRoundMs = Math.Max(MinProbeRoundMs, settings.ReplicaLagTimeMaxMs / (Controller.PatientRounds + 1)),
             LeaderImbalancePercent = settings.LeaderImbalancePerBrokerPercentage,
         };
 }

@@ -16,6 +16,8 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
     private readonly IRequestHandler?[] _routes = new IRequestHandler?[(int)Apis.Described[^1].Key + 1];
     private readonly ControllerOrders _orders = new(cluster, partitions, controller, log);
 
+    internal Contacts? Contacts { get; init; }
+
     /// <summary>Passes all requests with the given keys to another handler. Call it before the ports open.</summary>
     internal void Route(IRequestHandler handler, params ReadOnlySpan<ApiKey> keys)
     {
@@ -48,6 +50,8 @@ public sealed class RequestDispatch(BrokerCluster cluster, IPartitions partition
         DeleteRecordsRequest r => await partitions.DeleteRecords(r).ConfigureAwait(false),
         MetadataRequest r =>
             await creation.MetadataAsync(r, caller.Version, caller.Listener, caller.TryCharge).ConfigureAwait(false),
+        ApiVersionsRequest { ClientSoftwareName: BrokerProbe.Name } =>
+            new ApiVersionsResponse { UnreachedLeaders = Contacts?.UnreachedLeaders ?? [] },
         ApiVersionsRequest => ApiVersionsAnswer.All(),
         CreateTopicsRequest r => configs.WithSettings(await controller.CreateTopicsAsync(r).ConfigureAwait(false), r),
         DeleteTopicsRequest r => await controller.DeleteTopicsAsync(r).ConfigureAwait(false),

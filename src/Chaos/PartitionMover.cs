@@ -7,7 +7,7 @@ namespace Reference.Chaos;
 /// <summary>An operator who keeps reassigning partitions, cancelling reassignments and electing preferred leaders.
 /// Only the transactions' topic loses and gains replicas, because the others are checked in every broker's
 /// files.</summary>
-internal sealed class PartitionMover(ClusterClient cluster, Pace pace, int seed)
+internal sealed class PartitionMover(ClusterClient cluster, Pace pace, int seed, Func<bool> sparesKeyed)
 {
     private const int TimeoutMs = 4000;
 
@@ -30,7 +30,7 @@ internal sealed class PartitionMover(ClusterClient cluster, Pace pace, int seed)
 
     private async Task MoveAsync()
     {
-        var topic = _random.Next(3) > 0 ? TransactionChecker.Topic : Workload.Keyed;
+        var topic = _random.Next(3) > 0 || sparesKeyed() ? TransactionChecker.Topic : Workload.Keyed;
         var (index, replicas) = (_random.Next(TransactionChecker.Partitions), (int[])[1, 2, 3]);
         _random.Shuffle(replicas);
         if (topic == TransactionChecker.Topic && _random.Next(3) > 0) replicas = replicas[1..];

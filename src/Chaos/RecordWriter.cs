@@ -14,10 +14,13 @@ public sealed class RecordWriter(ProducerProfile profile, ClusterClient cluster,
     private static readonly Compression[] Codecs =
         [Compression.None, Compression.Lz4, Compression.Zstd, Compression.Snappy, Compression.Gzip];
 
+    private readonly int[] _byPartition = new int[Workload.Partitions];
     private int _acknowledged;
 
     /// <summary>The number of this writer's records that were acknowledged.</summary>
     public int Acknowledged => Volatile.Read(ref _acknowledged);
+
+    internal int AcknowledgedIn(int partition) => Volatile.Read(ref _byPartition[partition]);
 
     /// <summary>Sends records until the caller cancels, and then waits for the last responses.</summary>
     public async Task RunAsync(CancellationToken stop)
@@ -50,5 +53,6 @@ public sealed class RecordWriter(ProducerProfile profile, ClusterClient cluster,
             if (delivery.Error != ErrorCode.None) return;
             checker.Acknowledge(profile.Id, number, delivery.Partition, delivery.Offset);
             Interlocked.Increment(ref _acknowledged);
+            if (delivery.Partition < _byPartition.Length) Interlocked.Increment(ref _byPartition[delivery.Partition]);
         });
 }

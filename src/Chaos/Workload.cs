@@ -23,7 +23,7 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
     /// <c>Plain</c> have none, and the topic <c>Compacted</c> uses log compaction.</summary>
     public const string Keyed = "keyed", Plain = "plain", Compacted = "latest";
 
-    internal const int ZnodeWriters = 3;
+    internal const int ZnodeWriters = 3, Partitions = 4;
     private const int GroupMembers = 2, TransactionWriters = 2;
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -46,13 +46,17 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
     /// <summary>Returns the topics to create. Each partition has three replicas.</summary>
     public static ImmutableArray<CreatableTopic> Topics(short acks, Pace pace) =>
     [
-        Topic(Keyed, 4, acks), Topic(Plain, 4, acks),
+        Topic(Keyed, Partitions, acks), Topic(Plain, Partitions, acks),
         Topic(Compacted, 2, acks, ("cleanup.policy", "compact"), ("segment.bytes", $"{300 * pace.RecordsPerSecond}"),
             ("min.cleanable.dirty.ratio", "0.1")),
     ];
 
     /// <summary>Whether to add transactions, a read_committed consumer, reassignments and elections.</summary>
     internal bool TransactsAndMoves { get; init; }
+
+    /// <summary>Whether no client changes the leaders of the partitions in <see cref="Progresses"/>. Each change gives
+    /// a sick follower a new time to catch up, so CTRL-TIME-1 counts from the last one.</summary>
+    internal bool SparesLeaders { get; set; }
 
     /// <summary>Whether transactional producers also send what no library would. Only for simulated clusters.</summary>
     internal bool Misbehaves { get; init; }
@@ -61,6 +65,16 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
     public ImmutableArray<ZnodeWriter> Znodes { get; } =
         [.. Enumerable.Range(1, ZnodeWriters)
             .Select(id => new ZnodeWriter(id, access, pace, seed + id, checker.Znodes))];
+
+    /// <summary>What must go on while a majority is healthy. Transactions are left out, because their topic is at times
+    /// moved to two replicas, and then needs both.</summary>
+    internal IEnumerable<Progress> Progresses =>
+    [
+        .. _records.Select((writer, i) => new Progress($"producer {i}", false, () => writer.Acknowledged)),
+        .. Enumerable.Range(0, Partitions)
+            .Select(p => new Progress($"{Keyed}-{p}", false, () => _records[0].AcknowledgedIn(p))),
+        .. Znodes.Select((writer, i) => new Progress($"znode writer {i + 1}", true, () => writer.Acknowledged)),
+    ];
 
     /// <summary>The paths of the znodes under which the test clients create child znodes. At the end of a chaos test,
     /// the test verifies that each of these znodes has the right children.</summary>
@@ -147,7 +161,8 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
                 new($"transactions-{id}", NewClient(), pace, seed + id, checker) { Misbehaves = Misbehaves });
             StartWriter($"transactional producer {id}", _transactions[^1].RunAsync);
         }
-        StartWriter("the client that moves partitions", new PartitionMover(NewClient(), pace, seed).RunAsync);
+        StartWriter("the client that moves partitions",
+            new PartitionMover(NewClient(), pace, seed, () => SparesLeaders).RunAsync);
         const string reader = "the read_committed consumer";
         _reading.Add((reader, Guard(reader, async stop =>
         {

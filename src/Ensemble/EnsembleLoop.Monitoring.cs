@@ -26,6 +26,9 @@ public sealed partial class EnsembleLoop : IMonitored
     };
 
     /// <inheritdoc/>
+    public string? WhyNotHealthy => Broadcast.Stall;
+
+    /// <inheritdoc/>
     public Task PingAsync() => Broadcast.PingAsync();
 
     /// <inheritdoc/>
@@ -60,6 +63,7 @@ public sealed partial class EnsembleLoop : IMonitored
                 published.Service.Leadership?.Outstanding.Count ?? 0),
             .. _commits.Summarize(_clock.NowUs).ToMetrics("quorum_ack_latency", "commits of proposals", Median),
             .. Broadcast.Storage.Syncs.Summarize(_clock.NowUs).ToMetrics("fsynctime", "syncs of the log", Median),
+            .. Broadcast.StallMetrics,
             .. status.Mode == ServerMode.Leader ? OfLeader(status, published) : [],
             .. OfService(status),
             .. OfQuotas(status.Service.Tree.Quotas),

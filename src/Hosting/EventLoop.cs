@@ -62,6 +62,10 @@ public sealed class LoopScope(string loop)
     [ThreadStatic]
     private static LoopScope? _innermost;
 
+    internal static bool IsInsideAny => _innermost is not null;
+
+    internal bool IsInsideAnother => _innermost is { } innermost && innermost != this;
+
     /// <summary>Marks the current thread as running inside the event loop until the returned object is disposed. The
     /// caller must dispose the object on the same thread.</summary>
     public Section Enter()

@@ -110,6 +110,9 @@ public sealed class FileDisk : IDisk, IDisposable
     /// <inheritdoc/>
     public void Dispose() => _flusher.Dispose();
 
+    /// <summary>Code that awaits the result continues on the thread that flushes this disk's files.</summary>
+    internal Flusher.Turn OnOwnThread() => new(_flusher);
+
     private string Full(string path) => Path.Combine(Root, path);
 
     private static void MakeFolder(string full)

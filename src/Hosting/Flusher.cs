@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace Reference.Hosting;
@@ -9,20 +10,14 @@ namespace Reference.Hosting;
 public sealed class Flusher : IDisposable
 {
     private readonly object _gate = new();
-    private readonly Queue<(SafeFileHandle File, string Path, TaskCompletionSource Done)> _waiting = [];
+    private readonly Queue<Action> _waiting = [];
     private Thread? _thread;
     private bool _ended;
 
     public Task FlushAsync(SafeFileHandle file, string path)
     {
         var done = new TaskCompletionSource();
-        lock (_gate)
-        {
-            ObjectDisposedException.ThrowIf(_ended, this);
-            _waiting.Enqueue((file, path, done));
-            if (_thread is null) Start();
-            else Monitor.Pulse(_gate);
-        }
+        ObjectDisposedException.ThrowIf(!TryAdd(() => Flush(file, path, done)), this);
         return done.Task;
     }
 
@@ -35,30 +30,38 @@ public sealed class Flusher : IDisposable
         }
     }
 
-    private void Start()
+    private bool TryAdd(Action work)
     {
-        _thread = new Thread(Run) { IsBackground = true, Name = "flusher" };
-        _thread.Start();
+        lock (_gate)
+        {
+            if (_ended) return false;
+            _waiting.Enqueue(work);
+            if (_thread is null) (_thread = new Thread(Run) { IsBackground = true, Name = "flusher" }).Start();
+            else Monitor.Pulse(_gate);
+            return true;
+        }
     }
 
     private void Run()
     {
-        while (Next() is var (file, path, done))
-        {
-            try
-            {
-                Posix.FlushData(file);
-            }
-            catch (Exception e) when (e is IOException or ObjectDisposedException)
-            {
-                done.SetException(DiskException.CanExplain(e) ? DiskException.Of(path, e) : e);
-                continue;
-            }
-            done.SetResult();
-        }
+        while (Next() is { } work) work();
     }
 
-    private (SafeFileHandle File, string Path, TaskCompletionSource Done)? Next()
+    private static void Flush(SafeFileHandle file, string path, TaskCompletionSource done)
+    {
+        try
+        {
+            Posix.FlushData(file);
+        }
+        catch (Exception e) when (e is IOException or ObjectDisposedException)
+        {
+            done.SetException(DiskException.CanExplain(e) ? DiskException.Of(path, e) : e);
+            return;
+        }
+        done.SetResult();
+    }
+
+    private Action? Next()
     {
         lock (_gate)
         {
@@ -68,6 +71,25 @@ public sealed class Flusher : IDisposable
                 Monitor.Wait(_gate);
             }
             return _waiting.Dequeue();
+        }
+    }
+
+    /// <summary>Moves the code that awaits it to the flusher's thread. A task might end before it is awaited, and so
+    /// leave that code where it is.</summary>
+    internal readonly struct Turn(Flusher flusher) : INotifyCompletion
+    {
+        public bool IsCompleted => false;
+
+        public Turn GetAwaiter() => this;
+
+        public void OnCompleted(Action continuation)
+        {
+            if (!flusher.TryAdd(continuation)) continuation();
+        }
+
+        public void GetResult()
+        {
+            // Only the thread has changed.
         }
     }
 }

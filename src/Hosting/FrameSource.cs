@@ -55,6 +55,9 @@ public sealed class FrameSource(IConnection connection, int maximumLength) : IDi
     /// <summary>The limit for the next frame. A server raises it once a client has logged in.</summary>
     internal int MaximumLength { get; set; } = maximumLength;
 
+    /// <summary>A number that changes whenever bytes arrive. Another thread may see it late.</summary>
+    internal int Reads { get; private set; }
+
     /// <summary>Returns the next frame, or null if the other side has closed the connection.</summary>
     /// <exception cref="MalformedFrameException">The length is negative or too great, or the connection ended within a
     /// frame.</exception>
@@ -68,6 +71,7 @@ public sealed class FrameSource(IConnection connection, int maximumLength) : IDi
                 await client.UntilWithinLimitAsync().ConfigureAwait(false);
             MakeRoom(count);
             var read = await connection.ReadAsync(_chunk.Bytes.AsMemory(_end), default).ConfigureAwait(false);
+            Reads++;
             if (read > 0) _end += read;
             else if (_end == _start) return null;
             else throw new MalformedFrameException($"the connection ended after {_end - _start} bytes of a frame");

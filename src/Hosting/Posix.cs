@@ -58,8 +58,50 @@ public static partial class Posix
     /// <summary>Sends SIGTERM to a process, unless it has ended.</summary>
     internal static void Terminate(int process) => _ = Kill(process, signal: 15);
 
+    /// <summary>On Linux, the command line of this process, with the program first.</summary>
+    internal static string[] OwnArguments => File.ReadAllText("/proc/self/cmdline").Split('\0')[..^1];
+
+    /// <summary>Sets a variable for <see cref="Execute"/>, which doesn't see those that .NET sets.</summary>
+    internal static bool SetVariable(string name, string value, bool replace = true) =>
+        SetEnv(name, value, replace ? 1 : 0) == 0;
+
+    /// <summary>Replaces the program of this process. Returns only if that fails.</summary>
+    internal static void Execute(string program, string[] arguments)
+    {
+        // The next runtime needs the same name for the socket that tools such as dotnet-trace use.
+        if (Directory.Exists(Path.GetTempPath()))
+            foreach (var path in Directory.GetFiles(Path.GetTempPath(), $"dotnet-diagnostic-{Environment.ProcessId}-*"))
+                File.Delete(path);
+        _ = ExecV(program, [.. arguments, null]);
+    }
+
+    /// <summary>Creates a network device of Linux whose IP packets this process reads and writes.</summary>
+    /// <exception cref="UserError">The system has no such devices, or denies them.</exception>
+    internal static SafeFileHandle OpenTunnel(string name)
+    {
+        const int ReadWrite = 2, SetInterface = 0x400454CA, FlagsAt = 16, RequestBytes = 40;
+        const short TunnelWithoutHeaders = 0x1001;
+        var request = new byte[RequestBytes];
+        System.Text.Encoding.ASCII.GetBytes(name, request);
+        MemoryMarshal.Write(request.AsSpan(FlagsAt), TunnelWithoutHeaders);
+        var descriptor = Open("/dev/net/tun", ReadWrite | CloseOnExec);
+        return descriptor >= 0 && Control(descriptor, SetInterface, request) == 0
+            ? new(descriptor, ownsHandle: true)
+            : throw new UserError($"delays need /dev/net/tun ({Marshal.GetLastPInvokeErrorMessage()}). Give this user "
+                + "the right to read and write it");
+    }
+
     private static IOException Failed(string call) =>
         new($"{call} failed: {Marshal.GetLastPInvokeErrorMessage()}", Marshal.GetLastPInvokeError());
+
+    [LibraryImport("libc", EntryPoint = "setenv", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int SetEnv(string name, string value, int replace);
+
+    [LibraryImport("libc", EntryPoint = "execv", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int ExecV(string program, [In] string?[] arguments);
+
+    [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
+    private static partial int Control(int file, nuint request, [In, Out] byte[] argument);
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     private static partial int Kill(int process, int signal);

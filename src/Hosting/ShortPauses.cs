@@ -1,13 +1,12 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Runtime.InteropServices;
 
 namespace Reference.Hosting;
 
 /// <summary>Gives this process a garbage collector that marks old objects in the background, so that its pauses don't
 /// grow with the data. The program's own settings favour throughput, and stop a server with a million znodes for a
 /// third of a second.</summary>
-internal static partial class ShortPauses
+internal static class ShortPauses
 {
     private const string Concurrent = "DOTNET_gcConcurrent", YoungSize = "DOTNET_GCgen0size";
 
@@ -24,30 +23,15 @@ internal static partial class ShortPauses
             return;
         try
         {
-            var arguments = File.ReadAllText("/proc/self/cmdline").Split('\0')[..^1];
+            var arguments = Posix.OwnArguments;
             var young = Math.Min(YoungBytes, GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / YoungShare);
-            if (SetVariable(Concurrent, "1", replace: 1) != 0) return;
-            _ = SetVariable(YoungSize, young.ToString("x", CultureInfo.InvariantCulture), replace: 0);
-            FreeDiagnosticPort();
-            _ = Execute(program, [.. arguments, null]);
+            if (!Posix.SetVariable(Concurrent, "1")) return;
+            Posix.SetVariable(YoungSize, young.ToString("x", CultureInfo.InvariantCulture), replace: false);
+            Posix.Execute(program, arguments);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)
         {
             // Without /proc, the server runs with the program's own settings.
         }
     }
-
-    /// <summary>The next runtime needs the same name for the socket that tools such as dotnet-trace use.</summary>
-    private static void FreeDiagnosticPort()
-    {
-        if (!Directory.Exists(Path.GetTempPath())) return;
-        foreach (var path in Directory.GetFiles(Path.GetTempPath(), $"dotnet-diagnostic-{Environment.ProcessId}-*"))
-            File.Delete(path);
-    }
-
-    [LibraryImport("libc", EntryPoint = "setenv", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int SetVariable(string name, string value, int replace);
-
-    [LibraryImport("libc", EntryPoint = "execv", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int Execute(string program, [In] string?[] arguments);
 }

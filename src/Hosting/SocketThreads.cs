@@ -5,16 +5,16 @@ namespace Reference.Hosting;
 /// <summary>Lets a broker do brief work on the threads that wait for its sockets. .NET would pass each event to the
 /// thread pool, and waking its threads costs as much as a small request.</summary>
 /// <remarks>Many sockets share such a thread, and none is served while it works. So all work that may take long must
-/// begin with <see cref="LeaveAsync"/>.</remarks>
+/// begin with <see cref="LeaveAsync"/>. If brief work blocks, see <see cref="SocketPoller"/>.</remarks>
 internal static class SocketThreads
 {
     private static bool _areUsed;
 
-    /// <summary>Must be called before the process opens its first socket.</summary>
-    public static void Use()
+    /// <summary>Returns the network that has these threads.</summary>
+    public static TcpNetwork Use()
     {
-        TcpNetwork.CompleteInline();
         _areUsed = true;
+        return TcpNetwork.WithPollers();
     }
 
     /// <summary>In a broker, continues in the thread pool.</summary>

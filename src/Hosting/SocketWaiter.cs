@@ -3,7 +3,7 @@ using System.Net.Sockets;
 namespace Reference.Hosting;
 
 /// <summary>Waits for one socket's bytes on a thread of its own, on which the reader then continues. So that reader
-/// goes on even while a slow disk holds one of the <see cref="SocketThreads"/>.</summary>
+/// waits neither for the <see cref="SocketThreads"/> nor for the thread pool.</summary>
 internal sealed class SocketWaiter : IDisposable
 {
     private readonly object _gate = new();

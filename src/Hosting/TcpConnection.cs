@@ -12,13 +12,15 @@ internal sealed class TcpConnection : IConnection
 
     private readonly Socket _socket;
     private readonly SocketWaiter? _waiter;
+    private readonly PolledSocket? _polled;
     private long _bytesSinceWait, _readsSinceWait;
     private volatile bool _hasWrittenMuch;
 
-    public TcpConnection(Socket socket, bool hasOwnThread = false)
+    public TcpConnection(Socket socket, bool hasOwnThread = false, SocketPoller? poller = null)
     {
         (_socket, Remote) = (socket, Unmapped((IPEndPoint)socket.RemoteEndPoint!));
         if (hasOwnThread) _waiter = new(socket);
+        if (poller is not null) _polled = new(socket, poller);
     }
 
     public IPEndPoint Remote { get; }
@@ -33,7 +35,7 @@ internal sealed class TcpConnection : IConnection
         try
         {
             if (_waiter is not null) await _waiter.WaitAsync(cancellation).ConfigureAwait(false);
-            var receiving = _socket.ReceiveAsync(buffer, cancellation);
+            var receiving = _polled?.ReceiveAsync(buffer, cancellation) ?? _socket.ReceiveAsync(buffer, cancellation);
             if (!receiving.IsCompleted) _bytesSinceWait = _readsSinceWait = 0;
             var count = await receiving.ConfigureAwait(false);
             if (_waiter is not null) return count;
@@ -56,7 +58,7 @@ internal sealed class TcpConnection : IConnection
         {
             while (bytes.Length > 0)
             {
-                var sending = _socket.SendAsync(bytes, cancellation);
+                var sending = _polled?.SendAsync(bytes, cancellation) ?? _socket.SendAsync(bytes, cancellation);
                 var waits = !sending.IsCompleted;
                 bytes = bytes[await sending.ConfigureAwait(false)..];
                 if (waits) await SocketThreads.LeaveAsync();
@@ -86,13 +88,16 @@ internal sealed class TcpConnection : IConnection
     {
         _socket.Close(timeout: 0);
         _waiter?.Dispose();
+        _polled?.OnClosed();
     }
 
     public void Dispose()
     {
         if (EndsInOrder && _socket.Connected) EndStream();
+        else if (_polled is { Reads.IsAwaited: true }) _socket.Close(timeout: 0);
         _socket.Dispose();
         _waiter?.Dispose();
+        _polled?.OnClosed();
     }
 
     private void EndStream()

@@ -19,6 +19,17 @@ public sealed class TcpNetwork : INetwork
     internal static readonly TcpNetwork WithOwnThreads = new() { _hasOwnThreads = true };
 
     private bool _hasOwnThreads;
+    private SocketPoller[] _pollers = [];
+    private int _lastPoller;
+
+    /// <summary>A thread that serves more sockets sleeps less often. The other half of the cores is for the thread
+    /// pool.</summary>
+    private static int SocketThreadCount => Math.Max(1, Environment.ProcessorCount / 2);
+
+    /// <summary>Returns a network whose readers continue on <see cref="SocketPoller"/>s, which last as long as the
+    /// process. Outside Linux, they continue in the thread pool.</summary>
+    internal static TcpNetwork WithPollers() => !OperatingSystem.IsLinux() ? Instance
+        : new() { _pollers = [.. Enumerable.Range(0, SocketThreadCount).Select(_ => new SocketPoller())] };
 
     /// <summary>Makes .NET process network data on the thread that received it, to avoid a thread switch. Call this
     /// method before opening the first socket.</summary>
@@ -29,8 +40,7 @@ public sealed class TcpNetwork : INetwork
     {
         const string Threads = "DOTNET_SYSTEM_NET_SOCKETS_THREAD_COUNT";
         Environment.SetEnvironmentVariable("DOTNET_SYSTEM_NET_SOCKETS_INLINE_COMPLETIONS", "1");
-        // A thread that serves more sockets sleeps less often. The other half of the cores is for the thread pool.
-        var half = Math.Max(1, Environment.ProcessorCount / 2).ToString(CultureInfo.InvariantCulture);
+        var half = SocketThreadCount.ToString(CultureInfo.InvariantCulture);
         Environment.SetEnvironmentVariable(Threads, Environment.GetEnvironmentVariable(Threads) ?? half);
     }
 
@@ -40,7 +50,7 @@ public sealed class TcpNetwork : INetwork
     /// <inheritdoc/>
     public IListener ListenForClients(IPEndPoint endpoint) => Listen(endpoint, forClients: true);
 
-    private static Listener Listen(IPEndPoint endpoint, bool forClients)
+    private Listener Listen(IPEndPoint endpoint, bool forClients)
     {
         if (endpoint.Address.Equals(IPAddress.IPv6Any) && !Socket.OSSupportsIPv6)
             endpoint = new(IPAddress.Any, endpoint.Port);
@@ -51,7 +61,7 @@ public sealed class TcpNetwork : INetwork
             if (endpoint.Address.Equals(IPAddress.IPv6Any)) socket.DualMode = true;
             socket.Bind(endpoint);
             socket.Listen(Backlog);
-            return new Listener(socket, forClients);
+            return new Listener(this, socket, forClients);
         }
         catch (SocketException e)
         {
@@ -78,11 +88,11 @@ public sealed class TcpNetwork : INetwork
         try
         {
             socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            if (IPAddress.TryParse(host, out var address))
-                await socket.ConnectAsync(new IPEndPoint(address, port), cancellation).ConfigureAwait(false);
-            else await socket.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
+            EndPoint to = IPAddress.TryParse(host, out var ip) ? new IPEndPoint(ip, port) : new DnsEndPoint(host, port);
+            if (_pollers is []) await socket.ConnectAsync(to, cancellation).ConfigureAwait(false);
+            else await ConnectOnOwnThread(socket, to).WaitAsync(cancellation).ConfigureAwait(false);
             await SocketThreads.LeaveAsync();
-            return new TcpConnection(socket, _hasOwnThreads);
+            return new TcpConnection(socket, _hasOwnThreads, NextPoller());
         }
         catch (Exception e) when (e is SocketException or ArgumentException or NotSupportedException)
         {
@@ -92,14 +102,21 @@ public sealed class TcpNetwork : INetwork
                 throw new ConnectionRefusedException(host, port);
             throw new IOException($"can't connect to {Addresses.Join(host, port)}: {e.Message}", e);
         }
-        catch (OperationCanceledException)
+        catch (Exception e) when (e is OperationCanceledException or IOException)
         {
             socket?.Dispose();
             throw;
         }
     }
 
-    private sealed class Listener(Socket socket, bool forClients) : IListener
+    /// <summary>Connects as <see cref="PolledSocket"/> requires. Disposing the socket ends the attempt.</summary>
+    private static Task ConnectOnOwnThread(Socket socket, EndPoint to) => Task.Factory.StartNew(
+        () => socket.Connect(to), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+    private SocketPoller? NextPoller() =>
+        _pollers is [] ? null : _pollers[(uint)Interlocked.Increment(ref _lastPoller) % _pollers.Length];
+
+    private sealed class Listener(TcpNetwork network, Socket socket, bool forClients) : IListener
     {
         private bool _disposed;
 
@@ -117,7 +134,7 @@ public sealed class TcpNetwork : INetwork
                     await SocketThreads.ToPoolAsync();
                     if (forClients && !Descriptors.IsForClients(accepted.Handle)) throw Refusal();
                     accepted.NoDelay = true;
-                    return new TcpConnection(accepted) { EndsInOrder = true };
+                    return new TcpConnection(accepted, poller: network.NextPoller()) { EndsInOrder = true };
                 }
                 catch (Exception e) when (e is SocketException or ObjectDisposedException && _disposed)
                 {
@@ -131,10 +148,10 @@ public sealed class TcpNetwork : INetwork
                 {
                     throw new AcceptException(ReasonOf(e), isRefusal: false);
                 }
-                catch (AcceptException)
+                catch (IOException e)
                 {
                     accepted?.Close(timeout: 0);
-                    throw;
+                    throw e as AcceptException ?? new($"a new connection was closed: {e.Message}", isRefusal: true);
                 }
             }
         }

@@ -21,15 +21,16 @@ namespace Reference.Simulation;
 internal sealed class Cluster
 {
     public const string Topic = "orders";
-    public const int SessionMs = 5000, SyncLimit = 4, ClientPort = 2181, RecoveryMs = 30_000;
+    public const int SessionMs = 5000, LagMs = 2000, SyncLimit = 4, ClientPort = 2181, RecoveryMs = 30_000;
 
     /// <summary>The values of <see cref="Operations.LateMs"/> that runs with brokers use.</summary>
     public static readonly ImmutableArray<int> Lateness = [0, 10, 100];
 
-    private const int PeerPort = 2888, BrokerPort = 9092, FirstBroker = 4, LagMs = 2000, RetryMs = 100, LastMachine = 9;
+    private const int PeerPort = 2888, BrokerPort = 9092, FirstBroker = 4, RetryMs = 100, LastMachine = 9;
 
     private readonly Run _run;
     private readonly List<(int From, int To)> _cuts = [];
+    private readonly List<(int From, int To, bool Refuses)> _firewalls = [];
     private readonly EnsembleWatch _ensembleWatch;
     private readonly PartitionWatch _partitionWatch;
 
@@ -156,12 +157,43 @@ internal sealed class Cluster
         foreach (var server in Servers) Cut(broker.Number, server.Number);
     }
 
+    public void Refuse(Machine broker)
+    {
+        _run.Note(broker, "the other brokers refuse its connections");
+        foreach (var other in Brokers.Remove(broker)) Block(broker, other, refuses: true);
+    }
+
+    public void Hide(Machine broker)
+    {
+        _run.Note(broker, "the other brokers' connections to it are dropped");
+        foreach (var other in Brokers.Remove(broker)) Block(other, broker, refuses: false);
+    }
+
+    public void Sever(Machine broker)
+    {
+        Hide(broker);
+        _run.Note(broker, "so are its own to them");
+        foreach (var other in Brokers.Remove(broker)) Block(broker, other, refuses: false);
+    }
+
+    /// <summary>Silences the open connections among some machines for ever. New ones work.</summary>
+    public void Deaden(ImmutableArray<Machine> machines)
+    {
+        foreach (var one in machines)
+        {
+            _run.Note(one, "its open connections to its peers fall silent");
+            foreach (var other in machines.Remove(one)) _run.Network.Deaden(one.Number, other.Number);
+        }
+    }
+
     /// <summary>Ends all pauses, and delivers all packets that were held back.</summary>
     public void Repair()
     {
         _run.Note(_run.Clients, "all links work, and nobody is paused");
         foreach (var (from, to) in _cuts) _run.Network.Repair(from, to);
         _cuts.Clear();
+        foreach (var (from, to, refuses) in _firewalls) _run.Network.Unblock(from, to, refuses);
+        _firewalls.Clear();
         foreach (var machine in All) machine.Process?.Resume();
     }
 
@@ -196,6 +228,12 @@ internal sealed class Cluster
     {
         _cuts.Add((from, to));
         _run.Network.Cut(from, to);
+    }
+
+    private void Block(Machine from, Machine to, bool refuses)
+    {
+        _firewalls.Add((from.Number, to.Number, refuses));
+        _run.Network.Block(from.Number, to.Number, refuses);
     }
 
     private MachineLog LogOf(Machine machine) =>

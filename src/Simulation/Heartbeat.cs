@@ -16,6 +16,9 @@ internal sealed class Heartbeat
     /// <summary>What late packets, drifting clocks and the replacement itself may add to a timeout.</summary>
     private const int SlackMs = 4000;
 
+    /// <summary>So often, the silent one stays half alive instead.</summary>
+    private const int HalfDeadOneIn = 8;
+
     private readonly Run _run;
     private readonly Cluster _cluster;
     private readonly Member _one, _other;
@@ -27,6 +30,11 @@ internal sealed class Heartbeat
 
     public static async Task PlayAsync(Run run)
     {
+        if (run.Below(HalfDeadOneIn) == 0)
+        {
+            await HalfDead.PlayAsync(run);
+            return;
+        }
         var play = new Heartbeat(run);
         await play._cluster.StartAsync(Partitions);
         await run.OneOf(play.BusyMember, play.StuckMember, play.DeadMember, play.SilentBroker, play.SilentServer)();

@@ -64,20 +64,23 @@ internal sealed class Records
         foreach (var id in _cluster.Metadata.Partition!.Isr) CheckFiles(_cluster.Brokers[id.Value - 1]);
     }
 
+    /// <summary>Sends a record, and demands that all are acknowledged and consumed in time.</summary>
+    public Task PassOneAsync(string rule, string claim, int maxMs)
+    {
+        var before = _sent;
+        Send();
+        return _run.Eventually(rule, claim, maxMs,
+            () => _sent > before && _checker.Records.Acknowledged == _sent && _checker.Records.Unconsumed().Count == 0);
+    }
+
     private void CheckFiles(Machine broker)
     {
         new Readback(_access, _checker).CheckFiles(_run.NameOf(broker), broker.Disk);
         Judge();
     }
 
-    private Task PassOneAsync()
-    {
-        var before = _sent;
-        Send();
-        return _run.Eventually("HOST-HEAL", "without faults, every record is acknowledged and consumed",
-            Cluster.RecoveryMs,
-            () => _sent > before && _checker.Records.Acknowledged == _sent && _checker.Records.Unconsumed().Count == 0);
-    }
+    private Task PassOneAsync() =>
+        PassOneAsync("HOST-HEAL", "without faults, every record is acknowledged and consumed", Cluster.RecoveryMs);
 
     private async Task ConsumeAsync()
     {

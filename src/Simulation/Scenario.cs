@@ -1,3 +1,5 @@
+using Reference.Deterministic.Rewriting;
+
 namespace Reference.Simulation;
 
 /// <summary>A script that starts real servers, injects faults, and says what must happen then.</summary>
@@ -15,6 +17,8 @@ internal sealed record Scenario(string Name, string Summary, Func<Run, Task> Pla
             "B3", "D8", "E1", "unflushed-epoch"),
         new("heartbeat", "A member, a broker or the ensemble's leader falls silent.", Heartbeat.PlayAsync,
             "C5", "E5", "E6", "late-alarm"),
+        new("half-dead", "A disk hangs, or links are dead or crooked, and stay so.", HalfDead.PlayAsync,
+            ["C19", "E20", "E23", .. PlantedBug.OfDeadlines.Select(bug => bug.Name)]),
         new(Small, "One ensemble server loses power during two writes.", EnsembleFaults.LosePowerAsync, "early-ack"),
         .. HostSetup.All.Select(Of),
         new("storage", "A log's threads overlap while it is killed and loses power.", StorageScript.PlayAsync,

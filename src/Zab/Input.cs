@@ -44,6 +44,14 @@ public sealed partial record Persisted(int Count) : Input
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"Persisted {Count}");
 }
 
+/// <summary>The disk has finished none of the server's writes for <c>syncLimit</c>. The input comes again when
+/// that has lasted for <c>initLimit</c>. If it comes too early or too late, no data is lost.</summary>
+public sealed partial record WriteOverdue : Input
+{
+    /// <inheritdoc/>
+    public override string ToString() => "WriteOverdue";
+}
+
 /// <summary>A timer that this server set with <see cref="SetAlarm"/> has fired.</summary>
 public sealed partial record AlarmFired(Alarm Alarm) : Input
 {

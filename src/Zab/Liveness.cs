@@ -81,4 +81,9 @@ public static class Timeliness
     public static readonly Invariant<TimeCutOff> FollowersLeaveADeadLeader = new("ZAB-TIME-3",
         "a follower leaves a dead leader within the stated period",
         s => s.Ticks <= s.MaxTicks);
+
+    [Rule("ZAB-TIME-6")]
+    public static readonly Invariant<TimeCutOff> HealthyQuorumsCommit = new("ZAB-TIME-6",
+        "while a quorum reaches each other and their disks, writes resume within the stated period",
+        s => s.Ticks <= s.MaxTicks);
 }

@@ -101,7 +101,7 @@ public partial class Peer
         var updated = s with { Ballots = s.Ballots.SetItem(from, m), UnansweredVotes = unanswered };
         if (OverratesThisServer(s, m)) return StartRound(updated, m.Round + 1);
         if (HasCandidateLostData(updated)) return StartRound(updated, s.Round + 1);
-        if (m.Standing != Standing.Looking || !HasVote(s)) return Decide(updated);
+        if (m.Standing != Standing.Looking || !HasVote(s) || s.IsStalled) return Decide(updated);
         if (m.Round > s.Round) return Adopt(updated, m.Round, BetterOf(updated, OwnVote(s), m.Vote));
         if (m.Round == s.Round && BetterOf(updated, s.Vote, m.Vote) != s.Vote) return Adopt(updated, m.Round, m.Vote);
         if (m.Round < s.Round || IsBetter(s.Vote, m.Vote))
@@ -166,7 +166,7 @@ public partial class Peer
     protected virtual Step Decide(NodeState s)
     {
         if (s.Phase != Phase.Election) return Ignore(s, "this server has a leader");
-        if (IsGainingVote(s)) return new(s, []);
+        if (IsGainingVote(s) || s.IsStalled) return new(s, []);
         if (LeaderToJoin(s) is { } ballot) return Follow(s with { Vote = ballot.Vote, Round = ballot.Round });
         if (!HasVote(s)) return GainVoteIfNew(s);
         if (s.Vote.Candidate != Self) return HasBegunToLead(s, s.Vote.Candidate) ? Follow(s) : new(s, []);
@@ -189,7 +189,7 @@ public partial class Peer
     protected virtual Step OnElectionSettles(NodeState s)
     {
         if (s.Phase != Phase.Election) return Ignore(s, "this server has a leader");
-        if (!HasVote(s)) return Ignore(s, "this server has no vote");
+        if (!HasVote(s) || s.IsStalled) return Ignore(s, "this server has no vote");
         var settled = s with { Settling = false };
         return s.Vote.Candidate == Self && HasQuorum(Supporters(s)) ? Lead(settled) : Decide(settled);
     }

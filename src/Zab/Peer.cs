@@ -4,9 +4,9 @@ namespace Reference.Zab;
 
 /// <summary>The rules of ZAB for one server. The method <see cref="Take"/> gets the server's state and an input, and
 /// returns the server's next state.</summary>
-/// <remarks>Election, discovery, synchronization and broadcast have a file each. Four more files handle heartbeats,
-/// finished writes, disks that lost data, and observers. Each rule is a small method, so a test can replace exactly one
-/// rule by a wrong form.</remarks>
+/// <remarks>Election, discovery, synchronization and broadcast have a file each. Five more files handle heartbeats,
+/// finished writes, disks that stall or lost data, and observers. Each rule is a small method, so a test can replace
+/// exactly one rule by a wrong form.</remarks>
 public partial class Peer(PeerSettings settings)
 {
     public PeerSettings Settings => settings;
@@ -34,6 +34,7 @@ public partial class Peer(PeerSettings settings)
     public Step Take(NodeState s, Input input) => input switch
     {
         Received r => OnReceived(s, r.From, r.Message),
+        Persisted p when s.IsStalled || s.HasGivenWay => OnPersisted(s, p.Count).Then(OnDiskWorks),
         Persisted p => OnPersisted(s, p.Count),
         Proposed p => OnProposed(s, p.Txn),
         AlarmFired a => OnAlarm(s, a.Alarm),
@@ -42,6 +43,7 @@ public partial class Peer(PeerSettings settings)
         SnapshotWanted => OnSnapshotWanted(s),
         SnapshotTaken t => OnSnapshotTaken(s, t.Zxid),
         Started => StartRound(IsObserver(Self) ? s with { HasVote = false } : s, s.Round + 1),
+        WriteOverdue => OnWriteOverdue(s),
         CommitRecalled c => OnCommitRecalled(s, c.Zxid),
         _ => throw new ArgumentOutOfRangeException(nameof(input), input, "no rule handles this input"),
     };

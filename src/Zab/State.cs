@@ -61,6 +61,13 @@ public sealed partial record NodeState : IFingerprinted
     /// <summary>How often this server has repeated its vote since it last heard from its candidate.</summary>
     public int UnansweredVotes { get; init; }
 
+    /// <summary>Whether a write is overdue. The next one that finishes ends this.</summary>
+    public bool IsStalled { get; init; }
+
+    /// <summary>Whether this server has given up a won election because of its disk, and has written nothing in an
+    /// established epoch since.</summary>
+    public bool HasGivenWay { get; init; }
+
     /// <summary>The zxid of the last transaction in this server's history.</summary>
     public Zxid LastZxid => Durable.History.Last;
 
@@ -80,7 +87,7 @@ public sealed partial record NodeState : IFingerprinted
     public Standing Standing =>
         Leading is not null ? Standing.Leading
         : Following is not null ? Standing.Following
-        : HasVote ? Standing.Looking
+        : HasVote && !IsStalled ? Standing.Looking
         : Standing.Joining;
 
     /// <inheritdoc/>

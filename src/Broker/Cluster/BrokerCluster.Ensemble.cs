@@ -12,7 +12,7 @@ namespace Reference.Broker.Cluster;
 /// controller.</summary>
 public sealed partial class BrokerCluster
 {
-    private const int ReconnectMs = 20;
+    private const int ReconnectMs = 20, WhileAwayMs = 1000;
 
     private readonly SharedSync _sync = new();
     private readonly HashSet<(ConfigKind, string)> _unread = [];
@@ -130,7 +130,7 @@ public sealed partial class BrokerCluster
             }
             catch (ZooKeeperException e) when (IsConnectionLost(e))
             {
-                await _clock.Delay(ReconnectMs, _closing).ConfigureAwait(false);
+                await _clock.Delay(_session.IsAway ? WhileAwayMs : ReconnectMs, _closing).ConfigureAwait(false);
             }
         }
     }

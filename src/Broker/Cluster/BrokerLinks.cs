@@ -38,6 +38,9 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
     /// <summary>Opens the connections. Without it, they are plain ones.</summary>
     internal BrokerDialer? Dialer { get; set; }
 
+    /// <inheritdoc cref="ControllerSettings.ProbeRoundMs"/>
+    internal int ProbeRoundMs { get; init; }
+
     /// <summary>Lets the controller send requests to a newly registered broker. If the broker was registered before,
     /// its old connection is closed.</summary>
     public void Add(RegisteredBroker broker)
@@ -46,9 +49,10 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         var endpoints = broker.Registration.Endpoints;
         var endpoint = endpoints.FirstOrDefault(e => e.Listener == ControlPlane)
             ?? endpoints.FirstOrDefault(e => e.Listener == Dialer?.Listener) ?? endpoints[0];
-        var probe = new BrokerProbe(Connect, () => answer(new ConnectionRefused(broker.Id, broker.Epoch)), clock);
-        _links[broker.Id] = new(broker, endpoint, probe);
-        Background.Run(probe.Completion);
+        var link = _links[broker.Id] = new(broker, endpoint);
+        // What silences the probe's connection has silenced the one for commands too.
+        link.Probe = Probe(broker.Id, broker.Epoch, Connect, fellSilent: link.Disconnect);
+        Background.Run(link.Probe.Completion);
 
         Task<KafkaConnection> Connect(CancellationToken cancellation) => DialAsync(endpoint, cancellation);
     }
@@ -67,6 +71,18 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         loop.AssertInside();
         foreach (var link in _links.Values) link.Close();
         _links.Clear();
+    }
+
+    internal BrokerProbe Probe(BrokerId broker, BrokerEpoch epoch,
+        Func<CancellationToken, Task<KafkaConnection>> connect, Action? fellSilent = null) => ProbeRoundMs == 0
+        ? new(connect, () => answer(new ConnectionRefused(broker, epoch)), clock)
+        : new(connect, () => answer(new ProbeRefused(broker, epoch)), clock,
+            new(ProbeRoundMs, unreached => answer(new ProbeAnswered(broker, epoch, unreached)), fellSilent));
+
+    internal void ProbeAll()
+    {
+        loop.AssertInside();
+        foreach (var link in _links.Values) link.Probe.Hurry();
     }
 
     /// <summary>Sends a request of the controller to a broker. The controller's state machine receives the result
@@ -181,13 +197,14 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         return await task.ConfigureAwait(false);
     }
 
-    private sealed class Link(RegisteredBroker broker, Endpoint endpoint, BrokerProbe probe)
+    private sealed class Link(RegisteredBroker broker, Endpoint endpoint)
     {
         private readonly object _gate = new();
         private readonly CancellationTokenSource _closed = new();
 
         public RegisteredBroker Broker => broker;
         public Endpoint Endpoint => endpoint;
+        public BrokerProbe Probe { get; set; } = null!;
 
         // Only the one request in flight uses these two.
         public long? FailsSinceMs { get; set; }
@@ -219,7 +236,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         public void Close()
         {
             _closed.Cancel();
-            probe.Dispose();
+            Probe.Dispose();
             Disconnect();
         }
     }

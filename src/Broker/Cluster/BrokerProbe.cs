@@ -1,15 +1,27 @@
 using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Hosting.Tls;
+using Reference.Replication;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
 
 namespace Reference.Broker.Cluster;
 
-/// <summary>Keeps an idle connection to another broker open, so that this broker quickly notices when the other broker
+/// <summary>How a <see cref="BrokerProbe"/> asks whether the other broker still answers.</summary>
+/// <param name="RoundMs">It asks twice in this time, and closes a connection that is silent for twice as long.</param>
+/// <param name="Answered">Gets the leaders that each answer names as out of reach.</param>
+/// <param name="FellSilent">Called when it closes such a connection.</param>
+internal sealed record Heartbeats(int RoundMs, Action<BrokerSet> Answered, Action? FellSilent = null);
+
+/// <summary>Keeps a connection to another broker open, so that this broker quickly notices when the other broker
 /// stops.</summary>
 /// <remarks>The connection breaks when the other process ends. The other machine then refuses new connections, and this
-/// class reports each refusal. A silent network isn't reported, because the other broker may still run.</remarks>
+/// class reports each refusal. A silent network shows only in the absence of answers.</remarks>
 public sealed class BrokerProbe : IDisposable
 {
+    internal const string Name = "reference-probe";
+
+    private const int ConnectMs = 2000;
     private const int RetryMs = 20;
     private const int RetryAfterRefusalMs = 200;
     private const int RetryAfterHandshakeMs = 1000;
@@ -17,14 +29,22 @@ public sealed class BrokerProbe : IDisposable
     private readonly Func<CancellationToken, Task<KafkaConnection>> _connect;
     private readonly Action _refused;
     private readonly IClock _clock;
+    private readonly Heartbeats? _beats;
     private readonly CancellationTokenSource _ended = new();
+    private volatile TaskCompletionSource? _hurried;
 
     /// <param name="connect">Connects to the broker.</param>
     /// <param name="refused">Called each time the other machine refuses a connection.</param>
     /// <param name="clock">The clock.</param>
     public BrokerProbe(Func<CancellationToken, Task<KafkaConnection>> connect, Action refused, IClock clock)
+        : this(connect, refused, clock, beats: null)
     {
-        (_connect, _refused, _clock) = (connect, refused, clock);
+    }
+
+    internal BrokerProbe(
+        Func<CancellationToken, Task<KafkaConnection>> connect, Action refused, IClock clock, Heartbeats? beats)
+    {
+        (_connect, _refused, _clock, _beats) = (connect, refused, clock, beats);
         Completion = WatchAsync();
     }
 
@@ -33,6 +53,9 @@ public sealed class BrokerProbe : IDisposable
 
     /// <inheritdoc/>
     public void Dispose() => _ended.Cancel();
+
+    /// <summary>Asks now, unless an answer is already awaited.</summary>
+    internal void Hurry() => _hurried?.TrySetResult();
 
     private async Task WatchAsync()
     {
@@ -53,8 +76,9 @@ public sealed class BrokerProbe : IDisposable
     {
         try
         {
-            using var connection = await _connect(_ended.Token).ConfigureAwait(false);
-            await connection.Closed.WaitAsync(_ended.Token).ConfigureAwait(false);
+            using var connection = await ConnectAsync().ConfigureAwait(false);
+            if (_beats is null) await connection.Closed.WaitAsync(_ended.Token).ConfigureAwait(false);
+            else await BeatAsync(connection, _beats).ConfigureAwait(false);
             return 0;
         }
         catch (ConnectionRefusedException)
@@ -66,5 +90,42 @@ public sealed class BrokerProbe : IDisposable
         {
             return e is TlsException || e.InnerException is TlsException ? RetryAfterHandshakeMs : RetryMs;
         }
+        catch (OperationCanceledException) when (!_ended.IsCancellationRequested)
+        {
+            return RetryMs;
+        }
+    }
+
+    private async Task<KafkaConnection> ConnectAsync()
+    {
+        var tooLong = new CancellationTokenSource();
+        using var ending = _ended.Token.Register(tooLong.Cancel);
+        using var deadline = new Deadline(_clock, Math.Max(ConnectMs, _beats?.RoundMs ?? 0), tooLong.Cancel);
+        return await _connect(tooLong.Token).ConfigureAwait(false);
+    }
+
+    private async Task BeatAsync(KafkaConnection connection, Heartbeats beats)
+    {
+        using var ending = _ended.Token.Register(connection.Dispose);
+        while (!connection.IsBroken)
+        {
+            var unreached = await AskAsync(connection, beats).ConfigureAwait(false);
+            var hurried = _hurried = new(TaskCreationOptions.RunContinuationsAsynchronously);
+            beats.Answered(unreached);
+            using (new Deadline(_clock, beats.RoundMs / 2, Hurry))
+                await Task.WhenAny([connection.Closed, hurried.Task]).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<BrokerSet> AskAsync(KafkaConnection connection, Heartbeats beats)
+    {
+        using var deadline = new Deadline(_clock, 2L * beats.RoundMs, () =>
+        {
+            connection.Dispose();
+            beats.FellSilent?.Invoke();
+        });
+        var probe = new ApiVersionsRequest { ClientSoftwareName = Name, ClientSoftwareVersion = "1" };
+        using var answer = await connection.Send(Apis.ApiVersions, probe).ConfigureAwait(false);
+        return BrokerSet.Of(answer.UnreachedLeaders.Select(leader => new BrokerId(leader)));
     }
 }

@@ -41,7 +41,10 @@ public sealed partial class ControllerHost
         _defaults = new(settings.MinInsyncReplicas, settings.UncleanLeaderElection);
         _core =
             new("controller", new(ControllerState.Initial, new Controller(settings).Take, observers), Run, clock, log);
-        _links = new(_core.Scope, network, clock, $"controller-{settings.Me}", _core.Post, log);
+        _links = new(_core.Scope, network, clock, $"controller-{settings.Me}", _core.Post, log)
+        {
+            ProbeRoundMs = settings.ProbeRoundMs,
+        };
         _core.Store.Purpose = "use the ensemble as the controller";
     }
 
@@ -83,10 +86,7 @@ public sealed partial class ControllerHost
         _controllerProbe?.Dispose();
         _controllerProbe = id < 0 || id == _settings.Me.Value
             ? null
-            : new(
-                cancellation => _connect(new(id), cancellation),
-                () => _core.Post(new ConnectionRefused(new(id), BrokerEpoch.Unknown)),
-                _clock);
+            : _links.Probe(new(id), BrokerEpoch.Unknown, cancellation => _connect(new(id), cancellation));
         if (_controllerProbe is not null) _links.Background.Run(_controllerProbe.Completion);
     });
 
@@ -146,6 +146,16 @@ public sealed partial class ControllerHost
         if (_calls.Remove(call, out var waiting)) waiting.Answered.SetResult(effect);
     }
 
+    private void Report(ReportUnreached report)
+    {
+        foreach (var broker in report.Silent)
+            _log.LogWarning("broker {Broker} is registered but silent, so other replicas take over its partitions "
+                + "where they can. Check the network between the brokers", broker);
+        if (report.Stuck > 0)
+            _log.LogWarning("{Count} partitions get new leaders, because their followers are alive but don't reach the "
+                + "old ones. Check the network between the brokers", report.Stuck);
+    }
+
     private void Run(Effect effect)
     {
         switch (effect)
@@ -158,6 +168,12 @@ public sealed partial class ControllerHost
                 break;
             case DisconnectBroker disconnect:
                 _links.Remove(disconnect.Broker);
+                break;
+            case ProbeBrokers:
+                _links.ProbeAll();
+                break;
+            case ReportUnreached report:
+                Report(report);
                 break;
             case AnswerTopics answer:
                 Answer(answer.Call, answer);

@@ -30,7 +30,7 @@ public sealed class EnsembleSession(ZooKeeperClientSettings settings, INetwork n
     private ZooKeeperClient? _client;
     private ZooKeeperClient? _unchecked;      // the client of a session that listeners must not use yet
     private Func<ZooKeeperClient, Task>? _check;
-    private bool _ended;
+    private bool _ended, _isAway;
 
     /// <summary>The ZooKeeper client of the current session.</summary>
     public ZooKeeperClient Client => Volatile.Read(ref _client)
@@ -82,6 +82,28 @@ public sealed class EnsembleSession(ZooKeeperClientSettings settings, INetwork n
         if (client is not null) await client.DisposeAsync().ConfigureAwait(false);
     }
 
+    internal bool IsAway => Volatile.Read(ref _isAway);
+
+    /// <summary>Ends the session, and opens no other until <see cref="Return"/> is called.</summary>
+    internal void Leave()
+    {
+        lock (_gate)
+        {
+            _isAway = true;
+            Notify(Client, ClientState.Expired);
+        }
+        _background.Run(Client.DisposeAsync().AsTask());
+    }
+
+    internal void Return()
+    {
+        lock (_gate)
+        {
+            _isAway = false;
+            if (!_ended) Open();
+        }
+    }
+
     private void Open(int afterMs = 0)
     {
         var client = new ZooKeeperClient(settings, network, clock, log);
@@ -101,7 +123,7 @@ public sealed class EnsembleSession(ZooKeeperClientSettings settings, INetwork n
     {
         lock (_gate)
         {
-            if (_ended || client != _client) return;
+            if (_ended || _isAway || client != _client) return;
             if (state == ClientState.Connected && client == _unchecked) _background.Run(CheckAsync(client));
             else Notify(client, state);
             if (state == ClientState.Expired) Open();
@@ -136,7 +158,7 @@ public sealed class EnsembleSession(ZooKeeperClientSettings settings, INetwork n
         }
         lock (_gate)
         {
-            if (client != _unchecked) return;
+            if (_isAway || client != _unchecked) return;
             _unchecked = null;
             if (client.State == ClientState.Connected) Notify(client, ClientState.Connected);
         }

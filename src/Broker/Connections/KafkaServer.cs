@@ -37,6 +37,7 @@ public sealed class KafkaServer(
     private readonly List<(IListener Port, string? Name)> _listeners = [];
     private long _next;
     private bool _ended;
+    private volatile bool _turnsAllAway;
 
     public RequestTimes Times { get; } = new(clock);
 
@@ -82,7 +83,8 @@ public sealed class KafkaServer(
         while (await acceptor.AcceptAsync().ConfigureAwait(false) is { } accepted)
         {
             if (Limits is not null) await Limits.Rates.PaceAsync(name).ConfigureAwait(false);
-            if (Limits?.TryAdd(accepted.Remote.Address, name) == false) accepted.Dispose();
+            if (_turnsAllAway) accepted.Abort();
+            else if (Limits?.TryAdd(accepted.Remote.Address, name) == false) accepted.Dispose();
             else _background.Run(AdmitAsync(accepted, name));
         }
     }
@@ -122,6 +124,14 @@ public sealed class KafkaServer(
         foreach (var (port, _) in _listeners) port.Dispose();
         _disposed.Cancel();
         foreach (var connection in open) connection.End();
+    }
+
+    /// <summary>Breaks all connections and each new one, or ends that.</summary>
+    internal void TurnAllAway(bool isOn)
+    {
+        ServerConnection[] open;
+        lock (_gate) (_turnsAllAway, open) = (isOn, isOn ? [.. _connections] : []);
+        foreach (var connection in open) connection.Abort();
     }
 
     private async Task CloseIdleAsync()
@@ -167,7 +177,7 @@ public sealed class KafkaServer(
             Logins = listener is null ? null : Logins.GetValueOrDefault(listener),
         };
         bool isOpen;
-        lock (_gate) isOpen = !_ended && _connections.Add(connection);
+        lock (_gate) isOpen = !_ended && !_turnsAllAway && _connections.Add(connection);
         if (!isOpen) connection.Abort();
         try
         {

@@ -26,6 +26,8 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
 
     internal AuditLog? Audit { get; init; }
 
+    internal DiskWatch? Disks { get; init; }
+
     internal AclWatch? Acls { get; init; }
 
     internal QuotaAccounts? Quotas { get; init; }
@@ -48,8 +50,8 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
     }
 
     /// <inheritdoc/>
-    public string? WhyNotHealthy =>
-        registrar.Trouble ?? cluster.Troubles.Current ?? controller.Trouble ?? partitions.RefusedReplicas.Trouble;
+    public string? WhyNotHealthy => Disks?.Trouble
+        ?? registrar.Trouble ?? cluster.Troubles.Current ?? controller.Trouble ?? partitions.RefusedReplicas.Trouble;
 
     /// <inheritdoc/>
     public Task PingAsync() =>
@@ -58,6 +60,9 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
     /// <inheritdoc/>
     public async Task<IEnumerable<Metric>> MetricsAsync()
     {
+        // The other metrics come from the event loops, which may be waiting for the disk.
+        if (Disks is { Blocks: true })
+            return [.. BrokerMetrics.OfRequests(server), .. Disks.Metrics, .. ProcessMetrics.Read()];
         var coordinated = await groups.GroupsAsync().ConfigureAwait(false);
         return
         [
@@ -69,6 +74,7 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
                 ? []
                 : TransactionViews.Metrics(await Transactions.ReportAsync().ConfigureAwait(false)),
             .. Audit is null ? [] : (Metric[])[Audit.Refusals],
+            .. Disks?.Metrics ?? [],
             .. Acls?.Metrics ?? [],
             .. Quotas is null ? [] : (Metric[])[Quotas.Waits],
             .. ProcessMetrics.Read(),

@@ -1,4 +1,5 @@
 using Reference.Broker.Storage;
+using Reference.Replication;
 using Reference.Replication.Replicas;
 
 namespace Reference.Broker.Partitions;
@@ -6,7 +7,7 @@ namespace Reference.Broker.Partitions;
 /// <summary>The work on a log that time asks for: retention, compaction and flushes.</summary>
 public sealed partial class HostedPartition
 {
-    private bool _hasFlushDeadline;
+    private bool _hasFlushDeadline, _looksForSuccessor;
     private ReplicaState? _checkpointed;        // a state in which the checkpoint's timer has only set itself again
 
     /// <summary>Tells the replica that a timer has run out. A checkpoint doesn't depend on the time, so an idle replica
@@ -17,6 +18,20 @@ public sealed partial class HostedPartition
         if (isCheckpoint && ReferenceEquals(before, _checkpointed)) host.SetAlarm(this, alarm);
         else if (Take(new AlarmFired(alarm, host.Clock.NowMs)) is null && isCheckpoint)
             _checkpointed = ReferenceEquals(before, State) ? before : null;
+    }
+
+    internal void LookForSuccessor(BrokerSet fetching)
+    {
+        if (_looksForSuccessor || !Replica.MayBeDeposed(State, fetching)) return;
+        _looksForSuccessor = true;
+        var reading = host.ReadStateAsync(this);
+        host.WhenDone(reading, () =>
+        {
+            _looksForSuccessor = false;
+            if (reading.Result is not { } stored || host.Replica.CommandAfter(State, stored) is not { } stop) return;
+            host.NoteSuccessor(id, stored);
+            TakeOrder(stop);
+        });
     }
 
     /// <summary>Deletes the log's oldest segments when they are too old or the log is too large. Does nothing unless
@@ -112,7 +127,13 @@ public sealed partial class HostedPartition
         (_flushRequested, _flushing, _unflushed) = (false, true, 0);
         var startUs = host.Clock.NowUs;
         var (flushed, (done, point)) = (log, log.BeginFlush());
-        host.WhenDone(done, () => OnFlushed(flushed, point, startUs));
+        var awaited = State.Settings.Acknowledges == AcknowledgementPoint.Flushed ? 1 : 0;
+        host.CountAwaitedFlushes(awaited);
+        host.WhenDone(done, () =>
+        {
+            host.CountAwaitedFlushes(-awaited);
+            OnFlushed(flushed, point, startUs);
+        });
     }
 
     private void OnFlushed(PartitionLog flushed, FlushPoint point, long startUs)

@@ -99,6 +99,8 @@ public sealed partial class HostedPartitions
         var wanted = _alarmed[alarm].ToArray();
         _alarmed[alarm].Clear();
         if (alarm == HostAlarm.Retry) _nextRetriesMs = Clock.NowMs + wanted.Length / RetriesPerMs;
+        if (alarm == HostAlarm.LagCheck && Contacts.FetchingWithin(Settings.ReplicaLagTimeMaxMs) is var fetching)
+            foreach (var partition in wanted) partition.LookForSuccessor(fetching);
         foreach (var partition in wanted) partition.Fire((ReplicaAlarm)alarm);
     }
 

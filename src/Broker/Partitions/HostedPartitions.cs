@@ -43,6 +43,7 @@ public sealed partial class HostedPartitions : IPartitions
     private LeadershipChanged? _leadershipChanged;
     private long? _timeoutAlarmMs;
     private long _token;
+    private int _awaitedFlushes;
     private Task _compaction = Task.CompletedTask;
     private bool _highWatermarksDirty, _recoveryPointsDirty, _areCheckpointsPaused;
 
@@ -87,7 +88,12 @@ public sealed partial class HostedPartitions : IPartitions
     /// snapshot after each change, and any thread can read it.</summary>
     internal ImmutableDictionary<PartitionId, LogSettings> PublishedSettings => Volatile.Read(ref _publishedSettings);
 
+    /// <summary>Whether acknowledgements wait for a flush. Any thread can ask.</summary>
+    internal bool AwaitsFlush => Volatile.Read(ref _awaitedFlushes) > 0;
+
     internal BrokerSettings Settings { get; }
+
+    internal Contacts Contacts => field ??= new(Clock);
 
     /// <summary>The settings with the changes that an operator has made while the broker runs.</summary>
     internal BrokerSettings Live => _cluster.Settings ?? Settings;
@@ -195,6 +201,27 @@ public sealed partial class HostedPartitions : IPartitions
 
     internal void ReadState(HostedPartition partition, ReadState order) => Watch(ReadStateAsync(partition, order));
 
+    internal async Task<PartitionState?> ReadStateAsync(HostedPartition partition)
+    {
+        try
+        {
+            return await _cluster.ReadState(partition.Id, partition.Log.TopicId).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            return null;        // The broker is closing, and its partitions are next.
+        }
+    }
+
+    internal void NoteSuccessor(PartitionId id, PartitionState stored)
+    {
+        LogInfo($"{id}: the ensemble shows that this leader has been replaced: {stored}");
+        (_cluster as ILearnsLeaders)?.Learn(id, stored);
+    }
+
+    /// <summary>Counts the flushes without which records aren't acknowledged.</summary>
+    internal void CountAwaitedFlushes(int more) => Volatile.Write(ref _awaitedFlushes, _awaitedFlushes + more);
+
     private async Task WriteIsrAsync(HostedPartition partition, WriteIsr order)
     {
         int? version = null;
@@ -296,9 +323,19 @@ public sealed partial class HostedPartitions : IPartitions
         return done;
     }
 
+    /// <summary>An idle loop runs on the caller's thread. If that is in another loop, such as the groups', a stalled
+    /// disk would stop that one too.</summary>
     internal void Post(Work work)
     {
-        if (!_loop.Inbox.Post(work)) work.Cancel();
+        if (!_loop.Inbox.Add(work)) work.Cancel();
+        else if (_loop.Scope.IsInsideAnother) Watch(WakeLaterAsync());
+        else _loop.Inbox.Wake();
+    }
+
+    private async Task WakeLaterAsync()
+    {
+        await Task.Yield();
+        _loop.Inbox.Wake();
     }
 }
 

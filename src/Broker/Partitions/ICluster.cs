@@ -65,3 +65,9 @@ public interface ICluster
     /// <summary>Returns where the clients of a listener reach a broker, or null if they can't.</summary>
     (string Host, int Port, string? Rack)? EndpointOf(BrokerId broker, string? listener) => null;
 }
+
+/// <summary>A cluster whose metadata can take a leader that no controller has announced.</summary>
+internal interface ILearnsLeaders
+{
+    void Learn(PartitionId partition, PartitionState stored);
+}

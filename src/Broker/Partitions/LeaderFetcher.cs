@@ -40,7 +40,7 @@ public readonly record struct EpochEndQuery(HostedPartition Partition, LeaderEpo
 public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, BrokerId leader, ILogger log,
     CancellationToken closing) : IDisposable
 {
-    private const int SocketTimeoutMs = 30_000;       // replica.socket.timeout.ms
+    private const int ChecksPerDeadline = 4, MinDeadlineMs = 2000, DeadlineOfManyMs = 30_000;
     // A new fetch request waits this long for the response to the current request. Then the fetcher closes the
     // connection and sends the new request.
     private const int PreemptAfterMs = 20;
@@ -128,22 +128,22 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         _isWatched = true;
     }
 
-    /// <summary>Closes the connection if the leader hasn't responded for more than 30 seconds. Without this timeout,
-    /// the connection could stay open after the leader's machine has lost power.</summary>
+    /// <summary>Closes a connection on which a request waits, and no byte arrives for as long as a follower may lag.
+    /// TCP would try again ever more rarely, and so come back long after the network.</summary>
+    [Rule("REPL-FETCH-7")]
     private async Task CloseOnTimeoutAsync()
     {
-        try
+        var deadlineMs = (long)host.Settings.ReplicaFetchWaitMaxMs + host.Settings.ReplicaLagTimeMaxMs;
+        var (seen, silent) = ((SentAtMs: long.MaxValue, Reads: 0), 0);
+        while (await host.Clock.TryDelay(CheckMs(), closing).ConfigureAwait(false))
         {
-            while (true)
-            {
-                await host.Clock.Delay(SocketTimeoutMs, closing).ConfigureAwait(false);
-                if (host.Clock.NowMs - Volatile.Read(ref _sentAtMs) > SocketTimeoutMs) _connection?.Dispose();
-            }
+            var connection = _connection;
+            var now = (SentAtMs: Volatile.Read(ref _sentAtMs), Reads: connection?.Reads ?? 0);
+            (seen, silent) = (now, now == seen && now.SentAtMs != long.MaxValue ? silent + 1 : 0);
+            if (silent == ChecksPerDeadline) connection?.Dispose();
         }
-        catch (OperationCanceledException)
-        {
-            // closing
-        }
+
+        long CheckMs() => Math.Max(deadlineMs, HasMany() ? DeadlineOfManyMs : MinDeadlineMs) / ChecksPerDeadline;
     }
 
     private async Task RunAsync()
@@ -263,8 +263,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             NoteOutcome(_inFlight.All.Keys.First(), response.Error);
             return;
         }
-        if (_isUnreachable) log.LogInformation("broker {Leader} can be reached again", leader);
-        _isUnreachable = false;
+        if (_isUnreachable) ReportReached();
         if (_session.UsesIds) foreach (var topic in response.Topics) topic.Name = _inFlight.NameOf(topic.TopicId);
         var answers = FetchedBatches.In(response, _inFlight.All);
         if (answers.Count > BriefWork.MaxPartitions) await SocketThreads.LeaveAsync();
@@ -352,6 +351,13 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             host.RefusedReplicas.Note(new(IsOwn: false, leader, id, error));
     }
 
+    private void ReportReached()
+    {
+        log.LogInformation("broker {Leader} can be reached again", leader);
+        _isUnreachable = false;
+        host.Contacts.NoteLeader(leader, isReached: true);
+    }
+
     /// <summary>Tells the follower replicas that use this fetcher that their leader is unreachable. Each replica
     /// decides when to contact the leader again.</summary>
     private void ReportUnreachable(IOException why)
@@ -372,6 +378,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             log.LogWarning("broker {Leader} can't be reached, so {Count} partitions fall behind: {Why}",
                 leader, waiting.Count, why.Message);
         _isUnreachable = true;
+        host.Contacts.NoteLeader(leader, isReached: false);
         host.Post(Work.Of(() =>
         {
             foreach (var (partition, epoch) in waiting) partition.Take(new LeaderUnreachable(epoch));

@@ -86,6 +86,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
             : BrokerEpoch.Unknown;
         if (request.Replica is { BrokerEpoch: >= 0 } named) brokerEpoch = new(named.BrokerEpoch);
         var registered = IsFollower ? host.BrokerEpochOf(new(ReplicaId)) : BrokerEpoch.Unknown;
+        if (registered != BrokerEpoch.Unknown) host.Contacts.NoteFetch(new(ReplicaId));
         return new(new(ReplicaId), brokerEpoch, registered, caller.Version, request.IsolationLevel, request.RackId,
             _rights?.Acls);
     }

@@ -50,7 +50,8 @@ internal static class ObeyedKeys
         Joint("zookeeper.connect", s => s.ZooKeeperConnect, "The ensemble, as `host:port,host:port/chroot`. Required."),
         Number("zookeeper.session.timeout.ms", Int(100), s => s.ZooKeeperSessionTimeoutMs,
             (s, n) => s with { ZooKeeperSessionTimeoutMs = (int)n },
-            "After how long a silent broker counts as dead. Kafka's default is 18000."),
+            "After how long a broker that doesn't reach the ensemble counts as dead. It should outlast `syncLimit` "
+            + "and a change of server."),
         Number("zookeeper.connection.timeout.ms", Int(100), s => s.ZooKeeperConnectionTimeoutMs,
             (s, n) => s with { ZooKeeperConnectionTimeoutMs = (int)n },
             "How long a starting broker waits for the ensemble."),

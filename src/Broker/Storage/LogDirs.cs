@@ -20,9 +20,11 @@ internal sealed class LogDirs : IDisposable
     public LogDirs(IDisk first, BrokerSettings settings, IReadOnlyList<IDisk>? others, FilePool? pool = null)
     {
         _opened = others is null ? [.. settings.LogDirs.Skip(1).Select(path => new FileDisk(path))] : [];
-        IDisk[] disks = [first, .. others ?? _opened];
-        (_disks, Pool) = (pool is null ? disks : [.. disks.Select(pool.Over)], pool);
+        Watched = [.. (others ?? _opened).Prepend(first).Select(disk => new WatchedDisk(disk))];
+        (_disks, Pool) = (pool is null ? [.. Watched] : [.. Watched.Select(pool.Over)], pool);
     }
+
+    public IReadOnlyList<WatchedDisk> Watched { get; }
 
     public FilePool? Pool { get; }
 

@@ -18,7 +18,7 @@ public sealed partial class LogFolder
     {
         try
         {
-            if (FilePool.Beneath(_disk) is FileDisk && new DriveInfo(_disk.Root) is var drive)
+            if (WatchedDisk.Beneath(FilePool.Beneath(_disk)) is FileDisk && new DriveInfo(_disk.Root) is var drive)
                 return (drive.TotalSize, drive.AvailableFreeSpace);
         }
         catch (Exception e) when (e is IOException or UnauthorizedAccessException)

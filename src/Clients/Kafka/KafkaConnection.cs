@@ -15,6 +15,7 @@ public sealed partial class KafkaConnection : IDisposable
     private const int MaxFrameBytes = 256 * 1024 * 1024;
 
     private readonly IConnection _connection;
+    private readonly FrameSource _frames;
     private readonly string _clientId;
     private readonly Func<int> _nextCorrelationId;
     private readonly object _gate = new();
@@ -33,6 +34,7 @@ public sealed partial class KafkaConnection : IDisposable
         _login = connection as SaslConnection;
         _clientId = clientId;
         _nextCorrelationId = nextCorrelationId ?? (() => _correlation++);
+        _frames = new(connection, MaxFrameBytes);
         _ = ReceiveAllAsync();
     }
 
@@ -72,6 +74,9 @@ public sealed partial class KafkaConnection : IDisposable
     /// <summary>Whether the code that awaits a response runs on the thread that has received it. That saves a thread
     /// switch, but delays the next response, so it suits a caller that sends one request at a time.</summary>
     internal bool AnswersInline { get; set; }
+
+    /// <inheritdoc cref="FrameSource.Reads"/>
+    internal int Reads => _frames.Reads;
 
     /// <summary>This task completes when the connection is closed or broken.</summary>
     public Task Closed => _closed.Task;
@@ -221,7 +226,7 @@ public sealed partial class KafkaConnection : IDisposable
 
     private async Task ReceiveAllAsync()
     {
-        using var frames = new FrameSource(_connection, MaxFrameBytes);
+        using var frames = _frames;
         try
         {
             while (await frames.ReadAsync().ConfigureAwait(false) is { } frame) Receive(frame);

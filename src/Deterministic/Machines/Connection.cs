@@ -13,11 +13,14 @@ internal sealed class Connection(Network network, int machine, Process process, 
     private readonly Queue<ReadOnlyMemory<byte>> _inFlight = [], _arrived = [];     // an empty packet ends the stream
     private readonly Signal _changed = new(process);
     private ReadOnlyMemory<byte> _unread;
-    private bool _isBroken;
+    private bool _isBroken, _isDead;
 
     public int Machine => machine;
 
     public IPEndPoint Remote => remote;
+
+    /// <summary>Whether this end has opened the connection.</summary>
+    public bool IsDialer { get; init; }
 
     /// <summary>The other end of the connection.</summary>
     public Connection Peer { get; set; } = null!;
@@ -60,7 +63,7 @@ internal sealed class Connection(Network network, int machine, Process process, 
 
     public void KeepAlive(int seconds) => process.Scheduler.After(seconds * 1_000_000L, () =>
     {
-        if (_isBroken) return;
+        if (_isBroken || _isDead) return;
         network.Transmit(machine, Peer.Machine, Peer.ResetIfBroken);
         KeepAlive(seconds);
     });
@@ -85,6 +88,9 @@ internal sealed class Connection(Network network, int machine, Process process, 
         _changed.Raise();
     }
 
+    /// <summary>Drops all that either end sends from now on.</summary>
+    public void Deaden() => _isDead = Peer._isDead = true;
+
     private bool HasUnread()
     {
         if (_unread.IsEmpty && _arrived.TryPeek(out var next) && !next.IsEmpty) _unread = _arrived.Dequeue();
@@ -93,11 +99,15 @@ internal sealed class Connection(Network network, int machine, Process process, 
 
     private void Send(ReadOnlyMemory<byte> packet)
     {
+        if (_isDead) return;
         Peer._inFlight.Enqueue(packet);
         network.Transmit(machine, Peer.Machine, Peer.ReceiveOldest);
     }
 
-    private void SendReset() => network.Transmit(machine, Peer.Machine, Peer.Break);
+    private void SendReset()
+    {
+        if (!_isDead) network.Transmit(machine, Peer.Machine, Peer.Break);
+    }
 
     private void ReceiveOldest()
     {

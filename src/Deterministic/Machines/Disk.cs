@@ -15,7 +15,7 @@ internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock)
     public long StalledUntilUs { get; set; }
 
     /// <summary>How much longer than usual each asynchronous flush takes.</summary>
-    public long SlownessUs { get; init; }
+    public long SlownessUs { get; set; }
 
     public void LosePower() => LosePower(scheduler.Random);
 

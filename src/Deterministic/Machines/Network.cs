@@ -11,6 +11,7 @@ internal sealed class Network(Scheduler scheduler)
     private const int MinDelayUs = 50, MaxDelayUs = 1500;
 
     private readonly List<(int From, int To)> _cuts = [];
+    private readonly List<(int From, int To, bool Refuses)> _firewalls = [];
     private readonly HashSet<int> _withoutPower = [];
     private readonly Dictionary<IPEndPoint, Listener> _listeners = [];
     private readonly List<Connection> _open = [];
@@ -41,6 +42,24 @@ internal sealed class Network(Scheduler scheduler)
         _cuts.Remove((from, to));
         ResendHeld();
     }
+
+    /// <summary>Lets the open connections between two machines carry nothing more, without telling either. After a long
+    /// cut, TCP waits so long before it tries again that the effect is the same.</summary>
+    public void Deaden(int one, int other)
+    {
+        foreach (var connection in OpenedBy(one, other).Concat(OpenedBy(other, one))) connection.Deaden();
+    }
+
+    /// <summary>Refuses or drops the connections that one machine opens to another, including the open ones.</summary>
+    public void Block(int from, int to, bool refuses)
+    {
+        _firewalls.Add((from, to, refuses));
+        foreach (var connection in OpenedBy(from, to))
+            if (refuses) connection.Abort();
+            else connection.Deaden();
+    }
+
+    public void Unblock(int from, int to, bool refuses) => _firewalls.Remove((from, to, refuses));
 
     /// <summary>Closes the ports and connections of a machine whose process has ended. If the machine has lost power,
     /// its peers aren't notified until they send a packet to the restarted machine.</summary>
@@ -81,6 +100,9 @@ internal sealed class Network(Scheduler scheduler)
             else arrive();
         }, new(Cause.Packet, to, from)));
 
+    private List<Connection> OpenedBy(int from, int to) =>
+        _open.FindAll(c => c.IsDialer && c.Machine == from && c.Peer.Machine == to);
+
     private long DistanceUs(int from, int to) =>
         DistancesMs.Count == 0 || from == to ? 0 : 1000L * (DistancesMs[from] + DistancesMs[to]);
 
@@ -98,8 +120,10 @@ internal sealed class Network(Scheduler scheduler)
         var registration = cancellation.Register(() => process.Post(() => done.TrySetCanceled(cancellation)));
         Transmit(from, to, () =>
         {
-            if (done.Task.IsCompleted || process.IsDead) return;
-            var connection = _listeners.TryGetValue(address, out var listener) ? Pair(from, process, listener) : null;
+            if (done.Task.IsCompleted || process.IsDead || _firewalls.Contains((from, to, false))) return;
+            var connection = !_firewalls.Contains((from, to, true)) && _listeners.TryGetValue(address, out var listener)
+                ? Pair(from, process, listener)
+                : null;
             Transmit(to, from, () => process.Post(() =>
             {
                 registration.Dispose();
@@ -114,7 +138,7 @@ internal sealed class Network(Scheduler scheduler)
     private Connection Pair(int from, Process process, Listener listener)
     {
         var source = new IPEndPoint(IPAddress.Parse(HostOf(from)), 10_000 + _connections++ % 50_000);
-        var near = new Connection(this, from, process, listener.Local);
+        var near = new Connection(this, from, process, listener.Local) { IsDialer = true };
         var far = new Connection(this, MachineOf(listener.Local), listener.Process, source) { Peer = near };
         near.Peer = far;
         _open.AddRange(near, far);

@@ -53,12 +53,25 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Ensemble.Storage.SnapshotFile", "Publish", "FlushFolder"),
     ];
 
+    /// <summary>The bugs for the scenario <c>half-dead</c>. Each switches off a rule of a host.</summary>
+    internal static ImmutableArray<PlantedBug> OfDeadlines { get; } =
+    [
+        LeftOut("dead-peer-link", "An ensemble server keeps a link on which nothing arrives.",
+            "Ensemble.Peers.PeerLink/<WatchAsync>", "MoveNext", "Close"),
+        LeftOut("dead-fetch", "A follower waits for ever for its leader's response.",
+            "Broker.Partitions.LeaderFetcher/<CloseOnTimeoutAsync>", "MoveNext", "Dispose"),
+        LeftOut("hung-leader", "A broker whose disk hangs stays in the cluster.",
+            "Broker.Monitoring.DiskWatch/<RunAsync>", "MoveNext", "Invoke"),
+        LeftOut("untold-leader", "A leader that no controller reaches never learns of its successor.",
+            "Broker.Partitions.HostedPartitions", "OnAlarm", "LookForSuccessor"),
+    ];
+
     /// <summary>The method from which the call is left out, or null if a mistake replaces the call. A call that is
     /// left out returns false, if anything.</summary>
     private string? Caller { get; init; }
 
     public static PlantedBug[] Named(params string?[] names) =>
-        [.. All.Concat(OfStorage).Where(bug => names.Contains(bug.Name))];
+        [.. All.Concat(OfStorage).Concat(OfDeadlines).Where(bug => names.Contains(bug.Name))];
 
     internal void PlantIn(ModuleDefinition module)
     {

@@ -24,7 +24,7 @@ internal sealed class Bursts
         _everyMs = mix.Focus == Focus.Ensemble ? random.Any(1500, 3000) : random.Any(4000, 7000);
         _machines = [.. Plan.MachinesOf(mix).Where(machine =>
             mix.Focus != (Plan.IsBroker(machine) ? Focus.Ensemble : Focus.Brokers))];
-        _kinds = [.. Outages, .. Enum.GetValues<FaultKind>().Where(_ => random.Next(2) == 0)];
+        _kinds = [.. Outages, .. Plan.BriefKinds.Where(_ => random.Next(2) == 0)];
     }
 
     public IEnumerable<Fault> Draw(int minutes) =>

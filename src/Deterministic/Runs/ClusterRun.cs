@@ -114,6 +114,7 @@ internal sealed class ClusterRun
         var work = new Workload(_access, AllReplicas, pace, Plan.Seed, Checker)
         {
             TransactsAndMoves = Plan.Mix is { Focus: not Focus.Ensemble },
+            SparesLeaders = Plan.Mix is { Focus: Focus.HalfDead },
             Misbehaves = true,
         };
         await work.StartAsync();
@@ -162,12 +163,30 @@ internal sealed class ClusterRun
         var (requests, acknowledged) = (_requests, Acknowledged);
         var faults = Plan.Faults.Where(fault => fault.AtMs / Plan.MinuteMs == _minutes.Count).ToList();
         var minute = Process.Running.Sleep(Plan.MinuteMs * 1000L);
+        if (Plan.Mix is { Focus: Focus.HalfDead }) Process.Running.Start(() => WatchHalfDead(work));
         await injector.InjectAsync(faults);
         foreach (var writer in Plan.Mix is null ? [] : await work.AwaitProgress(LongestStall, default))
             Checker.NotHealed($"{writer} has no acknowledgement {LongestStall.TotalSeconds} s after the last fault");
         await minute;
         _minutes.Add(new(faults.Count, _requests - requests, Acknowledged - acknowledged));
         if (injector.IsDataMissing && await FindProblem() is null) injector.Recovered();
+    }
+
+    /// <summary>Checks that each client and each partition makes progress while this minute's faults last.</summary>
+    private async Task WatchHalfDead(Workload work)
+    {
+        for (var phase = 0; phase < Plan.MinuteMs / LastingFaults.PhaseMs; phase++)
+        {
+            var ended = Process.Running.Sleep(LastingFaults.PhaseMs * 1000L);
+            await Process.Running.Sleep(LastingFaults.GraceMs * 1000L);
+            var before = work.Progresses.Select(progress => (progress, Count: progress.Acknowledged())).ToList();
+            await Process.Running.Sleep((LastingFaults.LastsMs - LastingFaults.GraceMs) * 1000L);
+            foreach (var (progress, _) in before.Where(one => one.progress.Acknowledged() == one.Count))
+                Checker.NotHealed($"{progress.Who} got no acknowledgement beside half-dead servers: "
+                    + (progress.IsOfZnodes ? $"{Zab.Timeliness.HealthyQuorumsCommit}"
+                        : $"{Replication.Controllers.ClusterProgress.HealthyReplicasCommit}"));
+            await ended;
+        }
     }
 
     private async Task SlowDownLinks()

@@ -9,7 +9,7 @@ namespace Reference.Deterministic.Runs;
 internal sealed class Injector(ClusterRun run)
 {
     private const int StallBeforePowerLossMs = 1000, ShutdownMs = 5000, MaxJumpMs = 3_600_000, NearMs = 1000;
-    private const int CueMs = 2000;
+    private const int CueMs = 2000, MaxCrawlMs = 4000;
     private const int CorruptUntilMs = 55_000;       // measured from the start of the current minute
 
     private readonly List<(Server Server, bool IsReal)> _lostData = [];
@@ -70,6 +70,20 @@ internal sealed class Injector(ClusterRun run)
                 + (fault.Other > 0 ? $", except those of the {Plan.NameOf(fault.Other)}" : ""), LinksOf(fault)),
             FaultKind.Reset => Reset(server),
             FaultKind.ClockJump => Jump(hit, run.Scheduler.Random.Next(-MaxJumpMs, MaxJumpMs)),
+            FaultKind.CrawlingDisk => Crawl(hit, run.Scheduler.Random.Next(MaxCrawlMs)),
+            FaultKind.Refusal => AmongPeers(hit, "its peers refuse its connections",
+                (peer, on) => Block(fault.Machine, peer, refuses: true, on)),
+            FaultKind.Unreachable => AmongPeers(hit, "the connections of its peers are dropped",
+                (peer, on) => Block(peer, fault.Machine, refuses: false, on)),
+            FaultKind.Severance => AmongPeers(hit, "it is cut from its peers", (peer, on) =>
+            {
+                Block(fault.Machine, peer, refuses: false, on);
+                Block(peer, fault.Machine, refuses: false, on);
+            }),
+            FaultKind.DeadLinks => AmongPeers(hit, "its open connections with its peers fall silent", (peer, on) =>
+            {
+                if (on) run.Network.Deaden(fault.Machine, peer);
+            }),
             _ => throw new ArgumentOutOfRangeException(nameof(fault)),
         });
         _faulty.Remove(server);
@@ -132,6 +146,22 @@ internal sealed class Injector(ClusterRun run)
         server.Log(LogLine.OfFault, $"the disk finishes no flush for {ms} ms");
         server.Disk.StalledUntilUs = Math.Max(server.Disk.StalledUntilUs, run.Scheduler.NowUs + ms * 1000L);
         return Sleep(ms);
+    }
+
+    private static Task Crawl(Hit hit, int ms) => Switch(hit, $"each flush takes {ms} ms longer",
+        on => hit.Server.Disk.SlownessUs += (on ? ms : -ms) * 1000L);
+
+    /// <summary>Switches a fault between a server and each other one of its kind.</summary>
+    private Task AmongPeers(Hit hit, string what, Action<int, bool> set) => Switch(hit, what, on =>
+    {
+        foreach (var peer in run.Servers.Where(peer => peer != hit.Server && peer.IsBroker == hit.Server.IsBroker))
+            set(peer.Machine, on);
+    });
+
+    private void Block(int from, int to, bool refuses, bool on)
+    {
+        if (on) run.Network.Block(from, to, refuses);
+        else run.Network.Unblock(from, to, refuses);
     }
 
     private Task Reset(Server server)

@@ -13,6 +13,9 @@ internal enum Focus
     Ensemble,
     Brokers,
     Both,
+
+    /// <summary>One of each kind at a time, with <see cref="LastingFaults"/>.</summary>
+    HalfDead,
 }
 
 /// <summary>What the ensemble has beside its three voters.</summary>
@@ -31,7 +34,10 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
 
     // Runs take turns, so that a short search has each of these, and a long one each combination.
     private static readonly Focus[] Foci =
-        [Focus.Both, Focus.Ensemble, Focus.Brokers, Focus.Ensemble, Focus.Brokers, Focus.Ensemble, Focus.Calm];
+    [
+        Focus.Both, Focus.Ensemble, Focus.Brokers, Focus.Ensemble, Focus.Brokers, Focus.Ensemble, Focus.Calm,
+        Focus.Both, Focus.Ensemble, Focus.Brokers, Focus.HalfDead, Focus.HalfDead, Focus.Ensemble, Focus.Calm,
+    ];
 
     private static readonly Fourth[] Fourths =
         [Fourth.Observer, Fourth.Voter, Fourth.None, Fourth.Observer, Fourth.None];
@@ -62,6 +68,8 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
         // No ordinary client would use these features.
         if (hasReadOnlyMode) visitors |= (int)Visiting.StaleReader;
         if (hasRacks) visitors |= (int)Visiting.Impostor;
+        // A visitor may change the settings on which the stated times rest.
+        if (focus == Focus.HalfDead) visitors = 0;
         return new(focus, visitors & (int)(isOnEnsemble ? Visiting.OfEnsemble : Visiting.All),
             random.Any(1, 2) * (isOnEnsemble ? 100 : 500), SnapCount: random.Any(10, 50, 300),
             EnsembleSlownessMs: random.Any(0, 3, 10, 20))

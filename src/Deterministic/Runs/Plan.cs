@@ -7,7 +7,7 @@ namespace Reference.Deterministic.Runs;
 public enum FaultKind
 {
     Kill, Shutdown, Pause, PowerLoss, EmptyDisk, RottenDisk, FullDisk, StalledDisk, OneWayLink, Isolation, Reset,
-    ClockJump,
+    ClockJump, CrawlingDisk, Refusal, Unreachable, Severance, DeadLinks,
 }
 
 /// <summary>A fault that hits one machine for a while.</summary>
@@ -41,6 +41,10 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     internal const int FourthServer = Clients + 1;
     private const int MinutesPerRun = 2, SeedsPerAttempt = 3, SlowDisksOneIn = 20, MaxSlownessMs = 100;
 
+    /// <summary>The other kinds show something only if they last, so they belong to <see cref="LastingFaults"/>.
+    /// </summary>
+    internal static readonly FaultKind[] BriefKinds = Enum.GetValues<FaultKind>()[..(int)FaultKind.CrawlingDisk];
+
     /// <summary>An extra delay, in milliseconds, that is added to every disk flush on the brokers throughout the
     /// run.</summary>
     public int DiskSlownessMs { get; init; }
@@ -66,8 +70,12 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
         {
             var runSeed = random.Next(1_000_000_000);
             var mix = Mix.Draw(random, run[0] / MinutesPerRun);
-            var faults = mix.Focus != Focus.Calm ? new Bursts(mix, random).Draw(run.Length)
-                : Enumerable.Range(0, run.Length).SelectMany(minute => FaultsOf(minute, random));
+            var faults = mix.Focus switch
+            {
+                Focus.Calm => Enumerable.Range(0, run.Length).SelectMany(minute => FaultsOf(minute, random)),
+                Focus.HalfDead => LastingFaults.Draw(run.Length, random),
+                _ => new Bursts(mix, random).Draw(run.Length),
+            };
             yield return new(runSeed, run.Length, random.Next(2) == 0, [.. faults])
             {
                 Mix = mix,
@@ -125,7 +133,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
         var at = minute * MinuteMs + random.Next(11_000, 14_000);
         if (random.Next(6) > 0)
             return Enumerable.Range(0, Any([1, 1, 1, 2, 3, 4])).Select(_ =>
-                One(at += Time(6000), Any(Enum.GetValues<FaultKind>()), random.Next(1, Servers + 1)));
+                One(at += Time(6000), Any(BriefKinds), random.Next(1, Servers + 1)));
         var kind = Any([FaultKind.Kill, FaultKind.Shutdown, FaultKind.PowerLoss, FaultKind.PowerLoss]);
         var (first, count) = Any([(1, PerKind), (PerKind + 1, PerKind), (1, Servers)]);
         return Enumerable.Range(first, count).Select(machine => One(at, kind, machine));

@@ -28,10 +28,12 @@ internal sealed partial class BroadcastLoop
 
     private string DescribeServer(NodeState s, NodeId id)
     {
+        if (id.Value == _settings.MyId && s.IsStalled) return $"server {id} (this one) waits for its disk";
         if (id.Value == _settings.MyId)
             return $"server {id} (this one) {DescribeVote(s.HasVote, s.Durable.AcceptedEpoch > 0)}";
         if (!s.Ballots.TryGetValue(id, out var ballot)) return $"server {id} doesn't respond";
-        return $"server {id} {DescribeVote(ballot.Standing != Standing.Joining, ballot.HasAcceptedEpoch)}";
+        return $"server {id} {DescribeVote(ballot.Standing != Standing.Joining, ballot.HasAcceptedEpoch)}"
+            + (ballot is { Standing: Standing.Joining, HasAcceptedEpoch: true } ? ", or waits for its disk" : "");
     }
 
     private static string DescribeVote(bool hasVote, bool hasAcceptedEpoch) =>
@@ -45,6 +47,7 @@ internal sealed partial class BroadcastLoop
         var majority = (_settings.Servers.Count / 2 + 1).ToString(CultureInfo.InvariantCulture);
         if (_settings.IsObserver)
             return $"This server is an observer. It needs a leader and a link to {majority} voters, which must list it";
+        if (s.IsStalled) return "The others elect one without this server if they are a majority";
         if (voters > _settings.Servers.Count / 2) return "The servers with a vote are electing one";
         if (s.Durable.AcceptedEpoch == 0 && s.Ballots.Values.All(b => !b.HasAcceptedEpoch))
             return $"Start all servers. If this ensemble is new and one of them can't run yet, create an empty file "

@@ -128,8 +128,8 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         return observers;
     }
 
-    private void PostAlarm(object alarm) =>
-        _loop.Inbox.Post(new(null, alarm is Alarm own ? new AlarmFired(own) : _service.InputFor(alarm)));
+    private void PostAlarm(object alarm) => _loop.Inbox.Post(new(null,
+        alarm is Alarm own ? new AlarmFired(own) : alarm as WriteOverdue ?? _service.InputFor(alarm)));
 
     private void Handle(Item item)
     {
@@ -137,6 +137,12 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         {
             case Message message when IsCurrent(item.Link):
                 Take(new Received(item.Link!.Peer, message));
+                break;
+            case WriteOverdue when !(_overdueAtMs <= _clock.NowMs):
+                break;      // the deadline of a write that has finished
+            case Input news and (Persisted or WriteOverdue):
+                _overdueAtMs = null;
+                Take(news);
                 break;
             case Input input:
                 Take(input);
@@ -196,6 +202,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         _service.Publish();
         foreach (var link in _links.Values) link.Flush();
         Storage.Start();
+        WatchDisk();
         _service.Flush();
         _trace?.Flush();
     }

@@ -19,7 +19,10 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
     private const string Magic = "reference-peer", MachineMagic = "reference-machine";
 
     /// <summary>The versions of the protocol between servers that this release speaks.</summary>
-    internal static readonly (int Lowest, int Highest) Own = (2, 2);
+    internal static readonly (int Lowest, int Highest) Own = (2, 3);
+
+    /// <summary>The first version in which both servers send something at least twice in <c>syncLimit</c>.</summary>
+    internal const int WithBeats = 3;
 
     /// <summary>What to do if two servers have no version in common.</summary>
     internal const string FullRestart =

@@ -31,7 +31,8 @@ public interface ILinkEvents
 /// service in the order in which they were sent. A snapshot is sent in several frames.</summary>
 /// <remarks>Only the server's event loop sends messages, so they leave in the order in which the protocol created them.
 /// The first byte of each frame is its kind. Kind 1 is a message of ZAB, and kind 2 is a message of the service.
-/// Kind 3 is a part of a snapshot. Kind 4 ends a snapshot, and contains the snapshot's zxid.</remarks>
+/// Kind 3 is a part of a snapshot. Kind 4 ends a snapshot, and contains the snapshot's zxid. Kind 5 is an empty
+/// sign of life.</remarks>
 public sealed class PeerLink(
     NodeId peer, IConnection connection, FrameReader reader, ILinkEvents events, ILogger logger)
 {
@@ -45,7 +46,8 @@ public sealed class PeerLink(
     /// the limit, this server closes the connection.</summary>
     private const long MaxQueuedBytes = 256L << 20;
 
-    private const byte Broadcast = 1, Service = 2, SnapshotChunk = 3, SnapshotEnd = 4;
+    private const byte Broadcast = 1, Service = 2, SnapshotChunk = 3, SnapshotEnd = 4, Beat = 5;
+    private const int ChecksPerLimit = 4;
 
     private readonly object _gate = new();
     private readonly List<byte[]> _snapshot = [];
@@ -54,6 +56,9 @@ public sealed class PeerLink(
     private FrameWriter? _writer;
     private List<object>? _behindSnapshot;
     private string? _closeReason;
+    private Task _ping = Task.CompletedTask;
+    private bool _hasSent;
+    private volatile bool _hasReceived;
 
     public NodeId Peer { get; } = peer;
 
@@ -119,6 +124,7 @@ public sealed class PeerLink(
         {
             while (await reader.ReadAsync().ConfigureAwait(false))
             {
+                _hasReceived = true;
                 while (reader.TryRead(out var frame)) Take(frame);
                 events.Wake();
                 await events.RoomAsync().ConfigureAwait(false);
@@ -147,6 +153,43 @@ public sealed class PeerLink(
         events.Ended(this, _closeReason!);
     }
 
+    /// <summary>Sends signs of life, and closes the link if none arrive. Silence counts only while the event loop
+    /// responds, because a long step may hold the thread that would read them.</summary>
+    [Rule("ZAB-LINK-2")]
+    internal async Task WatchAsync(IClock clock, long limitMs, Func<Task> pingLoop, CancellationToken ended)
+    {
+        for (var silent = 0; silent < ChecksPerLimit;)
+        {
+            if (!await clock.TryDelay(Math.Max(1, limitMs / ChecksPerLimit), ended).ConfigureAwait(false)) return;
+            SendBeatIfIdle();
+            if (_hasReceived) (_hasReceived, silent) = (false, 0);
+            else if (_ping.IsCompleted) (_ping, silent) = (PingAsync(), silent + 1);
+        }
+        Close($"nothing has arrived for {limitMs} ms (syncLimit)");
+
+        // An idle loop runs on the thread that pings it, and the beats must go on meanwhile.
+        async Task PingAsync()
+        {
+            await Task.Yield();
+            await Task.WhenAny([pingLoop()]).ConfigureAwait(false);
+        }
+    }
+
+    private void SendBeatIfIdle()
+    {
+        lock (_gate)
+        {
+            if (!_hasSent)
+            {
+                Writer.Begin();
+                Writer.WriteRaw([Beat]);
+                Writer.End();
+            }
+            Writer.Flush();     // A long step of the loop may not have flushed its messages yet.
+            _hasSent = false;
+        }
+    }
+
     private void Take(ReadOnlyMemory<byte> frame)
     {
         if (frame.IsEmpty) throw new MalformedFrameException("an empty frame");
@@ -169,6 +212,8 @@ public sealed class PeerLink(
             case SnapshotEnd:
                 events.Received(this, new Snap(content.ReadZxid(), new(TakeSnapshot())));
                 break;
+            case Beat:
+                break;
             default:
                 throw new MalformedFrameException($"a frame of the unknown kind {kind}");
         }
@@ -184,6 +229,7 @@ public sealed class PeerLink(
 
     private void Encode(object message)
     {
+        _hasSent = true;
         Writer.Begin();
         Writer.WriteRaw([message is Message ? Broadcast : Service]);
         var content = new MessagePackWriter(Writer);

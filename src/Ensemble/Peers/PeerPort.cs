@@ -51,6 +51,9 @@ public sealed partial class PeerPort : IDisposable
         if (_members.Count + settings.Observers.Count > 1 && !settings.IsObserver) _listener = Listen();
     }
 
+    /// <summary>Returns a task that ends when the server's event loop has handled all earlier inputs.</summary>
+    internal Func<Task> PingLoop { get; init; } = () => Task.CompletedTask;
+
     /// <summary>Connects to other servers and accepts connections from them, until this object is disposed.</summary>
     public async Task RunAsync()
     {
@@ -117,12 +120,11 @@ public sealed partial class PeerPort : IDisposable
             try
             {
                 using var connection = await ConnectAsync(host, port).ConfigureAwait(false);
-                connection.KeepAlive(ProbeSeconds);     // detects a dead peer on an idle link between two followers
                 using var end = AbortWhenPortCloses(connection);
                 var link = await StartHandshakeAsync(peer, connection).ConfigureAwait(false);
-                _opened(link);
+                if (link.Version < Hello.WithBeats) connection.KeepAlive(ProbeSeconds);
                 wasOpened = true;
-                await link.RunAsync().ConfigureAwait(false);
+                await RunAsync(link).ConfigureAwait(false);
             }
             catch (IOException e) when (e is MalformedFrameException or TlsException)
             {
@@ -137,6 +139,17 @@ public sealed partial class PeerPort : IDisposable
             pause = wasOpened ? FirstPauseMs : Math.Min(pause * 2, MaxPauseMs);
             await PauseAsync(pause).ConfigureAwait(false);
         }
+    }
+
+    private async Task RunAsync(PeerLink link)
+    {
+        using var ended = new CancellationTokenSource();
+        var watching = link.Version < Hello.WithBeats ? Task.CompletedTask
+            : link.WatchAsync(_clock, _settings.Alarms.Of(Alarm.LeaderSilent), PingLoop, ended.Token);
+        _opened(link);
+        await link.RunAsync().ConfigureAwait(false);
+        await ended.CancelAsync().ConfigureAwait(false);
+        await watching.ConfigureAwait(false);
     }
 
     private async Task<IConnection> ConnectAsync(string host, int port)
@@ -170,8 +183,7 @@ public sealed partial class PeerPort : IDisposable
             using var secured = await SecureAsync(connection).ConfigureAwait(false);
             if (await AcceptHandshakeAsync(secured).ConfigureAwait(false) is not { } link) return;
             RemoveStranger(connection);
-            _opened(link);
-            await link.RunAsync().ConfigureAwait(false);
+            await RunAsync(link).ConfigureAwait(false);
         }
         catch (TlsException e)
         {

@@ -60,6 +60,8 @@ public sealed class EnsembleStorage : IDisposable
     {
         while (await _inbox.DrainAsync().ConfigureAwait(false) is { } batch)
         {
+            // Even a write into the page cache can hang. The flush needs that thread anyway, so this costs nothing.
+            if (SplitDisk.OfLog(_disk) is FileDisk files) await files.OnOwnThread();
             for (var i = 0; i < batch.Count;)
             {
                 var records = AddRecords(batch, i);
@@ -98,6 +100,7 @@ public sealed class EnsembleStorage : IDisposable
     /// <returns>The length of the snapshot in bytes.</returns>
     public async Task<long> TakeSnapshotAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts)
     {
+        await Task.Yield();     // off the event loop, which must not wait for the disk
         long bytes = 0, synced = 0;
         using (var file = SnapshotFile.Begin(_disk, zxid))
         {

@@ -13,6 +13,9 @@ internal sealed class SplitDisk(IDisk data, IDisk logs) : IDisk
     public static string FullPath(IDisk disk, string path) =>
         Path.Combine((disk is SplitDisk split ? split.Of(path) : disk).Root, path);
 
+    /// <summary>Returns the disk that has the log files.</summary>
+    public static IDisk OfLog(IDisk disk) => disk is SplitDisk split ? split.Of(StorageNames.LogPrefix) : disk;
+
     public bool Exists(string path) => Of(path).Exists(path);
 
     public IReadOnlyList<string> List(string folder) =>

@@ -106,8 +106,16 @@ public sealed class AdminPort : HttpPort
 
     private static async Task Health(HttpContext context, IMonitored server)
     {
-        await server.PingAsync().WaitAsync(RequestTimeout);
-        await (server.WhyNotHealthy is { } why ? SendText(context, 503, why) : SendText(context, 200, "ok"));
+        // An event loop that waits for a disk doesn't respond, but the reason may be known by then.
+        var ping = server.WhyNotHealthy is null ? server.PingAsync().WaitAsync(RequestTimeout) : Task.CompletedTask;
+        await ping.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (server.WhyNotHealthy is { } why)
+        {
+            await SendText(context, 503, why);
+            return;
+        }
+        await ping;
+        await SendText(context, 200, "ok");
     }
 
     /// <summary>Sends an HTTP response that can be many megabytes long. To limit memory use, the server handles at most

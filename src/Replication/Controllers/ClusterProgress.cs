@@ -11,4 +11,17 @@ public static class ClusterProgress
             "if all brokers are running, each partition gets a leader, and all replicas learn of this leader",
             p => p.Stored is { } stored && stored.Leader != BrokerId.None
                 && p.Known.All(known => known?.Leader == stored.Leader && known.LeaderEpoch == stored.LeaderEpoch));
+
+    /// <summary><c>Rounds</c> counts the rounds of probes in which a partition could have committed, but hasn't.
+    /// </summary>
+    [Rule("CTRL-TIME-1")]
+    public static readonly Invariant<(int Rounds, int MaxRounds)> HealthyReplicasCommit = new("CTRL-TIME-1",
+        "while enough replicas of a partition reach each other and their disks, writes resume within the stated period",
+        wait => wait.Rounds <= wait.MaxRounds);
+
+    /// <summary><c>Had</c> and <c>Has</c> are the brokers in a role before and after a write to the ensemble.</summary>
+    [Rule("CTRL-TIME-2")]
+    public static readonly Invariant<(BrokerSet Had, BrokerSet Has, BrokerSet Healthy)> HealthyBrokersKeepTheirRoles =
+        new("CTRL-TIME-2", "no broker that reaches a majority loses its role to one that doesn't",
+            role => !role.Had.Except(role.Has).Any(role.Healthy.Contains));
 }

@@ -53,6 +53,7 @@ public partial class Controller
             ShuttingDown = s.ShuttingDown.Remove(id),
             Doubted = s.Doubted.Remove(id),
             Outboxes = s.Outboxes.Remove(id),
+            Reach = s.Reach with { Refusing = s.Reach.Refusing.Remove(id), Missed = s.Reach.Missed.Remove(id) },
         };
         if (s.Phase != ControllerPhase.Active) return Done(without);
         var concerned = RecheckReplicas(without, id, view => view with

@@ -26,7 +26,12 @@ public partial class Controller
         new(Forgetting(s, ControllerTrigger.SessionLost), Resignation(s, why));
 
     private static ControllerState Forgetting(ControllerState s, ControllerTrigger why) =>
-        ControllerState.Initial with { Phase = ControllerPhases.After(s.Phase, why), Defaults = s.Defaults };
+        ControllerState.Initial with
+        {
+            Phase = ControllerPhases.After(s.Phase, why),
+            Defaults = s.Defaults,
+            Reach = s.IsController ? Reach.Unknown : new() { Controller = s.Reach.Controller },
+        };
 
     /// <summary>Watches the znode <c>/controller</c>. Reads the controller epoch, then that znode, and then the epoch
     /// again. If the two epochs differ, an election has happened in between.</summary>
@@ -51,6 +56,7 @@ public partial class Controller
         if (epochNode?.Version != after?.Version || epochNode?.Value != after?.Value) return WatchController(s);
         if (mine && epochNode is not null)
             return OnElected(s, ((ControllerEpochZnode)epochNode.Value).Epoch, epochNode.Version);
+        if (controller is null && s.Reach.IsYielding) return Ignore(s, "the other brokers may stand first");
         if (controller is null)
             return IsMaxEpoch(epochNode) ? Done(s, new CannotElect()) : TryBecomeController(s, epochNode);
         var holder = ((ControllerZnode)controller.Value).Broker;

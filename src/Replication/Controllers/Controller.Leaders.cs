@@ -67,8 +67,11 @@ public partial class Controller
 
     /// <summary>Returns the new state that the controller must write for a partition, or null if the state doesn't have
     /// to change.</summary>
-    private PartitionState? Decide(ControllerState s, PartitionId id, PartitionView view) =>
-        view.State is null ? FirstState(s, view) : NextState(s, id, view, view.State);
+    private PartitionState? Decide(ControllerState s, PartitionId id, PartitionView view)
+    {
+        if (PassedOver(s, id, view) is { IsEmpty: false } passed) s = s with { Doubted = s.Doubted.Union(passed) };
+        return view.State is null ? FirstState(s, view) : NextState(s, id, view, view.State);
+    }
 
     /// <summary>Chooses the first leader and ISR of a new partition, or returns null if no replica is live. The live
     /// replicas normally form the ISR, because there are no records to copy yet. A broker that may have lost data joins

@@ -69,7 +69,7 @@ public partial class Controller
     private Step OnWriteSucceeded(ControllerState s, PendingWrite pending) => pending switch
     {
         BecomeController m => OnElected(s, m.Epoch, m.EpochVersion),
-        RemoveController => WatchController(s),
+        RemoveController => WatchController(s with { Reach = s.Reach with { Controller = BrokerSet.Empty } }),
         ChangeLeaders { Topic: { } topic } m =>
             OnLeadersChanged(AfterTopicChanged(s, topic), m).Then(s => Done(Dismiss(s, topic))),
         ChangeLeaders m => OnLeadersChanged(s, m),

@@ -27,6 +27,8 @@ public partial class Controller(ControllerSettings settings)
         Answered m => OnAnswered(s, m),
         Unanswered m => OnUnanswered(s, m),
         ConnectionRefused m => OnConnectionRefused(s, m),
+        ProbeAnswered m => OnProbeAnswered(s, m),
+        ProbeRefused m => OnProbeRefused(s, m),
         AlarmFired m => OnAlarm(s, m.Alarm),
         CreateTopics m => OnCreateTopics(s, m),
         CreatePartitions m => OnCreatePartitions(s, m),
@@ -54,6 +56,8 @@ public partial class Controller(ControllerSettings settings)
         CallDue m => OnCallDue(s, m.Call),
         RetryBroker m => OnRetryBroker(s, m.Broker),
         RebalanceLeaders => OnRebalance(s),
+        ProbeRoundEnds => OnProbeRoundEnds(s),
+        StandAgain => OnStandAgain(s),
         _ => Ignore(s, "the controller sets no such alarm"),
     };
 

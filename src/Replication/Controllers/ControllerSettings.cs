@@ -56,4 +56,8 @@ public sealed record ControllerSettings(BrokerId Me)
 
     /// <summary>Whether this broker's file system ignores the case of folder names.</summary>
     public bool FoldersIgnoreCase { get; init; }
+
+    /// <summary>The length of a round in which the controller probes each broker, in milliseconds. With 0, it notices
+    /// only brokers that refuse connections.</summary>
+    public int ProbeRoundMs { get; init; }
 }

@@ -149,6 +149,8 @@ public sealed partial record ControllerState : IFingerprinted
     /// controller.</summary>
     public TopicDefaults? Defaults { get; init; }
 
+    internal Reach Reach { get; init; } = Reach.Unknown;
+
     /// <summary>Whether this broker believes that it is the controller.</summary>
     public bool IsController => Phase is ControllerPhase.Loading or ControllerPhase.Active;
 

@@ -25,6 +25,9 @@ public sealed class ApiVersionsResponse : Message, IMessage<ApiVersionsResponse>
     public SupportedFeature[] SupportedFeatures = [];
     public FinalizedFeature[] FinalizedFeatures = [];
 
+    /// <summary>Our own field, for a controller's probe: the brokers from which this one fails to fetch.</summary>
+    public int[] UnreachedLeaders = [];
+
     public static Layout<ApiVersionsResponse> Layout { get; } = new()
     {
         { Code, m => ref m.Error },
@@ -33,6 +36,7 @@ public sealed class ApiVersionsResponse : Message, IMessage<ApiVersionsResponse>
         { Array(SupportedFeature.Layout), m => ref m.SupportedFeatures, "3+", 0 },
         { Long, m => ref m.FinalizedFeaturesEpoch, "3+", 1 },
         { Array(FinalizedFeature.Layout), m => ref m.FinalizedFeatures, "3+", 2 },
+        { Array(Int), m => ref m.UnreachedLeaders, "3+", 100 },
     };
 }
 

@@ -6,4 +6,5 @@ namespace Reference.Wire.Traces;
     nameof(TopicAssignment.Id), nameof(TopicAssignment.Moves), nameof(TopicAssignment.Leftovers))]
 [AddedInFormat(5, typeof(MetadataNode), nameof(MetadataNode.CreatedMs))]
 [AddedInFormat(5, typeof(DeleteTopics), nameof(DeleteTopics.Ids))]
+[AddedInFormat(7, typeof(ControllerSettings), nameof(ControllerSettings.ProbeRoundMs))]
 public sealed partial class TraceCodec;

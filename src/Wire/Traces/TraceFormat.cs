@@ -16,9 +16,9 @@ internal static class TraceFormat
 
     /// <summary>The format that this build writes, and the oldest that it reads. <see cref="TraceCodec"/> lists the
     /// properties that each format adds.</summary>
-    public const int Current = 6, Oldest = 3;
+    public const int Current = 7, Oldest = 3;
 
-    public static ReadOnlySpan<byte> Magic => "RFTRACE6"u8;
+    public static ReadOnlySpan<byte> Magic => "RFTRACE7"u8;
 
     /// <summary>Returns the format that the first bytes of a file name.</summary>
     /// <exception cref="InvalidDataException">The file isn't a trace that this build can read.</exception>
@@ -36,11 +36,11 @@ internal static class TraceFormat
     /// gained a field has another hash, even if it behaves the same.</summary>
     public static bool HashesAlike(int format, string kind) => kind switch
     {
-        "broadcast" => format >= 5,
+        "broadcast" => format >= 7,
         "service" => format >= 6,
         "replica" => format >= 5,
         "coordinator" => format >= 5,
-        "controller" => format >= 5,
+        "controller" => format >= 7,
         "registrar" => format >= 4,
         _ => true,
     };

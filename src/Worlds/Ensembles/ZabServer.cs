@@ -42,6 +42,9 @@ public enum LocalMove
     /// <summary>The simulation appoints a leader without an election.</summary>
     /// <remarks><c>number</c> is the index of the leader.</remarks>
     Appoint,
+
+    /// <summary>The server notices that its disk has finished no write for too long.</summary>
+    Overdue,
 }
 
 /// <summary>A message that a server sends to another server. If the message is null, the server closes the connection
@@ -96,6 +99,8 @@ public sealed partial record ZabServer(
                 return Take(setup, i, new Proposed(PayloadOf(number)));
             case LocalMove.Start:
                 return (this with { State = Peer.Recover(Disk), Applied = DiskSnapshot }).Take(setup, i, new Started());
+            case LocalMove.Overdue:
+                return Take(setup, i, new WriteOverdue());
             case LocalMove.Snapshot:
                 return Take(setup, i, new SnapshotWanted());
             case LocalMove.SnapshotDone:

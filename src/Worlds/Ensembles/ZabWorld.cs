@@ -81,6 +81,13 @@ public sealed partial record ZabWorld(
         return ZabMoves.Take(ref frame, move) ? frame.World() : null;
     }
 
+    internal ZabWorld WithOverdueWrite(int i)
+    {
+        var frame = new Frame(this);
+        frame.Do(i, LocalMove.Overdue, 0);
+        return frame.World();
+    }
+
     /// <inheritdoc/>
     public ulong Fingerprint(ulong seed)
     {
@@ -218,6 +225,7 @@ public sealed partial record ZabWorld(
                 LocalMove.Persist => $"{i + 1} disk: {string.Join(", ", server.Pending.Take(number))}",
                 LocalMove.Propose => $"{i + 1} proposes transaction {number}",
                 LocalMove.Alarm => $"{i + 1} alarm {(Alarm)number}",
+                LocalMove.Overdue => $"{i + 1} disk: overdue",
                 LocalMove.Start => $"{i + 1} starts with {server.Disk}",
                 LocalMove.Snapshot => $"{i + 1} is asked for a snapshot",
                 LocalMove.SnapshotDone => $"{i + 1} disk: snapshot {server.Snapshot!.Value.Zxid}",

@@ -3,7 +3,8 @@ namespace Reference.Worlds.Stories;
 /// <summary>The tutorials about ZAB, the protocol by which the servers of an ensemble agree on transactions.</summary>
 public static class ZabLessons
 {
-    public static ImmutableArray<Lesson> All { get; } = [HalfIsNotAMajority, OnlyInMemory, TheMissingFirstStep];
+    public static ImmutableArray<Lesson> All { get; } =
+        [HalfIsNotAMajority, OnlyInMemory, TheMissingFirstStep, TheWinnerThatCannotWrite];
 
     private static Lesson HalfIsNotAMajority => new("half-is-not-a-majority", "Half is not a majority",
         "Four servers split into two halves. Each half chooses its own leader.", "ZAB-QUORUM-1", "A1")
@@ -98,5 +99,31 @@ public static class ZabLessons
         Hint = "Look for a message that lets a server apply two transactions at once.",
         Moral = "With the rule, a server applies every committed transaction, in order. "
             + "It makes no difference whether the server hears of them one by one, or all at once.",
+    };
+
+    private static Lesson TheWinnerThatCannotWrite => new("the-winner-that-cannot-write", "The winner that can't write",
+        "One disk hangs. Its server wins every election, and stops the two healthy ones.", "ZAB-STALL-1", "C19")
+    {
+        Opening = "Server 2 leads, and a client writes in every tick of the clock. Two of the three servers are a "
+            + "quorum, so one sick server should do no harm.",
+        Steps =
+        [
+            new("1.2", "The disk of server 3 hangs. The server still answers every message, so nobody notices."),
+            new("2.1", "The leader is restarted, so there is an election. All have the same data, and then the "
+                + "highest number wins: server 3."),
+            new("0", "A new leader must write its epoch to disk before it can work. That write is now overdue."),
+            new("0", "Servers 1 and 2 are healthy, but they wait for their leader."),
+            new("0", "They can't tell a disk that hangs from one that is slow."),
+            new("0.0.0.1", "At last all three give up, and vote again. Nothing has changed, so server 3 wins again."),
+            new("0", "Its disk still hangs, and the waiting begins anew."),
+            new("0", "Had server 3 crashed, the others would have taken over within a tick."),
+            new("0", "A server that is half dead does more harm than a dead one."),
+            new("0.0.0.1", "Server 3 wins a third time. The healthy majority has committed nothing for eight ticks."),
+        ],
+        AnswerStep = 2,
+        Question = "The ensemble works well beside a disk that hangs. Which event puts an end to that?",
+        Hint = "A follower that can't write is only missed. What could make it more than a follower?",
+        Moral = "With the rule, a server whose write is overdue gives way, and stands for no election until its disk "
+            + "works. Only the server itself can know, so it is the one that must step aside.",
     };
 }

@@ -114,6 +114,16 @@ public static partial class ZooBugs
             [typeof(LeftoverForgotten)],
             Entries.Cluster("move-ousted", rules => MoveWorlds.Failover(rules, records: 0)), ByExplorer,
             "CTRL-LIVE-10"),
+        new("E20", "CTRL-REACH-1", "A broker evicts every controller that refuses its connections.",
+            [typeof(EvictsOnEveryRefusal)], HalfDeadWorlds.Reach, BySimulation, "CTRL-TIME-2"),
+        new("E21", "CTRL-REACH-2", "A controller that all brokers refuse takes them all for dead.",
+            [typeof(DoubtsWithoutAWitness)], HalfDeadWorlds.Reach, BySimulation, "CTRL-TIME-2"),
+        new("E22", "CTRL-REACH-3", "A controller that reaches no broker stays the controller.",
+            [typeof(LonelyControllerStays)], HalfDeadWorlds.Reach, BySimulation, "CTRL-TIME-1"),
+        new("E23", "CTRL-REACH-4", "A leader that nobody reaches keeps its partitions.",
+            [typeof(SilentLeaderStays)], HalfDeadWorlds.Reach, BySimulation, "CTRL-TIME-1"),
+        new("E24", "CTRL-REACH-5", "A leader that only its followers can't reach keeps its partitions.",
+            [typeof(StuckLeaderStays)], HalfDeadWorlds.Reach, BySimulation, "CTRL-TIME-1"),
     ];
 
     private static ZooBug[] Groups() =>

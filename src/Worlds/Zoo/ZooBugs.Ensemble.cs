@@ -1,3 +1,4 @@
+using Reference.Worlds.Catalog;
 using Reference.Worlds.Ensembles;
 using Reference.Zab;
 using static Reference.Worlds.Zoo.ZooBug;
@@ -131,6 +132,10 @@ public static partial class ZooBugs
             [typeof(ZxidOverflow)], Detailed(0, 0, 4, lastCounter: 2), BySimulation, "ZAB-INV-20"),
         new("C17", "ZAB-BCAST-4", "After one write to disk, a follower also acknowledges unwritten proposals.",
             [typeof(AckOfTheLastReceived)], Oracle(1, 0, 2, rounds: 1), ByExplorer, DataLoss),
+        new("C19", "ZAB-STALL-1", "A server whose disk hangs still stands for election.",
+            [typeof(StandsWhileStalled)], HalfDeadWorlds.Stall, BySimulation, "ZAB-TIME-6"),
+        new("C20", "ZAB-STALL-2", "A server whose disk hangs stays in its leader's quorum.",
+            [typeof(HungServerKeepsItsRole)], HalfDeadWorlds.Stall, BySimulation, "ZAB-TIME-6"),
         new("G1", "ZAB-VOTE-1", "A server that has lost its data votes at once.",
             [typeof(EmptyDiskVotes)], LostDisk(proposals: 1, rounds: 2), ByExplorer, DataLoss) { HeadStart = 10 },
         new("G2", "ZAB-VOTE-4", "A server that has lost its data votes after copying any leader's history.",

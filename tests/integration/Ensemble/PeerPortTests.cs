@@ -70,10 +70,10 @@ public sealed class PeerPortTests : IDisposable
     }
 
     [Theory, Trait("Rule", "ZAB-LINK-1")]
-    [InlineData(2, null)]
-    [InlineData(2, 2)]
-    [InlineData(1, 7)]
-    public async Task Two_servers_use_the_highest_version_that_both_speak(int lowest, int? highest)
+    [InlineData(2, null, 2)]
+    [InlineData(2, 2, 2)]
+    [InlineData(1, 7, 3)]
+    public async Task Two_servers_use_the_highest_version_that_both_speak(int lowest, int? highest, int common)
     {
         await using var server = StartFirstOfTwo(null);
         using var peer = await TcpNetwork.Instance.ConnectAsync("127.0.0.1", _port, default);
@@ -81,7 +81,7 @@ public sealed class PeerPortTests : IDisposable
 
         await SendAsync(peer, Greeting(lowest, highest));
 
-        Assert.Equal(2, Hello.Read(Greeting(lowest, highest)).CommonVersion);
+        Assert.Equal(common, Hello.Read(Greeting(lowest, highest)).CommonVersion);
         Assert.True(await reader.ReadAsync() & reader.TryRead(out var answer));
         Assert.Equal(new Hello(new(1), new(2), 0, []).Versions, Hello.Read(answer).Versions);
     }
@@ -96,7 +96,7 @@ public sealed class PeerPortTests : IDisposable
         Assert.True(bytes.WrittenSpan.StartsWith(Greeting(2, null)));
     }
 
-    [Theory, Trait("Rule", "ZAB-LINK-1"), InlineData(1, null), InlineData(3, 4)]
+    [Theory, Trait("Rule", "ZAB-LINK-1"), InlineData(1, null), InlineData(4, 5)]
     public async Task A_server_without_a_common_version_is_refused_with_advice(int lowest, int? highest)
     {
         await using var server = StartFirstOfTwo(null);
@@ -106,7 +106,7 @@ public sealed class PeerPortTests : IDisposable
 
         await ClosedAsync(peer);
         await UntilAsync(() => server.Warnings.Any(line => line.Contains("full restart", StringComparison.Ordinal)));
-        Assert.Contains(server.Warnings, line => line.Contains("speaks version 2", StringComparison.Ordinal));
+        Assert.Contains(server.Warnings, line => line.Contains("speaks versions 2 to 3", StringComparison.Ordinal));
     }
 
     /// <summary>The clock moves by fewer ticks than the default of either limit.</summary>

@@ -1,32 +1,74 @@
 using System.Net;
+using System.Security.Cryptography;
 using Reference.Hosting;
 
 namespace Reference.Integration.Hosting;
 
-/// <summary>Tests connections that wait for their bytes on a thread of their own.</summary>
-public sealed class SocketWaiterTests : IAsyncLifetime
+public sealed class SocketWaiterTests() : OwnWaitingTests(TcpNetwork.WithOwnThreads, "socket waiter");
+
+public sealed class SocketPollerTests() : OwnWaitingTests(Polled, "sockets")
+{
+    private static readonly TcpNetwork Polled = TcpNetwork.WithPollers();
+
+    [Fact, Trait("Rule", "LIMIT-DISK-3")]
+    public async Task Readers_that_block_hold_up_no_other_socket()
+    {
+        var count = Environment.ProcessorCount + 1;
+        using var all = new Barrier(count);
+
+        await Task.WhenAll(Enumerable.Range(0, count).Select(async _ =>
+        {
+            var (own, other) = await ConnectAsync();
+            using (own)
+            using (other)
+            {
+                var reading = BlockAfterReadingAsync(own);
+                await other.WriteAsync("ping"u8.ToArray(), default);
+                await reading;
+            }
+        }));
+
+        Assert.Equal(1, all.CurrentPhaseNumber);
+
+        async Task BlockAfterReadingAsync(IConnection own)
+        {
+            await own.ReadAsync(new byte[10], default).ConfigureAwait(false);
+            all.SignalAndWait();
+        }
+    }
+}
+
+/// <summary>Tests connections that wait for their bytes without .NET's threads.</summary>
+public abstract class OwnWaitingTests(TcpNetwork network, string thread) : IAsyncLifetime
 {
     private readonly byte[] _buffer = new byte[10];
     private IConnection _own = null!, _other = null!;
 
-    public async Task InitializeAsync()
-    {
-        using var port = TcpNetwork.Instance.Listen(new(IPAddress.Loopback, 0));
-        _own = await TcpNetwork.WithOwnThreads.ConnectAsync("127.0.0.1", port.Local.Port, default);
-        _other = (await port.AcceptAsync(default))!;
-    }
+    public async Task InitializeAsync() => (_own, _other) = await ConnectAsync();
 
     [Fact]
-    public async Task The_reader_needs_no_thread_that_other_sockets_share()
+    public async Task The_reader_continues_on_the_thread_that_has_waited()
     {
         var reading = ReadAsync();
 
         await _other.WriteAsync("ping"u8.ToArray(), default);
 
-        Assert.Equal((4, "socket waiter"), await reading);
+        Assert.Equal((4, thread), await reading);
 
         async Task<(int, string?)> ReadAsync() =>
             (await _own.ReadAsync(_buffer, default).ConfigureAwait(false), Thread.CurrentThread.Name);
+    }
+
+    [Fact]
+    public async Task A_write_that_exceeds_the_buffers_arrives_whole()
+    {
+        var (sent, received) = (RandomNumberGenerator.GetBytes(32 << 20), new byte[32 << 20]);
+        var writing = _own.WriteAsync(sent, default);
+
+        for (var at = 0; at < received.Length;) at += await _other.ReadAsync(received.AsMemory(at), default);
+
+        await writing;
+        Assert.True(sent.AsSpan().SequenceEqual(received));
     }
 
     [Fact]
@@ -70,5 +112,12 @@ public sealed class SocketWaiterTests : IAsyncLifetime
         _own.Dispose();
         _other.Dispose();
         return Task.CompletedTask;
+    }
+
+    protected async Task<(IConnection Own, IConnection Other)> ConnectAsync()
+    {
+        using var port = TcpNetwork.Instance.Listen(new(IPAddress.Loopback, 0));
+        var own = await network.ConnectAsync("127.0.0.1", port.Local.Port, default);
+        return (own, (await port.AcceptAsync(default))!);
     }
 }

@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Specifications.Catalog;
 using Reference.Worlds.Breaking;
+using Reference.Worlds.Catalog;
 
 namespace Reference.Systematic.Breaking;
 
@@ -17,9 +18,13 @@ public class HostileBreakTests
         var core = world.Cores[0];
 
         var unnoticed = NaiveForm.RulesOf(core).Where(rule => !NaiveForm.Of(rule, [core]).Any(form =>
-            world.Unguarded(new(Rules.Correct.With(form.Subclass), []))
-                .Simulate(seed: 1, runs: 100).Found is not null));
+            StageOf(rule, Rules.Correct.With(form.Subclass)).Simulate(seed: 1, runs: 100).Found is not null));
 
         Assert.Equal("", string.Join(' ', unnoticed));
+
+        // Hostile inputs keep no time, so they can't show that a rule about rounds of probes is missing.
+        Stage StageOf(string rule, Rules rules) => rule.StartsWith("CTRL-REACH-", StringComparison.Ordinal)
+            ? HalfDeadWorlds.Reach.Make(rules, [], null)
+            : world.Unguarded(new(rules, []));
     }
 }

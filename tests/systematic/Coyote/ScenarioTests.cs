@@ -10,7 +10,8 @@ public class ClusterScenarioTests
 {
     private const int MaxSchedules = 200;
 
-    private static readonly Lazy<ScheduleSearch> Shared = new(() => new([.. PlantedBug.All, .. PlantedBug.OfStorage]));
+    private static readonly Lazy<ScheduleSearch> Shared =
+        new(() => new([.. PlantedBug.All, .. PlantedBug.OfStorage, .. PlantedBug.OfDeadlines]));
 
     [Theory, Trait("Tier", "Full")]
     [InlineData("failover", "D1", "delay", "CTRL-INV-13", "REPL-INV-10")]
@@ -25,6 +26,13 @@ public class ClusterScenarioTests
     [InlineData("heartbeat", "E5", "delay", "GROUP-INV-7")]
     [InlineData("heartbeat", "E6", "pct", "GROUP-INV-8")]
     [InlineData("heartbeat", "late-alarm", "delay", "HOST-DEADLINE")]
+    [InlineData("half-dead", "C19", "pct", "ZAB-TIME-6")]
+    [InlineData("half-dead", "E20", "pct", "CTRL-TIME-1", "CTRL-TIME-2")]
+    [InlineData("half-dead", "E23", "pct", "CTRL-TIME-1")]
+    [InlineData("half-dead", "dead-peer-link", "pct", "ZAB-TIME-6")]
+    [InlineData("half-dead", "dead-fetch", "pct", "CTRL-TIME-1", "CTRL-TIME-2")]
+    [InlineData("half-dead", "hung-leader", "pct", "CTRL-TIME-1")]
+    [InlineData("half-dead", "untold-leader", "pct", "REPL-ROLE-5", "CTRL-TIME-1")]
     public void A_scenario_finds_a_bug_and_replays_it(
         string scenario, string bug, string strategy, params string[] rules)
     {
@@ -40,6 +48,8 @@ public class ClusterScenarioTests
     [InlineData("failover", "failed over")]
     [InlineData("epoch", "stale leader", "late ISR write", "stale controller", "stale ensemble leader")]
     [InlineData("heartbeat", "busy member", "stuck member", "dead member", "silent broker", "silent ensemble leader")]
+    [InlineData("half-dead", "stalled server", "stalled broker", "refused broker", "severed leader", "hidden leader",
+        "dead links between servers", "dead links between brokers")]
     public void Without_a_bug_a_scenario_is_clean(string scenario, params string[] goals)
     {
         var result = Search(new(scenario), "pct", 20).Then(Search(new(scenario), "delay", 20, seed: 2));

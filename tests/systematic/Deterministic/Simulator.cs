@@ -50,6 +50,12 @@ public class SimulatorTests
         Assert.Empty(Correct.Run(new(1, 1, BrokersFlush: false, [newDisk, silentLeader])).Findings);
     }
 
+    [Fact, Trait("Tier", "Full")]
+    [Trait("Rule", "CTRL-REG-9"), Trait("Rule", "ZAB-LINK-2"), Trait("Rule", "REPL-FETCH-7")]
+    public void Each_writer_goes_on_beside_half_dead_servers() =>
+        Assert.Empty(Correct.Run(Plan.Draw(seed: 1, minutes: 30).First(plan => plan.Mix?.Focus == Focus.HalfDead))
+            .Findings);
+
     [Fact]
     public void A_saved_report_is_recognized_and_contains_the_failed_plan()
     {

@@ -23,7 +23,7 @@ internal sealed class CoyoteCommand
     private readonly Option<string?> _bug = new("--bug")
     {
         Description = "Put a bug into the servers, to show that Coyote finds it: one of the zoo, such as D1, or one "
-            + $"of a host: {string.Join(", ", PlantedBug.All.Select(bug => bug.Name))}.",
+            + $"of a host: {string.Join(", ", PlantedBug.All.Concat(PlantedBug.OfDeadlines).Select(b => b.Name))}.",
     };
 
     private readonly Option<string> _strategy = new("--strategy")

@@ -96,9 +96,8 @@ public static class ServerCommands
                 Trace = parsed.GetValue(Trace),
                 CheckInvariants = parsed.GetValue(CheckInvariants),
             };
-            SocketThreads.Use();
             using var diagnostics = new BrokerDiagnostics(settings);
-            await using var broker = new KafkaBroker(settings, TcpNetwork.Instance, new FileDisk(settings.LogDir),
+            await using var broker = new KafkaBroker(settings, SocketThreads.Use(), new FileDisk(settings.LogDir),
                 new SystemClock(), loggers, diagnostics.Observers)
             {
                 EnsembleNetwork = TcpNetwork.WithOwnThreads,

@@ -492,6 +492,7 @@ public sealed class SmallCluster
             case Refuse refuse: node.Refused = refuse.Why; break;
             case ReportNoCandidate report: Abandoned.Add(report.Partition); break;
             case Activate or CannotElect or Registered or Unregistered or ReportRefusedMove: break;
+            case ProbeBrokers or ReportUnreached: break;
             default: throw new InvalidOperationException(effect.ToString());
         }
     }

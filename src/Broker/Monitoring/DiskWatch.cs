@@ -1,0 +1,62 @@
+using Microsoft.Extensions.Logging;
+using Reference.Broker.Storage;
+using Reference.Hosting;
+using Reference.Hosting.Monitoring;
+
+namespace Reference.Broker.Monitoring;
+
+/// <summary>Notices when one of a broker's disks stalls, and tells the operator. It runs beside the event loops, which
+/// may be the ones that wait.</summary>
+internal sealed class DiskWatch(IReadOnlyList<WatchedDisk> disks, IClock clock, ILogger log)
+{
+    private const int TickMs = 500, StallMs = 3000;
+
+    private volatile string? _trouble;
+    private volatile bool _blocks;
+    private int _stalls;
+
+    /// <summary>Describes the current stall, or is null.</summary>
+    public string? Trouble => _trouble;
+
+    /// <summary>Whether the stall holds an event loop, so that the partitions may not respond.</summary>
+    public bool Blocks => _blocks;
+
+    public Metric[] Metrics =>
+    [
+        new("disk_stalls_total", $"How often an operation of a disk has taken over {StallMs / 1000} seconds.",
+            Volatile.Read(ref _stalls)),
+        new("disk_stalled", "1 while a disk stalls.", _trouble is null ? 0 : 1),
+    ];
+
+    /// <summary>Watches until it is cancelled.</summary>
+    /// <param name="limitMs">For how long requests may wait for a disk.</param>
+    /// <param name="awaitsFlush">Whether requests wait for a flush. Without that, a long flush holds up nobody.</param>
+    /// <param name="isOverdue">Is told at each tick whether requests have waited for too long.</param>
+    /// <param name="closing">Ends the watch.</param>
+    [Rule("LIMIT-DISK-3")]
+    public async Task RunAsync(int limitMs, Func<bool> awaitsFlush, Action<bool> isOverdue, CancellationToken closing)
+    {
+        while (await clock.TryDelay(TickMs, closing).ConfigureAwait(false))
+        {
+            var uses = disks.SelectMany(disk => disk.Tick()).OrderByDescending(use => use.Ticks).ToList();
+            var least = awaitsFlush() ? Waiting.Flushes : Waiting.Loop;
+            _blocks = MsOf(uses.Find(use => use.Holds == Waiting.Loop)) >= StallMs;
+            Report(uses.FirstOrDefault());
+            isOverdue(MsOf(uses.Find(use => use.Holds >= least)) >= Math.Max(limitMs, StallMs));
+        }
+    }
+
+    /// <summary>The first tick may have come at once.</summary>
+    private static int MsOf(DiskUse use) => (use.Ticks - 1) * TickMs;
+
+    private void Report(DiskUse use)
+    {
+        var was = _trouble;
+        _trouble = MsOf(use) < StallMs ? null : $"the disk of {use.Root} stalls: the broker has waited "
+            + $"{MsOf(use) / 1000} s to {use.What} {Path.Join(use.Root, use.Path)}. Check that disk, and its load";
+        if ((was, _trouble) is (not null, null)) log.LogInformation("the disks work again");
+        if ((was, _trouble) is not (null, { } trouble)) return;
+        Interlocked.Increment(ref _stalls);
+        log.LogWarning("{Trouble}", trouble);
+    }
+}

@@ -1,0 +1,191 @@
+using Reference.Hosting;
+
+namespace Reference.Broker.Storage;
+
+/// <summary>An operation that a disk hasn't finished.</summary>
+/// <param name="Root">The log directory.</param>
+/// <param name="What">The operation, such as "write".</param>
+/// <param name="Path">The file or folder in that directory.</param>
+/// <param name="Ticks">How often the operation has been seen unfinished.</param>
+/// <param name="Holds">What waits for it.</param>
+internal readonly record struct DiskUse(string Root, string What, string Path, int Ticks, Waiting Holds);
+
+internal enum Waiting
+{
+    /// <summary>Work such as compaction.</summary>
+    Background,
+
+    /// <summary>The other flushes of appends, and any acknowledgements that need them.</summary>
+    Flushes,
+
+    /// <summary>An event loop, and so all its requests.</summary>
+    Loop,
+}
+
+/// <summary>A view of a disk that knows for how long its operations have been running. It counts ticks instead of time,
+/// so that a process that was paused doesn't blame its disk.</summary>
+internal sealed class WatchedDisk(IDisk disk) : IDisk
+{
+    private readonly object _gate = new();
+    private readonly List<(long Id, string What, string Path, int Tick, bool HoldsLoop)> _calls = [];
+    private (int Count, string Path, int Tick) _flushes = (0, "", 0);
+    private long _lastId;
+    private int _tick;
+
+    public string Root => disk.Root;
+
+    public bool HasRoomForFiles => disk.HasRoomForFiles;
+
+    /// <summary>Returns the disk that is watched, or the disk itself.</summary>
+    public static IDisk Beneath(IDisk disk) => disk is WatchedDisk watched ? watched.Inner : disk;
+
+    /// <summary>Returns the unfinished calls, and for how long no flush in the background has ended if one is due.
+    /// </summary>
+    public List<DiskUse> Tick()
+    {
+        lock (_gate)
+        {
+            _tick++;
+            var uses = _calls.ConvertAll(call => new DiskUse(
+                Root, call.What, call.Path, _tick - call.Tick, call.HoldsLoop ? Waiting.Loop : Waiting.Background));
+            if (_flushes.Count > 0) uses.Add(new(Root, "flush", _flushes.Path, _tick - _flushes.Tick, Waiting.Flushes));
+            return uses;
+        }
+    }
+
+    public bool Exists(string path)
+    {
+        using (Begin("look for", path)) return disk.Exists(path);
+    }
+
+    public IReadOnlyList<string> List(string folder)
+    {
+        using (Begin("list", folder)) return disk.List(folder);
+    }
+
+    public void CreateFolder(string folder)
+    {
+        using (Begin("create", folder)) disk.CreateFolder(folder);
+    }
+
+    public IFile Open(string path, bool create)
+    {
+        using (Begin("open", path)) return new WatchedFile(this, disk.Open(path, create));
+    }
+
+    public void Rename(string from, string to)
+    {
+        using (Begin("rename", from)) disk.Rename(from, to);
+    }
+
+    public void RenameFolder(string from, string to)
+    {
+        using (Begin("rename", from)) disk.RenameFolder(from, to);
+    }
+
+    public void Delete(string path)
+    {
+        using (Begin("delete", path)) disk.Delete(path);
+    }
+
+    public void DeleteFolder(string folder)
+    {
+        using (Begin("delete", folder)) disk.DeleteFolder(folder);
+    }
+
+    public void FlushFolder(string folder)
+    {
+        using (Begin("flush", folder)) disk.FlushFolder(folder);
+    }
+
+    public IDisposable? TryLock(string path) => disk.TryLock(path);
+
+    public int? LockedBy(string path) => disk.LockedBy(path);
+
+    private IDisk Inner => disk;
+
+    private Call Begin(string what, string path)
+    {
+        lock (_gate)
+        {
+            _calls.Add((++_lastId, what, path, _tick, LoopScope.IsInsideAny));
+            return new(this, _lastId);
+        }
+    }
+
+    private void End(long id)
+    {
+        lock (_gate)
+        {
+            var at = _calls.Count - 1;
+            while (_calls[at].Id != id) at--;
+            _calls.RemoveAt(at);
+        }
+    }
+
+    private async Task WatchAsync(Task flush, string path)
+    {
+        lock (_gate) _flushes = _flushes.Count == 0 ? (1, path, _tick) : (_flushes.Count + 1, path, _flushes.Tick);
+        try
+        {
+            await flush.ConfigureAwait(false);
+        }
+        finally
+        {
+            lock (_gate) _flushes = (_flushes.Count - 1, _flushes.Path, _tick);
+        }
+    }
+
+    private readonly struct Call(WatchedDisk disk, long id) : IDisposable
+    {
+        public void Dispose() => disk.End(id);
+    }
+
+    private sealed class WatchedFile(WatchedDisk disk, IFile file) : IFile
+    {
+        public string Path => file.Path;
+
+        public long Length => file.Length;
+
+        public long ModifiedMs => file.ModifiedMs;
+
+        public int Read(long offset, Span<byte> buffer)
+        {
+            using (disk.Begin("read", Path)) return file.Read(offset, buffer);
+        }
+
+        public void Write(long offset, ReadOnlySpan<byte> bytes)
+        {
+            using (disk.Begin("write", Path)) file.Write(offset, bytes);
+        }
+
+        public void Write(long offset, IReadOnlyList<ReadOnlyMemory<byte>> parts)
+        {
+            using (disk.Begin("write", Path)) file.Write(offset, parts);
+        }
+
+        public void SetLength(long length)
+        {
+            using (disk.Begin("resize", Path)) file.SetLength(length);
+        }
+
+        public void Preallocate(long length)
+        {
+            using (disk.Begin("resize", Path)) file.Preallocate(length);
+        }
+
+        public void Reserve(long offset, long length)
+        {
+            using (disk.Begin("resize", Path)) file.Reserve(offset, length);
+        }
+
+        public void Flush()
+        {
+            using (disk.Begin("flush", Path)) file.Flush();
+        }
+
+        public Task FlushAsync() => disk.WatchAsync(file.FlushAsync(), Path);
+
+        public void Dispose() => file.Dispose();
+    }
+}

@@ -1,0 +1,30 @@
+using Reference.Deterministic.Scheduling;
+
+namespace Reference.Deterministic.Runs;
+
+/// <summary>Chooses the faults of a run with half-dead servers. One ensemble server and one broker are sick at a time,
+/// for long enough that the others must make progress beside them.</summary>
+internal static class LastingFaults
+{
+    /// <summary>Writes must resume <see cref="GraceMs"/> after the start of a phase, while its faults last.</summary>
+    public const int PhaseMs = Plan.MinuteMs / 2, GraceMs = 17_000, LastsMs = 26_000;
+
+    private static readonly FaultKind[] OfBoth =
+    [
+        FaultKind.StalledDisk, FaultKind.StalledDisk, FaultKind.CrawlingDisk, FaultKind.Refusal, FaultKind.Severance,
+        FaultKind.Unreachable, FaultKind.DeadLinks,
+    ];
+
+    public static IEnumerable<Fault> Draw(int minutes, Random random)
+    {
+        for (var atMs = 0; atMs < minutes * Plan.MinuteMs; atMs += PhaseMs)
+        {
+            var (server, broker) = (random.Next(Plan.PerKind) + 1, random.Next(Plan.PerKind) + 1 + Plan.PerKind);
+            yield return new(atMs, LastsMs, random.Any(OfBoth), server);
+            yield return new(atMs, LastsMs, random.Any(OfBoth), broker);
+            // Much of the harm needs an election.
+            var restarted = random.Any(server % Plan.PerKind + 1, (server + 1) % Plan.PerKind + 1, broker);
+            yield return new(atMs + random.Next(2000), random.Next(500), FaultKind.Kill, restarted);
+        }
+    }
+}

@@ -1,0 +1,44 @@
+using Microsoft.Extensions.Logging;
+using Reference.Hosting.Monitoring;
+using Reference.Zab;
+
+namespace Reference.Ensemble.Broadcasting;
+
+/// <summary>This part of the event loop tells ZAB and the operator when the disk stalls.</summary>
+internal sealed partial class BroadcastLoop
+{
+    private static readonly WriteOverdue Overdue = new();
+
+    private long? _overdueAtMs;
+    private volatile string? _stall;
+    private int _stalls;
+
+    /// <summary>Describes the disk's current stall, or is null. Any thread can read it.</summary>
+    public string? Stall => _stall;
+
+    public Metric[] StallMetrics =>
+    [
+        new("disk_stalls_total", "How often the disk has finished no write for syncLimit.", Volatile.Read(ref _stalls)),
+        new("disk_stalled", "1 while a disk stalls.", _stall is null ? 0 : 1),
+    ];
+
+    /// <summary>Gives the disk <c>syncLimit</c> for its next write, counted from its last or from the end of a rest,
+    /// and then what is left of <c>initLimit</c>.</summary>
+    private void WatchDisk()
+    {
+        var limitMs = _settings.Alarms.Of(Alarm.LeaderSilent);
+        if (_overdueAtMs is null && !State.Outstanding.Writes.IsEmpty)
+        {
+            var waitMs = Math.Max(limitMs, State.IsStalled ? _settings.Alarms.Of(Alarm.Discovery) - limitMs : 0);
+            _overdueAtMs = _clock.NowMs + waitMs;
+            _alarms.Set(Overdue, waitMs);
+        }
+        if (State.IsStalled == _stall is not null) return;
+
+        _stall = !State.IsStalled ? null : $"the disk stalls: it has finished no write for {limitMs} ms (syncLimit), "
+            + "so this server stands for no election. Check the disk of its data, and what else uses it";
+        if (State.IsStalled) Interlocked.Increment(ref _stalls);
+        _logger.Log(State.IsStalled ? LogLevel.Warning : LogLevel.Information, "{News}",
+            _stall ?? "the disk works again");
+    }
+}

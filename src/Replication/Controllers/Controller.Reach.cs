@@ -1,0 +1,174 @@
+using Step =
+    Reference.Kernel.Step<Reference.Replication.Controllers.ControllerState, Reference.Replication.Controllers.Effect>;
+
+namespace Reference.Replication.Controllers;
+
+/// <summary>The rules for brokers that reach the ensemble, but not each other. A failed probe doesn't say which side is
+/// at fault, so a broker blames another only while a third answers, and otherwise suspects itself.</summary>
+public partial class Controller
+{
+    /// <summary>For how many rounds of probes a trouble must last before the controller acts.</summary>
+    internal const int PatientRounds = 3;
+
+    private const int HeadStartMs = 500;
+
+    private Step OnProbeAnswered(ControllerState s, ProbeAnswered m)
+    {
+        if (m.BrokerEpoch == BrokerEpoch.Unknown)
+            return Done(s with { Reach = s.Reach with { Controller = [m.Broker] } });
+        if (!IsCurrent(s, m.Broker, m.BrokerEpoch)) return Ignore(s, "this registration of the broker has ended");
+
+        var complaints = m.Unreached.IsEmpty
+            ? s.Reach.Complaints.Remove(m.Broker)
+            : s.Reach.Complaints.SetItem(m.Broker, m.Unreached);
+        if (m.Broker == settings.Me) return Done(s with { Reach = s.Reach with { Complaints = complaints } });
+
+        var reach = s.Reach with
+        {
+            Complaints = complaints,
+            Heard = s.Reach.Heard.Add(m.Broker),
+            Missed = s.Reach.Missed.Remove(m.Broker),
+            Refusing = BrokerSet.Empty,
+            YieldedEpoch = 0,
+        };
+        return s.Reach.Refusing.Remove(m.Broker).Aggregate(Done(s with { Reach = reach }),
+            (step, dead) => step.Then(s => OnConnectionRefused(s, new(dead, s.Brokers[dead].Epoch))));
+    }
+
+    /// <summary>A refusal counts once another broker has answered after it. The probe is repeated, so a controller that
+    /// all others refuse gives way at the second refusal.</summary>
+    private Step OnProbeRefused(ControllerState s, ProbeRefused m)
+    {
+        if (m.BrokerEpoch == BrokerEpoch.Unknown)
+            return MayEvict(s, m.Broker)
+                ? OnConnectionRefused(s, new(m.Broker, m.BrokerEpoch))
+                : Ignore(s, "this broker hasn't reached the controller before");
+        if (!IsCurrent(s, m.Broker, m.BrokerEpoch)) return Ignore(s, "this registration of the broker has ended");
+        if (s.Doubted.Contains(m.Broker) || !NeedsWitness(s, m.Broker))
+            return OnConnectionRefused(s, new(m.Broker, m.BrokerEpoch));
+        if (!s.Reach.Refusing.Contains(m.Broker))
+            return Done(s with { Reach = s.Reach with { Refusing = s.Reach.Refusing.Add(m.Broker) } },
+                new ProbeBrokers());
+        return Others(s).IsSubsetOf(s.Reach.Refusing.Union(s.Doubted))
+            ? GiveWay(s)
+            : Ignore(s, "no other broker has answered yet");
+    }
+
+    /// <summary>Returns whether a standby broker takes a refusal for the controller's death. It must have reached that
+    /// controller, and not have evicted it since.</summary>
+    [Rule("CTRL-REACH-1")]
+    protected virtual bool MayEvict(ControllerState s, BrokerId controller) => s.Reach.Controller.Contains(controller);
+
+    /// <summary>Returns whether the controller doubts a refusing broker only after another has answered.</summary>
+    [Rule("CTRL-REACH-2")]
+    protected virtual bool NeedsWitness(ControllerState s, BrokerId refusing) =>
+        Others(s).Contains(refusing) && Others(s).Count > 1 && !HasNoRival(s);
+
+    /// <summary>If the controller has given way and nobody else has stood for election, nobody else is alive.</summary>
+    private static bool HasNoRival(ControllerState s) =>
+        s.Reach.YieldedEpoch > 0 && s.Epoch == s.Reach.YieldedEpoch + 1;
+
+    private Step OnProbeRoundEnds(ControllerState s)
+    {
+        if (s.Phase != ControllerPhase.Active) return Ignore(s, "this broker is not the active controller");
+        var next = new SetAlarm(new ProbeRoundEnds(), settings.ProbeRoundMs);
+        if (ReachesEnough(s)) return CountRound(s).Then(next);
+        if (s.Reach.LonelyRounds + 1 >= PatientRounds) return GiveWay(s);
+
+        var lonely = NextRound(s.Reach) with { LonelyRounds = s.Reach.LonelyRounds + 1 };
+        return Done(s with { Reach = lonely }, next);
+    }
+
+    /// <summary>Returns whether the controller, with the brokers that it has heard in this round, is at least half of
+    /// the cluster, or all that is left of it.</summary>
+    [Rule("CTRL-REACH-3")]
+    protected virtual bool ReachesEnough(ControllerState s) =>
+        2 * (Others(s).Count(s.Reach.Heard.Contains) + 1) >= Others(s).Count + 1
+        || (HasNoRival(s) && Others(s).IsSubsetOf(s.Doubted));
+
+    /// <summary>The controller deletes <c>/controller</c>, and gives the other brokers a head start.</summary>
+    [Rule("CTRL-REACH-3")]
+    private Step GiveWay(ControllerState s)
+    {
+        var yielding = new Reach { YieldedEpoch = s.Epoch, IsYielding = true };
+        return Commit(s, new RemoveController(), [new RemoveEntry(MetadataKey.Controller)])
+            .Then(s => StepDown(s, "it reaches too few of the other brokers, so it may be cut off itself"))
+            .Then(s => Done(s with { Reach = yielding }, new SetAlarm(new StandAgain(), HeadStartMs)));
+    }
+
+    private Step OnStandAgain(ControllerState s)
+    {
+        var standing = s with { Reach = s.Reach with { IsYielding = false } };
+        return s.Phase == ControllerPhase.Electing ? WatchController(standing) : Done(standing);
+    }
+
+    /// <summary>Counts a round against each silent broker and each stuck partition, and checks the partitions for which
+    /// that was the last one.</summary>
+    private Step CountRound(ControllerState s)
+    {
+        var unheard = s.Reach.Heard.IsEmpty ? BrokerSet.Empty : Others(s).Except(s.Reach.Heard);
+        var missed = unheard.ToImmutableSortedDictionary(
+            broker => broker, broker => Math.Min(s.Reach.Missed.GetValueOrDefault(broker) + 1, PatientRounds));
+        var stuck = s.Partitions.Where(p => p.Value.State is { Elr.IsEmpty: false } && IsStuck(s, p.Key, p.Value))
+            .ToImmutableSortedDictionary(p => p.Key, p => (p.Value.State!.Version, RoundsStuck(s, p.Key, p.Value) + 1));
+        var due = stuck.Where(p => p.Value.Item2 >= PatientRounds).Select(p => p.Key).ToImmutableArray();
+        var counted = s with
+        {
+            Reach = NextRound(s.Reach) with { Missed = missed, Stuck = stuck },
+            ToCheck = s.ToCheck.Union(due),
+        };
+        var silent = Silent(counted).Except(Silent(s)).Except(s.Doubted);
+        counted = silent.Aggregate(counted, (s, broker) => RecheckReplicas(s, broker, view => view));
+        return silent.IsEmpty && due.IsEmpty ? Done(counted) : Done(counted, new ReportUnreached(silent, due.Length));
+    }
+
+    /// <summary>Returns whether a partition can't commit, and enough of its followers say that they don't reach the
+    /// leader. Followers that are only catching up say nothing.</summary>
+    [Rule("CTRL-REACH-5")]
+    protected virtual bool IsStuck(ControllerState s, PartitionId id, PartitionView view)
+    {
+        if (view.State is not { } state || state.Leader == BrokerId.None) return false;
+        var ready = view.Replicas
+            .Where(replica => s.Reach.Complaints.TryGetValue(replica, out var named) && named.Contains(state.Leader));
+        return state.Isr.Count < MinInsyncReplicas(s, id.Topic) && CanCommit(s, id, view, BrokerSet.Of(ready));
+    }
+
+    /// <summary>Returns the brokers that the next decision about a partition treats as dead: those that are silent, and
+    /// a leader that is stuck. There are none unless the other replicas can commit without them.</summary>
+    [Rule("CTRL-REACH-4")]
+    protected virtual BrokerSet PassedOver(ControllerState s, PartitionId id, PartitionView view)
+    {
+        if (s.Reach is { Missed.IsEmpty: true, Stuck.IsEmpty: true }) return BrokerSet.Empty;
+        var passed = RoundsStuck(s, id, view) >= PatientRounds ? Silent(s).Add(view.State!.Leader) : Silent(s);
+        var keepsLeader = view.State is { } state && !passed.Contains(state.Leader)
+            && KeepsLeader(s, view, state, state.Isr.Except(view.Suspects));
+        return !keepsLeader && CanCommit(s, id, view, BrokerSet.Of(view.Replicas.Except(passed)))
+            ? passed
+            : BrokerSet.Empty;
+    }
+
+    /// <summary>Returns whether some replicas are enough for <c>min.insync.replicas</c>, and one of them has all
+    /// committed records.</summary>
+    private bool CanCommit(ControllerState s, PartitionId id, PartitionView view, BrokerSet replicas)
+    {
+        var staying = BrokerSet.Of(replicas.Where(replica => IsLive(s, replica))).Except(s.ShuttingDown);
+        var complete = view.State?.Isr.Union(view.State.Elr).Except(view.Suspects) ?? staying;
+        return staying.Count >= MinInsyncReplicas(s, id.Topic) && staying.Any(complete.Contains);
+    }
+
+    private static Reach NextRound(Reach reach) =>
+        new() { Refusing = reach.Refusing, YieldedEpoch = reach.YieldedEpoch };
+
+    private static int RoundsStuck(ControllerState s, PartitionId id, PartitionView view) =>
+        s.Reach.Stuck.TryGetValue(id, out var stuck) && stuck.Version == view.State?.Version ? stuck.Rounds : 0;
+
+    private static BrokerSet Silent(ControllerState s) =>
+        BrokerSet.Of(s.Reach.Missed.Where(missed => missed.Value >= PatientRounds).Select(missed => missed.Key));
+
+    /// <summary>Returns the brokers that ought to answer.</summary>
+    private BrokerSet Others(ControllerState s) =>
+        BrokerSet.Of(s.Brokers.Keys).Remove(settings.Me).Except(s.ShuttingDown);
+
+    private static bool IsCurrent(ControllerState s, BrokerId broker, BrokerEpoch epoch) =>
+        s.Phase == ControllerPhase.Active && s.Brokers.GetValueOrDefault(broker)?.Epoch == epoch;
+}

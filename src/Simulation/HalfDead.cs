@@ -1,0 +1,125 @@
+using Reference.Deterministic.Machines;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+using Reference.Zab;
+
+namespace Reference.Simulation;
+
+/// <summary>A disk hangs or a link is crooked, and stays so. The healthy majority must go on within a stated time, and
+/// keep its roles.</summary>
+internal sealed class HalfDead(Run run, Cluster cluster, Records records)
+{
+    private const int ForEverMs = 10 * Cluster.RecoveryMs;
+
+    /// <summary>What late packets, drifting clocks and a client's retries may add to a period.</summary>
+    private const int SlackMs = 2000;
+
+    /// <summary>The period of CTRL-TIME-1, with the shortest rounds of probes.</summary>
+    private const int BrokersMs = 12_000;
+
+    private int SyncMs => Cluster.SyncLimit * cluster.TickMs;
+
+    public static async Task PlayAsync(Run run)
+    {
+        var cluster = new Cluster(run) { BrokersFlush = true };
+        var records = await Records.StartAsync(run, cluster);
+        var play = new HalfDead(run, cluster, records);
+        await Run.Sleep(run.Below(Cluster.LagMs));
+        await run.OneOf(play.StalledServer, play.DeadServerLinks, play.StalledBroker, play.DeadBrokerLinks,
+            play.RefusedBroker, play.SeveredLeader, play.HiddenLeader)();
+        await records.FinishAsync();
+    }
+
+    /// <summary>The sick server has the highest id of those that are left, so it wins an election among equals.
+    /// </summary>
+    private async Task StalledServer()
+    {
+        var leader = cluster.EnsembleLeader!;
+        var sick = cluster.Servers.Last(server => server != leader);
+        cluster.Stall(sick, ForEverMs);
+        cluster.Kill(leader, losesPower: false);
+        await Run.Sleep(cluster.TickMs);
+        cluster.Restart(leader);
+        await AwaitEnsemble(SyncMs);
+        cluster.Kill(sick, losesPower: false);
+        run.Reach("stalled server");
+    }
+
+    /// <summary>The link between two followers is idle, so only a deadline of its own shows that it is dead.</summary>
+    private async Task DeadServerLinks()
+    {
+        var leader = cluster.EnsembleLeader!;
+        cluster.Deaden([.. cluster.Servers.Except([leader])]);
+        await Run.Sleep(2 * SyncMs);
+        cluster.Kill(leader, losesPower: false);
+        await AwaitEnsemble(0);
+        run.Reach("dead links between servers");
+    }
+
+    private async Task StalledBroker()
+    {
+        var sick = cluster.Leader!;
+        cluster.Stall(sick, ForEverMs);
+        await AwaitRecord();
+        cluster.Kill(sick, losesPower: false);
+        run.Reach("stalled broker");
+    }
+
+    private async Task DeadBrokerLinks()
+    {
+        var leader = cluster.Leader;
+        cluster.Deaden(cluster.Brokers);
+        await AwaitRecord();
+        if (cluster.Leader != leader) Fail("the leader was replaced, although new connections would have worked");
+        run.Reach("dead links between brokers");
+    }
+
+    private async Task RefusedBroker()
+    {
+        var sick = run.OneOf<Machine>(cluster.Brokers);
+        cluster.Refuse(sick);
+        if (run.Below(2) == 0)
+        {
+            cluster.Kill(sick, losesPower: false);
+            cluster.Restart(sick);
+        }
+        await Run.Sleep(Cluster.SessionMs);
+        await AwaitRecord();
+        var (controller, isr) = (cluster.Controller, cluster.Metadata.Partition!.Isr);
+        if (await run.Until(Cluster.LagMs, () => cluster.Controller != controller) || controller == sick)
+            Fail("the healthy brokers have no lasting controller");
+        if (isr.Remove(new BrokerId(Cluster.IdOf(sick))).Count < 2) Fail($"the ISR is {isr}");
+        run.Reach("refused broker");
+    }
+
+    /// <summary>No controller can tell the old leader, but its clients need to learn of the new one.</summary>
+    private async Task SeveredLeader()
+    {
+        var sick = cluster.Leader!;
+        cluster.Sever(sick);
+        await AwaitRecord();
+        await Run.Sleep(2 * Cluster.LagMs);
+        var access = cluster.AccessFrom(run.Clients);
+        using var client = (access with { Brokers = [access.Brokers[Cluster.IdOf(sick) - 1]] }).NewKafkaClient();
+        await client.RefreshAsync([Cluster.Topic]);
+        if (client.LeaderOf(Cluster.Topic, 0) == Cluster.IdOf(sick))
+            run.Fail("REPL-ROLE-5", "a replaced leader sends its clients to the new one", "it still names itself");
+        run.Reach("severed leader");
+    }
+
+    private async Task HiddenLeader()
+    {
+        cluster.Hide(cluster.Leader!);
+        await AwaitRecord();
+        run.Reach("hidden leader");
+    }
+
+    private Task AwaitEnsemble(int ms) => run.Eventually(Timeliness.HealthyQuorumsCommit.Rule,
+        Timeliness.HealthyQuorumsCommit.Claim, ms + SlackMs, () => cluster.EnsembleLeader is not null);
+
+    private Task AwaitRecord() => records.PassOneAsync(
+        ClusterProgress.HealthyReplicasCommit.Rule, ClusterProgress.HealthyReplicasCommit.Claim, BrokersMs + SlackMs);
+
+    private void Fail(string facts) => run.Fail(
+        ClusterProgress.HealthyBrokersKeepTheirRoles.Rule, ClusterProgress.HealthyBrokersKeepTheirRoles.Claim, facts);
+}

@@ -1,0 +1,18 @@
+using Reference.Replication.Controllers;
+using Reference.Worlds.Clusters;
+using Reference.Worlds.Ensembles;
+using Reference.Zab;
+
+namespace Reference.Worlds.Catalog;
+
+/// <summary>The worlds whose faults last, so that the healthy servers must make progress beside them.</summary>
+internal static class HalfDeadWorlds
+{
+    public static WorldEntry Stall => WorldEntry.Of("stall", Areas.Zab,
+        () => "ZAB with faults that last: 3 servers, a disk that hangs, disks that crawl, a cut link, and restarts",
+        3, v => new StallWorld(Entries.PeerFactory(v), v.Invariants), typeof(Peer));
+
+    public static WorldEntry Reach => WorldEntry.Of("reach", Areas.Controllers,
+        () => "controllers with faults that last: 3 brokers, one of which is cut off, refused, hidden or killed",
+        3, v => new ReachWorld(v.Rules, v.Invariants), typeof(Controller));
+}

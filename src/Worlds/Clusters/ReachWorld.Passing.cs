@@ -1,0 +1,188 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+using Reference.Worlds.Partitions;
+
+namespace Reference.Worlds.Clusters;
+
+internal sealed partial record ReachWorld
+{
+    /// <summary>Carries out the events of one move. The ensemble and working links answer at once.</summary>
+    /// <param name="world">The state before the move, with the fault that lasts during it.</param>
+    /// <param name="first">The broker that acts first, and so wins races.</param>
+    private sealed class Passing(ReachWorld world, int first)
+    {
+        private const int MaxInputs = 5000;
+
+        private readonly Node[] _brokers = [.. world.Brokers];
+        private readonly Queue<(int Broker, Input Input)> _inputs = [];
+        private int _taken;
+
+        public MetadataStore Store { get; private set; } = world.Store;
+
+        public ImmutableArray<Node> Brokers => [.. _brokers];
+
+        public List<DiagramRow> Rows { get; } = [];
+
+        public ulong Reached { get; private set; }
+
+        public Breach? Breach { get; private set; }
+
+        private IEnumerable<int> Running => Enumerable.Range(first, Size).Select(i => i % Size).Where(world.IsUp);
+
+        /// <summary>A new process replaces its registration. Its old session keeps what else it owns.</summary>
+        public void Start(int i)
+        {
+            Store = Store.OpenSession();
+            _brokers[i] = new() { Session = Store.Zxid };
+            var key = MetadataKey.Broker(IdOf(i));
+            Write(i, [new RemoveEntry(key)]);
+            Write(i, [new CreateEntry(key, new BrokerRegistration([]), Ephemeral: true)]);
+            _inputs.Enqueue((i, new Connected(_brokers[i].Session)));
+            Settle();
+        }
+
+        /// <summary>Returns whether the partition can commit at the end of the round.</summary>
+        public bool Round()
+        {
+            for (var half = 0; half < 2; half++)
+            {
+                foreach (var i in Running)
+                {
+                    foreach (var alarm in _brokers[i].Alarms) _inputs.Enqueue((i, new AlarmFired(alarm)));
+                    _brokers[i] = _brokers[i] with { Alarms = [] };
+                    ProbeAll(i);
+                    if (_brokers[i].Controller is { Value: > 0 } controller && controller != IdOf(i))
+                        Probe(i, controller, BrokerEpoch.Unknown);
+                }
+                Settle();
+            }
+            foreach (var i in Running) _inputs.Enqueue((i, new AlarmFired(new ProbeRoundEnds())));
+            Settle();
+            return Replicate();
+        }
+
+        private bool Replicate()
+        {
+            if (StateIn(Store) is not { Leader.Value: > 0 } state) return false;
+            var leader = state.Leader.Value - 1;
+            var fetching = BrokerSet.Of(Running
+                .Where(i => _brokers[i].Epoch == state.LeaderEpoch && world.Connects(i, leader)).Select(IdOf));
+            if (!fetching.Contains(state.Leader)) return false;
+            for (var i = 0; i < Size; i++)
+                _brokers[i] = _brokers[i] with { Lag = fetching.Contains(IdOf(i)) ? 0 : _brokers[i].Lag + 1 };
+
+            var isr = fetching.Union(BrokerSet.Of(state.Isr.Where(id => _brokers[id.Value - 1].Lag <= LagRounds)));
+            if (!isr.Equals(state.Isr))
+            {
+                var elr = isr.Count >= MinInSync ? BrokerSet.Empty : state.Isr.Union(state.Elr).Except(isr);
+                var changed = new PartitionEntry(state with { Isr = isr, Elr = elr });
+                Rows.Add(new(leader + 1, $"changes the ISR to {isr}"));
+                Write(leader,
+                [
+                    new SetEntry(MetadataKey.Partition(Partition), changed, state.Version),
+                    new CreateEntry(MetadataKey.IsrChange($"{Store.Zxid:D10}"), new PartitionList([Partition])),
+                ]);
+                Settle();
+            }
+            return isr.Count >= MinInSync && isr.Equals(fetching);
+        }
+
+        private void Settle()
+        {
+            while (Breach is null && _taken++ < MaxInputs && _inputs.TryDequeue(out var next))
+            {
+                var step = world.Cores[next.Broker].Take(_brokers[next.Broker].State, next.Input);
+                _brokers[next.Broker] = _brokers[next.Broker] with { State = step.State };
+                foreach (var effect in step.Effects)
+                    if (Run(next.Broker, effect) is { } result) _inputs.Enqueue((next.Broker, result));
+            }
+        }
+
+        private Input? Run(int i, Effect effect)
+        {
+            switch (effect)
+            {
+                case Read read: return new Found([.. read.Keys.Select(Store.Read)]);
+                case List list: return new Listed(list.Folder, Store.List(list.Folder));
+                case Write write: return WriteAsController(i, write);
+                case Send send: return Send(i, send.To.Value - 1, send.Request);
+                case Watch watch:
+                    _brokers[i] = _brokers[i] with { Watches = _brokers[i].Watches.Union(watch.Keys) };
+                    break;
+                case ConnectBroker connect: Probe(i, connect.Broker.Id, connect.Broker.Epoch); break;
+                case ProbeBrokers: ProbeAll(i); break;
+                case SetAlarm { Alarm: not ProbeRoundEnds } set:
+                    _brokers[i] = _brokers[i] with { Alarms = _brokers[i].Alarms.Remove(set.Alarm).Add(set.Alarm) };
+                    break;
+                case Activate: Rows.Add(new(i + 1, "becomes the controller")); break;
+                case SetAlarm or Resign or DisconnectBroker or ReportUnreached: break;
+                default: throw new InvalidOperationException($"this world has no code for the effect {effect}");
+            }
+            return null;
+        }
+
+        private void ProbeAll(int i)
+        {
+            if (_brokers[i].State is not { Phase: ControllerPhase.Active } active) return;
+            foreach (var broker in active.Brokers.Values) Probe(i, broker.Id, broker.Epoch);
+        }
+
+        private void Probe(int i, BrokerId to, BrokerEpoch epoch)
+        {
+            if (world.Connects(i, to.Value - 1)) _inputs.Enqueue((i, new ProbeAnswered(to, epoch, UnreachedBy(to))));
+            else if (world.Refuses(i, to.Value - 1)) _inputs.Enqueue((i, new ProbeRefused(to, epoch)));
+        }
+
+        private BrokerSet UnreachedBy(BrokerId follower) => StateIn(Store) is { Leader.Value: > 0 } state
+            && _brokers[follower.Value - 1].Epoch == state.LeaderEpoch
+            && !world.Connects(follower.Value - 1, state.Leader.Value - 1) ? [state.Leader] : BrokerSet.Empty;
+
+        private Input Send(int from, int to, ControllerRequest request)
+        {
+            if (!world.Connects(from, to)) return new Unanswered(IdOf(to), request.BrokerEpoch);
+            if (request is UpdateMetadata) _brokers[to] = _brokers[to] with { Controller = request.Controller };
+            if (request is LeaderAndIsr { Partitions: [var order] } && order.State.LeaderEpoch > _brokers[to].Epoch)
+                _brokers[to] = _brokers[to] with { Epoch = order.State.LeaderEpoch, Lag = 0 };
+            return new Answered(IdOf(to), request.BrokerEpoch, ErrorCode.None, []);
+        }
+
+        private Wrote WriteAsController(int i, Write write)
+        {
+            var (before, controller) = (StateIn(Store), ControllerIn(Store));
+            var answer = Write(i, write.Operations);
+            if (StateIn(Store) is { } after && before is not null && after.LeaderEpoch != before.LeaderEpoch)
+            {
+                Rows.Add(new(i + 1, $"chooses leader {after.Leader} with the ISR {after.Isr}"));
+                if (after.Leader != before.Leader && world.IsUp(before.Leader.Value - 1)) Reached |= 2;
+                Judge(i, before.Isr, after.Isr, "from the ISR");
+            }
+            if (controller is not { } old || ControllerIn(Store) is not null) return answer;
+
+            Rows.Add(new(i + 1, old == IdOf(i) ? "gives way" : $"evicts controller {old}"));
+            if (old == IdOf(i)) Reached |= 1;
+            else if (_brokers[i].MayEvict) _brokers[i] = _brokers[i] with { MayEvict = false };
+            else Judge(i, [old], BrokerSet.Empty, "as the controller");
+            return answer;
+        }
+
+        private void Judge(int writer, BrokerSet had, BrokerSet has, string role)
+        {
+            if (world.Healthy.Contains(IdOf(writer))) return;
+            Breach ??= world.Check(ClusterProgress.HealthyBrokersKeepTheirRoles, (had, has, world.Healthy),
+                () => RoleLost(writer, had.Except(has).First(world.Healthy.Contains), role));
+        }
+
+        private Wrote Write(int i, ImmutableArray<MetadataOperation> operations)
+        {
+            (Store, var answer, var changed) = Store.Write(_brokers[i].Session, operations);
+            var keys = changed.Concat(changed.Select(MetadataStore.FolderOf).OfType<MetadataKey>()).Distinct().ToList();
+            foreach (var watcher in Running)
+            {
+                foreach (var key in keys.Where(_brokers[watcher].Watches.Contains))
+                    _inputs.Enqueue((watcher, new Changed(key)));
+                _brokers[watcher] = _brokers[watcher] with { Watches = _brokers[watcher].Watches.Except(keys) };
+            }
+            return answer;
+        }
+    }
+}

@@ -1,0 +1,86 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Reference.Broker.Monitoring;
+using Reference.Broker.Storage;
+using Reference.Hosting;
+using Reference.Integration.Hosting;
+
+namespace Reference.Integration.Storage;
+
+[Trait("Rule", "LIMIT-DISK-3")]
+public sealed class DiskWatchTests : IDisposable
+{
+    private const int LimitMs = 6000, TickMs = 500;
+
+    private readonly ManualClock _clock = new();
+    private readonly TaskCompletionSource _flushes = new();
+    private readonly CancellationTokenSource _closing = new();
+    private readonly FaultyDisk _faulty;
+    private readonly WatchedDisk _disk;
+    private readonly DiskWatch _watch;
+    private bool _awaitsFlush, _isOverdue;
+
+    public DiskWatchTests()
+    {
+        _disk = new(_faulty = new(new MemoryDisk(_clock)) { BackgroundFlushesWaitFor = _flushes.Task });
+        _watch = new([_disk], _clock, NullLogger.Instance);
+        _ = _watch.RunAsync(LimitMs, () => _awaitsFlush, isOverdue => _isOverdue = isOverdue, _closing.Token);
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_call_that_hangs_is_named_and_counted_but_overdue_only_in_a_loop(bool isInLoop)
+    {
+        _disk.CreateFolder("orders-0");
+        _faulty.BeforeFolderFlush = () =>
+        {
+            Pass(3000);
+            Assert.Null(_watch.Trouble);
+            Pass(TickMs);
+            Assert.Matches("has waited 3 s to flush .*orders-0", _watch.Trouble);
+            Assert.False(_isOverdue);
+            Pass(3000);
+            Assert.Equal(isInLoop, _isOverdue);
+        };
+        await Task.Run(() =>
+        {
+            using (isInLoop ? (IDisposable)new LoopScope("partitions").Enter() : null) _disk.FlushFolder("orders-0");
+            Pass(TickMs);
+        });
+
+        Assert.Equal((null, false), (_watch.Trouble, _isOverdue));
+        Assert.Equal(1, _watch.Metrics.Single(metric => metric.Name == "disk_stalls_total").Samples.Single().Value);
+    }
+
+    [Fact]
+    public Task A_long_flush_is_overdue_only_if_requests_wait_for_it() => Task.Run(() =>
+    {
+        using var file = _disk.Open("segment", create: true);
+        _ = file.FlushAsync();
+        Pass(2 * LimitMs);
+        Assert.Equal((true, false), (_watch.Trouble is not null, _isOverdue));
+
+        _awaitsFlush = true;
+        Pass(TickMs);
+        Assert.True(_isOverdue);
+    });
+
+    [Fact]
+    public Task A_pause_of_the_whole_process_is_no_stall() => Task.Run(() =>
+    {
+        using var file = _disk.Open("segment", create: true);
+        _ = file.FlushAsync();
+        _clock.Advance(10 * LimitMs);
+        Assert.Null(_watch.Trouble);
+    });
+
+    public void Dispose()
+    {
+        _closing.Cancel();
+        _closing.Dispose();
+    }
+
+    /// <summary>In the thread pool, the watch runs inside the clock's call.</summary>
+    private void Pass(int ms)
+    {
+        for (; ms > 0; ms -= TickMs) _clock.Advance(TickMs);
+    }
+}

@@ -1,0 +1,160 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+
+namespace Reference.Systematic.Replication.Controllers;
+
+/// <summary>Broker 1 is the controller, and broker 3 leads the one partition.</summary>
+public class ControllerReachTests
+{
+    private static readonly BrokerId One = new(1), Two = new(2), Three = new(3);
+
+    private SmallCluster _cluster = WithTopic(minInSync: 2);
+    private BrokerId[] _complainers = [];
+
+    private PartitionState State => _cluster.StateOf("t")!;
+
+    [Fact, Trait("Rule", "CTRL-REACH-1")]
+    public void A_broker_evicts_only_a_controller_that_it_has_reached()
+    {
+        Give(Three, new ProbeRefused(One, BrokerEpoch.Unknown));
+        Assert.Equal(1, _cluster.Active.State.Epoch);
+
+        Give(Three, new ProbeAnswered(One, BrokerEpoch.Unknown, []));
+        Give(Three, new ProbeRefused(One, BrokerEpoch.Unknown));
+        Assert.Equal(2, _cluster.Active.State.Epoch);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-2")]
+    public void A_refusal_counts_when_another_broker_has_answered_after_it()
+    {
+        Answer(Two);
+        Refuse(Three);
+        Assert.Equal(Three, State.Leader);
+
+        _cluster.Kill(Three);
+        Answer(Two);
+        Assert.Equal(Two, State.Leader);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-3")]
+    public void A_controller_that_all_others_refuse_gives_way_and_changes_no_partition()
+    {
+        var before = State;
+        foreach (var broker in (BrokerId[])[Two, Three, Two]) Refuse(broker);
+
+        Assert.NotEqual(One, _cluster.Active.Id);
+        Assert.Equal((before.Leader, before.Isr), (State.Leader, State.Isr));
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-3")]
+    public void A_controller_that_hears_nobody_gives_way_after_three_rounds()
+    {
+        Rounds(2);
+        Assert.Equal(One, _cluster.Active.Id);
+
+        Rounds(1);
+        Assert.NotEqual(One, _cluster.Active.Id);
+        Assert.Equal(Three, State.Leader);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-4")]
+    public void A_leader_is_replaced_after_three_missed_rounds_in_a_row()
+    {
+        Rounds(2, Two);
+        Rounds(1, Two, Three);
+        Rounds(2, Two);
+        Assert.Equal(Three, State.Leader);
+
+        Rounds(1, Two);
+        Assert.Equal("leader 2 isr [1,2]", $"leader {State.Leader} isr {State.Isr}");
+    }
+
+    [Theory, Trait("Rule", "CTRL-REACH-4"), InlineData(3, new[] { 1, 2, 3 }), InlineData(1, new[] { 3 })]
+    public void A_silent_leader_stays_if_the_others_could_not_commit(int minInSync, int[] isr)
+    {
+        _cluster = WithTopic(minInSync);
+        _cluster.SetIsr(isr);
+        Rounds(5, Two);
+        Assert.Equal(Three, State.Leader);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-5")]
+    public void A_leader_that_its_followers_do_not_reach_is_replaced_from_the_ELR()
+    {
+        LoseFollowers(complaining: [One, Two]);
+        Rounds(2, One, Two, Three);
+        Assert.Equal(Three, State.Leader);
+
+        Rounds(1, One, Two, Three);
+        Assert.Equal(One, State.Leader);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-5")]
+    public void A_leader_stays_while_a_follower_is_catching_up()
+    {
+        LoseFollowers(complaining: [One]);
+        Rounds(5, One, Two, Three);
+        Assert.Equal(Three, State.Leader);
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-2")]
+    public void Of_two_brokers_the_controller_keeps_its_seat()
+    {
+        _cluster.Kill(Two);
+        _cluster.EndSession(Two);
+        _cluster.Run();
+        Rounds(5);
+        Refuse(Three);
+        Refuse(Three);
+        Assert.Equal((One, 1), (_cluster.Active.Id, _cluster.Active.State.Epoch));
+    }
+
+    [Fact, Trait("Rule", "CTRL-REACH-3")]
+    public void The_last_broker_alive_gives_way_only_once()
+    {
+        _cluster.Kill(Two);
+        _cluster.Kill(Three);
+        foreach (var broker in (BrokerId[])[Two, Three, Two]) Refuse(broker);
+        Give(One, new AlarmFired(new StandAgain()));
+        foreach (var broker in (BrokerId[])[Two, Three]) Refuse(broker);
+        Rounds(5);
+        Assert.Equal((One, 2), (_cluster.Active.Id, _cluster.Active.State.Epoch));
+    }
+
+    private void LoseFollowers(BrokerId[] complaining)
+    {
+        _complainers = complaining;
+        Assert.True(_cluster.WriteIsr(Operator.T0, [Three], [One]));
+        _cluster.Run();
+    }
+
+    private static SmallCluster WithTopic(int minInSync)
+    {
+        var cluster = new SmallCluster(settings: settings => settings with { MinInsyncReplicas = minInSync });
+        cluster.StartAll();
+        cluster.Create(SmallCluster.Topic("t", [], 3, 2, 1));
+        return cluster;
+    }
+
+    private void Rounds(int count, params BrokerId[] answering)
+    {
+        for (var round = 0; round < count; round++)
+        {
+            foreach (var broker in answering) Answer(broker);
+            Give(One, new AlarmFired(new ProbeRoundEnds()));
+        }
+    }
+
+    private void Answer(BrokerId broker) =>
+        Give(One, new ProbeAnswered(broker, EpochOf(broker), _complainers.Contains(broker) ? [Three] : []));
+
+    private void Refuse(BrokerId broker) => Give(One, new ProbeRefused(broker, EpochOf(broker)));
+
+    private BrokerEpoch EpochOf(BrokerId broker) => _cluster.Nodes[One].State.Brokers[broker].Epoch;
+
+    private void Give(BrokerId broker, Input input)
+    {
+        _cluster.Take(_cluster.Nodes[broker], forController: true, input);
+        _cluster.Run(retry: false);
+    }
+}
