@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Reference.Bench;
 using Reference.Bench.Growth;
+using Reference.Bench.HalfDead;
 using Reference.Commands;
 
 var dir = new Option<string?>("--dir")
@@ -117,6 +118,7 @@ var root = new RootCommand("Measures how fast a cluster writes, and how fast it 
 root.Subcommands.Add(Acls.Command(dir, times, seconds));
 root.Subcommands.Add(TlsCost.Command(dir, program, times, seconds));
 root.Subcommands.Add(GrowthCommand.Create(dir, program));
+root.Subcommands.Add(Stalls.Command(dir, program, only));
 root.Options.Add(dir);
 return await root.Parse(args).InvokeAsync();
 

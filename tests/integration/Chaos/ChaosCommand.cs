@@ -51,6 +51,26 @@ public sealed class ChaosCommandTests
         }
     }
 
+    /// <summary>The exit code also depends on the length of pauses, which a test must not judge.</summary>
+    [Fact]
+    public async Task Nothing_is_lost_on_a_crooked_network_and_no_device_stays_behind()
+    {
+        var devices = Directory.GetFileSystemEntries("/sys/class/net");
+        var (_, output) = await RunAsync("--network", "--minutes", "0.1", "--seed", "1");
+        Assert.Contains("all replicas are in sync", output, StringComparison.Ordinal);
+        Assert.Contains("longest single pause of znodes", output, StringComparison.Ordinal);
+        Assert.Matches("acknowledged ([0-9]{3,}), read back \\1, lost 0, .* ended by themselves 0", output);
+        Assert.Equal(devices, Directory.GetFileSystemEntries("/sys/class/net"));
+    }
+
+    [Fact]
+    public async Task A_program_that_network_faults_lack_is_named()
+    {
+        var (exitCode, output) = await RunAsync(["--network"], path: "");
+        Assert.Equal(2, exitCode);
+        Assert.Contains("need the program unshare: install the packages", output, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData("--minutes", "x", "--minutes x: must be a number from 0.1 to 1440.")]
     [InlineData("--seed", "-1", "--seed -1: must be a number from 0 to 2147483647.")]
@@ -77,13 +97,16 @@ public sealed class ChaosCommandTests
         await File.WriteAllBytesAsync($"{trace}.damaged", bytes);
     }
 
-    private static async Task<(int ExitCode, string Output)> RunAsync(params string[] options)
+    private static Task<(int ExitCode, string Output)> RunAsync(params string[] options) =>
+        RunAsync(options, Environment.GetEnvironmentVariable("PATH"));
+
+    private static async Task<(int ExitCode, string Output)> RunAsync(string[] options, string? path)
     {
-        var program = Path.ChangeExtension(typeof(LocalCluster).Assembly.Location, null);
-        using var process = Process.Start(new ProcessStartInfo(program, ["chaos", .. options])
+        using var process = Process.Start(new ProcessStartInfo(ClusterProcess.DefaultProgram, ["chaos", .. options])
         {
             RedirectStandardOutput = true,
             RedirectStandardError = true,
+            Environment = { ["PATH"] = path },
         })!;
         var output = process.StandardOutput.ReadToEndAsync();
         var errors = process.StandardError.ReadToEndAsync();

@@ -60,12 +60,17 @@ public static class ChaosCommand
             Description = "How many further partitions the cluster has. Now and then one of them gets a record.",
         };
         var znodes = new Option<int>("--znodes") { Description = "How many further znodes the ensemble has." };
+        var network = new Option<bool>("--network")
+        {
+            Description = "Put each server into a network namespace, and also cut, refuse and delay its connections. "
+                + "A pause beyond the stated time then fails the run. Needs Linux, iproute2 and nftables.",
+        };
         var command = new Command("chaos", "Run a cluster, and kill and pause its processes at random while clients "
             + "write. Then check that nothing acknowledged is lost, and replay the traces of all processes. "
             + "Example: chaos --minutes 15 --seed 1. Exit code 0: the cluster kept all its promises. 1: the cluster "
             + "broke a promise, or the replay failed.")
         {
-            minutes, seed, rate, acks, lose, dir, logDirs, secure, partitions, znodes,
+            minutes, seed, rate, acks, lose, dir, logDirs, secure, partitions, znodes, network,
         };
         minutes.CustomParser = argument => NumberRange.Read(argument, minutes.Name, MinMinutes, MaxMinutes);
         seed.CustomParser = argument => NumberRange.Read(argument, seed.Name, 0, int.MaxValue);
@@ -85,25 +90,34 @@ public static class ChaosCommand
                 Partitions = parsed.GetValue(partitions),
                 Znodes = parsed.GetValue(znodes),
             };
-            return RunAsync(options, parsed.GetValue(dir), parsed.GetValue(logDirs), parsed.GetValue(secure));
+            return RunAsync(options, parsed.GetValue(dir), parsed.GetValue(logDirs), parsed.GetValue(secure),
+                parsed.GetValue(network));
         });
         return command;
     }
 
-    private static async Task<int> RunAsync(ChaosOptions options, string? dir, int logDirs, bool secure)
+    private static async Task<int> RunAsync(ChaosOptions options, string? dir, int logDirs, bool secure, bool isCrooked)
     {
         if (OperatingSystem.IsWindows())
             throw new UserError(
                 "chaos pauses processes with SIGSTOP, which Windows doesn't have: run it on Linux or macOS");
         if (dir is not null && Directory.Exists(dir) && Directory.EnumerateFileSystemEntries(dir).Any())
             throw new UserError($"--dir {dir}: the folder isn't empty: give a new folder");
+        if (isCrooked && secure)
+            throw new UserError("--secure makes certificates only for loopback, so it doesn't go with --network");
+        if (isCrooked) Namespaces.EnterHub();
+        using var network = isCrooked ? new Namespaces(2 * LocalCluster.Size) : null;
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-chaos-").FullName;
         using var stop = new StopSignal(untilStdinEnds: false);
-        await using var cluster = LocalCluster.OnFreePorts(folder, trace: true, checkInvariants: true);
+        await using var cluster = LocalCluster.OnFreePorts(folder, new(Trace: true, CheckInvariants: true)
+        {
+            Network = network,
+            Overrides = isCrooked ? NetworkAttack.Timeouts : [],
+        });
         cluster.SpreadLogs(logDirs);
         if (secure) cluster.Secure();
         Screen.Line($"seed {options.Seed}: the same seed gives the same faults again", "bold");
-        var run = new ChaosRun(cluster, options, stop.Token);
+        var run = new ChaosRun(cluster, options, stop.Token) { Network = network };
         try
         {
             if (await run.RunAsync())

@@ -36,6 +36,9 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
     private int _attacks;
     private volatile bool _shouldServe = true;
 
+    /// <summary>The namespaces of the servers, if the network fails too.</summary>
+    internal Namespaces? Network { get; init; }
+
     /// <summary>Runs the cluster, its clients and the faults. Returns true if the checks found no problem.</summary>
     public async Task<bool> RunAsync()
     {
@@ -115,9 +118,10 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         await work.AwaitProgress(HealTimeout, cancellation);
         var end = _clock.Elapsed + options.Duration;
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        var reports = Task.WhenAll(ReportProgress(stop.Token), MeasureOutages(stop.Token),
+        var reports = Task.WhenAll(ReportProgress(stop.Token), MeasureOutages(work, stop.Token),
             _ballast?.WriteAsync(stop.Token) ?? Task.CompletedTask);
         var mustChangeCertificates = cluster.Secrets is not null;
+        using var ofNetwork = NetworkAttack.Draw(options.Seed, cluster).GetEnumerator();
         foreach (var attack in FaultPlan.Draw(options.Seed, cluster.Brokers.First().DataFolders.Count))
         {
             if (mustChangeCertificates && _clock.Elapsed >= end - (options.Duration / 2))
@@ -125,6 +129,8 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
                 await ChangeCertificates();
                 mustChangeCertificates = false;
             }
+            if (Network is not null && _clock.Elapsed < end && ofNetwork.MoveNext())
+                await AttackNetwork(ofNetwork.Current, work);
             if (_clock.Elapsed >= end) break;
             _shouldServe = attack.IsSurvivable;
             if (!attack.IsSurvivable)
@@ -136,6 +142,20 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         }
         await stop.CancelAsync();
         await reports;
+    }
+
+    /// <summary>The stated times need a healthy majority, so all replicas must be in sync before and after.</summary>
+    private async Task AttackNetwork(NetworkAttack attack, Workload work)
+    {
+        if (!await AwaitRecovery()) return;
+        Print($"for {NetworkAttack.LastsMs / 1000} s, {attack.What}", "yellow");
+        work.SparesLeaders = true;
+        await attack.RunAsync(Network!, cancellation);
+        work.SparesLeaders = false;
+        _attacks++;
+        var healed = _clock.Elapsed;
+        if (await AwaitRecovery())
+            Print($"all replicas are in sync {(_clock.Elapsed - healed).TotalSeconds:F1} s after the network", "grey");
     }
 
     private async Task ChangeCertificates()
@@ -159,19 +179,33 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
     }
 
     /// <summary>Measures and prints the longest period without an acknowledged write. The measurement pauses while more
-    /// than one ensemble server or more than one broker is down. The result never fails the test.</summary>
-    private async Task MeasureOutages(CancellationToken stop)
+    /// than one ensemble server or more than one broker is down. Only with <see cref="Network"/> can the result fail
+    /// the run.</summary>
+    private async Task MeasureOutages(Workload work, CancellationToken stop)
     {
+        var pauses = new ServicePauses(work);
         var records = new OutageMeter(() => _checker.Records.Acknowledged);
         var znodes = new OutageMeter(() => _checker.Znodes.Acknowledged);
         while (!stop.IsCancellationRequested)
         {
             foreach (var meter in new[] { records, znodes }) meter.Sample(_clock.Elapsed, _shouldServe);
+            pauses.Sample(_clock.Elapsed, _shouldServe);
             await Task.Delay(50, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         Print($"longest time without an acknowledgement while at most one server and one broker were down: "
             + $"{records.Longest.TotalSeconds:F1} s for records, {znodes.Longest.TotalSeconds:F1} s for znodes (from "
             + $"{records.LongestBegan.TotalSeconds:F1} s and {znodes.LongestBegan.TotalSeconds:F1} s on)");
+        ReportPause("records", pauses.Longest(ofZnodes: false), NetworkAttack.RecordPause);
+        ReportPause("znodes", pauses.Longest(ofZnodes: true), NetworkAttack.ZnodePause);
+    }
+
+    private void ReportPause(string service, (string Who, OutageMeter Meter) longest, TimeSpan stated)
+    {
+        var pause = $"{longest.Meter.Longest.TotalSeconds:F1} s for {longest.Who}, from "
+            + $"{longest.Meter.LongestBegan.TotalSeconds:F1} s on";
+        var allowed = Network is null ? "" : $" ({stated.TotalSeconds} s allowed)";
+        Print($"longest single pause of {service}: {pause}{allowed}");
+        if (Network is not null && longest.Meter.Longest > stated) _checker.NotHealed($"a pause of {pause}");
     }
 
     /// <summary>Restarts the processes that aren't running, and waits until the whole cluster works again. Returns
@@ -181,7 +215,17 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         Print("the faults are over: waiting until all replicas are in sync and all writers get responses");
         var began = _clock.Elapsed;
         injector.StartAll();
-        while (await FindProblems() is { Count: > 0 } problems)
+        if (!await AwaitRecovery()) return false;
+        foreach (var writer in await work.AwaitProgress(HealTimeout, cancellation))
+            _checker.NotHealed(
+                $"{writer} got no acknowledgement for {HealTimeout.TotalSeconds} s, although all processes run");
+        Print($"the cluster recovered after {(_clock.Elapsed - began).TotalSeconds:F1} s");
+        return true;
+    }
+
+    private async Task<bool> AwaitRecovery()
+    {
+        for (var began = _clock.Elapsed; await FindProblems() is { Count: > 0 } problems;)
         {
             if (_clock.Elapsed - began > HealTimeout)
             {
@@ -191,10 +235,6 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             }
             await Task.Delay(100, cancellation);
         }
-        foreach (var writer in await work.AwaitProgress(HealTimeout, cancellation))
-            _checker.NotHealed(
-                $"{writer} got no acknowledgement for {HealTimeout.TotalSeconds} s, although all processes run");
-        Print($"the cluster recovered after {(_clock.Elapsed - began).TotalSeconds:F1} s");
         return true;
     }
 

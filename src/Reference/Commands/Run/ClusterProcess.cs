@@ -16,8 +16,10 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
     /// tool.</summary>
     public static string OwnProgram { get; } = ProgramFile.Own();
 
+    internal static string DefaultProgram { get; set; } = OwnProgram;
+
     /// <summary>The path of the executable file that <see cref="Start"/> runs.</summary>
-    public string Program { get; set; } = OwnProgram;
+    public string Program { get; set; } = DefaultProgram;
 
     public ServerKind Kind { get; } = kind;
 
@@ -30,7 +32,12 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
     /// <summary>The HTTP port for health checks and metrics.</summary>
     public int AdminPort { get; internal set; } = port + LocalCluster.AdminPortOffset;
 
-    public string AdminUrl => $"http://127.0.0.1:{AdminPort}";
+    public string AdminUrl => $"http://{Host}:{AdminPort}";
+
+    internal string Host { get; init; } = "127.0.0.1";
+
+    /// <summary>The words before the program's name, such as those that enter a network namespace.</summary>
+    internal IReadOnlyList<string> Launcher { get; set; } = [];
 
     /// <summary>The folder with the configuration, data, log and traces of this process.</summary>
     public string Folder { get; } = folder;
@@ -45,7 +52,7 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
     public string Name => $"{(Kind == ServerKind.Ensemble ? "ensemble" : "broker")}-{Id}";
 
     /// <summary>The address where clients connect.</summary>
-    public string Address => $"127.0.0.1:{Port}";
+    public string Address => $"{Host}:{Port}";
 
     /// <summary>The path of the configuration file.</summary>
     public string Configuration => Path.Combine(Folder, Kind == ServerKind.Ensemble ? "zoo.cfg" : "server.properties");
@@ -74,6 +81,8 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
     {
         _startCount++;
         var start = ProgramFile.StartInfo(Program);
+        if (Launcher is [var launcher, ..])
+            start = new(launcher, [.. Launcher.Skip(1), start.FileName, .. start.ArgumentList]);
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         start.ArgumentList.Add(Kind == ServerKind.Ensemble ? "ensemble" : "broker");
         start.ArgumentList.Add("--config");

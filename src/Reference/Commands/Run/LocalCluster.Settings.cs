@@ -57,6 +57,7 @@ public sealed partial class LocalCluster
             var myId = Path.Combine(process.DataFolders[0], "myid");
             if (process.Kind == ServerKind.Ensemble && !File.Exists(myId)) File.WriteAllText(myId, $"{process.Id}\n");
             var lines = process.Kind == ServerKind.Ensemble ? EnsembleLines(process) : BrokerLines(process);
+            if (process.Launcher.Count > 0) lines = [.. lines, $"admin.serverAddress={process.Host}"];
             EditableFile.Write(process.Configuration,
                 [.. lines, $"{AdminPortKey}={process.Port + AdminPortOffset}"],
                 line => WasOurs(line.TrimEnd(), process), isSecret: false);
@@ -68,9 +69,9 @@ public sealed partial class LocalCluster
     [
         "tickTime=150", $"initLimit={(_isPatient ? 400 : 67)}", $"syncLimit={(_isPatient ? 67 : 7)}",
         "maxClientCnxns=0", "maxSessionTimeout=40000", PropertiesSyntax.Line("dataDir", server.DataFolders[0]),
-        $"{ClientPortKey}={server.Port}", $"{ClientPortKey}Address=127.0.0.1", "4lw.commands.whitelist=*",
+        $"{ClientPortKey}={server.Port}", $"{ClientPortKey}Address={server.Host}", "4lw.commands.whitelist=*",
         .. Secrets?.EnsembleLines ?? [],
-        .. Ensemble.Select(member => $"server.{member.Id}=127.0.0.1:{member.Port + PeerPortOffset}"),
+        .. Ensemble.Select(member => $"server.{member.Id}={member.Host}:{PeerPortOf(member)}"),
     ];
 
     private string[] BrokerLines(ClusterProcess broker) =>

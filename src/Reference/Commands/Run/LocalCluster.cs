@@ -20,6 +20,9 @@ internal sealed record ClusterOptions(bool Trace, bool CheckInvariants)
 
     /// <summary>Settings of the form <c>key=value</c>, for each server that knows the key.</summary>
     public IReadOnlyList<string> Overrides { get; init; } = [];
+
+    /// <summary>Where the servers run, unless they share this process's loopback.</summary>
+    public Namespaces? Network { get; init; }
 }
 
 /// <summary>Three ensemble servers and three brokers on this machine, each in its own process. One folder contains
@@ -41,12 +44,8 @@ public sealed partial class LocalCluster : IAsyncDisposable
     private LocalCluster(string folder, int brokerPort, int ensemblePort, ClusterOptions options)
     {
         (Folder, _isPatient) = (folder, options.IsPatient);
-        for (var id = 1; id <= Size; id++)
-            _processes.Add(new(ServerKind.Ensemble, id, ensemblePort + id - 1,
-                Path.Combine(folder, $"ensemble-{id}"), options.Trace, options.CheckInvariants));
-        for (var id = 1; id <= Size; id++)
-            _processes.Add(new(ServerKind.Broker, id, brokerPort + id - 1,
-                Path.Combine(folder, $"broker-{id}"), options.Trace, options.CheckInvariants));
+        for (var id = 1; id <= Size; id++) Add(ServerKind.Ensemble, id, ensemblePort, options);
+        for (var id = 1; id <= Size; id++) Add(ServerKind.Broker, id, brokerPort, options);
         foreach (var assignment in options.Overrides) Override(assignment);
         Directory.CreateDirectory(folder);
         if (options.IsSecured) Secure();
@@ -181,6 +180,18 @@ public sealed partial class LocalCluster : IAsyncDisposable
     {
         await StopAsync();
         foreach (var process in _processes) process.Dispose();
+    }
+
+    internal static int PeerPortOf(ClusterProcess server) => server.Port + PeerPortOffset;
+
+    private void Add(ServerKind kind, int id, int firstPort, ClusterOptions options)
+    {
+        var folder = Path.Combine(Folder, $"{(kind == ServerKind.Ensemble ? "ensemble" : "broker")}-{id}");
+        _processes.Add(new(kind, id, firstPort + id - 1, folder, options.Trace, options.CheckInvariants)
+        {
+            Host = options.Network is null ? $"{IPAddress.Loopback}" : Namespaces.HostOf(_processes.Count),
+            Launcher = options.Network?.Entering(_processes.Count) ?? [],
+        });
     }
 
     private static string PortOptionOf(ClusterProcess process) =>

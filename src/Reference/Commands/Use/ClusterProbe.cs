@@ -50,7 +50,7 @@ public static class ClusterProbe
 
     /// <inheritdoc cref="ModeOf(string, int, CancellationToken)"/>
     internal static async Task<string?> ModeOf(LocalCluster cluster, ClusterProcess server, CancellationToken stop) =>
-        ValueOf(await FourLetterWord(cluster.EnsembleNetwork, "127.0.0.1", server.Port, "srvr", stop), "Mode: ");
+        ValueOf(await FourLetterWord(cluster.EnsembleNetwork, server.Host, server.Port, "srvr", stop), "Mode: ");
 
     /// <summary>Finds a line such as <c>Mode: leader</c> in the response to a four-letter command. Returns the rest of
     /// the line after <paramref name="name"/>, or null if there is no such line.</summary>
