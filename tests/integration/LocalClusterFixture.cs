@@ -1,4 +1,5 @@
 using Reference.Commands;
+using Reference.Integration.Operating;
 using Reference.Tests;
 
 namespace Reference.Integration;
@@ -23,6 +24,7 @@ public sealed class LocalClusterFixture : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
+        await NativeBuild.UseForServersAsync();
         _cluster = LocalCluster.OnFreePorts(_folder);
         Cluster.Start();
         await EnsureServingAsync();
@@ -73,7 +75,14 @@ public sealed class SharedCluster : ICollectionFixture<LocalClusterFixture>
 
 /// <summary>Tests in this collection start their own processes. No other tests run at the same time.</summary>
 [CollectionDefinition(Name, DisableParallelization = true)]
-public sealed class OwnProcesses
+public sealed class OwnProcesses : ICollectionFixture<OwnProcesses.NativeServers>
 {
     public const string Name = "own processes";
+
+    public sealed class NativeServers : IAsyncLifetime
+    {
+        public Task InitializeAsync() => NativeBuild.UseForServersAsync();
+
+        public Task DisposeAsync() => Task.CompletedTask;
+    }
 }

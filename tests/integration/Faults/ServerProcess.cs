@@ -55,7 +55,8 @@ internal sealed class ServerProcess : IAsyncDisposable
     {
         var config = folder.At($"{Guid.NewGuid():N}.cfg");
         File.WriteAllLines(config, lines);
-        var program = Path.ChangeExtension(typeof(LocalCluster).Assembly.Location, null);
+        // The variables are for the runtime that compiles as it goes.
+        var program = environment is null ? ClusterProcess.DefaultProgram : ClusterProcess.OwnProgram;
         var start = new ProcessStartInfo(program, [.. arguments, "--config", config, "--until-stdin-ends"])
         {
             RedirectStandardInput = true,

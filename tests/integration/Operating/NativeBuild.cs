@@ -1,5 +1,6 @@
 using CliWrap;
 using CliWrap.Buffered;
+using Reference.Commands;
 using Reference.Integration.Clients;
 using Reference.Integration.Hosting;
 using Xunit.Abstractions;
@@ -24,6 +25,14 @@ public sealed class NativeBuild : IDisposable
 
     /// <summary>Completes when no build of the native executable is under way.</summary>
     public static Task Ended => _publishing ?? Task.CompletedTask;
+
+    /// <summary>If this run builds the native executable anyway, makes it the program of all later clusters. A server
+    /// that compiles itself at each start needs several times the processor time.</summary>
+    public static async Task UseForServersAsync()
+    {
+        if (_publishing is not null && (await _publishing).IsSuccess)
+            ClusterProcess.DefaultProgram = _folder!.At("Reference");
+    }
 
     /// <summary>Waits until the native executable is built, and returns its path. The test fails if the build prints a
     /// warning or creates more than one file.</summary>

@@ -40,7 +40,7 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
             foreach (var process in await InOrder(cluster, backwards: order.StartsWith("brokers")))
             {
                 await process.StopAsync();
-                process.Program = ClusterProcess.OwnProgram;
+                process.Program = ClusterProcess.DefaultProgram;
                 process.Start();
                 await Operator.UntilReady(cluster.Processes.Select(p => p.AdminUrl));
                 await UntilProgress(writers);

@@ -23,7 +23,7 @@ public sealed class StoredDataTests
         Assert.Equal(4, written.Count(line => line.StartsWith("committed ") && line.Contains("@42")));
         var wasClean = await End(cluster, kill: end == "kill -9");
 
-        await Restart(cluster, ClusterProcess.OwnProgram);
+        await Restart(cluster, ClusterProcess.DefaultProgram);
 
         Assert.Equal(written, await ClusterContent.Read(cluster));
         AssertNoComplaint(cluster, wasClean);
@@ -36,7 +36,7 @@ public sealed class StoredDataTests
         var release = await ReleasedBuild.Last;
         using var folder = new TemporaryFolder();
         await using var cluster = release.ClusterIn(folder);
-        await Restart(cluster, ClusterProcess.OwnProgram);
+        await Restart(cluster, ClusterProcess.DefaultProgram);
         await ClusterContent.Write(cluster);
         var written = await ClusterContent.Read(cluster);
         var wasClean = await End(cluster, kill: false);

@@ -29,7 +29,7 @@ public sealed class ServerFaults(ITestOutputHelper output)
         Assert.Equal(["before", "after"], await cluster.ReadAsync());
     }
 
-    [Theory, InlineData(false), InlineData(true)]
+    [Theory, Trait("Tier", "Full"), InlineData(false), InlineData(true)]
     public async Task An_emptied_broker_copies_the_records_again(bool inFolder)
     {
         var folder = Directory.CreateTempSubdirectory();

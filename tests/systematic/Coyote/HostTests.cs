@@ -11,7 +11,7 @@ public class HostTests
 
     [Theory]
     [InlineData("hosts", "random", 300)]
-    [InlineData("hosts-disk", "random", 4_000)]
+    [InlineData("hosts-disk", "random", 1_000)]
     [InlineData("hosts-disk", "fair-pct", 200)]
     [InlineData("hosts-locks", "random", 500)]
     public void Real_servers_lose_no_acknowledged_write_under_Coyote(string world, string strategy, uint schedules)

@@ -19,7 +19,7 @@ public class SpecifiedWorldTests
 
     /// <summary>Tests that a simulated event creates a new state and leaves the old state unchanged. The code that
     /// shortens failed runs relies on this, because it reuses old states.</summary>
-    [Theory, MemberData(nameof(Names))]
+    [Theory, Trait("Tier", "Full"), MemberData(nameof(Names))]
     public void An_event_has_the_same_result_when_it_is_repeated_after_the_run(string name) =>
         Assert.Empty(Simulation(name).Accept(new Repeater()));
 

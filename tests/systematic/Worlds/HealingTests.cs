@@ -9,7 +9,7 @@ namespace Reference.Systematic.Worlds;
 /// <summary>Tests that an ensemble recovers after all faults have stopped, whatever happened before.</summary>
 public class HealingTests
 {
-    [Theory, Trait("Rule", "ZAB-LIVE-1"), InlineData(1), InlineData(2), InlineData(3)]
+    [Theory, Trait("Tier", "Full"), Trait("Rule", "ZAB-LIVE-1"), InlineData(1), InlineData(2), InlineData(3)]
     public void An_ensemble_recovers_from_the_states_of_long_simulated_runs(ulong seed)
     {
         foreach (var world in StatesOfARun(EnsembleWorlds.Zab(), seed, steps: 10_000, every: 40))
@@ -20,7 +20,7 @@ public class HealingTests
             }
     }
 
-    [Fact, Trait("Rule", "ZAB-LIVE-1")]
+    [Fact, Trait("Tier", "Full"), Trait("Rule", "ZAB-LIVE-1")]
     public void An_ensemble_recovers_at_any_moment_of_a_simulated_run()
     {
         var result = SimulatedRuns.Run("heal", () => LivenessWorlds.Heal(), seed: 5, runs: 400);
@@ -65,7 +65,7 @@ public class HealingTests
         Assert.True(result.Found is null, result.ToString());
     }
 
-    [Fact, Trait("Rule", "ZAB-LIVE-1")]
+    [Fact, Trait("Tier", "Full"), Trait("Rule", "ZAB-LIVE-1")]
     public void An_ensemble_of_five_servers_recovers()
     {
         var result = SimulatedRuns.Run("heal5",

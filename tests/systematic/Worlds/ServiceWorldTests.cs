@@ -20,7 +20,7 @@ public class ServiceWorldTests
         AssertNoBug(SimulatedRuns.Run(
             name, () => ServiceWorlds.Start(ServiceWorlds.All[name], Rules.Correct), seed: 5, runs: 400));
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void Simulated_runs_of_the_large_world_reach_every_goal()
     {
         var result = SimulatedRuns.Run("service", () => ServiceWorlds.Start(ServiceWorlds.Large, Rules.Correct),
@@ -93,7 +93,7 @@ public class ServiceWorldTests
     }
 
     /// <summary>Covers the invariants for which the zoo has no bug of their own.</summary>
-    [Theory]
+    [Theory, Trait("Tier", "Full")]
     [InlineData(typeof(MultiHalfApplied), "COORD-INV-6")]
     [InlineData(typeof(VersionCheckAtApply), "COORD-INV-7")]
     [InlineData(typeof(ReadOvertakesWrite), "COORD-INV-13")]

@@ -10,7 +10,7 @@ namespace Reference.Systematic.Worlds;
 /// invariants must hold.</summary>
 public class WorldTests
 {
-    [Theory]
+    [Theory, Trait("Tier", "Full")]
     [InlineData(1)]
     [InlineData(20)]
     public void Simulated_runs_of_an_ensemble_break_no_invariant_and_reach_every_goal(ulong seed) =>
@@ -28,7 +28,7 @@ public class WorldTests
     public void Simulated_runs_of_three_replicas_break_no_invariant_and_reach_every_goal(ulong seed) =>
         AssertNoBugAndAllGoals(SimulatedRuns.Run("partition3", () => PartitionWorlds.Partition3(), seed, runs: 2_500));
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void Simulated_runs_of_two_replicas_break_no_invariant() =>
         AssertNoBug(SimulatedRuns.Run("partition2", () => PartitionWorlds.Partition2(), seed: 4, runs: 2_500));
 

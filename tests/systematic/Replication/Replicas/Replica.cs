@@ -8,7 +8,7 @@ public class ReplicaTests
 {
     internal const int Runs = 600, Steps = 500;
 
-    [Theory, Trait("Rule", "REPL-INV-10")]
+    [Theory, Trait("Tier", "Full"), Trait("Rule", "REPL-INV-10")]
     [InlineData(AcknowledgementPoint.Appended)]
     [InlineData(AcknowledgementPoint.Flushed)]
     public void Long_runs_keep_every_invariant_reach_every_goal_and_recover(AcknowledgementPoint acknowledges)
