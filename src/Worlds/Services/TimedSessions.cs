@@ -49,7 +49,7 @@ public sealed record SessionSetup(int Servers, int Clients, int TimeoutTicks, in
 /// <param name="IsDead">Whether the client is dead.</param>
 /// <param name="IsClosed">Whether the leader has proposed to end the session.</param>
 /// <param name="SilentTicks">The number of ticks since the client died. The count restarts when the leader
-/// changes.</param>
+/// changes, and when a server accepts its last connection.</param>
 public sealed record TimedClient(int Server, ConnectionId Connection, SessionId Session, Blob Password,
     bool IsConfirmed, int TicksLeft, bool IsDead, bool IsClosed, int SilentTicks);
 
@@ -344,6 +344,7 @@ public sealed partial record TimedSessions(
                     Session = answer.Session,
                     Password = answer.Password,
                     TicksLeft = Setup.TimeoutTicks / 3,
+                    SilentTicks = 0,
                 });
             case Close close when ClientOf(close.Connection) is >= 0 and var c:
                 return With(c, Clients[c] with

@@ -17,6 +17,11 @@ public class TimedSessionTests
         Assert.DoesNotContain(result.Reached, goal => goal.Value == 0);
     }
 
+    [Fact, Trait("Rule", "COORD-TIME-2")]
+    public void The_time_of_a_client_that_dies_while_connecting_counts_from_the_answer() =>
+        Assert.Null(SimulatedRuns.Run("timed-session", () => LivenessWorlds.TimedSession(),
+            seed: 15514131, runs: 20, stepsPerRun: 250).Found);
+
     [Theory, InlineData("C8", "COORD-TIME-1"), InlineData("keeps the dead", "COORD-TIME-2")]
     [Trait("Rule", "COORD-TIME-1"), Trait("Rule", "COORD-TIME-2")]
     public void The_check_finds_wrong_deadlines_of_sessions(string which, string invariant)
