@@ -36,7 +36,7 @@ internal static class ServerSettings
             $"listener.security.protocol.map={PeerListener}:{protocol},{protocol}:{protocol}",
             $"default.replication.factor={replicas}", $"offsets.topic.replication.factor={replicas}",
             "offsets.topic.num.partitions=3", "group.initial.rebalance.delay.ms=0", "log.cleaner.backoff.ms=500",
-            "admin.enableServer=false", .. secrets?.BrokerLines ?? [],
+            "zookeeper.session.timeout.ms=6000", "admin.enableServer=false", .. secrets?.BrokerLines ?? [],
         ];
         return Read(nameof(options.BrokerSettings), lines, options.BrokerSettings, BrokerKeys.Table,
             BrokerSettings.From);
