@@ -45,7 +45,7 @@ internal static class Installed
     public const string Compose = "/usr/bin/docker-compose";
     public const string KubernetesSchemas = "tests/integration/Operating/Schemas";
 
-    private static readonly TimeSpan Limit = TimeSpan.FromSeconds(120);
+    private static readonly TimeSpan Limit = TimeSpan.FromMinutes(6);
 
     /// <summary>Returns null if the client is installed. Otherwise, returns a message that says what is
     /// missing.</summary>
