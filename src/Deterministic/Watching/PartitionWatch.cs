@@ -97,6 +97,9 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
 
     private sealed class Partition(PartitionWatch watch, PartitionId id)
     {
+        /// <summary>Where each epoch's leader began it.</summary>
+        private readonly Dictionary<LeaderEpoch, long> _starts = [];
+
         /// <summary>The state of the leader that has reached the highest high watermark, at that moment.</summary>
         private ReplicaState? _committer;
 
@@ -111,6 +114,7 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
             // A deleted replica keeps its last state, like one that has crashed.
             if (now.Partition is null) return;
             copy.State = now;
+            if (now.Lead is { } lead) _starts.TryAdd(now.EnteredEpoch, lead.EpochStart);
             if (now.Lead is not null && before.Lead is null) watch.Changing(copy.Broker.Value, id);
             if (input is ProduceReceived { Acks: Acks.All } produce) copy.Waiting.Add(produce.Token);
             foreach (var effect in step.Effects) Add(copy, before, input, effect);
@@ -127,9 +131,10 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
                 watch.Report(ClusterInvariants.TrustedReplicasHaveAcknowledgedRecords,
                     $"{Last}, but broker {copy.Broker} removed it when it took {input}");
             var offset = Math.Min(now.HighWatermark, _committer.HighWatermark) - 1;
-            if (!Has(now, _committer, offset))
+            if (!Has(now, _committer, offset) && !IsGap(now, offset) && !IsGap(_committer, offset))
                 watch.Report(PartitionHistory.LogsAgreeBelowTheHighWatermarks,
-                    $"{Last}, but broker {copy.Broker} has another record at offset {offset}");
+                    $"{Last}, but broker {copy.Broker} has another record at offset {offset}: its epochs are "
+                    + $"{now.Log.Epochs}, and the leader's were {_committer.Log.Epochs}");
         }
 
         public void CheckMove(ImmutableArray<BrokerId> before, ImmutableArray<BrokerId> after)
@@ -178,6 +183,11 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
         /// <summary>A broker may have lost records in a crash, so its earlier processes count, too.</summary>
         private bool HadCommitted(BrokerId broker) =>
             Copies.Exists(copy => copy.Broker == broker && HasCommitted(copy.State));
+
+        /// <summary>A follower that copies a compacted log lets an epoch start before its first record (REPL-FETCH-2).
+        /// It has no record in between, so that epoch says nothing there.</summary>
+        private bool IsGap(ReplicaState replica, long offset) =>
+            offset < replica.Log.End && offset < _starts.GetValueOrDefault(EpochAt(replica, offset));
 
         private bool HasCommitted(ReplicaState replica) => Has(replica, _committer!, _committer!.HighWatermark - 1);
 
