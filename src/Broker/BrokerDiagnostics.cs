@@ -55,6 +55,7 @@ public sealed class BrokerDiagnostics : IDisposable
         if (_checks)
             observers.Add(new InvariantCheck<TState, TInput, TEffect>(
                 $"{core.Kind} {name}", core.StateInvariants, core.StepInvariants));
+        if (_checks) observers.AddRange(core.ModelChecks($"{core.Kind} {name}", header));
         return observers;
     }
 

@@ -15,7 +15,7 @@ internal static class Rewriter
         ["Zab", "Coordination", "Replication", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Chaos"];
 
     /// <summary>The assemblies that use the rewritten ones, and so must be loaded beside them.</summary>
-    private static readonly string[] Copied = ["Worlds", "Deterministic"];
+    private static readonly string[] Copied = ["Models", "Worlds", "Deterministic"];
 
     private static readonly string[] Protocols = ["Reference.Zab", "Reference.Coordination", "Reference.Replication"];
 

@@ -123,8 +123,9 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         if (observer is not null) observers.Add(observer);
         if (_trace is not null)
             observers.Add(_trace.ObserverFor(TracedCores.Broadcast, settings.Self.ToString(), settings, durable));
-        if (_settings.CheckInvariants)
-            observers.Add(new InvariantCheck<NodeState, Input, Effect>("broadcast", [], NodeState.StepInvariants));
+        if (!_settings.CheckInvariants) return observers;
+        observers.Add(new InvariantCheck<NodeState, Input, Effect>("broadcast", [], NodeState.StepInvariants));
+        observers.AddRange(TracedCores.Broadcast.ModelChecks("broadcast", settings, durable));
         return observers;
     }
 
@@ -198,7 +199,8 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
 
     private void Flush()
     {
-        CommitNote?.Advance(State.Delivered);
+        // A snapshot needs no note, and the proof of ZAB allows none before that snapshot is on disk.
+        if (State.Delivered > State.Durable.History.Base) CommitNote?.Advance(State.Delivered);
         _service.Publish();
         foreach (var link in _links.Values) link.Flush();
         Storage.Start();

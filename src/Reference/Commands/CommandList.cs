@@ -45,6 +45,7 @@ internal static class CommandList
         ]),
         ("Check the code",
         [
+            new("prove", "Verify the proofs of the protocols' models.", ProveCommand.Make),
             new("explore", "Visit every state of a small world.",
                 () => ExploreCommand.Make(OurWorlds.ForExplorer(), example: "oracle-2")),
             new("walk", "Take random runs through a larger world.", () => WalkCommand.Make(OurWorlds.ForRandomRuns())),

@@ -20,10 +20,11 @@ internal sealed class Help : SynchronousCommandLineAction
 
         var output = parseResult.InvocationConfiguration.Output;
         var program = root.HelpName ?? root.Name;
-        output.WriteLine($"{About}\nUsage: {program} COMMAND [options] | COMMAND --help | --version");
+        output.WriteLine($"Usage: {program} COMMAND [options] | COMMAND --help | --version");
         foreach (var (title, commands) in CommandList.Groups)
         {
-            output.WriteLine($"{title}:");
+            // The program's description heads the first group, so that the help fits one screen.
+            output.WriteLine(title == CommandList.Groups[0].Title ? About : $"{title}:");
             foreach (var command in commands) output.WriteLine($"  {command.Name,-12} {command.Summary}");
         }
         return ExitCodes.Success;

@@ -135,7 +135,7 @@ internal sealed partial class EnsembleWorld(Rules rules) : RandomWorld<EnsembleW
         Note(server.ToString, node + 1);
         Pin(input, step.Step.Effects);
         Report(Requirement.FirstBroken(EnsembleHistory.Invariants, _history, server)
-            ?? Requirement.FirstBroken(TakenStep.Invariants, step, server) ?? server.Broken);
+            ?? Requirement.FirstBroken(TakenStep.Invariants, step, server) ?? server.Broken ?? server.Refused());
         foreach (var goal in ServerGoals.Common) Reach(goal.Name, goal.Reached(step));
     }
 }

@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Models;
 using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
@@ -12,6 +13,8 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
     private static readonly Requirement
         Ignores = new("ZAB-INV-21", "an input that is stale, out of turn or reported as ignored changes nothing"),
         InTurn = new("ZAB-INV-22", "a server sends a message only on an open link, and only when it is its turn");
+
+    private readonly ZabJudge? _judge = Planted.IsIn(core) ? null : new(core.Settings);
 
     /// <summary>The snapshot that is being written.</summary>
     private Zxid? _snapshot;
@@ -58,6 +61,11 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         next.Take(input);
         return next;
     }
+
+    /// <summary>Lets the proved model judge the last step. That takes peers that obey it too.</summary>
+    public Broken? Refused() => _judge?.Refuses(Last.Before, Last.Input, Last.Step) is { } refusal
+        ? new(ZabJudge.Invariant, ZabJudge.Claim, $"server {Self} on {Last.Input}: {refusal}")
+        : null;
 
     /// <summary>Describes the last step.</summary>
     public override string ToString() =>

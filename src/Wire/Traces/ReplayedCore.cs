@@ -1,3 +1,5 @@
+using Reference.Models;
+
 namespace Reference.Wire.Traces;
 
 /// <summary>A state machine that replays the inputs recorded in a trace.</summary>
@@ -29,12 +31,14 @@ internal sealed class ReplayedCore<TState, TInput, TEffect> : IReplayedCore
     private readonly TracedCore<TState, TInput, TEffect> _core;
     private readonly StepHasher<TState, TInput, TEffect> _hasher;
     private readonly Func<TState, TInput, Step<TState, TEffect>> _take;
+    private readonly Judge<TState, TInput, TEffect>? _judge;
     private object? _input;
 
     public ReplayedCore(TracedCore<TState, TInput, TEffect> core, string name, IReadOnlyList<object> header)
     {
         (_core, _hasher, Name) = (core, new(core), name);
         (State, _take) = core.Begin(header);
+        _judge = core.JudgeFor?.Invoke(header);
     }
 
     public string Kind => _core.Kind;
@@ -63,6 +67,7 @@ internal sealed class ReplayedCore<TState, TInput, TEffect> : IReplayedCore
 
         if (_hasher.HashedWholeState) Check(_core.StateInvariants, step.State);
         Check(_core.StepInvariants, (State, step.State));
+        if (_judge?.Invoke(State, (TInput)input, step) is { } refusal) throw Failure($"{refusal}");
         State = step.State;
     }
 

@@ -1,3 +1,6 @@
+using Reference.Hosting;
+using Reference.Models;
+
 namespace Reference.Wire.Traces;
 
 /// <summary>Describes a kind of state machine, so that traces can record its steps and replays can repeat
@@ -24,6 +27,15 @@ public sealed record TracedCore<TState, TInput, TEffect>(
     /// hash of the state after every step, but hashing a large state is slow. So a large state gets a full hash only
     /// now and then, and the cheaper <c>QuickHash</c> in between.</summary>
     public Func<TState, int> CountItems { get; init; } = _ => 0;
+
+    /// <summary>Returns the proved model that judges the state machine with this header, if it has one.</summary>
+    internal Func<IReadOnlyList<object>, Judge<TState, TInput, TEffect>>? JudgeFor { get; init; }
+
+    /// <summary>Returns what lets that model judge a running server.</summary>
+    internal IStepObserver<TState, TInput, TEffect>[] ModelChecks(string name, params object[] header) =>
+        JudgeFor is null || Planted.IsIn(Begin(header).Take.Target!)
+            ? []
+            : [new ModelCheck<TState, TInput, TEffect>(name, JudgeFor(header))];
 
     /// <inheritdoc/>
     IReplayedCore ITracedCore.Replay(string name, IReadOnlyList<object> header) =>

@@ -1,4 +1,5 @@
 using Reference.Coordination;
+using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Replication.Groups;
@@ -23,6 +24,7 @@ public static class TracedCores
     {
         QuickHash = QuickHash,
         CountItems = s => s.Durable.History.Entries.Count + s.Outstanding.Writes.Count,
+        JudgeFor = header => new ZabJudge((PeerSettings)header[0]).Refuses,
     };
 
     /// <summary>Describes how to trace and replay the state machine of the coordination service. A trace stores the

@@ -24,18 +24,22 @@ public static class Mutants
         if (mutant is not null
             && ZooBugs.All.Concat(ZooBugs.HarmlessChanges).FirstOrDefault(known => known.Id == mutant) is { } bug)
             return StageOf(bug, world, invariant);
-        if (WorldCatalog.Find(world) is not { } entry) return null;
+        var entry = WorldCatalog.Find(world) ?? ZooBugs.All.FirstOrDefault(known => known.World == world)?.Simulation;
+        if (entry is null) return null;
         if (mutant is null) return entry.Make(Rules.Correct, [], null);
         if (!RuntimeFeature.IsDynamicCodeSupported)
             throw new InvalidDataException(
                 $"a native executable can't compile the wrong rule {mutant}, but dotnet run can");
-        return NaiveForm.Find(mutant) is { } form ? entry.Make(Rules.Correct.With(form.Subclass), [], mutant) : null;
+        if (NaiveForm.Find(mutant) is not { } form) return null;
+        return entry.Make(Rules.Correct.With(form.Subclass),
+            ModelledBugs.ModelOf(form.Core) is { } model && model == invariant ? [model] : [], mutant);
     }
 
     private static Stage? StageOf(ZooBug bug, string world, string? invariant)
     {
         var byHarm = bug.DetectedByHarm();
         if (byHarm.World == world && byHarm.Invariants.Any(id => id == invariant)) return byHarm.Stage;
-        return bug.World == world ? bug.Stage : null;
+        if (bug.World != world) return null;
+        return bug.JudgedByModel() is { } judged && judged.Invariants[0] == invariant ? judged.Stage : bug.Stage;
     }
 }

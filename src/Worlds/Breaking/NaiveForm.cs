@@ -4,6 +4,7 @@ using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
 using Reference.Checking;
+using Reference.Models;
 using Reference.Worlds.Catalog;
 
 namespace Reference.Worlds.Breaking;
@@ -112,7 +113,7 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
 
     private Type Emit(Type parent)
     {
-        var type = Emitted.Class(parent, "Naive" + Core.Name);
+        var type = Emitted.Class(parent, Planted.NaivePrefix + Core.Name);
         var inherited = parent.GetMethod(Method.Name,
             BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic,
             [.. Method.GetParameters().Select(p => p.ParameterType)])!;

@@ -122,8 +122,22 @@ public static partial class RuleBreaking
             if (LostGoalOf(result, BaselineOf(WorldCatalog.Find(stage.World)!, seed + 1, runs)) is { } lost)
                 goal ??= new(NaiveForm.Find(stage.Mutant!)!.About, stage.World, null, lost);
         }
-        return goal;
+        return goal ?? SearchByModel(rule, specText, seed);
     }
+
+    /// <summary>Lets the proved model judge a rule's simple wrong forms, in the worlds of that rule's known bugs. It
+    /// needs only the wrong step, where an invariant needs the harm.</summary>
+    internal static Detection? SearchByModel(string rule, string specText, ulong seed) =>
+        (from form in NaiveForm.Of(rule)
+         let model = ModelledBugs.ModelOf(form.Core)
+         where model is not null
+         from world in BugsOf(rule, specText).Select(bug => bug.Simulation).DistinctBy(world => world.Name)
+         let stage = world.Make(Rules.Correct.With(form.Subclass), [model], form.Id)
+         let found = stage.Simulate(seed, RunsForModel).Found
+         where found?.Broken.Invariant == model
+         select DetectionOf(stage, found)).FirstOrDefault();
+
+    private const int RunsForModel = 500;
 
     /// <summary>The name of a simulation that is much slower than all others.</summary>
     private const string SlowWorld = "heal";

@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Models;
 using Reference.Worlds.Partitions;
 using Reference.Zab;
 
@@ -116,6 +117,16 @@ public sealed record ZabSetup(
             Observers = [.. Enumerable.Range(Members.Count + 1, Observers).Select(i => new NodeId(i))],
         }))];
 
+    /// <summary>Returns why the proved model refuses a step of server i, if it is among the checks. The page leaves it
+    /// out, which keeps its download small.</summary>
+    internal Refusal? Refuses(int i, NodeState before, Input input, Step<NodeState, Effect> step)
+    {
+        if (OperatingSystem.IsBrowser() || !Checks(ZabJudge.Invariant)) return null;
+        var (judge, isPlanted) = (_judges ??= [.. Peers.Select(p => (new ZabJudge(p.Settings), Planted.IsIn(p)))])[i];
+        return isPlanted && Invariants.IsDefaultOrEmpty ? null : judge.Refuses(before, input, step);
+    }
+
+    private (ZabJudge Judge, bool IsPlanted)[]? _judges;
     private ImmutableArray<Peer>? _peers;
     private ImmutableSortedSet<NodeId>? _members;
 }

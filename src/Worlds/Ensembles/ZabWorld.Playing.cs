@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Models;
 using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
@@ -38,7 +39,12 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
     }
 
     /// <inheritdoc/>
-    public Verdict? Explain() => Broken is null ? null : new ZabVerdicts(BrokenAt!, Servers).Of(Broken.Invariant);
+    public Verdict? Explain() => Broken?.Invariant switch
+    {
+        null => null,
+        ZabJudge.Invariant => new ZabVerdicts(BrokenAt!, Servers).Refused(Setup),
+        var invariant => new ZabVerdicts(BrokenAt!, Servers).Of(invariant),
+    };
 
     /// <summary>Checks the invariants against the current state only, and returns a copy of the simulation with the
     /// result. Violations that were found in earlier states are forgotten.</summary>

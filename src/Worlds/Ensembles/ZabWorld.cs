@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Models;
 using Reference.Worlds.Partitions;
 using Reference.Zab;
 
@@ -126,7 +127,9 @@ public sealed partial record ZabWorld(
         foreach (var invariant in TakenStep.Invariants)
             if (setup.Checks(invariant.Rule) && !invariant.Holds(taken))
                 return new(invariant.Rule, invariant.Claim, $"server {i + 1}: {before} became {after} on {input}");
-        return null;
+        return setup.Refuses(i, before, input, step) is { } refusal
+            ? new(ZabJudge.Invariant, ZabJudge.Claim, $"server {i + 1} on {input}: {refusal}")
+            : null;
     }
 
     /// <summary>Checks the invariants that involve several servers. Returns the first one that is violated after the

@@ -11,9 +11,9 @@ public partial class Structure
     /// protocol projects may not use each other.</summary>
     private static readonly string[] Projects =
     [
-        "Kernel", "Zab", "Coordination", "Replication", "Checking", "Checking.Tools", "Worlds", "Specifications",
-        "Page", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Testing", "Chaos", "Deterministic", "Simulation",
-        "Reference", "Coyote",
+        "Kernel", "Zab", "Coordination", "Replication", "Models", "Checking", "Checking.Tools", "Worlds",
+        "Specifications", "Page", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Testing", "Chaos",
+        "Deterministic", "Simulation", "Reference", "Coyote",
     ];
 
     private static readonly string[] Cores = ["Zab", "Coordination", "Replication"];
@@ -162,6 +162,6 @@ public partial class Structure
     [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]
     private static partial Regex Namespace();
 
-    [GeneratedRegex(@"[\\/](bin|obj)[\\/]")]
+    [GeneratedRegex(@"[\\/](bin|obj)[\\/]|\.g\.cs$")]
     private static partial Regex BuildOutput();
 }

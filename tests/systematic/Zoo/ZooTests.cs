@@ -22,6 +22,11 @@ public class ZooTests
         Assert.Equal(result.Found.Broken.Invariant, shrunk.Broken.Invariant);
         Assert.True(shrunk.Moves.Length <= result.Found.Moves.Length);
 
+        // The model refuses a step of the very run that breaks the invariant, unless the bug only costs progress.
+        if (bug.JudgedByModel() is { } judged)
+            Assert.Equal(!ModelledBugs.Safe.Contains(id),
+                judged.Stage.Replay(shrunk.Moves).Broken?.Invariant == judged.Invariants[0]);
+
         var report = bug.Stage.ReplayUnderCoyote(shrunk);
         Assert.Contains(shrunk.Broken.Invariant, Assert.Single(report.BugReports));
 
@@ -34,7 +39,7 @@ public class ZooTests
     [Trait("Tier", "Full")]
     public void The_checks_report_no_equivalent_mutant()
     {
-        foreach (var control in ZooBugs.HarmlessChanges)
+        foreach (var control in ZooBugs.HarmlessChanges.Concat(ModelledBugs.Among(ZooBugs.HarmlessChanges)))
         {
             var result = control.Search(1, new(1_000, 100_000));
             Assert.True(result.Found is null, $"{control.Name} does no harm, but was reported: {result.Found}");

@@ -36,6 +36,10 @@ public static class ZooCommand
             Description = "Switch off the invariants that were made for a single bug. The checks must then find the "
                 + "harm that each bug does, such as lost data or a cluster that never recovers.",
         };
+        var byModel = new Option<bool>("--by-model")
+        {
+            Description = "Let only the proved models judge, and look only for the bugs that harm what they prove.",
+        };
         var json = new Option<string?>("--json") { Description = "Write the results to this file." };
         var tell = new Option<bool>("--tell") { Description = "Print each run that breaks an invariant." };
         var folder = new Option<string?>("--folder")
@@ -46,7 +50,7 @@ public static class ZooCommand
         var command = new Command("zoo", "Put historical bugs into the protocols, and look for runs in which they "
             + "break an invariant. Example: zoo A1 --tell")
         {
-            ids, seed, seeds, nightly, byHarm, json, tell, folder,
+            ids, seed, seeds, nightly, byHarm, byModel, json, tell, folder,
         };
         command.SetAction(parsed =>
         {
@@ -66,13 +70,21 @@ public static class ZooCommand
                 .Where(b => named.Length == 0 || named.Contains(b.Id, StringComparer.OrdinalIgnoreCase))
                 .ToImmutableArray();
             if (parsed.GetValue(byHarm)) chosen = [.. chosen.Select(bug => bug.DetectedByHarm())];
+            var controls = named.Length == 0 ? ZooBugs.HarmlessChanges : [];
+            if (parsed.GetValue(byModel))
+            {
+                if (parsed.GetValue(byHarm)) throw new UserError("Use either --by-harm or --by-model.");
+                (chosen, controls) = (ModelledBugs.Among(chosen), ModelledBugs.Among(controls));
+                if (named.Except(chosen.Select(b => b.Id), StringComparer.OrdinalIgnoreCase).ToList() is [var id, ..])
+                    throw new UserError($"{id} lies outside what the models judge, so leave out --by-model.");
+            }
             var report = new ZooReport(parsed.GetValue(tell), parsed.GetValue(folder));
             foreach (var bug in chosen)
             {
                 var searches = bug.Engine == ZooBug.BySimulation ? Math.Max(1, parsed.GetValue(seeds)) : 1;
                 for (var i = 0; i < searches; i++) report.SearchFor(bug, parsed.GetValue(seed) + (ulong)i);
             }
-            foreach (var control in named.Length == 0 ? ZooBugs.HarmlessChanges : []) report.CheckControl(control);
+            foreach (var control in controls) report.CheckControl(control);
             foreach (var world in chosen.DistinctBy(b => (b.Engine, b.World))) report.CheckCanary(world);
             if (parsed.GetValue(nightly)) report.CheckWithoutBug([.. chosen.DistinctBy(b => (b.Engine, b.World))]);
             report.Print();

@@ -1,0 +1,309 @@
+// Each thing that can happen to a disk, a promise or an epoch keeps the invariant of Zab.Quorums.dfy.
+include "Zab.Quorums.dfy"
+
+module ZabDisks {
+  import opened Zab
+  import opened ZabTree
+  import opened ZabQuorums
+
+  function WithNode(f: Facts, n: nat, node: Node): Facts {
+    if n < |f.nodes| then f.(nodes := f.nodes[n := node]) else f
+  }
+
+  lemma QuorumsStay(f: Facts, g: Facts)
+    requires f.voters == g.voters && f.acks <= g.acks && f.promises <= g.promises
+    ensures forall e: nat {:trigger Established(g, e)} :: Established(f, e) ==> Established(g, e)
+    ensures forall c {:trigger HasWon(g, c)} :: HasWon(f, c) ==> HasWon(g, c)
+  {
+    reveal Established, HasWon;
+    forall e: nat | Established(f, e) ensures Established(g, e) {
+      var q :| AllAcked(f, q, e, Zero);
+      assert AllAcked(g, q, e, Zero);
+    }
+    forall c | HasWon(f, c) ensures HasWon(g, c) { var q :| AllPromised(f, q, c); assert AllPromised(g, q, c); }
+  }
+
+  lemma KeptWithin(t: Tree, z: Zxid, e: nat, u: int, from: nat, to: nat)
+    requires Kept(t, z, e, u) && e <= from <= to <= u
+    ensures Kept(t, z, from, to) && (from in t ==> On(t, z, from)) && (to in t ==> On(t, z, to))
+  {
+    reveal Kept;
+  }
+
+  function Copied(node: Node, current: nat, e: nat, last: Zxid): Node {
+    node.(copy := Copy(current, e, last), floor := if node.floor < e then e else node.floor)
+  }
+
+  // A disk changes its history for a part of that of the leader of e, or enters e.
+  lemma Copying(f: Facts, n: nat, current: nat, e: nat, last: Zxid) returns (g: Facts)
+    requires Holds(f) && n < |f.nodes| && f.nodes[n].copy.source <= e && On(f.tree, last, e)
+    requires AtMost(f.nodes[n].copy.last, last) || Spares(f.tree, f.nodes[n].copy.last, e, last)
+    requires current == f.nodes[n].copy.current || (current == e && AtMost(Initial(f.tree, e), last))
+    ensures g == WithNode(f, n, Copied(f.nodes[n], current, e, last)) && Holds(g)
+  {
+    var t, c := f.tree, f.nodes[n].copy;
+    g := WithNode(f, n, Copied(f.nodes[n], current, e, last));
+    Know(f, OfNode(n));
+    forall z, k: nat {:trigger Kept(t, z, k, e)} | k <= c.source && Kept(t, z, k, e)
+      ensures Kept(t, z, k, c.source) && (AtMost(z, c.last) ==> AtMost(z, last))
+    {
+      KeptWithin(t, z, k, e, k, c.source);
+      KeptWithin(t, z, k, e, k, e);
+      Matching(t, z, c.last, Tip(t, c.source));
+      reveal Spares;
+    }
+    QuorumsStay(f, g);
+    forall topic ensures HoldsFor(g, topic) { Know(f, topic); }
+  }
+
+  // A voter acknowledges all that is on its disk.
+  lemma Acknowledging(f: Facts, n: nat) returns (g: Facts)
+    requires Holds(f) && n < |f.nodes| && f.nodes[n].votes && f.nodes[n].floor <= f.nodes[n].copy.current
+    ensures g == WithNode(f, n, f.nodes[n].(counted := true)).(acks := g.acks) && f.acks <= g.acks && Holds(g)
+    ensures var c := f.nodes[n].copy; Acked(n, c.current, c.last) in g.acks && Acked(n, c.current, Zero) in g.acks
+  {
+    var t, e, last := f.tree, f.nodes[n].copy.current, f.nodes[n].copy.last;
+    Know(f, OfNode(n));
+    OnBranch(t, last, e);
+    assert Kept(t, Initial(t, e), e, e) by { reveal Kept; }
+    Matching(t, Initial(t, e), last, Tip(t, e));
+    Rooted(t, last);
+    var all := Transactions(t);
+    var acks := set z | z in all && Leads(t, z, last) :: Acked(n, e, z);
+    g := WithNode(f, n, f.nodes[n].(counted := true)).(acks := f.acks + acks);
+    QuorumsStay(f, g);
+    forall topic ensures HoldsFor(g, topic) {
+      Know(f, topic);
+      if topic.OfAck? && topic.a in acks {
+        var z := topic.a.zxid;
+        Matching(t, z, last, Tip(t, e));
+        forall x | Leads(t, x, z) || Leads(t, x, Initial(t, e)) ensures Acked(n, e, x) in acks {
+          Matching(t, x, z, last);
+          Matching(t, x, Initial(t, e), last);
+        }
+      }
+    }
+  }
+
+  lemma Transactions(t: Tree) returns (all: set<Zxid>)
+    ensures forall z {:trigger z in all} :: z in all <==> Exists(t, z)
+  {
+    all := {Zero} + set e: nat, counter: nat | e in t && e > 0 && 0 < counter <= t[e].length :: Zxid(e, counter);
+    forall z | Exists(t, z) ensures z in all { assert z == Zxid(z.epoch, z.counter); }
+  }
+
+  lemma Campaigning(f: Facts, n: nat, c: Campaign) returns (g: Facts)
+    requires Holds(f) && n < |f.nodes| && f.nodes[n].floor < c.epoch
+    requires c.current == f.nodes[n].copy.current && c.last == f.nodes[n].copy.last
+    ensures g == f.(sources := f.sources[c := f.nodes[n].copy.source]) && Holds(g)
+  {
+    g := f.(sources := f.sources[c := f.nodes[n].copy.source]);
+    Know(f, OfNode(n));
+    QuorumsStay(f, g);
+    forall topic ensures HoldsFor(g, topic) { Know(f, topic); }
+  }
+
+  ghost predicate MayPromise(f: Facts, n: nat, c: Campaign) {
+    && n < |f.nodes| && c in f.sources && f.nodes[n].votes && f.nodes[n].floor < c.epoch
+    && NoMoreRecent(f.nodes[n].copy.current, f.nodes[n].copy.last, c.current, c.last)
+  }
+
+  // Why the more recent history wins: it has all that the other has acknowledged, as far as that can be committed.
+  lemma RecencyCovers(f: Facts, c: Campaign, a: Acked)
+    requires Holds(f) && a in f.acks && MayPromise(f, a.from, c)
+    ensures Covers(f.tree, c, a)
+  {
+    var t, z, source := f.tree, a.zxid, f.sources[c];
+    Know(f, OfAck(a));
+    Know(f, OfNode(a.from));
+    Know(f, OfCampaign(c));
+    if Kept(t, z, a.epoch, c.epoch - 1) {
+      KeptWithin(t, z, a.epoch, c.epoch - 1, a.epoch, f.nodes[a.from].copy.source);
+      KeptWithin(t, z, a.epoch, c.epoch - 1, c.current, source);
+      OnBranch(t, z, a.epoch);
+      OnBranch(t, z, c.current);
+      Matching(t, z, c.last, Tip(t, source));
+    }
+  }
+
+  lemma Promising(f: Facts, n: nat, c: Campaign) returns (g: Facts)
+    requires Holds(f) && MayPromise(f, n, c)
+    ensures g == WithNode(f, n, f.nodes[n].(floor := c.epoch, counted := true))
+                 .(promises := f.promises + {Promised(n, c)})
+    ensures Holds(g)
+  {
+    g := WithNode(f, n, f.nodes[n].(floor := c.epoch, counted := true)).(promises := f.promises + {Promised(n, c)});
+    QuorumsStay(f, g);
+    forall topic ensures HoldsFor(g, topic) {
+      Know(f, topic);
+      if topic == OfPromise(Promised(n, c)) {
+        assert Exists(f.tree, c.last) by { Know(f, OfCampaign(c)); }
+        forall a | a in f.acks && a.from == n ensures Covers(f.tree, c, a) { RecencyCovers(f, c, a); }
+        forall o | o in f.promises && o.from == n && o.to !in f.doomed ensures o.to.epoch < c.epoch {
+          Know(f, OfPromise(o));
+        }
+      } else if topic == OfCampaign(c) && c in f.doomed && n in f.doomed[c].quorum {
+        var d := f.doomed[c];
+        RecencyCovers(f, c, Acked(n, d.epoch, d.zxid));
+        CommitsAreKept(f, d.quorum, d.epoch, d.zxid, c.epoch - 1);
+        assert false;
+      }
+    }
+  }
+
+  lemma KeptBefore(t: Tree, u: Tree)
+    requires Preserves(t, u)
+    ensures forall z, e: nat, to {:trigger Kept(u, z, e, to)} | Exists(t, z) && Kept(u, z, e, to) :: Kept(t, z, e, to)
+  {
+    forall z, e: nat, to | Exists(t, z) && Kept(u, z, e, to) ensures Kept(t, z, e, to) {
+      forall k: nat | k in t && e <= k <= to ensures On(t, z, k) { KeptWithin(u, z, e, to, k, k); }
+      reveal Kept;
+    }
+  }
+
+  lemma Growing(f: Facts, e: nat, branch: Branch) returns (g: Facts)
+    requires Holds(f) && (e in f.tree ==> branch.campaign == f.tree[e].campaign && branch.length >= f.tree[e].length)
+    requires IsBranch(f.tree[e := branch], e) && (branch.length > 0 ==> Established(f, e))
+    requires HasWon(f, branch.campaign) && Promised(branch.campaign.leader, branch.campaign) in f.promises
+    ensures g == f.(tree := f.tree[e := branch]) && Holds(g) && Extends(f.tree, g.tree)
+  {
+    g := f.(tree := f.tree[e := branch]);
+    forall k: nat ensures IsBranch(g.tree, k) { assert IsBranch(f.tree, k); }
+    QuorumsStay(f, g);
+    forall topic ensures HoldsFor(g, topic) {
+      Know(f, topic);
+      if !topic.OfEpoch? { GrowthKeeps(f, g.tree, topic); }
+    }
+  }
+
+  lemma GrowthKeeps(f: Facts, u: Tree, topic: Topic)
+    requires Holds(f) && Extends(f.tree, u) && !topic.OfEpoch?
+    ensures HoldsFor(f.(tree := u), topic)
+  {
+    GrowthPreserves(f.tree, u);
+    KeptBefore(f.tree, u);
+    Know(f, topic);
+    match topic
+    case OfNode(n) => assert n < |f.nodes| ==> IsBranch(f.tree, f.nodes[n].copy.current);
+    case OfAck(a) => assert IsBranch(f.tree, a.epoch);
+    case OfCampaign(c) => assert IsBranch(f.tree, c.current);
+    case OfPromise(p) =>
+      forall a | a in f.acks && Exists(f.tree, p.to.last) && Covers(f.tree, p.to, a) ensures Covers(u, p.to, a) {
+        Know(f, OfAck(a));
+      }
+  }
+
+  lemma Beginning(f: Facts, q: set<nat>, c: Campaign) returns (g: Facts)
+    requires Holds(f) && AllPromised(f, q, c) && Promised(c.leader, c) in f.promises && c.epoch !in f.tree
+    ensures g == f.(tree := f.tree[c.epoch := Branch(c, 0)]) && Holds(g) && Extends(f.tree, g.tree)
+  {
+    NotDoomed(f, q, c);
+    Know(f, OfCampaign(c));
+    assert IsBranch(f.tree, f.sources[c]);
+    reveal HasWon;
+    g := Growing(f, c.epoch, Branch(c, 0));
+  }
+
+  lemma Proposing(f: Facts, e: nat) returns (g: Facts)
+    requires Holds(f) && e in f.tree && e > 0 && Established(f, e)
+    ensures g == f.(tree := f.tree[e := f.tree[e].(length := f.tree[e].length + 1)])
+    ensures Holds(g) && Extends(f.tree, g.tree)
+  {
+    Know(f, OfEpoch(e));
+    assert IsBranch(f.tree, e);
+    g := Growing(f, e, f.tree[e].(length := f.tree[e].length + 1));
+  }
+
+  lemma Losing(f: Facts, n: nat) returns (g: Facts, stale: set<Zxid>)
+    requires Holds(f) && n < |f.nodes|
+    ensures g == WithNode(f, n, Node(Copy(0, 0, Zero), 0, false, f.nodes[n].counted, stale)) && Holds(g)
+  {
+    stale := Transactions(f.tree);
+    g := WithNode(f, n, Node(Copy(0, 0, Zero), 0, false, f.nodes[n].counted, stale));
+    assert IsBranch(f.tree, 0);
+    QuorumsStay(f, g);
+    forall topic ensures HoldsFor(g, topic) { Know(f, topic); }
+  }
+
+  lemma Founding(f: Facts, n: nat) returns (g: Facts)
+    requires Holds(f) && n < |f.nodes| && (f.nodes[n].votes || !f.nodes[n].counted)
+    ensures g == WithNode(f, n, f.nodes[n].(votes := true)) && Holds(g)
+  {
+    g := WithNode(f, n, f.nodes[n].(votes := true));
+    QuorumsStay(f, g);
+    forall topic ensures HoldsFor(g, topic) { Know(f, topic); }
+  }
+
+  // A server that has a fresh commit again has all that it acknowledged before it lost its disk.
+  lemma FreshCommitRestoresAcks(f: Facts, q: set<nat>, k: nat, z: Zxid, a: Acked)
+    requires Holds(f) && AllAcked(f, q, k, z) && a in f.acks
+    requires a.from < |f.nodes| && !f.nodes[a.from].votes && z !in f.nodes[a.from].stale
+    ensures a.epoch <= k && AtMost(a.zxid, z)
+  {
+    Know(f, OfAck(a));
+    assert Acked(a.from, a.epoch, z) !in f.acks by { Know(f, OfAck(Acked(a.from, a.epoch, z))); }
+    if k < a.epoch { CommitsSurvive(f, q, k, z, a.epoch); }
+    if AtMost(z, a.zxid) { assert Chosen(f, z, k) by { reveal Chosen; } ChosenLeads(f, z, k, a.zxid); }
+  }
+
+  // A campaign that lacks a commit has no promise from that commit's quorum, so a forgotten promise can't help it.
+  lemma FreshCommitDooms(f: Facts, q: set<nat>, k: nat, z: Zxid, c: Campaign, n: nat)
+    requires Holds(f) && AllAcked(f, q, k, z) && n in q && k < c.epoch && c !in f.doomed && !Leads(f.tree, z, c.last)
+    ensures Promised(n, c) !in f.promises
+  {
+    Know(f, OfPromise(Promised(n, c)));
+    CommitsAreKept(f, q, k, z, c.epoch - 1);
+    assert !Covers(f.tree, c, Acked(n, k, z));
+  }
+
+  lemma Regaining(f: Facts, n: nat) returns (g: Facts)
+    requires Holds(f) && n < |f.nodes| && !f.nodes[n].votes
+    requires HasRecovered(f, f.nodes[n].stale, f.nodes[n].copy.current, f.nodes[n].copy.last)
+    ensures g == WithNode(f, n, f.nodes[n].(votes := true)).(doomed := g.doomed) && Holds(g)
+  {
+    var node := f.nodes[n];
+    reveal HasRecovered;
+    var z :| Chosen(f, z, node.copy.current) && z != Zero && z !in node.stale && AtMost(z, node.copy.last);
+    var q, k := ChoosersOf(f, z, node.copy.current);
+    assert k <= node.floor by { Know(f, OfNode(n)); }
+    var doomed := map c | c in f.sources && c !in f.doomed && k < c.epoch && !Leads(f.tree, z, c.last) :: Doom(k, z, q);
+    g := WithNode(f, n, node.(votes := true)).(doomed := f.doomed + doomed);
+    QuorumsStay(f, g);
+    forall topic ensures HoldsFor(g, topic) {
+      Know(f, topic);
+      if topic.OfAck? && topic.a in f.acks && topic.a.from == n {
+        FreshCommitRestoresAcks(f, q, k, z, topic.a);
+      } else if topic.OfCampaign? && topic.c in doomed {
+        forall m | m in q ensures Promised(m, topic.c) !in f.promises { FreshCommitDooms(f, q, k, z, topic.c, m); }
+      }
+    }
+  }
+
+  // What a server has learnt stays true.
+  ghost predicate Lasts(f: Facts, g: Facts) {
+    && Preserves(f.tree, g.tree)
+    && (forall e: nat {:trigger Established(g, e)} :: Established(f, e) ==> Established(g, e))
+    && (forall z, e: nat {:trigger Chosen(g, z, e)} :: Chosen(f, z, e) ==> Chosen(g, z, e))
+    && (forall n: nat, e: nat, z {:trigger Vouches(g, n, e, z)} :: Vouches(f, n, e, z) ==> Vouches(g, n, e, z))
+    && (forall stale, e: nat, z {:trigger HasRecovered(g, stale, e, z)} ::
+          HasRecovered(f, stale, e, z) ==> HasRecovered(g, stale, e, z))
+  }
+
+  ghost predicate Adds(f: Facts, g: Facts) {
+    && Extends(f.tree, g.tree) && f.promises <= g.promises && f.sources.Keys <= g.sources.Keys
+    && f.voters == g.voters && |f.nodes| == |g.nodes| && f.acks <= g.acks
+  }
+
+  lemma FactsLast(f: Facts, g: Facts)
+    requires Adds(f, g)
+    ensures Lasts(f, g)
+  {
+    forall z, e: nat | Chosen(f, z, e) ensures Chosen(g, z, e) {
+      if z != Zero { var q, k := ChoosersOf(f, z, e); assert AllAcked(g, q, k, z); reveal Chosen; }
+    }
+    forall n: nat, e: nat, z | Vouches(f, n, e, z) ensures Vouches(g, n, e, z) { reveal Vouches; }
+    forall stale, e: nat, z | HasRecovered(f, stale, e, z) ensures HasRecovered(g, stale, e, z) { reveal HasRecovered; }
+    QuorumsStay(f, g);
+    GrowthPreserves(f.tree, g.tree);
+  }
+}

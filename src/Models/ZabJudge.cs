@@ -1,0 +1,97 @@
+using Reference.Zab;
+using static Reference.Models.Compiled.Zab.__default;
+using static Reference.Models.ZabView;
+using M = Reference.Models.Compiled.Zab;
+
+namespace Reference.Models;
+
+/// <summary>Lets spec/proofs/Zab.dfy judge the steps of one server. The proof trusts this translation of inputs and
+/// effects into the model's events.</summary>
+[Rule("ZAB-INV-30")]
+internal sealed class ZabJudge(PeerSettings settings)
+{
+    public const string Invariant = "ZAB-INV-30", Claim = "the proved model of ZAB allows each step of a server";
+
+    private readonly ZabView _view = new(settings);
+
+    public Refusal? Refuses(NodeState before, Input input, Step<NodeState, Effect> step)
+    {
+        var server = input is Started ? _view.AtStart(before.Durable) : _view.Of(before);
+        var after = step.State;
+        Refusal? refusal = null;
+
+        Take(EventOf(input), input);
+        for (var i = 0; input is Persisted persisted && i < persisted.Count; i++)
+            Take(new M.Event_Persisted(WriteOf(before.Outstanding.Writes[i])), input);
+        if (_view.HasStood(after) && !_view.HasStood(before)) Take(new M.Event_Stand(), "the leader's own promise");
+        if (after.IsEstablished && !(before.IsEstablished && before.Committed == after.Committed))
+            Take(new M.Event_Decide(ZxidOf(after.Committed)), "the commit");
+        foreach (var effect in step.Effects) Take(EventOf(effect, server.dtor_delivered), effect);
+        Take(new M.Event_Become(_view.Of(after)), "the new state");
+        return refusal;
+
+        void Take(M._IEvent? happening, object what)
+        {
+            if (happening is null || refusal is not null) return;
+            if (Judge(server, happening) is { is_Allowed: false } guard)
+                refusal = Refusal.Of(guard) with { What = $"{what}" };
+            server = Next(server, happening);
+        }
+    }
+
+    private M._IEvent? EventOf(Input input) => input switch
+    {
+        Connected c when _view.NumberOf(c.Peer) is { } peer => new M.Event_Connected(peer),
+        Received r when (_view.NumberOf(r.From), MessageOf(r.Message)) is ({ } peer, { } message) =>
+            new M.Event_Received(peer, message),
+        CommitRecalled c => new M.Event_Recalled(ZxidOf(c.Zxid)),
+        _ => null,
+    };
+
+    private M._IEvent? EventOf(Effect effect, M._IZxid delivered) => effect switch
+    {
+        Send e => Sending(e.To, MessageOf(e.Message)),
+        SendSnapshot e => Sending(e.To, new M.Message_Snap(delivered)),
+        Persist e => new M.Event_Persist(WriteOf(e.Write)),
+        Deliver e => new M.Event_Deliver(ZxidOf(e.Zxid)),
+        Restore e => new M.Event_Restore(ZxidOf(e.Zxid)),
+        TakeSnapshot e => new M.Event_TakeSnapshot(ZxidOf(e.Zxid)),
+        Disconnect or SetAlarm or Activate or Depose => null,
+        _ => throw Unknown(effect),
+    };
+
+    private M.Event_Send? Sending(NodeId to, M._IMessage? message) =>
+        message is not null && _view.NumberOf(to) is { } peer ? new(peer, message) : null;
+
+    private static M._IMessage? MessageOf(Message message) => message switch
+    {
+        Propose m => new M.Message_Propose(ZxidOf(m.Zxid)),
+        Ack m => new M.Message_Ack(ZxidOf(m.Zxid)),
+        Commit m => new M.Message_Commit(ZxidOf(m.Zxid)),
+        Notification { HasAcceptedEpoch: false } => new M.Message_NeverAccepted(),
+        CEpoch { HasVote: true } => new M.Message_HasVote(),
+        Notification or CEpoch or Ping or Pong => null,
+        NewEpoch m => new M.Message_NewEpoch(m.Epoch),
+        AckEpoch m => new M.Message_AckEpoch(m.Promised, m.CurrentEpoch, HistoryOf(m.EpochEnds)),
+        Diff m => new M.Message_Trunc(ZxidOf(m.From)),
+        Trunc m => new M.Message_Trunc(ZxidOf(m.To)),
+        Snap m => new M.Message_Snap(ZxidOf(m.Zxid)),
+        NewLeader m => new M.Message_NewLeader(ZxidOf(m.LastZxid)),
+        AckNewLeader m => new M.Message_AckNewLeader(ZxidOf(m.LastZxid)),
+        UpToDate m => new M.Message_Commit(ZxidOf(m.Committed)),
+        _ => throw Unknown(message),
+    };
+
+    private static M._IWrite WriteOf(Write write) => write switch
+    {
+        Append w => new M.Write_Append(ZxidOf(w.Zxid)),
+        AcceptEpoch w => new M.Write_AcceptEpoch(w.Epoch),
+        EnterEpoch w => new M.Write_EnterEpoch(w.Epoch),
+        Truncate w => new M.Write_Truncate(ZxidOf(w.Zxid)),
+        InstallSnapshot w => new M.Write_InstallSnapshot(ZxidOf(w.Zxid)),
+        GainVote => new M.Write_GainVote(),
+        _ => throw Unknown(write),
+    };
+
+    private static NotSupportedException Unknown(object what) => new($"The model of ZAB has no event for {what}.");
+}

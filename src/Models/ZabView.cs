@@ -1,0 +1,113 @@
+using Reference.Zab;
+using M = Reference.Models.Compiled.Zab;
+
+namespace Reference.Models;
+
+/// <summary>Shows the state of one server as a state of spec/proofs/Zab.dfy. The model compares it with its own after
+/// each step, so a mistake in <see cref="Of"/> can raise a false alarm, but can't hide a wrong step.</summary>
+internal sealed class ZabView(PeerSettings settings)
+{
+    private static readonly M._IUse Fresh = new M.Use_Fresh(), Spent = new M.Use_Spent();
+    private static readonly M._IOption<M._IZxid> NoZxid = new M.Option_None<M._IZxid>();
+
+    private readonly NodeId[] _servers = [.. settings.Members, .. settings.Observers];
+
+    private int Self => Array.IndexOf(_servers, settings.Self);
+
+    public static M._IZxid ZxidOf(Zxid zxid) => new M.Zxid(zxid.Epoch, zxid.Counter);
+
+    public static M._IHistory HistoryOf(ImmutableArray<Zxid> epochEnds)
+    {
+        M._IHistory history = new M.History_Oldest(ZxidOf(epochEnds.FirstOrDefault()));
+        for (var i = 1; i < epochEnds.Length; i++) history = new M.History_Later(ZxidOf(epochEnds[i]), history);
+        return history;
+    }
+
+    public int? NumberOf(NodeId id) => Array.IndexOf(_servers, id) is >= 0 and var number ? number : null;
+
+    public bool HasStood(NodeState s) => s.Leading?.Promises.Contains(settings.Self) == true;
+
+    public M._IServer AtStart(Durable disk) =>
+        M.__default.Start(Self, settings.Members.Count, _servers.Length, DiskOf(disk), ZxidOf(disk.History.Base));
+
+    public M._IServer Of(NodeState s) => new M.Server(Self, settings.Members.Count,
+        written: DiskOf(s.Durable),
+        synced: new M.Disk(s.SyncedAcceptedEpoch, s.SyncedCurrentEpoch, new M.History_Oldest(ZxidOf(LastSynced(s))),
+            s.HasVote),
+        mayPromise: s.Following?.Stage == FollowerStage.Promising || (s.Leading?.Epoch > 0 && !HasStood(s)),
+        // The model doesn't count a leader's snapshot as a commit, since it can arrive before the epoch is on disk.
+        committed: ZxidOf(s.Committed > s.Durable.History.Base ? s.Committed : Zxid.Zero),
+        ZxidOf(s.Delivered), ForEachServer(s, LinkTo), RoleOf(s));
+
+    private static M.Disk DiskOf(Durable d) =>
+        new(d.AcceptedEpoch, d.CurrentEpoch, HistoryOf(d.History.EpochEnds()), d.HasVote);
+
+    /// <summary>Returns the zxid before the oldest unfinished change of the history, or zero if that is no longer
+    /// known.</summary>
+    private static Zxid LastSynced(NodeState s)
+    {
+        var (writes, history) = (s.Outstanding.Writes, s.Durable.History);
+        for (var i = 0; i < writes.Count; i++)
+            switch (writes[i])
+            {
+                case Append { Zxid.Counter: > 1 } next: return new(next.Zxid.Value - 1);
+                case Append next when i >= s.Outstanding.Abandoned:
+                    return history.EpochEnds().LastOrDefault(end => end < next.Zxid);
+                case Append or Truncate or InstallSnapshot: return Zxid.Zero;
+            }
+        return history.Last;
+    }
+
+    private static M._ILink LinkTo(NodeState s, NodeId peer)
+    {
+        var (learner, stage) = (Find(s, peer), s.Leader == peer ? s.Following?.Stage : null);
+        var isSpent = !s.Connected.Contains(peer) || stage >= FollowerStage.Awaiting
+            || learner?.Stage >= LearnerStage.Asked;
+        return new M.Link(isSpent ? Spent : stage == FollowerStage.Promising ? new M.Use_Invited(s.Epoch) : Fresh,
+            neverAccepted: s.Ballots.TryGetValue(peer, out var ballot) && !ballot.HasAcceptedEpoch,
+            hasVote: learner is { HasVote: true, Stage: < LearnerStage.Synchronized });
+    }
+
+    private M._IRole RoleOf(NodeState s)
+    {
+        if (s.Following is { Stage: >= FollowerStage.Awaiting } f && NumberOf(s.Vote.Candidate) is { } leader)
+            return new M.Role_Follower(leader, copying: f.Stage >= FollowerStage.Receiving,
+                due: new M.Option_None<M._IWrite>(), snapshot: NoZxid,
+                target: f.Stage >= FollowerStage.Entering ? Some(f.Target) : NoZxid);
+        if (!HasStood(s)) return new M.Role_Looking();
+        M._IPhase phase = s.Phase == Phase.Broadcast ? new M.Phase_Broadcast()
+            : s.Phase == Phase.Synchronization ? new M.Phase_Synchronization() : new M.Phase_Discovery();
+        return new M.Role_Leader(phase, ForEachServer(s, LearnerOf));
+    }
+
+    private M._ILearner LearnerOf(NodeState s, NodeId peer)
+    {
+        var (term, learner) = (s.Leading!, Find(s, peer));
+        M._IStage stage = learner?.Stage switch
+        {
+            null or LearnerStage.Joined => new M.Stage_Absent(),
+            LearnerStage.Asked => new M.Stage_Asked(),
+            LearnerStage.Promised => new M.Stage_Answered(HistoryOf(learner.EpochEnds)),
+            _ => new M.Stage_SentUpTo(ZxidOf(s.LastZxid)),
+        };
+        var stores = learner is { HasVote: true, Stage: >= LearnerStage.Synchronized } ? Some(learner.Position)
+            : peer != settings.Self && term.Acks.Contains(peer) ? Some(term.Initial) : NoZxid;
+        return new M.Learner(stage, term.Promises.Contains(peer), stores);
+    }
+
+    private static Learner? Find(NodeState s, NodeId peer)
+    {
+        foreach (var learner in s.Leading?.Learners ?? [])
+            if (learner.Id == peer) return learner;
+        return null;
+    }
+
+    private static M.Option_Some<M._IZxid> Some(Zxid zxid) => new(ZxidOf(zxid));
+
+    private Dafny.ISequence<T> ForEachServer<T>(NodeState s, Func<NodeState, NodeId, T> itemOf)
+    {
+        var items = new T[_servers.Length];
+        for (var i = 0; i < items.Length; i++) items[i] = itemOf(s, _servers[i]);
+        return Dafny.Sequence<T>.FromArray(items);
+    }
+}

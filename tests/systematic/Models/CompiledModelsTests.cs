@@ -1,0 +1,28 @@
+using Reference.Commands;
+using Reference.Models;
+using Reference.Systematic.Architecture;
+
+namespace Reference.Systematic.Models;
+
+public class CompiledModelsTests
+{
+    private static readonly List<ProvedModel> Models =
+        ProvedModel.In(Path.Combine(RuleIndex.Root(), ProvedModel.InRepository));
+
+    [Fact]
+    public void Each_model_was_compiled_after_its_last_change() => Assert.All(Models, model => Assert.True(
+        File.ReadLines(Path.Combine(RuleIndex.Root(), CompiledModels.InRepository, $"{model.Name}.g.cs"))
+            .Contains(CompiledModels.StampOf(model)), "run prove --compile"));
+
+    [Fact]
+    public void Each_guard_cites_a_rule_and_has_a_lemma_that_needs_it()
+    {
+        var rules = EmbeddedSpec.Rules();
+        var guards = Models.SelectMany(model => model.Guards(), (model, guard) => (model, guard)).ToList();
+        Assert.NotEmpty(guards);
+        Assert.DoesNotContain(guards, g => !rules.ContainsKey(g.guard.Rule) || g.model.UserOf(g.guard) is null);
+    }
+
+    [Fact]
+    public void No_generated_type_is_public() => Assert.Empty(typeof(Refusal).Assembly.ExportedTypes);
+}
