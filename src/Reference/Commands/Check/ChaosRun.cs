@@ -28,7 +28,7 @@ public sealed record ChaosOptions(int Seed, TimeSpan Duration, int PerSecond, sh
 /// recovered, all data is read back and checked, and all traces are replayed.</summary>
 public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, CancellationToken cancellation)
 {
-    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(15), HealTimeout = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan ReportInterval = TimeSpan.FromSeconds(15);
 
     private readonly Stopwatch _clock = Stopwatch.StartNew();
     private readonly Checker _checker = new(Workload.Producers(options.Acks));
@@ -38,6 +38,9 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
 
     /// <summary>The namespaces of the servers, if the network fails too.</summary>
     internal Namespaces? Network { get; init; }
+
+    /// <summary>Grows with the data, since a server that starts writes all of it to its trace.</summary>
+    private TimeSpan HealTimeout => TimeSpan.FromSeconds(90 + (options.Partitions / 100) + (options.Znodes / 4000));
 
     /// <summary>Runs the cluster, its clients and the faults. Returns true if the checks found no problem.</summary>
     public async Task<bool> RunAsync()
@@ -51,6 +54,7 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             await FillAsync();
             using var memberTrace = StartMemberTrace();
             var access = Access with { MemberTrace = memberTrace };
+            bool hasHealed;
             // With acks=1, a partition may lose records that a transaction has counted on.
             await using (var work = new Workload(access, options.Acks, new(options.PerSecond), options.Seed, _checker)
             {
@@ -61,12 +65,15 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
                 Print($"producers, consumers, ZooKeeper clients and administrators are "
                     + $"running: the faults now go on for {options.Duration.TotalMinutes:0.#} minutes");
                 await Attack(injector, work);
-                if (await Heal(injector, work)) await ReadBack(work);
+                hasHealed = await Heal(injector, work);
+                if (hasHealed) await ReadBack(work);
             }
             injector.End();
-            Print("stopping all processes, to check the brokers' files");
+            Print(hasHealed
+                ? "stopping all processes, to check the brokers' files"
+                : "stopping all processes. Nothing is read back, since a lagging replica would look like a loss");
             await cluster.StopAsync();
-            foreach (var broker in cluster.Brokers)
+            foreach (var broker in hasHealed ? cluster.Brokers : [])
             {
                 List<FileDisk> disks = [.. broker.DataFolders.Select(folder => new FileDisk(folder))];
                 new Readback(Access, _checker).CheckFiles(broker.Name, disks);
@@ -137,6 +144,8 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
                 Print("the next faults hit a majority: the service may stop, but must lose nothing", "yellow");
             await injector.RunAsync(attack, cancellation);
             _attacks++;
+            // With much data, a start outlasts the rest, and the next fault would hit a majority without saying so.
+            if (_ballast is not null && !await AwaitRecovery()) break;
             _shouldServe = true;
             await Task.Delay(attack.RestMs, cancellation);
         }
