@@ -121,7 +121,8 @@ internal sealed class TcpConnection : IConnection
         return (_bytesSinceWait += count) <= BriefBytes && count > 0 && !wroteMuch;
     }
 
-    private IOException Broke(Exception e) => new($"the connection with {Remote} broke: {e.Message}", e);
+    private IOException Broke(Exception e) =>
+        new($"the connection with {Remote} {(e is ObjectDisposedException ? "is closed" : $"broke: {e.Message}")}", e);
 
     private static IPEndPoint Unmapped(IPEndPoint endpoint) =>
         endpoint.Address.IsIPv4MappedToIPv6 ? new(endpoint.Address.MapToIPv4(), endpoint.Port) : endpoint;
