@@ -12,7 +12,7 @@ public sealed partial class KafkaBroker
     {
         var watch = new DiskWatch(Dirs.Watched, clock, logs.CreateLogger("log"));
         _cluster!.Background.Run(
-            watch.RunAsync(settings.ReplicaLagTimeMaxMs, () => _partitions!.AwaitsFlush, FollowDisks, _closing.Token));
+            watch.RunAsync(settings.ReplicaLagTimeMaxMs, _partitions!.AwaitsFlush, FollowDisks, _closing.Token));
         return watch;
     }
 

@@ -30,20 +30,23 @@ internal sealed class DiskWatch(IReadOnlyList<WatchedDisk> disks, IClock clock, 
 
     /// <summary>Watches until it is cancelled.</summary>
     /// <param name="limitMs">For how long requests may wait for a disk.</param>
-    /// <param name="awaitsFlush">Whether requests wait for a flush. Without that, a long flush holds up nobody.</param>
+    /// <param name="awaitsFlush">Whether requests wait for a flush in a log directory. Without that, a long flush there
+    /// holds up nobody.</param>
     /// <param name="isOverdue">Is told at each tick whether requests have waited for too long.</param>
     /// <param name="closing">Ends the watch.</param>
     [Rule("LIMIT-DISK-3")]
-    public async Task RunAsync(int limitMs, Func<bool> awaitsFlush, Action<bool> isOverdue, CancellationToken closing)
+    public async Task RunAsync(
+        int limitMs, Func<string, bool> awaitsFlush, Action<bool> isOverdue, CancellationToken closing)
     {
         while (await clock.TryDelay(TickMs, closing).ConfigureAwait(false))
         {
             var uses = disks.SelectMany(disk => disk.Tick()).OrderByDescending(use => use.Ticks).ToList();
-            var least = awaitsFlush() ? Waiting.Flushes : Waiting.Loop;
             _blocks = MsOf(uses.Find(use => use.Holds == Waiting.Loop)) >= StallMs;
             Report(uses.FirstOrDefault());
-            isOverdue(MsOf(uses.Find(use => use.Holds >= least)) >= Math.Max(limitMs, StallMs));
+            isOverdue(MsOf(uses.Find(HoldsRequests)) >= Math.Max(limitMs, StallMs));
         }
+
+        bool HoldsRequests(DiskUse use) => use.Holds >= (awaitsFlush(use.Root) ? Waiting.Flushes : Waiting.Loop);
     }
 
     /// <summary>The first tick may have come at once.</summary>

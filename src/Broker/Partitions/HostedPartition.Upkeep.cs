@@ -128,10 +128,10 @@ public sealed partial class HostedPartition
         var startUs = host.Clock.NowUs;
         var (flushed, (done, point)) = (log, log.BeginFlush());
         var awaited = State.Settings.Acknowledges == AcknowledgementPoint.Flushed ? 1 : 0;
-        host.CountAwaitedFlushes(awaited);
+        host.CountAwaitedFlushes(flushed.Root, awaited);
         host.WhenDone(done, () =>
         {
-            host.CountAwaitedFlushes(-awaited);
+            host.CountAwaitedFlushes(flushed.Root, -awaited);
             OnFlushed(flushed, point, startUs);
         });
     }

@@ -43,7 +43,7 @@ public sealed partial class HostedPartitions : IPartitions
     private LeadershipChanged? _leadershipChanged;
     private long? _timeoutAlarmMs;
     private long _token;
-    private int _awaitedFlushes;
+    private ImmutableDictionary<string, int> _awaitedFlushes = [];
     private Task _compaction = Task.CompletedTask;
     private bool _highWatermarksDirty, _recoveryPointsDirty, _areCheckpointsPaused;
 
@@ -87,9 +87,6 @@ public sealed partial class HostedPartitions : IPartitions
     /// <summary>The partitions that this broker stores, with the settings of their logs. The event loop replaces this
     /// snapshot after each change, and any thread can read it.</summary>
     internal ImmutableDictionary<PartitionId, LogSettings> PublishedSettings => Volatile.Read(ref _publishedSettings);
-
-    /// <summary>Whether acknowledgements wait for a flush. Any thread can ask.</summary>
-    internal bool AwaitsFlush => Volatile.Read(ref _awaitedFlushes) > 0;
 
     internal BrokerSettings Settings { get; }
 
@@ -220,7 +217,11 @@ public sealed partial class HostedPartitions : IPartitions
     }
 
     /// <summary>Counts the flushes without which records aren't acknowledged.</summary>
-    internal void CountAwaitedFlushes(int more) => Volatile.Write(ref _awaitedFlushes, _awaitedFlushes + more);
+    internal void CountAwaitedFlushes(string root, int more) => Volatile.Write(
+        ref _awaitedFlushes, _awaitedFlushes.SetItem(root, _awaitedFlushes.GetValueOrDefault(root) + more));
+
+    /// <summary>Returns whether acknowledgements wait for a flush in a log directory. Any thread can ask.</summary>
+    internal bool AwaitsFlush(string root) => Volatile.Read(ref _awaitedFlushes).GetValueOrDefault(root) > 0;
 
     private async Task WriteIsrAsync(HostedPartition partition, WriteIsr order)
     {

@@ -35,6 +35,9 @@ public sealed partial class PartitionLog : IDisposable
     /// <summary>The name of the log's folder in the log directory.</summary>
     public string Folder { get; private set; }
 
+    /// <summary>The log directory.</summary>
+    internal string Root => _disk.Root;
+
     /// <summary>The log settings of the topic. These settings can change while the log is open.</summary>
     public LogSettings Settings { get; set; }
 

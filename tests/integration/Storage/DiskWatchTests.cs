@@ -17,13 +17,14 @@ public sealed class DiskWatchTests : IDisposable
     private readonly FaultyDisk _faulty;
     private readonly WatchedDisk _disk;
     private readonly DiskWatch _watch;
-    private bool _awaitsFlush, _isOverdue;
+    private string? _awaited;
+    private bool _isOverdue;
 
     public DiskWatchTests()
     {
         _disk = new(_faulty = new(new MemoryDisk(_clock)) { BackgroundFlushesWaitFor = _flushes.Task });
         _watch = new([_disk], _clock, NullLogger.Instance);
-        _ = _watch.RunAsync(LimitMs, () => _awaitsFlush, isOverdue => _isOverdue = isOverdue, _closing.Token);
+        _ = _watch.RunAsync(LimitMs, root => root == _awaited, isOverdue => _isOverdue = isOverdue, _closing.Token);
     }
 
     [Theory, InlineData(true), InlineData(false)]
@@ -58,9 +59,25 @@ public sealed class DiskWatchTests : IDisposable
         Pass(2 * LimitMs);
         Assert.Equal((true, false), (_watch.Trouble is not null, _isOverdue));
 
-        _awaitsFlush = true;
+        _awaited = _disk.Root;
         Pass(TickMs);
         Assert.True(_isOverdue);
+    });
+
+    [Fact]
+    public Task A_long_flush_is_not_overdue_because_requests_wait_for_another_disk() => Task.Run(() =>
+    {
+        using var folder = new TemporaryFolder();
+        using var healthy = new FileDisk(folder.Path);
+        var wasOverdue = false;
+        _ = new DiskWatch([_disk, new(healthy)], _clock, NullLogger.Instance)
+            .RunAsync(LimitMs, root => root == healthy.Root, isOverdue => wasOverdue |= isOverdue, _closing.Token);
+        using var file = _disk.Open("segment", create: true);
+
+        _ = file.FlushAsync();
+        Pass(2 * LimitMs);
+
+        Assert.False(wasOverdue);
     });
 
     [Fact]
