@@ -33,11 +33,15 @@ public sealed partial class KafkaBroker
     private IRequestHandler Guard(IRequestHandler handler)
     {
         if (settings.Authorizer is not { } authorizer) return handler;
-        TopicFacts topics = new(settings.AutoCreateTopicsEnable, FindTopicAsync, _cluster!.IsCreator);
+        TopicFacts topics = new(settings.AutoCreateTopicsEnable, FindTopicAsync, IsCreator);
         var gate = new AccessGate(handler, new(authorizer), () => _acls!.Acls, topics, _audit);
         _partitions!.RightsOf = caller => new Rights(gate, Apis.Fetch, caller);
         return gate;
     }
+
+    /// <summary>During an upgrade, a broker that doesn't know the secret yet can only give its name.</summary>
+    private bool IsCreator(string? clientId) =>
+        _cluster!.IsCreator(clientId) || _controller!.OfOlderReleases.Any(id => clientId == $"broker-{id}");
 
     /// <summary>The controller knows a new topic before the broker's metadata has it.</summary>
     private async Task<(string? Name, ErrorCode Error)> FindTopicAsync(Guid id)

@@ -27,6 +27,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
     private const int AdviceAfterMs = 10_000;
 
     private readonly Dictionary<BrokerId, Link> _links = [];
+    private volatile ImmutableDictionary<BrokerId, BrokerProbe> _probes = [];
     private int _correlation;
 
     internal BackgroundTasks Background { get; } = new();
@@ -41,6 +42,11 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
     /// <inheritdoc cref="ControllerSettings.ProbeRoundMs"/>
     internal int ProbeRoundMs { get; init; }
 
+    /// <summary>The registered brokers of 6711c172 or earlier, as far as this controller has reached them. Any thread
+    /// can ask.</summary>
+    internal IEnumerable<BrokerId> OfOlderReleases =>
+        _probes.Where(one => one.Value.IsOfOlderRelease).Select(one => one.Key);
+
     /// <summary>Lets the controller send requests to a newly registered broker. If the broker was registered before,
     /// its old connection is closed.</summary>
     public void Add(RegisteredBroker broker)
@@ -52,6 +58,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         var link = _links[broker.Id] = new(broker, endpoint);
         // What silences the probe's connection has silenced the one for commands too.
         link.Probe = Probe(broker.Id, broker.Epoch, Connect, fellSilent: link.Disconnect);
+        _probes = _probes.SetItem(broker.Id, link.Probe);
         Background.Run(link.Probe.Completion);
 
         Task<KafkaConnection> Connect(CancellationToken cancellation) => DialAsync(endpoint, cancellation);
@@ -63,6 +70,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
     {
         loop.AssertInside();
         if (_links.Remove(broker, out var link)) link.Close();
+        _probes = _probes.Remove(broker);
     }
 
     /// <summary>Closes the connections to all brokers.</summary>
@@ -71,6 +79,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         loop.AssertInside();
         foreach (var link in _links.Values) link.Close();
         _links.Clear();
+        _probes = [];
     }
 
     internal BrokerProbe Probe(BrokerId broker, BrokerEpoch epoch,

@@ -32,6 +32,7 @@ public sealed class BrokerProbe : IDisposable
     private readonly Heartbeats? _beats;
     private readonly CancellationTokenSource _ended = new();
     private volatile TaskCompletionSource? _hurried;
+    private volatile bool _isOfOlderRelease;
 
     /// <param name="connect">Connects to the broker.</param>
     /// <param name="refused">Called each time the other machine refuses a connection.</param>
@@ -50,6 +51,9 @@ public sealed class BrokerProbe : IDisposable
 
     /// <summary>Completes after this object is disposed, and fails if an unexpected error ends the probing.</summary>
     internal Task Completion { get; }
+
+    /// <summary>Whether the other broker knows no probes, and so has listed its versions as to any client.</summary>
+    internal bool IsOfOlderRelease => _isOfOlderRelease;
 
     /// <inheritdoc/>
     public void Dispose() => _ended.Cancel();
@@ -126,6 +130,7 @@ public sealed class BrokerProbe : IDisposable
         });
         var probe = new ApiVersionsRequest { ClientSoftwareName = Name, ClientSoftwareVersion = "1" };
         using var answer = await connection.Send(Apis.ApiVersions, probe).ConfigureAwait(false);
+        _isOfOlderRelease = answer.Apis.Length > 0;
         return BrokerSet.Of(answer.UnreachedLeaders.Select(leader => new BrokerId(leader)));
     }
 }

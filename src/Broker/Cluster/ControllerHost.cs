@@ -65,6 +65,9 @@ public sealed partial class ControllerHost
         init => _links.Dialer = value;
     }
 
+    /// <inheritdoc cref="BrokerLinks.OfOlderReleases"/>
+    internal IEnumerable<BrokerId> OfOlderReleases => _links.OfOlderReleases;
+
     /// <summary>Why this broker can't work as the controller, or null if it can.</summary>
     internal string? Trouble => _deadlock ?? _core.Store.Troubles.Current;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Reference.Broker.Connections;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Integration.Kafka;
@@ -41,6 +42,31 @@ public sealed class BrokersOnly : GuardedBroker
         await Until(async () => (await Describe(admin, "asked", create: true)).Error == ErrorCode.None);
     }
 
+    [Fact]
+    public async Task A_broker_of_a_release_without_the_secret_creates_topics_until_it_is_upgraded()
+    {
+        await BeginGuarded();
+        await Grant(Allow("bob", To.ClusterAction, On.Cluster, Cluster));
+        Intercept = handler => new WithoutProbes(handler);
+        await Start(2, Authorizing);
+
+        await Until(async () => await MayCreate("bob", "broker-2"));
+        Assert.False(await MayCreate("bob", "broker-1"));
+        Assert.False(await MayCreate("eve", "broker-2"));
+
+        await Stop(2);
+        Intercept = handler => handler;
+        await Start(2, Authorizing);
+        Assert.False(await MayCreate("bob", "broker-2"));
+
+        async Task<bool> MayCreate(string user, string clientId)
+        {
+            var network = new SaslNetwork(TcpNetwork.Instance, SaslLogin.Plain(user, Password), Clock);
+            using var asking = await KafkaConnection.ConnectAsync(network, "127.0.0.1", UsersPort, clientId, default);
+            return (await TryCreate(asking, new() { Name = "asked" })).Error != ErrorCode.TopicAuthorizationFailed;
+        }
+    }
+
     [Fact, Trait("Rule", "SEC-SASL-4")]
     public async Task An_invented_salt_is_the_same_on_all_brokers_and_follows_from_nothing_public()
     {
@@ -63,5 +89,13 @@ public sealed class BrokersOnly : GuardedBroker
             var answer = await client.Send(Apis.SaslAuthenticate, new() { AuthBytes = [.. "n,,n=nobody,r=a"u8] }, 1);
             return Encoding.UTF8.GetString(answer!.AuthBytes).Split(',')[1];
         }
+    }
+
+    /// <summary>Takes a probe for any client's ApiVersions, as 6711c172 does.</summary>
+    private sealed class WithoutProbes(IRequestHandler handler) : IRequestHandler
+    {
+        public ValueTask<Wire.Protocol.Message?> Handle(
+            Wire.Protocol.Api api, Wire.Protocol.Message request, Caller caller) =>
+            handler.Handle(api, request is ApiVersionsRequest ? new ApiVersionsRequest() : request, caller);
     }
 }

@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging;
 using Reference.Broker;
+using Reference.Broker.Connections;
 using Reference.Broker.Settings;
 using Reference.Broker.Storage;
 using Reference.Clients.Kafka;
@@ -38,6 +39,8 @@ public abstract class ConfiguredCluster : IAsyncLifetime
     private protected StorageLimits Limits { get; set; } = new();
 
     private protected ILoggerFactory Loggers { get; set; } = new ServerLogs("the brokers");
+
+    private protected Func<IRequestHandler, IRequestHandler> Intercept { get; set; } = handler => handler;
 
     public Task InitializeAsync()
     {
@@ -90,7 +93,11 @@ public abstract class ConfiguredCluster : IAsyncLifetime
     {
         var settings = BrokerSettings.From(Properties.Parse("server.properties", [.. FileOf(id), .. lines]));
         var disk = new FileDisk(settings.LogDir);
-        var broker = new KafkaBroker(settings, Network, disk, Clock, Loggers, Observers) { Storage = Limits };
+        var broker = new KafkaBroker(settings, Network, disk, Clock, Loggers, Observers)
+        {
+            Storage = Limits,
+            Intercept = Intercept,
+        };
         _brokers[id] = (broker, disk);
         await broker.StartAsync().WaitAsync(Limit);
     }
