@@ -35,13 +35,15 @@ public sealed class BrokerRemedies : ConfiguredCluster
         Assert.StartsWith(epochs[4..], File.ReadAllText(files[^1])[4..], StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_damaged_partition_is_copied_again_once_its_folder_is_gone()
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_damaged_partition_is_copied_again_once_its_folder_is_gone(bool inCompactionOfKafka)
     {
         await FillAndStop(replicas: [1, 2]);
-        Damage(Folder.At(Segment));
+        if (inCompactionOfKafka) File.WriteAllBytes(Folder.At($"{Segment}.swap"), _records[..^1]);
+        else Damage(Folder.At(Segment));
 
-        await Refusal<CorruptFileException>("the folder of this partition");
+        const string Advice = "the folder of this partition";
+        await (inCompactionOfKafka ? Refusal<UserError>(Advice) : Refusal<CorruptFileException>(Advice));
         Directory.Move(Folder.At("1/t-0"), Folder.At("aside"));
 
         await Start(2);
@@ -151,6 +153,22 @@ public sealed class BrokerRemedies : ConfiguredCluster
         await Stop(1);
 
         await Create(await Start(1), "t", [1]);
+    }
+
+    [Fact]
+    public async Task A_damaged_secret_of_the_brokers_can_be_deleted()
+    {
+        const string Secret = "/config/brokers.secret";
+        string[] guarding =
+            ["authorizer.class.name=kafka.security.authorizer.AclAuthorizer", "super.users=User:ANONYMOUS"];
+        await FillAndStop();
+        await using var ensemble = await ClientSession.ConnectAsync($"127.0.0.1:{EnsemblePort}");
+        await ensemble.Client.CreateAsync(Secret, Utf8("damaged"));
+        await Refusal<UserError>($"{Secret} is damaged. Delete it", guarding);
+
+        await ensemble.Client.DeleteAsync(Secret);
+
+        await AssertServed(guarding);
     }
 
     private byte[] Batch => Batches.Of(0, 0, Clock.WallMs, "a value");

@@ -36,6 +36,22 @@ public sealed class SecuredTestCluster(ITestOutputHelper output)
     }
 
     [Fact]
+    public void A_damaged_authority_can_be_deleted_to_get_new_certificates()
+    {
+        using var folder = new Hosting.TemporaryFolder();
+        var password = new ClusterSecrets(folder.Path).Password;
+        string[] files = [folder.At("ca.pem"), folder.At("broker.pem"), folder.At("ensemble.pem")];
+        var old = Array.ConvertAll(files, File.ReadAllText);
+        File.WriteAllText(folder.At("ca-key.pem"), "damaged");
+        Assert.Contains("delete it", Assert.Throws<UserError>(() => new ClusterSecrets(folder.Path)).Message);
+
+        File.Delete(folder.At("ca-key.pem"));
+
+        Assert.Equal(password, new ClusterSecrets(folder.Path).Password);
+        Assert.Empty(old.Intersect(files.Select(File.ReadAllText)));
+    }
+
+    [Fact]
     public async Task Its_clock_ends_the_sessions_of_ZooKeeper_clients()
     {
         await using var cluster = await TestCluster.StartAsync(new() { Secure = true, Brokers = 0 });
