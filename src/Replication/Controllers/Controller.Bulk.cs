@@ -16,14 +16,15 @@ public partial class Controller
     {
         if (s.ToCheck.Count <= Bulk) return ElectLeaders(s, s.ToCheck);
         var concerned = IsBusy(s) ? ConcernedBy(before, input, s) : s.ToCheck;
-        return ElectLeaders(s, [.. concerned.Where(id => NeedsLeader(s, s.Partitions[id]))])
+        return ElectLeaders(s, [.. concerned.Where(id => NeedsLeader(s, id, s.Partitions[id]))])
             .Then(s => IsBusy(s) ? Done(s) : ElectLeaders(s, s.ToCheck));
     }
 
     /// <summary>A leader that has restarted gets no command in its old epoch, so it leaves its partition idle
     /// too.</summary>
-    private bool NeedsLeader(ControllerState s, PartitionView view) => view.State is { } state
-        && (view.NeedsNewEpoch || !KeepsLeader(s, view, state, state.Isr.Except(view.Suspects)));
+    private bool NeedsLeader(ControllerState s, PartitionId id, PartitionView view) => view.State is { } state
+        && (view.NeedsNewEpoch || !KeepsLeader(s, view, state, state.Isr.Except(view.Suspects))
+            || PassedOver(s, id, view).Contains(state.Leader));
 
     /// <summary>Returns the waiting partitions for which an input can have made an election necessary or possible. To
     /// look at all of them after each input would take quadratic time.</summary>
@@ -33,6 +34,7 @@ public partial class Controller
             _ when before.Phase != s.Phase || HaveBrokersChanged(before, s) => s.ToCheck,
             HoldElections or DefaultsChanged or Found { Entries: [{ Key.Kind: MetadataKind.TopicSettings }, ..] } =>
                 s.ToCheck,
+            AlarmFired { Alarm: ProbeRoundEnds } => s.ToCheck,
             Found m => m.Entries.Where(e => e.Key.Kind == MetadataKind.Partition).Select(e => e.Key.PartitionId)
                 .Distinct().Where(s.ToCheck.Contains),
             Wrote when before.Writes is [ChangeLeaders written, ..] =>

@@ -50,6 +50,27 @@ public class ControllerBulkTests
     }
 
     [Fact, Trait("Rule", "CTRL-LEAD-10")]
+    public void A_busy_controller_replaces_silent_leaders_in_the_step_in_which_it_gives_up_on_them()
+    {
+        var cluster = new SmallCluster(brokers: 4, controller: settings => new Overwhelmed(settings));
+        cluster.StartAll();
+        cluster.Create(SmallCluster.Topic("t", Partitions, 3));
+        var (active, others) = (cluster.Active, cluster.Nodes.Keys.Where(id => id != cluster.Active.Id).ToArray());
+        var (dead, silent, healthy) = (others[0], others[1], others[2]);
+        cluster.Kill(dead);
+        cluster.Refuse(dead);
+
+        for (var round = 0; round < Controller.PatientRounds; round++)
+        {
+            cluster.Take(active, true, new ProbeAnswered(healthy, active.State.Brokers[healthy].Epoch, []));
+            cluster.Take(active, true, new AlarmFired(new ProbeRoundEnds()));
+        }
+
+        Assert.Contains(active.State.Partitions.Values, view => view.State!.Leader == silent);
+        AssertReplacesEveryLeader(active.State, silent);
+    }
+
+    [Fact, Trait("Rule", "CTRL-LEAD-10")]
     public void A_new_controller_replaces_dead_leaders_in_the_step_in_which_it_takes_over()
     {
         var cluster = Started();
