@@ -26,12 +26,12 @@ internal static class ConnectionKeys
 
     /// <summary>Lists the limits under which nobody could connect to change them again, each with its reason.</summary>
     /// <param name="s">The settings of a broker.</param>
-    /// <param name="brokers">The size of its cluster. Each of the others keeps up to three connections to it, to fetch
-    /// and for transactions, and the controller one.</param>
+    /// <param name="brokers">The size of its cluster. Each of the others keeps up to four connections to it, to fetch,
+    /// to probe and for transactions, and the controller two.</param>
     [Rule("SEC-QUOTA-8")]
     public static IEnumerable<(string Key, string Why)> LockOuts(BrokerSettings s, int brokers)
     {
-        var taken = 1 + (3 * Math.Max(brokers - 1, 0));
+        var taken = 2 + (4 * Math.Max(brokers - 1, 0));
         if (s.MaxConnectionsPerIp == 0 && s.MaxConnectionsPerIpOverrides.Values.All(limit => limit == 0))
             yield return (PerIp, $"{PerIp}=0 lets nobody connect, unless {Overrides} admits some host");
         if (s.OtherListeners.IsEmpty && s.MaxConnections <= taken) yield return TooFew(All, s.MaxConnections);

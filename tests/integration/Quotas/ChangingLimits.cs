@@ -21,7 +21,7 @@ public sealed class ChangingLimits : ConfiguredCluster
         string[][] changes =
         [
             [$"{PerIp}=0"], [$"{PerIp}=0", $"{Overrides}=127.0.0.1:0"], ["max.connections=0"], ["max.connections=1"],
-            ["listener.name.plaintext.max.connections=0"], [$"{Overrides}=127.0.0.1"],
+            ["max.connections=2"], ["listener.name.plaintext.max.connections=0"], [$"{Overrides}=127.0.0.1"],
         ];
 
         foreach (var change in changes)
