@@ -25,7 +25,8 @@ internal readonly record struct ReplicaRefusal(bool IsOwn, BrokerId Other, Parti
 
     public override string ToString() =>
         (IsOwn ? $"this broker refuses the fetches of broker {Other}" : $"broker {Other} refuses this broker's fetches")
-        + $" for {Properties.Shown($"{Partition}")} with {JsonNamingPolicy.SnakeCaseUpper.ConvertName($"{Error}")}: "
+        + $" for {(Partition.Topic is "" ? "an unknown topic" : Properties.Shown($"{Partition}"))} "
+        + $"with {JsonNamingPolicy.SnakeCaseUpper.ConvertName($"{Error}")}: "
         + Reason;
 
     private string Reason => Error switch
