@@ -40,7 +40,18 @@ internal sealed class ZabView(PeerSettings settings)
         ZxidOf(s.Delivered), ForEachServer(s, LinkTo), RoleOf(s));
 
     private static M.Disk DiskOf(Durable d) =>
-        new(d.AcceptedEpoch, d.CurrentEpoch, HistoryOf(d.History.EpochEnds()), d.HasVote);
+        new(d.AcceptedEpoch, d.CurrentEpoch, HistoryUpTo(d.History, d.History.Last), d.HasVote);
+
+    /// <summary>Unlike <see cref="History.EpochEnds"/>, this ends even if a wrong core has muddled the zxids.</summary>
+    private static M._IHistory HistoryUpTo(History history, Zxid end) =>
+        EndBefore(history, end.Epoch) is var earlier && earlier.Epoch < end.Epoch
+            ? new M.History_Later(ZxidOf(end), HistoryUpTo(history, earlier))
+            : new M.History_Oldest(ZxidOf(end));
+
+    private static Zxid EndBefore(History history, int epoch) =>
+        epoch > history.Base.Epoch && history.IndexAfter(Zxid.Of(epoch, 0)) is > 0 and var count
+            ? history.Entries[count - 1].Zxid
+            : history.Base;
 
     /// <summary>Returns the zxid before the oldest unfinished change of the history, or zero if that is no longer
     /// known.</summary>
@@ -51,8 +62,8 @@ internal sealed class ZabView(PeerSettings settings)
             switch (writes[i])
             {
                 case Append { Zxid.Counter: > 1 } next: return new(next.Zxid.Value - 1);
-                case Append next when i >= s.Outstanding.Abandoned:
-                    return history.EpochEnds().LastOrDefault(end => end < next.Zxid);
+                case Append next when i >= s.Outstanding.Abandoned && next.Zxid > history.Base:
+                    return EndBefore(history, next.Zxid.Epoch);
                 case Append or Truncate or InstallSnapshot: return Zxid.Zero;
             }
         return history.Last;
