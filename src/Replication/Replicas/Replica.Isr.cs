@@ -16,7 +16,14 @@ public partial class Replica
         !s.Partition!.Isr.Contains(follower.Broker)
         && s.Lead!.Change is null
         && follower.BrokerEpoch != BrokerEpoch.Unknown
-        && HasAllCommitted(s, follower);
+        && HasAllCommitted(s, follower)
+        && IsComparable(s, follower);
+
+    /// <summary>Returns whether the follower's log is empty, or overlaps the leader's. Otherwise no comparison of
+    /// epochs has covered its records, and it deletes them only when the response to this fetch arrives.</summary>
+    [Rule("REPL-ISR-8")]
+    protected virtual bool IsComparable(ReplicaState s, Follower follower) =>
+        follower.EndOffset > s.Log.Start || Math.Max(follower.LogStart, 0) >= follower.EndOffset;
 
     /// <summary>Returns whether the follower has every record that may already be committed, including all records from
     /// before the leader's election.</summary>

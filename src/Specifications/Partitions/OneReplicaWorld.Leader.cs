@@ -20,6 +20,8 @@ internal sealed partial class OneReplicaWorld
 
     private bool Has(BrokerId broker, long end) => (broker == Me ? Durable : FollowerOn(broker)?.End) >= end;
 
+    private bool HasOnlyDeleted(FollowerModel f) => Math.Max(f.Start, 0) < f.End && f.End <= Disk.Start;
+
     private bool Lags(BrokerId broker, long nowMs) => FollowerOn(broker) is { } follower
         && follower.End != Disk.End && !follower.WasCaughtUpSince(nowMs - ReplicaHost.MaxLagMs);
 
@@ -94,7 +96,8 @@ internal sealed partial class OneReplicaWorld
             _host.Timers.Contains(ReplicaAlarm.LagCheck) && !(wasFree
                 && input is AlarmFired { Alarm: ReplicaAlarm.LagCheck } && isr.Any(broker => Lags(broker, _nowMs))));
         if (wasFree && !isStale && input is FetchReceived fetch && fetch.Offset >= Math.Max(Committed, _endAtElection))
-            Require("REPL-ISR-1", "a follower with all committed records joins the ISR", isr.Contains(fetch.Replica));
+            Require("REPL-ISR-1", "a follower with all committed records joins the ISR",
+                isr.Contains(fetch.Replica) || HasOnlyDeleted(FollowerOn(fetch.Replica)!));
         if (_storeRequest is null && stored.Isr.Count >= MinCopies)
             Require("REPL-HW-2", "what a large enough ISR has is committed, without further traffic",
                 stored.Elr.IsEmpty && !stored.Isr.All(broker => Has(broker, Committed + 1)));
@@ -110,6 +113,8 @@ internal sealed partial class OneReplicaWorld
         Require("REPL-ISR-2", "a follower joins only with all that may be committed, under its own broker epoch",
             joined.All(broker => Has(broker, Math.Max(Committed, _endAtElection)) && broker == write.Joiner
                 && write.JoinerEpoch.Value == FollowerOn(broker)!.Epoch) && joined.IsEmpty == write.Joiner.Value < 0);
+        Require("REPL-ISR-8", "no follower joins with only records that the leader has deleted",
+            !_followers.Any(follower => joined.Contains(follower.Broker) && HasOnlyDeleted(follower)));
         Require("REPL-ISR-3", "a follower leaves the ISR only after lagging for replica.lag.time.max.ms",
             left.All(broker => input is AlarmFired && Lags(broker, _nowMs)));
         Require("REPL-ISR-6", "while the ISR is too small, exactly the replicas that could lead stay eligible",

@@ -38,6 +38,20 @@ public class ReplicaIsrTests
         Assert.Contains(leader.Take(Fetch(2, 5)).Effects, e => e is WriteIsr);
     }
 
+    [Fact, Trait("Rule", "REPL-ISR-8")]
+    public void A_follower_joins_only_after_deleting_the_records_that_the_leader_cannot_compare()
+    {
+        // The leader has committed and deleted five records of epoch 1. The follower has five others, of epoch 0.
+        var leader = Leader([new(1), new(2)]).After(Fetch(2, 5), new LogStartMoved(5));
+        var answer = Rules.EpochEndOffset(leader, new(3), new(0));
+        var follower = Truncating(log: Log(5, At(0, 0))).After(new EpochEndAnswered(new(3), new(0), 0, answer.End));
+        Assert.Equal((ReplicaPhase.Fetching, 0, 5), (follower.Phase, follower.Log.Start, follower.Log.End));
+        Assert.DoesNotContain(leader.Take(Fetch(3, 5) with { LogStart = 0 }).Effects, e => e is WriteIsr);
+
+        follower = follower.After(Fetched(5, highWatermark: 5) with { LogStart = 5 });
+        Assert.Contains(leader.Take(Fetch(3, 5) with { LogStart = follower.Log.Start }).Effects, e => e is WriteIsr);
+    }
+
     [Fact, Trait("Rule", "REPL-ISR-3")]
     public void A_follower_that_lags_too_long_leaves_the_isr()
     {
