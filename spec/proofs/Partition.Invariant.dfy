@@ -1,0 +1,324 @@
+// The inductive invariant of Partition.System.dfy, and what follows from it within one state. Its heart is `Complete`
+// with `Keeps`: a replica keeps what it has acknowledged as long as all later leaders have it, and they have whatever
+// an earlier leader has committed or can still commit.
+include "Partition.System.dfy"
+
+module PartitionInvariant {
+  import opened Partition
+  import opened PartitionSystem
+
+  ghost predicate Inv(x: Cluster) { Shared(x) && Nodes(x) }
+
+  ghost predicate Shared(x: Cluster) {
+    && StoreOk(x.store, x.copies) && WritesOk(x.store, x.writes, x.copies) && SentOk(x.store, x.commands, x.dismissals)
+    && Counted(x.store, x.terms, x.copies) && TermsOk(x.terms) && ReceiptsOk(x.terms, x.receipts, x.requests)
+    && ListsOk(x.store, x.terms, x.receipts) && JoinersOk(x.store, x.writes, x.terms, x.receipts)
+    && Complete(x.store.last, x.terms, x.receipts, x.nodes)
+  }
+
+  opaque ghost predicate Nodes(x: Cluster) { forall b {:trigger x.At(b)} :: NodeOk(x, b, x.At(b)) }
+
+  ghost predicate NodeOk(x: Cluster, b: int, n: Node) {
+    && Sane(b, n) && Describes(n.r.epochs, n.log, n.r.start, n.r.end)
+    && IsGenuine(x.terms, n.log, n.reached) && IsCommitted(x.terms, n.log, n.r.hw, n.reached)
+    && RoleOk(x.store, x.terms, b, n)
+    && (n.r.role == Leading ==> LeadOk(x.store, x.writes, x.requests, n.r.epoch, n.r.lead))
+    && FollowOk(x.terms, n)
+    && Keeps(x.terms, x.receipts, b, n.log, n.isSuspect, n.since, n.reached)
+    && Rejoined(x.store, x.terms, x.receipts, b, n.since)
+  }
+
+  // The stored states form one line, and an epoch has one leader and one set of replicas.
+  opaque ghost predicate StoreOk(s: Store, copies: int) {
+    && s.now in s.ever && s.now.epoch in s.last && s.last[s.now.epoch] == s.now
+    && (forall e :: e in s.last <==> 0 <= e <= s.now.epoch)
+    && (forall e {:trigger s.last[e]} | e in s.last :: s.last[e] in s.ever && s.last[e].epoch == e)
+    && forall k {:trigger k in s.ever} | k in s.ever :: WasStored(s, k, copies)
+  }
+
+  ghost predicate WasStored(s: Store, k: Stored, copies: int) {
+    && k.epoch in s.last && k.version >= 0 && k.electable <= k.replicas && |k.replicas| >= copies
+    && (k == s.now || k.version < s.now.version)
+    && var last := s.last[k.epoch];
+    && (k == last || k.version < last.version) && k.leader == last.leader && k.replicas == last.replicas
+  }
+
+  opaque ghost predicate WritesOk(s: Store, writes: set<IsrWrite>, copies: int) {
+    forall w | w in writes ::
+      && 0 <= w.version <= s.now.version
+      && (w.version == s.now.version ==>
+            && w.next == s.now.(electable := w.next.electable) && w.next.electable <= s.now.replicas
+            && (s.now.electable <= w.next.electable || |w.next.electable| >= copies))
+  }
+
+  opaque ghost predicate SentOk(s: Store, commands: set<Stored>, dismissals: set<(int, int)>) {
+    commands <= s.ever && forall d | d in dismissals :: d.1 in s.last && d.0 !in s.last[d.1].replicas
+  }
+
+  // Once enough replicas were electable, only losses make them fewer. Until then, nothing is committed.
+  opaque ghost predicate Counted(s: Store, terms: Terms, copies: int) {
+    || |s.now.electable + s.dropped| >= copies
+    || ((forall k | k in s.ever :: |k.electable| < copies) && forall e | e in terms :: terms[e].committed == [])
+  }
+
+  ghost predicate Agree(a: Log, b: Log, count: int) {
+    count <= |a| && count <= |b| && forall i | 0 <= i < count :: a[i] == b[i]
+  }
+
+  // Up to each of its records, a log is that of the leader that appended the record.
+  opaque ghost predicate IsGenuine(terms: Terms, log: Log, epoch: int) {
+    forall i {:trigger IsGenuineAt(terms, log, i, epoch)} | 0 <= i < |log| :: IsGenuineAt(terms, log, i, epoch)
+  }
+
+  ghost predicate IsGenuineAt(terms: Terms, log: Log, i: int, epoch: int) {
+    0 <= i < |log| && log[i].epoch <= epoch && log[i].epoch in terms && Agree(log, terms[log[i].epoch].log, i + 1)
+  }
+
+  // A leader of this epoch or an earlier one has committed the log's first records.
+  opaque ghost predicate IsCommitted(terms: Terms, log: Log, count: int, epoch: int) {
+    count <= 0 || exists e | e in terms :: e <= epoch && Agree(log, terms[e].committed, count)
+  }
+
+  opaque ghost predicate TermsOk(terms: Terms) { forall e | e in terms :: TermOk(terms, e, terms[e]) }
+
+  ghost predicate TermOk(terms: Terms, e: int, t: Term) {
+    t.base <= t.log && t.committed <= t.log && t.horizon <= |t.log| && IsGenuine(terms, t.log, e)
+  }
+
+  // A fetch vouches for the leader's records, unless the follower's log ends where the leader's starts, or before.
+  opaque ghost predicate ReceiptsOk(terms: Terms, receipts: set<Receipt>, requests: set<Request>) {
+    && (forall v | v in receipts ::
+          IsCommitted(terms, v.log, |v.log|, v.epoch) || (v.epoch in terms && v.log <= terms[v.epoch].log))
+    && forall q | q in requests ::
+         || (q.epoch in terms && q.span.start < q.span.end <= terms[q.epoch].horizon)
+         || exists v | v in receipts :: v.broker == q.broker && v.epoch == q.epoch && |v.log| == q.span.end
+  }
+
+  ghost predicate Acked(receipts: set<Receipt>, b: int, e: int, p: Log) {
+    exists v | v in receipts :: v.broker == b && v.epoch == e && p <= v.log
+  }
+
+  opaque ghost predicate Joined(terms: Terms, receipts: set<Receipt>, b: int, e: int) {
+    e in terms && Acked(receipts, b, e, terms[e].base)
+  }
+
+  opaque ghost predicate IsInSync(terms: Terms, receipts: set<Receipt>, b: int, e: int) {
+    e !in terms || terms[e].committed == [] || Acked(receipts, b, e, terms[e].committed)
+  }
+
+  // An electable replica has acknowledged the commits of its epoch. It has joined then, or was electable before.
+  opaque ghost predicate ListsOk(s: Store, terms: Terms, receipts: set<Receipt>) {
+    && (forall e | e in terms :: e in s.last)
+    && (forall k {:trigger k in s.ever} | k in s.ever && k.epoch in s.last && k.epoch !in terms ::
+          k == s.last[k.epoch] && (k.leader < 0 || k.leader in k.electable))
+    && (forall e, b {:trigger IsInSync(terms, receipts, b, e)} | IsElectable(s, b, e) ::
+          IsInSync(terms, receipts, b, e))
+    && forall e, b {:trigger Joined(terms, receipts, b, e)} | IsElectable(s, b, e) && !Joined(terms, receipts, b, e) ::
+         (e == 0 || IsElectable(s, b, e - 1)) && forall k | k in s.ever && k.epoch == e :: b in k.electable
+  }
+
+  ghost predicate IsElectable(s: Store, b: int, e: int) { e in s.last && b in s.last[e].electable }
+
+  // The same holds for those that a write in flight would make electable.
+  opaque ghost predicate JoinersOk(s: Store, writes: set<IsrWrite>, terms: Terms, receipts: set<Receipt>) {
+    && (forall w | w in writes :: w.next.epoch in terms)
+    && forall w, b | w in writes && w.version == s.now.version && b in w.next.electable && b !in s.now.electable ::
+         Joined(terms, receipts, b, s.now.epoch) && IsInSync(terms, receipts, b, s.now.epoch)
+  }
+
+  // Each of these brokers has acknowledged the records in this epoch, or may yet.
+  opaque ghost predicate MayCommit(brokers: set<int>, receipts: set<Receipt>, nodes: map<int, Node>, e: int, p: Log) {
+    forall b | b in brokers :: Acked(receipts, b, e, p) || NodeIn(nodes, b).reached <= e
+  }
+
+  ghost predicate LaterLeadersHave(terms: Terms, e: int, p: Log) {
+    forall later | later in terms && later > e :: p <= terms[later].base
+  }
+
+  opaque ghost predicate Complete(last: map<int, Stored>, terms: Terms, receipts: set<Receipt>, nodes: map<int, Node>) {
+    forall e, p {:trigger LaterLeadersHave(terms, e, p)}
+      | e in last && MayCommit(last[e].electable, receipts, nodes, e, p) :: LaterLeadersHave(terms, e, p)
+  }
+
+  opaque ghost predicate Keeps(
+    terms: Terms, receipts: set<Receipt>, b: int, log: Log, isSuspect: bool, since: int, reached: int)
+  {
+    && (forall v | v in receipts && v.broker == b :: v.epoch <= reached)
+    && forall e, p {:trigger Acked(receipts, b, e, p)} ::
+         !isSuspect && e >= since && Acked(receipts, b, e, p) && LaterLeadersHave(terms, e, p) ==> p <= log
+  }
+
+  ghost predicate Rejoined(s: Store, terms: Terms, receipts: set<Receipt>, b: int, since: int) {
+    since <= s.now.epoch && (IsElectable(s, b, since) ==> Joined(terms, receipts, b, since))
+  }
+
+  ghost predicate Sane(b: int, n: Node) {
+    && n.r.me == b && 0 <= n.r.start <= n.r.hw <= n.r.end == |n.log|
+    && n.r.epoch <= n.reached <= Max(n.floor, n.r.epoch) && n.since <= n.floor && -1 <= n.reached
+    && (n.r.role != Offline ==> n.r.epoch == n.reached >= 0 && n.floor <= n.reached && !n.isSuspect)
+  }
+
+  // A leader's log is that of its term, for as long as it could resume the term.
+  opaque ghost predicate RoleOk(s: Store, terms: Terms, b: int, n: Node) {
+    && (n.reached >= 0 ==> n.reached in s.last && b in s.last[n.reached].replicas)
+    && (forall e | e in terms && Leads(s, b, e) :: e <= n.reached)
+    && (n.r.role != Offline ==> (n.r.role == Leading <==> Leads(s, b, n.reached)))
+    && (Leads(s, b, n.reached) && !n.isSuspect && n.floor <= n.reached ==> OwnsTerm(terms, n))
+  }
+
+  ghost predicate Leads(s: Store, b: int, e: int) { e in s.last && s.last[e].leader == b }
+
+  ghost predicate OwnsTerm(terms: Terms, n: Node) {
+    && n.r.epoch == n.reached && n.reached in terms
+    && var t := terms[n.reached];
+    && t.log == n.log && t.horizon <= n.r.start
+    && (n.r.role == Leading ==> |t.base| <= n.r.lead.epochStart && |t.committed| <= Max(n.r.hw, n.r.lead.epochStart))
+  }
+
+  // A leader knows of everybody who is or can become electable in its epoch.
+  opaque ghost predicate LeadOk(s: Store, writes: set<IsrWrite>, requests: set<Request>, e: int, lead: Lead) {
+    && lead.known in s.ever && lead.known.epoch == e && e in s.last
+    && (s.last[e] == lead.known || s.last[e].electable <= lead.proposed)
+    && (forall w | w in writes && w.version == s.now.version && w.next.epoch == e :: w.next.electable <= lead.proposed)
+    && forall b | b in lead.followers :: Request(b, e, lead.followers[b]) in requests
+  }
+
+  opaque ghost predicate FollowOk(terms: Terms, n: Node) {
+    && (n.r.role == Fetching && n.r.start < n.r.end ==>
+          n.r.epoch in terms && (n.log <= terms[n.r.epoch].log || n.r.end <= terms[n.r.epoch].horizon))
+    && match n.reply
+       case NoReply => true
+       case Answered(m) => m.epoch in terms && AnswerOk(terms[m.epoch], m, n.log)
+       case Responded(m) => m.epoch in terms && ResponseOk(terms, terms[m.epoch].log, m, n)
+  }
+
+  ghost predicate AnswerOk(t: Term, m: EpochEnd, log: Log) {
+    && 0 <= m.offset <= |t.log|
+    && (|| m.last == m.epoch
+        || (m.offset <= t.horizon && m.last >= m.asked)
+        || (m.offset > 0 && t.log[m.offset - 1].epoch == m.last))
+    && forall i | m.offset <= i < |log| && log[i].epoch <= m.asked ::
+         log[i].epoch != m.epoch && (i < |t.log| ==> log[i] != t.log[i])
+  }
+
+  ghost predicate ResponseOk(terms: Terms, sent: Log, m: Response, n: Node) {
+    && 0 <= m.start <= |sent| && m.hw <= |sent| && IsCommitted(terms, sent, Max(m.hw, m.start), m.epoch)
+    && (m.inRange ==> m.start <= m.from <= m.upTo <= |sent|)
+    && (n.r.role == Fetching && n.r.epoch == m.epoch && n.r.end == m.from ==>
+          n.r.end <= m.start || (m.inRange && n.log <= sent))
+  }
+
+  lemma NodeFacts(x: Cluster, b: int) returns (n: Node)
+    requires Nodes(x)
+    ensures n == x.At(b) && NodeOk(x, b, n)
+  {
+    reveal Nodes;
+    n := x.At(b);
+  }
+
+  lemma TermFacts(terms: Terms, e: int) returns (t: Term)
+    requires TermsOk(terms) && e in terms
+    ensures t == terms[e] && TermOk(terms, e, t)
+  {
+    reveal TermsOk;
+    t := terms[e];
+  }
+
+  lemma StoredFacts(s: Store, k: Stored, copies: int)
+    requires StoreOk(s, copies) && k in s.ever
+    ensures WasStored(s, k, copies) && WasStored(s, s.last[k.epoch], copies) && 0 <= k.epoch <= s.now.epoch
+  {
+    reveal StoreOk;
+  }
+
+  lemma LeaderFacts(x: Cluster, b: int) returns (n: Node, t: Term)
+    requires Inv(x) && x.At(b).r.role == Leading
+    ensures n == x.At(b) && NodeOk(x, b, n) && Leads(x.store, b, n.reached) && OwnsTerm(x.terms, n)
+    ensures t == x.terms[n.reached] && TermOk(x.terms, n.reached, t)
+  {
+    n := NodeFacts(x, b);
+    reveal RoleOk;
+    t := TermFacts(x.terms, n.reached);
+  }
+
+  lemma EpochsRise(terms: Terms, log: Log, epoch: int, i: int, j: int)
+    requires TermsOk(terms) && IsGenuine(terms, log, epoch) && 0 <= i <= j < |log|
+    ensures log[i].epoch <= log[j].epoch && IsGenuineAt(terms, log, j, epoch)
+  {
+    reveal IsGenuine;
+    assert IsGenuineAt(terms, log, j, epoch);
+    var t := TermFacts(terms, log[j].epoch);
+    assert IsGenuineAt(terms, t.log, i, log[j].epoch);
+  }
+
+  lemma LaterLeadersHaveCommitted(x: Cluster, e: int)
+    requires Shared(x) && e in x.terms
+    ensures LaterLeadersHave(x.terms, e, x.terms[e].committed)
+  {
+    var p := x.terms[e].committed;
+    if p != [] {
+      reveal ListsOk, MayCommit, Complete;
+      forall b | b in x.store.last[e].electable ensures Acked(x.receipts, b, e, p) {
+        assert IsInSync(x.terms, x.receipts, b, e);
+        reveal IsInSync;
+      }
+      assert MayCommit(x.store.last[e].electable, x.receipts, x.nodes, e, p);
+    }
+  }
+
+  lemma LeaderHasCommitted(x: Cluster, log: Log, count: int, e: int)
+    requires Shared(x) && e in x.terms && IsCommitted(x.terms, log, count, e)
+    ensures Agree(log, x.terms[e].log, count)
+  {
+    if count > 0 {
+      reveal IsCommitted;
+      var earlier :| earlier in x.terms && earlier <= e && Agree(log, x.terms[earlier].committed, count);
+      LaterLeadersHaveCommitted(x, earlier);
+      var t := TermFacts(x.terms, e);
+    }
+  }
+
+  lemma LeaderHasAcked(x: Cluster, v: Receipt)
+    requires Shared(x) && v in x.receipts && v.epoch in x.terms
+    ensures v.log <= x.terms[v.epoch].log
+  {
+    reveal ReceiptsOk;
+    if IsCommitted(x.terms, v.log, |v.log|, v.epoch) { LeaderHasCommitted(x, v.log, |v.log|, v.epoch); }
+  }
+
+  lemma FetchVouches(x: Cluster, q: Request, p: Log)
+    requires Shared(x) && q in x.requests && q.epoch in x.terms && p <= x.terms[q.epoch].log && |p| <= q.span.end
+    requires q.span.end > x.terms[q.epoch].horizon || q.span.start >= q.span.end
+    ensures Acked(x.receipts, q.broker, q.epoch, p)
+  {
+    reveal ReceiptsOk;
+    var v :| v in x.receipts && v.broker == q.broker && v.epoch == q.epoch && |v.log| == q.span.end;
+    LeaderHasAcked(x, v);
+    assert p <= v.log;
+  }
+
+  // Goes back to the epoch in which the broker joined, or to epoch `e` if it has been electable ever since.
+  lemma ElectableHas(x: Cluster, b: int, later: int, e: int, p: Log)
+    requires ListsOk(x.store, x.terms, x.receipts) && Nodes(x)
+    requires 0 <= e <= later && IsElectable(x.store, b, later) && !x.At(b).isSuspect && x.At(b).since <= later
+    requires LaterLeadersHave(x.terms, e, p) && (IsElectable(x.store, b, e) ==> Acked(x.receipts, b, e, p))
+    ensures p <= x.At(b).log
+    decreases later
+  {
+    var n := NodeFacts(x, b);
+    if later == e || Joined(x.terms, x.receipts, b, later) {
+      assert Acked(x.receipts, b, later, p) by { reveal Joined; }
+      reveal Keeps;
+    } else {
+      assert IsElectable(x.store, b, later - 1) by { reveal ListsOk; }
+      ElectableHas(x, b, later - 1, e, p);
+    }
+  }
+
+  lemma SubsetIsSmaller(a: set<int>, b: set<int>)
+    requires a <= b
+    ensures |a| <= |b|
+  {
+    assert a * b == a && |b - a| >= 0;
+  }
+}
