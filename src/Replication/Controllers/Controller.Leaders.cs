@@ -205,12 +205,12 @@ public partial class Controller
     [Rule("CTRL-LEAD-7")]
     protected virtual LeaderEpoch EpochAfter(PartitionState current) => current.LeaderEpoch.Next;
 
-    private int MinInsyncReplicas(ControllerState s, string topic) =>
+    internal int MinInsyncReplicas(ControllerState s, string topic) =>
         SettingOf(s, topic, TopicConfigs.MinInsyncReplicas) is { } text
             ? int.Parse(text, CultureInfo.InvariantCulture)
             : s.Defaults?.MinInsyncReplicas ?? settings.MinInsyncReplicas;
 
-    private bool AllowsUnclean(ControllerState s, string topic) =>
+    internal bool AllowsUnclean(ControllerState s, string topic) =>
         SettingOf(s, topic, TopicConfigs.UncleanLeaderElection) is { } text
             ? text == "true"
             : s.Defaults?.UncleanLeaderElection ?? settings.UncleanLeaderElection;

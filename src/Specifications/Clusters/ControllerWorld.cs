@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Specifications.Events;
@@ -124,6 +125,8 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
         RequireAll(ControllerState.Invariants, step.State);
         if (step.Effects.Any(effect => effect is Write))
             RequireAll(ControllerState.StepInvariants, (_state, step.State));
+        if (_controller.Refuses(_state, input, step) is { } refusal)
+            Report(new(PartitionJudge.Invariant, PartitionJudge.Claim, $"{refusal}"));
         _state = step.State;
         if (IsCalm) foreach (var goal in ControllerState.Goals) Reach(goal.Name, goal.Reached(_state));
 

@@ -113,12 +113,10 @@ internal sealed partial class OneReplicaWorld
         Require("REPL-ISR-2", "a follower joins only with all that may be committed, under its own broker epoch",
             joined.All(broker => Has(broker, Math.Max(Committed, _endAtElection)) && broker == write.Joiner
                 && write.JoinerEpoch.Value == FollowerOn(broker)!.Epoch) && joined.IsEmpty == write.Joiner.Value < 0);
-        Require("REPL-ISR-8", "no follower joins with only records that the leader has deleted",
-            !_followers.Any(follower => joined.Contains(follower.Broker) && HasOnlyDeleted(follower)));
         Require("REPL-ISR-3", "a follower leaves the ISR only after lagging for replica.lag.time.max.ms",
             left.All(broker => input is AlarmFired && Lags(broker, _nowMs)));
-        Require("REPL-ISR-6", "while the ISR is too small, exactly the replicas that could lead stay eligible",
-            write.Isr.Count >= MinCopies ? write.Elr.IsEmpty : write.Elr.Equals(Candidates(old).Except(write.Isr)));
+        Require("REPL-ISR-6", "the ELR names no member of the ISR, and doesn't block an ISR that could commit",
+            !write.Elr.Any(broker => write.Isr.Contains(broker) || write.Isr.Count >= MinCopies));
         Reach(LagEnds, left.Any(broker => !Lags(broker, _nowMs - 1)));
     }
 }

@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Specifications.Events;
@@ -113,6 +114,8 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
         CheckBatches(input, step, before.Disk.End);
         CheckDeletions(input, step.Effects, before.Disk.Start);
         RequireAll(ReplicaInvariants.OfStep, (before._host.State, step.State));
+        if (step.Effects.Any(e => e is WriteIsr) && replica.Refuses(before._host.State, input, step) is { } refusal)
+            Report(new(PartitionJudge.Invariant, PartitionJudge.Claim, $"{refusal}"));
         CheckFiles(input);
         CheckRequests(step.Effects);
         CheckReads(Epoch(), Offset(), EpochInLog());

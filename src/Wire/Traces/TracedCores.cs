@@ -44,13 +44,12 @@ public static class TracedCores
     /// values stored in the trace: the <see cref="ReplicaIdentity"/> and the initial
     /// <see cref="ReplicaState"/>.</summary>
     public static readonly TracedCore<ReplicaState, ReplicaInput, ReplicaEffect> PartitionReplica = new("replica",
-        header => (
-            (ReplicaState)header[1],
-            new Replica(((ReplicaIdentity)header[0]).Me, ((ReplicaIdentity)header[0]).LagTimeMaxMs).Take),
+        header => ((ReplicaState)header[1], ReplicaOf((ReplicaIdentity)header[0]).Take),
         ReplicaInvariants.OfState, ReplicaInvariants.OfStep)
     {
         QuickHash = QuickHash,
         CountItems = s => s.Lead?.Producers?.States.Count ?? 0,
+        JudgeFor = header => ReplicaOf((ReplicaIdentity)header[0]).Refuses,
     };
 
     /// <summary>Describes how to record and replay the controller's state machine. A replay creates a fresh controller
@@ -62,6 +61,7 @@ public static class TracedCores
         {
             QuickHash = QuickHash,
             CountItems = s => s.Partitions.Count / PartitionsPerItem,
+            JudgeFor = header => new Controller((ControllerSettings)header[0]).Refuses,
         };
 
     /// <summary>Describes how to trace and replay the state machine that registers a broker in ZooKeeper. A trace
@@ -103,6 +103,8 @@ public static class TracedCores
         Broadcast, Service, PartitionReplica, ClusterController, Registration, GroupCoordinator, GroupMember,
         Transactions,
     ];
+
+    private static Replica ReplicaOf(ReplicaIdentity identity) => new(identity.Me, identity.LagTimeMaxMs);
 
     private static ulong QuickHash(ControllerState s)
     {

@@ -3,6 +3,7 @@ using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Partitions;
 using Reference.Worlds.Services;
 using ErrorCode = Reference.Replication.Controllers.ErrorCode;
 
@@ -205,13 +206,16 @@ public sealed partial record ClusterWorld
     {
         if (i >= _setup.Controllers) return this;
         var before = Broker(i).Controller;
-        var step = WithoutMetadata(_setup.ControllerCores[i].Take(before, input));
+        var taken = _setup.ControllerCores[i].Take(before, input);
+        var step = WithoutMetadata(taken);
         var ignored = step.Ignored is { } why ? $" (ignored: {why})" : "";
         var world = With(i, Broker(i) with { Controller = step.State }) with
         {
             _trail = TrailWith($"{i + 1} controller: {input}{ignored}"),
         };
         world = world.CheckController(i, before, step.State);
+        if (ModelVerdicts.Of(_setup.Partition.CheckedIds, _setup.ControllerCores[i], before, input, taken) is { } no)
+            world = world with { _broken = world._broken ?? no };
         foreach (var effect in step.Effects) world = world.RunEffect(i, effect);
         return world;
     }

@@ -128,8 +128,9 @@ public sealed record IsrStep(IsrBroker Next, FetchReply? Response, ImmutableArra
             }
         }
         var line = !setup.Narrates ? "" : step.Ignored is null ? $"{input}" : $"{input} (ignored: {step.Ignored})";
-        return new(next, response, answered.DrainToImmutable(), write, refused, isDeleted,
-            CheckInvariants(setup, i, before, step.State), line);
+        var breach = CheckInvariants(setup, i, before, step.State)
+            ?? ModelVerdicts.Of(setup.CheckedIds, setup.Replicas[i], before, input, step);
+        return new(next, response, answered.DrainToImmutable(), write, refused, isDeleted, breach, line);
     }
 
     /// <summary>Makes a simulated follower stop waiting for its old leader when a new leader epoch begins. A fetch

@@ -350,6 +350,8 @@ public sealed partial record IsrWorld
             Elr = elr,
             Version = Stored.Version + 1,
         };
+        if (!broker.KeptTail && ModelVerdicts.OfReadmission(Setup, state, Id(i)) is { } refused)
+            world = world with { Breach = Breach ?? refused };
         return world.PublishState(state, $"takes {i + 1} back{(broker.KeptTail ? "" : ", which may lack records")}");
     }
 

@@ -42,6 +42,7 @@ public sealed partial record ReplicaWorld
             if (broken is null && Setup.Checks(invariant.Rule) && !invariant.Holds((before, step.State)))
                 broken = new(invariant.Rule, invariant.Claim,
                     ReplicaVerdicts.Of(invariant.Rule, i + 1, before, step.State));
+        broken ??= ModelVerdicts.Of(Setup.CheckedIds, Setup.Replicas[i], before, input, step);
         return world with { Breach = broken };
     }
 

@@ -1,4 +1,7 @@
 using Reference.Models;
+using Reference.Replication.Controllers;
+using Reference.Replication.Replicas;
+using Reference.Worlds.Partitions;
 using Reference.Zab;
 
 namespace Reference.Worlds.Zoo;
@@ -11,13 +14,21 @@ internal static class ModelledBugs
     public static ImmutableArray<string> Safe { get; } =
         ["A3", "A4", "A5", "A6", "A13", "A14", "A15", "C5", "C6", "C19", "C20"];
 
+    /// <summary>These bugs of replicas and controllers cost progress, disk space or a transaction's promises, but no
+    /// committed record.</summary>
+    private static bool KeepsRecords(ZooBug bug) =>
+        bug.Id is "D18" or "E1" or "E4" or "E19" or "E20" or "E21" or "E22" or "E23" or "E24" or ['F', ..];
+
+    private static readonly Type[] OfPartitions = [typeof(Replica), typeof(Controller), typeof(Oracle)];
+
     /// <summary>Returns the invariant that stands for the model of a core, or null if it has none.</summary>
-    public static string? ModelOf(Type core) => core.IsAssignableTo(typeof(Peer)) ? ZabJudge.Invariant : null;
+    public static string? ModelOf(Type core) => core.IsAssignableTo(typeof(Peer)) ? ZabJudge.Invariant
+        : OfPartitions.Any(core.IsAssignableTo) ? PartitionJudge.Invariant : null;
 
     /// <summary>Returns the same search with the model as its only judge, or null if the bug's core has no
     /// model.</summary>
     public static ZooBug? JudgedByModel(this ZooBug bug) =>
-        ModelOf(bug.Classes[0].Type) is { } model ? bug with { Invariants = [model] } : null;
+        ModelOf(bug.Classes[0].Type) is { } model && !KeepsRecords(bug) ? bug with { Invariants = [model] } : null;
 
     /// <summary>Returns those of the searches in which a model must find a bug, if there is one.</summary>
     public static ImmutableArray<ZooBug> Among(IEnumerable<ZooBug> bugs) =>

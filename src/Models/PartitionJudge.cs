@@ -1,0 +1,129 @@
+using Reference.Replication;
+using Reference.Replication.Replicas;
+using static Reference.Models.Compiled.Partition.Action;
+using static Reference.Models.ReplicaView;
+using M = Reference.Models.Compiled.Partition;
+using Step =
+    Reference.Kernel.Step<Reference.Replication.Replicas.ReplicaState, Reference.Replication.Replicas.ReplicaEffect>;
+
+namespace Reference.Models;
+
+/// <summary>Lets the proved model of spec/proofs/Partition.dfy judge a replica's step. It translates the input and the
+/// effects into the model's actions, which must be allowed, and must lead to the replica's new state.</summary>
+[Rule("REPL-INV-30")]
+internal static class PartitionJudge
+{
+    public const string Invariant = "REPL-INV-30";
+    public const string Claim = "the proved model of a partition allows each step of a replica or a controller";
+
+    public static Refusal? Refuses(this Replica core, ReplicaState was, ReplicaInput input, Step step)
+    {
+        var now = step.State;
+        if (ReferenceEquals(was, now) && step.Effects.IsEmpty) return null;
+        var replica = ViewOf(core.Me, was, isLost: was.IsIncomplete && now.Lead is null);
+        Refusal? refusal = null;
+
+        if (step.Ignored is null) Take(Received(was, input, now), "its input");
+        foreach (var effect in step.Effects) Take(Done(was, input, effect), effect);
+        if (now.Phase == ReplicaPhase.Fetching && !replica.dtor_role.is_Fetching)
+            Take(create_StartFetching(AnswerIn(input)), "the end of truncating");
+        if (now.Log.Start > was.Log.Start && !now.IsIncomplete) Take(create_Trim(now.Log.Start), "the new log start");
+        foreach (var effect in step.Effects)
+            if (effect is Fetch fetch) Take(create_Fetch(fetch.LeaderEpoch.Value, fetch.From), effect);
+        Take(create_Become(ViewOf(core.Me, now, now.IsIncomplete)), "the new state");
+        if (now.Lead is not null)
+            foreach (var answer in Answers(core, was, now)) Take(answer, "an answer that it would give");
+        return refusal;
+
+        void Take(M._IAction? action, object what)
+        {
+            if (action is null || refusal is not null) return;
+            if (M.__default.Judge(replica, action) is { is_Allowed: false } guard)
+                refusal = Refusal.Of(guard) with { What = $"{what}" };
+            replica = M.__default.After(replica, action);
+        }
+    }
+
+    private static M._IAction? Received(ReplicaState s, ReplicaInput input, ReplicaState next) =>
+        input switch
+        {
+            LeaderAndIsrReceived i => create_Obey(ViewOf(i.State, i.Replicas)),
+            StopReplicaReceived => create_Stop(),
+            FetchReceived i => create_Note(i.Replica.Value, i.LeaderEpoch.Value, Span(i.LogStart, i.Offset),
+                i.BrokerEpoch != BrokerEpoch.Unknown && i.BrokerEpoch == i.Registered),
+            IsrWritten i when s is { Lead.Change: { } c, Partition: { } known } => create_Learn(ViewOf(
+                known with { LeaderEpoch = i.LeaderEpoch, Version = i.Version, Isr = c.Isr, Elr = c.Elr }, s.Replicas)),
+            StateRead { State: { } stored } => create_Learn(ViewOf(stored, s.Replicas)),
+            FetchAnswered when next.Phase == ReplicaPhase.Truncating => create_CompareAgain(),
+            FetchAnswered { Error: ReplicaError.None or ReplicaError.OffsetOutOfRange } i =>
+                Copied(i, s.Log.IsEmpty, next.HighWatermark),
+            _ => null,
+        };
+
+    private static M._IAction Copied(FetchAnswered i, bool isEmpty, long highWatermark)
+    {
+        var (epochs, end) = (M.Epochs.create_NoEpoch(), i.Offset);
+        foreach (var batch in i.Batches)
+        {
+            if (epochs.is_NoEpoch || epochs.dtor_epoch != batch.Epoch.Value)
+                epochs = M.Epochs.create_Epoch(batch.Epoch.Value, end, epochs);
+            end = batch.LastOffset + 1;
+        }
+        // The model has no batches, so an empty log that starts within one counts as out of range.
+        var isWithin = isEmpty && i.LogStart < i.Offset && i.Batches is [var first, ..] && first.BaseOffset < i.Offset;
+        return create_Copy(M.Response.create(i.LeaderEpoch.Value, i.Offset,
+            i.Error == ReplicaError.None && !isWithin, end, i.HighWatermark, i.LogStart), epochs, highWatermark);
+    }
+
+    private static M._IAction? Done(ReplicaState s, ReplicaInput input, ReplicaEffect effect) => effect switch
+    {
+        Append { Batch: var b } => create_Append(b.Epoch.Value, b.BaseOffset, b.LastOffset + 1),
+        HighWatermarkAdvanced e => create_Commit(e.Offset, MinInSync(s, input)),
+        WriteIsr e =>
+            create_Propose(e.LeaderEpoch.Value, e.ExpectedVersion, Set(e.Isr.Union(e.Elr)), MinInSync(s, input)),
+        AnswerFetch { Error: ReplicaError.None or ReplicaError.OffsetOutOfRange } e => create_Respond(M.Response
+            .create(e.LeaderEpoch.Value, e.From, e.Error == ReplicaError.None, e.UpTo, e.HighWatermark, e.LogStart)),
+        AnswerProduce { Error: ReplicaError.None } e => create_Show(PromisedEnd(s, input, e)),
+        Truncate e when e.End != s.Log.End => create_Cut(AnswerIn(input), e.End),
+        TruncateFully e when input is not FetchAnswered && !s.IsIncomplete => create_Cut(AnswerIn(input), e.Start),
+        CheckpointHighWatermark e when input is AlarmFired && !s.IsIncomplete => create_Show(e.Offset),
+        DeleteLog => create_Delete(input is not StopReplicaReceived { Delete: true } i ? int.MinValue
+            : (i.LeaderEpoch == LeaderEpoch.None ? s.EnteredEpoch : i.LeaderEpoch).Value),
+        _ => null,
+    };
+
+    private static int MinInSync(ReplicaState s, ReplicaInput input) =>
+        ((input as SettingsChanged)?.Settings ?? s.Settings).MinInSync;
+
+    /// <summary>Returns where an acknowledged batch ends, or 0 unless its producer has asked for acks=all.</summary>
+    private static long PromisedEnd(ReplicaState s, ReplicaInput input, AnswerProduce answer)
+    {
+        foreach (var waiter in s.Lead?.CommitWaiters ?? [])
+            if (waiter.Token == answer.Token && waiter.BaseOffset == answer.BaseOffset) return waiter.RequiredOffset;
+        var request = (s.Lead?.Verifications ?? []).SelectMany(verification => verification.Waiting)
+            .Prepend((input as ProducersRead)?.Waiting ?? input as ProduceReceived)
+            .FirstOrDefault(one => one?.Token == answer.Token);
+        return request is { Acks: Acks.All } ? answer.BaseOffset + request.Records : 0;
+    }
+
+    /// <summary>Answering a question is no step, so the judge asks a leader what consumers could, and what followers
+    /// could whenever its epochs have changed.</summary>
+    private static IEnumerable<M._IAction> Answers(Replica core, ReplicaState was, ReplicaState s)
+    {
+        yield return create_Show(core.ReadableUpTo(s));
+        if (core.LatestOffset(s, LeaderEpoch.None) is { Error: ReplicaError.None } latest)
+            yield return create_ReportEnd(latest.Offset);
+        if (was.Lead is not null && was.EnteredEpoch == s.EnteredEpoch && was.Log.Epochs.Equals(s.Log.Epochs))
+            yield break;
+        var own = s.EnteredEpoch.Value;
+        foreach (var epoch in s.Log.Epochs.Entries.Select(entry => entry.Epoch.Value).Append(own).Distinct())
+            for (var asked = Math.Max(0, epoch - 1); asked <= epoch; asked++)
+                for (var named = Math.Max(0, own - 1); named <= own + 1; named++)
+                    if (core.EpochEndOffset(s, new(named), new(asked)) is { Error: ReplicaError.None, End: var end })
+                        yield return create_Answer(M.EpochEnd.create(named, asked, end.Epoch.Value, end.EndOffset));
+    }
+
+    private static M._IEpochEnd AnswerIn(ReplicaInput input) => input is EpochEndAnswered { Error: 0 } i
+        ? M.EpochEnd.create(i.LeaderEpoch.Value, i.Asked.Value, i.End.Epoch.Value, i.End.EndOffset)
+        : M.EpochEnd.create(-1, -1, -1, -1);
+}

@@ -1,0 +1,63 @@
+using System.Numerics;
+using Reference.Replication;
+using Reference.Replication.Replicas;
+using M = Reference.Models.Compiled.Partition;
+
+namespace Reference.Models;
+
+/// <summary>The states of a replica and of its partition, as spec/proofs/Partition.dfy sees them.</summary>
+internal static class ReplicaView
+{
+    private const int SmallIds = 8;
+
+    /// <summary>Each set of small ids, by its bits, because Dafny's sets are slow to build and to compare.</summary>
+    private static readonly Dafny.ISet<BigInteger>[] SmallSets = [.. Enumerable.Range(0, 1 << SmallIds)
+        .Select(bits => SetOf(Enumerable.Range(0, SmallIds).Where(id => (bits >> id & 1) != 0)))];
+
+    /// <summary>An incomplete log counts as lost altogether (REPL-DISK-1).</summary>
+    public static M._IReplica ViewOf(BrokerId me, ReplicaState s, bool isLost)
+    {
+        var (log, epochs) = (isLost ? ReplicaLog.Empty : s.Log, M.Epochs.create_NoEpoch());
+        foreach (var (epoch, start) in log.Epochs.Entries) epochs = M.Epochs.create_Epoch(epoch.Value, start, epochs);
+        var role = s.Phase switch
+        {
+            ReplicaPhase.Offline => M.Role.create_Offline(),
+            ReplicaPhase.Fetching => M.Role.create_Fetching(),
+            ReplicaPhase.Leading => M.Role.create_Leading(),
+            _ => M.Role.create_Truncating(),
+        };
+        var lead = s.Lead is not { } l ? M.__default.NoLead : M.Lead.create(
+            ViewOf(s.Partition!, s.Replicas), Set(l.Change?.Isr.Union(l.Change.Elr) ?? []), l.EpochStart,
+            SpansOf(l.Followers));
+        return M.Replica.create(
+            me.Value, s.EnteredEpoch.Value, role, lead, epochs, log.Start, isLost ? 0 : s.HighWatermark, log.End);
+    }
+
+    public static M._ISpan Span(long start, long end) => M.Span.create(Math.Max(0, start), end);
+
+    public static M._IStored ViewOf(PartitionState s, BrokerSet replicas) =>
+        M.Stored.create(s.Version, s.LeaderEpoch.Value, s.Leader.Value, Set(s.Isr.Union(s.Elr)), Set(replicas));
+
+    public static Dafny.ISet<BigInteger> Set(BrokerSet brokers)
+    {
+        var bits = 0;
+        foreach (var broker in brokers)
+        {
+            if (broker.Value is < 0 or >= SmallIds) return SetOf(brokers.Select(one => one.Value));
+            bits |= 1 << broker.Value;
+        }
+        return SmallSets[bits];
+    }
+
+    private static Dafny.IMap<BigInteger, M._ISpan> SpansOf(ImmutableArray<Follower> followers)
+    {
+        Dafny.IMap<BigInteger, M._ISpan> spans = Dafny.Map<BigInteger, M._ISpan>.Empty;
+        foreach (var f in followers)
+            if (f.EndOffset >= 0)
+                spans = Dafny.Map<BigInteger, M._ISpan>.Update(spans, f.Broker.Value, Span(f.LogStart, f.EndOffset));
+        return spans;
+    }
+
+    private static Dafny.Set<BigInteger> SetOf(IEnumerable<int> ids) =>
+        Dafny.Set<BigInteger>.FromCollection(ids.Select(id => new BigInteger(id)));
+}

@@ -1,0 +1,70 @@
+using Reference.Checking;
+using Reference.Hosting;
+using Reference.Models;
+using Reference.Replication;
+using Reference.Replication.Replicas;
+using Reference.Systematic.Replication.Replicas;
+using Reference.Wire.Traces;
+using Reference.Worlds.Partitions;
+using Reference.Worlds.Zoo;
+using static Reference.Systematic.Replication.Replicas.Given;
+
+namespace Reference.Systematic.Models;
+
+[Trait("Rule", "REPL-INV-30")]
+public class PartitionJudgeTests
+{
+    [Theory]
+    [InlineData("D1", "CutsOnAnAnswer"), InlineData("D3", "QuestionIsOfThisEpoch"), InlineData("D7", "ProposedHaveIt")]
+    [InlineData("D13", "SuspectHasLeft"), InlineData("E17", "ControllerKeepsEnough")]
+    public void A_refusal_names_the_guard_that_a_known_bug_breaks(string id, string guard)
+    {
+        var found = ZooBugs.Find(id)!.JudgedByModel()!.Search(1, Effort.Default with { Workers = 1 }).Found;
+        Assert.Contains($"guard {guard}", found?.Broken.Facts);
+    }
+
+    [Fact]
+    public void A_world_lets_the_model_judge_a_core_without_being_asked() =>
+        Assert.Contains("LeaderKeepsEnough", Walk(me => new ForgetsTheEligible(me), [])?.Broken.Facts);
+
+    [Fact]
+    public void The_model_allows_a_replica_that_is_different_but_safe() =>
+        Assert.Null(Walk(me => new Cautious(me), [PartitionJudge.Invariant]));
+
+    [Fact, Trait("Rule", "REPL-ISR-8")]
+    public void A_server_that_checks_its_invariants_stops_at_a_refused_step()
+    {
+        var (state, input) = (Leader([new(1), new(2)]).After(Fetch(2, 5), new LogStartMoved(5)), Fetch(3, 5));
+        var check = TracedCores.PartitionReplica.ModelChecks("replica", new ReplicaIdentity(new(1), 50), state)[0];
+        check.Stepped(state, input, state.Take(input));
+
+        var thrown = Assert.Throws<InvariantBrokenException>(() =>
+            check.Stepped(state, input, new TrustsUncomparedLogs(new(1)).Take(state, input)));
+        Assert.Contains("the guard JoinerIsComparable refuses write isr [1,2,3]", thrown.Message);
+    }
+
+    private static Finding? Walk(Func<BrokerId, Replica> core, ImmutableArray<string> checks) =>
+        SimulatedRuns.Run("partition3", () => PartitionWorlds.Partition3(core, checks), 1, 200).Found;
+
+    private sealed class ForgetsTheEligible(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
+    {
+        protected override BrokerSet ElrFor(ReplicaState s, BrokerSet isr) => [];
+    }
+
+    private sealed class TrustsUncomparedLogs(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
+    {
+        protected override bool IsComparable(ReplicaState s, Follower follower) => true;
+    }
+
+    /// <summary>Commits one record at a time, and wants only followers in its ISR that lack nothing.</summary>
+    private sealed class Cautious(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
+    {
+        protected override long HighWatermarkOf(ReplicaState s) =>
+            Math.Min(base.HighWatermarkOf(s), s.HighWatermark + 1);
+
+        protected override bool HasAllCommitted(ReplicaState s, Follower follower) => follower.EndOffset == s.Log.End;
+
+        protected override bool IsLagging(ReplicaState s, Follower follower, long nowMs) =>
+            follower.EndOffset < s.Log.End;
+    }
+}
