@@ -43,6 +43,14 @@ public class PartitionJudgeTests
         Assert.Contains("the guard JoinerIsComparable refuses write isr [1,2,3]", thrown.Message);
     }
 
+    [Fact, Trait("Rule", "REPL-EPOCH-3")]
+    public void The_model_allows_a_leader_whose_disk_still_has_the_epochs_of_deleted_records()
+    {
+        var state = Recovered(Log(9, At(0, 0), At(1, 3)) with { Start = 5 });
+        var input = new LeaderAndIsrReceived(State(1, 3, All), All, 1000);
+        Assert.Null(Given.Rules.Refuses(state, input, state.Take(input)));
+    }
+
     private static Finding? Walk(Func<BrokerId, Replica> core, ImmutableArray<string> checks) =>
         SimulatedRuns.Run("partition3", () => PartitionWorlds.Partition3(core, checks), 1, 200).Found;
 
