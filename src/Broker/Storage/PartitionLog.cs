@@ -246,7 +246,8 @@ public sealed partial class PartitionLog : IDisposable
         }
         _producerFiles.DropSnapshots(other => other < _segments[0].BaseOffset);
         _producerFiles.DeleteAborted(other => other < _segments[0].BaseOffset);
-        Epochs.TruncateFromStart(StartOffset);
+        // The start is stored later, so a crash can bring back the rest of the first segment, which needs its epochs.
+        Epochs.TruncateFromStart(_segments[0].BaseOffset);
         return kept;
     }
 

@@ -349,6 +349,22 @@ public class PartitionLogTests : LogOnDisk
     }
 
     [Fact]
+    public void Deleted_records_that_a_crash_brings_back_have_their_leader_epochs()
+    {
+        using (var log = Open(Small))
+        {
+            log.Epochs.Assign(3, 0);
+            log.Append(Batch(0, 1, epoch: 3));
+            log.Epochs.Assign(8, 1);
+            log.Append(Batch(1, 2, epoch: 8));
+            log.RaiseStart(2);
+        }
+        using var opened = Open(Small, stoppedCleanly: false);
+        Assert.Equal(0, opened.StartOffset);
+        Assert.Equal<(int, long)>([(3, 0), (8, 1)], opened.Epochs.Entries);
+    }
+
+    [Fact]
     public void A_leader_epoch_without_records_stays_in_its_checkpoint()
     {
         using (var log = Open(Small))
