@@ -20,6 +20,8 @@ internal static class PartitionJudge
     {
         var now = step.State;
         if (ReferenceEquals(was, now) && step.Effects.IsEmpty) return null;
+        // The model knows no offset without an epoch, as at the start of a compacted log whose epochs were rebuilt.
+        if (was.Log.Epochs.Entries is [var oldest, ..] && oldest.StartOffset > was.Log.Start) return null;
         var replica = ViewOf(core.Me, was, isLost: was.IsIncomplete && now.Lead is null);
         Refusal? refusal = null;
 

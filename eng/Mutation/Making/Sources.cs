@@ -28,6 +28,7 @@ internal sealed class Sources(string root)
     private const string Attributes = $"""
         [assembly: System.Reflection.AssemblyVersion("1.0.0.0")]
         [assembly: System.Runtime.CompilerServices.InternalsVisibleTo("{TestAssembly}")]
+        [assembly: System.Runtime.CompilerServices.InternalsVisibleTo("Reference.Models")]
         [assembly: System.Runtime.CompilerServices.InternalsVisibleTo("Reference.Worlds")]
         [assembly: System.Runtime.CompilerServices.InternalsVisibleTo("Reference.Specifications")]
         """;

@@ -9,18 +9,14 @@ namespace Reference.Integration.Proofs;
 public class ProveTests
 {
     [InstalledFact(Installed.Z3)]
-    public async Task The_proofs_hold_and_the_compiled_models_are_current()
+    public async Task The_proofs_hold_and_fail_by_the_name_of_a_lemma_without_a_guard()
     {
-        var output = await Prove(0);
+        var output = await Prove(0, "--guards", "EarnsVote", "ShowsOnlyCommitted");
         Assert.Contains("The compiled models are current.", output);
         Assert.All(ProvedModel.In(Installed.InRepository(ProvedModel.InRepository)),
             model => Assert.Contains($"{model.Name} is proved", output));
+        Assert.Contains("without EarnsVote (ZAB-VOTE-4), OnGainVote fails at Zab.Events.dfy", output);
     }
-
-    [InstalledFact(Installed.Z3)]
-    public async Task A_proof_without_a_guard_fails_by_the_name_of_its_lemma() =>
-        Assert.Contains("without EarnsVote (ZAB-VOTE-4), OnGainVote fails at Zab.Events.dfy",
-            await Prove(0, "--guards", "EarnsVote"));
 
     [Fact]
     public async Task A_mistyped_guard_gets_the_nearest_name() =>

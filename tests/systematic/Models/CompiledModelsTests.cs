@@ -24,5 +24,15 @@ public class CompiledModelsTests
     }
 
     [Fact]
+    public void Each_theorem_of_the_manual_is_among_the_proofs()
+    {
+        var proofs = string.Concat(Models.SelectMany(model => model.Files).Select(File.ReadAllText));
+        var theorems = File.ReadLines(Path.Combine(RuleIndex.Root(), "docs/proofs.md"))
+            .Where(line => line is ['|', ' ', '`', >= 'A' and <= 'Z', ..]).Select(line => line.Split('`')[1]).ToList();
+        Assert.NotEmpty(theorems);
+        Assert.All(theorems, name => Assert.Contains($"lemma {name}(", proofs));
+    }
+
+    [Fact]
     public void No_generated_type_is_public() => Assert.Empty(typeof(Refusal).Assembly.ExportedTypes);
 }

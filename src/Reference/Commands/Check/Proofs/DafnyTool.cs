@@ -27,7 +27,7 @@ internal sealed partial class DafnyTool(string repository, CancellationToken sto
         Action<int, int>? progress = null)
     {
         string[] scope = lemma is null
-            ? ["--cores", $"{Environment.ProcessorCount}"]
+            ? ["--cores", $"{Environment.ProcessorCount}", "--verify-included-files"]
             : ["--cores", "1", "--filter-symbol", $".{lemma}.", "--error-limit", "1"];
         var (code, lines) = await RunAsync(
         [
@@ -47,7 +47,7 @@ internal sealed partial class DafnyTool(string repository, CancellationToken sto
     /// <summary>Returns a line for each assumption and axiom.</summary>
     public async Task<List<string>> AuditAsync(string[] files)
     {
-        var (_, lines) = await RunAsync(["audit", .. files, "--show-snippets", "false"]);
+        var (_, lines) = await RunAsync(["audit", .. files]);
         return lines.Contains("Dafny auditor completed with 0 findings") ? [] : ["the audit fails:", .. lines];
     }
 

@@ -19,7 +19,7 @@ internal static class ProveCommand
         };
         var guards = new Option<string[]>("--guards")
         {
-            Description = "Instead, remove each guard in turn, or the named ones, and show the lemma that then fails.",
+            Description = "Then remove each guard in turn, or the named ones, and show the lemma that fails.",
             Arity = ArgumentArity.ZeroOrMore,
             AllowMultipleArgumentsPerToken = true,
         };
@@ -44,11 +44,10 @@ internal static class ProveCommand
             try
             {
                 await dafny.InstallAsync();
-                if (removes) return await RemoveAsync(removed, parsed.GetValue(seed), dafny) ? 0 : 1;
                 var holds = await CompareAsync(all, repository, renews: parsed.GetValue(compile), dafny);
-                foreach (var model in parsed.GetValue(compile) ? [] : models)
+                foreach (var model in parsed.GetValue(compile) ? [] : removed.Select(pair => pair.model).Distinct())
                     holds &= await VerifyAsync(model, parsed.GetValue(seed), dafny);
-                return holds ? 0 : 1;
+                return holds && (!removes || await RemoveAsync(removed, parsed.GetValue(seed), dafny)) ? 0 : 1;
             }
             catch (Exception) when (stop.Token.IsCancellationRequested)
             {
@@ -107,9 +106,11 @@ internal static class ProveCommand
         await Parallel.ForEachAsync(guards, async (removed, _) =>
         {
             var failure = await FailureWithoutAsync(removed.Model, removed.Guard, seed, dafny);
-            if (failure is not null) Interlocked.Increment(ref needed);
+            // A solver that gives up has shown nothing.
+            var isNeeded = failure?.Contains("out of resource", StringComparison.Ordinal) == false;
+            if (isNeeded) Interlocked.Increment(ref needed);
             Screen.Line($"without {removed.Guard.Name} ({removed.Guard.Rule}), "
-                + (failure ?? "THE PROOF STILL HOLDS: remove the guard"), failure is null ? "red" : "default");
+                + (failure ?? "THE PROOF STILL HOLDS: remove the guard"), isNeeded ? "default" : "red");
         });
         Screen.Line($"The proofs need {needed} of {guards.Count} guards.", "bold");
         return needed == guards.Count;
