@@ -18,15 +18,15 @@ public class ProveTests
         Assert.Contains("without EarnsVote (ZAB-VOTE-4), OnGainVote fails at Zab.Events.dfy", output);
     }
 
-    [Fact]
+    [InstalledFact(Installed.Z3)]
     public async Task A_mistyped_guard_gets_the_nearest_name() =>
         Assert.Contains("EarnsVote", await Prove(2, "--guards", "EarnVote"));
 
     private static async Task<string> Prove(int exitCode, params string[] arguments)
     {
-        // Beside other tests, this can take longer than Installed.Run allows.
-        var ran = await Cli.Wrap("dotnet")
-            .WithArguments([typeof(ProveCommand).Assembly.Location, "prove", .. arguments])
+        // The servers of other tests go first, so this can take longer than Installed.Run allows.
+        var ran = await Cli.Wrap("nice")
+            .WithArguments(["dotnet", typeof(ProveCommand).Assembly.Location, "prove", .. arguments])
             .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync();
         Assert.True(ran.ExitCode == exitCode, ran.StandardOutput + ran.StandardError);
         return ran.StandardOutput + ran.StandardError;
