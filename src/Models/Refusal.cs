@@ -10,7 +10,7 @@ internal sealed record Refusal(string Guard, string Rule, string Claim)
     public string What { get; init; } = "the step";
 
     /// <param name="guard">A value of a compiled model's type <c>Guard</c>.</param>
-    public static Refusal Of(object guard) => Compiled.Guards.Describe(guard);
+    public static Refusal Of(object guard) => Guards.Describe(guard);
 
     public override string ToString() => $"the guard {Guard} refuses {What} ({Rule}: {Claim})";
 }

@@ -116,6 +116,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
 
     public void Dispose() => _alarms.Dispose();
 
+    [Rule("ZAB-INV-30")]
     private List<IStepObserver<NodeState, Input, Effect>> ObserversOf(PeerSettings settings, Durable durable,
         IStepObserver<NodeState, Input, Effect>? observer)
     {

@@ -111,6 +111,7 @@ public class ObserverTests
     public void The_explorer_notices_an_observer_that_acts_as_a_voter()
     {
         var setup = EnsembleWorlds.WithObserver(EnsembleWorlds.Full(s => new Votes(s), rounds: 1, crashes: 0));
+        setup = setup with { Invariants = ["ZAB-INV-29"] };
 
         Assert.Equal("ZAB-INV-29", Explorer.Run(new ZabModel(setup), new(Workers: 1)).Violation?.Broken.Invariant);
     }

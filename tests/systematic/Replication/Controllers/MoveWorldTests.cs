@@ -19,15 +19,18 @@ public class MoveWorldTests
     public void Wrong_rules_are_found_with_and_without_reductions(bool reduced)
     {
         Assert.Equal("CTRL-LIVE-9", BrokenBy(typeof(NeverArrives)));
-        Assert.Equal("CTRL-INV-18", BrokenBy(typeof(KeepsTheIsr)));
+        Assert.Equal("REPL-INV-30", BrokenBy(typeof(KeepsTheIsr)));
+        Assert.Equal("CTRL-INV-18", BrokenBy(typeof(KeepsTheIsr), "CTRL-INV-18"));
 
-        string? BrokenBy(Type wrong) => Explore(Rules.Correct.With(wrong), reduced).Violation?.Broken.Invariant;
+        string? BrokenBy(Type wrong, params ImmutableArray<string> checks) =>
+            Explore(Rules.Correct.With(wrong), reduced, checks).Violation?.Broken.Invariant;
     }
 
-    private static Exploration Explore(Rules rules, bool reduced)
+    private static Exploration Explore(Rules rules, bool reduced, params ImmutableArray<string> checks)
     {
         var setup = ClusterWorlds.Cluster(rules, brokers: 2, controllers: 1, minInSync: 1, crashes: 0, expiries: 0)
             .Moving(from: [1], to: [2]);
+        setup = setup with { Partition = setup.Partition with { CheckedIds = checks } };
         setup = setup.WithNarration(false) with { Reduced = reduced };
         return Explorer.Run(new WorldModel<ClusterWorld>(() => ClusterWorld.Start(setup), 1), new(200_000, Workers: 1));
     }

@@ -38,9 +38,10 @@ internal static partial class CompiledModels
     private static string GuardsOf(List<ProvedModel> models)
     {
         var cases = models.SelectMany(model => model.Guards(), (model, g) =>
-            $"{model.Name}.Guard_{g.Name} => new(\"{g.Name}\", \"{g.Rule}\", @\"{g.Claim.Replace("\"", "\"\"")}\"),");
+            $"Compiled.{model.Name}.Guard_{g.Name} => "
+            + $"new(\"{g.Name}\", \"{g.Rule}\", @\"{g.Claim.Replace("\"", "\"\"")}\"),");
         return $$"""
-            namespace {{Namespace}};
+            namespace Reference.Models;
 
             internal static class Guards
             {
