@@ -56,6 +56,10 @@ internal sealed class Cluster
 
     public int TickMs { get; init; } = 500;
 
+    public int SyncTicks { get; init; } = SyncLimit;
+
+    public int BrokerSessionMs { get; init; } = SessionMs;
+
     /// <summary>Whether brokers flush each record before they acknowledge it.</summary>
     public bool BrokersFlush { get; set; }
 
@@ -150,6 +154,16 @@ internal sealed class Cluster
         }
     }
 
+    public void CutFromPeers(Machine server)
+    {
+        _run.Note(server, "is cut off from the other servers, but not from its clients");
+        foreach (var other in Servers.Remove(server))
+        {
+            Cut(server.Number, other.Number);
+            Cut(other.Number, server.Number);
+        }
+    }
+
     /// <summary>Holds back what a broker sends to the ensemble, while it still hears from it.</summary>
     public void Mute(Machine broker)
     {
@@ -210,6 +224,8 @@ internal sealed class Cluster
         _run.Reach("healed");
     }
 
+    public long?[] Registrations() => [.. Brokers.Select(IdOf).Select(Metadata.RegistrationOf)];
+
     public static int IdOf(Machine broker) => broker.Number - FirstBroker + 1;
 
     private static string AddressOf(Machine server) => $"{Network.HostOf(server.Number)}:{ClientPort}";
@@ -248,7 +264,7 @@ internal sealed class Cluster
             Servers = Servers.ToImmutableSortedDictionary(s => s.Number, s => (Network.HostOf(s.Number), PeerPort)),
             ClientAddress = IPEndPoint.Parse(AddressOf(machine)),
             TickTime = TickMs,
-            SyncLimit = SyncLimit,
+            SyncLimit = SyncTicks,
             SnapCount = SnapCount,
             MinSessionTimeout = 2 * TickMs,
             CheckInvariants = true,
@@ -265,7 +281,7 @@ internal sealed class Cluster
         Advertised = (Network.HostOf(machine.Number), BrokerPort),
         LogDir = machine.Disk.Root,
         ZooKeeperConnect = string.Join(',', Servers.Select(AddressOf)),
-        ZooKeeperSessionTimeoutMs = SessionMs,
+        ZooKeeperSessionTimeoutMs = BrokerSessionMs,
         ZooKeeperConnectionTimeoutMs = 10 * RecoveryMs,
         CheckInvariants = true,
         MinInsyncReplicas = 2,

@@ -86,7 +86,7 @@ internal sealed class Heartbeat
     private async Task SilentServer()
     {
         await HandOver();
-        var (leader, registered) = (_cluster.EnsembleLeader!, Registrations());
+        var (leader, registered) = (_cluster.EnsembleLeader!, _cluster.Registrations());
         var limitMs = Cluster.SyncLimit * _cluster.TickMs;
         _cluster.Isolate(leader);
         await AwaitTimeout("the ensemble replaces a silent leader", limitMs / 2, limitMs,
@@ -95,11 +95,9 @@ internal sealed class Heartbeat
             () => !leader.IsServing);
         _cluster.Repair();
         await Run.Sleep(limitMs);
-        if (!registered.SequenceEqual(Registrations()))
+        if (!registered.SequenceEqual(_cluster.Registrations()))
             _run.Fail("HOST-DEADLINE", "the sessions of live brokers outlast an election", "a registration has ended");
         _run.Reach("silent ensemble leader");
-
-        long?[] Registrations() => [.. _cluster.Brokers.Select(Cluster.IdOf).Select(_cluster.Metadata.RegistrationOf)];
     }
 
     private async Task AwaitTimeout(string claim, int minMs, int timeoutMs, Func<bool> hasHappened)

@@ -73,7 +73,9 @@ public sealed partial record BrokerSettings
     /// <c>host:port,host:port/chroot</c>.</summary>
     public required string ZooKeeperConnect { get; init; }
 
-    public int ZooKeeperSessionTimeoutMs { get; init; } = 18_000;
+    public int ZooKeeperSessionTimeoutMs { get; init; } = SessionMs;
+
+    internal const int SessionMs = 18_000;
 
     /// <summary>How long a starting broker waits for ZooKeeper, in milliseconds
     /// (<c>zookeeper.connection.timeout.ms</c>).</summary>

@@ -14,6 +14,8 @@ namespace Reference.Deterministic.Rewriting;
 /// <param name="Call">The name of the method whose calls are replaced.</param>
 public sealed record PlantedBug(string Name, string Description, string Type, string Call)
 {
+    private const string Getter = "get_";
+
     public static ImmutableArray<PlantedBug> All { get; } =
     [
         new("early-ack", "An ensemble server acknowledges a transaction before the flush of its log has finished.",
@@ -53,7 +55,7 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Ensemble.Storage.SnapshotFile", "Publish", "FlushFolder"),
     ];
 
-    /// <summary>The bugs for the scenario <c>half-dead</c>. Each switches off a rule of a host.</summary>
+    /// <summary>The bugs that need a half-dead server. Each switches off a rule of a host.</summary>
     internal static ImmutableArray<PlantedBug> OfDeadlines { get; } =
     [
         LeftOut("dead-peer-link", "An ensemble server keeps a link on which nothing arrives.",
@@ -64,6 +66,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Broker.Monitoring.DiskWatch/<RunAsync>", "MoveNext", "Invoke"),
         LeftOut("untold-leader", "A leader that no controller reaches never learns of its successor.",
             "Broker.Partitions.HostedPartitions", "OnAlarm", "LookForSuccessor"),
+        new("short-session", "A broker's session lasts 6 s, which is less than the ensemble's syncLimit.",
+            "Reference.Broker.Cluster.EnsembleStart", Getter + nameof(Mistakes.ZooKeeperSessionTimeoutMs)),
     ];
 
     /// <summary>The method from which the call is left out, or null if a mistake replaces the call. A call that is
@@ -92,11 +96,11 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
         .Select(code => Instruction.Create(code));
 
     private bool IsCall(Instruction i) => i.Operand is MethodReference called && called.Name == Call
-        && (Caller is not null || called.DeclaringType.Namespace == "Reference.Hosting");
+        && (Caller is not null || called.DeclaringType.Namespace is "Reference.Hosting" or "Reference.Broker.Settings");
 
     private Instruction Mistake(MethodReference called, ModuleDefinition module)
     {
-        var mistake = module.ImportReference(typeof(Mistakes).GetMethod(Call));
+        var mistake = module.ImportReference(typeof(Mistakes).GetMethod(Call.Replace(Getter, "")));
         if (called.DeclaringType is GenericInstanceType generic)
             mistake = new GenericInstanceMethod(mistake) { GenericArguments = { generic.GenericArguments[0] } };
         return Instruction.Create(OpCodes.Call, mistake);
@@ -137,6 +141,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
         {
             // Doing nothing is the mistake.
         }
+
+        public static int ZooKeeperSessionTimeoutMs(object settings) => 6000;
 
         /// <summary>Sets an alarm a thousand times too late.</summary>
         public static void Set<T>(Alarms<T> alarms, T name, long ms) where T : notnull => alarms.Set(name, 1000 * ms);

@@ -33,6 +33,7 @@ public class ClusterScenarioTests
     [InlineData("half-dead", "dead-fetch", "pct", "CTRL-TIME-1", "CTRL-TIME-2")]
     [InlineData("half-dead", "hung-leader", "pct", "CTRL-TIME-1")]
     [InlineData("half-dead", "untold-leader", "pct", "REPL-ROLE-5", "CTRL-TIME-1")]
+    [InlineData("cut-follower", "short-session", "pct", "CTRL-TIME-2")]
     public void A_scenario_finds_a_bug_and_replays_it(
         string scenario, string bug, string strategy, params string[] rules)
     {
@@ -57,6 +58,10 @@ public class ClusterScenarioTests
         AssertClean(result, schedules: 40);
         Assert.Empty(goals.Except(result.Reached.Keys));
     }
+
+    [Fact, Trait("Tier", "Full")]
+    public void A_default_session_outlasts_a_follower_that_is_cut_off() =>
+        AssertClean(Search(new("cut-follower"), "pct", 8), schedules: 8);
 
     [Fact, Trait("Tier", "Full")]
     public void Threads_of_a_broker_can_switch_at_locks()
