@@ -214,7 +214,7 @@ module Partition {
   // What a controller does about a partition. `suspects` are the replicas that have reported a loss of records.
   datatype Decision =
     | Write(version: int, next: Stored, suspects: set<int>, minInSync: int, mayBeUnclean: bool)
-    | Command(state: Stored)
+    | Command(state: Stored)                    // to a broker, or to its own later steps
     | Dismiss(broker: int, epoch: int)          // tells a broker to delete its log
     | Readmit(broker: int)                      // clears a report of lost records, so that the broker serves again
 
@@ -233,7 +233,7 @@ module Partition {
       then ControllerKeepsEnough else
       JudgeState(next)
     case Command(state) =>
-      // CTRL-SEND-1: the controller sends a state only after it is stored.
+      // CTRL-SEND-1: the controller believes and sends a state only after it is stored.
       if !(state == known) then SendsOnlyStored else
       Allowed
     case Dismiss(b, epoch) =>

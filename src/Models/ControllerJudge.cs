@@ -6,17 +6,17 @@ using M = Reference.Models.Compiled.Partition;
 
 namespace Reference.Models;
 
-/// <summary>Lets the proved model of spec/proofs/Partition.dfy judge what a controller's step writes and commands.
-/// Topics that are being deleted promise nothing, and are left out.</summary>
+/// <summary>Lets the proved model of spec/proofs/Partition.dfy judge what a controller believes, writes and
+/// commands. Topics that are being deleted promise nothing, and are left out.</summary>
 internal static class ControllerJudge
 {
     public static Refusal? Refuses(
-        this Controller core, ControllerState was, Input _, Step<ControllerState, Effect> step)
+        this Controller core, ControllerState was, Input input, Step<ControllerState, Effect> step)
     {
         var s = step.State;
-        Refusal? refusal = null;
+        var refusal = AdmissionJudge.OfController(was, input, step) ?? OfBeliefs(was, input, s);
         foreach (var effect in step.Effects)
-            if (effect is Write write) refusal ??= OfWrite(core, s, write);
+            if (effect is Write write) refusal ??= OfWrite(core, was, input, s, write);
         if (ReferenceEquals(was.Outboxes, s.Outboxes)) return refusal;
         foreach (var (broker, outbox) in s.Outboxes)
             refusal ??= OfCommands(s, broker, was.Outboxes.GetValueOrDefault(broker), outbox);
@@ -27,7 +27,30 @@ internal static class ControllerJudge
     public static Refusal? OfReadmission(PartitionState known, BrokerSet replicas, BrokerId broker) =>
         About("the partition", M.__default.JudgeController(ViewOf(known, replicas), create_Readmit(broker.Value)));
 
-    private static Refusal? OfWrite(Controller core, ControllerState s, Write write)
+    /// <summary>Holds each state that the controller newly believes against what it has just read or stored.</summary>
+    private static Refusal? OfBeliefs(ControllerState was, Input input, ControllerState s)
+    {
+        if (ReferenceEquals(was.Partitions, s.Partitions)) return null;
+        ILookup<PartitionId, PartitionState>? heard = null;
+        foreach (var (id, view) in s.Partitions)
+        {
+            var old = was.Partitions.GetValueOrDefault(id)?.State;
+            if (view.State is not { } believed || ReferenceEquals(believed, old)) continue;
+            var stored = (heard ??= Heard(was, input))[id].LastOrDefault() ?? old;
+            var known = stored is null ? M.__default.NoLead.dtor_known : ViewOf(stored, []);
+            if (About(id, M.__default.JudgeController(known, create_Command(ViewOf(believed, [])))) is { } refusal)
+                return refusal;
+        }
+        return null;
+    }
+
+    private static ILookup<PartitionId, PartitionState> Heard(ControllerState was, Input input) => input is Found found
+        ? found.Entries.Where(entry => entry.Node?.Value is PartitionEntry).ToLookup(entry => entry.Key.PartitionId,
+            entry => ((PartitionEntry)entry.Node!.Value).State with { Version = entry.Node.Version })
+        : (input is Wrote { Error: MetadataError.None } && was.Writes is [ChangeLeaders m, ..] ? m.Changes : [])
+            .ToLookup(change => change.Partition, change => change.State);
+
+    private static Refusal? OfWrite(Controller core, ControllerState was, Input input, ControllerState s, Write write)
     {
         var moved = write.Operations.OfType<SetEntry>().Select(set => set.Value).OfType<TopicAssignment>()
             .FirstOrDefault();
@@ -38,8 +61,18 @@ internal static class ControllerJudge
                 About(key.PartitionId, M.__default.JudgeState(Placed(key.PartitionId, first.State))),
             SetEntry { Value: PartitionEntry next } set => OfState(set.Key.PartitionId, set.Version, next.State),
             SetEntry { Value: BrokerRegistration } => OfClearing(s, s.Brokers[new(operation.Key.Number)]),
+            SetEntry { Value: TopicAssignment } => OfAssignment(operation.Key.Name),
             _ => null,
         }));
+
+        // Other replicas make another state, even if only the topic's znode says so.
+        Refusal? OfAssignment(string topic) => First(
+            from old in (s.Topics.GetValueOrDefault(topic)?.Assignment?.Partitions ?? []).Index()
+            let id = new PartitionId(topic, old.Index)
+            let state = s.Partitions.GetValueOrDefault(id)?.State
+            where state is not null && !BrokerSet.Of(old.Item).Equals(BrokerSet.Of(moved!.Partitions[old.Index]))
+                && !write.Operations.Any(operation => operation.Key == MetadataKey.Partition(id))
+            select OfState(id, state.Version, state));
 
         M._IStored Placed(PartitionId id, PartitionState state) =>
             ViewOf(state, [.. moved?.Partitions[id.Partition] ?? s.Partitions[id].Replicas]);
@@ -47,15 +80,28 @@ internal static class ControllerJudge
         Refusal? OfState(PartitionId id, int version, PartitionState next)
         {
             reasons ??= s.Writes.OfType<ChangeLeaders>().SelectMany(w => w.Changes).ToLookup(c => c.Partition);
-            var why = reasons[id].LastOrDefault();
-            return Judge(s, id, create_Write(version, Placed(id, next), Set(why.Suspects ?? []),
-                core.MinInsyncReplicas(s, id.Topic), why.WantsUnclean || core.AllowsUnclean(s, id.Topic)));
+            var (why, old) = (reasons[id].LastOrDefault(), was.Partitions.GetValueOrDefault(id));
+            // A reason counts only if an earlier step has noted it, or if this one has a cause for it.
+            var isRetry = input is Wrote { Error: not MetadataError.None } or Denied;
+            var suspects = (why.Suspects ?? [])
+                .Where(b => isRetry || old?.Suspects.Contains(b) == true || HasReported(s, input, b, id));
+            var isUnclean = core.AllowsUnclean(s, id.Topic) ||
+                why.WantsUnclean && (isRetry || old?.WantsUnclean == true || input is HoldElections { Unclean: true });
+            return Judge(s, id, create_Write(
+                version, Placed(id, next), Set([.. suspects]), core.MinInsyncReplicas(s, id.Topic), isUnclean));
         }
     }
 
+    private static bool HasReported(ControllerState s, Input input, BrokerId broker, PartitionId id) =>
+        s.Brokers.TryGetValue(broker, out var registered) && MayHaveLost(registered, id)
+        || input is Answered m && m.Broker == broker && m.Partitions.Contains(new(id, ErrorCode.KafkaStorageError));
+
+    private static bool MayHaveLost(RegisteredBroker broker, PartitionId id) =>
+        !broker.Registration.TailKept || broker.Registration.Lost.Contains(id);
+
     private static Refusal? OfClearing(ControllerState s, RegisteredBroker broker) => First(
         from id in s.Partitions.Keys
-        where !broker.Registration.TailKept || broker.Registration.Lost.Contains(id)
+        where MayHaveLost(broker, id)
         select Judge(s, id, create_Readmit(broker.Id.Value)));
 
     /// <summary>An outbox is part of the network, so a command counts when it is put there.</summary>

@@ -14,7 +14,7 @@ namespace Reference.Models;
 internal static class PartitionJudge
 {
     public const string Invariant = "REPL-INV-30";
-    public const string Claim = "the proved model of a partition allows each step of a replica or a controller";
+    public const string Claim = "the proved models of a partition and of admission allow each step of a broker";
 
     public static Refusal? Refuses(this Replica core, ReplicaState was, ReplicaInput input, Step step)
     {
@@ -32,6 +32,11 @@ internal static class PartitionJudge
         if (now.Log.Start > was.Log.Start && !now.IsIncomplete) Take(create_Trim(now.Log.Start), "the new log start");
         foreach (var effect in step.Effects)
             if (effect is Fetch fetch) Take(create_Fetch(fetch.LeaderEpoch.Value, fetch.From), effect);
+        if (!now.IsIncomplete && OnDisk(was, step) is { } disk)
+        {
+            Take(create_Become(ViewOf(core.Me, disk, isLost: false)), "what it has written");
+            Take(create_Show(disk.Log.CheckpointedHighWatermark), "the high watermark on its disk");
+        }
         Take(create_Become(ViewOf(core.Me, now, now.IsIncomplete)), "the new state");
         if (now.Lead is not null)
             foreach (var answer in Answers(core, was, now)) Take(answer, "an answer that it would give");
@@ -88,10 +93,13 @@ internal static class PartitionJudge
         AnswerProduce { Error: ReplicaError.None } e => create_Show(PromisedEnd(s, input, e)),
         Truncate e when e.End != s.Log.End => create_Cut(AnswerIn(input), e.End),
         TruncateFully e when input is not FetchAnswered && !s.IsIncomplete => create_Cut(AnswerIn(input), e.Start),
-        CheckpointHighWatermark e when input is AlarmFired && !s.IsIncomplete => create_Show(e.Offset),
+        MoveLogStart e => create_Trim(e.Start),
         DeleteLog => create_Delete(input is not StopReplicaReceived { Delete: true } i ? int.MinValue
             : (i.LeaderEpoch == LeaderEpoch.None ? s.EnteredEpoch : i.LeaderEpoch).Value),
-        _ => null,
+        AnswerFetch or AnswerProduce or AnswerDelete or RefuseOrder or Truncate or TruncateFully or AppendFetched
+            or WriteEpoch or CheckpointHighWatermark or Flush or Fetch or StopFetching or AskEpochEnd or ReadState
+            or ReadProducers or VerifyTransaction or SetAlarm => null,
+        _ => throw new NotSupportedException($"The model of a partition has no action for {effect}."),
     };
 
     private static int MinInSync(ReplicaState s, ReplicaInput input) =>
@@ -112,7 +120,8 @@ internal static class PartitionJudge
     /// could whenever its epochs have changed.</summary>
     private static IEnumerable<M._IAction> Answers(Replica core, ReplicaState was, ReplicaState s)
     {
-        yield return create_Show(core.ReadableUpTo(s));
+        yield return create_Show(core.Readable(s, LeaderEpoch.None, s.Log.Start).UpTo);
+        yield return create_Show(core.Inspectable(s, LeaderEpoch.None, s.Log.Start).UpTo);
         if (core.LatestOffset(s, LeaderEpoch.None) is { Error: ReplicaError.None } latest)
             yield return create_ReportEnd(latest.Offset);
         if (was.Lead is not null && was.EnteredEpoch == s.EnteredEpoch && was.Log.Epochs.Equals(s.Log.Epochs))

@@ -33,6 +33,33 @@ internal static class ReplicaView
             me.Value, s.EnteredEpoch.Value, role, lead, epochs, log.Start, isLost ? 0 : s.HighWatermark, log.End);
     }
 
+    /// <summary>Returns a step's new state with the log that its writes leave, and for a leader the epoch that it would
+    /// restart in. Returns null if the model could see no difference from the new state itself.</summary>
+    public static ReplicaState? OnDisk(ReplicaState was, Step<ReplicaState, ReplicaEffect> step)
+    {
+        var (epochs, end, now) = (was.Log.Epochs, was.Log.End, step.State);
+        var watermark = Math.Min(was.Log.CheckpointedHighWatermark, was.HighWatermark);
+        foreach (var effect in step.Effects)
+            (epochs, end, watermark) = effect switch
+            {
+                WriteEpoch e => (epochs.Enter(e.Epoch, e.StartOffset), end, watermark),
+                Append e => (epochs, e.Batch.LastOffset + 1, watermark),
+                AppendFetched e => (epochs, e.End, watermark),
+                Truncate e => (epochs.TruncateTo(e.End), e.End, watermark),
+                TruncateFully e => (LeaderEpochs.Empty, e.Start, watermark),
+                CheckpointHighWatermark e => (epochs, end, e.Offset),
+                DeleteLog => (LeaderEpochs.Empty, 0, 0),
+                _ => (epochs, end, watermark),
+            };
+        var entered = now.Lead is null ? now.EnteredEpoch : epochs.Last;
+        var isSame = epochs.Equals(now.Log.Epochs) && end == now.Log.End && entered == now.EnteredEpoch;
+        return isSame && watermark <= now.HighWatermark ? null : now with
+        {
+            Log = now.Log with { Epochs = epochs, End = end, CheckpointedHighWatermark = watermark },
+            EnteredEpoch = entered,
+        };
+    }
+
     public static M._ISpan Span(long start, long end) => M.Span.create(Math.Max(0, start), end);
 
     public static M._IStored ViewOf(PartitionState s, BrokerSet replicas) =>

@@ -14,9 +14,16 @@ internal sealed class ZabJudge(PeerSettings settings)
 
     private readonly ZabView _view = new(settings);
 
-    public Refusal? Refuses(NodeState before, Input input, Step<NodeState, Effect> step)
+    public Refusal? Refuses(NodeState before, Input input, Step<NodeState, Effect> step) =>
+        Refuses(before, input, step, synced: null);
+
+    /// <summary>A host that knows better than a starting core what is on its disk says so in
+    /// <paramref name="synced"/>.</summary>
+    public Refusal? Refuses(NodeState before, Input input, Step<NodeState, Effect> step, History? synced)
     {
-        var server = input is Started ? _view.AtStart(before.Durable) : _view.Of(before);
+        var server = input is Started
+            ? _view.AtStart(before.Durable with { History = synced ?? before.Durable.History })
+            : _view.Of(before);
         var after = step.State;
         Refusal? refusal = null;
 

@@ -9,6 +9,19 @@ internal static class Guards
 {
     public static Refusal Describe(object guard) => guard switch
     {
+        Compiled.Admission.Guard_ReportsItsLosses => new("ReportsItsLosses", "CTRL-REG-5", @"a registration reports all that the broker may have lost (CTRL-DISK-1)"),
+        Compiled.Admission.Guard_RegistrationIsOwn => new("RegistrationIsOwn", "CTRL-REG-2", @"a broker relies only on a registration of its present session"),
+        Compiled.Admission.Guard_RegistrationIsIntact => new("RegistrationIsIntact", "CTRL-REBOOT-4", @"a broker doesn't rely on a registration that was cleared for another broker epoch"),
+        Compiled.Admission.Guard_ForgetsOnlyCleared => new("ForgetsOnlyCleared", "CTRL-REBOOT-2", @"a broker's disk remembers a loss until a controller has cleared its report"),
+        Compiled.Admission.Guard_ControllerWasElected => new("ControllerWasElected", "CTRL-FENCE-6", @"a broker obeys only a controller epoch that the ensemble has granted"),
+        Compiled.Admission.Guard_IsForThisLife => new("IsForThisLife", "CTRL-FENCE-5", @"a broker obeys only a request that names its present registration"),
+        Compiled.Admission.Guard_IsNotOvertaken => new("IsNotOvertaken", "CTRL-FENCE-2", @"a broker obeys no request twice, nor after a later one or a later controller (CTRL-FENCE-4)"),
+        Compiled.Admission.Guard_RemembersItself => new("RemembersItself", "CTRL-REG-2", @"a broker makes up no session and no broker epoch, and forgets no loss by itself"),
+        Compiled.Admission.Guard_RemembersRequests => new("RemembersRequests", "CTRL-FENCE-2", @"a broker remembers the last request that it has obeyed"),
+        Compiled.Admission.Guard_NoticesNewLife => new("NoticesNewLife", "CTRL-BROKER-1", @"the controller takes a registration with another broker epoch for a new one"),
+        Compiled.Admission.Guard_HeedsReports => new("HeedsReports", "CTRL-REBOOT-1", @"the controller overlooks no reported loss, nor that a report was overwritten (CTRL-REBOOT-4)"),
+        Compiled.Admission.Guard_NamesWhatItClears => new("NamesWhatItClears", "CTRL-REBOOT-4", @"the write that clears a report names its broker epoch, because it may land on a later one"),
+        Compiled.Admission.Guard_AssignsOnlyCleared => new("AssignsOnlyCleared", "CTRL-REBOOT-2", @"the controller gives roles only to a registration that reports no loss"),
         Compiled.Partition.Guard_ActsAsLeader => new("ActsAsLeader", "REPL-PRODUCE-1", @"only a leader appends, commits, changes the ISR and answers followers"),
         Compiled.Partition.Guard_CommandIsCurrent => new("CommandIsCurrent", "REPL-ROLE-2", @"a replica obeys no command of an earlier leader epoch"),
         Compiled.Partition.Guard_DeletionIsCurrent => new("DeletionIsCurrent", "CTRL-FENCE-3", @"a replica deletes its log on no command of an earlier leader epoch"),
@@ -43,7 +56,7 @@ internal static class Guards
         Compiled.Partition.Guard_BeginsAnEpoch => new("BeginsAnEpoch", "CTRL-LEAD-7", @"each write of the controller begins the next leader epoch"),
         Compiled.Partition.Guard_AddsNobody => new("AddsNobody", "CTRL-LEAD-4", @"the controller makes nobody electable, except as the last resort or in an unclean election"),
         Compiled.Partition.Guard_ControllerKeepsEnough => new("ControllerKeepsEnough", "CTRL-ELR-1", @"the controller drops an intact replica from both ISR and ELR only if enough others remain"),
-        Compiled.Partition.Guard_SendsOnlyStored => new("SendsOnlyStored", "CTRL-SEND-1", @"the controller sends a state only after it is stored"),
+        Compiled.Partition.Guard_SendsOnlyStored => new("SendsOnlyStored", "CTRL-SEND-1", @"the controller believes and sends a state only after it is stored"),
         Compiled.Partition.Guard_DismissesOnlyFormer => new("DismissesOnlyFormer", "CTRL-MOVE-6", @"only a broker that is no replica in the command's epoch is told to delete its log"),
         Compiled.Partition.Guard_SuspectHasLeft => new("SuspectHasLeft", "CTRL-REBOOT-2", @"a broker that may have lost records serves only once it is off the ISR and ELR, or alone there"),
         Compiled.Partition.Guard_ListsAreNested => new("ListsAreNested", "CTRL-LEAD-5", @"the leader is in the ISR or ELR, and their members are replicas"),

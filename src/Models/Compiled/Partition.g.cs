@@ -3,7 +3,7 @@
 using System;
 using System.Collections;
 using System.Numerics;
-// Partition.dfy has the SHA-256 965E45958CC62344D0CD8E62036EA17683772BDD7FA904CC476C168E864C4C73
+// Partition.dfy has the SHA-256 891705AE40705FCAC5DADD09783B95AF1153A2AA27725141A3C56C973235584B
 namespace Reference.Models.Compiled.Partition {
 
   internal partial class __default {

@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Specifications.Events;
@@ -101,7 +102,10 @@ public sealed class RegistrarWorld(Rules rules) : RandomWorld<RegistrarWorld>, I
     {
         Note(() => $"the broker learns: {input}");
         var (mustGiveUp, wasRegistered) = (input is AlarmFired && _isWaiting && _ensemble.IsIdle, _epoch != 0);
-        (_state, var effects, _) = _registrar.Take(_state, input);
+        var step = _registrar.Take(_state, input);
+        if (AdmissionJudge.OfRegistrar(_state, input, step) is { } refusal)
+            Report(new(PartitionJudge.Invariant, PartitionJudge.Claim, $"{refusal}"));
+        (_state, var effects, _) = step;
         Pin(input, effects);
         if (input is Found { Entries: [var cluster, var own] }) (_cluster, _znode) = (cluster.Node, own.Node);
         if (input is Found && _znode is { Value: BrokerRegistration { ReportsNoLoss: true } } && IsOwn(_znode))

@@ -69,7 +69,10 @@ public static class TracedCores
     public static readonly TracedCore<RegistrarState, Replication.Controllers.Input, Replication.Controllers.Effect>
         Registration = new("registrar",
             header => ((RegistrarState)header[1], new Registrar((RegistrarSettings)header[0]).Take),
-            [], []);
+            [], [])
+        {
+            JudgeFor = _ => AdmissionJudge.OfRegistrar,
+        };
 
     /// <summary>Describes how to trace and replay the state machine of a group coordinator. A trace stores the
     /// coordinator's <see cref="GroupSettings"/>.</summary>

@@ -213,12 +213,13 @@ public sealed partial record ClusterWorld
         {
             _trail = TrailWith($"{i + 1} controller: {input}{ignored}"),
         };
-        world = world.CheckController(i, before, step.State);
-        if (ModelVerdicts.Of(_setup.Partition.CheckedIds, _setup.ControllerCores[i], before, input, taken) is { } no)
-            world = world with { _broken = world._broken ?? no };
+        world = world.CheckController(i, before, step.State)
+            .Judged(ModelVerdicts.Of(_setup.Partition.CheckedIds, _setup.ControllerCores[i], before, input, taken));
         foreach (var effect in step.Effects) world = world.RunEffect(i, effect);
         return world;
     }
+
+    private ClusterWorld Judged(Breach? refusal) => refusal is null ? this : this with { _broken = _broken ?? refusal };
 
     private ClusterWorld RunEffect(int i, Effect effect) => effect switch
     {
@@ -267,7 +268,8 @@ public sealed partial record ClusterWorld
         {
             ThrowIfEndless(steps);
             var step = _setup.Registrars[i].Take(world.Broker(i).Registration, next);
-            world = world.With(i, world.Broker(i) with { Registration = step.State });
+            world = world.With(i, world.Broker(i) with { Registration = step.State })
+                .Judged(ModelVerdicts.Of(_setup, i, world.Broker(i).Registration, next, step));
             foreach (var effect in step.Effects)
             {
                 switch (effect)
@@ -351,12 +353,14 @@ public sealed partial record ClusterWorld
     private (ClusterWorld World, Answered Answer) HandleRequest(int i, ControllerRequest request, int correlation)
     {
         var broker = Broker(i);
-        var (error, seen) =
-            _setup.Fence.Check(broker.Seen, request, correlation, broker.Registration.Epoch, ControllerEpochIn(Stored));
+        var (mine, granted) = (broker.Registration.Epoch, ControllerEpochIn(Stored));
+        var (error, seen) = _setup.Fence.Check(broker.Seen, request, correlation, mine, granted);
         var refused = error == ErrorCode.None ? "" : $"{error}: ";
         var world = With(i, broker with { Seen = seen with { MetadataEpoch = 0, MetadataBrokerEpoch = default } }) with
         {
             _trail = TrailWith($"→{i + 1} {refused}{request}"),
+            _broken = _broken
+                ?? ModelVerdicts.OfFence(_setup, i, broker.Seen, request, correlation, mine, granted, (error, seen)),
         };
         if (error == ErrorCode.StaleControllerEpoch) world = world with { _reached = world._reached | Goal(2) };
         if (error == ErrorCode.StaleBrokerEpoch) world = world with { _reached = world._reached | Goal(3) };

@@ -370,7 +370,7 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
                 links[l] = (peer, message is null ? Close : model._packets.Of(new Packet.Carries(message)));
             }
             var broken = step.Core is var (before, input, taken)
-                ? ZabWorld.Check(Setup, i, before, input, taken)
+                ? ZabWorld.Check(Setup, i, before, input, taken, step.Next.Synced)
                 : null;
             var local = new CachedStep(model._servers.Of(new(step.Next, i)), links, step, broken,
                 step.LostWrites > 0 ? ZabWorld.LostWritesGoal : 0,

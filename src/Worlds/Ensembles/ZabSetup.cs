@@ -119,11 +119,12 @@ public sealed record ZabSetup(
 
     /// <summary>Returns why the proved model refuses a step of server i, if it is among the checks. The page leaves it
     /// out, which keeps its download small.</summary>
-    internal Refusal? Refuses(int i, NodeState before, Input input, Step<NodeState, Effect> step)
+    internal Refusal? Refuses(int i, NodeState before, Input input, Step<NodeState, Effect> step, History? synced)
     {
         if (OperatingSystem.IsBrowser() || !Checks(ZabJudge.Invariant)) return null;
         var (judge, isPlanted) = (_judges ??= [.. Peers.Select(p => (new ZabJudge(p.Settings), Planted.IsIn(p)))])[i];
-        return isPlanted && Invariants.IsDefaultOrEmpty ? null : judge.Refuses(before, input, step);
+        return (isPlanted || !SyncsWhatItReads) && Invariants.IsDefaultOrEmpty ? null
+            : judge.Refuses(before, input, step, synced);
     }
 
     private (ZabJudge Judge, bool IsPlanted)[]? _judges;

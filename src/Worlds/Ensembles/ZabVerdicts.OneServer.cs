@@ -36,13 +36,9 @@ internal sealed partial class ZabVerdicts
             : new(Headline, AtNode($"Server {Node} has a snapshot of {UpTo(After.Durable.History.Base)}."), applied);
     }
 
-    public Verdict Refused(ZabSetup setup)
-    {
-        var refusal = setup.Refuses(Node.Value - 1, Before, Input, seen.Latest!.Value.Step)!;
-        return new("The proved model refuses a step.",
-            AtNode($"The guard {refusal.Guard} stands for {refusal.Rule}: {refusal.Claim}."),
-            AtNode($"Server {Node} breaks it with {refusal.What}, in its step on {Input}."));
-    }
+    public Verdict Refused(ZabSetup setup) => Partitions.ModelVerdicts.Explain(
+        setup.Refuses(Node.Value - 1, Before, Input, seen.Latest!.Value.Step, servers[Node.Value - 1].Synced)!,
+        "Server", Node.Value, Input);
 
     private Verdict ServesWithoutEpoch() => new("A server works in an epoch that it hasn't saved.",
         AtNode($"Server {Node} serves clients in epoch {After.Epoch}."),

@@ -114,7 +114,11 @@ public sealed partial record ZabWorld(
 
     /// <summary>Returns the first invariant that a server's last step breaks, or null. This method checks only
     /// invariants about a single server.</summary>
-    public static Broken? Check(ZabSetup setup, int i, NodeState before, Input input, Step<NodeState, Effect> step)
+    public static Broken? Check(ZabSetup setup, int i, NodeState before, Input input, Step<NodeState, Effect> step) =>
+        Check(setup, i, before, input, step, synced: null);
+
+    internal static Broken? Check(
+        ZabSetup setup, int i, NodeState before, Input input, Step<NodeState, Effect> step, History? synced)
     {
         var after = step.State;
         foreach (var invariant in NodeState.Invariants)
@@ -127,7 +131,7 @@ public sealed partial record ZabWorld(
         foreach (var invariant in TakenStep.Invariants)
             if (setup.Checks(invariant.Rule) && !invariant.Holds(taken))
                 return new(invariant.Rule, invariant.Claim, $"server {i + 1}: {before} became {after} on {input}");
-        return setup.Refuses(i, before, input, step) is { } refusal
+        return setup.Refuses(i, before, input, step, synced) is { } refusal
             ? new(ZabJudge.Invariant, ZabJudge.Claim, $"server {i + 1} on {input}: {refusal}")
             : null;
     }
@@ -290,7 +294,8 @@ public sealed partial record ZabWorld(
             _trail.Add(step.Ignored is null ? line : Ignored(line, step.Ignored));
             var observed = _observed.After(new(i + 1), before, input, step);
             _steps = _steps.Add(observed);
-            _broken ??= Check(Setup, i, before, input, step) ?? Check(Setup, i, observed, step.State);
+            _broken ??= Check(Setup, i, before, input, step, local.Next.Synced)
+                ?? Check(Setup, i, observed, step.State);
             if (_broken is not null) _brokenAt ??= observed;
             _reached = GoalsOf(observed, _reached);
             var kept = Prune(Setup.Scope, observed);

@@ -1,7 +1,9 @@
+using Reference.Checking;
 using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Clusters;
 
 namespace Reference.Worlds.Partitions;
 
@@ -25,11 +27,26 @@ internal static class ModelVerdicts
             ? Explain(ControllerJudge.OfReadmission(stored, setup.AllBrokers, broker), broker.Value, "registering")
             : null;
 
+    public static Breach? Of(ClusterSetup setup, int i, RegistrarState before, Input input,
+        Step<RegistrarState, Effect> step) =>
+        !OperatingSystem.IsBrowser() && Judges(setup.Partition.CheckedIds, setup.Registrars[i])
+            ? Explain(AdmissionJudge.OfRegistrar(before, input, step), i + 1, input)
+            : null;
+
+    public static Breach? OfFence(ClusterSetup setup, int i, ControllerSeen before, ControllerRequest request,
+        int correlation, BrokerEpoch mine, int granted, (ErrorCode, ControllerSeen) result) =>
+        !OperatingSystem.IsBrowser() && Judges(setup.Partition.CheckedIds, setup.Fence)
+            ? Explain(AdmissionJudge.OfFence(before, request, correlation, mine, granted, result), i + 1, request)
+            : null;
+
+    public static Verdict Explain(Refusal refusal, string kind, int node, object input) =>
+        new("The proved model refuses a step.",
+            new($"The guard {refusal.Guard} stands for {refusal.Rule}: {refusal.Claim}.", Node: node),
+            new($"{kind} {node} breaks it with {refusal.What}, in its step on {input}.", Node: node));
+
     private static bool Judges(ImmutableArray<string> checks, object core) =>
         checks.IsEmpty ? !Planted.IsIn(core) : checks.Contains(PartitionJudge.Invariant);
 
     private static Breach? Explain(Refusal? refusal, int broker, object input) => refusal is null ? null
-        : new(PartitionJudge.Invariant, PartitionJudge.Claim, new("The proved model refuses a step.",
-            new($"The guard {refusal.Guard} stands for {refusal.Rule}: {refusal.Claim}.", Node: broker),
-            new($"Broker {broker} breaks it with {refusal.What}, in its step on {input}.", Node: broker)));
+        : new(PartitionJudge.Invariant, PartitionJudge.Claim, Explain(refusal, "Broker", broker, input));
 }

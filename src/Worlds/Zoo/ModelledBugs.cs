@@ -1,6 +1,7 @@
 using Reference.Models;
 using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Catalog;
 using Reference.Worlds.Partitions;
 using Reference.Zab;
 
@@ -19,10 +20,11 @@ internal static class ModelledBugs
     private static bool KeepsRecords(ZooBug bug) =>
         bug.Id is "D18" or "E1" or "E4" or "E19" or "E20" or "E21" or "E22" or "E23" or "E24" or ['F', ..];
 
-    private static readonly Type[] OfPartitions = [typeof(Replica), typeof(Controller), typeof(Oracle)];
+    private static readonly Type[] OfZab = [typeof(Peer), typeof(Recovery)], OfPartitions =
+        [typeof(Replica), typeof(Controller), typeof(Oracle), typeof(Registrar), typeof(ControllerFence)];
 
     /// <summary>Returns the invariant that stands for the model of a core, or null if it has none.</summary>
-    public static string? ModelOf(Type core) => core.IsAssignableTo(typeof(Peer)) ? ZabJudge.Invariant
+    public static string? ModelOf(Type core) => OfZab.Any(core.IsAssignableTo) ? ZabJudge.Invariant
         : OfPartitions.Any(core.IsAssignableTo) ? PartitionJudge.Invariant : null;
 
     /// <summary>Returns the same search with the model as its only judge, or null if the bug's core has no

@@ -5,9 +5,11 @@ using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Systematic.Replication.Replicas;
 using Reference.Wire.Traces;
+using Reference.Worlds.Clusters;
 using Reference.Worlds.Partitions;
 using Reference.Worlds.Zoo;
 using static Reference.Systematic.Replication.Replicas.Given;
+using C = Reference.Replication.Controllers;
 
 namespace Reference.Systematic.Models;
 
@@ -17,6 +19,8 @@ public class PartitionJudgeTests
     [Theory]
     [InlineData("D1", "CutsOnAnAnswer"), InlineData("D3", "QuestionIsOfThisEpoch"), InlineData("D7", "ProposedHaveIt")]
     [InlineData("D13", "SuspectHasLeft"), InlineData("E17", "ControllerKeepsEnough")]
+    [InlineData("E3", "IsNotOvertaken"), InlineData("E13", "RegistrationIsOwn"), InlineData("E15", "IsForThisLife")]
+    [InlineData("E14", "ControllerWasElected"), InlineData("E16", "ReportsItsLosses")]
     public void A_refusal_names_the_guard_that_a_known_bug_breaks(string id, string guard)
     {
         var found = ZooBugs.Find(id)!.JudgedByModel()!.Search(1, Effort.Default with { Workers = 1 }).Found;
@@ -26,6 +30,21 @@ public class PartitionJudgeTests
     [Fact]
     public void A_world_lets_the_model_judge_a_core_without_being_asked() =>
         Assert.Contains("LeaderKeepsEnough", Walk(me => new ForgetsTheEligible(me), [])?.Broken.Facts);
+
+    [Theory]
+    [InlineData(typeof(ServesSuspects), "AssignsOnlyCleared"), InlineData(typeof(BelievesItsPlans), "SendsOnlyStored")]
+    [InlineData(typeof(SuspectsTheDead), "ControllerKeepsEnough")]
+    public void The_models_dont_take_a_controllers_word(Type wrong, string guard)
+    {
+        var setup = ClusterWorlds.Cluster(Reference.Checking.Rules.Correct.With(wrong), [PartitionJudge.Invariant],
+            brokers: 2, controllers: 1);
+        var found = SimulatedRuns.Run("cluster", () => ClusterWorld.Start(setup), 1, 200).Found;
+        Assert.Contains(guard, found?.Broken.Facts);
+    }
+
+    [Fact]
+    public void The_model_sees_what_a_replica_leaves_on_its_disk() =>
+        Assert.Contains("it has written", Walk(me => new SavesNoEpoch(me), [PartitionJudge.Invariant])?.Broken.Facts);
 
     [Fact]
     public void The_model_allows_a_replica_that_is_different_but_safe() =>
@@ -53,6 +72,36 @@ public class PartitionJudgeTests
 
     private static Finding? Walk(Func<BrokerId, Replica> core, ImmutableArray<string> checks) =>
         SimulatedRuns.Run("partition3", () => PartitionWorlds.Partition3(core, checks), 1, 200).Found;
+
+    public class ServesSuspects(C.ControllerSettings settings) : C.Controller(settings)
+    {
+        protected override bool MayServe(C.RegisteredBroker broker) => true;
+    }
+
+    public class BelievesItsPlans(C.ControllerSettings settings) : C.Controller(settings)
+    {
+        protected override Step<C.ControllerState, C.Effect> OnBrokerGone(C.ControllerState s, BrokerId id) =>
+            base.OnBrokerGone(Each(s, p => p with { State = p.State! with { Isr = p.State.Isr.Remove(id) } }), id);
+    }
+
+    public class SuspectsTheDead(C.ControllerSettings settings) : C.Controller(settings)
+    {
+        protected override Step<C.ControllerState, C.Effect> OnBrokerGone(C.ControllerState s, BrokerId id) =>
+            base.OnBrokerGone(s, id).Then(next => new(Each(next, p => p with { Suspects = [id] }), []));
+    }
+
+    private static C.ControllerState Each(C.ControllerState s, Func<C.PartitionView, C.PartitionView> change) =>
+        s.Partitions.Where(p => p.Value.State is not null)
+            .Aggregate(s, (next, p) => next with { Partitions = next.Partitions.SetItem(p.Key, change(p.Value)) });
+
+    private sealed class SavesNoEpoch(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
+    {
+        protected override Step<ReplicaState, ReplicaEffect> OnFetchAnswered(ReplicaState s, FetchAnswered i)
+        {
+            var step = base.OnFetchAnswered(s, i);
+            return step with { Effects = step.Effects.RemoveAll(effect => effect is WriteEpoch) };
+        }
+    }
 
     private sealed class ForgetsTheEligible(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
     {
