@@ -32,15 +32,15 @@ public sealed partial record ClusterWorld
     private static int ControllerEpochIn(MetadataStore store) =>
         store.Read(MetadataKey.ControllerEpoch).Node?.Value is ControllerEpochZnode znode ? znode.Epoch : 0;
 
-    private ClusterWorld CheckController(int i, ControllerState before, ControllerState after)
+    private Breach? CheckController(int i, ControllerState before, ControllerState after)
     {
-        var broken = _broken;
+        Breach? broken = null;
         foreach (var invariant in ControllerState.Invariants)
             broken ??= Check(invariant, after, rule => ExplainController(rule, i + 1, after));
         if (!ReferenceEquals(before.Writes, after.Writes)) // otherwise the controller has decided nothing
             foreach (var invariant in ControllerState.StepInvariants)
                 broken ??= Check(invariant, (before, after), rule => ExplainController(rule, i + 1, after));
-        return this with { _broken = broken };
+        return broken;
     }
 
     /// <summary>Checks the partition state in a controller's LeaderAndIsr request against the state that is stored in

@@ -74,7 +74,7 @@ public sealed partial record ClusterWorld
         : this;
 
     /// <summary>Ends a broker's session, and deletes the ephemeral znodes of this session.</summary>
-    private ClusterWorld EndSession(long session, string line)
+    private ClusterWorld EndSession(long session, FormattableString line)
     {
         var gone = Stored.Entries.Where(e => e.Value.Owner == session).Select(e => e.Key).ToImmutableArray();
         return (this with { _trail = TrailWith(line) })
@@ -196,7 +196,7 @@ public sealed partial record ClusterWorld
     private ClusterWorld LoseRecords(int i, int kept)
     {
         var replicas = _replicas.LoseRecords(i, kept);
-        var line = $"the disk of {i + 1} keeps {kept} of {_replicas.Broker(i).Records.Count} records";
+        FormattableString line = $"the disk of {i + 1} keeps {kept} of {_replicas.Broker(i).Records.Count} records";
         return this with { _replicas = replicas, _trail = TrailWith(line), _reached = _reached | Goal(8) };
     }
 
@@ -205,18 +205,28 @@ public sealed partial record ClusterWorld
     private ClusterWorld StepController(int i, Input input)
     {
         if (i >= _setup.Controllers) return this;
-        var before = Broker(i).Controller;
-        var taken = _setup.ControllerCores[i].Take(before, input);
-        var step = WithoutMetadata(taken);
+        // A narrated step shows which rules have run.
+        var (step, breach) = Narrates ? TakeAndCheck(i, input)
+            : _caches.ControllerSteps.Of(_setup.ControllerCores[i], Broker(i).Controller, input,
+                () => TakeAndCheck(i, input));
         var ignored = step.Ignored is { } why ? $" (ignored: {why})" : "";
-        var world = With(i, Broker(i) with { Controller = step.State }) with
+        var world = this with
         {
+            _now = _now.SetItem(i, Broker(i) with { Controller = step.State }),
             _trail = TrailWith($"{i + 1} controller: {input}{ignored}"),
+            _broken = _broken ?? breach,
         };
-        world = world.CheckController(i, before, step.State)
-            .Judged(ModelVerdicts.Of(_setup.Partition.CheckedIds, _setup.ControllerCores[i], before, input, taken));
         foreach (var effect in step.Effects) world = world.RunEffect(i, effect);
         return world;
+    }
+
+    private ControllerSteps.Checked TakeAndCheck(int i, Input input)
+    {
+        var (core, before) = (_setup.ControllerCores[i], Broker(i).Controller);
+        var taken = core.Take(before, input);
+        var step = WithoutMetadata(taken);
+        return new(step, CheckController(i, before, step.State)
+            ?? ModelVerdicts.Of(_setup.Partition.CheckedIds, core, before, input, taken));
     }
 
     private ClusterWorld Judged(Breach? refusal) => refusal is null ? this : this with { _broken = _broken ?? refusal };

@@ -272,7 +272,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
 
     private static BrokerId Id(int index) => new(index + 1);
 
-    private ImmutableArray<string> TrailWith(string line) => Narrates ? [.. _trail, line] : [];
+    private ImmutableArray<string> TrailWith(FormattableString line) => Narrates ? [.. _trail, $"{line}"] : [];
 }
 
 /// <summary>Wraps the simulated ZooKeeper's data to give it a custom hash. The hash ignores the zxids that brokers
@@ -319,4 +319,6 @@ public sealed class ClusterCaches(ulong seed)
 
     /// <summary>Caches the results of the checks that compare a broker's state with the data in ZooKeeper.</summary>
     public SharedMemo<Breach?> BrokerChecks { get; } = new();
+
+    internal ControllerSteps ControllerSteps { get; } = new(seed);
 }

@@ -165,7 +165,7 @@ internal sealed partial record OrderWorld : IWorld<OrderWorld>
     private OrderWorld Take(GateInput input)
     {
         var step = Gate.Take(State, input, Mine);
-        var world = this with { State = step.State, Trail = [.. Trail, $"{input.Order.Request}"] };
+        var world = this with { State = step.State, Trail = Trail.And($"{input.Order.Request}") };
         return step.Effects.Aggregate(world, (w, effect) => effect is Respond response
             ? w.Hear(response)
             : w with { Pending = w.Pending.Add(effect) });

@@ -12,7 +12,7 @@ public sealed partial record IsrWorld
     /// deleted its log.</summary>
     internal (IsrWorld World, ReplicaError Refused, bool IsDeleted) HandleOrder(int i, ReplicaInput order)
     {
-        var taken = Intern(IsrStep.Of(Setup, i, Broker(i), order, null));
+        var taken = StepOn(i, order);
         var world = (this with { Trail = [] }).Apply(i, taken, Setup.Narrates ? $"{i + 1}:" : "");
         return (world, taken.Step.Error, taken.Step.IsDeleted);
     }
@@ -27,7 +27,7 @@ public sealed partial record IsrWorld
         {
             Registered = new(Broker(follower).BrokerEpoch),
         };
-        var taken = Intern(IsrStep.Of(Setup, leader, Broker(leader), fetch, null));
+        var taken = StepOn(leader, fetch);
         return (this with { Trail = [] }).Apply(leader, taken, Setup.Narrates ? $"client→{leader + 1}" : "");
     }
 

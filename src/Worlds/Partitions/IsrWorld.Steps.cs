@@ -34,6 +34,15 @@ public sealed partial record IsrWorld
 
     private (IsrStep Step, Part<IsrBroker> Next) Intern(IsrStep step) => (step, _caches.Brokers.Of(step.Next));
 
+    /// <summary>Remembers the step, unless it is narrated and so must show which rules have run.</summary>
+    private (IsrStep Step, Part<IsrBroker> Next) StepOn(int i, ReplicaInput input)
+    {
+        return Setup.Narrates ? Take(this) : _caches.Steps.Of(
+            _brokers[i].Number, int.MinValue, (long)Kernel.Fingerprint.Of(input, Setup.Seed), Take, this);
+
+        (IsrStep, Part<IsrBroker>) Take(IsrWorld world) => Intern(IsrStep.Of(Setup, i, world.Broker(i), input, null));
+    }
+
     private string Arrow(int from, int to) => Setup.Narrates ? $"{from + 1}→{to + 1}" : "";
 
     private IsrWorld With(int i, IsrBroker broker, string line) =>
@@ -165,8 +174,8 @@ public sealed partial record IsrWorld
         switch (broker.Request)
         {
             case FollowerFetch fetch:
-                var step = IsrStep.Of(Setup, leader, Broker(leader),
-                    new FetchReceived(Id(i), fetch.BrokerEpoch, fetch.Epoch, fetch.From, 0), null);
+                var (step, next) =
+                    StepOn(leader, new FetchReceived(Id(i), fetch.BrokerEpoch, fetch.Epoch, fetch.From, 0));
                 if (ExceedsExpandLimit(leader, step))
                     return this with { Trail = ["no further expansion of the ISR is allowed"] };
                 return With(i, broker with
@@ -174,7 +183,7 @@ public sealed partial record IsrWorld
                     Request = null,
                     Response = step.Response,
                     LateFetches = broker.LateFetches.RemoveAll(l => l.To.Value == leader + 1),
-                }, "").Apply(leader, Intern(step), Arrow(i, leader));
+                }, "").Apply(leader, (step, next), Arrow(i, leader));
             case EpochEndQuery ask:
                 var answer = Setup.Replicas[leader].EpochEndOffset(Broker(leader).State, ask.Epoch, ask.Asked);
                 return With(i, broker with
@@ -209,11 +218,10 @@ public sealed partial record IsrWorld
         var (to, fetch) = broker.LateFetches[late];
         var leader = to.Value - 1;
         var world = With(i, broker with { LateFetches = broker.LateFetches.RemoveAt(late) }, "");
-        var step = IsrStep.Of(Setup, leader, Broker(leader),
-            new FetchReceived(Id(i), fetch.BrokerEpoch, fetch.Epoch, fetch.From, 0), null);
+        var (step, next) = StepOn(leader, new FetchReceived(Id(i), fetch.BrokerEpoch, fetch.Epoch, fetch.From, 0));
         if (ExceedsExpandLimit(leader, step))
             return world with { Trail = ["no further expansion of the ISR is allowed"] };
-        world = (world with { Trail = [] }).Apply(leader, Intern(step), $"{i + 1}→{leader + 1} late");
+        world = (world with { Trail = [] }).Apply(leader, (step, next), $"{i + 1}→{leader + 1} late");
         return step.Response is { Answer.Error: ReplicaError.None }
             ? world with { Reached = world.Reached | LateFetchAccepted }
             : world;

@@ -8,7 +8,8 @@ namespace Reference.Worlds.Partitions;
 public sealed partial record ReplicaWorld
 {
     /// <summary>Passes an input to the state machine of a broker's replica, and carries out the effects.</summary>
-    private ReplicaWorld Step(int i, ReplicaInput input, string line, Sequence<HistoryRecord>? fetched = null)
+    private ReplicaWorld Step(int i, ReplicaInput input, FormattableString line,
+        Sequence<HistoryRecord>? fetched = null)
     {
         var before = Brokers[i].State;
         var step = Setup.Replicas[i].Take(before, input);
@@ -21,7 +22,7 @@ public sealed partial record ReplicaWorld
         var awaiting = input is FetchAnswered or EpochEndAnswered && step.Ignored is null ? null : Brokers[i].Awaiting;
         var world = With(i, Brokers[i] with { State = step.State, Awaiting = awaiting }) with
         {
-            Trail = [step.Ignored is null ? line : $"{line} (ignored: {step.Ignored})"],
+            Trail = step.Ignored is null ? Lines.Of(line) : Lines.Of($"{line} (ignored: {step.Ignored})"),
         };
         foreach (var effect in step.Effects) world = world.RunEffect(i, effect, input, fetched);
 
@@ -111,7 +112,7 @@ public sealed partial record ReplicaWorld
         var news = packet is Packet.Up ? "link up" : "link gone";
         var world = this with { Links = links, Trail = [$"{i + 1}—{other + 1} {news}"] };
         if (packet is not Packet.Carries { Message: var message }) return world;
-        var line = $"{other + 1}→{i + 1} {message}";
+        FormattableString line = $"{other + 1}→{i + 1} {message}";
         var broker = Brokers[i];
         switch (message)
         {
@@ -121,7 +122,7 @@ public sealed partial record ReplicaWorld
             case EpochEndQuery ask:
                 var answer = Setup.Replicas[i].EpochEndOffset(broker.State, ask.Epoch, ask.Asked);
                 var reply = new EpochEndReply(new(ask.Epoch, ask.Asked, answer.Error, answer.End));
-                return world with { Links = links.Send(i, other, reply), Trail = [line] };
+                return world with { Links = links.Send(i, other, reply), Trail = Lines.Of(line) };
             case FetchReply given:
                 return world.Step(i, given.Answer, line, given.Records);
             case EpochEndReply given:
@@ -189,7 +190,7 @@ public sealed partial record ReplicaWorld
         {
             Stored = stored,
             Breaks = loseAnswer ? Breaks - 1 : Breaks,
-            Trail = [$"store: {asked} of {i + 1}: {(loseAnswer ? "response lost; " : "")}{stored}"],
+            Trail = Lines.Of($"store: {asked} of {i + 1}: {(loseAnswer ? "response lost; " : "")}{stored}"),
         };
     }
 
@@ -222,7 +223,7 @@ public sealed partial record ReplicaWorld
     {
         Stored = state,
         Brokers = [.. Brokers.Select(b => b.IsRegistered && b.IsUp ? b with { Orders = b.Orders.Add(state) } : b)],
-        Trail = [$"controller {what}: {state}"],
+        Trail = Lines.Of($"controller {what}: {state}"),
     };
 
     /// <summary>Registers a broker that has restarted or lost its session. If the broker may have lost records, it is
@@ -259,7 +260,7 @@ public sealed partial record ReplicaWorld
         var doubt = broker.KeptTail ? "" : ", and may have lost records";
         return With(i, broker with { State = state, IsUp = true, IsRegistered = false }) with
         {
-            Trail = [$"{i + 1} starts with {state.Log}{doubt}"],
+            Trail = Lines.Of($"{i + 1} starts with {state.Log}{doubt}"),
         };
     }
 

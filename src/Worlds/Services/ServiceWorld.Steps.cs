@@ -32,7 +32,7 @@ public sealed partial record ServiceWorld
         var client = Clients[c];
         var world = With(c, client with { Waiting = client.Waiting.Add(new(xid, request)) }) with
         {
-            Trail = [$"client {c + 1} at {client.Server + 1} sends request {xid} {request}"],
+            Trail = Lines.Of($"client {c + 1} at {client.Server + 1} sends request {xid} {request}"),
         };
         return world.Step(client.Server, new Requested(client.Connection, xid, request, Now));
     }
@@ -61,7 +61,7 @@ public sealed partial record ServiceWorld
         var message = Broadcast.Queue(from, to)[0];
         var world = this with { Broadcast = Broadcast.Take(from, to), Trail = [] };
         if (message is null) return world.DeliverNext(to);
-        return (world with { Trail = [$"{from + 1}→{to + 1} {message}"] })
+        return (world with { Trail = Lines.Of($"{from + 1}→{to + 1} {message}") })
             .Step(to, new Received(new(from + 1), message, Now));
     }
 
@@ -74,7 +74,7 @@ public sealed partial record ServiceWorld
         var world = this with
         {
             Broadcast = Broadcast.Commit(followers),
-            Trail = [$"{Broadcast.Leader + 1} commits {next}"],
+            Trail = Lines.Of($"{Broadcast.Leader + 1} commits {next}"),
         };
         return world.Step(Broadcast.Leader, next);
     }
@@ -82,7 +82,7 @@ public sealed partial record ServiceWorld
     private ServiceWorld DeliverNext(int i)
     {
         var next = Broadcast.Log[Broadcast.Delivered[i]];
-        return (this with { Broadcast = Broadcast.Deliver(i), Trail = [.. Trail, $"{i + 1} delivers {next}"] })
+        return (this with { Broadcast = Broadcast.Deliver(i), Trail = Trail.And($"{i + 1} delivers {next}") })
             .Step(i, next);
     }
 
@@ -204,7 +204,7 @@ public sealed partial record ServiceWorld
             Servers = Servers.SetItem(i, step.State),
             ServiceHistory = ServiceHistory.After(new(i + 1), before, input, step),
             ClientHistory = ClientHistory.After(new(i + 1), before, input, step),
-            Trail = step.Ignored is null ? Trail : [.. Trail, $"{i + 1} ignores {input}: {step.Ignored}"],
+            Trail = step.Ignored is null ? Trail : Trail.And($"{i + 1} ignores {input}: {step.Ignored}"),
         };
         foreach (var effect in step.Effects) world = world.Run(i, effect);
         if (Broken is not null) return world;
@@ -217,7 +217,7 @@ public sealed partial record ServiceWorld
         Propose e when Leads(i) => this with
         {
             Broadcast = Broadcast.Propose(e.Transaction),
-            Trail = [.. Trail, $"{i + 1} proposes {e.Transaction}"],
+            Trail = Trail.And($"{i + 1} proposes {e.Transaction}"),
         },
         SendServer e when Leads(i) && Follows(e.To.Value - 1) || Follows(i) && Leads(e.To.Value - 1) =>
             this with { Broadcast = Broadcast.Send(i, e.To.Value - 1, e.Message) },
@@ -236,7 +236,7 @@ public sealed partial record ServiceWorld
             var world = With(c, Clients[c].Receive(effect)) with
             {
                 ToClients = ToClients.Add((c, effect)),
-                Trail = [.. Trail, $"{i + 1}→client {c + 1} {effect}"],
+                Trail = Trail.And($"{i + 1}→client {c + 1} {effect}"),
             };
             return world.With(effect is Reply { Result: SyncResult } ? Goal(5) : 0);
         }

@@ -103,7 +103,10 @@ internal sealed record TtlQuotaWorld : IWorld<TtlQuotaWorld>
         List<Move> possible = [];
         Moves(possible);
         if (!possible.Contains(move)) return null;
-        var world = this with { Trail = [move.Kind == Ask ? $"ask {Writes[move.Detail]}" : move.Name(Kinds)] };
+        var world = this with
+        {
+            Trail = move.Kind == Ask ? Lines.Of($"ask {Writes[move.Detail]}") : [move.Name(Kinds)],
+        };
         return move.Kind switch
         {
             Ask => (world with { Left = Left with { Requests = Left.Requests - 1 } })

@@ -9,15 +9,13 @@ public class LoginWorldTests(Xunit.Abstractions.ITestOutputHelper output)
 {
     public static TheoryData<string> Bugs => [.. Enumerable.Range(1, 9).Select(number => $"H{number}")];
 
-    [Theory, InlineData("PLAIN"), InlineData("SCRAM-SHA-256"), InlineData("OAUTHBEARER")]
+    [Theory, Trait("Tier", "Full"), InlineData("login-plain"), InlineData("login-scram"), InlineData("login-bearer")]
     [Trait("Rule", "SEC-SASL-INV-1"), Trait("Rule", "SEC-SASL-INV-2"), Trait("Rule", "SEC-SASL-INV-3")]
     [Trait("Rule", "SEC-SASL-INV-4"), Trait("Rule", "SEC-SASL-INV-5"), Trait("Rule", "SEC-SASL-LIVE-1")]
-    public void No_order_of_frames_breaks_a_property(string mechanism)
+    public void No_order_of_frames_breaks_a_property(string world)
     {
-        var result = Explorer.Run(new WorldModel<LoginWorld>(() => new(new(mechanism), Rules.Correct), 1),
-            new(1_000_000, Workers: 1));
+        var result = Checking.ExploredWorldTests.FixpointOf(world);
 
-        Assert.Null(result.Violation?.Broken);
         Assert.True(result.Fixpoint);
         Assert.All(LoginWorld.Goals, goal => Assert.True(result.Reached[goal] > 0, goal));
         output.WriteLine($"{result.States} states");

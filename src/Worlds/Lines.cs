@@ -1,0 +1,24 @@
+using System.Collections;
+
+namespace Reference.Worlds;
+
+/// <summary>Makes trails whose lines are formatted only when they are read. A search reads none, and to print a message
+/// takes longer than to handle it.</summary>
+internal static class Lines
+{
+    public static IReadOnlyList<string> Of(FormattableString line) => new Joined([], line);
+
+    public static IReadOnlyList<string> And(this IReadOnlyList<string> earlier, FormattableString line) =>
+        new Joined(earlier, line);
+
+    private sealed class Joined(IReadOnlyList<string> earlier, FormattableString last) : IReadOnlyList<string>
+    {
+        public int Count { get; } = earlier.Count + 1;
+
+        public string this[int index] => index == Count - 1 ? FormattableString.Invariant(last) : earlier[index];
+
+        public IEnumerator<string> GetEnumerator() => Enumerable.Range(0, Count).Select(at => this[at]).GetEnumerator();
+
+        IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+    }
+}
