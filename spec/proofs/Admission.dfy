@@ -1,8 +1,8 @@
 // What a broker may do about its registration and a controller's requests, and what a controller may conclude from a
 // registration. This file is compiled, and judges the real Registrar, ControllerFence and Controller.
 //
-// Partition.System.dfy assumes that a broker that has lost records gets no role until it is readmitted, and none that
-// is forged or was meant for an earlier life. Admission.Theorems.dfy shows that these guards bring that about.
+// Partition.System.dfy assumes that a broker that has lost records gets no role until it is readmitted, and obeys
+// nothing that is forged. Admission.Theorems.dfy shows that these guards bring that about.
 module Admission {
   datatype Guard =
     | Allowed

@@ -27,13 +27,13 @@ internal static class AdmissionJudge
                 create_Adopt(ViewOf(own)),
             _ => null,
         };
-        var done = step.Effects.Select(effect => effect switch
+        var done = step.Effects.SelectMany(effect => effect switch
         {
-            Write { Operations: [CreateEntry { Value: BrokerRegistration r }] } =>
-                create_Register(LossesOf(r.TailKept, r.Lost)),
-            MarkTailKept => create_Forget(Tails),
-            Registered e => create_Become(ViewOf(step.State with { Epoch = e.Epoch })),
-            _ => null,
+            Write write => write.Operations.Select(o => (o as CreateEntry)?.Value ?? (o as SetEntry)?.Value)
+                .OfType<BrokerRegistration>().Select(r => create_Register(LossesOf(r.TailKept, r.Lost))),
+            MarkTailKept => [create_Forget(Tails)],
+            Registered e => [create_Become(ViewOf(step.State with { Epoch = e.Epoch }))],
+            _ => [],
         });
         return Judge(ViewOf(was), "its registration", [heard, .. done, create_Become(ViewOf(step.State))]);
     }

@@ -37,12 +37,14 @@ internal static class ControllerJudge
             var old = was.Partitions.GetValueOrDefault(id)?.State;
             if (view.State is not { } believed || ReferenceEquals(believed, old)) continue;
             var stored = (heard ??= Heard(was, input))[id].LastOrDefault() ?? old;
-            var known = stored is null ? M.__default.NoLead.dtor_known : ViewOf(stored, []);
-            if (About(id, M.__default.JudgeController(known, create_Command(ViewOf(believed, [])))) is { } refusal)
-                return refusal;
+            if (OfBelief(id, stored, believed) is { } refusal) return refusal;
         }
         return null;
     }
+
+    private static Refusal? OfBelief(PartitionId id, PartitionState? stored, PartitionState believed) =>
+        About(id, M.__default.JudgeController(
+            stored is null ? NoLead.dtor_known : ViewOf(stored, []), create_Command(ViewOf(believed, []))));
 
     private static ILookup<PartitionId, PartitionState> Heard(ControllerState was, Input input) => input is Found found
         ? found.Entries.Where(entry => entry.Node?.Value is PartitionEntry).ToLookup(entry => entry.Key.PartitionId,
@@ -54,43 +56,53 @@ internal static class ControllerJudge
     {
         var moved = write.Operations.OfType<SetEntry>().Select(set => set.Value).OfType<TopicAssignment>()
             .FirstOrDefault();
-        ILookup<PartitionId, PartitionChange>? reasons = null;
+        var noted = ChangesIn(s.Writes);
+        var failed = ChangesIn(input is Wrote { Error: not MetadataError.None } or Denied ? was.Writes.Take(1) : []);
         return First(write.Operations.Select(operation => operation switch
         {
             CreateEntry { Value: PartitionEntry first, Key: var key } =>
-                About(key.PartitionId, M.__default.JudgeState(Placed(key.PartitionId, first.State))),
+                About(key.PartitionId, M.__default.JudgeState(Placed(key.PartitionId, first.State)))
+                ?? OfNote(key.PartitionId, first.State with { Version = 0 }),
             SetEntry { Value: PartitionEntry next } set => OfState(set.Key.PartitionId, set.Version, next.State),
             SetEntry { Value: BrokerRegistration } => OfClearing(s, s.Brokers[new(operation.Key.Number)]),
             SetEntry { Value: TopicAssignment } => OfAssignment(operation.Key.Name),
             _ => null,
         }));
 
-        // Other replicas make another state, even if only the topic's znode says so.
+        // Other replicas make another state. The znode may also keep or undo an operator's edit, which means nothing.
         Refusal? OfAssignment(string topic) => First(
             from old in (s.Topics.GetValueOrDefault(topic)?.Assignment?.Partitions ?? []).Index()
             let id = new PartitionId(topic, old.Index)
-            let state = s.Partitions.GetValueOrDefault(id)?.State
-            where state is not null && !BrokerSet.Of(old.Item).Equals(BrokerSet.Of(moved!.Partitions[old.Index]))
+            let view = s.Partitions.GetValueOrDefault(id)
+            let next = BrokerSet.Of(moved!.Partitions[old.Index])
+            where view?.State is not null && !next.Equals(BrokerSet.Of(old.Item))
+                && !next.Equals(BrokerSet.Of(view.Replicas))
                 && !write.Operations.Any(operation => operation.Key == MetadataKey.Partition(id))
-            select OfState(id, state.Version, state));
+            select OfState(id, view.State!.Version, view.State));
 
         M._IStored Placed(PartitionId id, PartitionState state) =>
             ViewOf(state, [.. moved?.Partitions[id.Partition] ?? s.Partitions[id].Replicas]);
 
+        // A reason counts only if an earlier step has noted it, or if this one has a cause for it.
         Refusal? OfState(PartitionId id, int version, PartitionState next)
         {
-            reasons ??= s.Writes.OfType<ChangeLeaders>().SelectMany(w => w.Changes).ToLookup(c => c.Partition);
-            var (why, old) = (reasons[id].LastOrDefault(), was.Partitions.GetValueOrDefault(id));
-            // A reason counts only if an earlier step has noted it, or if this one has a cause for it.
-            var isRetry = input is Wrote { Error: not MetadataError.None } or Denied;
-            var suspects = (why.Suspects ?? [])
-                .Where(b => isRetry || old?.Suspects.Contains(b) == true || HasReported(s, input, b, id));
-            var isUnclean = core.AllowsUnclean(s, id.Topic) ||
-                why.WantsUnclean && (isRetry || old?.WantsUnclean == true || input is HoldElections { Unclean: true });
-            return Judge(s, id, create_Write(
-                version, Placed(id, next), Set([.. suspects]), core.MinInsyncReplicas(s, id.Topic), isUnclean));
+            var (why, old) = (noted[id].LastOrDefault(), was.Partitions.GetValueOrDefault(id));
+            var earlier = (old?.Suspects ?? []).Union(failed[id].LastOrDefault().Suspects ?? []);
+            var suspects = (why.Suspects ?? []).Where(b => earlier.Contains(b) || HasReported(s, input, b, id));
+            var isAsked = old?.WantsUnclean == true || failed[id].Any(change => change.WantsUnclean)
+                || input is HoldElections { Unclean: true } m && (m.All || m.Partitions.Contains(id));
+            return Judge(s, id, create_Write(version, Placed(id, next), Set([.. suspects]),
+                    core.MinInsyncReplicas(s, id.Topic), isAsked || core.AllowsUnclean(s, id.Topic)))
+                ?? OfNote(id, next with { Version = version + 1 });
         }
+
+        // The controller will believe its note once the write is confirmed.
+        Refusal? OfNote(PartitionId id, PartitionState written) =>
+            noted[id].LastOrDefault().State is { } believed ? OfBelief(id, written, believed) : null;
     }
+
+    private static ILookup<PartitionId, PartitionChange> ChangesIn(IEnumerable<PendingWrite> writes) =>
+        writes.OfType<ChangeLeaders>().SelectMany(write => write.Changes).ToLookup(change => change.Partition);
 
     private static bool HasReported(ControllerState s, Input input, BrokerId broker, PartitionId id) =>
         s.Brokers.TryGetValue(broker, out var registered) && MayHaveLost(registered, id)
@@ -99,10 +111,13 @@ internal static class ControllerJudge
     private static bool MayHaveLost(RegisteredBroker broker, PartitionId id) =>
         !broker.Registration.TailKept || broker.Registration.Lost.Contains(id);
 
+    /// <summary>Until a state is read, any replica may be electable.</summary>
     private static Refusal? OfClearing(ControllerState s, RegisteredBroker broker) => First(
         from id in s.Partitions.Keys
         where MayHaveLost(broker, id)
-        select Judge(s, id, create_Readmit(broker.Id.Value)));
+        let all = BrokerSet.Of(s.Partitions[id].Replicas)
+        select s.Partitions[id].IsLoaded || s.Topics[id.Topic].Deleting ? Judge(s, id, create_Readmit(broker.Id.Value))
+            : OfReadmission(new(BrokerId.None, LeaderEpoch.None, all, [], 0, 0), all, broker.Id));
 
     /// <summary>An outbox is part of the network, so a command counts when it is put there.</summary>
     private static Refusal? OfCommands(ControllerState s, BrokerId broker, Outbox? old, Outbox outbox)

@@ -10,6 +10,9 @@ internal static class ReplicaView
 {
     private const int SmallIds = 8;
 
+    /// <summary>Dafny builds a constant anew at each use.</summary>
+    public static readonly M._ILead NoLead = M.__default.NoLead;
+
     /// <summary>Each set of small ids, by its bits, because Dafny's sets are slow to build and to compare.</summary>
     private static readonly Dafny.ISet<BigInteger>[] SmallSets = [.. Enumerable.Range(0, 1 << SmallIds)
         .Select(bits => SetOf(Enumerable.Range(0, SmallIds).Where(id => (bits >> id & 1) != 0)))];
@@ -26,7 +29,7 @@ internal static class ReplicaView
             ReplicaPhase.Leading => M.Role.create_Leading(),
             _ => M.Role.create_Truncating(),
         };
-        var lead = s.Lead is not { } l ? M.__default.NoLead : M.Lead.create(
+        var lead = s.Lead is not { } l ? NoLead : M.Lead.create(
             ViewOf(s.Partition!, s.Replicas), Set(l.Change?.Isr.Union(l.Change.Elr) ?? []), l.EpochStart,
             SpansOf(l.Followers));
         return M.Replica.create(

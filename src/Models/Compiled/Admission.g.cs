@@ -3,7 +3,7 @@
 using System;
 using System.Collections;
 using System.Numerics;
-// Admission.dfy has the SHA-256 5399B150000F58B0D9E9E94B05CF1420D2EBB725F2A0E7FA2E897EC1DCB0B9C5
+// Admission.dfy has the SHA-256 F32261D0657FD0D21FF982D9D26A1442C1096D6A90DCCFFF035481B34BEA684E
 namespace Reference.Models.Compiled.Admission {
 
   internal partial class __default {

@@ -162,6 +162,21 @@ public class ControllerMoveTests
     }
 
     [Fact, Trait("Rule", "CTRL-MOVE-7")]
+    public void A_move_begins_with_the_true_replicas_although_an_operator_has_edited_the_znode()
+    {
+        var cluster = WithTopic(1, 2, 3);
+        cluster.SetIsr(1);
+        var key = MetadataKey.Topic(T0.Topic);
+        var stored = (TopicAssignment)cluster.Store.Read(key).Node!.Value;
+        Assert.True(cluster.Write(0, new SetEntry(key, stored with { Partitions = [Ids(1, 2)] }, -1)));
+        cluster.Run();
+
+        cluster.AskByZnode(new PartitionTarget(T0, Ids(1, 2)));
+
+        Assert.Equal(3, ((TopicAssignment)cluster.Store.Read(key).Node!.Value).Partitions[0].Length);
+    }
+
+    [Fact, Trait("Rule", "CTRL-MOVE-7")]
     public void The_next_controller_does_not_repeat_a_cancelled_entry_of_the_znode()
     {
         var cluster = WithTopic(1);

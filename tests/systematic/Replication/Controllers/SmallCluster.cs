@@ -1,3 +1,4 @@
+using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Control = Reference.Replication.Controllers;
@@ -454,6 +455,7 @@ public sealed class SmallCluster
             Assert.True(invariant.Holds(step.State), WithLog(invariant.ToString()));
         foreach (var invariant in ControllerState.StepInvariants)
             Assert.True(invariant.Holds((before, step.State)), WithLog(invariant.ToString()));
+        if (!Planted.IsIn(node.Controller)) Assert.Null(node.Controller.Refuses(before, input, step));
         foreach (var effect in step.Effects) Run(node, forController: true, effect);
     }
 
