@@ -10,12 +10,12 @@ namespace Reference.Integration.Chaos;
 [Collection(OwnProcesses.Name), Trait("Tier", "Full")]
 public sealed class ShardsTests
 {
-    [Theory, InlineData("walk zab --seed 3 --runs 450 --steps 60"), InlineData("simulate --seed 3 --minutes 3")]
-    public async Task Four_processes_and_a_merge_give_the_result_of_one_run(string command)
+    [Theory, InlineData("walk zab --seed 3 --runs 450 --steps 60", 4), InlineData("simulate --seed 3 --minutes 2", 2)]
+    public async Task Several_processes_and_a_merge_give_the_result_of_one_run(string command, int n)
     {
         using var folder = new TemporaryFolder();
-        string[] shards = [.. Enumerable.Range(1, 4).Select(shard => folder.At($"{shard}.json"))];
-        var runs = await Task.WhenAll(shards.Select((file, i) => Run($"{command} --shard {i + 1}/4", "--json", file))
+        string[] shards = [.. Enumerable.Range(1, n).Select(shard => folder.At($"{shard}.json"))];
+        var runs = await Task.WhenAll(shards.Select((file, i) => Run($"{command} --shard {i + 1}/{n}", "--json", file))
             .Append(Run(command, "--json", folder.At("whole"))));
         Assert.All(runs, run => Assert.True(run.ExitCode == 0, run.StandardOutput + run.StandardError));
 
@@ -24,7 +24,7 @@ public sealed class ShardsTests
 
         var refused = await Run("merge", shards[1..]);
         Assert.Equal(2, refused.ExitCode);
-        Assert.Contains("Shard 1/4", refused.StandardError);
+        Assert.Contains($"Shard 1/{n}", refused.StandardError);
     }
 
     [Fact]

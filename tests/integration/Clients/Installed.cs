@@ -37,7 +37,6 @@ internal static class Installed
     public const string Platformatic = "tests/integration/Clients/Platformatic";
     public const string ApacheZooKeeper = "zookeeper";
     public const string Gcc = "/usr/bin/gcc";
-    public const string Z3 = "/usr/bin/z3";
     public const string Cmake = "/usr/bin/cmake";
     public const string StaticOpenSsl = "/usr/include/openssl/ssl.h";
     public const string Prometheus = "/usr/bin/prometheus";
@@ -52,7 +51,7 @@ internal static class Installed
     /// missing.</summary>
     public static string? SkipReason(string client) => client switch
     {
-        Kcat or Python or Gcc or Cmake or Prometheus or Compose or Z3 =>
+        Kcat or Python or Gcc or Cmake or Prometheus or Compose =>
             File.Exists(client) ? null : $"the package {Path.GetFileName(client)} isn't installed",
         StaticOpenSsl => File.Exists(client) ? null : "the package libssl-dev isn't installed",
         KubernetesSchemas => File.Exists(Node) && Directory.Exists(InRepository($"{client}/node_modules"))

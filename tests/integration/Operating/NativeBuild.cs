@@ -18,8 +18,8 @@ public sealed class NativeBuild : IDisposable
     private static TemporaryFolder? _folder;
     private static Task<BufferedCommandResult>? _publishing;
 
-    /// <summary>Starts to compile the program to a native executable, in a low-priority process. Later calls return the
-    /// same task.</summary>
+    /// <summary>Starts to compile the program to a native executable. Most tests of real processes wait for that, so
+    /// it goes before the systematic tests. Later calls return the same task.</summary>
     public static Task<BufferedCommandResult> Start() => _publishing ??=
         PublishAsync((_folder = new()).Path, "-p:CppCompilerAndLinker=gcc");
 
@@ -63,7 +63,7 @@ public sealed class NativeBuild : IDisposable
         await Page.CurrentPage.BuildAsync();
         return await Cli.Wrap("nice").WithArguments(
             [
-                "-n", "10", "dotnet", "publish", Installed.InRepository("src/Reference"),
+                "-n", "2", "dotnet", "publish", Installed.InRepository("src/Reference"),
                 "--disable-build-servers", "-o", folder, .. options,
             ])
             .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync();

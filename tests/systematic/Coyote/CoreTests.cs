@@ -42,7 +42,7 @@ public class CoreTests
         Assert.Empty(report.UncontrolledInvocations);
     }
 
-    [Theory, MemberData(nameof(All))]
+    [Theory, MemberData(nameof(All)), Trait("Tier", "Full")]
     public void Coyote_reports_a_false_invariant(string world, string strategy) =>
         Assert.Equal(1, CoreWorlds.Explore(world, strategy, iterations: 200, seed: 1, canary: true).Bugs);
 

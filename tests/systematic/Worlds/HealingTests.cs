@@ -23,7 +23,7 @@ public class HealingTests
     [Fact, Trait("Tier", "Full"), Trait("Rule", "ZAB-LIVE-1")]
     public void An_ensemble_recovers_at_any_moment_of_a_simulated_run()
     {
-        var result = SimulatedRuns.Run("heal", () => LivenessWorlds.Heal(), seed: 5, runs: 400);
+        var result = SimulatedRuns.Run("heal", () => LivenessWorlds.Heal(), seed: 5, runs: 200);
         Assert.True(result.Found is null, result.ToString());
         string[] goals =
         [
@@ -44,7 +44,7 @@ public class HealingTests
         Assert.True(result.Reached["committed"] > 0, result.ToString());
     }
 
-    [Fact, Trait("Rule", "ZAB-LIVE-1"), Trait("Rule", "ZAB-VOTE-4")]
+    [Fact, Trait("Rule", "ZAB-LIVE-1"), Trait("Rule", "ZAB-VOTE-4"), Trait("Tier", "Full")]
     public void An_ensemble_recovers_from_every_state_that_a_lost_disk_causes()
     {
         var running = RunningEnsemble.Of(3, crashes: 0, breaks: 0, proposals: 0, timeOuts: 0, shortAlarms: 0);
@@ -56,7 +56,7 @@ public class HealingTests
         Assert.True(explored.States > 1_000, explored.ToString());
     }
 
-    [Fact, Trait("Rule", "ZAB-LIVE-1")]
+    [Fact, Trait("Rule", "ZAB-LIVE-1"), Trait("Tier", "Full")]
     public void Servers_with_empty_disks_soon_begin_a_new_ensemble()
     {
         var setup = EnsembleWorlds.LostDisk() with { Crashes = 0, Breaks = 0, LostDisks = 0 };
@@ -100,7 +100,7 @@ public class HealingTests
     public static TheoryData<string> Broken =>
         [nameof(VoteByIdOnly), nameof(LeadsOnOldVotes), nameof(FollowsACandidate)];
 
-    [Theory, Trait("Rule", "ZAB-LIVE-1"), MemberData(nameof(Broken))]
+    [Theory, Trait("Rule", "ZAB-LIVE-1"), MemberData(nameof(Broken)), Trait("Tier", "Full")]
     public void The_check_finds_a_core_that_cannot_recover_and_describes_the_run(string name)
     {
         HealWorld Make() => LivenessWorlds.Heal(

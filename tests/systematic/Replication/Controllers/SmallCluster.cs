@@ -317,9 +317,9 @@ public sealed class SmallCluster
         var before = Store;
         Store = after;
         foreach (var invariant in MetadataStore.Invariants)
-            Assert.True(invariant.Holds(after), WithLog(invariant.ToString()));
+            if (!invariant.Holds(after)) Assert.Fail(WithLog(invariant.ToString()));
         foreach (var invariant in MetadataStore.StepInvariants)
-            Assert.True(invariant.Holds((before, after)), WithLog(invariant.ToString()));
+            if (!invariant.Holds((before, after))) Assert.Fail(WithLog(invariant.ToString()));
         foreach (var key in changed)
         {
             Log.Add($"      store: {key} = {after.Read(key).Node?.ToString() ?? "gone"}");
@@ -452,9 +452,9 @@ public sealed class SmallCluster
         Log.Add($"{node.Id} {input}{(step.Ignored is { } why ? $" (ignored: {why})" : "")}");
         node.State = step.State;
         foreach (var invariant in ControllerState.Invariants)
-            Assert.True(invariant.Holds(step.State), WithLog(invariant.ToString()));
+            if (!invariant.Holds(step.State)) Assert.Fail(WithLog(invariant.ToString()));
         foreach (var invariant in ControllerState.StepInvariants)
-            Assert.True(invariant.Holds((before, step.State)), WithLog(invariant.ToString()));
+            if (!invariant.Holds((before, step.State))) Assert.Fail(WithLog(invariant.ToString()));
         if (!Planted.IsIn(node.Controller)) Assert.Null(node.Controller.Refuses(before, input, step));
         foreach (var effect in step.Effects) Run(node, forController: true, effect);
     }
