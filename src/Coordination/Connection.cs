@@ -31,7 +31,8 @@ public enum ConnectionTrigger
 /// from this class.</summary>
 public static class ConnectionPhases
 {
-    private static readonly ConnectionPhase?[,] Table = BuildTable();
+    private static readonly ConnectionPhase?[,] Table =
+        PhaseTable<ConnectionPhase, ConnectionTrigger>.Of(Machine, m => m.CanFire, m => m.Fire, m => m.State);
 
     /// <summary>Returns the next phase of a connection, given its current phase and an event.</summary>
     /// <exception cref="InvalidOperationException">The event isn't allowed in this phase.</exception>
@@ -47,25 +48,6 @@ public static class ConnectionPhases
         machine.Configure(ConnectionPhase.Opening).Permit(ConnectionTrigger.SessionConfirmed, ConnectionPhase.Open);
         machine.Configure(ConnectionPhase.Open).Permit(ConnectionTrigger.CloseAsked, ConnectionPhase.Closing);
         return machine;
-    }
-
-    private static ConnectionPhase?[,] BuildTable()
-    {
-        var phases = Enum.GetValues<ConnectionPhase>();
-        var triggers = Enum.GetValues<ConnectionTrigger>();
-        var table = new ConnectionPhase?[phases.Length, triggers.Length];
-        foreach (var phase in phases)
-        {
-            foreach (var trigger in triggers)
-            {
-                var machine = Machine(phase);
-                if (!machine.CanFire(trigger)) continue;
-                machine.Fire(trigger);
-                table[(int)phase, (int)trigger] = machine.State;
-            }
-        }
-
-        return table;
     }
 }
 

@@ -45,7 +45,8 @@ public enum RoleTrigger
 /// class.</summary>
 public static class Roles
 {
-    private static readonly Role?[,] Table = BuildTable();
+    private static readonly Role?[,] Table =
+        PhaseTable<Role, RoleTrigger>.Of(Machine, m => m.CanFire, m => m.Fire, m => m.State);
 
     /// <summary>Returns the next role of a server, given its current role and an event.</summary>
     /// <exception cref="InvalidOperationException">The event isn't allowed in this role.</exception>
@@ -66,24 +67,5 @@ public static class Roles
         machine.Configure(Role.Following).Permit(RoleTrigger.LostEpoch, Role.Inactive);
         machine.Configure(Role.Leading).Permit(RoleTrigger.LostEpoch, Role.Inactive);
         return machine;
-    }
-
-    private static Role?[,] BuildTable()
-    {
-        var roles = Enum.GetValues<Role>();
-        var triggers = Enum.GetValues<RoleTrigger>();
-        var table = new Role?[roles.Length, triggers.Length];
-        foreach (var role in roles)
-        {
-            foreach (var trigger in triggers)
-            {
-                var machine = Machine(role);
-                if (!machine.CanFire(trigger)) continue;
-                machine.Fire(trigger);
-                table[(int)role, (int)trigger] = machine.State;
-            }
-        }
-
-        return table;
     }
 }

@@ -1,10 +1,4 @@
 using System.Globalization;
-using System.Runtime.CompilerServices;
-
-[assembly: InternalsVisibleTo("Reference.Broker")]
-[assembly: InternalsVisibleTo("Reference.Ensemble")]
-[assembly: InternalsVisibleTo("Reference.Hosting")]
-[assembly: InternalsVisibleTo("Reference.Replication")]
 
 namespace Reference.Kernel;
 

@@ -41,7 +41,8 @@ public enum Trigger
 /// this class.</summary>
 public static class Phases
 {
-    private static readonly Phase?[,] Table = BuildTable();
+    private static readonly Phase?[,] Table =
+        PhaseTable<Phase, Trigger>.Of(Machine, m => m.CanFire, m => m.Fire, m => m.State);
 
     /// <summary>Returns the phase that a server enters when this event happens.</summary>
     /// <exception cref="InvalidOperationException">The event isn't allowed in this phase.</exception>
@@ -63,24 +64,5 @@ public static class Phases
             .Permit(Trigger.LeaderLost, Phase.Election);
         machine.Configure(Phase.Broadcast).Permit(Trigger.LeaderLost, Phase.Election);
         return machine;
-    }
-
-    private static Phase?[,] BuildTable()
-    {
-        var phases = Enum.GetValues<Phase>();
-        var triggers = Enum.GetValues<Trigger>();
-        var table = new Phase?[phases.Length, triggers.Length];
-        foreach (var phase in phases)
-        {
-            foreach (var trigger in triggers)
-            {
-                var machine = Machine(phase);
-                if (!machine.CanFire(trigger)) continue;
-                machine.Fire(trigger);
-                table[(int)phase, (int)trigger] = machine.State;
-            }
-        }
-
-        return table;
     }
 }

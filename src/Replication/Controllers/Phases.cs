@@ -53,7 +53,8 @@ public enum ControllerTrigger
 /// <c>spec/generated/phases.md</c> draws this table.</summary>
 public static class ControllerPhases
 {
-    private static readonly ControllerPhase?[,] Table = BuildTable();
+    private static readonly ControllerPhase?[,] Table =
+        PhaseTable<ControllerPhase, ControllerTrigger>.Of(Machine, m => m.CanFire, m => m.Fire, m => m.State);
 
     /// <summary>Returns the <see cref="ControllerPhase"/> that follows <c>phase</c> when the event <c>trigger</c>
     /// happens.</summary>
@@ -88,23 +89,5 @@ public static class ControllerPhases
             .Permit(ControllerTrigger.Deposed, ControllerPhase.Electing)
             .Permit(ControllerTrigger.SessionLost, ControllerPhase.Unconnected);
         return machine;
-    }
-
-    private static ControllerPhase?[,] BuildTable()
-    {
-        var phases = Enum.GetValues<ControllerPhase>();
-        var triggers = Enum.GetValues<ControllerTrigger>();
-        var table = new ControllerPhase?[phases.Length, triggers.Length];
-        foreach (var phase in phases)
-        {
-            foreach (var trigger in triggers)
-            {
-                var machine = Machine(phase);
-                if (!machine.CanFire(trigger)) continue;
-                machine.Fire(trigger);
-                table[(int)phase, (int)trigger] = machine.State;
-            }
-        }
-        return table;
     }
 }

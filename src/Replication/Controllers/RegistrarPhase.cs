@@ -68,7 +68,8 @@ public enum RegistrarTrigger
 /// draws this table.</summary>
 public static class RegistrarPhases
 {
-    private static readonly RegistrarPhase?[,] Table = BuildTable();
+    private static readonly RegistrarPhase?[,] Table =
+        PhaseTable<RegistrarPhase, RegistrarTrigger>.Of(Machine, m => m.CanFire, m => m.Fire, m => m.State);
 
     /// <summary>Returns the next phase of a broker's registration, given the current phase and an event.</summary>
     /// <exception cref="InvalidOperationException">The table doesn't allow this change.</exception>
@@ -111,23 +112,5 @@ public static class RegistrarPhases
             .Permit(RegistrarTrigger.MustReread, RegistrarPhase.Looking)
             .Permit(RegistrarTrigger.SessionLost, RegistrarPhase.Unconnected);
         return machine;
-    }
-
-    private static RegistrarPhase?[,] BuildTable()
-    {
-        var phases = Enum.GetValues<RegistrarPhase>();
-        var triggers = Enum.GetValues<RegistrarTrigger>();
-        var table = new RegistrarPhase?[phases.Length, triggers.Length];
-        foreach (var phase in phases)
-        {
-            foreach (var trigger in triggers)
-            {
-                var machine = Machine(phase);
-                if (!machine.CanFire(trigger)) continue;
-                machine.Fire(trigger);
-                table[(int)phase, (int)trigger] = machine.State;
-            }
-        }
-        return table;
     }
 }

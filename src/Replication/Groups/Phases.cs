@@ -39,7 +39,8 @@ public enum GroupTrigger
 /// <summary>The table of all allowed phase changes of a group. Any other change is an error.</summary>
 public static class GroupPhases
 {
-    private static readonly GroupPhase?[,] Table = BuildTable();
+    private static readonly GroupPhase?[,] Table =
+        PhaseTable<GroupPhase, GroupTrigger>.Of(Machine, m => m.CanFire, m => m.Fire, m => m.State);
 
     /// <summary>Returns the next phase of a group, given its current phase and an event.</summary>
     /// <exception cref="InvalidOperationException">The phase table doesn't allow <paramref name="trigger"/> in this
@@ -64,21 +65,5 @@ public static class GroupPhases
             .Permit(GroupTrigger.MembershipChanged, GroupPhase.PreparingRebalance);
         machine.Configure(GroupPhase.Stable).Permit(GroupTrigger.MembershipChanged, GroupPhase.PreparingRebalance);
         return machine;
-    }
-
-    private static GroupPhase?[,] BuildTable()
-    {
-        var table = new GroupPhase?[Enum.GetValues<GroupPhase>().Length, Enum.GetValues<GroupTrigger>().Length];
-        foreach (var phase in Enum.GetValues<GroupPhase>())
-        {
-            foreach (var trigger in Enum.GetValues<GroupTrigger>())
-            {
-                var machine = Machine(phase);
-                if (!machine.CanFire(trigger)) continue;
-                machine.Fire(trigger);
-                table[(int)phase, (int)trigger] = machine.State;
-            }
-        }
-        return table;
     }
 }

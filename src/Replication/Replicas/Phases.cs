@@ -50,7 +50,8 @@ public enum ReplicaTrigger
 /// table.</summary>
 public static class ReplicaPhases
 {
-    private static readonly ReplicaPhase?[,] Table = BuildTable();
+    private static readonly ReplicaPhase?[,] Table =
+        PhaseTable<ReplicaPhase, ReplicaTrigger>.Of(Machine, m => m.CanFire, m => m.Fire, m => m.State);
 
     /// <summary>Returns the next phase of a replica, given its current phase and an event.</summary>
     /// <exception cref="InvalidOperationException">The phase table doesn't allow <paramref name="trigger"/> in this
@@ -85,23 +86,5 @@ public static class ReplicaPhases
     {
         if (phase == to) from.PermitReentry(trigger);
         else from.Permit(trigger, to);
-    }
-
-    private static ReplicaPhase?[,] BuildTable()
-    {
-        var phases = Enum.GetValues<ReplicaPhase>();
-        var triggers = Enum.GetValues<ReplicaTrigger>();
-        var table = new ReplicaPhase?[phases.Length, triggers.Length];
-        foreach (var phase in phases)
-        {
-            foreach (var trigger in triggers)
-            {
-                var machine = Machine(phase);
-                if (!machine.CanFire(trigger)) continue;
-                machine.Fire(trigger);
-                table[(int)phase, (int)trigger] = machine.State;
-            }
-        }
-        return table;
     }
 }

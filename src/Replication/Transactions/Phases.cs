@@ -45,16 +45,13 @@ public enum TermPhase
 /// <summary>The table of all allowed phase changes of a transactional id. Any other change is an error.</summary>
 public static class TransactionPhases
 {
-    private static readonly ImmutableArray<ImmutableArray<TransactionPhase?>> Table =
-    [
-        .. Enum.GetValues<TransactionPhase>().Select(phase =>
-            Enum.GetValues<TransactionTrigger>().Select(trigger => Fire(phase, trigger)).ToImmutableArray()),
-    ];
+    private static readonly TransactionPhase?[,] Table =
+        PhaseTable<TransactionPhase, TransactionTrigger>.Of(Machine, m => m.CanFire, m => m.Fire, m => m.State);
 
     /// <exception cref="InvalidOperationException">The table doesn't allow the event in this phase.</exception>
     [Rule("TXN-PHASE-1")]
     public static TransactionPhase After(TransactionPhase phase, TransactionTrigger trigger) =>
-        Table[(int)phase][(int)trigger]
+        Table[(int)phase, (int)trigger]
             ?? throw new InvalidOperationException($"A transaction that is {phase} can't handle {trigger}.");
 
     /// <summary>Builds the table as a state machine that starts in <paramref name="phase"/>.</summary>
@@ -78,13 +75,5 @@ public static class TransactionPhases
                 .Permit(TransactionTrigger.PartitionsAdded, TransactionPhase.Ongoing)
                 .Permit(TransactionTrigger.Aborted, TransactionPhase.PrepareAbort);
         return machine;
-    }
-
-    private static TransactionPhase? Fire(TransactionPhase phase, TransactionTrigger trigger)
-    {
-        var machine = Machine(phase);
-        if (!machine.CanFire(trigger)) return null;
-        machine.Fire(trigger);
-        return machine.State;
     }
 }
