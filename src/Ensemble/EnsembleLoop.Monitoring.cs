@@ -3,6 +3,8 @@ using Microsoft.Extensions.Logging;
 using Reference.Ensemble.ClientProtocol;
 using Reference.Hosting;
 using Reference.Hosting.Monitoring;
+using Reference.Wire.Traces;
+using Service = Reference.Coordination;
 
 namespace Reference.Ensemble;
 
@@ -138,5 +140,18 @@ public sealed partial class EnsembleLoop : IMonitored
             if (metric.Name == "process_open_fds") yield return metric with { Name = "open_file_descriptor_count" };
             if (metric.Name == "process_max_fds") yield return metric with { Name = "max_file_descriptor_count" };
         }
+    }
+
+    /// <summary>Creates the observers that record a trace and check invariants, if the settings ask for them.</summary>
+    private List<IStepObserver<Service.ServerState, Service.Input, Service.Effect>> ObserversOf(
+        Service.Settings settings, Service.ServiceState service)
+    {
+        List<IStepObserver<Service.ServerState, Service.Input, Service.Effect>> observers = [];
+        if (_trace is not null)
+            observers.Add(_trace.ObserverFor(TracedCores.Service, settings.Me.ToString(), settings, service));
+        if (_settings.CheckInvariants)
+            observers.Add(new InvariantCheck<Service.ServerState, Service.Input, Service.Effect>(
+                "service", [], Service.Invariants.OfSteps));
+        return observers;
     }
 }

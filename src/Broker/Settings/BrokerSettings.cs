@@ -1,5 +1,6 @@
 using System.Net;
 using Reference.Broker.Quotas;
+using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
 using Reference.Hosting.Tls;
 
@@ -7,7 +8,7 @@ namespace Reference.Broker.Settings;
 
 /// <summary>Contains a broker's settings, which come from the file <c>server.properties</c>. Unless stated otherwise,
 /// each setting has the same meaning as in Kafka.</summary>
-public sealed partial record BrokerSettings
+public sealed record BrokerSettings
 {
     /// <summary>The broker's id (<c>broker.id</c>), or −1 if the broker takes the id from its data folder or generates
     /// one.</summary>
@@ -347,6 +348,11 @@ public sealed partial record BrokerSettings
     /// <summary>The known keys of the configuration file with their values. A secret's value is null.</summary>
     internal ImmutableSortedDictionary<string, string?> FileValues { get; init; } =
         ImmutableSortedDictionary<string, string?>.Empty;
+
+    internal EnsembleAccess EnsembleAccess { get; init; } = EnsembleAccess.Anonymous;
+
+    /// <summary>Whether the znodes that the broker creates are protected.</summary>
+    internal bool ZooKeeperSetAcl { get; init; }
 
     /// <summary>Reads the settings from <c>server.properties</c>.</summary>
     /// <exception cref="UserError">Settings are missing or wrong, or ask for a protection that the broker lacks. The

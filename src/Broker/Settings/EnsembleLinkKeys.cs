@@ -47,11 +47,3 @@ internal static class EnsembleLinkKeys
     private static BrokerKey Key(string name, string? otherwise, string meaning, SettingForm? form = null) =>
         new(Setting.Obeyed(name, otherwise, meaning) with { Form = form }, null, null);
 }
-
-public sealed partial record BrokerSettings
-{
-    internal EnsembleAccess EnsembleAccess { get; init; } = EnsembleAccess.Anonymous;
-
-    /// <summary>Whether the znodes that the broker creates are protected.</summary>
-    internal bool ZooKeeperSetAcl { get; init; }
-}

@@ -116,8 +116,3 @@ internal sealed record EnsembleSecurity
         return tls with { ClientAuth = ClientAuth.Required, Roles = dials ? tls.Roles | TlsRoles.Client : tls.Roles };
     }
 }
-
-public sealed partial record EnsembleSettings
-{
-    internal EnsembleSecurity Security { get; init; } = EnsembleSecurity.None;
-}

@@ -6,7 +6,7 @@ namespace Reference.Ensemble.Settings;
 
 /// <summary>The settings of an ensemble server. They have the same names and meanings as in ZooKeeper's configuration
 /// file <c>zoo.cfg</c>.</summary>
-public sealed partial record EnsembleSettings
+public sealed record EnsembleSettings
 {
     /// <summary>The id of this server. It comes from the command line or from the file <c>myid</c> in the data
     /// folder.</summary>
@@ -156,6 +156,8 @@ public sealed partial record EnsembleSettings
         ? ""
         : string.Concat(Servers.Keys.Concat(Observers.Keys).Order().Select(id => $"{LineOf(id)}\n"))
             + $"version={ConfigVersion}";
+
+    internal EnsembleSecurity Security { get; init; } = EnsembleSecurity.None;
 
     /// <summary>Reads the settings from <c>zoo.cfg</c>. If <paramref name="id"/> is null, the file <c>myid</c> in the
     /// data folder contains the server's id.</summary>

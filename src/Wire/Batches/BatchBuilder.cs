@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Buffers.Binary;
+using System.Text;
 using Reference.Replication.Replicas;
 
 namespace Reference.Wire.Batches;
@@ -21,7 +22,7 @@ public readonly record struct BatchSequence(long ProducerId, short ProducerEpoch
 /// <summary>Builds a record batch in Kafka's format version 2. The caller adds the records one by one.</summary>
 /// <remarks><see cref="RecordBatch"/> and <see cref="RecordReader"/> describe the bytes. The builder must be disposed,
 /// because its memory comes from a pool.</remarks>
-public sealed partial class BatchBuilder : IDisposable
+public sealed class BatchBuilder : IDisposable
 {
     private const int RecordOverhead = 32;
 
@@ -75,6 +76,32 @@ public sealed partial class BatchBuilder : IDisposable
         Count++;
     }
 
+    /// <summary>Adds a record with headers. A null key or value is written as null.</summary>
+    public void Add(byte[]? key, byte[]? value, IReadOnlyList<RecordHeader> headers, long timestampMs)
+    {
+        var start = _length;
+        Add(key is not null, key, value is not null, value, timestampMs);
+        if (headers.Count == 0) return;
+
+        // The record ends with its number of headers, and begins with its length, whose own size can grow.
+        var fields = start;
+        Varint.TryRead(_bytes, ref fields, out _);
+        _length--;
+        Reserve(RecordOverhead + RecordHeader.MaxSizeOf(headers));
+        WriteVarint(_bytes, ref _length, headers.Count);
+        foreach (var (name, bytes) in headers)
+        {
+            PutWithLength(Encoding.UTF8.GetBytes(name));
+            PutWithLength(bytes);
+        }
+        Span<byte> prefix = stackalloc byte[10];
+        var (size, prefixSize) = (_length - fields, 0);
+        WriteVarint(prefix, ref prefixSize, size);
+        _bytes.AsSpan(fields, size).CopyTo(_bytes.AsSpan(start + prefixSize));
+        prefix[..prefixSize].CopyTo(_bytes.AsSpan(start));
+        _length = start + prefixSize + size;
+    }
+
     /// <summary>Compresses the records and completes the batch. No record can be added afterwards. The returned memory
     /// is valid until the builder is disposed.</summary>
     public ReadOnlyMemory<byte> Seal(Compression codec, BatchSequence? sequence = null) => Seal(codec, sequence, 0);
@@ -112,6 +139,12 @@ public sealed partial class BatchBuilder : IDisposable
     {
         if (_bytes.Length > 0) ArrayPool<byte>.Shared.Return(_bytes);
         _bytes = [];
+    }
+
+    private void PutWithLength(byte[]? bytes)
+    {
+        WriteVarint(_bytes, ref _length, bytes?.Length ?? -1);
+        Put(bytes);
     }
 
     private void Compress(Compression codec)

@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace Reference.Wire.Batches;
 
 /// <summary>Reads the records of one batch, one after the other.</summary>
@@ -16,7 +18,7 @@ namespace Reference.Wire.Batches;
 /// </remarks>
 /// <param name="batch">The batch that contains the records.</param>
 /// <param name="records">The records of the batch, without compression.</param>
-public ref partial struct RecordReader(RecordBatch batch, ReadOnlySpan<byte> records)
+public ref struct RecordReader(RecordBatch batch, ReadOnlySpan<byte> records)
 {
     private readonly RecordBatch _batch = batch;
     private readonly ReadOnlySpan<byte> _records = records;
@@ -64,6 +66,24 @@ public ref partial struct RecordReader(RecordBatch batch, ReadOnlySpan<byte> rec
         return true;
     }
 
+    /// <summary>Returns the headers of the current record.</summary>
+    /// <exception cref="UnreadableRecordsException">The headers are malformed.</exception>
+    public readonly IReadOnlyList<RecordHeader> Headers()
+    {
+        var reader = this;
+        reader._at = _headersAt;
+        var count = reader.ReadVarint();
+        if (count <= 0) return [];
+        var headers = new List<RecordHeader>();
+        while (headers.Count < count)
+        {
+            reader.TryReadBytes(out var name);
+            var hasValue = reader.TryReadBytes(out var value);
+            headers.Add(new(Encoding.UTF8.GetString(name), hasValue ? value.ToArray() : null));
+        }
+        return headers;
+    }
+
     /// <summary>Returns the names of the current record's headers.</summary>
     /// <exception cref="UnreadableRecordsException">The headers are malformed.</exception>
     public readonly List<string> HeaderKeys()
@@ -75,7 +95,7 @@ public ref partial struct RecordReader(RecordBatch batch, ReadOnlySpan<byte> rec
         {
             reader.TryReadBytes(out var key);
             reader.TryReadBytes(out _);
-            keys.Add(System.Text.Encoding.UTF8.GetString(key));
+            keys.Add(Encoding.UTF8.GetString(key));
         }
         return keys;
     }

@@ -50,7 +50,17 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(5, typeof(Follower), nameof(Follower.LogStart))]
 [AddedInFormat(5, typeof(FetchReceived), nameof(FetchReceived.LogStart), nameof(FetchReceived.LastEpoch))]
 [AddedInFormat(5, typeof(ReplicaState), nameof(ReplicaState.HasLeftoverEpochs))]
+[AddedInFormat(5, typeof(TopicAssignment),
+    nameof(TopicAssignment.Id), nameof(TopicAssignment.Moves), nameof(TopicAssignment.Leftovers))]
+[AddedInFormat(5, typeof(MetadataNode), nameof(MetadataNode.CreatedMs))]
+[AddedInFormat(5, typeof(DeleteTopics), nameof(DeleteTopics.Ids))]
+[AddedInFormat(5, typeof(SyncRequested), nameof(SyncRequested.ProtocolType), nameof(SyncRequested.Protocol))]
+[AddedInFormat(5, typeof(OffsetsRequested), nameof(OffsetsRequested.RequiresStable))]
+[AddedInFormat(5, typeof(AuthRequest), nameof(AuthRequest.Outcome))]
+[AddedInFormat(5, typeof(ConnectRequested), nameof(ConnectRequested.Certified),
+    nameof(ConnectRequested.SessionBits))]
 [AddedInFormat(6, typeof(Revalidated), nameof(Revalidated.HasWritesInFlight))]
+[AddedInFormat(7, typeof(ControllerSettings), nameof(ControllerSettings.ProbeRoundMs))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];
