@@ -25,16 +25,12 @@ public sealed partial class KafkaBroker
         return desks;
     }
 
-    private void RouteAcls(RequestDispatch dispatch) => dispatch.Route(
-        _acls is null ? AclRequests.Disabled : new AclRequests(_acls, new(_acls, clock, _closing.Token)),
-        AclRequests.Keys);
-
     /// <summary>Without an authorizer, there is no gate.</summary>
-    private IRequestHandler Guard(IRequestHandler handler)
+    private IRequestHandler Guard(IRequestHandler handler, RequestDispatch dispatch)
     {
         if (settings.Authorizer is not { } authorizer) return handler;
         TopicFacts topics = new(settings.AutoCreateTopicsEnable, FindTopicAsync, IsCreator);
-        var gate = new AccessGate(handler, new(authorizer), () => _acls!.Acls, topics, _audit);
+        var gate = new AccessGate(handler, dispatch.RowOf, new(authorizer), () => _acls!.Acls, topics, _audit);
         _partitions!.RightsOf = caller => new Rights(gate, Apis.Fetch, caller);
         return gate;
     }

@@ -1,14 +1,17 @@
 using System.Net;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
+using Reference.Broker.Access;
 using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
 using Reference.Broker.Groups;
 using Reference.Broker.Logins;
 using Reference.Broker.Monitoring;
 using Reference.Broker.Partitions;
+using Reference.Broker.Quotas;
 using Reference.Broker.Settings;
 using Reference.Broker.Storage;
+using Reference.Broker.Transactions;
 using Reference.Hosting;
 using Reference.Hosting.Monitoring;
 using Reference.Replication;
@@ -64,7 +67,7 @@ public delegate IReadOnlyList<IStepObserver<TState, Input, Effect>> ObserversOf<
 public sealed partial class KafkaBroker(BrokerSettings settings, INetwork network, IDisk disk, IClock clock,
     ILoggerFactory logs, BrokerObservers observers) : IAsyncDisposable
 {
-    private const int ShutdownAnswerMs = 5000, MinProbeRoundMs = 1000;
+    private const int ShutdownAnswerMs = 5000, MinProbeRoundMs = 1000, PeerResponseMs = 3000;
 
     private readonly ILogger _log = logs.CreateLogger("broker");
     private readonly AuditLog _audit = new(logs, clock);
@@ -77,6 +80,10 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     private LogFolders? _folders;
     private HostedPartitions? _partitions;
     private GroupHost? _groups;
+    private TransactionHost? _transactions;
+    // A marker waits for replication, so verifications have connections of their own.
+    private PeerRequests? _markerLinks, _verificationLinks;
+    private QuotaAccounts? _quotas;
     private ControllerHost? _controller;
     private RegistrarHost? _registrar;
     private ProducerIds? _producerIds;
@@ -175,7 +182,8 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         _registrar?.Close();
         if (_partitions is { Completion.IsFaulted: false }) await _partitions.Close().ConfigureAwait(false);
         _groups?.Close();
-        CloseCoordinators();
+        _markerLinks?.Dispose();
+        _verificationLinks?.Dispose();
         if (_session is not null) await _session.DisposeAsync().ConfigureAwait(false);
         _producerIds?.Dispose();
         _dirs?.Dispose();
@@ -242,23 +250,12 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     /// <summary>Opens the broker's ports, and returns the addresses to advertise.</summary>
     private ImmutableArray<Endpoint> Listen(ImmutableDictionary<string, LoginDesk> logins)
     {
-        var topics = new TopicCreation(settings, _cluster!, _controller!, clock, _log);
-        var dispatch = new RequestDispatch(_cluster!, _partitions!, _controller!, topics, new(settings, _cluster!),
-            new(settings, _cluster!, _partitions!.OnClusterChanged), _producerIds = new(_cluster!),
-            new(settings, _cluster!, _groups!, topics), new(_cluster!), _log)
-        {
-            Contacts = _partitions.Contacts,
-        };
-        RouteAcls(dispatch);
-        dispatch.Route(new CredentialRequests(_cluster!.Entities), CredentialRequests.Keys);
-        // A program that hosts a broker and brings its own loggers also decides their levels.
-        if (logs is LogLevels levels)
-            dispatch.Route(new LoggerRequests(settings.BrokerId, levels, dispatch.Serve), LoggerRequests.Keys);
-        RoutePartitions(dispatch);
-        StartCoordinators(dispatch, topics);
+        var dispatch = new RequestDispatch(StartHandlers());
         var log = logs.CreateLogger("port");
         var memory = new ClientMemory(settings.QueuedMaxBytes, "queued.max.bytes", clock, log);
-        var handler = Intercept(Metered(Guard(StartQuotas(dispatch))));
+        var guarded = Guard(new MutationGate(dispatch, _quotas!, _cluster!), dispatch);
+        // These quotas stand before the check of rights, so that refused requests count too.
+        var handler = Intercept(new QuotaGate(guarded, _quotas!, clock));
         _server =
             new(network, handler, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock, log)
             {
@@ -270,12 +267,43 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         return advertised;
     }
 
-    // The partitions and the coordinators each add their requests in a file of their own.
-    partial void RoutePartitions(RequestDispatch dispatch);
+    private RequestTable StartHandlers()
+    {
+        var (cluster, partitions, controller) = (_cluster!, _partitions!, _controller!);
+        var topics = new TopicCreation(settings, cluster, controller, clock, _log);
+        _producerIds = new(cluster);
+        var groups = new GroupApis(settings, cluster, _groups!, topics);
+        var acls = new AclRequests(_acls, _acls is null ? null : new(_acls, clock, _closing.Token));
+        // A program that hosts a broker and brings its own loggers also decides their levels.
+        var loggers = logs is LogLevels levels ? new LoggerRequests(settings.BrokerId, levels) : null;
+        var transactions = StartTransactions(topics);
+        _quotas = new(settings.Quotas, clock, _audit);
+        _quotas.Follow(cluster);
+        var inner = new InnerHandlers(partitions, partitions.Contacts, transactions, _transactions!, acls,
+            new CredentialRequests(cluster.Entities), new QuotaRequests(cluster, _quotas), loggers);
+        return new(cluster, partitions, controller, topics, new ConfigDescription(settings, cluster),
+            new ConfigAlteration(settings, cluster, partitions.OnClusterChanged), _producerIds, groups,
+            new ConsumerZnodes(cluster), new ControllerOrders(cluster, partitions, controller, _log), inner);
+    }
 
-    partial void StartCoordinators(RequestDispatch dispatch, TopicCreation topics);
+    private TransactionApis StartTransactions(TopicCreation topics)
+    {
+        _markerLinks = new(_cluster!, clock, settings.OffsetsCommitTimeoutMs + (long)PeerResponseMs);
+        _verificationLinks = new(_cluster!, clock, PeerResponseMs);
+        var markers = new MarkerSender(_cluster!, _groups!, _markerLinks);
+        _transactions = new(_groups!, markers, GroupClock ?? clock, observers.Transactions.Invoke);
+        var lookup = new CoordinatorLookup(_cluster!, topics);
+        var apis = new TransactionApis(_cluster!, _transactions, _producerIds!, lookup, _verificationLinks);
+        _partitions!.Verifier = apis.VerifyAsync;
+        return apis;
+    }
 
-    partial void CloseCoordinators();
+    private ConnectionLimits NewConnectionLimits()
+    {
+        ConnectionLimits.CheckHosts(settings);
+        var rates = new ConnectionRates(() => _cluster!.Settings, _quotas!, clock, _audit);
+        return new(() => _cluster!.Settings, rates, _audit);
+    }
 
     /// <summary>Starts all parts of the broker, and waits for its first registration.</summary>
     private async Task Register(string? cluster, ImmutableArray<Endpoint> endpoints)

@@ -7,14 +7,15 @@ using Reference.Wire.Protocol;
 namespace Reference.Broker.Access;
 
 /// <summary>Stands between the connections and all handlers of a broker that has an authorizer, and lets through only
-/// what <see cref="Needs"/> allows.</summary>
+/// what a request's row allows.</summary>
 /// <param name="handler">Gets the allowed requests, or their allowed parts.</param>
+/// <param name="rowOf">Looks into the table of requests.</param>
 /// <param name="authorizer">Judges each operation.</param>
 /// <param name="acls">Returns the ACLs that are in force.</param>
 /// <param name="topics">What the gate must know about topics.</param>
 /// <param name="audit">Gets the refusals.</param>
-internal sealed class AccessGate(IRequestHandler handler, Authorizer authorizer, Func<AclTable> acls,
-    TopicFacts topics, AuditLog audit) : IRequestHandler
+internal sealed class AccessGate(IRequestHandler handler, Func<ApiKey, RequestRow?> rowOf, Authorizer authorizer,
+    Func<AclTable> acls, TopicFacts topics, AuditLog audit) : IRequestHandler
 {
     public IRequestHandler Handler => handler;
 
@@ -33,7 +34,7 @@ internal sealed class AccessGate(IRequestHandler handler, Authorizer authorizer,
     public ValueTask<Message?> Handle(Api api, Message request, Caller caller)
     {
         var rights = new Rights(this, api, caller);
-        if (Needs.Of(api.Key) is { } need) return need.Serve(request, rights);
+        if (rowOf(api.Key) is { NamesRights: true } row) return row.Guard(request, rights);
         rights.Report($"{api.Key} is open to nobody while ACLs are on");
         return ValueTask.FromException<Message?>(new MalformedRequestException($"{api.Key} isn't allowed"));
     }

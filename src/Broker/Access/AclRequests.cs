@@ -1,33 +1,22 @@
-using Reference.Broker.Connections;
 using Reference.Replication.Access;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
 namespace Reference.Broker.Access;
 
-/// <summary>Handles the requests that describe, create and delete ACLs.</summary>
-internal sealed class AclRequests(AclWatch watch, AclWriter writer) : IRequestHandler
+/// <summary>Handles the requests that describe, create and delete ACLs. A broker without an authorizer has neither
+/// watch nor writer.</summary>
+internal sealed class AclRequests(AclWatch? watch, AclWriter? writer)
 {
-    public static readonly ApiKey[] Keys = [ApiKey.DescribeAcls, ApiKey.CreateAcls, ApiKey.DeleteAcls];
-
-    /// <summary>Handles them on a broker without an authorizer.</summary>
-    public static readonly IRequestHandler Disabled = new WithoutAuthorizer();
-
     private const sbyte Any = 1, Covering = 2;
     private const string BadFilter = "The filter has an unknown resource type, pattern type, operation or permission.";
-
-    /// <inheritdoc/>
-    public async ValueTask<Message?> Handle(Api api, Message request, Caller caller) => request switch
-    {
-        AclBindingFilter r => await DescribeAsync(r).ConfigureAwait(false),
-        CreateAclsRequest r => await CreateAsync(r).ConfigureAwait(false),
-        _ => await DeleteAsync((DeleteAclsRequest)request).ConfigureAwait(false),
-    };
+    private const string Disabled = "This broker has no authorizer. Set authorizer.class.name to turn ACLs on.";
 
     /// <summary>Shows what this broker enforces. It catches up first if it can, so that a client sees what it has just
     /// changed through another broker.</summary>
-    private async Task<DescribeAclsResponse> DescribeAsync(AclBindingFilter r)
+    public async Task<DescribeAclsResponse> DescribeAsync(AclBindingFilter r)
     {
+        if (watch is null) return new() { Error = ErrorCode.SecurityDisabled, ErrorMessage = Disabled };
         if (FilterOf(r) is not { } filter) return new() { Error = ErrorCode.InvalidRequest, ErrorMessage = BadFilter };
         await watch.CatchUpAsync().ConfigureAwait(false);
         var found = watch.Acls.Acls.Where(filter.Selects).GroupBy(acl => acl.Resource, acl => acl.Entry);
@@ -49,8 +38,9 @@ internal sealed class AclRequests(AclWatch watch, AclWriter writer) : IRequestHa
         };
     }
 
-    private async Task<CreateAclsResponse> CreateAsync(CreateAclsRequest r)
+    public async Task<CreateAclsResponse> CreateAsync(CreateAclsRequest r)
     {
+        if (writer is null) return Refusals.Of(r, ErrorCode.SecurityDisabled, Disabled);
         var asked = r.Creations.Select(AclOf).Select(acl => (Acl: acl, Fault: FaultOf(acl))).ToList();
         ImmutableArray<Acl> added = [.. asked.Where(one => one.Fault is null).Select(one => one.Acl)];
         AclEdit edit = new([.. added.Select(acl => acl.Resource).Distinct()], added, []);
@@ -65,8 +55,9 @@ internal sealed class AclRequests(AclWatch watch, AclWriter writer) : IRequestHa
         };
     }
 
-    private async Task<DeleteAclsResponse> DeleteAsync(DeleteAclsRequest r)
+    public async Task<DeleteAclsResponse> DeleteAsync(DeleteAclsRequest r)
     {
+        if (watch is null || writer is null) return Refusals.Of(r, ErrorCode.SecurityDisabled, Disabled);
         AclFilter?[] asked = [.. r.Filters.Select(FilterOf)];
         ImmutableArray<AclFilter> filters = [.. asked.OfType<AclFilter>()];
         // A broker that lags behind would overlook ACLs, and report that nothing is left to revoke.
@@ -144,17 +135,5 @@ internal sealed class AclRequests(AclWatch watch, AclWriter writer) : IRequestHa
             : null;
 
         static bool IsKnown<T>(T? code) where T : struct, Enum => code is not { } value || Enum.IsDefined(value);
-    }
-
-    private sealed class WithoutAuthorizer : IRequestHandler
-    {
-        private const string Why = "This broker has no authorizer. Set authorizer.class.name to turn ACLs on.";
-
-        public ValueTask<Message?> Handle(Api api, Message request, Caller caller) => new(request switch
-        {
-            CreateAclsRequest r => Refusals.Of(r, ErrorCode.SecurityDisabled, Why),
-            DeleteAclsRequest r => Refusals.Of(r, ErrorCode.SecurityDisabled, Why),
-            _ => (Message)new DescribeAclsResponse { Error = ErrorCode.SecurityDisabled, ErrorMessage = Why },
-        });
     }
 }

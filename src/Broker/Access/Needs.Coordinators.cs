@@ -12,38 +12,38 @@ internal static partial class Needs
     private const short FirstFindWithKeys = 4, FirstOffsetFetchWithGroups = 8, FirstAddPartitionsOfBrokers = 4;
     private const sbyte TransactionKeyType = 1;
 
-    private static ResourceType TypeOfKeys(FindCoordinatorRequest r) =>
+    public static ResourceType TypeOfKeys(FindCoordinatorRequest r) =>
         r.KeyType == TransactionKeyType ? TransactionalId : Group;
 
-    private static bool MayFind(FindCoordinatorRequest r, string key, Rights rights) =>
+    public static bool MayFind(FindCoordinatorRequest r, string key, Rights rights) =>
         rights.Demand(Describe, TypeOfKeys(r), key);
 
     /// <summary>A request without keys needs no right, so it mustn't reach the handler, which creates the
     /// coordinators' topic.</summary>
-    private static bool MayFindAny(FindCoordinatorRequest r, Rights rights) =>
+    public static bool MayFindAny(FindCoordinatorRequest r, Rights rights) =>
         rights.Version >= FirstFindWithKeys ? r.Keys.Length > 0 : MayFind(r, r.Key, rights);
 
-    private static FindCoordinatorResponse NotFound(ErrorCode e) => new() { Error = e, ErrorMessage = Refusals.Why(e) };
+    public static FindCoordinatorResponse NotFound(ErrorCode e) => new() { Error = e, ErrorMessage = Refusals.Why(e) };
 
-    private static FoundCoordinator NotFound(string key, ErrorCode e) =>
+    public static FoundCoordinator NotFound(string key, ErrorCode e) =>
         new() { Key = key, Error = e, ErrorMessage = Refusals.Why(e) };
 
-    private static bool MayBeIdempotent(Rights rights) =>
+    public static bool MayBeIdempotent(Rights rights) =>
         rights.MayOnSome(Write, Topic) || rights.DemandOnCluster(IdempotentWrite);
 
-    private static void ShowOperations(DescribeGroupsRequest r, DescribeGroupsResponse response, Rights rights)
+    public static void ShowOperations(DescribeGroupsRequest r, DescribeGroupsResponse response, Rights rights)
     {
         foreach (var group in response.Groups.Where(g => r.IncludeAuthorizedOperations && g.Error == ErrorCode.None))
             group.AuthorizedOperations = rights.OperationsOn(Group, group.GroupId);
     }
 
-    private static void HideTopics(DescribeTransactionsRequest r, DescribeTransactionsResponse response, Rights rights)
+    public static void HideTopics(DescribeTransactionsRequest r, DescribeTransactionsResponse response, Rights rights)
     {
         foreach (var transaction in response.Transactions)
             transaction.Topics = [.. transaction.Topics.Where(t => rights.May(Describe, Topic, t.Name))];
     }
 
-    private static async Task<OffsetFetchResponse> FetchOffsetsAsync(OffsetFetchRequest r, Rights rights)
+    public static async Task<OffsetFetchResponse> FetchOffsetsAsync(OffsetFetchRequest r, Rights rights)
     {
         if (rights.Version < FirstOffsetFetchWithGroups)
         {
@@ -64,9 +64,9 @@ internal static partial class Needs
             return new()
             {
                 GroupId = group,
-                Error = Need.ErrorFor(Group),
+                Error = ErrorFor(Group),
                 // The first two versions have no place for the group's error.
-                Topics = Refusals.Each(rights.Version < 2 ? asked ?? [] : [], Need.ErrorFor(Group), Refusals.Of),
+                Topics = Refusals.Each(rights.Version < 2 ? asked ?? [] : [], ErrorFor(Group), Refusals.Of),
             };
         var named = (asked ?? []).ToLookup(t => MaySee(t.Name, rights));
         OffsetFetchRequest request =
@@ -79,24 +79,24 @@ internal static partial class Needs
             Topics =
             [
                 .. found.Topics.Where(t => asked is not null || rights.May(Describe, Topic, t.Name)),
-                .. Refusals.Each(named[false], Need.ErrorFor(Topic), Refusals.Of),
+                .. Refusals.Each(named[false], ErrorFor(Topic), Refusals.Of),
             ],
         };
     }
 
     /// <summary>One forbidden topic adds none.</summary>
-    private static Task<AddPartitionsToTxnResponse> AddPartitionsAsync(AddPartitionsToTxnRequest r, Rights rights)
+    public static Task<AddPartitionsToTxnResponse> AddPartitionsAsync(AddPartitionsToTxnRequest r, Rights rights)
     {
         if (rights.Version >= FirstAddPartitionsOfBrokers)
             return rights.DemandOnCluster(ClusterAction)
                 ? Pass()
-                : Task.FromResult<AddPartitionsToTxnResponse>(new() { Error = Need.ErrorFor(ResourceType.Cluster) });
+                : Task.FromResult<AddPartitionsToTxnResponse>(new() { Error = ErrorFor(ResourceType.Cluster) });
         if (!rights.Demand(Write, TransactionalId, r.TransactionalId))
-            return Refuse(_ => Need.ErrorFor(TransactionalId));
+            return Refuse(_ => ErrorFor(TransactionalId));
         var forbidden = r.Topics.Where(t => !rights.Demand(Write, Topic, t.Name)).ToHashSet();
         return forbidden.Count == 0
             ? Pass()
-            : Refuse(t => forbidden.Contains(t) ? Need.ErrorFor(Topic) : ErrorCode.OperationNotAttempted);
+            : Refuse(t => forbidden.Contains(t) ? ErrorFor(Topic) : ErrorCode.OperationNotAttempted);
 
         Task<AddPartitionsToTxnResponse> Pass() => PassAsync<AddPartitionsToTxnResponse>(rights.Pass(r));
 

@@ -13,7 +13,7 @@ internal static partial class Needs
 {
     private const short FirstMetadataWithCreationFlag = 4;
 
-    private static bool MayProduceAs(ProduceRequest r, Rights rights) =>
+    public static bool MayProduceAs(ProduceRequest r, Rights rights) =>
         !HasTransactionalBatch(r) || rights.DemandToProduceAs(r.TransactionalId, hasTransactionalBatch: true);
 
     /// <summary>A partition's first batch is enough, because a leader refuses records with a second one.</summary>
@@ -28,35 +28,35 @@ internal static partial class Needs
         return false;
     }
 
-    private static bool MayFetchAs(FetchRequest r, Rights rights) =>
+    public static bool MayFetchAs(FetchRequest r, Rights rights) =>
         rights.DemandToFetchAs(Math.Max(r.ReplicaId, r.Replica?.ReplicaId ?? -1));
 
-    private static bool MayCreate(string topic, Rights rights) =>
+    public static bool MayCreate(string topic, Rights rights) =>
         rights.MayOnCluster(Create) || rights.Demand(Create, Topic, topic);
 
     /// <summary>All settings but those of topics belong to the cluster.</summary>
-    private static bool MayConfigure(AclOperation operation, sbyte type, string name, Rights rights) =>
+    public static bool MayConfigure(AclOperation operation, sbyte type, string name, Rights rights) =>
         type == (sbyte)Topic ? rights.Demand(operation, Topic, name) : rights.DemandOnCluster(operation);
 
-    private static ErrorCode ErrorOf(sbyte configType) =>
-        Need.ErrorFor(configType == (sbyte)Topic ? Topic : ResourceType.Cluster);
+    public static ErrorCode ErrorOf(sbyte configType) =>
+        ErrorFor(configType == (sbyte)Topic ? Topic : ResourceType.Cluster);
 
-    private static CreatableTopicResult NotCreated(string topic, ErrorCode e) =>
+    public static CreatableTopicResult NotCreated(string topic, ErrorCode e) =>
         new() { Name = topic, Error = e, ErrorMessage = Refusals.Why(e) };
 
-    private static DescribeConfigsResult NotDescribed(ConfigResource asked, ErrorCode e) =>
+    public static DescribeConfigsResult NotDescribed(ConfigResource asked, ErrorCode e) =>
         new() { Type = asked.Type, Name = asked.Name, Error = e, ErrorMessage = Refusals.Why(e) };
 
-    private static AlterConfigsResult NotAltered(sbyte type, string name, ErrorCode e) =>
+    public static AlterConfigsResult NotAltered(sbyte type, string name, ErrorCode e) =>
         new() { Type = type, Name = name, Error = e, ErrorMessage = Refusals.Why(e) };
 
-    private static int OperationsOnCluster(bool isAsked, Rights rights) =>
+    public static int OperationsOnCluster(bool isAsked, Rights rights) =>
         isAsked ? rights.OperationsOn(ResourceType.Cluster, ResourcePattern.ClusterName) : int.MinValue;
 
     /// <summary>The handler is first asked without creating anything. So no topic is created for a client without that
     /// right, even if somebody deletes the topic meanwhile.</summary>
     [Rule("SEC-ACL-6")]
-    private static async Task<MetadataResponse> DescribeTopicsAsync(MetadataRequest r, Rights rights)
+    public static async Task<MetadataResponse> DescribeTopicsAsync(MetadataRequest r, Rights rights)
     {
         var asked = rights.Version == 0 && r.Topics is [] ? null : r.Topics;
         var hidden = (asked ?? []).Where(t => !IsById(t)).Select(t => t.Name).Distinct()
@@ -84,7 +84,7 @@ internal static partial class Needs
         if (r.IncludeTopicAuthorizedOperations)
             foreach (var topic in topics.Where(t => t.Name is not null))
                 topic.TopicAuthorizedOperations = rights.OperationsOn(Topic, topic.Name);
-        response.Topics = [.. topics, .. hidden.Select(name => MetadataAnswer.Missing(name, Need.ErrorFor(Topic)))];
+        response.Topics = [.. topics, .. hidden.Select(name => MetadataAnswer.Missing(name, ErrorFor(Topic)))];
         response.ClusterAuthorizedOperations = OperationsOnCluster(r.IncludeClusterAuthorizedOperations, rights);
         return response;
 
@@ -96,11 +96,11 @@ internal static partial class Needs
 
         static bool IsMissing(MetadataTopic t) => t.Error == ErrorCode.UnknownTopicOrPartition;
 
-        static MetadataTopic Nameless(Guid id) => new() { Name = null!, TopicId = id, Error = Need.ErrorFor(Topic) };
+        static MetadataTopic Nameless(Guid id) => new() { Name = null!, TopicId = id, Error = ErrorFor(Topic) };
     }
 
     [Rule("SEC-ACL-6")]
-    private static void HideFromCreator(CreateTopicsRequest r, CreateTopicsResponse response, Rights rights)
+    public static void HideFromCreator(CreateTopicsRequest r, CreateTopicsResponse response, Rights rights)
     {
         foreach (var topic in response.Topics)
         {
@@ -110,13 +110,13 @@ internal static partial class Needs
                     + "in more than case, '.' and '_'.";
             if (rights.May(DescribeConfigs, Topic, topic.Name)) continue;
             (topic.Configs, topic.PartitionCount, topic.ReplicationFactor) = ([], -1, -1);
-            topic.ConfigError = Need.ErrorFor(Topic);
+            topic.ConfigError = ErrorFor(Topic);
         }
     }
 
     /// <summary>An id that the gate can't resolve isn't passed on, because the controller might.</summary>
     [Rule("SEC-ACL-6")]
-    private static async Task<DeleteTopicsResponse> DeleteTopicsAsync(DeleteTopicsRequest r, Rights rights)
+    public static async Task<DeleteTopicsResponse> DeleteTopicsAsync(DeleteTopicsRequest r, Rights rights)
     {
         List<DeletableTopic> allowed = [];
         List<DeletableTopicResult> refused = [];
@@ -132,8 +132,8 @@ internal static partial class Needs
                 {
                     Name = rights.May(Describe, Topic, name) ? name : topic.Name!,
                     TopicId = topic.TopicId,
-                    Error = Need.ErrorFor(Topic),
-                    ErrorMessage = Refusals.Why(Need.ErrorFor(Topic)),
+                    Error = ErrorFor(Topic),
+                    ErrorMessage = Refusals.Why(ErrorFor(Topic)),
                 });
         }
         (r.Names, r.Topics) = ([], [.. allowed]);

@@ -1,4 +1,3 @@
-using Reference.Broker.Connections;
 using Reference.Clients.ZooKeeper;
 using Reference.Replication.Logins;
 using Reference.Wire.Messages;
@@ -8,30 +7,23 @@ using Config = System.Collections.Immutable.ImmutableSortedDictionary<string, st
 namespace Reference.Broker.Cluster;
 
 /// <summary>Describes and changes SCRAM credentials, and answers the requests of a login where none is due.</summary>
-internal sealed class CredentialRequests(EntityConfigs entities) : IRequestHandler
+internal sealed class CredentialRequests(EntityConfigs entities)
 {
     private const string Folder = "users/", EmptyName = "Username must not be empty";
     private const string NoLoginIsDue = "SaslAuthenticate request received after successful authentication";
     private const int MaxSaltBytes = 1024, UsersAtOnce = 100;
 
-    public static readonly ApiKey[] Keys =
-    [
-        ApiKey.SaslHandshake, ApiKey.SaslAuthenticate, ApiKey.DescribeUserScramCredentials,
-        ApiKey.AlterUserScramCredentials,
-    ];
-
     public static string EntityOf(string user) => Folder + EntityNames.Encode(user);
 
     [Rule("SEC-SASL-2")]
-    public async ValueTask<Message?> Handle(Api api, Message request, Caller caller) => request switch
-    {
-        DescribeUserScramCredentialsRequest r => await DescribeAsync(r).ConfigureAwait(false),
-        AlterUserScramCredentialsRequest r => await AlterAsync(r).ConfigureAwait(false),
-        SaslHandshakeRequest => new SaslHandshakeResponse { Error = ErrorCode.IllegalSaslState },
-        _ => new SaslAuthenticateResponse { Error = ErrorCode.IllegalSaslState, ErrorMessage = NoLoginIsDue },
-    };
+    public static ValueTask<Message?> RefuseHandshake() =>
+        new(new SaslHandshakeResponse { Error = ErrorCode.IllegalSaslState });
 
-    private async Task<DescribeUserScramCredentialsResponse> DescribeAsync(DescribeUserScramCredentialsRequest request)
+    [Rule("SEC-SASL-2")]
+    public static ValueTask<Message?> RefuseToken() =>
+        new(new SaslAuthenticateResponse { Error = ErrorCode.IllegalSaslState, ErrorMessage = NoLoginIsDue });
+
+    public async Task<DescribeUserScramCredentialsResponse> DescribeAsync(DescribeUserScramCredentialsRequest request)
     {
         await entities.RefreshAsync().ConfigureAwait(false);
         var all = entities.Current;
@@ -68,7 +60,7 @@ internal sealed class CredentialRequests(EntityConfigs entities) : IRequestHandl
     private static DescribedScramUser Undescribed(string user, ErrorCode error, string why) =>
         new() { User = user, Error = error, ErrorMessage = why };
 
-    private async Task<AlterUserScramCredentialsResponse> AlterAsync(AlterUserScramCredentialsRequest request)
+    public async Task<AlterUserScramCredentialsResponse> AlterAsync(AlterUserScramCredentialsRequest request)
     {
         var users = request.Deletions.Select(d => new Change(d.Name, ScramMechanism.Find(d.Mechanism), null))
             .Concat(request.Upsertions.Select(u => new Change(u.Name, ScramMechanism.Find(u.Mechanism), u)))

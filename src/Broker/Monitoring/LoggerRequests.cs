@@ -1,5 +1,6 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
+using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
 using Reference.Hosting;
 using Reference.Hosting.Monitoring;
@@ -11,32 +12,29 @@ namespace Reference.Broker.Monitoring;
 /// <summary>Shows and changes the levels of this broker's loggers until it stops (KIP-412).</summary>
 /// <param name="brokerId">The name of the only resource.</param>
 /// <param name="levels">The loggers.</param>
-/// <param name="others">Serves the other resources of a request.</param>
-internal sealed class LoggerRequests(
-    int brokerId, LogLevels levels, Func<Api, Message, Caller, ValueTask<Message?>> others) : IRequestHandler
+internal sealed class LoggerRequests(int brokerId, LogLevels levels)
 {
-    public static readonly ApiKey[] Keys = [ApiKey.DescribeConfigs, ApiKey.IncrementalAlterConfigs];
-
     private const sbyte LoggerType = 8, FromLogger = 6, Set = 0, Delete = 1;
 
     /// <summary>Kafka's names, in the order of <see cref="LogLevel"/>.</summary>
     private static readonly string[] Names = ["TRACE", "DEBUG", "INFO", "WARN", "ERROR", "FATAL"];
 
-    public async ValueTask<Message?> Handle(Api api, Message request, Caller caller)
+    public async Task<DescribeConfigsResponse> DescribeAsync(DescribeConfigsRequest request, ConfigDescription others)
     {
-        if (request is DescribeConfigsRequest describe)
-        {
-            var asked = describe.Resources.ToLookup(r => r.Type == LoggerType);
-            describe.Resources = [.. asked[false]];
-            var described = (DescribeConfigsResponse)(await others(api, describe, caller).ConfigureAwait(false))!;
-            described.Results = [.. described.Results, .. asked[true].Select(Describe)];
-            return described;
-        }
-        var alter = (IncrementalAlterConfigsRequest)request;
-        var changed = alter.Resources.ToLookup(r => r.Type == LoggerType);
-        alter.Resources = [.. changed[false]];
-        var altered = (IncrementalAlterConfigsResponse)(await others(api, alter, caller).ConfigureAwait(false))!;
-        altered.Results = [.. altered.Results, .. changed[true].Select(r => Alter(r, alter.ValidateOnly, caller))];
+        var asked = request.Resources.ToLookup(r => r.Type == LoggerType);
+        request.Resources = [.. asked[false]];
+        var described = await others.DescribeAsync(request).ConfigureAwait(false);
+        described.Results = [.. described.Results, .. asked[true].Select(Describe)];
+        return described;
+    }
+
+    public async Task<IncrementalAlterConfigsResponse> AlterAsync(
+        IncrementalAlterConfigsRequest request, Caller caller, ConfigAlteration others)
+    {
+        var changed = request.Resources.ToLookup(r => r.Type == LoggerType);
+        request.Resources = [.. changed[false]];
+        var altered = await others.ApplyAsync(request).ConfigureAwait(false);
+        altered.Results = [.. altered.Results, .. changed[true].Select(r => Alter(r, request.ValidateOnly, caller))];
         return altered;
     }
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Reference.Broker.Cluster;
-using Reference.Broker.Connections;
 using Reference.Clients.ZooKeeper;
 using Reference.Replication.Quotas;
 using Reference.Wire.Messages;
@@ -11,19 +10,11 @@ using static Reference.Wire.Messages.QuotaEntityPart;
 namespace Reference.Broker.Quotas;
 
 /// <summary>Serves DescribeClientQuotas and AlterClientQuotas.</summary>
-internal sealed class QuotaRequests(BrokerCluster cluster, QuotaAccounts accounts) : IRequestHandler
+internal sealed class QuotaRequests(BrokerCluster cluster, QuotaAccounts accounts)
 {
     private const int MaxNameLength = 1000;
 
-    public static readonly ApiKey[] Keys = [ApiKey.DescribeClientQuotas, ApiKey.AlterClientQuotas];
-
-    /// <inheritdoc/>
-    public async ValueTask<Message?> Handle(Api api, Message request, Caller caller) =>
-        request is AlterClientQuotasRequest alteration
-            ? await AlterAsync(alteration).ConfigureAwait(false)
-            : await DescribeAsync((DescribeClientQuotasRequest)request).ConfigureAwait(false);
-
-    private async Task<DescribeClientQuotasResponse> DescribeAsync(DescribeClientQuotasRequest request)
+    public async Task<DescribeClientQuotasResponse> DescribeAsync(DescribeClientQuotasRequest request)
     {
         if (Refuse(request.Components) is var (error, why)) return new() { Error = error, ErrorMessage = why };
 
@@ -65,7 +56,7 @@ internal sealed class QuotaRequests(BrokerCluster cluster, QuotaAccounts account
         return why is null ? null : (ErrorCode.InvalidRequest, why);
     }
 
-    private async Task<AlterClientQuotasResponse> AlterAsync(AlterClientQuotasRequest request)
+    public async Task<AlterClientQuotasResponse> AlterAsync(AlterClientQuotasRequest request)
     {
         var results = new List<QuotaAlterationResult>();
         foreach (var entry in request.Entries)

@@ -2,12 +2,12 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Wire.Messages;
 
-/// <summary>The APIs of Kafka's protocol, with the versions that their messages describe.
-/// <see cref="ServedVersions"/> says which of those brokers serve.</summary>
+/// <summary>The APIs of Kafka's protocol, with the versions that brokers serve. Clients receive this list, so
+/// it must not contain a version that works only in part.</summary>
 public static class Apis
 {
     public static readonly Api<ProduceRequest, ProduceResponse> Produce =
-        new(ApiKey.Produce, "0-12", flexible: "9+", lastByDefault: 11);
+        new(ApiKey.Produce, "0-11", flexible: "9+", lastByDefault: 11) { Described = Versions.Parse("0-12") };
 
     public static readonly Api<FetchRequest, FetchResponse> Fetch =
         new(ApiKey.Fetch, "0-17", flexible: "12+", lastByDefault: 12);
@@ -96,13 +96,13 @@ public static class Apis
         new(ApiKey.AddOffsetsToTxn, "0-4", flexible: "3+");
 
     internal static readonly Api<EndTxnRequest, EndTxnResponse> EndTxn =
-        new(ApiKey.EndTxn, "0-5", flexible: "3+", lastByDefault: 4);
+        new(ApiKey.EndTxn, "0-4", flexible: "3+", lastByDefault: 4) { Described = Versions.Parse("0-5") };
 
     internal static readonly Api<WriteTxnMarkersRequest, WriteTxnMarkersResponse> WriteTxnMarkers =
         new(ApiKey.WriteTxnMarkers, "0-1", flexible: "1+");
 
     internal static readonly Api<TxnOffsetCommitRequest, TxnOffsetCommitResponse> TxnOffsetCommit =
-        new(ApiKey.TxnOffsetCommit, "0-5", flexible: "3+", lastByDefault: 4);
+        new(ApiKey.TxnOffsetCommit, "0-4", flexible: "3+", lastByDefault: 4) { Described = Versions.Parse("0-5") };
 
     internal static readonly Api<AclBindingFilter, DescribeAclsResponse> DescribeAcls =
         new(ApiKey.DescribeAcls, "0-3", flexible: "2+");
@@ -173,8 +173,8 @@ public static class Apis
     internal static readonly Api<ListTransactionsRequest, ListTransactionsResponse> ListTransactions =
         new(ApiKey.ListTransactions, "0-1", flexible: "0+");
 
-    /// <summary>All APIs that have messages, ordered by their keys.</summary>
-    internal static readonly ImmutableArray<Api> Described =
+    /// <summary>All APIs that brokers serve, ordered by their keys.</summary>
+    public static readonly ImmutableArray<Api> All =
     [
         Produce, Fetch, ListOffsets, Metadata, LeaderAndIsr, StopReplica, UpdateMetadata, ControlledShutdown,
         OffsetCommit, OffsetFetch, FindCoordinator, JoinGroup, Heartbeat, LeaveGroup, SyncGroup, DescribeGroups,
@@ -186,9 +186,6 @@ public static class Apis
         DescribeUserScramCredentials, AlterUserScramCredentials, DescribeCluster, DescribeProducers,
         DescribeTransactions, ListTransactions,
     ];
-
-    /// <summary>All APIs that brokers serve, ordered by their keys.</summary>
-    public static readonly ImmutableArray<Api> All = [.. Described.Where(api => api.First <= api.Last)];
 
     private static readonly ImmutableDictionary<ApiKey, Api> ByKey = All.ToImmutableDictionary(api => api.Key);
 

@@ -43,13 +43,9 @@ public sealed record Api<TRequest, TResponse>(ApiKey Key, short First, short Las
     where TRequest : Message, IMessage<TRequest>, new()
     where TResponse : Message, IMessage<TResponse>, new()
 {
-    /// <summary>Creates an API with the versions that <see cref="ServedVersions"/> gives it.</summary>
-    internal Api(ApiKey key, string described, string flexible, short lastByDefault = short.MaxValue)
-        : this(key, ServedVersions.Of(key).First, ServedVersions.Of(key).Last, Versions.Parse(flexible))
-    {
-        Described = Versions.Parse(described);
+    internal Api(ApiKey key, string served, string flexible, short lastByDefault = short.MaxValue)
+        : this(key, Versions.Parse(served).First, Versions.Parse(served).Last, Versions.Parse(flexible)) =>
         LastByDefault = lastByDefault;
-    }
 
     /// <inheritdoc/>
     public override TRequest ReadRequest(ref WireReader reader, short version) => Read<TRequest>(ref reader, version);

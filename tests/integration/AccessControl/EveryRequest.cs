@@ -1,4 +1,5 @@
 using System.Collections;
+using Reference.Broker;
 using Reference.Broker.Access;
 using Reference.Broker.Settings;
 using Reference.Clients.Kafka;
@@ -31,7 +32,10 @@ public sealed partial class EveryRequest : GuardedBroker
     [Fact, Trait("Rule", "SEC-ACL-5")]
     public void Every_served_request_has_a_row_and_a_sample()
     {
-        Assert.Empty(Apis.All.Where(api => Needs.Of(api.Key) is null).Select(api => api.Key));
+        var rows = new RequestTable(null!, null!, null!, null!, null!, null!, null!, null!, null!, null!, null).Rows();
+
+        Assert.Equal(Apis.All.Select(api => api.Key), rows.Select(row => row.Key).Order());
+        Assert.Empty(rows.Where(row => !row.NamesRights).Select(row => row.Key));
         Assert.Empty(Apis.All.Select(api => api.Key).Except(BeforeLogin).Except(Samples().Select(s => s.Api.Key)));
     }
 

@@ -11,7 +11,7 @@ public sealed class Codec
     public static TheoryData<ApiKey, short> AllVersions()
     {
         var all = new TheoryData<ApiKey, short>();
-        foreach (var api in Apis.Described)
+        foreach (var api in Apis.All)
             for (var version = api.Described.First; version <= api.Described.Last; version++) all.Add(api.Key, version);
         return all;
     }
@@ -162,7 +162,7 @@ public sealed class Codec
     private static readonly MethodInfo RefusePrefixesMethod =
         typeof(Codec).GetMethod(nameof(RefusePrefixes), BindingFlags.NonPublic | BindingFlags.Static)!;
 
-    private static Api ApiOf(ApiKey key) => Apis.Described.Single(api => api.Key == key);
+    private static Api ApiOf(ApiKey key) => Apis.All.Single(api => api.Key == key);
 
     private static (Type Request, Type Response) MessagesOf(Api api) =>
         (api.GetType().GetGenericArguments()[0], api.GetType().GetGenericArguments()[1]);

@@ -1,49 +1,56 @@
+using Reference.Broker.Connections;
 using Reference.Replication.Access;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
+using static Reference.Broker.Access.Needs;
 
 namespace Reference.Broker.Access;
 
-/// <summary>A row of <see cref="Needs"/>: the rights that one kind of request needs.</summary>
-internal abstract class Need(ApiKey key)
+/// <summary>A row of the table of requests: one API's handler, and the rights that its requests need.</summary>
+internal abstract class RequestRow(ApiKey key)
 {
     public ApiKey Key => key;
 
-    /// <summary>Passes on what the sender may do, and answers the rest with errors.</summary>
-    public abstract ValueTask<Message?> Serve(Message request, Rights rights);
+    /// <summary>Whether the row says who may send the request. If not, nobody may while ACLs are on.</summary>
+    public bool NamesRights { get; protected set; }
 
-    public static ErrorCode ErrorFor(ResourceType type) => type switch
-    {
-        ResourceType.Topic => ErrorCode.TopicAuthorizationFailed,
-        ResourceType.Group => ErrorCode.GroupAuthorizationFailed,
-        ResourceType.TransactionalId => ErrorCode.TransactionalIdAuthorizationFailed,
-        _ => ErrorCode.ClusterAuthorizationFailed,
-    };
+    public abstract ValueTask<Message?> Handle(Message request, Caller caller);
+
+    /// <summary>Passes on what the sender may do, and answers the rest with errors.</summary>
+    public abstract ValueTask<Message?> Guard(Message request, Rights rights);
 }
 
 /// <summary>The methods that build a row each add a check, and the checks run in that order.</summary>
-internal sealed class Need<TRequest, TResponse>(ApiKey key) : Need(key)
-    where TRequest : Message where TResponse : Message, new()
+internal sealed class RequestRow<TRequest, TResponse>(ApiKey key, Func<TRequest, Caller, ValueTask<Message?>> handler)
+    : RequestRow(key) where TRequest : Message where TResponse : Message, new()
 {
     private readonly List<Func<TRequest, Rights, Ruling>> _checks = [];
     private Func<TRequest, Rights, ValueTask<Message?>> _pass = (request, rights) => rights.Pass(request);
 
+    /// <summary>Everybody may send the request, as far as the row's other checks allow.</summary>
+    public RequestRow<TRequest, TResponse> Open()
+    {
+        NamesRights = true;
+        return this;
+    }
+
     /// <summary>The whole request needs an operation on the cluster.</summary>
-    public Need<TRequest, TResponse> OnCluster(AclOperation operation, Func<TRequest, ErrorCode, TResponse> refusal) =>
+    public RequestRow<TRequest, TResponse> OnCluster(AclOperation operation,
+        Func<TRequest, ErrorCode, TResponse> refusal) =>
         Whole((_, rights) => rights.DemandOnCluster(operation), ResourceType.Cluster, refusal);
 
     /// <summary>The whole request needs an operation on the resource that it names.</summary>
-    public Need<TRequest, TResponse> On(ResourceType type, AclOperation operation, Func<TRequest, string> name,
+    public RequestRow<TRequest, TResponse> On(ResourceType type, AclOperation operation, Func<TRequest, string> name,
         Func<TRequest, ErrorCode, TResponse> refusal) =>
         Whole((request, rights) => rights.Demand(operation, type, name(request)), type, refusal);
 
     /// <summary>Unless the condition holds, the whole request gets the error for this type of resource.</summary>
-    public Need<TRequest, TResponse> Whole(Func<TRequest, Rights, bool> isAllowed, ResourceType type,
+    public RequestRow<TRequest, TResponse> Whole(Func<TRequest, Rights, bool> isAllowed, ResourceType type,
         Func<TRequest, ErrorCode, TResponse> refusal) =>
         Add((request, rights) => isAllowed(request, rights) ? default : new(refusal(request, ErrorFor(type)), null));
 
     /// <summary>Each part of the request needs an operation on the resource that it names.</summary>
-    public Need<TRequest, TResponse> OnEach<TPart, TResult>(ResourceType type, AclOperation operation,
+    public RequestRow<TRequest, TResponse> OnEach<TPart, TResult>(ResourceType type, AclOperation operation,
         FieldRef<TRequest, TPart[]> parts, Func<TPart, string> name, FieldRef<TResponse, TResult[]> results,
         Func<TPart, ErrorCode, TResult> refusal) =>
         Each(parts, (_, part, rights) => rights.Demand(operation, type, name(part)), results,
@@ -52,7 +59,7 @@ internal sealed class Need<TRequest, TResponse>(ApiKey key) : Need(key)
     /// <summary>Takes the forbidden parts out of the request before any handler sees them, so their errors can't depend
     /// on what exists.</summary>
     [Rule("SEC-ACL-6")]
-    public Need<TRequest, TResponse> Each<TPart, TResult>(FieldRef<TRequest, TPart[]> parts,
+    public RequestRow<TRequest, TResponse> Each<TPart, TResult>(FieldRef<TRequest, TPart[]> parts,
         Func<TRequest, TPart, Rights, bool> isAllowed, FieldRef<TResponse, TResult[]> results,
         Func<TRequest, TPart, TResult> refusal) => Add((request, rights) =>
     {
@@ -75,18 +82,21 @@ internal sealed class Need<TRequest, TResponse>(ApiKey key) : Need(key)
     });
 
     /// <summary>Changes the response, mostly to remove what the sender may not see.</summary>
-    public Need<TRequest, TResponse> Showing(Action<TRequest, TResponse, Rights> amend) =>
+    public RequestRow<TRequest, TResponse> Showing(Action<TRequest, TResponse, Rights> amend) =>
         Add((request, rights) => new(null, response => amend(request, response, rights)));
 
     /// <summary>Hands the request to a function that knows its special cases, which passes it on itself.</summary>
-    public Need<TRequest, TResponse> By(Func<TRequest, Rights, Task<TResponse>> serve)
+    public RequestRow<TRequest, TResponse> By(Func<TRequest, Rights, Task<TResponse>> serve)
     {
         _pass = async (request, rights) => await serve(request, rights).ConfigureAwait(false);
-        return this;
+        return Open();
     }
 
     /// <inheritdoc/>
-    public override ValueTask<Message?> Serve(Message request, Rights rights)
+    public override ValueTask<Message?> Handle(Message request, Caller caller) => handler((TRequest)request, caller);
+
+    /// <inheritdoc/>
+    public override ValueTask<Message?> Guard(Message request, Rights rights)
     {
         Action<TResponse>? amend = null;
         foreach (var check in _checks)
@@ -112,10 +122,10 @@ internal sealed class Need<TRequest, TResponse>(ApiKey key) : Need(key)
         return response;
     }
 
-    private Need<TRequest, TResponse> Add(Func<TRequest, Rights, Ruling> check)
+    private RequestRow<TRequest, TResponse> Add(Func<TRequest, Rights, Ruling> check)
     {
         _checks.Add(check);
-        return this;
+        return Open();
     }
 
     /// <param name="Answer">The response, if nothing is left for the handler.</param>
