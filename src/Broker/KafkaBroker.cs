@@ -291,7 +291,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         _markerLinks = new(_cluster!, clock, settings.OffsetsCommitTimeoutMs + (long)PeerResponseMs);
         _verificationLinks = new(_cluster!, clock, PeerResponseMs);
         var markers = new MarkerSender(_cluster!, _groups!, _markerLinks);
-        _transactions = new(_groups!, markers, GroupClock ?? clock, observers.Transactions.Invoke);
+        _transactions = new(_groups!.Loop, markers, GroupClock ?? clock, observers.Transactions.Invoke);
         var lookup = new CoordinatorLookup(_cluster!, topics);
         var apis = new TransactionApis(_cluster!, _transactions, _producerIds!, lookup, _verificationLinks);
         _partitions!.Verifier = apis.VerifyAsync;

@@ -1,10 +1,8 @@
-using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using Reference.Broker.Cluster;
 using Reference.Broker.Partitions;
 using Reference.Broker.Settings;
 using Reference.Hosting;
-using Reference.Replication;
 using Reference.Replication.Groups;
 
 namespace Reference.Broker.Groups;
@@ -17,65 +15,51 @@ public delegate IReadOnlyList<IStepObserver<CoordinatorState, GroupInput, GroupE
 /// <c>__consumer_offsets</c> has its own coordinator.</summary>
 public sealed class GroupHost
 {
-    private const int Capacity = 4096;
-
-    private readonly IClock _clock;
-    private readonly GroupObservers _observers;
-    private readonly GroupSettings _groupSettings;
-    private readonly Coordinator _coordinator;
-    private readonly EventLoop<Action> _loop;
     private readonly Alarms<GroupAlarm> _alarms;
-    private readonly Dictionary<int, GroupPartition> _partitions = [];
-    private readonly Dictionary<long, TaskCompletionSource<GroupAnswer>> _pending = [];
-    private readonly long _wallOffsetMs;
-    private long _token;
+    private readonly CoordinatorSet<GroupPartition, GroupAnswer> _partitions;
 
     public GroupHost(BrokerSettings settings, HostedPartitions partitions, IClock clock, ILogger log,
         GroupObservers observers)
     {
-        (Settings, Partitions, Log, _clock, _observers) = (settings, partitions, log, clock, observers);
-        _wallOffsetMs = clock.WallMs - clock.NowMs;
-        _groupSettings = new(settings.GroupMinSessionTimeoutMs, settings.GroupMaxSessionTimeoutMs,
+        (Loop, Partitions) = (new(settings, partitions, clock, log), partitions);
+        GroupSettings limits = new(settings.GroupMinSessionTimeoutMs, settings.GroupMaxSessionTimeoutMs,
             settings.GroupInitialRebalanceDelayMs, settings.OffsetsRetentionMs)
         {
             MaxSize = settings.GroupMaxSize,
         };
-        _coordinator = new(_groupSettings);
-        _loop = new("the group coordinators", Capacity, run => run(), () => { });
-        _alarms = new(clock, alarm => Post(() => OnAlarm(alarm)));
-        partitions.WhenLeadershipChanges(OnLeadershipChanged);
+        var coordinator = new Coordinator(limits);
+        _partitions = new(Loop, InternalTopics.ConsumerOffsets,
+            index => new(this, index, new(CoordinatorState.Start, coordinator.Take, observers(index, limits))));
+        _alarms = new(clock, alarm => Loop.Post(() => OnAlarm(alarm)));
+        Loop.FollowLeadership();
         SetExpiryAlarm();
     }
 
-    /// <summary>Raised on the event loop, as its last item.</summary>
-    internal event Action? Closed;
+    internal CoordinatorLoop Loop { get; }
 
-    /// <summary>Passes on what the partitions report, since they have only one listener.</summary>
-    internal event LeadershipChanged? LeadershipChanged;
-
-    public BrokerSettings Settings { get; }
+    public BrokerSettings Settings => Loop.Settings;
 
     public HostedPartitions Partitions { get; }
 
-    public ILogger Log { get; }
+    public ILogger Log => Loop.Log;
 
     /// <summary>The current Unix time in milliseconds. Changes of the system clock after the broker's start don't
     /// affect this time.</summary>
-    public long NowMs => _clock.NowMs + _wallOffsetMs;
+    public long NowMs => Loop.NowMs;
 
     /// <summary>The source of deleted topics, or null before <see cref="WatchTopics"/> is called.</summary>
     internal TopicWatch? Topics { get; private set; }
 
     /// <summary>The coordinators that are active or reading their logs.</summary>
     internal GroupPartition[] Coordinators =>
-        [.. _partitions.Values.Where(p => p.State.Phase != CoordinatorPhase.Idle)];
+        [.. _partitions.All.Values.Where(p => p.State.Phase != CoordinatorPhase.Idle)];
 
     /// <summary>Runs the group coordinators until <see cref="Close"/> is called. The task fails if a coordinator throws
     /// an exception.</summary>
-    public Task RunAsync() => _loop.RunAsync();
+    public Task RunAsync() => Loop.RunAsync();
 
     /// <summary>Returns the consumer groups that this broker coordinates. Any thread can call this method.</summary>
-    public Task<Group[]> GroupsAsync() => _loop.Ask(() => _partitions.Values
+    public Task<Group[]> GroupsAsync() => Loop.Ask(() => _partitions.All.Values
         .Where(p => p.State.Phase == CoordinatorPhase.Active).SelectMany(p => p.State.Groups.Values).ToArray());
 
     /// <summary>Stops all group coordinators. Clients that wait for a response are disconnected, and then look for
@@ -83,11 +67,7 @@ public sealed class GroupHost
     public void Close()
     {
         _alarms.Dispose();
-        _loop.Inbox.Close(() =>
-        {
-            foreach (var asked in _pending.Values) asked.SetCanceled();
-            Closed?.Invoke();
-        });
+        Loop.Close();
     }
 
     /// <summary>Passes a request to the coordinator for one partition of <c>__consumer_offsets</c>. If this broker
@@ -95,12 +75,8 @@ public sealed class GroupHost
     /// <param name="partition">The partition of the offsets topic.</param>
     /// <param name="input">Creates the coordinator's input from a number that identifies the request, and from the
     /// current time.</param>
-    public Task<GroupAnswer> Ask(int partition, Func<long, long, GroupInput> input)
-    {
-        var answered = new TaskCompletionSource<GroupAnswer>(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (!Post(() => Take(partition, input, answered))) answered.SetCanceled();
-        return answered.Task;
-    }
+    public Task<GroupAnswer> Ask(int partition, Func<long, long, GroupInput> input) =>
+        _partitions.Ask(partition, (coordinator, token) => coordinator.Take(input(token, NowMs)));
 
     /// <summary>Passes a request to the coordinators of all partitions that this broker leads, and returns their
     /// responses.</summary>
@@ -108,15 +84,14 @@ public sealed class GroupHost
     {
         var active =
             new TaskCompletionSource<List<Task<GroupAnswer>>>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var isOpen = Post(() =>
+        var isOpen = Loop.Post(() =>
         {
             var answers = new List<Task<GroupAnswer>>();
-            foreach (var (index, partition) in _partitions)
+            foreach (var partition in Coordinators)
             {
-                if (partition.State.Phase == CoordinatorPhase.Idle) continue;
                 var answered =
                     new TaskCompletionSource<GroupAnswer>(TaskCreationOptions.RunContinuationsAsynchronously);
-                Take(index, input, answered);
+                partition.Take(input(_partitions.Expect(answered), NowMs));
                 answers.Add(answered.Task);
             }
             active.SetResult(answers);
@@ -125,13 +100,6 @@ public sealed class GroupHost
         return await Task.WhenAll(await active.Task.ConfigureAwait(false)).ConfigureAwait(false);
     }
 
-    /// <summary>Runs an action on the event loop of the coordinators. Returns false if the coordinators have
-    /// stopped.</summary>
-    internal bool Post(Action run) => _loop.Inbox.Post(run);
-
-    /// <summary>Computes a value on the event loop of the coordinators.</summary>
-    internal Task<T> Ask<T>(Func<T> read) => _loop.Ask(read);
-
     /// <summary>Makes the coordinators follow the cluster's topics. Call it before the broker takes requests.</summary>
     internal TopicWatch WatchTopics(BrokerCluster cluster)
     {
@@ -139,79 +107,19 @@ public sealed class GroupHost
         return Topics;
     }
 
-    /// <summary>Passes a task's result to the event loop. If the task fails, so does the loop, which stops the
-    /// broker.</summary>
-    internal void RunInBackground<T>(Task<T> task, Action<T> done)
-    {
-        _ = WatchAsync();
-
-        async Task WatchAsync()
-        {
-            try
-            {
-                var result = await task.ConfigureAwait(false);
-                Post(() => done(result));
-            }
-            catch (OperationCanceledException)
-            {
-                // The broker is closing.
-            }
-            catch (Exception e)
-            {
-                Post(() => ExceptionDispatchInfo.Throw(e));
-            }
-        }
-    }
-
-    /// <inheritdoc cref="LoopScope.AssertInside"/>
-    internal void AssertInside() => _loop.AssertInside();
-
-    internal void Answer(Answer answer)
-    {
-        if (_pending.Remove(answer.Token, out var asked)) asked.SetResult(answer.Body);
-    }
+    internal void Answer(Answer answer) => _partitions.Answer(answer.Token, answer.Body);
 
     internal void SetAlarm(GroupAlarm alarm, long atMs) => _alarms.Set(alarm, Math.Max(0, atMs - NowMs));
-
-    internal void LogInfo(string what) => Log.LogInformation("{What}", what);
-
-    private void Take(int partition, Func<long, long, GroupInput> input, TaskCompletionSource<GroupAnswer> answered)
-    {
-        var token = ++_token;
-        _pending[token] = answered;
-        PartitionAt(partition).Take(input(token, NowMs));
-    }
-
-    private GroupPartition PartitionAt(int index)
-    {
-        if (!_partitions.TryGetValue(index, out var partition))
-            _partitions[index] = partition =
-                new(this, index, new(CoordinatorState.Start, _coordinator.Take, _observers(index, _groupSettings)));
-        return partition;
-    }
-
-    private void OnLeadershipChanged(PartitionId partition, LeaderEpoch term, bool leads)
-    {
-        LeadershipChanged?.Invoke(partition, term, leads);
-        if (partition.Topic != InternalTopics.ConsumerOffsets) return;
-        Post(() =>
-        {
-            // The epochs begin again if the topic was deleted, and the old coordinator would ignore them.
-            if (leads && _partitions.GetValueOrDefault(partition.Partition)?.State.Epoch >= term.Value)
-                _partitions.Remove(partition.Partition);
-            PartitionAt(partition.Partition).Take(leads ? new Elected(term.Value) : new Resigned(term.Value));
-        });
-    }
 
     private void OnAlarm(GroupAlarm alarm)
     {
         if (alarm.Partition == GroupAlarm.Expiry.Partition)
         {
-            foreach (var partition in _partitions.Values) partition.Take(new ExpiryDue(NowMs));
+            foreach (var partition in _partitions.All.Values) partition.Take(new ExpiryDue(NowMs));
             SetExpiryAlarm();
             return;
         }
-        PartitionAt(alarm.Partition).Take(alarm.Member is { } member
+        _partitions.At(alarm.Partition).Take(alarm.Member is { } member
             ? new SessionDue(alarm.Group, member, NowMs)
             : new RebalanceDue(alarm.Group, NowMs));
     }

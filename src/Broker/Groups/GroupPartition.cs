@@ -14,6 +14,7 @@ namespace Reference.Broker.Groups;
 /// partition.</summary>
 /// <remarks>This object belongs to the event loop of the coordinators.</remarks>
 public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorState, GroupInput, GroupEffect> core)
+    : IHostedCoordinator
 {
     private const int InitialBatchBytes = 512;
 
@@ -23,7 +24,7 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
     {
         get
         {
-            host.AssertInside();
+            host.Loop.AssertInside();
             return core.State;
         }
     }
@@ -32,10 +33,14 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
     /// appends and responses.</summary>
     public void Take(GroupInput input)
     {
-        host.AssertInside();
+        host.Loop.AssertInside();
         var step = core.Take(input);
         foreach (var effect in step.Effects) Run(effect);
     }
+
+    int IHostedCoordinator.Epoch => State.Epoch;
+
+    void IHostedCoordinator.ChangeTerm(int epoch, bool leads) => Take(leads ? new Elected(epoch) : new Resigned(epoch));
 
     private void Run(GroupEffect effect)
     {
@@ -54,32 +59,14 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
 
     private void RunLoad(int epoch)
     {
-        host.LogInfo($"{_id}: loading the consumer groups, in leader epoch {epoch}");
-        var skipped = new SkippedRecords();
-        host.Partitions.Post(new CommittedRead(host.Partitions, _id, new(epoch),
-            (read, slice) => host.Post(() => LoadBatches(epoch, read, slice, skipped)),
-            isComplete => host.Post(() => OnReadEnded(epoch, isComplete, skipped))));
+        host.Loop.LogInfo($"{_id}: loading the consumer groups, in leader epoch {epoch}");
+        host.Loop.Load(_id, epoch,
+            (bytes, unknown, malformed) => Take(new RecordsRead(epoch, OffsetsRecords.Read(bytes, unknown, malformed))),
+            () => OnLoaded(epoch));
     }
 
-    private void LoadBatches(int epoch, CommittedRead read, RecordSlice slice, SkippedRecords skipped)
+    private void OnLoaded(int epoch)
     {
-        try
-        {
-            Take(new RecordsRead(epoch, OffsetsRecords.Read(slice.Memory.Span,
-                (offset, why) => skipped.AddUnknown(offset, why, read.File),
-                (offset, why) => skipped.AddMalformed(offset, why, read.File))));
-            read.ReadNext();
-        }
-        finally
-        {
-            slice.Release();
-        }
-    }
-
-    private void OnReadEnded(int epoch, bool isComplete, SkippedRecords skipped)
-    {
-        if (!isComplete) return;
-        skipped.Report(host.Log, _id);
         if (host.Topics is { } topics) topics.LookUp(TopicWatch.TopicsOf(this), report => Activate(epoch, report));
         else Activate(epoch, _ => { });
     }
@@ -91,7 +78,7 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
         Take(new LogRead(epoch, host.NowMs));
         if (State.Phase != CoordinatorPhase.Active || State.Epoch != epoch) return;
         reportTopics(this);
-        host.LogInfo($"{_id}: coordinating {State.Groups.Count} consumer groups, in leader epoch {epoch}");
+        host.Loop.LogInfo($"{_id}: coordinating {State.Groups.Count} consumer groups, in leader epoch {epoch}");
     }
 
     private void RunAppend(long number, ImmutableArray<GroupRecord> records, AppendInTransaction? transaction = null)
@@ -101,21 +88,16 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
         var bytes = transaction?.Producer is { } producer
             ? batch.SealTransactional(Compression.None, new(producer.Id, producer.Epoch, 0))
             : batch.Seal(Compression.None);
-        host.Partitions.Post(new InternalAppend(
-            host.Partitions, _id, new(State.Epoch), bytes, host.Settings.OffsetsCommitTimeoutMs,
-            error => host.Post(() =>
-            {
-                batch.Dispose();
-                Report(number, error);
-            }))
+        host.Loop.Append(_id, State.Epoch, bytes, transaction?.TransactionalId, error =>
         {
-            TransactionalId = transaction?.TransactionalId,
+            batch.Dispose();
+            Report(number, error);
         });
     }
 
     private void RunMarker(long number, TransactionMarker marker) => host.Partitions.Post(new InternalMarker(
         host.Partitions, _id, marker.Producer.Id, marker.Producer.Epoch, marker.Commit, marker.CoordinatorEpoch,
-        host.Settings.OffsetsCommitTimeoutMs, error => host.Post(() => Report(number, error)))
+        host.Settings.OffsetsCommitTimeoutMs, error => host.Loop.Post(() => Report(number, error)))
     {
         Term = new(State.Epoch),
     });

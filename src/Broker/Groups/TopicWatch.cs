@@ -32,7 +32,7 @@ internal sealed class TopicWatch(GroupHost host, BrokerCluster cluster)
         if (!replacesAll && before.Topics.Keys.SequenceEqual(after.Topics.Keys)) return;
         var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         Volatile.Write(ref _caughtUp, Task.WhenAll([_caughtUp, done.Task]));
-        if (!host.Post(Apply)) done.SetResult();
+        if (!host.Loop.Post(Apply)) done.SetResult();
 
         void Apply()
         {
@@ -67,7 +67,7 @@ internal sealed class TopicWatch(GroupHost host, BrokerCluster cluster)
     {
         string[] topics = [.. asked.Topics.Where(MetadataAnswer.IsTopicName)];
         if (topics.Length == 0) done(_ => { });
-        else host.RunInBackground(ReadAsync(topics), found =>
+        else host.Loop.RunInBackground(ReadAsync(topics), found =>
         {
             var listed = cluster.View.Topics;
             var effects = Take(new TopicsLookedUp(asked.Lookup, found.ToImmutableSortedDictionary(

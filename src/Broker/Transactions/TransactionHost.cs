@@ -1,7 +1,6 @@
 using Reference.Broker.Groups;
 using Reference.Broker.Settings;
 using Reference.Hosting;
-using Reference.Replication;
 using Reference.Replication.Transactions;
 
 namespace Reference.Broker.Transactions;
@@ -18,21 +17,19 @@ internal sealed class TransactionHost
     private readonly TransactionSettings _settings;
     private readonly TransactionCoordinator _coordinator;
     private readonly Alarms<TransactionAlarm> _alarms;
-    private readonly SortedDictionary<int, TransactionPartition> _partitions = [];
-    private readonly Dictionary<long, TaskCompletionSource<Reply>> _pending = [];
-    private long _token;
+    private readonly CoordinatorSet<TransactionPartition, Reply> _partitions;
 
-    public TransactionHost(GroupHost loop, MarkerSender markers, IClock clock, TransactionObservers observers)
+    public TransactionHost(CoordinatorLoop loop, MarkerSender markers, IClock clock, TransactionObservers observers)
     {
         (Loop, Markers, _observers) = (loop, markers, observers);
         _settings = new(loop.Settings.TransactionMaxTimeoutMs, loop.Settings.TransactionalIdExpirationMs);
         _coordinator = new(_settings);
         _alarms = new(clock, alarm => loop.Post(() => OnAlarm(alarm)));
-        loop.Closed += OnClosed;
-        loop.LeadershipChanged += OnLeadershipChanged;
+        loop.Closed += _alarms.Dispose;
+        _partitions = new(loop, InternalTopics.TransactionState, Create);
     }
 
-    public GroupHost Loop { get; }
+    public CoordinatorLoop Loop { get; }
 
     public MarkerSender Markers { get; }
 
@@ -41,60 +38,34 @@ internal sealed class TransactionHost
 
     /// <summary>Passes a request to the coordinator of a partition. The function makes the request from a token and the
     /// current time.</summary>
-    public Task<Reply> Ask(int partition, Func<long, long, TransactionRequest> request)
-    {
-        var replied = new TaskCompletionSource<Reply>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var isOpen = Loop.Post(() =>
-        {
-            _pending[++_token] = replied;
-            PartitionAt(partition).Take(request(_token, Loop.NowMs));
-        });
-        if (!isOpen) replied.SetCanceled();
-        return replied.Task;
-    }
+    public Task<Reply> Ask(int partition, Func<long, long, TransactionRequest> request) =>
+        _partitions.Ask(partition, (coordinator, token) => coordinator.Take(request(token, Loop.NowMs)));
 
     /// <summary>Returns the state of each coordinator, by partition. Any thread can call this method.</summary>
     public Task<TransactionsReport> ReportAsync() => Loop.Ask(() =>
-        new TransactionsReport(_partitions.ToImmutableSortedDictionary(p => p.Key, p => p.Value.State), Completed,
+        new TransactionsReport(_partitions.All.ToImmutableSortedDictionary(p => p.Key, p => p.Value.State), Completed,
             Loop.NowMs));
 
-    public void Reply(Reply reply)
-    {
-        if (_pending.Remove(reply.Token, out var asked)) asked.SetResult(reply);
-    }
+    public void Reply(Reply reply) => _partitions.Answer(reply.Token, reply);
 
     public void SetAlarm(TransactionAlarm alarm, long afterMs) => _alarms.Set(alarm, Math.Max(0, afterMs));
 
-    private TransactionPartition PartitionAt(int index)
+    private TransactionPartition Create(int index)
     {
-        if (_partitions.TryGetValue(index, out var partition)) return partition;
-        if (_partitions.Count == 0)
+        if (_partitions.All.Count == 0)
         {
             SetAlarm(new(AlarmKind.Timeouts), Loop.Settings.TransactionTimeoutCheckIntervalMs);
             SetAlarm(new(AlarmKind.Expiry), Loop.Settings.TransactionalIdExpirationCheckIntervalMs);
         }
-        return _partitions[index] =
-            new(this, index, new(TransactionsState.Start, _coordinator.Take, _observers(index, _settings)));
-    }
-
-    private void OnLeadershipChanged(PartitionId partition, LeaderEpoch term, bool leads)
-    {
-        if (partition.Topic != InternalTopics.TransactionState) return;
-        Loop.Post(() =>
-        {
-            // The epochs begin again if the topic was deleted, and the old coordinator would ignore them.
-            if (leads && _partitions.GetValueOrDefault(partition.Partition)?.State.Epoch >= term.Value)
-                _partitions.Remove(partition.Partition);
-            PartitionAt(partition.Partition).Take(leads ? new TermBegan(term.Value) : new TermEnded(term.Value));
-        });
+        return new(this, index, new(TransactionsState.Start, _coordinator.Take, _observers(index, _settings)));
     }
 
     private void OnAlarm(TransactionAlarm alarm)
     {
         switch (alarm.Kind)
         {
-            case AlarmKind.Retry: PartitionAt(alarm.Partition).Take(new RetryDue(alarm.Id)); break;
-            case AlarmKind.Hold: PartitionAt(alarm.Partition).Take(new HoldDue(alarm.Id, Loop.NowMs)); break;
+            case AlarmKind.Retry: _partitions.At(alarm.Partition).Take(new RetryDue(alarm.Id)); break;
+            case AlarmKind.Hold: _partitions.At(alarm.Partition).Take(new HoldDue(alarm.Id, Loop.NowMs)); break;
             case AlarmKind.Timeouts:
                 TakeEverywhere(new TimeoutsDue(Loop.NowMs));
                 SetAlarm(alarm, Loop.Settings.TransactionTimeoutCheckIntervalMs);
@@ -108,13 +79,8 @@ internal sealed class TransactionHost
 
     private void TakeEverywhere(TransactionInput input)
     {
-        foreach (var partition in _partitions.Values.Where(p => !p.State.Entries.IsEmpty)) partition.Take(input);
-    }
-
-    private void OnClosed()
-    {
-        _alarms.Dispose();
-        foreach (var asked in _pending.Values) asked.SetCanceled();
+        foreach (var (_, partition) in _partitions.All.OrderBy(p => p.Key))
+            if (!partition.State.Entries.IsEmpty) partition.Take(input);
     }
 }
 

@@ -1,6 +1,5 @@
 using Microsoft.Extensions.Logging;
 using Reference.Broker.Groups;
-using Reference.Broker.Partitions;
 using Reference.Broker.Settings;
 using Reference.Hosting;
 using Reference.Replication;
@@ -15,14 +14,19 @@ namespace Reference.Broker.Transactions;
 /// <remarks>This object belongs to the event loop of the coordinators.</remarks>
 internal sealed class TransactionPartition(
     TransactionHost host, int index, Core<TransactionsState, TransactionInput, TransactionEffect> core)
+    : IHostedCoordinator
 {
     // A batch is closed at this size, so that many expired ids never make one that is too large.
     private const int InitialBatchBytes = 512, FullBatchBytes = 8 * 1024;
 
-    private readonly GroupHost _loop = host.Loop;
+    private readonly CoordinatorLoop _loop = host.Loop;
     private readonly PartitionId _id = new(InternalTopics.TransactionState, index);
 
     public TransactionsState State => core.State;
+
+    public int Epoch => State.Epoch;
+
+    public void ChangeTerm(int epoch, bool leads) => Take(leads ? new TermBegan(epoch) : new TermEnded(epoch));
 
     public void Take(TransactionInput input)
     {
@@ -68,16 +72,15 @@ internal sealed class TransactionPartition(
         }
     }
 
-    private void Append(BatchBuilder batch, Store[] stores) => _loop.Partitions.Post(new InternalAppend(
-        _loop.Partitions, _id, new(stores[0].Epoch), batch.Seal(Compression.None),
-        _loop.Settings.OffsetsCommitTimeoutMs, error => _loop.Post(() =>
+    private void Append(BatchBuilder batch, Store[] stores) =>
+        _loop.Append(_id, stores[0].Epoch, batch.Seal(Compression.None), transactionalId: null, error =>
         {
             batch.Dispose();
             foreach (var store in stores.Where(store => store.IsAwaited))
                 Take(error == ErrorCode.None
                     ? new RecordStored(store.Epoch, store.Record.Id)
                     : new StoreFailed(store.Epoch, store.Record.Id, ErrorOf(error)));
-        })));
+        });
 
     private static TransactionError ErrorOf(ErrorCode error) => error switch
     {
@@ -96,32 +99,12 @@ internal sealed class TransactionPartition(
             });
     }
 
-    private void RunLoad(int epoch)
-    {
-        var skipped = new SkippedRecords();
-        _loop.Partitions.Post(new CommittedRead(_loop.Partitions, _id, new(epoch),
-            (read, slice) => _loop.Post(() => LoadBatches(epoch, read, slice, skipped)),
-            isComplete => _loop.Post(() =>
-            {
-                if (!isComplete) return;
-                skipped.Report(_loop.Log, _id);
-                Take(new LoadFinished(epoch));
-                _loop.LogInfo($"{_id}: coordinating {State.Entries.Count} transactional ids, in leader epoch {epoch}");
-            })));
-    }
-
-    private void LoadBatches(int epoch, CommittedRead read, RecordSlice slice, SkippedRecords skipped)
-    {
-        try
+    private void RunLoad(int epoch) => _loop.Load(_id, epoch,
+        (bytes, unknown, malformed) =>
+            Take(new TransactionsRead(epoch, TransactionRecords.Read(bytes, unknown, malformed))),
+        () =>
         {
-            Take(new TransactionsRead(epoch, TransactionRecords.Read(slice.Memory.Span,
-                (offset, why) => skipped.AddUnknown(offset, why, read.File),
-                (offset, why) => skipped.AddMalformed(offset, why, read.File))));
-            read.ReadNext();
-        }
-        finally
-        {
-            slice.Release();
-        }
-    }
+            Take(new LoadFinished(epoch));
+            _loop.LogInfo($"{_id}: coordinating {State.Entries.Count} transactional ids, in leader epoch {epoch}");
+        });
 }
