@@ -11,8 +11,8 @@ public sealed partial class KafkaBroker
     private DiskWatch WatchDisks()
     {
         var watch = new DiskWatch(Dirs.Watched, clock, logs.CreateLogger("log"));
-        _cluster!.Background.Run(
-            watch.RunAsync(settings.ReplicaLagTimeMaxMs, _partitions!.AwaitsFlush, FollowDisks, _closing.Token));
+        _cluster!.Background.Run(watch.RunAsync(
+            settings.ReplicaLagTimeMaxMs, _partitions!.Statistics.AwaitsFlush, FollowDisks, _closing.Token));
         return watch;
     }
 

@@ -279,7 +279,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         var transactions = StartTransactions(topics);
         _quotas = new(settings.Quotas, clock, _audit);
         _quotas.Follow(cluster);
-        var inner = new InnerHandlers(partitions, partitions.Contacts, transactions, _transactions!, acls,
+        var inner = new InnerHandlers(partitions.Operators, partitions.Contacts, transactions, _transactions!, acls,
             new CredentialRequests(cluster.Entities), new QuotaRequests(cluster, _quotas), loggers);
         return new(cluster, partitions, controller, topics, new ConfigDescription(settings, cluster),
             new ConfigAlteration(settings, cluster, partitions.OnClusterChanged), _producerIds, groups,

@@ -55,7 +55,7 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
                 r => ref r.Topics, (_, t) => Refusals.Of(t, ErrorCode.TopicAuthorizationFailed)),
         For(Apis.DeleteRecords, (r, _) => partitions.DeleteRecords(r))
             .OnEach(Topic, Delete, r => ref r.Topics, t => t.Name, r => ref r.Topics, Refusals.Of),
-        For(Apis.DescribeProducers, (r, _, to) => to.Partitions.DescribeProducers(r).AsTask())
+        For(Apis.DescribeProducers, (r, _, to) => to.Partitions.DescribeProducers(r))
             .OnEach(Topic, Read, r => ref r.Topics, t => t.Name, r => ref r.Topics, Refusals.OfProducers),
     ];
 
@@ -169,9 +169,9 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
             .OnCluster(Describe, (_, e) => new() { Error = e, ErrorMessage = Refusals.Why(e) }),
         For(Apis.AlterPartitionReassignments, (r, _) => controller.MovePartitionsAsync(r))
             .OnCluster(Alter, Refusals.Of),
-        For(Apis.DescribeLogDirs, (r, _, to) => to.Partitions.DescribeLogDirs(r).AsTask())
+        For(Apis.DescribeLogDirs, (r, _, to) => to.Partitions.DescribeLogDirs(r))
             .OnCluster(Describe, (_, e) => new() { Error = e }),
-        For(Apis.AlterReplicaLogDirs, (r, _, to) => to.Partitions.AlterReplicaLogDirs(r).AsTask())
+        For(Apis.AlterReplicaLogDirs, (r, _, to) => to.Partitions.AlterReplicaLogDirs(r))
             .OnCluster(Alter, Refusals.Of),
         For(Apis.ElectLeaders, (r, _) => controller.ElectLeadersAsync(r))
             .OnCluster(Alter, Refusals.Of),
@@ -260,6 +260,6 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
 
 /// <summary>The handlers that only a <see cref="KafkaBroker"/> has, because the public constructor of
 /// <see cref="RequestDispatch"/> doesn't take them.</summary>
-internal sealed record InnerHandlers(HostedPartitions Partitions, Contacts Contacts, TransactionApis Transactions,
+internal sealed record InnerHandlers(OperatorRequests Partitions, Contacts Contacts, TransactionApis Transactions,
     TransactionHost Coordinators, AclRequests Acls, CredentialRequests Credentials, QuotaRequests Quotas,
     LoggerRequests? Loggers);

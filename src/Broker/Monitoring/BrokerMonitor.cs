@@ -51,7 +51,8 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
 
     /// <inheritdoc/>
     public string? WhyNotHealthy => Disks?.Trouble
-        ?? registrar.Trouble ?? cluster.Troubles.Current ?? controller.Trouble ?? partitions.RefusedReplicas.Trouble;
+        ?? registrar.Trouble ?? cluster.Troubles.Current ?? controller.Trouble
+        ?? partitions.Statistics.RefusedReplicas.Trouble;
 
     /// <inheritdoc/>
     public Task PingAsync() =>

@@ -27,7 +27,7 @@ public sealed partial class HostedPartition
     {
         (log, _segments, _unflushed) = (copy, copy.SegmentCount, 0);
         Take(new Flushed(log.EndOffset));
-        host.RequestLogCheckpoint();
+        host.Checkpoints.RequestForLogs();
         host.MarkChanged(this);
     }
 

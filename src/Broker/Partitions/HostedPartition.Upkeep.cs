@@ -15,7 +15,7 @@ public sealed partial class HostedPartition
     internal void Fire(ReplicaAlarm alarm)
     {
         var (before, isCheckpoint) = (State, alarm == ReplicaAlarm.Checkpoint);
-        if (isCheckpoint && ReferenceEquals(before, _checkpointed)) host.SetAlarm(this, alarm);
+        if (isCheckpoint && ReferenceEquals(before, _checkpointed)) host.Timers.SetAlarm(this, alarm);
         else if (Take(new AlarmFired(alarm, host.Clock.NowMs)) is null && isCheckpoint)
             _checkpointed = ReferenceEquals(before, State) ? before : null;
     }
@@ -24,12 +24,12 @@ public sealed partial class HostedPartition
     {
         if (_looksForSuccessor || !Replica.MayBeDeposed(State, fetching)) return;
         _looksForSuccessor = true;
-        var reading = host.ReadStateAsync(this);
+        var reading = host.Remote.ReadStateAsync(this);
         host.WhenDone(reading, () =>
         {
             _looksForSuccessor = false;
             if (reading.Result is not { } stored || host.Replica.CommandAfter(State, stored) is not { } stop) return;
-            host.NoteSuccessor(id, stored);
+            host.Remote.NoteSuccessor(id, stored);
             TakeOrder(stop);
         });
     }
@@ -97,7 +97,7 @@ public sealed partial class HostedPartition
         if (log.RaiseStart(start, keepsFiles: delayMs > 0) is { Count: > 0 } files)
             After(delayMs, () => log.DeleteFiles(files));
         _segments = log.SegmentCount;
-        host.RequestLogCheckpoint();
+        host.Checkpoints.RequestForLogs();
         host.MarkChanged(this);
     }
 
@@ -118,7 +118,7 @@ public sealed partial class HostedPartition
 
     /// <summary>Runs an action on the event loop after a time, unless the partition has been deleted by then.</summary>
     private void After(long ms, Action act) =>
-        host.StartTimeout(new Deadline(this, act), (int)Math.Min(ms, int.MaxValue));
+        host.Timers.StartTimeout(new Deadline(this, act), (int)Math.Min(ms, int.MaxValue));
 
     /// <summary>Starts to flush the log to disk if a flush is due and no other flush is running.</summary>
     public void FlushIfRequested()
@@ -128,23 +128,23 @@ public sealed partial class HostedPartition
         var startUs = host.Clock.NowUs;
         var (flushed, (done, point)) = (log, log.BeginFlush());
         var awaited = State.Settings.Acknowledges == AcknowledgementPoint.Flushed ? 1 : 0;
-        host.CountAwaitedFlushes(flushed.Root, awaited);
+        host.Statistics.CountAwaitedFlushes(flushed.Root, awaited);
         host.WhenDone(done, () =>
         {
-            host.CountAwaitedFlushes(flushed.Root, -awaited);
+            host.Statistics.CountAwaitedFlushes(flushed.Root, -awaited);
             OnFlushed(flushed, point, startUs);
         });
     }
 
     private void OnFlushed(PartitionLog flushed, FlushPoint point, long startUs)
     {
-        host.Flushes.Record(startUs, host.Clock.NowUs);
+        host.Statistics.Flushes.Record(startUs, host.Clock.NowUs);
         _flushing = false;
         if (IsDeleted) return;
         if (flushed == log && log.MarkFlushed(point))
         {
             Take(new Flushed(point.Offset));
-            host.RequestLogCheckpoint();
+            host.Checkpoints.RequestForLogs();
         }
         host.MarkChanged(this);
     }

@@ -153,7 +153,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         WakeSessionsBefore(input);
         var before = core.State.Partition;
         var step = core.Take(input);
-        if (step.State.Lead is not null) host.CountIsrChange(before, step.State.Partition!);
+        if (step.State.Lead is not null) host.Statistics.CountIsrChange(before, step.State.Partition!);
         if (step.Effects is [ReadProducers read]) return Take(new ProducersRead(log.Producers.Known, read.Waiting));
         foreach (var effect in step.Effects) Run(effect, input);
         if (_held.Count > 0) ReleaseHeld();
@@ -231,19 +231,19 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
             case AskEpochEnd e: FetcherOf(e.Leader).AskEpochEnd(this, e.LeaderEpoch, e.Epoch); break;
             case StopFetching: LeaveFetcher(); break;
             case Flush: RequestFlush(); break;
-            case WriteEpoch e when input is LeaderAndIsrReceived: host.EnterEpoch(id, e); break;
+            case WriteEpoch e when input is LeaderAndIsrReceived: host.Orders.EnterEpoch(id, e); break;
             case WriteEpoch e: log.StoreEpoch(e.Epoch.Value, e.StartOffset); break;
             case Truncate e: RunTruncate(e); break;
             case TruncateFully e: RunTruncateFully(e); break;
             case MoveLogStart e: RaiseStart(e.Start); break;
-            case CheckpointHighWatermark e: host.CheckpointHighWatermark(id, e.Offset); break;
-            case WriteIsr e: host.WriteIsr(this, e); break;
-            case ReadState e: host.ReadState(this, e); break;
+            case CheckpointHighWatermark e: host.Checkpoints.NoteHighWatermark(id, e.Offset); break;
+            case WriteIsr e: host.Remote.WriteIsr(this, e); break;
+            case ReadState e: host.Remote.ReadState(this, e); break;
             case RefuseOrder e: RunRefuse(e); break;
-            case SetAlarm e: host.SetAlarm(this, e.Alarm); break;
+            case SetAlarm e: host.Timers.SetAlarm(this, e.Alarm); break;
             case DeleteLog: RunDelete(); break;
             case AnswerDelete e: RunAnswerDelete(e); break;
-            case VerifyTransaction e: host.Verify(this, e, _held[e.Token].TransactionalId); break;
+            case VerifyTransaction e: host.Remote.Verify(this, e, _held[e.Token].TransactionalId); break;
             default: throw new InvalidOperationException($"{id}: no host runs the effect {effect}");
         }
     }
@@ -283,7 +283,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     private void RunTruncate(Truncate e)
     {
         var before = log.EndOffset;
-        host.PrepareTruncation(this, e.End);
+        host.Checkpoints.PrepareTruncation(this, e.End);
         log.TruncateTo(e.End);
         Future?.NoteTruncation(e.End);
         host.MarkChanged(this);
@@ -298,7 +298,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
 
     private void RunTruncateFully(TruncateFully e)
     {
-        host.PrepareTruncation(this, e.Start);
+        host.Checkpoints.PrepareTruncation(this, e.Start);
         log.RestartAt(e.Start);
         Future?.NoteTruncation(0);
         host.MarkChanged(this);
@@ -315,7 +315,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     private void RunDelete()
     {
         IsDeleted = true;
-        host.Delete(this);
+        host.Orders.Delete(this);
     }
 
     private void RequestFlush()

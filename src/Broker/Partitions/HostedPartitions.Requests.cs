@@ -6,7 +6,7 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>This part of the class handles requests from clients and followers, and closes the partitions.</summary>
+/// <summary>This part of the class takes requests from any thread, and closes the partitions.</summary>
 public sealed partial class HostedPartitions
 {
     /// <summary>Two special values for the replica id in a request, which clients send instead of a broker id.
@@ -35,19 +35,19 @@ public sealed partial class HostedPartitions
 
     /// <inheritdoc/>
     public ValueTask<ListOffsetsResponse> ListOffsets(ListOffsetsRequest request, Caller caller) =>
-        Ask(new OffsetLookup(this, request, caller.Version).Answer);
+        new(Ask(new OffsetLookup(this, request, caller.Version).Answer));
 
     /// <inheritdoc/>
     public ValueTask<OffsetForLeaderEpochResponse> OffsetForLeaderEpoch(
         OffsetForLeaderEpochRequest request, Caller caller) =>
-        Ask(() => new OffsetForLeaderEpochResponse
+        new(Ask(() => new OffsetForLeaderEpochResponse
         {
             Topics = [.. request.Topics.Select(topic => new OffsetForLeaderTopicResult
             {
                 Name = topic.Name,
                 Partitions = [.. topic.Partitions.Select(p => EpochEndFor(request.ReplicaId, topic.Name, p))],
             })],
-        });
+        }));
 
     /// <inheritdoc/>
     public ValueTask<DeleteRecordsResponse> DeleteRecords(DeleteRecordsRequest request)
@@ -56,6 +56,25 @@ public sealed partial class HostedPartitions
         Post(delete);
         return new(delete.Done);
     }
+
+    /// <inheritdoc/>
+    public ValueTask<LeaderAndIsrResponse> LeaderAndIsr(LeaderAndIsrRequest request) => Orders.LeaderAndIsr(request);
+
+    /// <inheritdoc/>
+    public ValueTask<StopReplicaResponse> StopReplica(StopReplicaRequest request) => Orders.StopReplica(request);
+
+    /// <inheritdoc/>
+    public void OnClusterChanged() => Post(Work.Of(() =>
+    {
+        Timers.FollowPeriods();
+        Orders.FollowSettings();
+    }));
+
+    /// <summary>Takes a snapshot of all replicas. Any thread can call this method.</summary>
+    public Task<PartitionsReport> SnapshotAsync() => Ask(Statistics.Snapshot);
+
+    /// <summary>Applies retention ahead of its next check.</summary>
+    internal Task ApplyRetentionAsync() => Do(Timers.ApplyRetention);
 
     /// <inheritdoc/>
     public async ValueTask Close()
@@ -79,7 +98,7 @@ public sealed partial class HostedPartitions
 
     private void StopAll()
     {
-        foreach (var partition in _partitions.Values)
+        foreach (var partition in Lookup.All)
         {
             partition.Take(new StopReplicaReceived(LeaderEpoch.None, Delete: false));
             _folders.NoteHighWatermark(partition.Id, partition.State.HighWatermark);
@@ -94,36 +113,29 @@ public sealed partial class HostedPartitions
         _loop.Inbox.Close(Work.Of(() =>
         {
             last();
-            _alarms.Dispose();
+            Timers.Close();
             _moves.Close();
             foreach (var fetcher in _fetchers.Values) fetcher.Dispose();
-            _partitions.Clear();
-            _topics.Clear();
-            _byTopicId.Clear();
-            (_highWatermarksDirty, _recoveryPointsDirty) = (false, false);      // the caller decides about checkpoints
+            Lookup.Clear();
+            Orders.Close();
+            Checkpoints.DropRequests();      // the caller decides about checkpoints
         }));
         await Completion.ConfigureAwait(false);
-        await _compaction.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private ValueTask<T> Ask<T>(Func<T> ask)
-    {
-        var (work, result) = Work.WithResult(ask);
-        Post(work);
-        return new(result);
+        await Timers.Compaction.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     private EpochEndOffset EpochEndFor(int replica, string topic, OffsetForLeaderPartition asked)
     {
         var id = new PartitionId(topic, asked.Index);
         var end = EpochEndOf(id, asked);
-        if (replica >= 0 && end.Error != ErrorCode.None) NoteRefusal(new(IsOwn: true, new(replica), id, end.Error));
+        if (replica >= 0 && end.Error != ErrorCode.None)
+            Statistics.NoteRefusal(new(IsOwn: true, new(replica), id, end.Error));
         return end;
     }
 
     private EpochEndOffset EpochEndOf(PartitionId id, OffsetForLeaderPartition asked)
     {
-        if (Find(id) is not { } partition) return new() { Index = id.Partition, Error = WhyMissing(id) };
+        if (Find(id) is not { } partition) return new() { Index = id.Partition, Error = Lookup.WhyMissing(id) };
         var answer = Replica.EpochEndOffset(partition.State, new(asked.CurrentLeaderEpoch), new(asked.LeaderEpoch));
         return new()
         {

@@ -57,7 +57,7 @@ public sealed class InternalAppend(HostedPartitions host, PartitionId id, Leader
         _token = host.NextToken();
         host.ExpectAppendResult(_token, this);
         partition.Produce(_token, batch, Acks.All, justRefused: null, TransactionalId, isInternal: true);
-        if (!IsCompleted) host.StartTimeout(this, timeoutMs);
+        if (!IsCompleted) host.Timers.StartTimeout(this, timeoutMs);
     }
 
     private void Finish(ErrorCode error)

@@ -30,7 +30,7 @@ internal sealed class InternalMarker(HostedPartitions host, PartitionId id, long
     {
         _partition = host.Find(id);
         if (producerId < 0 || epoch < 0) Finish(ErrorCode.InvalidRequest);
-        else if (_partition is null) Finish(host.WhyMissing(id));
+        else if (_partition is null) Finish(host.Lookup.WhyMissing(id));
         else if (Term is { } term && _partition.Term != term) Finish(ErrorCode.NotLeaderOrFollower);
         else Append(_partition);
     }
@@ -52,7 +52,7 @@ internal sealed class InternalMarker(HostedPartitions host, PartitionId id, long
         host.ExpectAppendResult(_token, this);
         partition.Produce(
             ControlBatch.Of(marker, host.Clock.WallMs), new(_token, 1, Acks.All, marker) { RaisesEpoch = RaisesEpoch });
-        if (!IsCompleted) host.StartTimeout(this, timeoutMs);
+        if (!IsCompleted) host.Timers.StartTimeout(this, timeoutMs);
     }
 
     private void Finish(ErrorCode error)

@@ -346,9 +346,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
 
     private void NoteOutcome(PartitionId id, ErrorCode error)
     {
-        if (error == ErrorCode.None) host.RefusedReplicas.End(isOwn: false, leader, id);
+        if (error == ErrorCode.None) host.Statistics.RefusedReplicas.End(isOwn: false, leader, id);
         else if (error is not (ErrorCode.FetchSessionIdNotFound or ErrorCode.InvalidFetchSessionEpoch))
-            host.RefusedReplicas.Note(new(IsOwn: false, leader, id, error));
+            host.Statistics.RefusedReplicas.Note(new(IsOwn: false, leader, id, error));
     }
 
     private void ReportReached()

@@ -31,7 +31,7 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
             return Refuse(ErrorCode.LogDirNotFound, "that isn't in log.dirs");
         if (host.Find(id) is { } partition) return Begin(partition, target);
         folders.Prefer(id, target);
-        var error = host.WhyMissing(id);
+        var error = host.Lookup.WhyMissing(id);
         return error == ErrorCode.NotLeaderOrFollower ? ErrorCode.ReplicaNotAvailable : error;
 
         ErrorCode Refuse(ErrorCode error, string why)
@@ -160,7 +160,7 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
     private void ContinueAfter(int ms)
     {
         _isBusy = true;
-        if (ms > 0) host.StartTimeout(this, ms);
+        if (ms > 0) host.Timers.StartTimeout(this, ms);
         else host.WhenBatchDone(() => host.Post(Work.Of(Step)));
     }
 

@@ -36,7 +36,7 @@ internal sealed class OffsetLookup(HostedPartitions host, ListOffsetsRequest req
         result.Error = version > 0 && _repeated.Contains(id) ? ErrorCode.InvalidRequest
             : version < FirstVersionWith(asked.Timestamp) ? ErrorCode.UnsupportedVersion
             : host.Find(id) is { } partition ? Search(partition, asked, result)
-            : host.WhyMissing(id);
+            : host.Lookup.WhyMissing(id);
         return result;
     }
 

@@ -32,7 +32,7 @@ public sealed class PendingDelete(HostedPartitions host, DeleteRecordsRequest re
         })];
         _hasAskedAll = true;
         TryComplete();
-        if (!IsCompleted) host.StartTimeout(this, Math.Max(request.TimeoutMs, 0));
+        if (!IsCompleted) host.Timers.StartTimeout(this, Math.Max(request.TimeoutMs, 0));
     }
 
     /// <summary>Responds to the client if every partition has its result.</summary>
@@ -66,7 +66,7 @@ public sealed class PendingDelete(HostedPartitions host, DeleteRecordsRequest re
     {
         var result = new DeleteRecordsPartitionResult { Index = id.Partition };
         if (InternalTopics.Contains(id.Topic)) result.Error = ErrorCode.InvalidTopicException;
-        else if (host.Find(id) is not { } partition) result.Error = host.WhyMissing(id);
+        else if (host.Find(id) is not { } partition) result.Error = host.Lookup.WhyMissing(id);
         else
         {
             var token = host.NextToken();

@@ -22,7 +22,8 @@ public sealed partial class PendingFetch
     {
         var acls = rights.Acls;
         if (IsFollower || wanted.ReadableUnder == acls) return true;
-        if ((host.FindFetched(wanted)?.Id ?? host.NameOf(wanted)) is not { } id) return true;    // an unknown topic id
+        var named = host.Lookup.FindFetched(wanted)?.Id ?? host.Lookup.NameOf(wanted);
+        if (named is not { } id) return true;    // an unknown topic id
         if (!rights.MayRead(id.Topic)) return false;
         wanted.ReadableUnder = acls;
         return true;
@@ -32,8 +33,8 @@ public sealed partial class PendingFetch
     {
         if (_rights is not null && !MayRead(wanted, _rights))
             return new(null, new((ReplicaError)ErrorCode.TopicAuthorizationFailed, -1, -1, -1));
-        if (host.FindFetched(wanted) is not { } partition)
-            return new(null, new((ReplicaError)host.WhyNotFound(wanted), -1, -1, -1));
+        if (host.Lookup.FindFetched(wanted) is not { } partition)
+            return new(null, new((ReplicaError)host.Lookup.WhyNotFound(wanted), -1, -1, -1));
         var offer = IsFollower ? OfferToFollower(partition, wanted) : OfferToConsumer(partition, wanted);
         if (wanted.LastEpoch != LeaderEpoch.None) offer = CompareLogs(offer, wanted);
         return offer.Fetchable.Error == ReplicaError.None && FormatError(partition) is { } error
@@ -86,7 +87,8 @@ public sealed partial class PendingFetch
 
     private BrokerId? Nearest(ReplicaState state, FetchedPartition wanted)
     {
-        var near = host.Replica.PreferredReplica(state, wanted.Offset, broker => host.IsInRack(broker, request.RackId));
+        var near = host.Replica.PreferredReplica(state, wanted.Offset,
+            broker => host.Cluster.RackOf(broker) == request.RackId);
         return near == BrokerId.None ? null : near;
     }
 
@@ -121,9 +123,9 @@ public sealed partial class PendingFetch
         if (fetchable.Error is ReplicaError.None or ReplicaError.OffsetOutOfRange)
             (result.HighWatermark, result.LastStableOffset, result.LogStartOffset) =
                 (fetchable.HighWatermark, partition!.LastStableOffset, fetchable.LogStart);
-        else if (caller.Version >= FirstVersionWithLeader && (partition?.Id ?? host.NameOf(wanted)) is { } id)
-            result.CurrentLeader =
-                host.LeaderAfter(result.Error, id, partition?.State.Partition, caller, ref response.NodeEndpoints);
+        else if (caller.Version >= FirstVersionWithLeader && (partition?.Id ?? host.Lookup.NameOf(wanted)) is { } id)
+            result.CurrentLeader = host.Lookup.LeaderAfter(
+                result.Error, id, partition?.State.Partition, caller, ref response.NodeEndpoints);
         if (fetchable.Error == ReplicaError.None && IsReadCommitted) result.AbortedTransactions = [];
         if (offer.Preferred is { } near) result.PreferredReadReplica = near.Value;
         if (offer.Divergence is { } end)

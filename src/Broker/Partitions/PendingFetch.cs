@@ -85,7 +85,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
             ? new BrokerEpoch(epoch)
             : BrokerEpoch.Unknown;
         if (request.Replica is { BrokerEpoch: >= 0 } named) brokerEpoch = new(named.BrokerEpoch);
-        var registered = IsFollower ? host.BrokerEpochOf(new(ReplicaId)) : BrokerEpoch.Unknown;
+        var registered = IsFollower ? host.Cluster.BrokerEpochOf(new(ReplicaId)) : BrokerEpoch.Unknown;
         if (registered != BrokerEpoch.Unknown) host.Contacts.NoteFetch(new(ReplicaId));
         return new(new(ReplicaId), brokerEpoch, registered, caller.Version, request.IsolationLevel, request.RackId,
             _rights?.Acls);
@@ -97,7 +97,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     {
         foreach (var wanted in _session.Awake)
         {
-            if (host.FindFetched(wanted) is not { } partition) continue;
+            if (host.Lookup.FindFetched(wanted) is not { } partition) continue;
             wanted.Refusal = partition.FetchBy(_session.FetchOf(wanted)).Error;
             _hasError |= wanted.Refusal != ReplicaError.None;
         }
@@ -106,9 +106,9 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     private void WaitForMore()
     {
         foreach (var wanted in _session.Awake)
-            if (host.FindFetched(wanted) is { } partition) Watch(partition);
+            if (host.Lookup.FindFetched(wanted) is { } partition) Watch(partition);
         _session.Waiting.Add(this);
-        host.StartTimeout(this, Math.Min(request.MaxWaitMs, _throttledMs));
+        host.Timers.StartTimeout(this, Math.Min(request.MaxWaitMs, _throttledMs));
     }
 
     /// <summary>Responds to the client if enough records are available, if a partition has an error, or if the request
@@ -167,7 +167,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
             var wanted = awake[(first + n) % count];
             var offer = OfferFor(wanted);
             var result = ResultOf(wanted, offer, response);
-            if (IsFollower) NoteOutcome(offer.Partition?.Id ?? host.NameOf(wanted) ?? wanted.Id, result.Error);
+            if (IsFollower) NoteOutcome(offer.Partition?.Id ?? host.Lookup.NameOf(wanted) ?? wanted.Id, result.Error);
             isUrgent |= offer.IsUrgent;
             wanted.QuietIn = IsQuiet(wanted, offer) ? offer.Partition : null;
             if (wanted.Offset < offer.Fetchable.UpTo && result.Error == ErrorCode.None && bytes < limit)
@@ -187,9 +187,9 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
 
     private void NoteOutcome(PartitionId id, ErrorCode error)
     {
-        if (error == ErrorCode.None) host.RefusedReplicas.End(isOwn: true, new(ReplicaId), id);
+        if (error == ErrorCode.None) host.Statistics.RefusedReplicas.End(isOwn: true, new(ReplicaId), id);
         else if (Terms() is var (follower, named, registered, _, _, _, _))
-            host.NoteRefusal(new(IsOwn: true, follower, id, error) { Epochs = (named, registered) });
+            host.Statistics.NoteRefusal(new(IsOwn: true, follower, id, error) { Epochs = (named, registered) });
     }
 
     private int AddRecords(FetchedPartition wanted, in Offer offer, FetchPartitionResult result, Slices slices,

@@ -69,12 +69,12 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
                     Append(partition, topic.Partitions[p].Records, acks, result);
                     continue;
                 }
-                result.Error = host.WhyMissing(new PartitionId(topic.Name, result.Index));
+                result.Error = host.Lookup.WhyMissing(new PartitionId(topic.Name, result.Index));
                 NoteRefusal(new(topic.Name, result.Index), topic.Partitions[p].Records, result);
             }
         }
         if (_waiting.Count == 0) Finish();
-        else host.StartTimeout(this, Math.Max(request.TimeoutMs, 0));
+        else host.Timers.StartTimeout(this, Math.Max(request.TimeoutMs, 0));
     }
 
     /// <summary>Stores the result for one partition. When all partitions have a result, the broker responds to the
@@ -135,7 +135,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     {
         host.Refusals.Note(caller, id, batch.Memory.Span);
         if (caller.Version >= FirstVersionWithLeader)
-            result.CurrentLeader = host.LeaderAfter(result.Error, id, state, caller, ref Response.NodeEndpoints);
+            result.CurrentLeader = host.Lookup.LeaderAfter(result.Error, id, state, caller, ref Response.NodeEndpoints);
     }
 
     private ProducePartitionResult Check(string topic, ProducePartition asked)
@@ -143,7 +143,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
         if (request.Acks is not (-1 or 0 or 1)) return Result(ErrorCode.InvalidRequiredAcks, $"acks={request.Acks}");
         if (!MayWriteTo(topic)) return Result(ErrorCode.InvalidTopicException, $"only brokers write to {topic}");
         var id = new PartitionId(topic, asked.Index);
-        if (!host.PublishedSettings.TryGetValue(id, out var settings)) return Result(host.WhyMissing(id));
+        if (!host.Orders.PublishedSettings.TryGetValue(id, out var settings)) return Result(host.Lookup.WhyMissing(id));
         if (asked.Records.IsNull) return Result(ErrorCode.CorruptMessage, "the request has no records");
 
         var nowMs = host.Clock.WallMs;

@@ -65,7 +65,7 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
         LeftOut("hung-leader", "A broker whose disk hangs stays in the cluster.",
             "Broker.Monitoring.DiskWatch/<RunAsync>", "MoveNext", "Invoke"),
         LeftOut("untold-leader", "A leader that no controller reaches never learns of its successor.",
-            "Broker.Partitions.HostedPartitions", "OnAlarm", "LookForSuccessor"),
+            "Broker.Partitions.PartitionTimers", "FireReplicas", "LookForSuccessor"),
         new("short-session", "A broker's session lasts 6 s, which is less than the ensemble's syncLimit.",
             "Reference.Broker.Cluster.EnsembleStart", Getter + nameof(Mistakes.ZooKeeperSessionTimeoutMs)),
     ];

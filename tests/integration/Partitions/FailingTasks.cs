@@ -29,6 +29,6 @@ public sealed class FailingTasks
     {
         await using var all = new BrokersOnLoopback { BackgroundFlushesWaitFor = Task.FromException(Unexpected) };
         await AssertFailsAsync(all,
-            () => all.Brokers[1].Partitions.Do(all.Brokers[1].Partitions.RequestLogCheckpoint));
+            () => all.Brokers[1].Partitions.Do(all.Brokers[1].Partitions.Checkpoints.RequestForLogs));
     }
 }

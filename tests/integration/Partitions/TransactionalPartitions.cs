@@ -73,7 +73,7 @@ public sealed class TransactionalPartitions : IAsyncLifetime
         using var second = await _all.Connect(2);
         Assert.Equal(3, (await Write(second, 2)).BaseOffset);
         Assert.Equal((2, 4), (await Latest(second, 1), await Latest(second, 0)));
-        var described = await _all.Brokers[1].Partitions
+        var described = await _all.Brokers[1].Partitions.Operators
             .DescribeProducers(new() { Topics = [new() { Name = "t", Partitions = [0] }] });
         Assert.Equal([(7, 2, 2, 2)], described.Topics[0].Partitions[0].Producers
             .Select(one => (one.ProducerId, one.LastSequence, one.CoordinatorEpoch, one.CurrentTxnStartOffset)));

@@ -9,12 +9,18 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>This part of the class creates, changes and removes replicas, as the controller commands.</summary>
-public sealed partial class HostedPartitions
+/// <summary>Creates, changes and removes replicas, as the controller commands and their topics' settings say.
+/// </summary>
+internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, LogFolders folders, LogMoves moves,
+    ReplicaObservers observers, ILogger logger)
 {
     private readonly Dictionary<string, HostedTopic> _topics = [];
+    private ImmutableDictionary<PartitionId, LogSettings> _publishedSettings = [];
 
-    /// <inheritdoc/>
+    /// <summary>The partitions that this broker stores, with the settings of their logs. The event loop replaces this
+    /// snapshot after each change, and any thread can read it.</summary>
+    public ImmutableDictionary<PartitionId, LogSettings> PublishedSettings => Volatile.Read(ref _publishedSettings);
+
     public ValueTask<LeaderAndIsrResponse> LeaderAndIsr(LeaderAndIsrRequest request) =>
         Obey(() => new LeaderAndIsrResponse
         {
@@ -31,7 +37,6 @@ public sealed partial class HostedPartitions
             ],
         });
 
-    /// <inheritdoc/>
     public ValueTask<StopReplicaResponse> StopReplica(StopReplicaRequest request) => Obey(() => new StopReplicaResponse
     {
         Partitions =
@@ -47,94 +52,86 @@ public sealed partial class HostedPartitions
         ],
     });
 
-    /// <inheritdoc/>
-    public void OnClusterChanged() => Post(Work.Of(() =>
+    public void FollowSettings()
     {
-        FollowPeriods();
-        var changed = _topics.Where(topic => !ReferenceEquals(topic.Value.Settings, _cluster.ConfigOf(topic.Key)));
+        var changed = _topics.Where(topic => !ReferenceEquals(topic.Value.Settings, cluster.ConfigOf(topic.Key)));
         foreach (var (name, before) in changed.ToArray())
         {
-            var topic = _topics[name] = new(_cluster.ConfigOf(name)) { Partitions = before.Partitions };
+            var topic = _topics[name] = new(cluster.ConfigOf(name)) { Partitions = before.Partitions };
             foreach (var partition in topic.Partitions.Values) Follow(partition, topic);
         }
-    }));
+    }
 
     /// <summary>Stores the epoch of a new leader, at the latest when the controller's order is carried out.</summary>
-    internal void EnterEpoch(PartitionId id, WriteEpoch epoch) =>
-        _folders.HomeOf(id)!.EnterEpoch(id, epoch.Epoch.Value, epoch.StartOffset);
+    public void EnterEpoch(PartitionId id, WriteEpoch epoch) =>
+        folders.HomeOf(id)!.EnterEpoch(id, epoch.Epoch.Value, epoch.StartOffset);
 
     /// <summary>Removes a partition from this broker and deletes its log.</summary>
-    internal void Delete(HostedPartition partition)
+    public void Delete(HostedPartition partition)
     {
-        _partitions.Remove(partition.Id);
+        host.Lookup.Remove(partition);
         var siblings = _topics[partition.Id.Topic].Partitions;
         if (siblings.Remove(partition.Id.Partition) && siblings.Count == 0) _topics.Remove(partition.Id.Topic);
-        _byTopicId.Remove(KeyOf(partition));
-        _moves.Cancel(partition);
-        _trafficOfDeleted += partition.Snapshot().Traffic;
+        moves.Cancel(partition);
+        host.Statistics.KeepTrafficOf(partition);
         Volatile.Write(ref _publishedSettings, _publishedSettings.Remove(partition.Id));
-        foreach (var alarmed in _alarmed.Values) alarmed.Remove(partition);
+        host.Timers.Forget(partition);
         foreach (var fetch in partition.WaitingFetches.ToArray()) fetch.Expire();
-        _folders.Delete(partition.Id);
-        (_highWatermarksDirty, _recoveryPointsDirty) = (true, true);
+        folders.Delete(partition.Id);
+        host.Checkpoints.RequestAll();
     }
+
+    public void Close() => _topics.Clear();
 
     /// <summary>Carries out an order as one item of the event loop, which ends with one flush for all its partitions.
     /// </summary>
     [Rule("LOG-JOURNAL-1")]
-    private ValueTask<T> Obey<T>(Func<T> order) => Ask(() =>
+    private ValueTask<T> Obey<T>(Func<T> order) => new(host.Ask(() =>
     {
         var response = order();
-        _folders.FlushJournals();
+        folders.FlushJournals();
         return response;
-    });
+    }));
 
     private ErrorCode ApplyLeaderAndIsr(PartitionId id, Guid topicId, LeaderAndIsrPartition order)
     {
         var commanded = topicId.ToTopicUuid();
-        if (Find(id) is { } old && Replica.IsOfEarlierTopic(old.Log.TopicId, commanded, order.IsNew)) SetAside(old);
-        if (Find(id) is null && !_folders.HasRoomForLogs) return RefuseNewLog(id);
-        if ((Find(id) ?? TryCreate(id, order.IsNew)) is not { } partition) return ErrorCode.KafkaStorageError;
+        if (host.Find(id) is { } old && host.Replica.IsOfEarlierTopic(old.Log.TopicId, commanded, order.IsNew))
+            SetAside(old);
+        if (host.Find(id) is null && !folders.HasRoomForLogs) return RefuseNewLog(id);
+        if ((host.Find(id) ?? TryCreate(id, order.IsNew)) is not { } partition) return ErrorCode.KafkaStorageError;
         partition.CommandedId = topicId;
-        if (commanded != TopicUuid.None && commanded != partition.Log.TopicId) AssignTopicId(partition, commanded);
+        if (commanded != TopicUuid.None && commanded != partition.Log.TopicId)
+            host.Lookup.AssignTopicId(partition, commanded);
         var state = new PartitionState(new(order.Leader), new(order.LeaderEpoch), SetOf(order.Isr), SetOf(order.Elr),
             order.ControllerEpoch, order.ZkVersion);
-        return (ErrorCode)partition.TakeOrder(new LeaderAndIsrReceived(state, SetOf(order.Replicas), Clock.NowMs));
+        return (ErrorCode)partition.TakeOrder(
+            new LeaderAndIsrReceived(state, SetOf(order.Replicas), host.Clock.NowMs));
     }
 
     /// <summary>Stops the replica of an earlier topic, whose records stay on the disk for the operator.</summary>
     [Rule("LOG-ID-1")]
     private void SetAside(HostedPartition partition)
     {
-        var home = _folders.HomeOf(partition.Id)!;
+        var home = folders.HomeOf(partition.Id)!;
         partition.TakeOrder(new StopReplicaReceived(LeaderEpoch.None, Delete: false));
         var aside = home.Remove(partition.Id, LogFiles.StrayFolderSuffix);
         partition.TakeOrder(new StopReplicaReceived(LeaderEpoch.None, Delete: true));
         if (aside is null) return;
-        _log.LogWarning("{Partition}: the log is of an earlier topic of this name, with the id {Id}. It is now in "
+        logger.LogWarning("{Partition}: the log is of an earlier topic of this name, with the id {Id}. It is now in "
             + "{Folder}, which you can delete", partition.Id, partition.Log.TopicId, Path.Combine(home.Name, aside));
     }
-
-    private void AssignTopicId(HostedPartition partition, TopicUuid id)
-    {
-        _byTopicId.Remove(KeyOf(partition));
-        partition.Log.AssignTopicId(id);
-        _byTopicId[KeyOf(partition)] = partition;
-    }
-
-    private static (Guid, int) KeyOf(HostedPartition partition) =>
-        (partition.Log.TopicId.ToGuid(), partition.Id.Partition);
 
     [Rule("LOG-DIR-4")]
     private HostedPartition? TryCreate(PartitionId id, bool isNew)
     {
         try
         {
-            return Host(id, _folders.Create(id, TopicOf(id.Topic).OfLogs, isNew), tailKept: true);
+            return Host(id, folders.Create(id, TopicOf(id.Topic).OfLogs, isNew), tailKept: true);
         }
         catch (UserError e)
         {
-            _log.LogError("{Partition}: refused, because {Why}", id, e.Message);
+            logger.LogError("{Partition}: refused, because {Why}", id, e.Message);
             return null;
         }
     }
@@ -142,45 +139,45 @@ public sealed partial class HostedPartitions
     [Rule("LIMIT-ACCEPT-3")]
     private ErrorCode RefuseNewLog(PartitionId id)
     {
-        _log.LogWarning("{Partition}: refused, because too few file descriptors are left for a new log. {Remedy}", id,
+        logger.LogWarning("{Partition}: refused, because too few file descriptors are left for a new log. {Remedy}", id,
             Descriptors.Remedy);
         return ErrorCode.KafkaStorageError;
     }
 
     private ErrorCode Stop(PartitionId id, StopReplicaPartition order)
     {
-        if (Find(id) is { } partition)
+        if (host.Find(id) is { } partition)
         {
             var epoch = order.LeaderEpoch < 0 ? LeaderEpoch.None : new(order.LeaderEpoch);
             return (ErrorCode)partition.TakeOrder(new StopReplicaReceived(epoch, order.Delete));
         }
         // The log may be missing, but the file log-ledger may still have an entry for it.
-        if (order.Delete) _folders.Delete(id);
+        if (order.Delete) folders.Delete(id);
         return ErrorCode.None;
     }
 
-    private HostedPartition Host(PartitionId id, PartitionLog log, bool tailKept)
+    public HostedPartition Host(PartitionId id, PartitionLog log, bool tailKept)
     {
         var topic = TopicOf(id.Topic);
         ChangeSettings(id, log, topic);
         var epochs = log.Epochs.Entries.Select(entry => new EpochStart(new(entry.Epoch), entry.StartOffset)).ToArray();
         var found = new ReplicaLog(LeaderEpochs.Of(epochs), log.StartOffset, log.EndOffset, log.RecoveryPoint,
-            _folders.HighWatermarkOf(id));
-        var state = Replica.Recover(found, topic.OfReplicas, tailKept, log.IsIncomplete);
-        var partition = _partitions[id] = new(this, id, log, new(state, Replica.Take, _observers(id, state)));
+            folders.HighWatermarkOf(id));
+        var state = host.Replica.Recover(found, topic.OfReplicas, tailKept, log.IsIncomplete);
+        var partition = new HostedPartition(host, id, log, new(state, host.Replica.Take, observers(id, state)));
         topic.Partitions[id.Partition] = partition;
         partition.Throttled = ThrottlesOf(id, topic.Settings);
-        if (log.TopicId != TopicUuid.None) _byTopicId[(log.TopicId.ToGuid(), id.Partition)] = partition;
+        host.Lookup.Add(partition, log.TopicId);
         partition.SetFlushDeadline();       // A killed process may have left unflushed records.
         return partition;
     }
 
     /// <summary>Returns a topic's replicas. A change of its settings reaches them all together, in
-    /// <see cref="OnClusterChanged"/>.</summary>
+    /// <see cref="FollowSettings"/>.</summary>
     private HostedTopic TopicOf(string name) =>
         _topics.GetValueOrDefault(name) is { Partitions.Count: > 0 } known
             ? known
-            : _topics[name] = new(_cluster.ConfigOf(name));
+            : _topics[name] = new(cluster.ConfigOf(name));
 
     private void Follow(HostedPartition partition, HostedTopic topic)
     {
@@ -206,8 +203,8 @@ public sealed partial class HostedPartitions
     }
 
     private (bool AsLeader, bool AsFollower) ThrottlesOf(PartitionId id, TopicSettings topic) =>
-        (topic.ThrottlesLeader(id.Partition, Settings.BrokerId),
-            topic.ThrottlesFollower(id.Partition, Settings.BrokerId));
+        (topic.ThrottlesLeader(id.Partition, host.Settings.BrokerId),
+            topic.ThrottlesFollower(id.Partition, host.Settings.BrokerId));
 
     private static BrokerSet SetOf(int[] brokers) => BrokerSet.Of(brokers.Select(broker => new BrokerId(broker)));
 }

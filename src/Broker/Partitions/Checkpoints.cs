@@ -1,0 +1,49 @@
+using Reference.Broker.Storage;
+using Reference.Replication;
+
+namespace Reference.Broker.Partitions;
+
+/// <summary>Decides when the log directories write their checkpoint files.</summary>
+internal sealed class Checkpoints(HostedPartitions host, LogFolders folders)
+{
+    private const int LogsPerMsOfPause = 32;
+
+    private bool _highWatermarksDirty, _recoveryPointsDirty, _isPaused;
+
+    public void NoteHighWatermark(PartitionId id, long offset)
+    {
+        folders.NoteHighWatermark(id, offset);
+        _highWatermarksDirty = true;
+    }
+
+    /// <inheritdoc cref="LogFolder.PrepareTruncation"/>
+    public void PrepareTruncation(HostedPartition partition, long end)
+    {
+        folders.PrepareTruncation(partition.Id, end);
+        if (end < partition.Log.RecoveryPoint) RequestForLogs();
+    }
+
+    /// <summary>Schedules an update of the checkpoint files that store the recovery point and the start offset of each
+    /// log.</summary>
+    public void RequestForLogs() => _recoveryPointsDirty = true;
+
+    public void RequestAll() => (_highWatermarksDirty, _recoveryPointsDirty) = (true, true);
+
+    public void DropRequests() => (_highWatermarksDirty, _recoveryPointsDirty) = (false, false);
+
+    public void Resume() => _isPaused = false;
+
+    public void WriteIfDue()
+    {
+        if (_isPaused || !(_highWatermarksDirty || _recoveryPointsDirty)) return;
+        foreach (var folder in folders.All)
+        {
+            if (_highWatermarksDirty) host.Watch(folder.CheckpointHighWatermarksAsync());
+            if (_recoveryPointsDirty) host.Watch(folder.CheckpointLogsAsync());
+        }
+        DropRequests();
+        // Each write lists all logs. So if there are many, a log that is flushed often must not cause one each time.
+        _isPaused = folders.All.Any(folder => folder.IsCrowded);
+        if (_isPaused) host.Timers.ResumeCheckpointsAfter(host.Lookup.All.Count / LogsPerMsOfPause);
+    }
+}

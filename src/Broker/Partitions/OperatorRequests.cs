@@ -1,0 +1,73 @@
+using Reference.Broker.Storage;
+using Reference.Replication;
+using Reference.Wire.Messages;
+
+namespace Reference.Broker.Partitions;
+
+/// <summary>Handles the requests of operators' tools about log directories and producers.</summary>
+internal sealed class OperatorRequests(HostedPartitions host, LogFolders folders, LogMoves moves)
+{
+    public Task<DescribeLogDirsResponse> DescribeLogDirs(DescribeLogDirsRequest request)
+    {
+        var wanted = request.Topics?.SelectMany(t => t.Partitions, (t, at) => new PartitionId(t.Name, at)).ToHashSet();
+        var spaces = folders.All.Select(folder => folder.Space()).ToArray();
+        return host.Ask(() => new DescribeLogDirsResponse
+        {
+            Dirs = [.. folders.All.Zip(spaces, (folder, space) => new DescribedLogDir
+            {
+                Path = folder.Name,
+                Topics = LogsIn(folder, wanted),
+                TotalBytes = space.Total,
+                UsableBytes = space.Usable,
+            })],
+        });
+    }
+
+    public Task<AlterReplicaLogDirsResponse> AlterReplicaLogDirs(AlterReplicaLogDirsRequest request)
+    {
+        var targets = new Dictionary<PartitionId, string>();        // If a partition is named twice, the last counts.
+        foreach (var dir in request.Dirs)
+            foreach (var topic in dir.Topics)
+                foreach (var index in topic.Partitions) targets[new(topic.Name, index)] = dir.Path;
+        return host.Ask(() => new AlterReplicaLogDirsResponse
+        {
+            Topics = [.. targets.GroupBy(one => one.Key.Topic).Select(topic => new TopicErrors
+            {
+                Name = topic.Key,
+                Partitions = [.. topic.Select(one =>
+                    new PartitionResult { Index = one.Key.Partition, Error = moves.Begin(one.Key, one.Value) })],
+            })],
+        });
+    }
+
+    private LogDirTopic[] LogsIn(LogFolder folder, HashSet<PartitionId>? wanted) =>
+    [
+        .. from partition in host.Lookup.All
+           where wanted?.Contains(partition.Id) ?? true
+           let isFuture = partition.Future?.Target == folder
+           where isFuture || folder.Logs.ContainsKey(partition.Id)
+           orderby partition.Id
+           group partition.DescribeLog(isFuture) by partition.Id.Topic into topic
+           select new LogDirTopic { Name = topic.Key, Partitions = [.. topic] },
+    ];
+
+    /// <summary>Lists the producers that this broker's replicas remember, whether they lead or follow.</summary>
+    public Task<DescribeProducersResponse> DescribeProducers(DescribeProducersRequest request) =>
+        host.Ask(() => new DescribeProducersResponse
+        {
+            Topics = [.. request.Topics.Select(topic => new TopicProducers
+            {
+                Name = topic.Name,
+                Partitions = [.. topic.Partitions.Select(index => ProducersOf(new(topic.Name, index)))],
+            })],
+        });
+
+    private PartitionProducers ProducersOf(PartitionId id) => host.Find(id) is { } partition
+        ? new() { Index = id.Partition, Producers = partition.DescribeProducers() }
+        : new()
+        {
+            Index = id.Partition,
+            Error = host.Lookup.WhyMissing(id),
+            ErrorMessage = $"broker {host.Replica.Me} has no replica of this partition",
+        };
+}

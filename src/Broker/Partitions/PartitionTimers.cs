@@ -1,0 +1,171 @@
+using Reference.Hosting;
+using Reference.Replication.Replicas;
+
+namespace Reference.Broker.Partitions;
+
+/// <summary>Does what time asks of the partitions: timeouts, the replicas' timers, retention, compaction, and the
+/// expiry of producers.</summary>
+internal sealed class PartitionTimers
+{
+    // replica.fetch.backoff.ms. It is short, because followers of a new leader wait this long.
+    private const int RetryMs = 50;
+    // Thousands of followers that retry all the time would take the processor from what they are waiting for.
+    private const int RetriesPerMs = 10, LongestRetryMs = 1000;
+
+    private readonly HostedPartitions _host;
+    private readonly Dictionary<HostAlarm, HashSet<HostedPartition>> _alarmed =
+        new() { [HostAlarm.LagCheck] = [], [HostAlarm.Retry] = [], [HostAlarm.Checkpoint] = [] };
+    private readonly RequestTimeouts _timeouts = new();
+    private readonly Alarms<HostAlarm> _alarms;
+    private long? _timeoutAlarmMs;
+    private long _nextRetriesMs;
+    private long? _compactionPauseMs;       // null during a round of compactions
+    private int _producerExpiryPeriodMs;
+
+    public PartitionTimers(HostedPartitions host, MessageQueue<Work> inbox)
+    {
+        _host = host;
+        _alarms = new(_host.Clock, alarm => inbox.Post(Work.Of(() => OnAlarm(alarm))));
+        if (_host.Settings.LogCleanerEnable) PauseCompaction();
+        _alarms.Set(HostAlarm.Retention, _host.Settings.LogRetentionCheckIntervalMs);
+        ScheduleProducerExpiry();
+    }
+
+    /// <summary>The latest compaction, which uses its log's files until it ends.</summary>
+    public Task Compaction { get; private set; } = Task.CompletedTask;
+
+    /// <summary>Starts the timeout of a waiting request. If the request is still waiting after this time,
+    /// <see cref="IDelayedRequest.Expire"/> is called.</summary>
+    public void StartTimeout(IDelayedRequest request, int ms)
+    {
+        _timeouts.Add(request, ms, _host.Clock.NowMs);
+        if (_timeoutAlarmMs is { } at && at <= _host.Clock.NowMs + ms) return;
+        _timeoutAlarmMs = _host.Clock.NowMs + ms;
+        _alarms.Set(HostAlarm.Timeouts, ms);
+    }
+
+    /// <summary>Sets a timer for a partition's state machine. Partitions that wait for the same kind of timeout share
+    /// one timer.</summary>
+    public void SetAlarm(HostedPartition partition, ReplicaAlarm alarm)
+    {
+        var name = (HostAlarm)alarm;
+        var alarmed = _alarmed[name];
+        if (alarmed.Count == 0) _alarms.Set(name, PeriodOf(name));
+        alarmed.Add(partition);
+    }
+
+    public void Forget(HostedPartition partition)
+    {
+        foreach (var alarmed in _alarmed.Values) alarmed.Remove(partition);
+    }
+
+    public void ResumeCheckpointsAfter(long ms) => _alarms.Set(HostAlarm.CheckpointPause, ms);
+
+    public void ApplyRetention()
+    {
+        foreach (var partition in _host.Lookup.All) partition.ApplyRetention();
+        _host.Sessions.CloseAbandoned(_host.Clock.NowMs);
+        _alarms.Set(HostAlarm.Retention, _host.Settings.LogRetentionCheckIntervalMs);
+    }
+
+    public void Close() => _alarms.Dispose();
+
+    private int PeriodOf(HostAlarm alarm) => alarm switch
+    {
+        HostAlarm.LagCheck => Math.Max(1, _host.Settings.ReplicaLagTimeMaxMs / 2),
+        HostAlarm.Checkpoint => _host.Settings.HighWatermarkCheckpointIntervalMs,
+        HostAlarm.ProducerExpiry => (int)Math.Clamp(
+            Math.Min(_host.Live.ProducerIdExpirationMs, _host.Live.TransactionalIdExpirationMs) / 4, 100, 600_000),
+        _ => (int)Math.Clamp(_nextRetriesMs - _host.Clock.NowMs, RetryMs, LongestRetryMs),
+    };
+
+    private void PauseCompaction() =>
+        _alarms.Set(HostAlarm.Compaction, (_compactionPauseMs = _host.Live.LogCleanerBackoffMs).Value);
+
+    private void ScheduleProducerExpiry() =>
+        _alarms.Set(HostAlarm.ProducerExpiry, _producerExpiryPeriodMs = PeriodOf(HostAlarm.ProducerExpiry));
+
+    /// <summary>Sets the timers anew whose periods have changed, or a short period would wait for a long one.</summary>
+    public void FollowPeriods()
+    {
+        if (_compactionPauseMs is { } pause && pause != _host.Live.LogCleanerBackoffMs) PauseCompaction();
+        if (_producerExpiryPeriodMs != PeriodOf(HostAlarm.ProducerExpiry)) ScheduleProducerExpiry();
+    }
+
+    private void OnAlarm(HostAlarm alarm)
+    {
+        switch (alarm)
+        {
+            case HostAlarm.Timeouts: ExpireRequests(); break;
+            case HostAlarm.CheckpointPause: _host.Checkpoints.Resume(); break;
+            case HostAlarm.Compaction: BeginCompactions(); break;
+            case HostAlarm.Retention: ApplyRetention(); break;
+            case HostAlarm.ProducerExpiry: ExpireProducers(); break;
+            default: FireReplicas(alarm); break;
+        }
+    }
+
+    private void ExpireRequests()
+    {
+        _timeouts.Expire(_host.Clock.NowMs);
+        _timeoutAlarmMs = _timeouts.FirstDueMs;
+        if (_timeoutAlarmMs is { } due) _alarms.Set(HostAlarm.Timeouts, Math.Max(1, due - _host.Clock.NowMs));
+    }
+
+    private void BeginCompactions()
+    {
+        if (_compactionPauseMs is null) return;
+        _compactionPauseMs = null;
+        Compact(new(_host.Lookup.All));
+    }
+
+    private void ExpireProducers()
+    {
+        foreach (var partition in _host.Lookup.All)
+            partition.ExpireProducers(_host.Live.ProducerIdExpirationMs, _host.Live.TransactionalIdExpirationMs);
+        ScheduleProducerExpiry();
+    }
+
+    private void FireReplicas(HostAlarm alarm)
+    {
+        var wanted = _alarmed[alarm].ToArray();
+        _alarmed[alarm].Clear();
+        if (alarm == HostAlarm.Retry) _nextRetriesMs = _host.Clock.NowMs + wanted.Length / RetriesPerMs;
+        if (alarm == HostAlarm.LagCheck
+            && _host.Contacts.FetchingWithin(_host.Settings.ReplicaLagTimeMaxMs) is var fetching)
+            foreach (var partition in wanted) partition.LookForSuccessor(fetching);
+        foreach (var partition in wanted) partition.Fire((ReplicaAlarm)alarm);
+    }
+
+    /// <summary>Compacts each log in the queue that needs compaction, one after the other. When the queue is empty,
+    /// this method sets a timer for the next check of all logs.</summary>
+    private void Compact(Queue<HostedPartition> round)
+    {
+        while (round.TryDequeue(out var partition))
+        {
+            if (partition.BeginCompaction() is not { } compaction) continue;
+            Compaction = compaction;
+            _host.WhenDone(compaction, () =>
+            {
+                partition.EndCompaction(compaction.Result);
+                Compact(round);
+            });
+            return;
+        }
+        PauseCompaction();
+    }
+
+    /// <summary>The kinds of timer that the event loop sets. The replicas' state machines request the timers
+    /// <c>LagCheck</c>, <c>Retry</c> and <c>Checkpoint</c>.</summary>
+    private enum HostAlarm
+    {
+        LagCheck = ReplicaAlarm.LagCheck,
+        Retry = ReplicaAlarm.Retry,
+        Checkpoint = ReplicaAlarm.Checkpoint,
+        Timeouts,
+        Retention,
+        Compaction,
+        ProducerExpiry,
+        CheckpointPause,
+    }
+}

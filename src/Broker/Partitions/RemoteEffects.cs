@@ -1,0 +1,77 @@
+using Microsoft.Extensions.Logging;
+using Reference.Broker.Storage;
+using Reference.Replication;
+using Reference.Replication.Replicas;
+using Reference.Wire.Protocol;
+
+namespace Reference.Broker.Partitions;
+
+/// <summary>Carries out the replicas' effects that ask the ensemble or a transaction coordinator, and brings the
+/// results back to the event loop.</summary>
+internal sealed class RemoteEffects(HostedPartitions host, ICluster cluster, LogFolders folders, ILogger log)
+{
+    public void WriteIsr(HostedPartition partition, WriteIsr order)
+    {
+        folders.FlushJournals();       // A restarted leader must know that it may have changed the ISR (REPL-LEAD-3).
+        host.Watch(WriteIsrAsync(partition, order));
+    }
+
+    public void ReadState(HostedPartition partition, ReadState order) => host.Watch(ReadStateAsync(partition, order));
+
+    public async Task<PartitionState?> ReadStateAsync(HostedPartition partition)
+    {
+        try
+        {
+            return await cluster.ReadState(partition.Id, partition.Log.TopicId).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            return null;        // The broker is closing, and its partitions are next.
+        }
+    }
+
+    public void NoteSuccessor(PartitionId id, PartitionState stored)
+    {
+        host.LogInfo($"{id}: the ensemble shows that this leader has been replaced: {stored}");
+        (cluster as ILearnsLeaders)?.Learn(id, stored);
+    }
+
+    public void Verify(HostedPartition partition, VerifyTransaction order, string transactionalId) =>
+        host.Watch(VerifyAsync(partition, order, transactionalId));
+
+    private async Task WriteIsrAsync(HostedPartition partition, WriteIsr order)
+    {
+        int? version = null;
+        try
+        {
+            version = await cluster.WriteIsr(partition.Id, order, partition.Log.TopicId).ConfigureAwait(false);
+        }
+        catch (Exception e) when (e is IOException or OperationCanceledException)
+        {
+            log.LogWarning("{Partition}: the ISR change failed ({Order}): {Why}", partition.Id, order, e.Message);
+        }
+        host.Post(Work.Of(() => partition.Take(
+            version is { } v ? new IsrWritten(order.LeaderEpoch, v) : new IsrWriteFailed(order.LeaderEpoch))));
+    }
+
+    private async Task ReadStateAsync(HostedPartition partition, ReadState order)
+    {
+        try
+        {
+            var state = await cluster.ReadState(partition.Id, partition.Log.TopicId).ConfigureAwait(false);
+            host.Post(Work.Of(() => partition.Take(new StateRead(order.LeaderEpoch, state))));
+        }
+        catch (OperationCanceledException)
+        {
+            // The broker is closing, and its partitions are next.
+        }
+    }
+
+    private async Task VerifyAsync(HostedPartition partition, VerifyTransaction order, string transactionalId)
+    {
+        var error = host.Verifier is { } verify && host.Live.TransactionPartitionVerificationEnable
+            ? await verify(transactionalId, order.ProducerId, order.Epoch, partition.Id).ConfigureAwait(false)
+            : ErrorCode.None;
+        host.Post(Work.Of(() => partition.Take(new TransactionVerified(order.Token, (ReplicaError)error))));
+    }
+}
