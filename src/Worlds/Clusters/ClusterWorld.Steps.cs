@@ -278,8 +278,8 @@ public sealed partial record ClusterWorld
         {
             ThrowIfEndless(steps);
             var step = _setup.Registrars[i].Take(world.Broker(i).Registration, next);
-            world = world.With(i, world.Broker(i) with { Registration = step.State })
-                .Judged(ModelVerdicts.Of(_setup, i, world.Broker(i).Registration, next, step));
+            world = world.With(i, world.Broker(i) with { Registration = step.State }).Judged(
+                ModelVerdicts.Of(_setup.Partition, _setup.Registrars[i], i, world.Broker(i).Registration, next, step));
             foreach (var effect in step.Effects)
             {
                 switch (effect)
@@ -369,8 +369,8 @@ public sealed partial record ClusterWorld
         var world = With(i, broker with { Seen = seen with { MetadataEpoch = 0, MetadataBrokerEpoch = default } }) with
         {
             _trail = TrailWith($"→{i + 1} {refused}{request}"),
-            _broken = _broken
-                ?? ModelVerdicts.OfFence(_setup, i, broker.Seen, request, correlation, mine, granted, (error, seen)),
+            _broken = _broken ?? ModelVerdicts.Of(
+                _setup.Partition, _setup.Fence, i, broker.Seen, request, correlation, mine, granted, (error, seen)),
         };
         if (error == ErrorCode.StaleControllerEpoch) world = world with { _reached = world._reached | Goal(2) };
         if (error == ErrorCode.StaleBrokerEpoch) world = world with { _reached = world._reached | Goal(3) };

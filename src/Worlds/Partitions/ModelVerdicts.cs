@@ -3,7 +3,6 @@ using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
-using Reference.Worlds.Clusters;
 
 namespace Reference.Worlds.Partitions;
 
@@ -27,16 +26,15 @@ internal static class ModelVerdicts
             ? Explain(ControllerJudge.OfReadmission(stored, setup.AllBrokers, broker), broker.Value, "registering")
             : null;
 
-    public static Breach? Of(ClusterSetup setup, int i, RegistrarState before, Input input,
-        Step<RegistrarState, Effect> step) =>
-        !OperatingSystem.IsBrowser() && Judges(setup.Partition.CheckedIds, setup.Registrars[i])
+    public static Breach? Of(IsrSetup setup, Registrar core, int i, RegistrarState before, Input input,
+        Step<RegistrarState, Effect> step) => !OperatingSystem.IsBrowser() && Judges(setup.CheckedIds, core)
             ? Explain(AdmissionJudge.OfRegistrar(before, input, step), i + 1, input)
             : null;
 
-    public static Breach? OfFence(ClusterSetup setup, int i, ControllerSeen before, ControllerRequest request,
-        int correlation, BrokerEpoch mine, int granted, (ErrorCode, ControllerSeen) result) =>
-        !OperatingSystem.IsBrowser() && Judges(setup.Partition.CheckedIds, setup.Fence)
-            ? Explain(AdmissionJudge.OfFence(before, request, correlation, mine, granted, result), i + 1, request)
+    public static Breach? Of(IsrSetup setup, ControllerFence core, int i, ControllerSeen before,
+        ControllerRequest request, int correlation, BrokerEpoch mine, int granted, (ErrorCode, ControllerSeen) after) =>
+        !OperatingSystem.IsBrowser() && Judges(setup.CheckedIds, core)
+            ? Explain(AdmissionJudge.OfFence(before, request, correlation, mine, granted, after), i + 1, request)
             : null;
 
     public static Verdict Explain(Refusal refusal, string kind, int node, object input) =>

@@ -455,7 +455,7 @@ public sealed class SmallCluster
             if (!invariant.Holds(step.State)) Assert.Fail(WithLog(invariant.ToString()));
         foreach (var invariant in ControllerState.StepInvariants)
             if (!invariant.Holds((before, step.State))) Assert.Fail(WithLog(invariant.ToString()));
-        if (!Planted.IsIn(node.Controller)) Assert.Null(node.Controller.Refuses(before, input, step));
+        if (node.Controller.GetType() == typeof(Controller)) Assert.Null(node.Controller.Refuses(before, input, step));
         foreach (var effect in step.Effects) Run(node, forController: true, effect);
     }
 
