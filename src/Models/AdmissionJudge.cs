@@ -20,7 +20,7 @@ internal static class AdmissionJudge
     {
         var heard = input switch
         {
-            Connected m => create_Connect(m.Session),
+            Connected m when step.Ignored is null => create_Connect(m.Session),
             Wrote { Error: MetadataError.None } m when was.Phase == RegistrarPhase.Registering =>
                 create_Registered(m.Zxid),
             Found { Entries: [_, { Node: { } own }] } when step.State.Phase == RegistrarPhase.Registered =>

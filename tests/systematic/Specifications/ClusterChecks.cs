@@ -42,7 +42,7 @@ public class ClusterChecksTests
     [Theory, InlineData(typeof(ElectsAnyLiveReplica), "CTRL-INV-15"), InlineData(typeof(KeepsOldIsr), "CTRL-INV-16")]
     public void The_comparison_with_the_stored_partition_state_finds_a_wrong_controller(Type wrong, string invariant)
     {
-        var setup = ClusterWorlds.Cluster(Rules.Correct.With(wrong), brokers: 2, minInSync: 1, records: 0);
+        var setup = ClusterWorlds.Cluster(Rules.Correct.With(wrong), [invariant], brokers: 2, minInSync: 1, records: 0);
         var stage = new Stage<ClusterWorld>(() => ClusterWorld.Start(setup)) { World = "cluster", Nodes = 2 };
 
         var found = stage.Simulate(seed: 1, runs: 1000, budget: null, stepsPerRun: 250).Found;
