@@ -1,15 +1,8 @@
 using System.CommandLine;
-using System.Runtime.InteropServices;
 using Reference.Bench;
 using Reference.Bench.Growth;
 using Reference.Bench.HalfDead;
 using Reference.Commands;
-
-// Otherwise Debian's older librdkafka is loaded if it is installed, and a consumer misses one of its functions.
-var librdkafka = Path.Combine(
-    AppContext.BaseDirectory, "runtimes", RuntimeInformation.RuntimeIdentifier, "native", "centos8-librdkafka.so");
-NativeLibrary.SetDllImportResolver(typeof(Confluent.Kafka.Library).Assembly,
-    (name, _, _) => name == "librdkafka" && NativeLibrary.TryLoad(librdkafka, out var library) ? library : 0);
 
 var dir = new Option<string?>("--dir")
 {
