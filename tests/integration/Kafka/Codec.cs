@@ -24,7 +24,7 @@ public sealed class Codec
             RoundTripMethod.MakeGenericMethod(type).Invoke(null, [version, ApiOf(key).Flexible.Contains(version)]);
     }
 
-    [Theory, MemberData(nameof(AllVersions))]
+    [Theory, MemberData(nameof(AllVersions)), Trait("Tier", "Full")]
     public void An_incomplete_message_is_refused(ApiKey key, short version)
     {
         var (request, response) = MessagesOf(ApiOf(key));

@@ -122,6 +122,7 @@ public class BatchCheckTests
     [InlineData(Compression.Snappy)]
     [InlineData(Compression.Lz4)]
     [InlineData(Compression.Zstd)]
+    [Trait("Tier", "Full")]
     public void Random_damage_in_a_compressed_batch_throws_no_exception(Compression codec)
     {
         var plain = Enumerable.Range(0, 300)

@@ -84,7 +84,7 @@ public class LogCompactionTests : LogOnDisk
         Assert.Equal((end, "key 0", "next"), Records(log)[^1]);
     }
 
-    [Fact, Trait("Rule", "LOG-COMPACT-2")]
+    [Fact, Trait("Rule", "LOG-COMPACT-2"), Trait("Tier", "Full")]
     public void Compaction_never_changes_the_latest_value_of_a_key() =>
         Gen.Select(Gen.Select(Gen.Int[0, 6], Gen.Int[-1, 9]).Array[0, 120], Gen.Int[1, 4]).Sample((written, passes) =>
         {

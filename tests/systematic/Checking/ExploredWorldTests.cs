@@ -8,7 +8,7 @@ namespace Reference.Systematic.Checking;
 /// <summary>Explores every listed world, and compares the results with the table in docs/states.md.</summary>
 public class ExploredWorldTests
 {
-    private const long Small = 25_000, Medium = 500_000, Beginning = 20_000;
+    private const long Small = 10_000, Medium = 500_000, Beginning = 20_000;
     private const string Advice = "if the change is meant: dotnet run -c Release --project tests/systematic -- states";
 
     private static readonly Dictionary<string, StateCount> Published = StateCounts.Read();

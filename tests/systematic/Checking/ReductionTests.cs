@@ -76,7 +76,7 @@ public class ReductionTests
         Assert.True(whole.States > reduced.States, $"{reduced}; {whole}");
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void The_model_of_an_ensemble_has_the_same_states_as_its_world()
     {
         var setup = EnsembleWorlds.Oracle(rounds: 1, crashes: 1, breaks: 0, proposals: 1);

@@ -50,7 +50,7 @@ public sealed class ShardingTests : IDisposable
         Refused("isn't the result of a shard", path);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void Merged_shards_of_a_walk_end_at_the_same_failed_run_as_one_walk()
     {
         var walk = new ShardedWalk(ZooBugs.Find("D1")!.Stage, Seed: 1, Runs: 10_000, Steps: 250);

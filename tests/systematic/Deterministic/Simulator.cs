@@ -28,22 +28,22 @@ public class SimulatorTests
     public void A_server_rejoins_after_a_power_failure() =>
         Assert.Empty(Correct.Run(new(1, 1, BrokersFlush: false, [new(0, 100, FaultKind.PowerLoss, 1)])).Findings);
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_follower_acknowledges_promptly_after_a_slow_flush() =>
         Assert.Empty(Correct.Run(new(1, 0, BrokersFlush: true, []) { DiskSlownessMs = 60 }).Findings);
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_broker_recovers_from_a_flipped_bit() =>
         Assert.Empty(Correct.Run(new(1, 1, BrokersFlush: false, [new(0, 100, FaultKind.RottenDisk, 4)])).Findings);
 
-    [Fact, Trait("Rule", "LOG-DIR-2")]
+    [Fact, Trait("Rule", "LOG-DIR-2"), Trait("Tier", "Full")]
     public void A_broker_recovers_from_losing_one_of_two_log_folders()
     {
         Fault[] faults = [new(12_000, 100, FaultKind.EmptyDisk, 4), new(12_500, 100, FaultKind.PowerLoss, 5)];
         Assert.Empty(Correct.Run(new(1, 1, BrokersFlush: true, [.. faults]) { HasTwoLogDirs = true }).Findings);
     }
 
-    [Fact, Trait("Rule", "CTRL-REG-4")]
+    [Fact, Trait("Rule", "CTRL-REG-4"), Trait("Tier", "Full")]
     public void A_broker_with_a_new_disk_waits_for_its_id_while_the_ensemble_has_no_leader()
     {
         Fault newDisk = new(0, 100, FaultKind.EmptyDisk, 5), silentLeader = new(4500, 15_000, FaultKind.Isolation, 3);
@@ -70,7 +70,7 @@ public class SimulatorTests
         File.Delete(file);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void An_acknowledgement_before_the_flush_is_found()
     {
         var failed = Enumerable.Range(1, 20)
@@ -80,7 +80,7 @@ public class SimulatorTests
         Assert.Contains("server 1: the machine loses power", string.Concat(Timeline.Of(failed, withLogs: false)));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_lost_wake_up_is_found_and_shrunk_to_a_run_without_faults()
     {
         var shrunk = Buggy.Shrink(Buggy.Run(new(1, 1, BrokersFlush: true, [new(0, 100, FaultKind.ClockJump, 4)])));

@@ -26,7 +26,7 @@ public class StorageCheckTests
         { "unflushed-snapshot", 3, ["STORE-HISTORY"] },
     };
 
-    [Theory, MemberData(nameof(Bugs))]
+    [Theory, MemberData(nameof(Bugs)), Trait("Tier", "Full")]
     public void A_planted_bug_is_found_and_its_run_repeats(string bug, int seed, string[] properties)
     {
         var failure = Shared.Value.Search(seed, bug, runs => runs < MaxRuns).Failure;
@@ -42,6 +42,7 @@ public class StorageCheckTests
         Assert.Equal(PlantedBug.OfStorage.Select(bug => bug.Name), Bugs.Select(row => (string)row[0]));
 
     [Fact, Trait("Rule", "LOG-RECOVER-1"), Trait("Rule", "LOG-RECOVER-6"), Trait("Rule", "LOG-LEDGER-3")]
+    [Trait("Tier", "Full")]
     public void Without_a_bug_the_storage_agrees_with_its_model()
     {
         var report = Shared.Value.Search(seed: 1, bug: null, runs => runs < 150);

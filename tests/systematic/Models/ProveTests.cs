@@ -7,19 +7,21 @@ namespace Reference.Systematic.Models;
 [Trait("Tier", "Full")]
 public class ProveTests
 {
-    [SolverFact]
-    public async Task The_proofs_hold_and_fail_by_the_name_of_a_lemma_without_a_guard()
+    public static TheoryData<string> Models =>
+        [.. ProvedModel.In(Path.Combine(RuleIndex.Root(), ProvedModel.InRepository)).Select(model => model.Name)];
+
+    [SolverTheory, MemberData(nameof(Models))]
+    public async Task A_model_is_proved_and_its_compiled_form_is_current(string model)
     {
-        var output = await Prove(0, "--guards", "EarnsVote", "ShowsOnlyCommitted", "HeedsReports");
+        var output = await Prove(0, model);
         Assert.Contains("The compiled models are current.", output);
-        Assert.All(ProvedModel.In(Path.Combine(RuleIndex.Root(), ProvedModel.InRepository)),
-            model => Assert.Contains($"{model.Name} is proved", output));
-        Assert.Contains("without EarnsVote (ZAB-VOTE-4), OnGainVote fails at Zab.Events.dfy", output);
+        Assert.Contains($"{model} is proved", output);
     }
 
-    [SolverFact]
-    public async Task A_mistyped_guard_gets_the_nearest_name() =>
-        Assert.Contains("EarnsVote", await Prove(2, "--guards", "EarnVote"));
+    [SolverTheory, InlineData("HeedReports", 2, "HeedsReports")]
+    [InlineData("HeedsReports", 0, "without HeedsReports (CTRL-REBOOT-1), ControllerKeepsInv fails at Admission.")]
+    public async Task A_removed_guard_names_its_lemma_and_a_mistyped_one_its_name(string guard, int code, string why) =>
+        Assert.Contains(why, await Prove(code, "--guards", guard));
 
     private static async Task<string> Prove(int exitCode, params string[] arguments)
     {
@@ -35,8 +37,8 @@ public class ProveTests
         return string.Concat(output);
     }
 
-    private sealed class SolverFactAttribute : FactAttribute
+    private sealed class SolverTheoryAttribute : TheoryAttribute
     {
-        public SolverFactAttribute() => Skip = File.Exists("/usr/bin/z3") ? null : "the package z3 isn't installed";
+        public SolverTheoryAttribute() => Skip = File.Exists("/usr/bin/z3") ? null : "the package z3 isn't installed";
     }
 }

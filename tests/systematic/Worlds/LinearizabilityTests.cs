@@ -71,7 +71,7 @@ public class LinearizabilityTests
         Assert.False(Linearizability.Holds(First, [create, one, Call(Bob, Requests.Set("/b", "y", 0), 4, 5, "v1")]));
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void Both_checks_accept_the_correct_rules()
     {
         for (ulong seed = 0; seed < 400; seed++)
@@ -85,6 +85,7 @@ public class LinearizabilityTests
     [Theory]
     [InlineData(typeof(ServiceWorldTests.SyncAnsweredLocally))]
     [InlineData(typeof(ServiceWorldTests.RefusalAnsweredAsDone))]
+    [Trait("Tier", "Full")]
     public void The_invariants_notice_every_run_that_is_not_linearizable(Type mutant)
     {
         var (wrong, nonlinearizable) = (0, 0);
