@@ -27,8 +27,8 @@ internal sealed record KnownCaller(SessionId Session, ImmutableArray<Identity> I
 
     public static AclList WithoutHashes(AclList acl) => new([.. acl.Entries.Select(WithoutHash)]);
 
-    public KnownCaller With(Identity identity, bool isSuper) => Identities.Contains(identity) ? this
-        : this with { Identities = isSuper ? [.. Identities, identity, Access.Super] : Identities.Add(identity) };
+    public KnownCaller With(Identity identity, bool isSuper) =>
+        this with { Identities = [.. Identities.Union(isSuper ? [identity, Access.Super] : [identity])] };
 
     public override bool May(Permissions permission, AclList acl) => Identities.Contains(Access.Super)
         || acl.Entries.Any(entry => entry.Permissions.HasFlag(permission) && Matches(entry));

@@ -25,7 +25,8 @@ internal sealed partial class SpecifiedService
     private void Send(int node, SendServer e)
     {
         if (e.Message is Forward m)
-            Require(Caused, WriteOf(node, m.Connection, m.Session) is { } asked && AreEqual(asked, m), e);
+            Require(Caused, WriteOf(node, m.Connection, m.Session) is { } asked
+                && AreEqual(asked, m with { Identities = [.. m.Identities.Distinct()] }), e);
         if (e.Message is Revalidated { TimeoutMs: > 0 } granted)
         {
             Grant(granted.Session, e.To, granted.Connection);
