@@ -58,6 +58,8 @@ internal static class PartitionJudge
             StopReplicaReceived => create_Stop(),
             FetchReceived i => create_Note(i.Replica.Value, i.LeaderEpoch.Value, Span(i.LogStart, i.Offset),
                 i.BrokerEpoch != BrokerEpoch.Unknown && i.BrokerEpoch == i.Registered),
+            IsrWritten i when s.Partition is { } newer && newer.Version >= i.Version =>
+                create_Learn(ViewOf(newer with { LeaderEpoch = i.LeaderEpoch }, s.Replicas)),
             IsrWritten i when s is { Lead.Change: { } c, Partition: { } known } => create_Learn(ViewOf(
                 known with { LeaderEpoch = i.LeaderEpoch, Version = i.Version, Isr = c.Isr, Elr = c.Elr }, s.Replicas)),
             StateRead { State: { } stored } => create_Learn(ViewOf(stored, s.Replicas)),

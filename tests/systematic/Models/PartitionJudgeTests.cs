@@ -70,6 +70,11 @@ public class PartitionJudgeTests
         Assert.Null(Given.Rules.Refuses(state, input, state.Take(input)));
     }
 
+    [Fact]
+    public void The_model_allows_a_leader_that_knows_a_newer_state_than_its_write_confirms() => Assert.Null(
+        Reference.Specifications.Catalog.SpecifiedWorlds.All.Single(world => world.Name == "spec-replica")
+            .Unguarded(new(Reference.Checking.Rules.Correct, [])).Simulate(1150763216, 20, stepsPerRun: 1000).Found);
+
     private static Finding? Walk(Func<BrokerId, Replica> core, ImmutableArray<string> checks) =>
         SimulatedRuns.Run("partition3", () => PartitionWorlds.Partition3(core, checks), 1, 200).Found;
 
