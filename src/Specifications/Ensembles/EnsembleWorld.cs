@@ -49,7 +49,7 @@ internal sealed partial class EnsembleWorld(Rules rules) : RandomWorld<EnsembleW
         {
             case Kind.Connect: _links = _links.Connect(node, peer); break;
             case Kind.Deliver: Deliver(peer, node); break;
-            case Kind.Disk: Give(node, new Persisted(1 + Dice.Below(_servers[node].Pending.Length))); break;
+            case Kind.Disk: Give(node, new Persisted(1 + Dice.Below(_servers[node].Pending.Count))); break;
             case Kind.Propose: Give(node, new Proposed(Dice.Payload())); break;
             case Kind.Snapshot: Give(node, _servers[node].NextSnapshotInput); break;
             case Kind.Alarm: RunClock(anyone, Dice.AnyOf(1, 1, 2, 16)); break;
@@ -121,16 +121,11 @@ internal sealed partial class EnsembleWorld(Rules rules) : RandomWorld<EnsembleW
     private void Give(int node, Input input)
     {
         if (Broken is not null) return;
-        var (applied, server) = (_servers[node].Service.Applied, _servers[node].After(input));
+        var server = _servers[node].After(input);
         var step = server.Last;
         _servers = _servers.SetItem(node, server);
-        _links = step.Step.Effects.Aggregate(_links, (links, effect) => effect switch
-        {
-            Send e => links.Send(node, e.To.Value - 1, e.Message),
-            SendSnapshot e => links.Send(node, e.To.Value - 1, new Snap(applied, Payload.Empty)),
-            Disconnect e => links.Close(node, e.Peer.Value - 1),
-            _ => links,
-        });
+        foreach (var (to, message) in server.Sent)
+            _links = message is null ? _links.Close(node, to.Value - 1) : _links.Send(node, to.Value - 1, message);
         _history = _history.After(step.Node, step.Before, input, step.Step);
         Note(server.ToString, node + 1);
         Pin(input, step.Step.Effects);

@@ -86,7 +86,7 @@ internal sealed partial class ObservedServer
         Received { Message: Ping } r => Last.Step.Effects.Contains(new Send(r.From, new Pong())),
         CommitRecalled noted => Service.Applied >= Recalled(noted),
         Proposed p => Last.Step.Effects.Contains(new Persist(new Append(Log.Last, p.Txn))),
-        SnapshotWanted => _snapshot == Service.Applied || Service.Applied == State.Durable.History.Base,
+        SnapshotWanted => _node.Saving?.Last == Service.Applied || Service.Applied == State.Durable.History.Base,
         SnapshotTaken t => State.Durable.History.IndexAfter(t.Zxid)
             == Math.Min(setup.Retained, Last.Before.Durable.History.IndexAfter(t.Zxid)),
         _ => true,

@@ -1,5 +1,6 @@
 using Reference.Checking;
 using Reference.Models;
+using Reference.Worlds.Nodes;
 using Reference.Zab;
 
 namespace Reference.Specifications.Ensembles;
@@ -15,27 +16,28 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         InTurn = new("ZAB-INV-22", "a server sends a message only on an open link, and only when it is its turn");
 
     private readonly ZabJudge? _judge = Planted.IsIn(core) ? null : new(core.Settings);
-
-    /// <summary>The snapshot that is being written.</summary>
-    private Zxid? _snapshot;
+    private PeerNode _node = PeerNode.On(disk);
 
     public NodeId Self => core.Settings.Self;
 
     public NodeState State { get; private set; } = Peer.Recover(disk);
 
     /// <summary>What is certainly on disk.</summary>
-    public Durable Disk { get; private set; } = disk;
+    public Durable Disk => _node.Disk;
 
     /// <summary>What is on disk once the <see cref="Pending"/> writes have finished.</summary>
     public Durable Written { get; private set; } = disk;
 
-    public ImmutableArray<Write> Pending { get; private set; } = [];
+    public Sequence<Write> Pending => _node.Pending;
+
+    /// <summary>The messages of the last step, with null for a link that it has closed.</summary>
+    public ImmutableArray<(NodeId To, Message? Message)> Sent { get; private set; } = [];
 
     public ImmutableSortedDictionary<NodeId, Dialog> Links { get; private set; } =
         ImmutableSortedDictionary<NodeId, Dialog>.Empty;
 
     /// <summary>The last transaction that the service has got, and whether the service may serve clients.</summary>
-    public (Zxid Applied, bool Serves) Service { get; private set; } = (disk.History.Base, false);
+    public (Zxid Applied, bool Serves) Service => (_node.Data.Last, _node.Serves);
 
     public TakenStep Last { get; private set; }
 
@@ -45,7 +47,7 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
     public bool HasLeft =>
         Last.Before.Leader is { } leader && (leader, Last.Before.Round) != (State.Leader, State.Round);
 
-    public Input NextSnapshotInput => _snapshot is { } zxid ? new SnapshotTaken(zxid) : new SnapshotWanted();
+    public Input NextSnapshotInput => _node.Saving?.Last is { } zxid ? new SnapshotTaken(zxid) : new SnapshotWanted();
 
     /// <summary>Whether the server may vote: it has its data, and is no observer.</summary>
     public bool HasVote => Disk.HasVote && IsMember(Self);
@@ -53,7 +55,7 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
     private bool HasJoined => State.Leader is not null && (Last.Before.Leader is null || HasLeft);
 
     /// <summary>Returns the disk after a power failure, which loses a random number of unfinished writes.</summary>
-    public Durable DiskAfterCrash(Dice dice) => DiskAfter(dice.Below(Pending.Length + 1));
+    public Durable DiskAfterCrash(Dice dice) => _node.AfterWrites(dice.Below(Pending.Count + 1)).Disk;
 
     public ObservedServer After(Input input)
     {
@@ -73,12 +75,10 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         + (Last.Input is Started ? $" with {Disk}" : "") + $" at {NowMs} ms: "
         + (Last.Step.Ignored ?? string.Join(", ", Last.Step.Effects));
 
-    private Durable DiskAfter(int writes) => Pending[..writes].Aggregate(Disk, (disk, write) => disk.After(write));
-
     private void Take(Input input)
     {
         var (before, step) = (State, core.Take(State, input));
-        (Last, State) = (new(Self, before, input, step, setup.Members), step.State);
+        (Last, State, Sent) = (new(Self, before, input, step, setup.Members), step.State, []);
         if (HasLeft) Links = Links.ToImmutableSortedDictionary(l => l.Key, l => l.Value with { News = null });
         var isStale = !TryObserve(input);
         Require(Ignores, !isStale && step.Ignored is null || step.Effects.IsEmpty && State == before);
@@ -106,13 +106,11 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
             case Connected c: Links = Links.SetItem(c.Peer, new(NowMs, NowMs, NowMs, IsMember(c.Peer))); break;
             case Disconnected d when !Links.ContainsKey(d.Peer): return false;
             case Disconnected d: Links = Links.Remove(d.Peer); break;
-            case Persisted p: (Disk, Pending) = (DiskAfter(p.Count), Pending[p.Count..]); break;
+            case Persisted p: _node = _node.AfterWrites(p.Count); break;
             case AlarmFired a: _alarms = _alarms.RemoveAll(set => set.Alarm == a.Alarm); break;
             case Proposed: return Service.Serves && Last.Before.Leader == Self;
             case SnapshotTaken t when t.Zxid > Service.Applied: return false;
-            case SnapshotTaken t:
-                (Disk, _snapshot) = (Disk with { History = Disk.History.TrimmedTo(t.Zxid) }, null);
-                break;
+            case SnapshotTaken t: _node = _node.AfterSnapshot(t.Zxid); break;
         }
         return true;
     }
@@ -140,19 +138,16 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
     private void CarryOut(Effect effect)
     {
         Require(Served, SuitsService(effect));
-        switch (effect)
-        {
-            case Send e: Say(e.To, e.Message); break;
-            case SendSnapshot e: Say(e.To, new Snap(Service.Applied, Payload.Empty)); break;
-            case Disconnect e: Close(e.Peer); break;
-            case Persist e: Store(e.Write); break;
-            case SetAlarm e: Set(e.Alarm); break;
-            case Deliver e: Service = Service with { Applied = e.Zxid }; break;
-            case Restore e: Service = Service with { Applied = e.Zxid }; break;
-            case Activate: (Service, _sinceMs) = (Service with { Serves = true }, NowMs); break;
-            case Depose: Service = Service with { Serves = false }; break;
-            case TakeSnapshot e: _snapshot = e.Zxid; break;
-        }
+        if (effect is Persist persist) Store(persist.Write);
+        if (effect is Activate) _sinceMs = NowMs;
+        _node = _node.After(effect, Transmit, Set);
+    }
+
+    private void Transmit(NodeId to, Message? message)
+    {
+        Sent = Sent.Add((to, message));
+        if (message is null) Close(to);
+        else Say(to, message);
     }
 
     private void Say(NodeId to, Message message)
@@ -169,7 +164,7 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
     {
         Require(Careful, MayWrite(write));
         if (write is EnterEpoch && State.Leader == Self) _sinceMs = NowMs;
-        (Written, Pending) = (Written.After(write), Pending.Add(write));
+        Written = Written.After(write);
     }
 
     private void Close(NodeId peer)

@@ -74,7 +74,7 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
         Kind.AnyMessage => From(AnyLink(), all => all.Any()),
         Kind.DoubtfulMessage => From(LeaderOr(AnyLink()), all => all.InTurn(_ => true)),
         Kind.Vote => From(peer, all => all.Ballot()),
-        Kind.Disk => new Persisted(1 + Dice.Below(_server.Pending.Length)),
+        Kind.Disk => new Persisted(1 + Dice.Below(_server.Pending.Count)),
         Kind.Propose => new Proposed(Dice.Payload()),
         Kind.Snapshot => _server.NextSnapshotInput,
         Kind.Disconnect => new Disconnected(AnyLink()),

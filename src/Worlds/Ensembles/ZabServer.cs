@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using Reference.Checking;
-using Reference.Worlds.Partitions;
+using Reference.Worlds.Nodes;
 using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
@@ -89,10 +89,9 @@ public sealed partial record ZabServer(
         switch (move)
         {
             case LocalMove.Persist:
-                var disk = this;
-                for (var w = 0; w < number; w++) disk = AfterWrite(disk, Pending[w]);
+                var disk = On(Node().AfterWrites(number));
                 if (disk.Disk.History != Disk.History) disk = disk with { Synced = null };
-                return (disk with { Pending = Pending.RemoveFirst(number) }).Take(setup, i, new Persisted(number));
+                return disk.Take(setup, i, new Persisted(number));
             case LocalMove.Alarm:
                 return (this with { Alarms = Alarms & ~(1 << number) }).Take(setup, i, new AlarmFired((Alarm)number));
             case LocalMove.Propose:
@@ -104,18 +103,11 @@ public sealed partial record ZabServer(
             case LocalMove.Snapshot:
                 return Take(setup, i, new SnapshotWanted());
             case LocalMove.SnapshotDone:
-                var (zxid, content) = Snapshot!.Value;
-                var trimmed = this with
-                {
-                    Snapshot = null,
-                    DiskSnapshot = content,
-                    Disk = Disk with { History = Disk.History.TrimmedTo(zxid) },
-                };
-                return trimmed.Take(setup, i, new SnapshotTaken(zxid));
+                var zxid = Snapshot!.Value.Zxid;
+                return On(Node().AfterSnapshot(zxid)).Take(setup, i, new SnapshotTaken(zxid));
             case LocalMove.Crash:
                 if (number > Pending.Count) return new(With(Disk with { History = Synced! }), null, [], 1);
-                var left = this;
-                for (var w = 0; w < number; w++) left = AfterWrite(left, Pending[w]);
+                var left = On(Node().AfterWrites(number));
                 if (!setup.SyncsWhatItReads && left.Disk.History != Disk.History)
                     left = left with { Synced = Synced ?? Disk.History };
                 left = left with { State = null, Pending = [], Alarms = 0, Applied = [], Snapshot = null };
@@ -141,41 +133,30 @@ public sealed partial record ZabServer(
         var before = State!;
         var step = setup.Peers[i].Take(before, input);
         if (setup.Scope != ZabScope.Detailed) step = step with { State = Simplify(setup.Scope, step.State) };
-        var server = this with { State = step.State };
-        var links = ImmutableArray.CreateBuilder<LinkEffect>();
-        foreach (var effect in step.Effects)
+        var (node, alarms, links) = (Node(), Alarms, ImmutableArray.CreateBuilder<LinkEffect>());
+        foreach (var effect in step.Effects) node = node.After(effect, Send, SetAlarm);
+        var next = On(node) with { State = step.State, Alarms = alarms };
+        return new(next, (before, input, step), links.DrainToImmutable());
+
+        void Send(NodeId to, Message? message)
         {
-            switch (effect)
-            {
-                case Send send when IsSimulated(setup.Scope, send.Message):
-                    links.Add(new(send.To.Value - 1, send.Message));
-                    break;
-                case SendSnapshot snapshot:
-                    var last = server.Applied.IsEmpty ? Zxid.Zero : server.Applied[^1].Zxid;
-                    links.Add(new(snapshot.To.Value - 1, new Snap(last, Content(server.Applied))));
-                    break;
-                case Disconnect disconnect:
-                    links.Add(new(disconnect.Peer.Value - 1, null));
-                    break;
-                case Reference.Zab.Persist persist:
-                    server = server with { Pending = server.Pending.Add(persist.Write) };
-                    break;
-                case SetAlarm alarm when setup.Scope == ZabScope.Detailed:
-                    server = server with { Alarms = server.Alarms | 1 << (int)alarm.Alarm };
-                    break;
-                case Deliver deliver:
-                    server = server with { Applied = server.Applied.Add(new(deliver.Zxid, deliver.Txn)) };
-                    break;
-                case Restore restore:
-                    server = server with { Applied = Content(restore.Content) };
-                    break;
-                case TakeSnapshot taken:
-                    server = server with { Snapshot = (taken.Zxid, server.Applied) };
-                    break;
-            }
+            if (message is null || IsSimulated(setup.Scope, message)) links.Add(new(to.Value - 1, message));
         }
-        return new(server, (before, input, step), links.DrainToImmutable());
+
+        void SetAlarm(Alarm alarm) => alarms |= setup.Scope == ZabScope.Detailed ? 1 << (int)alarm : 0;
     }
+
+    private PeerNode Node() => new(Disk, Pending, PeerNode.Service.Of(Applied), new(Disk.History.Base, DiskSnapshot),
+        Snapshot is var (zxid, content) ? new(zxid, content) : null);
+
+    private ZabServer On(PeerNode node) => this with
+    {
+        Disk = node.Disk,
+        DiskSnapshot = node.Saved.Entries ?? [],
+        Pending = node.Pending,
+        Applied = node.Data.Entries ?? [],
+        Snapshot = node.Saving is var (zxid, content) ? (zxid, content ?? []) : null,
+    };
 
     /// <summary>The timer that can end the server's current ZAB phase by firing. Null if no such timer is
     /// running.</summary>
@@ -247,40 +228,10 @@ public sealed partial record ZabServer(
                 id.Value == leader + 1 ? Standing.Leading : Standing.Following)),
     };
 
-    /// <summary>Applies one write to a simulated server's disk, and returns the updated server.</summary>
-    /// <remarks>A transaction that the snapshot already contains is skipped, as after a real restart.</remarks>
-    private static ZabServer AfterWrite(ZabServer server, Write write) => write switch
-    {
-        Append a when a.Zxid <= server.Disk.History.Base => server,
-        InstallSnapshot s => server with { Disk = server.Disk.After(write), DiskSnapshot = Content(s.Content) },
-        _ => server with { Disk = server.Disk.After(write) },
-    };
-
     private static Payload PayloadOf(int number)
     {
         var bytes = new byte[4];
         BinaryPrimitives.WriteInt32BigEndian(bytes, number);
         return new(bytes);
-    }
-
-    /// <summary>Creates a snapshot of the applied transactions. The snapshot contains the zxid and the content of each
-    /// transaction.</summary>
-    private static Payload Content(Sequence<Entry> applied)
-    {
-        var bytes = new byte[applied.Count * 12];
-        for (var e = 0; e < applied.Count; e++)
-        {
-            BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(e * 12), applied[e].Zxid.Value);
-            applied[e].Txn.Bytes.Span.CopyTo(bytes.AsSpan(e * 12 + 8));
-        }
-        return new(bytes);
-    }
-
-    private static Sequence<Entry> Content(Payload snapshot)
-    {
-        var applied = Sequence<Entry>.Empty;
-        for (var bytes = snapshot.Bytes; bytes.Length > 0; bytes = bytes[12..])
-            applied = applied.Add(new(new(BinaryPrimitives.ReadInt64BigEndian(bytes.Span)), new(bytes[8..12])));
-        return applied;
     }
 }

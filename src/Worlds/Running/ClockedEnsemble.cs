@@ -1,5 +1,6 @@
 using Reference.Checking;
 using Reference.Worlds.Ensembles;
+using Reference.Worlds.Nodes;
 using Reference.Zab;
 
 namespace Reference.Worlds.Running;
@@ -19,7 +20,7 @@ internal sealed class ClockedEnsemble : ClockedCluster
     }))];
 
     private ImmutableArray<NodeState> _states = [.. Members.Select(_ => Peer.Recover(Durable.New))];
-    private ImmutableArray<Durable> _disks = [.. Members.Select(_ => Durable.New)];
+    private ImmutableArray<PeerNode> _hosts = [.. Members.Select(_ => PeerNode.On(Durable.New))];
 
     /// <summary>The open links. The link between servers a and b has bit a + b.</summary>
     private int _links;
@@ -66,7 +67,8 @@ internal sealed class ClockedEnsemble : ClockedCluster
 
     protected override void OnRestarted(int node)
     {
-        _states = _states.SetItem(node - 1, Peer.Recover(_disks[node - 1]));
+        SetHost(node, PeerNode.On(_hosts[node - 1].Disk));
+        _states = _states.SetItem(node - 1, Peer.Recover(_hosts[node - 1].Disk));
         Take(node, new Started());
     }
 
@@ -85,7 +87,7 @@ internal sealed class ClockedEnsemble : ClockedCluster
 
     protected override NodePicture DrawNode(int node, long atMs)
     {
-        var (state, disk) = (_states[node - 1], _disks[node - 1]);
+        var (state, disk) = (_states[node - 1], _hosts[node - 1].Disk);
         List<Block> stored = [new(BlockKind.Epoch, ZabText.Epoch(disk.CurrentEpoch))];
         if (disk.AcceptedEpoch != disk.CurrentEpoch)
             stored.Add(new(BlockKind.Epoch, ZabText.Promise(disk.AcceptedEpoch)));
@@ -131,17 +133,24 @@ internal sealed class ClockedEnsemble : ClockedCluster
         _links &= ~LinkOf(node, peer);
     }
 
-    private void Transmit(int from, int to, Message message) => Send(from, to, message, ZabText.Of(message),
-        isRoutine: message is Ping or Pong, isLost: (_links & LinkOf(from, to)) == 0);
+    private void Transmit(int from, int to, Message? message)
+    {
+        var isLost = (_links & LinkOf(from, to)) == 0;
+        if (message is null) Close(from, to);
+        else Send(from, to, message, ZabText.Of(message), isRoutine: message is Ping or Pong, isLost: isLost);
+    }
 
     private void FinishWrites(int node)
     {
-        var writes = _states[node - 1].Outstanding.Writes;
-        _disks = _disks.SetItem(node - 1, writes.Aggregate(_disks[node - 1], (disk, write) => disk.After(write)));
+        var writes = _hosts[node - 1].Pending;
+        SetHost(node, _hosts[node - 1].AfterWrites(writes.Count));
         var many = writes.Count > 2 ? writes.OfType<Append>().LastOrDefault() : null;
         Note(node, many is null ? $"saves {ZabText.Of(writes)}" : $"saves up to {many.Zxid}");
         Take(node, new Persisted(writes.Count));
-        if (_disks[node - 1].History.Entries.Count > 2 * Kept) Take(node, new SnapshotWanted());
+        if (_hosts[node - 1].Disk.History.Entries.Count > 2 * Kept) Take(node, new SnapshotWanted());
+        if (_hosts[node - 1].Saving is not { } snapshot) return;
+        Take(node, new SnapshotTaken(snapshot.Last));
+        SetHost(node, _hosts[node - 1].AfterSnapshot(_states[node - 1].Durable.History.Base));
     }
 
     private void Take(int node, Input input)
@@ -153,28 +162,14 @@ internal sealed class ClockedEnsemble : ClockedCluster
         Narrate(node, input, before, step.State);
         foreach (var effect in step.Effects)
         {
-            switch (effect)
-            {
-                case Send send: Transmit(node, send.To.Value, send.Message); break;
-                case SendSnapshot send:
-                    Transmit(node, send.To.Value, new Snap(step.State.Delivered, Payload.Empty));
-                    break;
-                case Disconnect link: Close(node, link.Peer.Value); break;
-                case SetAlarm set: SetTimer(node, set.Alarm, MsOf(set.Alarm)); break;
-                case Persist when DueMs(node, new Sync()) is null: SetTimer(node, new Sync(), DiskMs); break;
-                case TakeSnapshot snapshot: Trim(node, snapshot.Zxid); break;
-            }
+            SetHost(node, _hosts[node - 1].After(effect,
+                (to, message) => Transmit(node, to.Value, message), alarm => SetTimer(node, alarm, MsOf(alarm))));
+            if (!_hosts[node - 1].Pending.IsEmpty && DueMs(node, new Sync()) is null)
+                SetTimer(node, new Sync(), DiskMs);
         }
     }
 
-    /// <summary>Replaces old transactions by a snapshot, which is empty, because the transactions are.</summary>
-    private void Trim(int node, Zxid zxid)
-    {
-        Take(node, new SnapshotTaken(zxid));
-        var disk = _disks[node - 1];
-        var history = disk.History.TrimmedTo(_states[node - 1].Durable.History.Base);
-        _disks = _disks.SetItem(node - 1, disk with { History = history });
-    }
+    private void SetHost(int node, PeerNode host) => _hosts = _hosts.SetItem(node - 1, host);
 
     private void Narrate(int node, Input input, NodeState before, NodeState after)
     {
