@@ -1,5 +1,7 @@
 using System.CommandLine;
+using System.Runtime.InteropServices;
 using System.Text.Json.Nodes;
+using Reference.Checking.Purity;
 
 namespace Reference.Checking.Tools;
 
@@ -47,12 +49,16 @@ public static class ExploreCommand
             Description = "Don't skip states that can't show anything new. The exploration then takes longer.",
         };
         var json = new Option<string?>("--json") { Description = "Write the results to this file." };
+        var checkpoint = new Option<string?>("--checkpoint")
+        {
+            Description = "Save the search in this file at Ctrl+C or --max-states. If the file exists, continue it.",
+        };
         var save = new SaveOption();
         var command = new Command("explore",
             "Visit every state that a small simulated system can reach, and check all invariants. "
             + $"Example: explore {example}")
         {
-            world, list, nightly, quick, seed, max, workers, unreduced, json, save,
+            world, list, nightly, quick, seed, max, workers, unreduced, json, checkpoint, save,
         };
         command.Validators.Add(result =>
         {
@@ -78,12 +84,20 @@ public static class ExploreCommand
                     + string.Join(", ", worlds.Select(w => w.Name)));
                 return 2;
             }
+            var kept = parsed.GetValue(checkpoint);
+            if (kept is not null && chosen.Count() > 1)
+            {
+                Console.Error.WriteLine("a checkpoint keeps one search, so name one world");
+                return 2;
+            }
             var results = new JsonArray();
             var violations = 0;
             foreach (var each in chosen)
             {
                 var bounds = new Bounds(parsed.GetValue(max), Workers: parsed.GetValue(workers));
-                var found = Explore(each, new(parsed.GetValue(seed), !parsed.GetValue(unreduced), bounds));
+                var request = new ExplorationRequest(parsed.GetValue(seed), !parsed.GetValue(unreduced), bounds);
+                var found = kept is null ? Explore(each, request) : ExploreWithCheckpoint(each, request, kept);
+                if (found is null) return 2;
                 if (found.Violation is { } violation)
                 {
                     violations++;
@@ -99,8 +113,34 @@ public static class ExploreCommand
         return command;
     }
 
+    /// <summary>The first signal stops and saves the search, and a second one ends the process. Returns null if the
+    /// checkpoint can't be used.</summary>
+    private static Exploration? ExploreWithCheckpoint(ExploredWorld world, ExplorationRequest request, string file)
+    {
+        using var stop = new CancellationTokenSource();
+        using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
+        using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
+        var search = $"{world.Name} --seed {request.Seed}{(request.Reduced ? "" : " --no-reduction")}";
+        try
+        {
+            var checkpoint = new CheckpointFile(file, search, stop.Token);
+            return Explore(world, request with { Bounds = request.Bounds with { Checkpoint = checkpoint } });
+        }
+        catch (Exception e) when (e is RefusalException or IOException or UnauthorizedAccessException)
+        {
+            Console.Error.WriteLine(e is RefusalException ? e.Message : $"can't use the checkpoint: {e.Message}");
+            return null;
+        }
+
+        void Stop(PosixSignalContext signal)
+        {
+            signal.Cancel = !stop.IsCancellationRequested;
+            stop.Cancel();
+        }
+    }
+
     /// <summary>Explores a simulation, and prints the progress and the totals.</summary>
-    private static Exploration Explore(ExploredWorld world, ExplorationRequest request)
+    internal static Exploration Explore(ExploredWorld world, ExplorationRequest request)
     {
         if (!request.Reduced && world.MakeUnreduced is null)
             Console.Error.WriteLine($"{world.Name}: --no-reduction has no effect on this world");
@@ -138,31 +178,4 @@ public static class ExploreCommand
         ["chain"] = found.Chain.ToString("x16"),
         ["peakFrontier"] = found.PeakFrontier,
     };
-
-    /// <summary>Prints the progress every two seconds if standard error is a terminal.</summary>
-    private sealed class ProgressLine(string name)
-    {
-        private double _next = 2;
-        private (long States, double Seconds) _last;
-        private readonly bool _isTerminal = !Console.IsErrorRedirected;
-
-        public void Print(Progress p)
-        {
-            if (!_isTerminal || p.Seconds < Volatile.Read(ref _next)) return;
-            lock (this)
-            {
-                if (p.Seconds < _next) return;
-                var rate = (p.States - _last.States) / Math.Max(0.1, p.Seconds - _last.Seconds);
-                Console.Error.Write($"\r{name}: depth {p.Depth}, {p.States:N0} states, {rate:N0}/s, {p.Frontier:N0} "
-                    + $"states waiting: at least {p.Frontier / Math.Max(1, rate):N0} s more   ");
-                _last = (p.States, p.Seconds);
-                _next = p.Seconds + 2;
-            }
-        }
-
-        public void End()
-        {
-            if (_isTerminal) Console.Error.Write("\r" + new string(' ', 110) + "\r");
-        }
-    }
 }

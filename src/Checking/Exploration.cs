@@ -21,6 +21,13 @@ public sealed record Bounds(long MaxStates = 100_000_000, int MaxDepth = int.Max
     /// <remarks>If this function is set, the explorer stops as soon as it finds a broken invariant, without visiting
     /// the remaining states of the same depth.</remarks>
     public Func<int, long, bool>? GoesOn { get; init; }
+
+    internal ICheckpoint? Checkpoint { get; init; }
+
+    /// <summary>The bounds for a model that remembers what the search has seen, which no checkpoint keeps.</summary>
+    internal Bounds ForModelWithMemory() => Checkpoint is null
+        ? this with { Workers = 1 }
+        : throw new Purity.RefusalException("the search of this world can't be continued. Leave out --checkpoint.");
 }
 
 /// <summary>A progress report from an exhaustive search through the states of a simulation.</summary>

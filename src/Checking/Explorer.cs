@@ -10,7 +10,7 @@ namespace Reference.Checking;
 /// level before the next one begins. Only the current level and the next one hold whole states. Of an older state, the
 /// explorer keeps a fingerprint (8 bytes) and how it was reached (6 bytes). Source: Stern and Dill, "Improved
 /// probabilistic verification by hash compaction" (1995).</remarks>
-public static class Explorer
+public static partial class Explorer
 {
     private const int ChunkSize = 512;
 
@@ -29,7 +29,7 @@ public static class Explorer
         public uint Number;
     }
 
-    private sealed class Search<TState>
+    private sealed partial class Search<TState>
     {
         private readonly IModel<TState> _model;
         private readonly Bounds _bounds;
@@ -40,6 +40,7 @@ public static class Explorer
         private readonly ulong _mask;
         private List<Item<TState>[]> _level = [];
         private readonly System.Collections.Concurrent.ConcurrentBag<Item<TState>[]> _free = [];
+        private readonly List<ulong> _levelSums = [];
         private int _next;
         private long _states, _peak;
         private int _depth;
@@ -56,11 +57,8 @@ public static class Explorer
 
         public Exploration Run()
         {
-            var hash = new Fingerprint(0);
-            var index = 0;
-            foreach (var state in _model.Initial) _workers[0].AddInitial(state, index++);
-            hash.Add(EndLevel());
-            while (_level.Count > 0 && _found is null && _stop is null)
+            if (OperatingSystem.IsBrowser() || _bounds.Checkpoint?.Load(Load) is not true) Begin();
+            while ((_level.Count > 0 || _workers[0].HasFound) && _found is null && _stop is null)
             {
                 if (_depth >= _bounds.MaxDepth) { _stop = $"bound reached at depth {_depth}, the maximum"; break; }
                 while (_next < _level.Count && _stop is null)
@@ -71,9 +69,19 @@ public static class Explorer
                 }
                 if (_stop is not null) break;
                 _depth++;
-                hash.Add(EndLevel());
+                _levelSums.Add(EndLevel());
             }
+            if (!OperatingSystem.IsBrowser() && _found is null && _stop is not null) _bounds.Checkpoint?.Save(Save);
+            var hash = new Fingerprint(0);
+            foreach (var sum in _levelSums) hash.Add(sum);
             return BuildResult(hash.Value);
+        }
+
+        private void Begin()
+        {
+            var index = 0;
+            foreach (var state in _model.Initial) _workers[0].AddInitial(state, index++);
+            _levelSums.Add(EndLevel());
         }
 
         private void WorkInParallel()
@@ -155,12 +163,11 @@ public static class Explorer
             var initial = _origins.Of(number).Step;
             var state = _model.Initial.ElementAt(initial);
             var moves = ImmutableArray.CreateBuilder<Move>();
+            var finder = new StepFinder<TState>(_model);
             foreach (var step in steps)
             {
-                var taken = new StepFinder<TState>(_model, step);
-                taken.ExpandAll(state);
-                moves.AddRange(taken.Moves);
-                state = taken.Next;
+                state = finder.SuccessorsOf(state)[step];
+                moves.AddRange(finder.Ways[step]);
             }
             return new(initial, moves.ToImmutable(), broken) { Kinds = _model.Kinds };
         }
@@ -181,6 +188,10 @@ public static class Explorer
             private uint _parent = Origins.None;
             private int _step;
             private uint _block, _blockEnd;
+
+            public long[][] Counters => [Moves, Reached, Limits];
+
+            public bool HasFound => _found > 0;
 
             public void AddInitial(TState state, int index)
             {
@@ -205,6 +216,8 @@ public static class Explorer
                         ExpandAll(chunk[i].State);
                     }
                     PublishCount();
+                    if (search._bounds.Checkpoint is { IsStopWanted: true })
+                        search._stop = $"interrupted at depth {search._depth}";
                     if ((at & 63) != 0) continue;
                     search.CheckBounds();
                     search.ReportProgress((long)(search._level.Count - at) * ChunkSize);
@@ -261,7 +274,13 @@ public static class Explorer
             {
                 number = Origins.None;
                 if (!search._seen.Add(fingerprint)) return false;
-                number = NewNumber();
+                Enqueue(state, fingerprint, number = NewNumber());
+                _unpublished++;
+                return true;
+            }
+
+            public void Enqueue(in TState state, ulong fingerprint, uint number)
+            {
                 if (_filled == _open.Length)
                 {
                     if (_open.Length > 0) _full.Add(_open);
@@ -271,8 +290,6 @@ public static class Explorer
                 _open[_filled++] = new() { State = state, Number = number };
                 _sum += fingerprint;
                 _found++;
-                _unpublished++;
-                return true;
             }
 
             private uint NewNumber()
@@ -341,18 +358,26 @@ public static class Explorer
         }
     }
 
-    private sealed class StepFinder<TState>(IModel<TState> model, int step) : Expansion<TState>(model)
+    private sealed class StepFinder<TState>(IModel<TState> model) : Expansion<TState>(model)
     {
-        private int _at;
+        private List<TState> _successors = [];
 
-        public ImmutableArray<Move> Moves { get; private set; } = [];
+        /// <summary>The moves that lead to each of the latest successors.</summary>
+        public List<Move[]> Ways { get; } = [];
 
-        public TState Next { get; private set; } = default!;
+        public List<TState> SuccessorsOf(in TState state)
+        {
+            _successors = [];
+            Ways.Clear();
+            ExpandAll(state);
+            return _successors;
+        }
 
         public override void Add(Move move, in TState next, Broken? broken = null, ulong reached = 0)
         {
             if (broken is null && IsFoundElsewhere(move, next)) return;
-            if (_at++ == step) (Moves, Next) = ([.. PassedMoves(), move], next);
+            _successors.Add(next);
+            Ways.Add([.. PassedMoves(), move]);
         }
 
         protected override void CountMove(Move move, ulong reached)
@@ -362,34 +387,5 @@ public static class Explorer
         public override void Limited(int limit)
         {
         }
-    }
-
-    /// <summary>Remembers how the explorer first reached each state. So the explorer can later reconstruct the run that
-    /// led to a state.</summary>
-    private sealed class Origins
-    {
-        public const uint None = uint.MaxValue;
-        private const int BlockBits = 16;
-        private readonly uint[]?[] _parents = new uint[1 << (32 - BlockBits)][];
-        private readonly ushort[]?[] _steps = new ushort[1 << (32 - BlockBits)][];
-        private int _blocks;
-
-        public (uint From, uint To) NewBlock()
-        {
-            var block = Interlocked.Increment(ref _blocks) - 1;
-            _parents[block] = new uint[1 << BlockBits];
-            _steps[block] = new ushort[1 << BlockBits];
-            return ((uint)block << BlockBits, ((uint)block + 1) << BlockBits);
-        }
-
-        public void Set(uint number, uint parent, int step)
-        {
-            _parents[number >> BlockBits]![number & ((1 << BlockBits) - 1)] = parent;
-            _steps[number >> BlockBits]![number & ((1 << BlockBits) - 1)] = checked((ushort)step);
-        }
-
-        public (uint Parent, int Step) Of(uint number) =>
-            (_parents[number >> BlockBits]![number & ((1 << BlockBits) - 1)],
-                _steps[number >> BlockBits]![number & ((1 << BlockBits) - 1)]);
     }
 }

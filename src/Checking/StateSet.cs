@@ -11,6 +11,8 @@ public sealed class StateSet(int capacityBits)
 
     public long Capacity => _slots.LongLength;
 
+    internal IEnumerable<ulong> All => _slots.Where(slot => slot != 0);
+
     /// <summary>Adds the hash of a state. Returns false if the set already contains this hash.</summary>
     public bool Add(ulong fingerprint)
     {

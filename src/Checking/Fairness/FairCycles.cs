@@ -21,7 +21,7 @@ public static class FairCycles
         Func<TState, bool> holds, Bounds? bounds)
     {
         var graph = new StateGraph<TState>(model, holds);
-        var explored = Explorer.Run(graph, (bounds ?? new()) with { Workers = 1 });
+        var explored = Explorer.Run(graph, (bounds ?? new()).ForModelWithMemory());
         if (explored.Violation is not null) return explored;
 
         var trap = Components.Of(graph.Waiting).Where(IsFair).MinBy(states => states.Min(s => s.Number));

@@ -14,7 +14,7 @@ internal static class NetworkSearch
             growth.Visit(state.World);
             return state.Broken;
         });
-        var explored = Explorer.Run(model, request.Bounds with { Workers = 1, Watch = Watch });
+        var explored = Explorer.Run(model, request.Bounds.ForModelWithMemory() with { Watch = Watch });
         if (explored.Stopped is not null) Print(growth.Describe());
         return explored;
 

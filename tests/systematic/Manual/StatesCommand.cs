@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Reference.Checking.Tools;
 
 namespace Reference.Systematic.Manual;
 
@@ -28,8 +29,7 @@ internal static class StatesCommand
             var named = parsed.GetValue(names) ?? [];
             foreach (var world in StateCounts.Worlds.Where(world => named.Length == 0 || named.Contains(world.Name)))
             {
-                var found = world.Explore(new(0, true, new(parsed.GetValue(max))));
-                Console.Out.WriteLine($"{world.Name}: {found}");
+                var found = ExploreCommand.Explore(world, new(0, true, new(parsed.GetValue(max))));
                 if (found.Violation is { } violation)
                 {
                     world.Tell(violation, Console.Out);
