@@ -79,7 +79,7 @@ public sealed record ComparedMutant(string World, string Name, ExploreMutant Exp
     public static IEnumerable<ComparedMutant> FromRules =>
         from world in ComparedWorld.All
         from form in RuleBreaking.Breakable.SelectMany(r => NaiveForm.Of(r)).DistinctBy(f => (f.Method, f.Name))
-        where world.Cores.Contains(form.Core) && !IsReplacedByOracle(form)
+        where world.Cores.Contains(form.Core) && (world.HasElections || !IsReplacedByOracle(form))
         select new ComparedMutant(world.Name, form.Id, (invariants, reduced, bounds) =>
             ExploreGuarded(() => world.Explore(Rules.Correct.With(form.Subclass), invariants, reduced, bounds)));
 
@@ -120,12 +120,30 @@ public sealed record ComparedWorld(
         Zab("zab-broadcast", rounds: 1, crashes: 0, proposals: 2),
         Zab("zab-crash", rounds: 1, crashes: 1, proposals: 1),
         Zab("zab-epochs", rounds: 2, crashes: 0, proposals: 1),
+        OfSearch("zab-symmetry", EnsembleWorlds.Oracle(rounds: 1, crashes: 0, proposals: 1)),
+        OfSearch("zab-votes", EnsembleWorlds.Election(crashes: 0) with { Wins = 2 }),
+        OfSearch("zab-orders", EnsembleWorlds.WithObserver(EnsembleWorlds.Full(rounds: 1)) with { Wins = 2 }),
         Isr("isr-changes", shrinks: 1, expands: 1, crashes: 0),
         Isr("isr-crash", shrinks: 0, expands: 0, crashes: 1),
         Cluster("cluster-expiry", crashes: 0, expiries: 1),
         Cluster("cluster-crash", crashes: 1, expiries: 0),
         Transactions("txn-two", new(2, 1, 1, RaisesEpoch: true) { Faults = new() { Failovers = 1, LateMessages = 1 } }),
     ];
+
+    internal bool HasElections { get; private init; }
+
+    /// <summary>Keeps the world's own reductions on both sides, so that three servers fit, and compares the search's.
+    /// </summary>
+    private static ComparedWorld OfSearch(string name, ZabSetup world)
+    {
+        return new(name, [typeof(Peer)], Explore) { HasElections = world.Scope != ZabScope.Oracle };
+
+        Exploration Explore(Rules rules, ImmutableArray<string> invariants, bool reduced, Bounds bounds)
+        {
+            var setup = world with { Rules = s => rules.New<Peer>(s), Invariants = invariants };
+            return reduced ? ZabModel.Explore(setup, seed: 0, bounds) : Explorer.Run(new ZabModel(setup), bounds);
+        }
+    }
 
     private static ComparedWorld Zab(string name, int rounds, int crashes, int proposals) =>
         new(name, [typeof(Peer)], (rules, invariants, reduced, bounds) =>

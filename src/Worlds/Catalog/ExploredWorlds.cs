@@ -16,8 +16,8 @@ public static class ExploredWorlds
             "an election: 3 servers with different histories, 1 of them starts late, 1 round",
             EnsembleWorlds.Election(crashes: 0)),
         Of("election-crash",
-            "an election: 3 servers with different histories, 1 of them starts late, 1 round, 1 crash",
-            EnsembleWorlds.Election()) with { IsLong = true },
+            "an election: 3 servers with different histories, 1 of them starts late, 1 round, 2 wins, 1 crash",
+            EnsembleWorlds.Election() with { Wins = 2 }) with { IsLong = true },
         Of("oracle-1",
             "ZAB without elections: 3 servers, 1 epoch, 2 proposals, 1 crash, unlimited timeouts",
             EnsembleWorlds.Oracle(rounds: 1)),
@@ -40,8 +40,8 @@ public static class ExploredWorlds
             "ZAB with elections: 3 servers, 1 round, 1 proposal",
             EnsembleWorlds.Full(rounds: 1, crashes: 0)),
         Of("full-1-crash",
-            "ZAB with elections: 3 servers, 1 round, 1 proposal, 1 crash",
-            EnsembleWorlds.Full(rounds: 1)) with { IsLong = true },
+            "ZAB with elections: 3 servers, 1 round, 2 wins, 1 proposal, 1 crash",
+            EnsembleWorlds.Full(rounds: 1) with { Wins = 2 }) with { IsLong = true },
         Of("observer",
             "ZAB with elections: 2 voters, 1 observer, 1 round, 1 proposal, 1 crash",
             EnsembleWorlds.WithObserver(EnsembleWorlds.Full(rounds: 1))),
@@ -212,20 +212,18 @@ public static class ExploredWorlds
             EnsembleWorlds.Full()) with { IsLong = true },
         .. ServiceWorlds.Explored.Select(name => ExploredWorld.Of(name, ServiceWorlds.About(name),
             () => ServiceWorlds.Start(ServiceWorlds.All[name], Rules.Correct))),
-        ExploredWorld.Of("heal-2",
+        Healed("heal-2",
             "recovery from every state of an ensemble: 2 servers, 1 crash, 1 broken link, 1 timeout",
-            () => RunningEnsemble.Of(2, crashes: 1, breaks: 1, proposals: 0, timeOuts: 1, shortAlarms: 1),
-            world => Healing.Check(world.Ensemble)),
-        ExploredWorld.Of("heal-3",
+            () => RunningEnsemble.Of(2, crashes: 1, breaks: 1, proposals: 0, timeOuts: 1, shortAlarms: 1)),
+        Healed("heal-3",
             "recovery from every state of an ensemble: 3 servers, 1 broken link, 1 timeout",
-            () => RunningEnsemble.Of(3, crashes: 0, breaks: 1, proposals: 0, timeOuts: 1, shortAlarms: 0),
-            world => Healing.Check(world.Ensemble)),
-        ExploredWorld.Of("start-2",
+            () => RunningEnsemble.Of(3, crashes: 0, breaks: 1, proposals: 0, timeOuts: 1, shortAlarms: 0)),
+        Healed("start-2",
             "the start of a new ensemble, with recovery from every state: 2 servers",
-            () => RunningEnsemble.Starting(2), world => Healing.Check(world.Ensemble)),
-        ExploredWorld.Of("start-3",
+            () => RunningEnsemble.Starting(2)),
+        Healed("start-3",
             "the start of a new ensemble, with recovery from every state: 3 servers",
-            () => RunningEnsemble.Starting(3), world => Healing.Check(world.Ensemble)) with { IsLong = true },
+            () => RunningEnsemble.Starting(3)) with { IsLong = true },
         .. ProgressChecks.Explored,
         ExploredWorld.Of("timed-2",
             "ZAB with clocks: 2 servers, messages take up to a tick",
@@ -249,9 +247,16 @@ public static class ExploredWorlds
 
     /// <summary>Creates the catalog entry for a simulated ZAB ensemble.</summary>
     private static ExploredWorld Of(string name, string about, ZabSetup setup) => Reducible(name, about, setup.Servers,
-        request => Explorer.Run(new ZabModel(setup with { Reduced = request.Reduced }, request.Seed), request.Bounds),
+        request => ZabModel.Explore(setup with { Reduced = request.Reduced }, request.Seed, request.Bounds),
         // A ZabSetup caches state machines. Each run gets a copy of the ZabSetup, so that runs don't share the cache.
         (_, reduced) => ZabWorld.Start(setup with { Reduced = reduced }));
+
+    /// <summary>Creates the entry for an ensemble that must recover from each of its states.</summary>
+    private static ExploredWorld Healed(string name, string about, Func<RunningEnsemble> start) =>
+        ExploredWorld.Of(name, about, start) with
+        {
+            Explore = request => Explorer.Run(RunningEnsemble.Recovering(start, request.Seed), request.Bounds),
+        };
 
     /// <summary>Defines a named simulation of one Kafka partition, for exhaustive search. No controller takes part: the
     /// simulation itself appoints the leaders.</summary>

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Reference.Checking;
 using Reference.Zab;
 
@@ -76,6 +77,24 @@ public static class Healing
     /// <remarks>The explorer calls this method for every state.</remarks>
     public static Broken? Check(ZabWorld world) => Heal(world).Broken;
 
+    /// <summary>Returns <see cref="Check"/> for the states of one world. Their recoveries soon run together, so it ends
+    /// each where it meets one that has succeeded.</summary>
+    internal static Func<ZabWorld, Broken?> CheckWithMemory(ulong seed = 0)
+    {
+        ConcurrentDictionary<ulong, bool> succeeded = [];
+        return world =>
+        {
+            var (run, rounds) = (new HealRun(world, seed: null, narrates: false), new List<ulong>());
+            var broken = run.Run(MaxRounds, int.MaxValue, isKnownToHeal: () =>
+            {
+                rounds.Add(run.Fingerprint(seed));
+                return succeeded.ContainsKey(rounds[^1]);
+            }).Broken;
+            if (broken is null) rounds.ForEach(round => succeeded[round] = true);
+            return broken;
+        };
+    }
+
     private static int Kind(string name) => ZabWorld.Kinds.ToList().IndexOf(name) is >= 0 and var kind
         ? kind
         : throw new InvalidOperationException($"there is no kind of move {name}");
@@ -119,7 +138,21 @@ public static class Healing
             return _draws.Below(isSoon ? 2 * RoundsPerTimeout : RoundsOf(server, alarm) + 1);
         }
 
-        public HealResult Run(int limit, int maxEvents)
+        /// <summary>Hashes all that decides how a recovery without a seed goes on.</summary>
+        public ulong Fingerprint(ulong seed)
+        {
+            var f = new Fingerprint(_world.Fingerprint(seed));
+            f.Add(_world.Observed);
+            f.Add(_world.Setup.Proposals);
+            f.Add(_now);
+            f.Add(_testWrite?.Epoch ?? -1);
+            f.Add(_testWrite?.Zxid.Value ?? -1);
+            for (var at = 0; at < _due.Length; at++)
+                if ((_world.Servers[at / AlarmCount].Alarms >> at % AlarmCount & 1) != 0) f.Add(_due[at]);
+            return f.Value;
+        }
+
+        public HealResult Run(int limit, int maxEvents, Func<bool>? isKnownToHeal = null)
         {
             while (_world.Broken is null && !IsHealed() && _now < limit && _events < maxEvents)
             {
@@ -129,6 +162,8 @@ public static class Healing
                 _trail?.Add($"round {_now}");
                 foreach (var move in round) Do(move);
                 foreach (var move in DueAlarms()) Do(move);
+                if (_world.Broken is null && isKnownToHeal?.Invoke() is true)
+                    return new(_now, _longAlarms, null, [], _world);
             }
             var broken = _world.Broken ?? (IsHealed() ? null : TimeoutViolation());
             return new(Math.Min(_now, limit), _longAlarms, broken, _trail ?? [], _world) { Steps = _steps };

@@ -58,6 +58,13 @@ public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortA
     public static RunningEnsemble Starting(int servers, Func<PeerSettings, Peer>? rules = null) =>
         new(EnsembleWorlds.Zab(rules, servers, crashes: 0, breaks: 0, proposals: 0, snapshots: 0), 0, 0);
 
+    /// <summary>Creates a model that demands recovery from each state.</summary>
+    internal static WorldModel<RunningEnsemble> Recovering(Func<RunningEnsemble> start, ulong seed = 0)
+    {
+        var check = Healing.CheckWithMemory(seed);
+        return new(start, seed, world => check(world.Ensemble));
+    }
+
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
     {

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Reference.Checking;
+using Reference.Checking.Purity;
 using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
@@ -39,68 +40,6 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     /// hashes even if their states are equal.</summary>
     private sealed partial record IndexedServer(ZabServer Server, int Place) : IFingerprinted;
 
-    private sealed record CachedStep(
-        int Next, (int Peer, int PacketId)[] Links, LocalStep Step, Broken? Broken, ulong Reached, int StepView);
-
-    /// <summary>Wraps one step of a server's state machine for hashing. The hash covers only the data that matters to
-    /// the invariants, so steps that differ in other details count as equal.</summary>
-    /// <remarks>If a new invariant looks at another field, add that field here.</remarks>
-    private sealed class StepView(
-        int node, [NotInFingerprint("only the fields that the checker reads count")] LocalStep step) : IFingerprinted
-    {
-        /// <summary>Adds one transition of a server's state machine to the hash <c>f</c>. Leaves out details that don't
-        /// matter for checking invariants.</summary>
-        public void AddTo(ref Fingerprint f)
-        {
-            var (before, input, taken) = step.Core!.Value;
-            f.Add(node);
-            f.Add(input);
-            if (input is Persisted persisted)
-                for (var w = 0; w < persisted.Count; w++) f.Add(before.Outstanding.Writes[w]);
-            AddState(ref f, before);
-            AddState(ref f, taken.State);
-            f.AddAll(taken.Effects);
-            f.Add(taken.Ignored is null);
-        }
-
-        private static void AddState(ref Fingerprint f, NodeState s)
-        {
-            f.Add(s.Durable);
-            f.Add((int)s.Phase);
-            f.Add(s.Delivered);
-            f.Add(s.Committed);
-            f.Add(s.Vote);
-            f.Add(s.Round);
-            f.Add(s.Following);
-            f.Add(s.Leading is null);
-            if (s.Leading is { } term)
-            {
-                f.Add(term.Epoch);
-                f.Add(term.Initial);
-            }
-            foreach (var (server, ballot) in s.Ballots)
-            {
-                f.Add(server);
-                f.Add(ballot);
-            }
-            f.Add(s.Ballots.Count);
-        }
-    }
-
-    private sealed record HistoryStep(int Next, Broken? Broken, ulong Reached);
-
-    /// <summary>Caches the results of simulation steps, so that the search through all states doesn't compute them
-    /// again. Each search thread has its own instance.</summary>
-    private sealed class Scratch
-    {
-        public readonly Memo<CachedStep> Locals = new();
-        public readonly Memo<int> LinkSteps = new();
-        public readonly Memo<HistoryStep> HistorySteps = new();
-        public readonly Memo<int> Joins = new();
-        public readonly List<Move> Moves = [];
-    }
-
-    private const int Close = 0;
     private readonly ZabSetup _setup;
     private readonly Func<ZabWorld, Broken?>? _check;
     private readonly Table<IndexedServer> _servers;
@@ -110,6 +49,9 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     private readonly Table<StepView> _stepViews;
     private readonly int _firstLink, _historySlot, _budgetSlot;
     private readonly State _initial;
+    private readonly ulong _seed;
+    private readonly Symmetry? _symmetry;
+    private readonly bool _skipsOrders;
 
     /// <summary>Creates a model of an ensemble. The optional <c>check</c> runs in every state, and returns an invariant
     /// violation or null.</summary>
@@ -118,13 +60,37 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
         if (setup.Scope == ZabScope.Detailed)
             throw new ArgumentException("a detailed world has too many states to explore", nameof(setup));
         if (setup.Servers > 5) throw new ArgumentException("the explorer supports at most 5 servers", nameof(setup));
-        (_setup, _check) = (setup, check);
+        (_setup, _seed, _check) = (setup, seed, check);
         (_servers, _links, _packets, _histories, _stepViews) = (new(seed), new(seed), new(seed), new(seed), new(seed));
         _packets.Of(Packet.Closed); // number 0 stands for a closed link
         _firstLink = setup.Servers;
         _historySlot = _firstLink + setup.Servers * (setup.Servers - 1) / 2;
         _budgetSlot = _historySlot + 1;
         _initial = Of(ZabWorld.Start(setup));
+    }
+
+    private ZabModel(ZabSetup setup, ulong seed, Func<ZabWorld, Broken?>? check, bool skips) : this(setup, seed, check)
+    {
+        if (OperatingSystem.IsBrowser()) return; // keeps the page's download small
+        _skipsOrders = skips && setup.Scope != ZabScope.Oracle;
+        _symmetry = skips && setup.Scope == ZabScope.Oracle ? new(this) : null;
+    }
+
+    /// <summary>Explores a world. If it is reduced, so is the search: by symmetry without elections, and by skipping
+    /// orders with them. So <paramref name="check"/> doesn't see each state.</summary>
+    internal static Exploration Explore(
+        ZabSetup setup, ulong seed, Bounds bounds, Func<ZabWorld, Broken?>? check = null)
+    {
+        var model = new ZabModel(setup, seed, check, skips: setup.Reduced);
+        try
+        {
+            return Explorer.Run(model, bounds);
+        }
+        catch (RefusalException) when (model._symmetry is { IsRefuted: true })
+        {
+            var again = bounds with { Checkpoint = bounds.Checkpoint?.Second };
+            return Explorer.Run(new ZabModel(setup, seed, check), again);
+        }
     }
 
     /// <inheritdoc/>
@@ -140,7 +106,7 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     public IEnumerable<State> Initial => [_initial];
 
     /// <inheritdoc/>
-    public ulong Fingerprint(in State state) => state.Hash;
+    public ulong Fingerprint(in State state) => _symmetry?.Fingerprint(state) ?? state.Hash;
 
     /// <summary>One line of statistics about the search's lookup tables. For example, it says how many distinct server
     /// states and messages the search has seen.</summary>
@@ -162,9 +128,11 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
         moves.Clear();
         ZabMoves.Moves(ref frame, moves);
         if (state.Turn == 0) NoteLimits(frame.Budgets, to);
+        var movers = _skipsOrders ? FirstToMove(frame, moves) : -1;
         foreach (var move in moves)
         {
-            var next = new Frame(this, scratch, state);
+            if (!Has(movers, move.Owner)) continue;
+            var next = frame;
             bool isTaken;
             try
             {
@@ -180,6 +148,7 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
             if (next.Current.Turn > 0 && next.Broken is null) to.Pass(move, next.Current, next.Reached);
             else to.Add(move, next.Current, next.Broken, next.Reached);
         }
+        if (_symmetry is { IsRefuted: true }) throw new RefusalException("a step depends on the servers' ids");
     }
 
     private void NoteLimits(ZabBudgets left, Successors<State> to)
@@ -195,6 +164,13 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
     public bool TryTake(in State state, Move move, Successors<State> by, out State next)
     {
         var frame = new Frame(this, (Scratch)by.Scratch!, state);
+        var isTaken = TryTake(ref frame, move);
+        next = frame.Current;
+        return isTaken;
+    }
+
+    private static bool TryTake(ref Frame frame, Move move)
+    {
         try
         {
             return ZabMoves.Take(ref frame, move);
@@ -202,10 +178,6 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
         catch (Exception e) when (Thrown.IsCoreFailure(e))
         {
             return false;
-        }
-        finally
-        {
-            next = frame.Current;
         }
     }
 
@@ -246,189 +218,16 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
 
     /// <summary>Returns the hash of one part of a state, such as a server or a link. The hash of the whole state
     /// combines the hashes of its parts.</summary>
-    private ulong HashOf(int part, int number)
+    private ulong HashOf(int part, int number) => Mix(part,
+        part < _firstLink ? _servers.HashOf(number)
+        : part < _historySlot ? _links.HashOf(number)
+        : part == _historySlot ? _histories.HashOf(number)
+        : (ulong)number);
+
+    private static ulong Mix(int part, ulong hash)
     {
-        var hash = part < _firstLink ? _servers.HashOf(number)
-            : part < _historySlot ? _links.HashOf(number)
-            : part == _historySlot ? _histories.HashOf(number)
-            : (ulong)number;
         hash = (hash ^ ((ulong)part + 1) * 0xD1342543DE82EF95) * 0xBF58476D1CE4E5B9;
         hash = (hash ^ (hash >> 29)) * 0x94D049BB133111EB;
         return hash ^ (hash >> 32);
-    }
-
-    /// <summary>A mutable copy of the simulated ensemble's state, used while one event is carried out.</summary>
-    private struct Frame(ZabModel model, Scratch scratch, State from) : IZabFrame
-    {
-        public State Current = from;
-        public Broken? Broken;
-        public ulong Reached;
-
-        public readonly ZabSetup Setup => model._setup;
-
-        public ZabBudgets Budgets
-        {
-            readonly get => ZabBudgets.Of(Current.Parts[model._budgetSlot]);
-            set => Set(model._budgetSlot, value.Packed);
-        }
-
-        public int Turn
-        {
-            readonly get => Current.Turn - 1;
-            set => Current.Turn = value + 1;
-        }
-
-        public bool AffectsOthers { get; set; }
-
-        public readonly ZabServer Server(int i) => model._servers[Current.Parts[i]].Server;
-
-        public readonly Link Link(int a, int b) => model._links[Current.Parts[LinkSlot(a, b)]];
-
-        public void Deliver(int to, int from)
-        {
-            var place = LinkSlot(to, from);
-            var before = Current.Parts[place];
-            var end = Links.End(to, from);
-            if (model._links[before].Queue(end)[0] is not Packet.Carries) AffectsOthers = true;
-            var local = StepOnArrival(to, from);
-            var key = Key(before, 1, end);
-            if (!scratch.LinkSteps.TryGet(key, out var after))
-                scratch.LinkSteps.Add(key, after = model._links.Of(model._links[before].AfterReceive(end)));
-            Set(place, after);
-            Apply(to, local);
-        }
-
-        public readonly bool OnlyWrites(int to, int from) =>
-            ZabMoves.OnlyWrites(Server(to), StepOnArrival(to, from).Step);
-
-        /// <summary>Computes what a server does when its next packet arrives: its new state and the messages that it
-        /// sends. The parameters are the indexes of the receiver and the sender. The result is cached.</summary>
-        private readonly CachedStep StepOnArrival(int to, int from)
-        {
-            var link = Current.Parts[LinkSlot(to, from)];
-            var end = Links.End(to, from);
-            var packet = model._links[link].Queue(end)[0];
-            // The connection's number and its end determine the first packet, so they identify it.
-            var key = Key(Current.Parts[to], 64 + from, PacketIdOf(link, end, packet));
-            if (scratch.Locals.TryGet(key, out var local)) return local;
-            return Cache(key, to, Server(to).Take(Setup, to, ZabWorld.InputOf(packet, from)));
-        }
-
-        public void Do(int i, LocalMove move, int number)
-        {
-            var key = Key(Current.Parts[i], 32 + (int)move, number);
-            if (!scratch.Locals.TryGet(key, out var local))
-                local = Cache(key, i, Server(i).After(Setup, i, move, number));
-            Apply(i, local);
-        }
-
-        public void SetJoined(int i, bool joined)
-        {
-            if (Server(i).Joined == joined) return;
-            var key = Key(Current.Parts[i], 4, joined ? 1 : 0);
-            if (!scratch.Joins.TryGet(key, out var next))
-                scratch.Joins.Add(key, next = model._servers.Of(new(Server(i) with { Joined = joined }, i)));
-            Set(i, next);
-        }
-
-        public void OnLink(int a, int b, LinkMove move, int detail)
-        {
-            var place = LinkSlot(a, b);
-            var key = Key(Current.Parts[place], 8 + (int)move, detail);
-            if (!scratch.LinkSteps.TryGet(key, out var next))
-                scratch.LinkSteps.Add(key, next = model._links.Of(ZabWorld.After(Link(a, b), move, detail)));
-            Set(place, next);
-        }
-
-        private readonly int LinkSlot(int a, int b) => model._firstLink + Links.IndexOf(a, b);
-
-        private static ulong Key(int number, int what, int detail) =>
-            (ulong)(uint)number << 32 | (ulong)(uint)what << 24 | (uint)detail;
-
-        private void Set(int part, int number)
-        {
-            ref var there = ref Current.Parts[part];
-            if (there == number) return;
-            Current.Hash += model.HashOf(part, number) - model.HashOf(part, there);
-            there = number;
-        }
-
-        private readonly int PacketIdOf(int link, int end, Packet packet)
-        {
-            var key = Key(link, 2, end);
-            if (!scratch.LinkSteps.TryGet(key, out var packetId))
-                scratch.LinkSteps.Add(key, packetId = model._packets.Of(packet));
-            return packetId;
-        }
-
-        private readonly CachedStep Cache(ulong key, int i, LocalStep step)
-        {
-            var links = new (int, int)[step.Links.Length];
-            for (var l = 0; l < links.Length; l++)
-            {
-                var (peer, message) = step.Links[l];
-                links[l] = (peer, message is null ? Close : model._packets.Of(new Packet.Carries(message)));
-            }
-            var broken = step.Core is var (before, input, taken)
-                ? ZabWorld.Check(Setup, i, before, input, taken, step.Next.Synced)
-                : null;
-            var local = new CachedStep(model._servers.Of(new(step.Next, i)), links, step, broken,
-                step.LostWrites > 0 ? ZabWorld.LostWritesGoal : 0,
-                IsObserved(step) ? model._stepViews.Of(new(i, step)) : -1);
-            scratch.Locals.Add(key, local);
-            return local;
-        }
-
-        /// <summary>Some invariants compare servers with each other, using a record of what all servers have done
-        /// (<c>EnsembleHistory</c>). Returns whether the given step of a server can change this record. If it can't,
-        /// those invariants needn't be checked again.</summary>
-        private static bool IsObserved(LocalStep step) => step.Core is var (before, input, taken)
-            && (input is not Received || taken.Ignored is null)
-            && (input is Started or Persisted or SnapshotTaken or AlarmFired
-                || input is Received { Message: not (Ping or Pong) } || taken.Effects.Length > 0
-                || before.Phase != taken.State.Phase || before.Round != taken.State.Round);
-
-        private void Apply(int i, CachedStep local)
-        {
-            Set(i, local.Next);
-            foreach (var (peer, packetId) in local.Links)
-            {
-                var place = LinkSlot(i, peer);
-                var end = Links.End(i, peer);
-                var key = Key(Current.Parts[place], 16 + end, packetId);
-                if (!scratch.LinkSteps.TryGet(key, out var next))
-                {
-                    var link = Link(i, peer);
-                    next = model._links.Of(packetId == Close
-                        ? link.Close(end)
-                        : link.Send(end, ((Packet.Carries)model._packets[packetId]).Message));
-                    scratch.LinkSteps.Add(key, next);
-                }
-                Set(place, next);
-            }
-            Broken ??= local.Broken;
-            Reached |= local.Reached;
-            var observed = Current.Parts[model._historySlot];
-            if (local.StepView < 0)
-            {
-                AffectsOthers |= ZabMoves.AffectsOthers(local.Step, changedHistory: false);
-                return;
-            }
-            var noteKey = (ulong)(uint)observed << 32 | ((uint)local.StepView + 1);
-            if (!scratch.HistorySteps.TryGet(noteKey, out var noted))
-                scratch.HistorySteps.Add(noteKey, noted = Observe(i, observed, local));
-            AffectsOthers |= ZabMoves.AffectsOthers(local.Step, changedHistory: noted.Next != observed);
-            Set(model._historySlot, noted.Next);
-            Broken ??= noted.Broken;
-            Reached |= noted.Reached;
-        }
-
-        private readonly HistoryStep Observe(int i, int observed, CachedStep local)
-        {
-            var (before, input, step) = local.Step.Core!.Value;
-            var after = model._histories[observed].After(new(i + 1), before, input, step);
-            return new(model._histories.Of(ZabWorld.Prune(Setup.Scope, after)),
-                ZabWorld.Check(Setup, i, after, step.State), ZabWorld.GoalsOf(after));
-        }
     }
 }

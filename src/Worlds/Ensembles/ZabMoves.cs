@@ -7,7 +7,8 @@ namespace Reference.Worlds.Ensembles;
 
 /// <summary>The numbers of faults and proposals that may still happen in a run.</summary>
 /// <remarks>In a simulation without elections, <paramref name="Round"/> counts the leaders that have been appointed.
-/// <paramref name="Leader"/> is the index of the latest one, or −1 if there is none.</remarks>
+/// <paramref name="Leader"/> is the index of the latest one, or −1 if there is none. With a limit on won elections,
+/// <paramref name="Round"/> counts those.</remarks>
 public readonly record struct ZabBudgets(int Crashes, int Breaks, int Proposals, int Snapshots, int Round = 0,
     int Leader = -1, int TimeOuts = ZabSetup.Unbounded, int LostDisks = 0)
 {
@@ -102,7 +103,7 @@ public static class ZabMoves
     /// <summary>A simulated run is limited in its number of epochs, crashes and so on. This list gives each limit a
     /// name for use in reports.</summary>
     public static readonly IReadOnlyList<string> Limits =
-        ["rounds", "epochs", "proposals", "crashes", "breaks", "time-outs", "lost disks"];
+        ["rounds", "epochs", "proposals", "crashes", "breaks", "time-outs", "lost disks", "wins"];
 
     private const int LongestQueue = 12;
 
@@ -112,6 +113,7 @@ public static class ZabMoves
     {
         var setup = f.Setup;
         if (setup.Scope == ZabScope.Detailed) return null;
+        if (setup.Wins > 0 && f.Budgets.Round > setup.Wins) return 7;
         for (var i = 0; i < setup.Servers; i++)
         {
             if (f.Server(i).State is not { } state) continue;
@@ -342,6 +344,8 @@ public static class ZabMoves
             default:
                 return false;
         }
+        if (f.Setup.Wins > 0 && !IsLeader(server) && IsLeader(f.Server(i)))
+            f.Budgets = f.Budgets with { Round = budgets.Round + 1 };
         if (IsReducedOracle(f.Setup) && move.Kind is Deliver or Persist && !f.AffectsOthers && !IsLeader(f.Server(i)))
             f.Turn = i;
         else if (f.Setup is { Reduced: true, Scope: not ZabScope.Detailed }) Settle(ref f);

@@ -56,6 +56,12 @@ public sealed record ZabSetup(
     /// of running elections, this is the maximum number of appointments.</summary>
     public int Rounds { get; init; } = int.MaxValue;
 
+    /// <summary>How many elections may be won in one run, or 0 for any number.</summary>
+    /// <remarks>A winner may give up and win again in one round (ZAB-ELECT-9). After a crash, that can go on for as
+    /// long as messages are slower than its timer, while votes pile up before a third server. So a limit on rounds
+    /// alone leaves infinitely many states.</remarks>
+    internal int Wins { get; init; }
+
     /// <summary>Assign this value to <c>TimeOuts</c> to allow any number of timeouts in a simulated run.</summary>
     public const int Unbounded = 15;
 

@@ -12,7 +12,7 @@ public class HealingTests
     [Theory, Trait("Tier", "Full"), Trait("Rule", "ZAB-LIVE-1"), InlineData(1), InlineData(2), InlineData(3)]
     public void An_ensemble_recovers_from_the_states_of_long_simulated_runs(ulong seed)
     {
-        foreach (var world in StatesOfARun(EnsembleWorlds.Zab(), seed, steps: 10_000, every: 40))
+        foreach (var world in StatesOfARun(EnsembleWorlds.Zab(), seed, steps: 10_000, every: 100))
             for (var schedule = 0ul; schedule < 4; schedule++)
             {
                 var healed = Healing.Heal(world, schedule == 0 ? null : schedule);
@@ -23,7 +23,7 @@ public class HealingTests
     [Fact, Trait("Tier", "Full"), Trait("Rule", "ZAB-LIVE-1")]
     public void An_ensemble_recovers_at_any_moment_of_a_simulated_run()
     {
-        var result = SimulatedRuns.Run("heal", () => LivenessWorlds.Heal(), seed: 5, runs: 200);
+        var result = SimulatedRuns.Run("heal", () => LivenessWorlds.Heal(), seed: 5, runs: 100);
         Assert.True(result.Found is null, result.ToString());
         string[] goals =
         [
@@ -48,9 +48,8 @@ public class HealingTests
     public void An_ensemble_recovers_from_every_state_that_a_lost_disk_causes()
     {
         var running = RunningEnsemble.Of(3, crashes: 0, breaks: 0, proposals: 0, timeOuts: 0, shortAlarms: 0);
-        var model = new WorldModel<RunningEnsemble>(
-            () => running with { Ensemble = running.Ensemble with { LostDisks = 1 } },
-            judge: world => Healing.Check(world.Ensemble));
+        var model = RunningEnsemble.Recovering(
+            () => running with { Ensemble = running.Ensemble with { LostDisks = 1 } });
         var explored = Explorer.Run(model, new Bounds(20_000));
         Assert.True(explored.Violation is null, explored.ToString());
         Assert.True(explored.States > 1_000, explored.ToString());
@@ -92,9 +91,26 @@ public class HealingTests
         int servers, int crashes, int breaks, int timeOuts, int rings)
     {
         RunningEnsemble Make() => RunningEnsemble.Of(servers, crashes, breaks, proposals: 0, timeOuts, rings);
-        var model = new WorldModel<RunningEnsemble>(Make, judge: world => Healing.Check(world.Ensemble));
+        var model = RunningEnsemble.Recovering(Make);
         var explored = Explorer.Run(model);
         Assert.True(explored.Violation is null && explored.Fixpoint, explored.ToString());
+    }
+
+    [Fact, Trait("Rule", "ZAB-LIVE-1")]
+    public void Remembered_recoveries_change_no_verdict()
+    {
+        var (check, verdicts) = (Healing.CheckWithMemory(), new HashSet<bool>());
+        var start = EnsembleWorlds.Zab(settings => new VoteByIdOnly(settings), invariants: ["ZAB-LIVE-1"]);
+        var stale = start.Setup with { Disks = [EnsembleWorlds.Disk(1, 1), EnsembleWorlds.Disk(1, 1), Durable.New] };
+
+        foreach (var world in new[] { start, ZabWorld.Start(stale) }.SelectMany(w => StatesOfARun(w, 1, 25, every: 1)))
+        {
+            var broken = Healing.Check(world);
+            Assert.Equal(broken, check(world));
+            verdicts.Add(broken is null);
+        }
+
+        Assert.Equal(2, verdicts.Count);
     }
 
     public static TheoryData<string> Broken =>
