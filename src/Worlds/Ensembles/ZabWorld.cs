@@ -189,7 +189,7 @@ public sealed partial record ZabWorld(
         private EnsembleHistory _observed = origin.Observed;
         private Broken? _broken = origin.Broken;
         private ulong _reached = origin.Reached;
-        private readonly LazyLines _trail = [];
+        private IReadOnlyList<string> _trail = [];
         private ImmutableArray<EnsembleHistory> _steps = [];
         private EnsembleHistory? _brokenAt = origin.BrokenAt;
 
@@ -254,7 +254,7 @@ public sealed partial record ZabWorld(
         {
             _links = _links.With(a, b, After(_links.Between(a, b), move, detail));
             if (move == LinkMove.Crash) return;
-            _trail.Add(() => $"{a + 1}—{b + 1} link {(move == LinkMove.Connect ? "up" : "breaks")}");
+            _trail = _trail.And(() => $"{a + 1}—{b + 1} link {(move == LinkMove.Connect ? "up" : "breaks")}");
         }
 
         public readonly ZabWorld World() => origin with
@@ -288,10 +288,10 @@ public sealed partial record ZabWorld(
             if (local.LostWrites > 0) _reached |= LostWritesGoal;
             if (local.Core is not var (before, input, step))
             {
-                _trail.Add(line);
+                _trail = _trail.And(line);
                 return;
             }
-            _trail.Add(step.Ignored is null ? line : Ignored(line, step.Ignored));
+            _trail = _trail.And(step.Ignored is null ? line : Ignored(line, step.Ignored));
             var observed = _observed.After(new(i + 1), before, input, step);
             _steps = _steps.Add(observed);
             _broken ??= Check(Setup, i, before, input, step, local.Next.Synced)
