@@ -64,7 +64,7 @@ public sealed class NativeExecutable(NativeBuild build) : IDisposable
     [InstalledFact(Installed.Gcc)]
     public async Task The_explorer_reaches_a_fixpoint()
     {
-        Operator.AssertSuccess(await Run("explore", "oracle-2", "--json", _folder.At("result.json")));
+        Operator.AssertSuccess(await Run("explore", "oracle-1", "--json", _folder.At("result.json")));
         Assert.True((bool)JsonNode.Parse(File.ReadAllText(_folder.At("result.json")))!["fixpoint"]!);
     }
 

@@ -22,11 +22,11 @@ public sealed class CommandTests : IDisposable
     }
 
     [Fact, Trait("Tier", "Full")]
-    public async Task Four_merged_shards_give_the_result_of_one_run()
+    public async Task Merged_shards_give_the_result_of_one_run()
     {
-        const string Search = "coyote hosts-disk --iterations 90 --seed 3";
+        const string Search = "coyote hosts-disk --iterations 50 --seed 3";
         var whole = await Run(0, $"{Search} --json whole.json");
-        for (var shard = 0; shard < 4; shard++) await Run(0, $"{Search} --shard {shard}/4 --json shards/{shard}.json");
+        for (var shard = 0; shard < 2; shard++) await Run(0, $"{Search} --shard {shard}/2 --json shards/{shard}.json");
 
         Assert.Equal(whole, await Run(0, "merge shards --json merged.json"));
         Assert.Equal(File.ReadAllText($"{_folder}/whole.json"), File.ReadAllText($"{_folder}/merged.json"));

@@ -1,4 +1,3 @@
-using Reference.Checking.Tools.Sharding;
 using Reference.Deterministic.Rewriting;
 using Reference.Simulation;
 
@@ -112,10 +111,17 @@ public class ClusterScenarioTests
         Assert.Null(Shared.Value.Replay(saved with { Trial = saved.Trial with { Bug = null } }).Failure);
     }
 
-    private static Tally Search(Trial trial, string strategy, int schedules, uint seed = 1) =>
-        ScheduleSearch.Total(Shared.Value.Search(trial, strategy, seed, schedules, Shard.Whole));
+    /// <summary>Runs one batch at a time, because a second processor would finish a needless one after a failure.
+    /// </summary>
+    internal static Tally Search(Trial trial, string strategy, int schedules, uint seed = 1)
+    {
+        var (total, batches) = (Tally.None, (schedules + ScheduleSearch.PerBatch - 1) / ScheduleSearch.PerBatch);
+        for (var batch = 0; batch < batches && total.Failure is null; batch++)
+            total = total.Then(Shared.Value.Search(trial, strategy, seed, schedules, new(batch, batches))[batch]);
+        return total;
+    }
 
-    private static void AssertClean(Tally result, int schedules)
+    internal static void AssertClean(Tally result, int schedules)
     {
         Assert.True(result.Failure is null, $"{result.Failure?.Broken}");
         Assert.Empty(result.Uncontrolled);

@@ -17,7 +17,7 @@ internal static class StatesCommand
         var max = new Option<long>("--max-states")
         {
             Description = "Stop a world after this number of states.",
-            DefaultValueFactory = _ => 30_000_000,
+            DefaultValueFactory = _ => 50_000_000,
         };
         var command = new Command("states", "Explore worlds, and write their state counts to docs/states.md. "
             + "The exit code is 1 if an invariant is broken.")

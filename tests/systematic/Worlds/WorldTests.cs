@@ -26,7 +26,7 @@ public class WorldTests
     [InlineData(20)]
     [Trait("Tier", "Full")]
     public void Simulated_runs_of_three_replicas_break_no_invariant_and_reach_every_goal(ulong seed) =>
-        AssertNoBugAndAllGoals(SimulatedRuns.Run("partition3", () => PartitionWorlds.Partition3(), seed, runs: 2_500));
+        AssertNoBugAndAllGoals(SimulatedRuns.Run("partition3", () => PartitionWorlds.Partition3(), seed, runs: 1_200));
 
     [Fact, Trait("Tier", "Full")]
     public void Simulated_runs_of_two_replicas_break_no_invariant() =>

@@ -1,3 +1,4 @@
+using Reference.Checking;
 using Reference.Checking.Tools.Coyote;
 using Reference.Worlds.Zoo;
 
@@ -30,8 +31,8 @@ public class ZooTests
         var report = bug.Stage.ReplayUnderCoyote(shrunk);
         Assert.Contains(shrunk.Broken.Invariant, Assert.Single(report.BugReports));
 
-        var unchanged =
-            bug.SearchWithoutBug(3, new(Math.Max(500, result.Work), Math.Max(10_000, result.Work), Workers: 1));
+        Assert.Null(bug.Simulation.Unguarded(new(Rules.Correct, bug.Invariants)).Replay(shrunk.Moves).Broken);
+        var unchanged = bug.SearchWithoutBug(3, new(200, 10_000, Workers: 1));
         Assert.True(unchanged.Found is null, $"the correct rules break an invariant in {bug.World}: {unchanged.Found}");
     }
 

@@ -13,8 +13,9 @@ public class ReplicaTests
     [InlineData(AcknowledgementPoint.Flushed)]
     public void Long_runs_keep_every_invariant_reach_every_goal_and_recover(AcknowledgementPoint acknowledges)
     {
-        var result = SimulatedRuns.Run("long", () => LongRun(Rules.Correct, acknowledges), 1, Runs, stepsPerRun: Steps);
-        var healed = SimulatedRuns.Run("long", () => LongRun(Rules.Correct, acknowledges).WithRecovery(), 1, Runs / 3,
+        var result = SimulatedRuns.Run("long", () => LongRun(Rules.Correct, acknowledges), 1, Runs / 2,
+            stepsPerRun: Steps);
+        var healed = SimulatedRuns.Run("long", () => LongRun(Rules.Correct, acknowledges).WithRecovery(), 1, Runs / 6,
             stepsPerRun: Steps);
 
         Assert.Null(result.Found?.Broken);

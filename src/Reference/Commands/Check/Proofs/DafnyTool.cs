@@ -86,8 +86,12 @@ internal sealed partial class DafnyTool(string repository, CancellationToken sto
             WorkingDirectory = repository,
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-            // Dafny's own code runs too briefly to earn back what the compiler spends on profiling it.
-            Environment = { ["DOTNET_TieredPGO"] = "0" },
+            // Dafny's own code runs too briefly to earn back the cost of profiling it, or of keeping its heap small.
+            Environment =
+            {
+                ["DOTNET_TieredPGO"] = "0", ["DOTNET_gcServer"] = "0", ["DOTNET_gcConcurrent"] = "0",
+                ["DOTNET_GCgen0size"] = "0x10000000",
+            },
         })!;
         await using var end = stop.Register(() => tool.Kill(entireProcessTree: true));
         var (lines, errors) = (new List<string>(), tool.StandardError.ReadToEndAsync(stop));
