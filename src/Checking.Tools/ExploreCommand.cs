@@ -51,7 +51,8 @@ public static class ExploreCommand
         var json = new Option<string?>("--json") { Description = "Write the results to this file." };
         var checkpoint = new Option<string?>("--checkpoint")
         {
-            Description = "Save the search in this file at Ctrl+C or --max-states. If the file exists, continue it.",
+            Description = "Save the search in this file at Ctrl+C (exit code 130), or at --max-states, which counts all "
+                + "parts. If the file exists, continue it.",
         };
         var save = new SaveOption();
         var command = new Command("explore",
@@ -64,6 +65,10 @@ public static class ExploreCommand
         {
             if (result.GetResult(save) is not null && result.GetValue(unreduced))
                 result.AddError("--save doesn't work with --no-reduction, because the command replay uses reductions.");
+            if (result.GetResult(checkpoint) is { Tokens: [{ Value: var file }] } && (file.Trim() == ""
+                || result.GetResult(json) is { Tokens: [{ Value: not "" and var results }] }
+                && Path.GetFullPath(results) == Path.GetFullPath(file)))
+                result.AddError("--checkpoint needs the name of a file of its own.");
         });
         command.SetAction(parsed =>
         {
@@ -92,11 +97,12 @@ public static class ExploreCommand
             }
             var results = new JsonArray();
             var violations = 0;
+            using var stop = new CancellationTokenSource();
             foreach (var each in chosen)
             {
                 var bounds = new Bounds(parsed.GetValue(max), Workers: parsed.GetValue(workers));
                 var request = new ExplorationRequest(parsed.GetValue(seed), !parsed.GetValue(unreduced), bounds);
-                var found = kept is null ? Explore(each, request) : ExploreWithCheckpoint(each, request, kept);
+                var found = kept is null ? Explore(each, request) : ExploreWithCheckpoint(each, request, kept, stop);
                 if (found is null) return 2;
                 if (found.Violation is { } violation)
                 {
@@ -108,16 +114,16 @@ public static class ExploreCommand
             }
             if (parsed.GetValue(json) is { } file)
                 File.WriteAllText(file, (results.Count == 1 ? results[0]! : results).ToJsonString());
-            return violations == 0 ? 0 : 1;
+            return violations > 0 ? 1 : stop.IsCancellationRequested ? 130 : 0;
         });
         return command;
     }
 
     /// <summary>The first signal stops and saves the search, and a second one ends the process. Returns null if the
     /// checkpoint can't be used.</summary>
-    private static Exploration? ExploreWithCheckpoint(ExploredWorld world, ExplorationRequest request, string file)
+    private static Exploration? ExploreWithCheckpoint(
+        ExploredWorld world, ExplorationRequest request, string file, CancellationTokenSource stop)
     {
-        using var stop = new CancellationTokenSource();
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
         var search = $"{world.Name} --seed {request.Seed}{(request.Reduced ? "" : " --no-reduction")}";

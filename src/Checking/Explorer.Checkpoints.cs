@@ -27,10 +27,14 @@ public static partial class Explorer
             SaveLevel(to, found);
         }
 
-        private static void SaveLevel(BinaryWriter to, IEnumerable<Item<TState>[]> level)
+        private void SaveLevel(BinaryWriter to, IEnumerable<Item<TState>[]> level)
         {
             foreach (var chunk in level)
-                for (var i = 0; i < chunk.Length && chunk[i].Number != Origins.None; i++) to.Write(chunk[i].Number);
+                for (var i = 0; i < chunk.Length && chunk[i].Number != Origins.None; i++)
+                {
+                    to.Write(chunk[i].Number);
+                    to.Write(_model.Fingerprint(chunk[i].State) & _mask);
+                }
             to.Write(Origins.None);
         }
 
@@ -59,7 +63,7 @@ public static partial class Explorer
             {
                 var state = StateOf(number, level);
                 var fingerprint = _model.Fingerprint(state) & _mask;
-                if (_seen.Add(fingerprint))
+                if (fingerprint != from.ReadUInt64())
                     throw new RefusalException("the world has other states than when the checkpoint was saved");
                 _workers[0].Enqueue(state, fingerprint, number);
             }

@@ -49,6 +49,8 @@ public static partial class Explorer
 
         public Search(IModel<TState> model, Bounds bounds)
         {
+            if (bounds is { GoesOn: not null, Checkpoint: not null })
+                throw new RefusalException("a search with GoesOn can't be continued. Leave out --checkpoint.");
             (_model, _bounds) = (model, bounds);
             _mask = bounds.FingerprintBits >= 64 ? ulong.MaxValue : (1ul << bounds.FingerprintBits) - 1;
             var workers = bounds.Workers > 0 ? bounds.Workers : Environment.ProcessorCount;

@@ -14,7 +14,7 @@ internal sealed class ServerRenaming(int[] places)
         var servers = Enumerable.Range(0, setup.Servers).ToArray();
         IEnumerable<int[]> orders = [[]];
         foreach (var i in servers)
-            orders = orders.SelectMany(o => servers.Except(o).Where(j => Kind(j) == Kind(i)), int[] (o, j) => [.. o, j]);
+            orders = from o in orders from j in servers.Except(o) where Kind(j) == Kind(i) select (int[])[.. o, j];
         return [.. orders.Select(order => new ServerRenaming(order))];
 
         (bool, bool, Durable?) Kind(int i) => (i < setup.Members.Count, i == 0 && setup.FirstLeaderIsFixed,
@@ -50,7 +50,7 @@ internal sealed class ServerRenaming(int[] places)
         InitialHistories = Map(h.InitialHistories, term => (term.Epoch, Of(term.Leader)), history => history),
     };
 
-    private NodeId Of(NodeId id) => new(Of(id.Value - 1) + 1);
+    public NodeId Of(NodeId id) => new(Of(id.Value - 1) + 1);
 
     private ImmutableSortedSet<NodeId> Of(ImmutableSortedSet<NodeId> ids) => [.. ids.Select(Of)];
 

@@ -33,22 +33,19 @@ public sealed partial class ZabModel
         return true;
     }
 
-    /// <summary>Returns whether the group's moves do nothing to the others but send, and whether it can take a packet
-    /// of each other server without a trace in the checker's history. By taking these, it lets them move again.
-    /// </summary>
+    /// <summary>Returns whether the group's moves do nothing to the others but send, and leave the checker's history
+    /// and the limits alone.</summary>
     private bool MayGoFirst(Frame f, int group, List<Move> moves)
     {
-        var freed = group;
         foreach (var move in moves)
         {
             if (!Has(group, move.Owner)) continue;
             var next = f;
             if (!TryTake(ref next, move) || (next.Touched & ~group) != 0) return false;
-            if (move.Kind == ZabMoves.Deliver && next.Current.Parts[_historySlot] == f.Current.Parts[_historySlot]
-                && next.Budgets == f.Budgets && ZabMoves.LimitOf(ref next) is null)
-                freed |= 1 << move.Other;
+            if (next.Current.Parts[_historySlot] != f.Current.Parts[_historySlot]) return false;
+            if (next.Budgets != f.Budgets || ZabMoves.LimitOf(ref next) is not null) return false;
         }
-        return freed == (1 << _setup.Servers) - 1;
+        return true;
     }
 
     private static bool Has(int group, int i) => (group >> i & 1) != 0;

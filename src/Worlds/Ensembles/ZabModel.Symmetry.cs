@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Reference.Checking;
+using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
@@ -15,7 +16,7 @@ public sealed partial class ZabModel
         private readonly ConcurrentDictionary<ulong, bool> _confirmed = [];
 
         /// <summary>Whether a step has depended on ids, so that the search may have missed states.</summary>
-        public bool IsRefuted { get; private set; }
+        public bool IsRefuted { get; set; }
 
         /// <summary>Returns the least hash that the state has under any ids.</summary>
         public ulong Fingerprint(in State state)
@@ -44,26 +45,39 @@ public sealed partial class ZabModel
             {
                 var renaming = _renamings[r];
                 var renamed = stimulus with { Peer = renaming.Of(stimulus.Peer) };
-                var links = taken.Step.Links.Select(link => link with { Peer = renaming.Of(link.Peer) });
                 _confirmed[renamed.KeyAt(before[r])] = true;
-                if (!Agrees(before[r], renamed, after[r], links)) IsRefuted = true;
+                if (!Agrees(before[r], renamed, after[r], HashOfEffects(taken.Step, renaming))) IsRefuted = true;
             }
         }
 
-        private bool Agrees(int before, Stimulus stimulus, int after, IEnumerable<LinkEffect> links)
+        private bool Agrees(int before, Stimulus stimulus, int after, ulong effects)
         {
             try
             {
                 var step = model.Run(before, stimulus);
                 return model._servers.Of(new(step.Next, model._servers[before].Place)) == after
-                    && ByPeer(step.Links).SequenceEqual(ByPeer(links));
+                    && HashOfEffects(step, _renamings[0]) == effects;
             }
             catch (Exception e) when (Thrown.IsCoreFailure(e))
             {
                 return false;
             }
+        }
 
-            IEnumerable<(int, int)> ByPeer(IEnumerable<LinkEffect> all) => all.OrderBy(l => l.Peer).Select(model.IdOf);
+        /// <summary>Keeps the order on each link and within the server, but not that between them.</summary>
+        private static ulong HashOfEffects(LocalStep local, ServerRenaming renaming)
+        {
+            if (local.Core is not (_, _, var step)) return 0;
+            var f = new Fingerprint(step.Ignored is null ? 0ul : 1);
+            foreach (var (peer, message) in local.Links.OrderBy(link => renaming.Of(link.Peer)))
+            {
+                f.Add(renaming.Of(peer));
+                f.Add(message);
+            }
+            foreach (var effect in step.Effects)
+                if (effect is not (Send or SendSnapshot or Disconnect))
+                    f.Add(effect is Activate e ? e with { Leader = renaming.Of(e.Leader) } : effect);
+            return f.Value;
         }
 
         private int[] Renamed(int number) => _servers.GetOrAdd(number, _ =>

@@ -141,6 +141,7 @@ public sealed partial class ZabModel : IModel<ZabModel.State>
             catch (Exception e) when (Thrown.IsCoreFailure(e))
             {
                 if (_setup.Checks(Thrown.InvariantId)) to.Add(move, state, Thrown.Of(e));
+                else _symmetry?.IsRefuted = true; // under other ids, the run might go on
                 continue;
             }
             if (!isTaken)

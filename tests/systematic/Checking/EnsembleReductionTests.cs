@@ -11,7 +11,7 @@ public class EnsembleReductionTests
     [Fact, Trait("Tier", "Full")]
     public void Symmetry_keeps_one_of_the_states_that_differ_in_ids()
     {
-        var setup = EnsembleWorlds.Oracle(rounds: 2, crashes: 0, proposals: 0);
+        var setup = EnsembleWorlds.Oracle(rounds: 1, crashes: 1, proposals: 0);
         var renamings = ServerRenaming.AllOf(setup);
 
         var (reduced, whole) = Compare(setup, world => [renamings.Min(renaming => HashOf(world, renaming))]);
@@ -20,10 +20,11 @@ public class EnsembleReductionTests
         Assert.InRange(whole.States, 5 * reduced.States, 6 * reduced.States);
     }
 
-    [Fact]
-    public void Rules_that_prefer_an_id_are_searched_without_symmetry()
+    [Theory, InlineData(false), InlineData(true)]
+    public void Rules_that_prefer_an_id_are_searched_without_symmetry(bool onlyInAnAlarm)
     {
-        var setup = EnsembleWorlds.Oracle(settings => new ThirdSkipsAnEpoch(settings), 3, 1, crashes: 0, proposals: 0);
+        var setup = EnsembleWorlds.Oracle(s => onlyInAnAlarm ? new FirstSetsAnAlarm(s) : new ThirdSkipsAnEpoch(s),
+            rounds: 1, crashes: 0, proposals: 0);
 
         var (reduced, whole) = Compare(setup, world => [world.Fingerprint(0)]);
 
@@ -31,7 +32,7 @@ public class EnsembleReductionTests
     }
 
     [Theory, InlineData(false), InlineData(true), Trait("Tier", "Full")]
-    public void Skipping_orders_keeps_each_state_of_a_server_and_each_combination_of_disks(bool broadcasts)
+    public void Skipping_orders_keeps_each_state_of_a_server_and_each_history(bool broadcasts)
     {
         var setup = broadcasts ? EnsembleWorlds.WithObserver(EnsembleWorlds.Full(rounds: 1))
             : EnsembleWorlds.Election(crashes: 0);
@@ -39,7 +40,7 @@ public class EnsembleReductionTests
         var (reduced, whole) = Compare(setup, world =>
         [
             .. world.Servers.Select((server, i) => Fingerprint.Of(server, (ulong)i)),
-            world.Servers.Aggregate(0ul, (hash, server) => Fingerprint.Of(server.Disk, hash)),
+            Fingerprint.Of(world.Observed),
         ]);
 
         Assert.True(reduced.States < whole.States, $"{reduced}; {whole}");
@@ -72,6 +73,12 @@ public class EnsembleReductionTests
             foreach (var peer in order.Except([i])) f.AddAll(world.Links.Queue(i, peer));
         }
         return f.Value;
+    }
+
+    private sealed class FirstSetsAnAlarm(PeerSettings settings) : Peer(settings)
+    {
+        protected override Step<NodeState, Effect> SendCEpoch(NodeState s) =>
+            Self.Value == 1 ? base.SendCEpoch(s).Then(new SetAlarm(Alarm.Heartbeat)) : base.SendCEpoch(s);
     }
 
     private sealed class ThirdSkipsAnEpoch(PeerSettings settings) : Peer(settings)

@@ -61,7 +61,9 @@ public class ExploredWorldTests
             .Select(run => world.Explore(new(5, true, new(Workers: 1 + run % 2))).Chain).Distinct());
     }
 
-    private static long SizeOf(StateCount count) => count.IsFixpoint ? count.States : long.MaxValue;
+    private static long SizeOf(StateCount count) =>
+        count.IsFixpoint && !ExploredWorlds.All.Any(w => w.Name == count.World && w.IsLong) ? count.States
+        : long.MaxValue;
 
     private static Exploration Explore(string name, Bounds bounds)
     {
