@@ -6,6 +6,8 @@ namespace Reference.Bench.HalfDead;
 /// <summary>Lets the disks of real servers hang, through a library that it compiles with gcc.</summary>
 internal sealed class HangingDisks
 {
+    private const string SickFolder = "sick-disk";
+
     private readonly string _library;
 
     public HangingDisks(string folder)
@@ -39,6 +41,17 @@ internal sealed class HangingDisks
         .. server.Launcher, "env", $"LD_PRELOAD={_library}", $"HANG_FLUSHES={Flushes(server)}",
         $"HANG_WRITES={Writes(server)}",
     ];
+
+    /// <summary>Gives a fitted broker a second log folder, which alone can hang.</summary>
+    public static void AddSickFolder(ClusterProcess broker)
+    {
+        File.WriteAllLines(broker.Configuration, File.ReadAllLines(broker.Configuration).Select(line =>
+            line.StartsWith("log.dirs=", StringComparison.Ordinal) ? $"{line},{broker.Folder}/{SickFolder}" : line));
+        broker.Launcher = [.. broker.Launcher, $"HANG_FOLDER=/{SickFolder}"];
+    }
+
+    public static bool IsInSickFolder(ClusterProcess broker, string log) =>
+        Directory.Exists(Path.Combine(broker.Folder, SickFolder, log));
 
     private static string Flushes(ClusterProcess server) => Path.Combine(server.Folder, "flushes-hang");
 

@@ -18,7 +18,7 @@ internal static class Stalls
     [
         ("hung-server", HungServer), ("refused-broker", RefusedBroker), ("cut-brokers", CutBrokers),
         ("idle-link", IdleLink), ("cut-follower", CutFollower), ("hung-broker", HungBroker),
-        ("lonely-leader", LonelyLeader), ("long-append", LongAppend),
+        ("lonely-leader", LonelyLeader), ("long-append", LongAppend), ("two-folders", TwoFolders),
     ];
 
     public static Command Command(Option<string?> dir, Option<string> program, Option<string> only)
@@ -45,12 +45,13 @@ internal static class Stalls
             var cluster = LocalCluster.OnFreePorts(Path.Combine(folder.FullName, name), new ClusterOptions(false, false)
             {
                 Network = network,
-                Overrides = run == CutFollower ? ZooKeepersSample : NetworkAttack.Timeouts,
+                Overrides = run == CutFollower || run == TwoFolders ? ZooKeepersSample : NetworkAttack.Timeouts,
             });
             foreach (var server in cluster.Processes)
             {
                 server.Program = program;
                 disks.Fit(server);
+                if (run == TwoFolders && cluster.Brokers.Contains(server)) HangingDisks.AddSickFolder(server);
                 var lines = File.ReadAllLines(server.Configuration);
                 File.WriteAllLines(server.Configuration, lines.Where(line => !line.Contains(SessionKey)));
             }
@@ -205,6 +206,22 @@ internal static class Stalls
         });
         while (!writing.IsCompleted) member.Consume(100);
         return $"an append on a group's coordinator takes 12 s: its member loses its partitions {losses} times";
+    }
+
+    /// <summary>With the default replica lag, the broker stays in the cluster for this long.</summary>
+    private static async Task<string> TwoFolders(Ward ward)
+    {
+        var (sick, _) = await ward.RolesAsync();
+        var pauses = await ward.RecordPausesDuring(async () =>
+        {
+            HangingDisks.HangAll(sick);
+            await Wait(12);
+            HangingDisks.Mend(sick);
+        });
+        var bySickness = pauses.Index()
+            .ToLookup(one => HangingDisks.IsInSickFolder(sick, $"{Ward.Topic}-{one.Index}"), one => one.Item);
+        return $"an append in one of a broker's two folders takes 12 s: no record for {Text(bySickness[true].Max())} "
+            + $"there, and for {Text(bySickness[false].Max())} in the other";
     }
 
     private static Task<TimeSpan?> UntilReplaced(ClusterProcess leader, ClusterProcess witness) =>

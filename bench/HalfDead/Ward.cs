@@ -62,22 +62,25 @@ internal sealed class Ward(LocalCluster cluster, Namespaces network) : IAsyncDis
         Until(cluster.Brokers.First(), partition => partition.Isr.Length == LocalCluster.Size);
 
     /// <summary>Returns the longest time in which any one partition acknowledges no record.</summary>
-    public async Task<TimeSpan> RecordPauseDuring(Func<Task> trouble)
+    public async Task<TimeSpan> RecordPauseDuring(Func<Task> trouble) => (await RecordPausesDuring(trouble)).Max();
+
+    /// <summary>Returns that time for each partition.</summary>
+    public async Task<TimeSpan[]> RecordPausesDuring(Func<Task> trouble)
     {
         var clients = cluster.Brokers.Select(_ => ClusterProbe.Client(cluster.Bootstrap)).ToList();
         var producers = clients.ConvertAll(client => new Producer(client, new() { RequestTimeoutMs = RequestMs }));
-        var pause = await PauseDuring(trouble, [.. producers.Select((producer, partition) => (Func<Task<bool>>)
+        var pauses = await PausesDuring(trouble, [.. producers.Select((producer, partition) => (Func<Task<bool>>)
             (async () => (await producer.SendAsync(Topic, null, [1], partition)).Error == default))]);
         producers.ForEach(producer => producer.Dispose());
         clients.ForEach(client => client.Dispose());
-        return pause;
+        return pauses;
     }
 
     /// <summary>Returns the longest time in which a client of one server can't write.</summary>
     public static async Task<TimeSpan> ZnodePauseDuring(ClusterProcess server, Func<Task> trouble)
     {
         await using var client = await ConnectAsync(server);
-        return await PauseDuring(trouble, async () =>
+        return (await PausesDuring(trouble, async () =>
         {
             try
             {
@@ -88,7 +91,7 @@ internal sealed class Ward(LocalCluster cluster, Namespaces network) : IAsyncDis
             {
                 return false;
             }
-        });
+        }))[0];
     }
 
     public static async Task<ZooKeeperClient> ConnectAsync(ClusterProcess server)
@@ -117,14 +120,14 @@ internal sealed class Ward(LocalCluster cluster, Namespaces network) : IAsyncDis
 
     /// <summary>Writes until the trouble has ended and each writer has succeeded once more, for a minute at most.
     /// </summary>
-    private static async Task<TimeSpan> PauseDuring(Func<Task> trouble, params Func<Task<bool>>[] writers)
+    private static async Task<TimeSpan[]> PausesDuring(Func<Task> trouble, params Func<Task<bool>>[] writers)
     {
         await Task.WhenAll(writers.Select(write => write()));
         var troubling = Task.Run(trouble);
         var givingUp = troubling.ContinueWith(_ => Task.Delay(Patience), TaskScheduler.Default).Unwrap();
         var pauses = await Task.WhenAll(writers.Select(WriteAsync));
         await troubling;
-        return pauses.Max();
+        return pauses;
 
         async Task<TimeSpan> WriteAsync(Func<Task<bool>> write)
         {

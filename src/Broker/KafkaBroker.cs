@@ -124,7 +124,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     /// <summary>The parts that a test looks into. They exist once the broker has started.</summary>
     internal BrokerParts Parts => new(_cluster!, _session!, _controller!, _partitions!, _groups!);
 
-    private LogDirs Dirs => _dirs ??= new(disk, settings, OtherDisks, Storage.PoolFor(disk));
+    private LogDirs Dirs => _dirs ??= new(disk, settings, OtherDisks, Storage);
 
     /// <summary>Starts the broker and registers it in ZooKeeper. The task completes when the broker can serve
     /// clients.</summary>
@@ -228,7 +228,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         foreach (var folder in _folders.All) folder.LogsWithoutJournal = Storage.LogsWithoutJournal;
         _partitions = new(settings, _folders, _cluster, clock, logs.CreateLogger("partitions"), observers.Replicas,
             observers.AfterBatch);
-        if (Dirs.Pool is { } pool) _partitions.Watch(pool.Failed);
+        foreach (var pool in Dirs.Pools) _partitions.Watch(pool.Failed);
         _groups = new(settings, _partitions, GroupClock ?? clock, logs.CreateLogger("groups"), observers.Groups);
         var controller = ControllerSettingsOf(settings) with { FoldersIgnoreCase = Dirs.IgnoresCase };
         _controller = new(

@@ -16,11 +16,16 @@ internal sealed class Checkpoints(HostedPartitions host, LogFolders folders)
         _highWatermarksDirty = true;
     }
 
-    /// <inheritdoc cref="LogFolder.PrepareTruncation"/>
-    public void PrepareTruncation(HostedPartition partition, long end)
+    /// <summary>Lowers a log's checkpoints to its new end, and then cuts it there.</summary>
+    public void Truncate(HostedPartition partition, long end, Action<long> cut)
     {
-        folders.PrepareTruncation(partition.Id, end);
         if (end < partition.Log.RecoveryPoint) RequestForLogs();
+        var home = folders.HomeOf(partition.Id);
+        partition.OnDisk(() =>
+        {
+            home?.PrepareTruncation(partition.Id, end);
+            cut(end);
+        });
     }
 
     /// <summary>Schedules an update of the checkpoint files that store the recovery point and the start offset of each
@@ -36,14 +41,23 @@ internal sealed class Checkpoints(HostedPartitions host, LogFolders folders)
     public void WriteIfDue()
     {
         if (_isPaused || !(_highWatermarksDirty || _recoveryPointsDirty)) return;
-        foreach (var folder in folders.All)
-        {
-            if (_highWatermarksDirty) host.Watch(folder.CheckpointHighWatermarksAsync());
-            if (_recoveryPointsDirty) host.Watch(folder.CheckpointLogsAsync());
-        }
+        foreach (var folder in folders.All) Write(folder, _highWatermarksDirty, _recoveryPointsDirty);
         DropRequests();
         // Each write lists all logs. So if there are many, a log that is flushed often must not cause one each time.
         _isPaused = folders.All.Any(folder => folder.IsCrowded);
         if (_isPaused) host.Timers.ResumeCheckpointsAfter(host.Lookup.All.Count / LogsPerMsOfPause);
+    }
+
+    /// <summary>A parked directory asks for its checkpoints when it resumes.</summary>
+    private void Write(LogFolder folder, bool highWatermarks, bool logs)
+    {
+        if (host.Workers.Of(folder) is not { } worker) Begin();
+        else if (!worker.IsParked) worker.Run(Begin);
+
+        void Begin()
+        {
+            if (highWatermarks) host.Watch(folder.CheckpointHighWatermarksAsync());
+            if (logs) host.Watch(folder.CheckpointLogsAsync());
+        }
     }
 }

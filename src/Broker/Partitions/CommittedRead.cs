@@ -36,6 +36,11 @@ public sealed class CommittedRead(HostedPartitions host, PartitionId id, LeaderE
             End(false);
             return;
         }
+        if (partition.IsParked)
+        {
+            partition.WhenReady(Run);
+            return;
+        }
         if (_next < 0) (_next, _end) = (partition.Log.StartOffset, partition.Log.EndOffset);
         if (partition.State.HighWatermark < _end) WaitForCommit(partition);
         else Read(partition);
@@ -64,7 +69,11 @@ public sealed class CommittedRead(HostedPartitions host, PartitionId id, LeaderE
     private void Read(HostedPartition partition)
     {
         _next = Math.Max(_next, partition.Log.StartOffset);
-        var slice = _next < _end ? partition.Log.Read(_next, ChunkBytes, minOneBatch: true, _end) : RecordSlice.Empty;
+        partition.OnDisk(log => log.Read(_next, ChunkBytes, minOneBatch: true, _end), slice => Pass(partition, slice));
+    }
+
+    private void Pass(HostedPartition partition, RecordSlice slice)
+    {
         if (slice.Length == 0)
         {
             End(true);

@@ -32,6 +32,9 @@ public sealed class FetchedPartition(PartitionId id)
     /// <see cref="ReplicaError.None"/> if the fetch was valid.</summary>
     public ReplicaError Refusal { get; set; }
 
+    /// <summary>Whether the replica hasn't judged a follower's latest fetch, because it was parked.</summary>
+    internal bool IsUnheard { get; set; }
+
     /// <summary>The latest high watermark that the broker has sent to the client, or −1 if there is none.</summary>
     public long SentHighWatermark { get; set; } = -1;
 

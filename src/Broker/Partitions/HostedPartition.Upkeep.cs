@@ -15,7 +15,7 @@ public sealed partial class HostedPartition
     internal void Fire(ReplicaAlarm alarm)
     {
         var (before, isCheckpoint) = (State, alarm == ReplicaAlarm.Checkpoint);
-        if (isCheckpoint && ReferenceEquals(before, _checkpointed)) host.Timers.SetAlarm(this, alarm);
+        if (IsParked || (isCheckpoint && ReferenceEquals(before, _checkpointed))) host.Timers.SetAlarm(this, alarm);
         else if (Take(new AlarmFired(alarm, host.Clock.NowMs)) is null && isCheckpoint)
             _checkpointed = ReferenceEquals(before, State) ? before : null;
     }
@@ -25,13 +25,13 @@ public sealed partial class HostedPartition
         if (_looksForSuccessor || !Replica.MayBeDeposed(State, fetching)) return;
         _looksForSuccessor = true;
         var reading = host.Remote.ReadStateAsync(this);
-        host.WhenDone(reading, () =>
+        host.WhenDone(reading, () => WhenReady(() =>
         {
             _looksForSuccessor = false;
             if (reading.Result is not { } stored || host.Replica.CommandAfter(State, stored) is not { } stop) return;
             host.Remote.NoteSuccessor(id, stored);
             TakeOrder(stop);
-        });
+        }));
     }
 
     /// <summary>Deletes the log's oldest segments when they are too old or the log is too large. Does nothing unless
@@ -39,7 +39,7 @@ public sealed partial class HostedPartition
     [Rule("LOG-RETAIN-1")]
     public void ApplyRetention()
     {
-        if (State.Lead is null || !log.Settings.Deletes) return;
+        if (IsParked || State.Lead is null || !log.Settings.Deletes) return;
         var (before, settings) = (State.Log.Start, log.Settings);
         var start = Retention.StartAfter(log.Shapes, before, new(settings.RetentionMs, settings.RetentionBytes),
             host.Clock.WallMs, host.Replica.DeletableUpTo(State));
@@ -53,8 +53,9 @@ public sealed partial class HostedPartition
     public Task<CompactionResult?>? BeginCompaction()
     {
         if (!log.Settings.Compacts || State.Phase is not (ReplicaPhase.Leading or ReplicaPhase.Fetching)) return null;
-        if (Future is not null) return null;
-        if (log.RollIfOld(host.Clock.WallMs)) _segments = log.SegmentCount;
+        if (Future is not null || IsParked) return null;
+        OnDisk(log => log.RollIfOld(host.Clock.WallMs), rolled => _segments = rolled ? log.SegmentCount : _segments);
+        if (IsParked) return null;
         // Compaction takes only flushed segments, and in an idle log no append asks for the flush.
         if (log.HasUnflushedSegments) RequestFlush();
         var upTo = host.Replica.CompactableUpTo(State, log.Transactions);
@@ -78,7 +79,11 @@ public sealed partial class HostedPartition
                 + "Free some space, because the broker ends when it can't append records");
             return;
         }
-        var saved = log.Replace(result, host.Clock.WallMs);
+        OnDisk(log => log.Replace(result, host.Clock.WallMs), saved => OnCompacted(result, saved));
+    }
+
+    private void OnCompacted(CompactionResult result, long saved)
+    {
         Future?.NoteTruncation(0);      // The copy will share this log's producers, so it needs the same batches.
         host.MarkChanged(this);
         _segments = log.SegmentCount;
@@ -88,17 +93,19 @@ public sealed partial class HostedPartition
     /// <summary>Deletes all records before the given offset from this leader's log.</summary>
     public void MoveStart(long offset)
     {
-        if (Take(new LogStartMoved(offset)) is null) RaiseStart(State.Log.Start);
+        if (Take(new LogStartMoved(offset)) is null) WhenReady(() => RaiseStart(State.Log.Start));
     }
 
     private void RaiseStart(long start)
     {
         var delayMs = log.Settings.FileDeleteDelayMs;
-        if (log.RaiseStart(start, keepsFiles: delayMs > 0) is { Count: > 0 } files)
-            After(delayMs, () => log.DeleteFiles(files));
-        _segments = log.SegmentCount;
-        host.Checkpoints.RequestForLogs();
-        host.MarkChanged(this);
+        OnDisk(log => log.RaiseStart(start, keepsFiles: delayMs > 0), files =>
+        {
+            if (files.Count > 0) After(delayMs, () => OnDisk(() => log.DeleteFiles(files)));
+            _segments = log.SegmentCount;
+            host.Checkpoints.RequestForLogs();
+            host.MarkChanged(this);
+        });
     }
 
     /// <summary>Makes sure that a flush begins within <c>flush.ms</c> if the log has unflushed records.</summary>
@@ -123,16 +130,22 @@ public sealed partial class HostedPartition
     /// <summary>Starts to flush the log to disk if a flush is due and no other flush is running.</summary>
     public void FlushIfRequested()
     {
-        if (!_flushRequested || _flushing || IsDeleted) return;
+        if (!_flushRequested || _flushing || IsDeleted || IsParked) return;
         (_flushRequested, _flushing, _unflushed) = (false, true, 0);
-        var startUs = host.Clock.NowUs;
-        var (flushed, (done, point)) = (log, log.BeginFlush());
+        BeginFlush(host.Clock.NowUs);
+    }
+
+    private void BeginFlush(long startUs) =>
+        OnDisk(log => log.BeginFlush(), flush => AwaitFlush(log, flush.Done, flush.Point, startUs));
+
+    private void AwaitFlush(PartitionLog flushed, Task done, FlushPoint point, long startUs)
+    {
         var awaited = State.Settings.Acknowledges == AcknowledgementPoint.Flushed ? 1 : 0;
         host.Statistics.CountAwaitedFlushes(flushed.Root, awaited);
         host.WhenDone(done, () =>
         {
             host.Statistics.CountAwaitedFlushes(flushed.Root, -awaited);
-            OnFlushed(flushed, point, startUs);
+            WhenReady(() => OnFlushed(flushed, point, startUs));
         });
     }
 
@@ -143,6 +156,7 @@ public sealed partial class HostedPartition
         if (IsDeleted) return;
         if (flushed == log && log.MarkFlushed(point))
         {
+            UpdateLedgerByWorker();
             Take(new Flushed(point.Offset));
             host.Checkpoints.RequestForLogs();
         }
@@ -153,6 +167,9 @@ public sealed partial class HostedPartition
     {
         public bool IsCompleted => partition.IsDeleted;
 
-        public void Expire() => act();
+        public void Expire() => partition.WhenReady(() =>
+        {
+            if (!IsCompleted) act();
+        });
     }
 }

@@ -29,7 +29,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         get
         {
             host.AssertInside();
-            return log;
+            return IsParked ? throw new InvalidOperationException($"{id}: the log waits for its disk") : log;
         }
     }
 
@@ -151,14 +151,16 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     {
         host.AssertInside();
         WakeSessionsBefore(input);
+        if (IsParked)
+        {
+            TakeLater(input);
+            return null;
+        }
         var before = core.State.Partition;
         var step = core.Take(input);
         if (step.State.Lead is not null) host.Statistics.CountIsrChange(before, step.State.Partition!);
         if (step.Effects is [ReadProducers read]) return Take(new ProducersRead(log.Producers.Known, read.Waiting));
-        foreach (var effect in step.Effects) Run(effect, input);
-        if (_held.Count > 0) ReleaseHeld();
-        if (log.IsIncomplete != State.IsIncomplete) MarkComplete();
-        if ((Term == LeaderEpoch.None) != (State.Lead is null)) ChangeTerm();
+        Run(step.Effects, input);
         return step.Ignored;
     }
 
@@ -166,9 +168,10 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     /// acknowledges new records.</summary>
     public void UpdateLedger()
     {
-        if (IsDeleted) return;
-        log.UpdateLedger();
+        if (IsDeleted || IsParked) return;
         log.NoteHighWatermark(core.State.HighWatermark);
+        if (Worker is null) log.UpdateLedger();
+        else UpdateLedgerByWorker();
     }
 
     public PartitionReport Snapshot() => new(id, State, log.Size, log.SegmentCount, _traffic, FetchLag);
@@ -218,6 +221,20 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         host.NotifyLeadershipChanged(id, leads ? Term : before, leads);
     }
 
+    private void Run(ImmutableArray<ReplicaEffect> effects, ReplicaInput input)
+    {
+        for (var at = 0; at < effects.Length; at++)
+        {
+            Run(effects[at], input);
+            if (!IsParked) continue;
+            RunLater(effects[(at + 1)..], input, _bytes);
+            return;
+        }
+        if (_held.Count > 0) ReleaseHeld();
+        if (log.IsIncomplete != State.IsIncomplete) MarkComplete();
+        if ((Term == LeaderEpoch.None) != (State.Lead is null)) ChangeTerm();
+    }
+
     private void Run(ReplicaEffect effect, ReplicaInput input)
     {
         switch (effect)
@@ -232,7 +249,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
             case StopFetching: LeaveFetcher(); break;
             case Flush: RequestFlush(); break;
             case WriteEpoch e when input is LeaderAndIsrReceived: host.Orders.EnterEpoch(id, e); break;
-            case WriteEpoch e: log.StoreEpoch(e.Epoch.Value, e.StartOffset); break;
+            case WriteEpoch e: RunWriteEpoch(e); break;
             case Truncate e: RunTruncate(e); break;
             case TruncateFully e: RunTruncateFully(e); break;
             case MoveLogStart e: RaiseStart(e.Start); break;
@@ -248,6 +265,8 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         }
     }
 
+    private void RunWriteEpoch(WriteEpoch e) => OnDisk(() => log.StoreEpoch(e.Epoch.Value, e.StartOffset));
+
     private void RunAppend(Append e)
     {
         // Nobody else uses the bytes of the request before the response, so this method may change them.
@@ -256,19 +275,29 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         RecordBatch.SetOffsetAndEpoch(batch, e.Batch.BaseOffset, e.Batch.Epoch.Value);
         LastAppendTimeMs = log.Settings.LogAppendTime ? host.Clock.WallMs : -1;
         if (log.Settings.LogAppendTime) RecordBatch.StampAppendTime(batch, LastAppendTimeMs);
-        log.Append(batch);
         var records = e.Batch.LastOffset - e.Batch.BaseOffset + 1;
         _traffic.BytesIn += batch.Length;
         _traffic.RecordsIn += records;
-        OnAppended(records);
+        AppendToLog(bytes, records);
     }
 
     private void RunAppendFetched(AppendFetched e)
     {
-        log.Append(_bytes.Span);
-        log.UpdateLedger();        // The next fetch acknowledges these records, so the ledger must know them first.
         _traffic.ReplicationBytesIn += _bytes.Length;
-        OnAppended(e.End - e.From);
+        AppendToLog(_bytes, e.End - e.From);
+        // The next fetch acknowledges these records, so the ledger must know them first.
+        if (Worker is null) log.UpdateLedger();
+    }
+
+    private void AppendToLog(ReadOnlyMemory<byte> batches, long records)
+    {
+        if (Worker is not null)
+        {
+            AppendByWorker(batches, records);
+            return;
+        }
+        log.Append(batches.Span);
+        OnAppended(records);
     }
 
     private void OnAppended(long records)
@@ -283,8 +312,12 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     private void RunTruncate(Truncate e)
     {
         var before = log.EndOffset;
-        host.Checkpoints.PrepareTruncation(this, e.End);
-        log.TruncateTo(e.End);
+        host.Checkpoints.Truncate(this, e.End, log.TruncateTo);
+        WhenReady(() => OnTruncated(e, before));
+    }
+
+    private void OnTruncated(Truncate e, long before)
+    {
         Future?.NoteTruncation(e.End);
         host.MarkChanged(this);
         if (log.EndOffset != e.End)
@@ -298,8 +331,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
 
     private void RunTruncateFully(TruncateFully e)
     {
-        host.Checkpoints.PrepareTruncation(this, e.Start);
-        log.RestartAt(e.Start);
+        host.Checkpoints.Truncate(this, e.Start, log.RestartAt);
         Future?.NoteTruncation(0);
         host.MarkChanged(this);
     }

@@ -35,7 +35,8 @@ public sealed partial class HostedPartitions
 
     /// <inheritdoc/>
     public ValueTask<ListOffsetsResponse> ListOffsets(ListOffsetsRequest request, Caller caller) =>
-        new(Ask(new OffsetLookup(this, request, caller.Version).Answer));
+        new(Workers.Ask(new OffsetLookup(this, request, caller.Version).Answer, worker => request.Topics.Any(topic =>
+            topic.Partitions.Any(asked => Find(new(topic.Name, asked.Index))?.Worker == worker))));
 
     /// <inheritdoc/>
     public ValueTask<OffsetForLeaderEpochResponse> OffsetForLeaderEpoch(
@@ -71,7 +72,7 @@ public sealed partial class HostedPartitions
     }));
 
     /// <summary>Takes a snapshot of all replicas. Any thread can call this method.</summary>
-    public Task<PartitionsReport> SnapshotAsync() => Ask(Statistics.Snapshot);
+    public Task<PartitionsReport> SnapshotAsync() => Workers.Ask(Statistics.Snapshot);
 
     /// <summary>Applies retention ahead of its next check.</summary>
     internal Task ApplyRetentionAsync() => Do(Timers.ApplyRetention);
@@ -110,6 +111,7 @@ public sealed partial class HostedPartitions
     private async Task EndAsync(Action last)
     {
         await _closing.CancelAsync().ConfigureAwait(false);
+        await Workers.CloseAsync().ConfigureAwait(false);
         _loop.Inbox.Close(Work.Of(() =>
         {
             last();

@@ -55,6 +55,7 @@ public sealed partial class HostedPartitions : IPartitions
         FollowerLimit = new(clock, () => Live.FollowerThrottledRate);
         _moves = new(this, folders, new(clock, () => Live.AlterLogDirsRate));
         _loop = new("the partitions", Capacity, work => work.Run(), AfterBatch);
+        Workers = new(this, folders);
         Lookup = new(this, cluster);
         Orders = new(this, cluster, folders, _moves, observers, log);
         Remote = new(this, cluster, folders, log);
@@ -63,13 +64,16 @@ public sealed partial class HostedPartitions : IPartitions
         Operators = new(this, folders, _moves);
         Timers = new(this, _loop.Inbox);
         foreach (var (id, partitionLog) in folders.Logs) Orders.Host(id, partitionLog, folders.TailKept);
-        foreach (var (id, target) in folders.Interrupted) Post(Work.Of(() => _moves.Begin(Find(id)!, target)));
+        foreach (var (id, target) in folders.Interrupted) Workers.Ask(() => _moves.Begin(Find(id)!, target));
         Completion = Task.WhenAny(_failed.Task, _loop.RunAsync()).Unwrap();
+        Watch(Workers.EndThreadsAfterAsync(Completion));
     }
 
     /// <summary>This task completes when all partitions are closed. It fails if a log is damaged or can't be
     /// written.</summary>
     public Task Completion { get; }
+
+    internal FolderWorkers Workers { get; }
 
     internal PartitionLookup Lookup { get; }
 
@@ -235,7 +239,7 @@ public sealed partial class HostedPartitions : IPartitions
         return true;
     });
 
-    /// <summary>Computes a value on the event loop.</summary>
+    /// <summary>Computes a value on the event loop, even while partitions are parked.</summary>
     internal Task<T> Ask<T>(Func<T> ask)
     {
         var (work, result) = Work.WithResult(ask);

@@ -34,7 +34,8 @@ public sealed class InternalAppend(HostedPartitions host, PartitionId id, Leader
     public override void Run()
     {
         _partition = host.Find(id);
-        if (_partition is null || _partition.Term != term) Finish(ErrorCode.NotLeaderOrFollower);
+        if (_partition is { IsParked: true }) _partition.WhenReady(Run);
+        else if (_partition is null || _partition.Term != term) Finish(ErrorCode.NotLeaderOrFollower);
         else if (batch.Length > _partition.Log.Settings.MaxMessageBytes) Finish(ErrorCode.MessageTooLarge);
         else Append(_partition);
     }

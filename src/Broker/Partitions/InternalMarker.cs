@@ -31,6 +31,7 @@ internal sealed class InternalMarker(HostedPartitions host, PartitionId id, long
         _partition = host.Find(id);
         if (producerId < 0 || epoch < 0) Finish(ErrorCode.InvalidRequest);
         else if (_partition is null) Finish(host.Lookup.WhyMissing(id));
+        else if (_partition.IsParked) _partition.WhenReady(Run);
         else if (Term is { } term && _partition.Term != term) Finish(ErrorCode.NotLeaderOrFollower);
         else Append(_partition);
     }

@@ -217,12 +217,22 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             {
                 if (!TryRemove(query) || !ends.TryGetValue(query.Partition.Id, out var end)) continue;
                 if (end.Error != ErrorCode.None) NoteOutcome(query.Partition.Id, end.Error);
-                var offset = query.Partition.Log.BatchStartAt(end.EndOffset);
-                query.Partition.Take(new EpochEndAnswered(
-                    query.LeaderEpoch, query.Asked, (ReplicaError)end.Error, new(new(end.LeaderEpoch), offset)));
+                Apply(query, end);
             }
         }).ConfigureAwait(false);
     }
+
+    private static void Apply(EpochEndQuery query, EpochEndOffset end)
+    {
+        var (partition, epoch, asked) = query;
+        if (partition.IsParked) AskAgainLater(partition, epoch);
+        else partition.OnDisk(log => log.BatchStartAt(end.EndOffset), offset => partition.Take(
+            new EpochEndAnswered(epoch, asked, (ReplicaError)end.Error, new(new(end.LeaderEpoch), offset))));
+    }
+
+    /// <summary>To a parked replica, the response counts as lost, so that it takes no memory meanwhile.</summary>
+    private static void AskAgainLater(HostedPartition parked, LeaderEpoch epoch) =>
+        parked.Take(new LeaderUnreachable(epoch));
 
     private async Task FetchAsync(KafkaConnection connection)
     {
@@ -256,18 +266,20 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             await DiscardAsync(answer).ConfigureAwait(false);
             return;
         }
-        using var response = await answer.ConfigureAwait(false);
+        var response = await answer.ConfigureAwait(false);
         Volatile.Write(ref _sentAtMs, long.MaxValue);
         if (!_session.Accept(response))
         {
             NoteOutcome(_inFlight.All.Keys.First(), response.Error);
+            response.Dispose();
             return;
         }
         if (_isUnreachable) ReportReached();
         if (_session.UsesIds) foreach (var topic in response.Topics) topic.Name = _inFlight.NameOf(topic.TopicId);
         var answers = FetchedBatches.In(response, _inFlight.All);
         if (answers.Count > BriefWork.MaxPartitions) await SocketThreads.LeaveAsync();
-        if (answers.Count > 0) await host.Do(() => Apply(answers)).ConfigureAwait(false);
+        if (answers.Count > 0) await host.Do(() => Apply(answers, response)).ConfigureAwait(false);
+        else response.Dispose();
     }
 
     /// <summary>Leaves the throttled partitions out of the next request while the broker is over its rate. Returns for
@@ -329,8 +341,10 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         }
     }
 
-    private void Apply(List<FetchedBatches> answers)
+    /// <summary>Disposes the response, once no append needs its bytes.</summary>
+    private void Apply(List<FetchedBatches> answers, FetchResponse response)
     {
+        var hasStalled = false;
         foreach (var fetched in answers)
         {
             if (fetched.Fault is { } fault)
@@ -339,9 +353,21 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             else NoteOutcome(fetched.Request.Partition.Id, (ErrorCode)fetched.Answer.Error);
             if (fetched.Request.Partition.Throttled.AsFollower)
                 host.FollowerLimit.Charge(fetched.Bytes.Length, fetched.Request.MayPause);
-            if (TryRemove(fetched.Request)) fetched.Request.Partition.Receive(fetched.Answer, fetched.Bytes);
+            if (TryRemove(fetched.Request)) hasStalled |= Deliver(fetched);
             if (!fetched.Bytes.IsEmpty) _flushingSinceMs[fetched.Request.Partition.Id] = host.Clock.NowMs;
         }
+        if (hasStalled) host.Workers.WhenReady(response.Dispose);
+        else response.Dispose();
+    }
+
+    /// <summary>Returns whether the disk has stalled over these batches.</summary>
+    private static bool Deliver(FetchedBatches fetched)
+    {
+        var partition = fetched.Request.Partition;
+        var wasParked = partition.IsParked;
+        if (wasParked) AskAgainLater(partition, fetched.Request.LeaderEpoch);
+        else partition.Receive(fetched.Answer, fetched.Bytes);
+        return partition.IsParked && !wasParked;
     }
 
     private void NoteOutcome(PartitionId id, ErrorCode error)

@@ -86,6 +86,11 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
         _isBusy = false;
         if (_queue is not [var partition, ..]) return;
         var future = partition.Future!;
+        if (partition.IsParked || host.Workers.IsParked(future.Target))
+        {
+            ContinueAfter(PauseMs);
+            return;
+        }
         try
         {
             if (!Advance(partition, future)) return;
@@ -100,6 +105,7 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
         }
         Remove(partition);
         var highWatermark = partition.State.Log.CheckpointedHighWatermark;
+        partition.Worker = host.Workers.Of(future.Target);
         partition.ContinueWith(future.Target.Adopt(future, folders.HomeOf(partition.Id)!, highWatermark));
         host.LogInfo($"{partition.Id}: moved to {future.Target.Name}");
         ContinueAfter(0);

@@ -18,20 +18,20 @@ internal sealed class OldConsumer(short version, int maxResponseBytes)
 
     /// <summary>Reads like <see cref="PartitionLog.Read(long, int, bool, long)"/>, but passes over the batches that
     /// yield no message, since the consumer couldn't get beyond them.</summary>
-    public RecordSlice Read(PartitionLog log, FetchedPartition wanted, int maxBytes, bool minOneBatch, long below,
-        FetchPartitionResult result)
+    public RecordSlice Read(PartitionLog log, long offset, int maxBytes, bool minOneBatch, long below)
     {
-        var magic = (byte)(version < FirstVersionWithTimestamps ? 0 : 1);
-        var conversion = new DownConversion(magic, wanted.Offset, BatchCheck.DecompressionLimit(log.Settings));
-        var slice = log.Read(wanted.Offset, maxBytes, minOneBatch, below);
+        var conversion = ConversionFrom(offset, log.Settings);
+        var slice = log.Read(offset, maxBytes, minOneBatch, below);
         while (slice.Length > 0 && !conversion.YieldsAny(slice.Memory.Span))
         {
             slice.Release();
             slice = log.Read(slice.NextOffset, maxBytes, minOneBatch, below);
         }
-        if (slice.Length > 0) Pending.Add((result, conversion, Math.Max(wanted.MaxBytes, 0)));
         return slice;
     }
+
+    public void ConvertLater(FetchPartitionResult result, FetchedPartition wanted, LogSettings settings) =>
+        Pending.Add((result, ConversionFrom(wanted.Offset, settings), Math.Max(wanted.MaxBytes, 0)));
 
     /// <summary>Replaces the batches in the response by messages. Before version 3, a message that exceeds the
     /// partition's limit is cut off there, which tells the consumer to ask for more.</summary>
@@ -61,4 +61,7 @@ internal sealed class OldConsumer(short version, int maxResponseBytes)
         }
         return response;
     }
+
+    private DownConversion ConversionFrom(long offset, LogSettings settings) =>
+        new((byte)(version < FirstVersionWithTimestamps ? 0 : 1), offset, BatchCheck.DecompressionLimit(settings));
 }

@@ -11,7 +11,7 @@ internal sealed class OperatorRequests(HostedPartitions host, LogFolders folders
     {
         var wanted = request.Topics?.SelectMany(t => t.Partitions, (t, at) => new PartitionId(t.Name, at)).ToHashSet();
         var spaces = folders.All.Select(folder => folder.Space()).ToArray();
-        return host.Ask(() => new DescribeLogDirsResponse
+        return host.Workers.Ask(() => new DescribeLogDirsResponse
         {
             Dirs = [.. folders.All.Zip(spaces, (folder, space) => new DescribedLogDir
             {
@@ -29,7 +29,7 @@ internal sealed class OperatorRequests(HostedPartitions host, LogFolders folders
         foreach (var dir in request.Dirs)
             foreach (var topic in dir.Topics)
                 foreach (var index in topic.Partitions) targets[new(topic.Name, index)] = dir.Path;
-        return host.Ask(() => new AlterReplicaLogDirsResponse
+        return host.Workers.Ask(() => new AlterReplicaLogDirsResponse
         {
             Topics = [.. targets.GroupBy(one => one.Key.Topic).Select(topic => new TopicErrors
             {
@@ -53,7 +53,7 @@ internal sealed class OperatorRequests(HostedPartitions host, LogFolders folders
 
     /// <summary>Lists the producers that this broker's replicas remember, whether they lead or follow.</summary>
     public Task<DescribeProducersResponse> DescribeProducers(DescribeProducersRequest request) =>
-        host.Ask(() => new DescribeProducersResponse
+        host.Workers.Ask(() => new DescribeProducersResponse
         {
             Topics = [.. request.Topics.Select(topic => new TopicProducers
             {

@@ -59,7 +59,7 @@ internal sealed class PartitionLookup(HostedPartitions host, ICluster cluster)
     public ErrorCode WhyNotFound(FetchedPartition wanted) => NameOf(wanted) switch
     {
         null => ErrorCode.UnknownTopicId,
-        { } id when Find(id) is { } other && other.Log.TopicId != TopicUuid.None => ErrorCode.InconsistentTopicId,
+        { } id when Find(id) is { } other && other.TopicId != TopicUuid.None => ErrorCode.InconsistentTopicId,
         { } id => WhyMissing(id),
     };
 
@@ -84,5 +84,5 @@ internal sealed class PartitionLookup(HostedPartitions host, ICluster cluster)
     }
 
     private static (Guid, int) KeyOf(HostedPartition partition) =>
-        (partition.Log.TopicId.ToGuid(), partition.Id.Partition);
+        (partition.TopicId.ToGuid(), partition.Id.Partition);
 }

@@ -147,7 +147,7 @@ internal sealed class PartitionTimers
             Compaction = compaction;
             _host.WhenDone(compaction, () =>
             {
-                partition.EndCompaction(compaction.Result);
+                partition.WhenReady(() => partition.EndCompaction(compaction.Result));
                 Compact(round);
             });
             return;

@@ -72,7 +72,7 @@ public sealed class PendingDelete(HostedPartitions host, DeleteRecordsRequest re
             var token = host.NextToken();
             _waiting[token] = (partition, result);
             partition.WaitingDeletes.Add(this);
-            partition.Take(new DeleteRecordsReceived(token, offset, partition.Log.Settings.Deletes));
+            partition.Take(new DeleteRecordsReceived(token, offset, partition.Settings.Deletes));
         }
         return result;
     }

@@ -10,6 +10,7 @@ namespace Reference.Broker.Partitions;
 public sealed partial class PendingFetch
 {
     private const short FirstVersionWithZstd = 10, FirstVersionWithRack = 11, FirstVersionWithLeader = 16;
+    private const short FirstVersionWithStorageError = 6;
 
     /// <summary>Whether the client may have been sent to a follower. Others that come to one have old metadata.
     /// </summary>
@@ -35,11 +36,19 @@ public sealed partial class PendingFetch
             return new(null, new((ReplicaError)ErrorCode.TopicAuthorizationFailed, -1, -1, -1));
         if (host.Lookup.FindFetched(wanted) is not { } partition)
             return new(null, new((ReplicaError)host.Lookup.WhyNotFound(wanted), -1, -1, -1));
+        if (partition.IsParked || (IsFollower && wanted.IsUnheard)) return OfferOfParked(partition);
         var offer = IsFollower ? OfferToFollower(partition, wanted) : OfferToConsumer(partition, wanted);
         if (wanted.LastEpoch != LeaderEpoch.None) offer = CompareLogs(offer, wanted);
         return offer.Fetchable.Error == ReplicaError.None && FormatError(partition) is { } error
             ? offer with { Fetchable = offer.Fetchable with { Error = (ReplicaError)error } }
             : offer;
+    }
+
+    [Rule("LIMIT-DISK-4")]
+    private Offer OfferOfParked(HostedPartition partition)
+    {
+        var error = caller.Version < FirstVersionWithStorageError ? ReplicaError.NotLeader : ReplicaError.StorageError;
+        return new(partition, new(error, -1, -1, -1)) { IsParked = true };
     }
 
     [Rule("REPL-THROTTLE-2"), Rule("REPL-READ-7")]
@@ -81,7 +90,7 @@ public sealed partial class PendingFetch
     /// on the followers and their racks, so that is asked each time.</summary>
     [Rule("FETCH-SESSION-4")]
     private bool IsQuiet(FetchedPartition wanted, in Offer offer) =>
-        !offer.IsUrgent && wanted.Offset >= offer.Fetchable.UpTo && (IsFollower
+        !offer.IsParked && !offer.IsUrgent && wanted.Offset >= offer.Fetchable.UpTo && (IsFollower
             ? Replica.MaySkipFetches(offer.Partition!.State, new(ReplicaId), wanted.Offset)
             : !(host.Settings.RackAwareFetch && request.RackId != ""));
 
@@ -136,6 +145,10 @@ public sealed partial class PendingFetch
     /// <summary>What one partition has for the client. The partition is null if the broker doesn't store it.</summary>
     private readonly record struct Offer(HostedPartition? Partition, Fetchable Fetchable)
     {
+        /// <summary>Whether the partition has nothing to say because of its disk. If that works again, a follower is
+        /// answered at once, so that it repeats the fetch that wasn't heard.</summary>
+        public bool IsParked { get; init; }
+
         public bool IsSlowed { get; init; }
 
         public bool HasNewWatermark { get; init; }
@@ -145,7 +158,8 @@ public sealed partial class PendingFetch
         public EpochEnd? Divergence { get; init; }
 
         /// <summary>Whether the client must get this at once, however few records there are.</summary>
-        public bool IsUrgent =>
-            Fetchable.Error != ReplicaError.None || HasNewWatermark || Preferred is not null || Divergence is not null;
+        public bool IsUrgent => IsParked
+            ? !Partition!.IsParked
+            : Fetchable.Error != ReplicaError.None || HasNewWatermark || Preferred.HasValue || Divergence is not null;
     }
 }

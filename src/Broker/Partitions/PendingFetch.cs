@@ -1,5 +1,6 @@
 using System.Globalization;
 using Reference.Broker.Connections;
+using Reference.Broker.Storage;
 using Reference.Hosting;
 using Reference.Replication;
 using Reference.Replication.Replicas;
@@ -98,8 +99,9 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         foreach (var wanted in _session.Awake)
         {
             if (host.Lookup.FindFetched(wanted) is not { } partition) continue;
-            wanted.Refusal = partition.FetchBy(_session.FetchOf(wanted)).Error;
-            _hasError |= wanted.Refusal != ReplicaError.None;
+            if (!partition.IsParked) wanted.Refusal = partition.FetchBy(_session.FetchOf(wanted)).Error;
+            wanted.IsUnheard = partition.IsParked;
+            _hasError |= wanted.Refusal != ReplicaError.None && !wanted.IsUnheard;
         }
     }
 
@@ -166,10 +168,12 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         {
             var wanted = awake[(first + n) % count];
             var offer = OfferFor(wanted);
-            var result = ResultOf(wanted, offer, response);
-            if (IsFollower) NoteOutcome(offer.Partition?.Id ?? host.Lookup.NameOf(wanted) ?? wanted.Id, result.Error);
             isUrgent |= offer.IsUrgent;
             wanted.QuietIn = IsQuiet(wanted, offer) ? offer.Partition : null;
+            // Consumers demand that a full response lists all their partitions.
+            if (offer.IsParked && (IsFollower || !_isFullFetch)) continue;
+            var result = ResultOf(wanted, offer, response);
+            if (IsFollower) NoteOutcome(offer.Partition?.Id ?? host.Lookup.NameOf(wanted) ?? wanted.Id, result.Error);
             if (wanted.Offset < offer.Fetchable.UpTo && result.Error == ErrorCode.None && bytes < limit)
                 bytes += AddRecords(wanted, offer, result, slices, limit - bytes, isFirst: bytes == 0);
             if (!_isFullFetch && !offer.IsUrgent && !HasChanges(wanted, result)) continue;
@@ -197,14 +201,29 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     {
         var (partition, below) = (offer.Partition!, offer.Fetchable.UpTo);
         var maxBytes = Math.Min(offer.IsSlowed ? host.LeaderLimit.Portion(wanted.MaxBytes) : wanted.MaxBytes, room);
-        var slice = Old?.Read(partition.Log, wanted, maxBytes, isFirst, below, result)
-            ?? partition.Log.Read(wanted.Offset, maxBytes, isFirst, below);
+        var slice = partition.Worker is null
+            ? ReadLog(partition.Log, wanted.Offset, maxBytes, isFirst, below)
+            : ReadByWorker(partition, wanted.Offset, maxBytes, isFirst, below);
         if (slice.Length == 0) return 0;
+        Old?.ConvertLater(result, wanted, partition.Settings);
         slices.Add(partition, slice);
         result.Records = new(slice.Memory);
         if (IsReadCommitted) result.AbortedTransactions = partition.AbortedIn(wanted.Stable!.Value, slice);
         if (IsFollower && partition.Throttled.AsLeader) host.LeaderLimit.Charge(slice.Length, offer.IsSlowed);
         return slice.Length;
+    }
+
+    private RecordSlice ReadLog(PartitionLog log, long offset, int maxBytes, bool isFirst, long below) =>
+        Old?.Read(log, offset, maxBytes, isFirst, below) ?? log.Read(offset, maxBytes, isFirst, below);
+
+    /// <summary>If the read stalls, the response does without it.</summary>
+    private RecordSlice ReadByWorker(HostedPartition partition, long offset, int maxBytes, bool isFirst, long below)
+    {
+        var (log, slice) = (partition.Log, RecordSlice.Empty);
+        partition.OnDisk(() => slice = ReadLog(log, offset, maxBytes, isFirst, below));
+        if (!partition.IsParked) return slice;
+        partition.WhenReady(() => slice.Release());
+        return RecordSlice.Empty;
     }
 
     /// <summary>Returns whether a partition's entry in a fetch response tells the client anything new.</summary>

@@ -21,6 +21,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     private readonly TaskCompletionSource<ProduceResponse> _done = new();
     private readonly List<(HostedPartition Partition, long Token, ProducePartitionResult Result, Records Batch)>
         _waiting = [];
+    private int _appending = 1;     // Run, and the appends that wait for a disk. They still need the request's bytes.
 
     /// <summary>The response to this produce request. The broker's event loop can still change the response until the
     /// task <see cref="Done"/> completes.</summary>
@@ -73,8 +74,8 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
                 NoteRefusal(new(topic.Name, result.Index), topic.Partitions[p].Records, result);
             }
         }
-        if (_waiting.Count == 0) Finish();
-        else host.Timers.StartTimeout(this, Math.Max(request.TimeoutMs, 0));
+        EndAppending();
+        if (!IsCompleted) host.Timers.StartTimeout(this, Math.Max(request.TimeoutMs, 0));
     }
 
     /// <summary>Stores the result for one partition. When all partitions have a result, the broker responds to the
@@ -99,7 +100,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
             _waiting.RemoveAt(at);
             break;
         }
-        if (_waiting.Count == 0 && !_appending) Finish();
+        if (_waiting.Count == 0 && _appending == 0) Finish();
     }
 
     /// <inheritdoc/>
@@ -114,8 +115,6 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     /// <summary>Completes the request, so that the broker can send the response.</summary>
     public void Complete() => Answers.Give(this, () => _done.SetResult(Response), bytes: 0);
 
-    private bool _appending;
-
     private void Append(HostedPartition partition, Records records, Acks acks, ProducePartitionResult result)
     {
         var token = host.NextToken();
@@ -124,10 +123,27 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
             _waiting.Add((partition, token, result, records));
             host.ExpectAppendResult(token, this);
         }
-        _appending = true;
+        if (partition.Worker is null) Offer(partition, token, records, result);
+        else OfferWhenReady(partition, token, records, result);
+    }
+
+    private void OfferWhenReady(HostedPartition partition, long token, Records records, ProducePartitionResult result)
+    {
+        _appending++;
+        partition.WhenReady(() => Offer(partition, token, records, result));
+        partition.WhenReady(EndAppending);
+    }
+
+    private void EndAppending()
+    {
+        if (--_appending == 0 && _waiting.Count == 0) Finish();
+    }
+
+    private void Offer(HostedPartition partition, long token, Records records, ProducePartitionResult result)
+    {
+        var acks = (Acks)request.Acks;
         var justRefused = host.Refusals.Take(caller.Connection, partition.Id);
         var ignored = partition.Produce(token, records.Memory, acks, justRefused, request.TransactionalId);
-        _appending = false;
         if (ignored is not null && acks == Acks.None) result.Error = ErrorCode.NotLeaderOrFollower;
     }
 

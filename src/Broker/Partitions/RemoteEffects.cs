@@ -12,8 +12,9 @@ internal sealed class RemoteEffects(HostedPartitions host, ICluster cluster, Log
 {
     public void WriteIsr(HostedPartition partition, WriteIsr order)
     {
-        folders.FlushJournals();       // A restarted leader must know that it may have changed the ISR (REPL-LEAD-3).
-        host.Watch(WriteIsrAsync(partition, order));
+        // A restarted leader must know that it may have changed the ISR (REPL-LEAD-3).
+        partition.OnDisk(folders.HomeOf(partition.Id)!.FlushJournal);
+        partition.WhenReady(() => host.Watch(WriteIsrAsync(partition, order)));
     }
 
     public void ReadState(HostedPartition partition, ReadState order) => host.Watch(ReadStateAsync(partition, order));
@@ -22,7 +23,7 @@ internal sealed class RemoteEffects(HostedPartitions host, ICluster cluster, Log
     {
         try
         {
-            return await cluster.ReadState(partition.Id, partition.Log.TopicId).ConfigureAwait(false);
+            return await cluster.ReadState(partition.Id, partition.TopicId).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -44,7 +45,7 @@ internal sealed class RemoteEffects(HostedPartitions host, ICluster cluster, Log
         int? version = null;
         try
         {
-            version = await cluster.WriteIsr(partition.Id, order, partition.Log.TopicId).ConfigureAwait(false);
+            version = await cluster.WriteIsr(partition.Id, order, partition.TopicId).ConfigureAwait(false);
         }
         catch (Exception e) when (e is IOException or OperationCanceledException)
         {
@@ -58,7 +59,7 @@ internal sealed class RemoteEffects(HostedPartitions host, ICluster cluster, Log
     {
         try
         {
-            var state = await cluster.ReadState(partition.Id, partition.Log.TopicId).ConfigureAwait(false);
+            var state = await cluster.ReadState(partition.Id, partition.TopicId).ConfigureAwait(false);
             host.Post(Work.Of(() => partition.Take(new StateRead(order.LeaderEpoch, state))));
         }
         catch (OperationCanceledException)

@@ -35,7 +35,7 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
                        Error = ApplyLeaderAndIsr(new(topic.Name, partition.Index), topic.TopicId, partition),
                    },
             ],
-        });
+        }, worker => Needs(request, worker));
 
     public ValueTask<StopReplicaResponse> StopReplica(StopReplicaRequest request) => Obey(() => new StopReplicaResponse
     {
@@ -58,7 +58,7 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         foreach (var (name, before) in changed.ToArray())
         {
             var topic = _topics[name] = new(cluster.ConfigOf(name)) { Partitions = before.Partitions };
-            foreach (var partition in topic.Partitions.Values) Follow(partition, topic);
+            foreach (var partition in topic.Partitions.Values) partition.WhenReady(() => Follow(partition, topic));
         }
     }
 
@@ -86,12 +86,19 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
     /// <summary>Carries out an order as one item of the event loop, which ends with one flush for all its partitions.
     /// </summary>
     [Rule("LOG-JOURNAL-1")]
-    private ValueTask<T> Obey<T>(Func<T> order) => new(host.Ask(() =>
+    private ValueTask<T> Obey<T>(Func<T> order, Func<FolderWorker, bool>? needs = null) => new(host.Workers.Ask(() =>
     {
         var response = order();
-        folders.FlushJournals();
+        foreach (var folder in folders.All)
+            if (!host.Workers.IsParked(folder)) folder.FlushJournal();
         return response;
-    }));
+    }, needs));
+
+    /// <summary>An order that may create or replace a log needs all directories.</summary>
+    private bool Needs(LeaderAndIsrRequest request, FolderWorker worker) => request.Topics.Any(topic =>
+        topic.Partitions.Any(order => host.Find(new(topic.Name, order.Index)) is not { } partition
+            || partition.Worker == worker
+            || host.Replica.IsOfEarlierTopic(partition.TopicId, topic.TopicId.ToTopicUuid(), order.IsNew)));
 
     private ErrorCode ApplyLeaderAndIsr(PartitionId id, Guid topicId, LeaderAndIsrPartition order)
     {
@@ -166,6 +173,7 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         var state = host.Replica.Recover(found, topic.OfReplicas, tailKept, log.IsIncomplete);
         var partition = new HostedPartition(host, id, log, new(state, host.Replica.Take, observers(id, state)));
         topic.Partitions[id.Partition] = partition;
+        partition.Worker = host.Workers.Of(folders.HomeOf(id)!);
         partition.Throttled = ThrottlesOf(id, topic.Settings);
         host.Lookup.Add(partition, log.TopicId);
         partition.SetFlushDeadline();       // A killed process may have left unflushed records.
@@ -181,6 +189,7 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
 
     private void Follow(HostedPartition partition, HostedTopic topic)
     {
+        if (partition.IsDeleted) return;
         if (partition.Log.Settings != topic.OfLogs)
         {
             ChangeSettings(partition.Id, partition.Log, topic);

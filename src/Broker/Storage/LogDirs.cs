@@ -16,17 +16,18 @@ internal sealed class LogDirs : IDisposable
 
     /// <param name="first">The first directory.</param>
     /// <param name="others">The other directories, or null to open those that the settings name.</param>
-    /// <param name="pool">Shares descriptors among the files of all directories.</param>
-    public LogDirs(IDisk first, BrokerSettings settings, IReadOnlyList<IDisk>? others, FilePool? pool = null)
+    /// <param name="limits">Limits the descriptors of all directories together.</param>
+    public LogDirs(IDisk first, BrokerSettings settings, IReadOnlyList<IDisk>? others, StorageLimits? limits = null)
     {
         _opened = others is null ? [.. settings.LogDirs.Skip(1).Select(path => new FileDisk(path))] : [];
         Watched = [.. (others ?? _opened).Prepend(first).Select(disk => new WatchedDisk(disk))];
-        (_disks, Pool) = (pool is null ? [.. Watched] : [.. Watched.Select(pool.Over)], pool);
+        Pools = [.. Watched.Select(_ => limits?.PoolFor(first, Watched.Count)).OfType<FilePool>()];
+        _disks = Pools is [] ? [.. Watched] : [.. Pools.Zip(Watched, (pool, disk) => pool.Over(disk))];
     }
 
     public IReadOnlyList<WatchedDisk> Watched { get; }
 
-    public FilePool? Pool { get; }
+    public IReadOnlyList<FilePool> Pools { get; }
 
     /// <summary>The paths of all directories, for messages.</summary>
     public string Roots => string.Join(',', _disks.Select(disk => disk.Root));

@@ -99,12 +99,6 @@ internal sealed partial class LogFolders(params LogFolder[] folders)
         foreach (var folder in folders) folder.Delete(partition);
     }
 
-    /// <inheritdoc cref="LogFolder.FlushJournal"/>
-    public void FlushJournals()
-    {
-        foreach (var folder in folders) folder.FlushJournal();
-    }
-
     /// <inheritdoc cref="LogFolder.HighWatermarkOf"/>
     public long HighWatermarkOf(PartitionId partition) => HomeOf(partition)?.HighWatermarkOf(partition) ?? 0;
 

@@ -94,6 +94,11 @@ public sealed partial class PartitionLog : IDisposable
     /// <summary>The id of the topic to which the log belongs, or None if no controller has named it yet.</summary>
     internal TopicUuid TopicId { get; private set; }
 
+    /// <summary>Whether <see cref="UpdateLedger"/> may have something to write.</summary>
+    internal bool IsAheadOfLedger => !IsIncomplete && Entry is { } line
+        && (line.End, line.Durable, line.Segments, line.IsGapless)
+            != (EndOffset, RecoveryPoint, _segments.Count, _isGapless);
+
     private Segment Active => _segments[^1];
 
     /// <summary>Writes the log's end offset, recovery point and segment count to the file <c>log-ledger</c>, which lets

@@ -13,10 +13,11 @@ internal sealed record StorageLimits
     /// <summary>A directory with more logs than this uses its <see cref="LogJournal"/>.</summary>
     public int LogsWithoutJournal { get; init; } = 256;
 
-    /// <summary>Returns the pool for all directories, or null if the disk uses no descriptors.</summary>
+    /// <summary>Returns the pool for one of some directories, or null if the disk uses no descriptors. They can't
+    /// share one, because a pool holds its lock while it opens or flushes a file.</summary>
     [Rule("LIMIT-FILES-1")]
-    public FilePool? PoolFor(IDisk disk) =>
-        OpenFiles is { } files ? new(files)
-        : disk is FileDisk && Descriptors.Limit is { } limit ? new((limit - Descriptors.ReserveOf(limit)) / 2)
+    public FilePool? PoolFor(IDisk disk, int dirs) =>
+        OpenFiles is { } files ? new(files / dirs)
+        : disk is FileDisk && Descriptors.Limit is { } limit ? new((limit - Descriptors.ReserveOf(limit)) / 2 / dirs)
         : null;
 }

@@ -18,7 +18,7 @@ internal enum Waiting
     /// <summary>The other flushes of appends, and any acknowledgements that need them.</summary>
     Flushes,
 
-    /// <summary>An event loop, and so all its requests.</summary>
+    /// <summary>An event loop, or the partitions of the directory, and so their requests.</summary>
     Loop,
 }
 

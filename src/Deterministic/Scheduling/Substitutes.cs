@@ -106,6 +106,20 @@ public static partial class Substitutes
         }
     }
 
+    public static class ForDiskThread
+    {
+        private const int StallOneIn = 200, MaxStallUs = 20_000;
+
+        /// <summary>No simulated call can block, so now and then the caller's patience ends at once, and the work is
+        /// done later.</summary>
+        public static async Task Run(object thread, Action work, int patienceMs)
+        {
+            var random = ForRandom.Shared;
+            if (random.Next(StallOneIn) == 0) await Process.Running.Sleep(random.Next(MaxStallUs));
+            work();
+        }
+    }
+
     public static class ForRandom
     {
         public static Random Shared => Process.Running.Scheduler.Random;

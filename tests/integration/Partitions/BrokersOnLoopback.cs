@@ -38,6 +38,10 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
     /// <summary>The error with which connecting to a broker fails if that broker isn't running.</summary>
     public Func<BrokerId, Exception> UnknownBroker { get; init; } = id => new IOException($"broker {id} isn't known");
 
+    /// <summary>If set, each broker has a second log folder, and calls this with its id before it uses a file there.
+    /// </summary>
+    public Action<int, string, string>? BeforeUseOfSecondFolder { get; init; }
+
     public string FolderOf(int id) => Path.Combine(_root, $"{id}");
 
     public OneBroker Start(int id)
@@ -138,6 +142,7 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
         private readonly BrokersOnLoopback _all;
         private readonly BrokerSettings _settings;
         private readonly FileDisk _disk;
+        private readonly FileDisk? _second;
         private readonly KafkaServer _server;
         private readonly Task _serving;
 
@@ -151,9 +156,16 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
                     all.HasNoRoomToCompact && path.EndsWith(LogCompaction.Suffix, StringComparison.Ordinal),
                 BackgroundFlushesWaitFor = all.BackgroundFlushesWaitFor,
             };
-            Folder = LogFolder.Open(
-                disk, SystemClock.Instance, topic => LogSettings.Of(ConfigOf(topic)), "this boot", Logged);
-            Partitions = new(settings, Folder, this, SystemClock.Instance, Logged, (_, _) => []);
+            List<FolderSurvey> found = [new(disk)];
+            if (all.BeforeUseOfSecondFolder is { } before)
+            {
+                _second = new(Directory.CreateDirectory(settings.LogDir + "-second").FullName);
+                found.Add(new(new FaultyDisk(_second) { BeforeUse = (verb, path) => before(Self.Value, verb, path) }));
+            }
+            var folders = LogFolders.Open(
+                found, SystemClock.Instance, topic => LogSettings.Of(ConfigOf(topic)), "this boot", Logged, []);
+            Folder = folders.All[0];
+            Partitions = new(settings, folders, this, SystemClock.Instance, Logged, (_, _) => [], null);
             var memory = new ClientMemory(256 * 1024 * 1024, "the limit", SystemClock.Instance, Logged);
             _server =
                 new(TcpNetwork.Instance, this, 100 * 1024 * 1024, maxIdleMs: -1, memory, SystemClock.Instance, Logged);
@@ -233,6 +245,7 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
             else if (cleanly) await Partitions.Close();
             else await Partitions.AbandonAsync();
             _disk.Dispose();
+            _second?.Dispose();
         }
 
         /// <summary>Runs a function in the event loop that owns the partitions, and returns the result. Other threads

@@ -30,6 +30,9 @@ internal sealed class FaultyDisk(IDisk disk) : IDisk
     /// <summary>Runs after each blocking flush of a file, and gets the file's path.</summary>
     public Action<string> AfterFileFlush { get; init; } = _ => { };
 
+    /// <summary>Runs before a file is opened, read, written or flushed, and gets that verb and the path.</summary>
+    public Action<string, string> BeforeUse { get; init; } = (_, _) => { };
+
     public string Root => disk.Root;
 
     public bool Exists(string path) => disk.Exists(path);
@@ -38,8 +41,11 @@ internal sealed class FaultyDisk(IDisk disk) : IDisk
 
     public void CreateFolder(string folder) => disk.CreateFolder(folder);
 
-    public IFile Open(string path, bool create) =>
-        new FaultyFile(disk.Open(path, create), HasNoRoom(path), BackgroundFlushesWaitFor, AfterFileFlush);
+    public IFile Open(string path, bool create)
+    {
+        BeforeUse("open", path);
+        return new FaultyFile(disk.Open(path, create), HasNoRoom(path), this);
+    }
 
     public void Rename(string from, string to) => disk.Rename(from, to);
 
@@ -60,7 +66,7 @@ internal sealed class FaultyDisk(IDisk disk) : IDisk
     public int? LockedBy(string path) => disk.LockedBy(path);
 
     /// <summary>A file whose background flushes can be delayed. If the disk is full, each write fails.</summary>
-    private sealed class FaultyFile(IFile file, bool isDiskFull, Task delay, Action<string> afterFlush) : IFile
+    private sealed class FaultyFile(IFile file, bool isDiskFull, FaultyDisk disk) : IFile
     {
         public string Path => file.Path;
 
@@ -68,7 +74,7 @@ internal sealed class FaultyDisk(IDisk disk) : IDisk
 
         public long ModifiedMs => file.ModifiedMs;
 
-        public int Read(long offset, Span<byte> buffer) => file.Read(offset, buffer);
+        public int Read(long offset, Span<byte> buffer) => Used("read").Read(offset, buffer);
 
         public void Write(long offset, ReadOnlySpan<byte> bytes) => Writable().Write(offset, bytes);
 
@@ -80,15 +86,22 @@ internal sealed class FaultyDisk(IDisk disk) : IDisk
 
         public void Flush()
         {
-            file.Flush();
-            afterFlush(Path);
+            Used("flush").Flush();
+            disk.AfterFileFlush(Path);
         }
 
-        public Task FlushAsync() => Task.WhenAll(file.FlushAsync(), delay);
+        public Task FlushAsync() => Task.WhenAll(Used("flush").FlushAsync(), disk.BackgroundFlushesWaitFor);
 
         public void Dispose() => file.Dispose();
 
-        private IFile Writable() =>
-            isDiskFull ? throw DiskException.Of(Path, new IOException("No space left on device", NoSpace)) : file;
+        private IFile Writable() => isDiskFull
+            ? throw DiskException.Of(Path, new IOException("No space left on device", NoSpace))
+            : Used("write");
+
+        private IFile Used(string verb)
+        {
+            disk.BeforeUse(verb, Path);
+            return file;
+        }
     }
 }

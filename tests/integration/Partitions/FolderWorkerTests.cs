@@ -1,0 +1,135 @@
+using Reference.Replication;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Integration.Partitions;
+
+/// <summary>Two brokers have two partitions, one in each of their folders. Then a call to one folder hangs.</summary>
+[Trait("Rule", "LIMIT-DISK-4")]
+public sealed class FolderWorkerTests : IAsyncLifetime
+{
+    private const int Leader = 1, Follower = 2;
+
+    private static readonly PartitionId Healthy = new("t", 0), Sick = new("t", 1);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+    private static readonly int[] Both = [Leader, Follower];
+
+    private readonly TaskCompletionSource _hangs = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource _mended = new();
+    private readonly BrokersOnLoopback _all;
+    private volatile Action<int, string, string> _beforeUse = (_, _, _) => { };
+
+    public FolderWorkerTests() =>
+        _all = new() { BeforeUseOfSecondFolder = (broker, verb, path) => _beforeUse(broker, verb, path) };
+
+    [Theory]
+    [InlineData(Leader, "write", ".log"), InlineData(Follower, "write", ".log"), InlineData(Leader, "read", ".log")]
+    [InlineData(Leader, "write", "log-ledger"), InlineData(Follower, "write", "log-ledger")]
+    [InlineData(Leader, "open", ".log"), InlineData(Follower, "flush", ".index"), InlineData(Leader, "flush", ".log")]
+    public async Task Only_the_partitions_of_a_stalled_folder_wait(int broker, string verb, string file)
+    {
+        Hang(broker, verb, file);
+        var first = Produce(Sick);
+        await _hangs.Task.WaitAsync(Patience);
+        var second = Produce(Sick);
+
+        Assert.Equal(1, await Produce(Healthy));
+        Assert.Equal(2, (await FetchBoth())[0].HighWatermark);
+        Assert.False(first.IsCompleted || second.IsCompleted);
+
+        _mended.SetResult();
+        Assert.Equal((1, 2), (await first, await second));
+        Assert.Equal(RecordsOfSick(Leader), RecordsOfSick(Follower));
+    }
+
+    [Fact]
+    public async Task A_stalled_checkpoint_holds_up_no_change_of_leader_in_another_folder()
+    {
+        Hang(Leader, "write", ".next");
+        var partitions = _all.Brokers[Leader].Partitions;
+        _ = Task.Run(() => partitions.Do(partitions.Checkpoints.RequestAll));
+        await _hangs.Task.WaitAsync(Patience);
+
+        await _all.SetLeader(Healthy, Follower, epoch: 1, Both, Both).WaitAsync(Patience);
+
+        Assert.Equal(1, await Produce(Healthy, Follower));
+    }
+
+    [Fact]
+    public async Task A_lone_leader_shows_nobody_a_record_that_it_is_still_writing()
+    {
+        (_all.TopicOverrides["min.insync.replicas"], _all.TopicOverrides["flush.messages"]) = ("1", "1000");
+        _all.Brokers[Leader].Partitions.OnClusterChanged();
+        await _all.SetLeader(Sick, Leader, epoch: 1, isr: [Leader], replicas: [Leader]);
+        Hang(Leader, "write", "log-ledger");
+        var written = Produce(Sick);
+        await _hangs.Task.WaitAsync(Patience);
+
+        var order = _all.SetLeader(Sick, Leader, epoch: 2, isr: [Leader], replicas: [Leader]);
+        Assert.Equal(ErrorCode.KafkaStorageError, (await FetchBoth())[1].Error);
+        Assert.False(written.IsCompleted || order.IsCompleted);
+
+        _mended.SetResult();
+        Assert.Equal((1, ErrorCode.None), (await written, (await order)[Leader]));
+    }
+
+    [Fact, Trait("Rule", "LIMIT-DISK-5")]
+    public async Task A_folder_whose_every_read_is_slow_still_serves_its_followers()
+    {
+        _beforeUse = (broker, verb, _) => Thread.Sleep((broker, verb) is (Leader, "read") ? 300 : 0);
+
+        Assert.Equal(1, await Produce(Sick));
+    }
+
+    public async Task InitializeAsync()
+    {
+        // Each batch begins a segment, and is flushed.
+        (_all.TopicOverrides["segment.bytes"], _all.TopicOverrides["flush.messages"]) = ("100", "1");
+        foreach (var broker in Both) _all.Start(broker);
+        foreach (var id in (PartitionId[])[Healthy, Sick])
+        {
+            await _all.SetLeader(id, Leader, epoch: 0, Both, Both);
+            await Produce(id);
+        }
+    }
+
+    public async Task DisposeAsync()
+    {
+        _mended.TrySetResult();
+        await _all.DisposeAsync();
+    }
+
+    private void Hang(int sick, string hangingVerb, string file) => _beforeUse = (broker, verb, path) =>
+    {
+        if (broker != sick || verb != hangingVerb || !path.EndsWith(file, StringComparison.Ordinal)) return;
+        _hangs.TrySetResult();
+        _mended.Task.Wait();
+    };
+
+    private async Task<long> Produce(PartitionId id, int leader = Leader)
+    {
+        using var connection = await _all.Connect(leader);
+        var result = await ReplicationTests.Produce(connection, ReplicationTests.Batch(id, -1, $"{id}"))
+            .WaitAsync(Patience);
+        Assert.Equal(ErrorCode.None, result.Error);
+        return result.BaseOffset;
+    }
+
+    /// <summary>Fetches until the healthy partition has records, since a busy machine can park that one too.</summary>
+    private async Task<FetchPartitionResult[]> FetchBoth()
+    {
+        using var connection = await _all.Connect(Leader);
+        FetchPartition[] both = [new() { Index = 0, MaxBytes = 1000 }, new() { Index = 1, MaxBytes = 1000 }];
+        while (true)
+        {
+            var request = new FetchRequest { Topics = [new() { Name = "t", Partitions = both }] };
+            using var response = await connection.Send(Apis.Fetch, request).WaitAsync(Patience);
+            if (response.Topics[0].Partitions is [{ Records.Length: > 0 }, _] results) return results;
+        }
+    }
+
+    private byte[] RecordsOfSick(int broker) =>
+    [
+        .. Directory.GetFiles($"{_all.FolderOf(broker)}-second/{Sick}", "*.log").Order().SelectMany(File.ReadAllBytes),
+    ];
+}
