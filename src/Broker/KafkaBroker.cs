@@ -1,11 +1,9 @@
 using System.Net;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
-using Reference.Broker.Access;
 using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
 using Reference.Broker.Groups;
-using Reference.Broker.Logins;
 using Reference.Broker.Monitoring;
 using Reference.Broker.Partitions;
 using Reference.Broker.Quotas;
@@ -16,45 +14,10 @@ using Reference.Hosting;
 using Reference.Hosting.Monitoring;
 using Reference.Replication;
 using Reference.Replication.Controllers;
-using Reference.Replication.Transactions;
-using Reference.Wire.Messages;
-using Reference.Wire.Protocol;
 
 [assembly: InternalsVisibleTo("Reference.Testing")]
 
 namespace Reference.Broker;
-
-/// <summary>Contains functions that create observers for the broker's state machines. An observer sees each step of a
-/// state machine, for example to check invariants.</summary>
-public sealed record BrokerObservers
-{
-    public static readonly BrokerObservers None = new();
-
-    public ObserversOf<ControllerSettings, ControllerState> Controller { get; init; } = (_, _) => [];
-
-    public ObserversOf<RegistrarSettings, RegistrarState> Registrar { get; init; } = (_, _) => [];
-
-    public ReplicaObservers Replicas { get; init; } = (_, _) => [];
-
-    public GroupObservers Groups { get; init; } = (_, _) => [];
-
-    /// <summary>Creates the observers of the transaction coordinator for one partition of its log.</summary>
-    internal Func<int, TransactionSettings,
-        IReadOnlyList<IStepObserver<TransactionsState, TransactionInput, TransactionEffect>>> Transactions
-    { get; init; } = (_, _) => [];
-
-    /// <summary>Runs after each batch of work on the event loop of the broker's partitions, for example to flush the
-    /// trace file.</summary>
-    public Action? AfterBatch { get; init; }
-
-    /// <summary>Receives the broker's id before any observer is created. The settings may have none.</summary>
-    public Action<BrokerId>? Identified { get; init; }
-}
-
-/// <summary>Creates objects that observe each step of a state machine, for example to check invariants. The broker uses
-/// this delegate for two state machines: the controller, and the one that registers the broker in ZooKeeper.</summary>
-public delegate IReadOnlyList<IStepObserver<TState, Input, Effect>> ObserversOf<in TSettings, TState>(
-    TSettings settings, TState first);
 
 /// <summary>Runs a complete broker. The broker stores partitions and serves clients. It can also become the cluster's
 /// controller.</summary>
@@ -67,7 +30,7 @@ public delegate IReadOnlyList<IStepObserver<TState, Input, Effect>> ObserversOf<
 public sealed partial class KafkaBroker(BrokerSettings settings, INetwork network, IDisk disk, IClock clock,
     ILoggerFactory logs, BrokerObservers observers) : IAsyncDisposable
 {
-    private const int ShutdownAnswerMs = 5000, MinProbeRoundMs = 1000, PeerResponseMs = 3000;
+    private const int MinProbeRoundMs = 1000;
 
     private readonly ILogger _log = logs.CreateLogger("broker");
     private readonly AuditLog _audit = new(logs, clock);
@@ -167,7 +130,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     public async Task StopAsync()
     {
         if (settings.ControlledShutdownEnable && _cluster is not null && _cluster.SelfEpoch != BrokerEpoch.Unknown)
-            await HandOverLeadership().ConfigureAwait(false);
+            await new LeadershipHandover(settings, _cluster, clock, _log).RunAsync().ConfigureAwait(false);
         await DisposeAsync().ConfigureAwait(false);
     }
 
@@ -247,120 +210,6 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
             new(_cluster.Settings.MinInsyncReplicas, _cluster.Settings.UncleanLeaderElectionEnable));
     }
 
-    /// <summary>Opens the broker's ports, and returns the addresses to advertise.</summary>
-    private ImmutableArray<Endpoint> Listen(ImmutableDictionary<string, LoginDesk> logins)
-    {
-        var dispatch = new RequestDispatch(StartHandlers());
-        var log = logs.CreateLogger("port");
-        var memory = new ClientMemory(settings.QueuedMaxBytes, "queued.max.bytes", clock, log);
-        var guarded = Guard(new MutationGate(dispatch, _quotas!, _cluster!), dispatch);
-        // These quotas stand before the check of rights, so that refused requests count too.
-        var handler = Intercept(new QuotaGate(guarded, _quotas!, clock));
-        _server =
-            new(network, handler, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock, log)
-            {
-                Tls = (_cluster!.Tls, _audit),
-                Logins = logins,
-                Limits = NewConnectionLimits(),
-            };
-        (Endpoints, var advertised) = BrokerPorts.Open(_server, settings.Listeners);
-        return advertised;
-    }
-
-    private RequestTable StartHandlers()
-    {
-        var (cluster, partitions, controller) = (_cluster!, _partitions!, _controller!);
-        var topics = new TopicCreation(settings, cluster, controller, clock, _log);
-        _producerIds = new(cluster);
-        var groups = new GroupApis(settings, cluster, _groups!, topics);
-        var acls = new AclRequests(_acls, _acls is null ? null : new(_acls, clock, _closing.Token));
-        // A program that hosts a broker and brings its own loggers also decides their levels.
-        var loggers = logs is LogLevels levels ? new LoggerRequests(settings.BrokerId, levels) : null;
-        var transactions = StartTransactions(topics);
-        _quotas = new(settings.Quotas, clock, _audit);
-        _quotas.Follow(cluster);
-        var inner = new InnerHandlers(partitions.Operators, partitions.Contacts, transactions, _transactions!, acls,
-            new CredentialRequests(cluster.Entities), new QuotaRequests(cluster, _quotas), loggers);
-        return new(cluster, partitions, controller, topics, new ConfigDescription(settings, cluster),
-            new ConfigAlteration(settings, cluster, partitions.OnClusterChanged), _producerIds, groups,
-            new ConsumerZnodes(cluster), new ControllerOrders(cluster, partitions, controller, _log), inner);
-    }
-
-    private TransactionApis StartTransactions(TopicCreation topics)
-    {
-        _markerLinks = new(_cluster!, clock, settings.OffsetsCommitTimeoutMs + (long)PeerResponseMs);
-        _verificationLinks = new(_cluster!, clock, PeerResponseMs);
-        var markers = new MarkerSender(_cluster!, _groups!, _markerLinks);
-        _transactions = new(_groups!.Loop, markers, GroupClock ?? clock, observers.Transactions.Invoke);
-        var lookup = new CoordinatorLookup(_cluster!, topics);
-        var apis = new TransactionApis(_cluster!, _transactions, _producerIds!, lookup, _verificationLinks);
-        _partitions!.Verifier = apis.VerifyAsync;
-        return apis;
-    }
-
-    private ConnectionLimits NewConnectionLimits()
-    {
-        ConnectionLimits.CheckHosts(settings);
-        var rates = new ConnectionRates(() => _cluster!.Settings, _quotas!, clock, _audit);
-        return new(() => _cluster!.Settings, rates, _audit);
-    }
-
-    /// <summary>Starts all parts of the broker, and waits for its first registration.</summary>
-    private async Task Register(string? cluster, ImmutableArray<Endpoint> endpoints)
-    {
-        var waitMs = 2 * settings.ZooKeeperSessionTimeoutMs;
-        await BrokerIdentity.AwaitFreeAddressesAsync(_cluster!, endpoints, waitMs, clock, _closing.Token)
-            .ConfigureAwait(false);
-        var registration =
-            new RegistrarSettings(_cluster!.Self, endpoints, Dirs.RegistrationName, LogDirs.NewId(), waitMs)
-            {
-                Rack = settings.Rack,
-            };
-        var unregistered = RegistrarState.Start(cluster, _folders!.TailKept, _folders.Lost);
-        RegistrationEvents events = new(Join, OnRegistered, OnUnregistered, _folders.MarkTailKept);
-        _registrar = new(registration, unregistered, events, clock, logs.CreateLogger("registration"),
-            observers.Registrar(registration, unregistered));
-        _running.AddRange(
-        [
-            _groups!.RunAsync(), _controller!.RunAsync(), _registrar.RunAsync(),
-            _partitions!.Completion, _session!.Faulted, _cluster.Background.Failed, _server!.RunAsync(),
-        ]);
-        Monitored =
-            new BrokerMonitor(_cluster, _session, _partitions, _groups, _controller, _elections, _registrar, _server)
-            {
-                Transactions = _transactions,
-                Audit = _audit,
-                Acls = _acls,
-                Quotas = _quotas,
-                Disks = WatchDisks(),
-            };
-        _session.Add(_registrar.Listener);
-        _cluster.Configs.Changed += _partitions.OnClusterChanged;
-        _session.Add(new ConfigWatch(_cluster, _partitions.OnClusterChanged));
-        await await Task.WhenAny([_registrar.FirstRegistration, Failed]).ConfigureAwait(false);
-    }
-
-    private void Join(string cluster)
-    {
-        Dirs.Join(settings.BrokerId, cluster);
-        _cluster!.ClusterId = cluster;
-    }
-
-    /// <summary>Stores the new broker epoch after this broker has registered in ZooKeeper. The first call also starts
-    /// the broker's controller state machine, which requires a registered broker.</summary>
-    private void OnRegistered(BrokerEpoch epoch)
-    {
-        _cluster!.SelfEpoch = epoch;
-        if (!_registered) _session!.Add(_controller!.Listener);
-        _registered = true;
-    }
-
-    /// <summary>Makes the broker refuse the commands of all controllers until the broker is registered again.
-    /// Meanwhile, the broker still leads and follows the same partitions.</summary>
-    /// <remarks>If another broker leads a partition by now, the ensemble refuses this broker's ISR writes. Followers
-    /// refuse its leader epoch.</remarks>
-    private void OnUnregistered() => _cluster!.SelfEpoch = BrokerEpoch.Unknown;
-
     private async Task WatchAsync()
     {
         if (_running.Count == 0) return;
@@ -368,39 +217,6 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         if (_closing.IsCancellationRequested) return;
         await ended.ConfigureAwait(false);
         throw new InvalidOperationException("a part of the broker has ended, although the broker isn't stopping");
-    }
-
-    /// <summary>Asks the controller to make other brokers the leaders of this broker's partitions. If all attempts
-    /// fail, the broker stops anyway.</summary>
-    private async Task HandOverLeadership()
-    {
-        for (var attempt = 1; attempt <= settings.ControlledShutdownMaxRetries; attempt++)
-        {
-            try
-            {
-                var response = await AskForShutdown().ConfigureAwait(false);
-                if (response is { Error: Wire.Protocol.ErrorCode.None, Remaining.Length: 0 }) return;
-                _log.LogInformation("controlled shutdown: {Error}; this broker still leads {Count} partitions",
-                    response.Error, response.Remaining.Length);
-            }
-            catch (IOException e)
-            {
-                _log.LogInformation("controlled shutdown: the request to the controller failed: {Reason}", e.Message);
-            }
-            await clock.Delay(settings.ControlledShutdownRetryBackoffMs, default).ConfigureAwait(false);
-        }
-    }
-
-    private async Task<ControlledShutdownResponse> AskForShutdown()
-    {
-        using var connection = await _cluster!.Connect(new(_cluster.View.Controller), default).ConfigureAwait(false);
-        var answer = connection.Send(Apis.ControlledShutdown,
-            new ControlledShutdownRequest { BrokerId = settings.BrokerId, BrokerEpoch = _cluster.SelfEpoch.Value });
-        using var timer = new CancellationTokenSource();
-        if (await Task.WhenAny([answer, clock.Delay(ShutdownAnswerMs, timer.Token)]).ConfigureAwait(false) != answer)
-            throw new IOException($"the controller doesn't respond within {ShutdownAnswerMs} ms");
-        await timer.CancelAsync().ConfigureAwait(false);
-        return await answer.ConfigureAwait(false);
     }
 
     private static ControllerSettings ControllerSettingsOf(BrokerSettings settings) =>

@@ -1,0 +1,77 @@
+using Reference.Broker.Access;
+using Reference.Broker.Cluster;
+using Reference.Broker.Connections;
+using Reference.Broker.Groups;
+using Reference.Broker.Logins;
+using Reference.Broker.Monitoring;
+using Reference.Broker.Quotas;
+using Reference.Broker.Transactions;
+using Reference.Hosting;
+using Reference.Hosting.Monitoring;
+using Reference.Replication.Controllers;
+
+namespace Reference.Broker;
+
+/// <summary>Puts together the handlers of requests, and opens the ports.</summary>
+public sealed partial class KafkaBroker
+{
+    private const int PeerResponseMs = 3000;
+
+    /// <summary>Opens the broker's ports, and returns the addresses to advertise.</summary>
+    private ImmutableArray<Endpoint> Listen(ImmutableDictionary<string, LoginDesk> logins)
+    {
+        var dispatch = new RequestDispatch(StartHandlers());
+        var log = logs.CreateLogger("port");
+        var memory = new ClientMemory(settings.QueuedMaxBytes, "queued.max.bytes", clock, log);
+        var guarded = Guard(new MutationGate(dispatch, _quotas!, _cluster!), dispatch);
+        // These quotas stand before the check of rights, so that refused requests count too.
+        var handler = Intercept(new QuotaGate(guarded, _quotas!, clock));
+        _server =
+            new(network, handler, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock, log)
+            {
+                Tls = (_cluster!.Tls, _audit),
+                Logins = logins,
+                Limits = NewConnectionLimits(),
+            };
+        (Endpoints, var advertised) = BrokerPorts.Open(_server, settings.Listeners);
+        return advertised;
+    }
+
+    private RequestTable StartHandlers()
+    {
+        var (cluster, partitions, controller) = (_cluster!, _partitions!, _controller!);
+        var topics = new TopicCreation(settings, cluster, controller, clock, _log);
+        _producerIds = new(cluster);
+        var groups = new GroupApis(settings, cluster, _groups!, topics);
+        var acls = new AclRequests(_acls, _acls is null ? null : new(_acls, clock, _closing.Token));
+        // A program that hosts a broker and brings its own loggers also decides their levels.
+        var loggers = logs is LogLevels levels ? new LoggerRequests(settings.BrokerId, levels) : null;
+        var transactions = StartTransactions(topics);
+        _quotas = new(settings.Quotas, clock, _audit);
+        _quotas.Follow(cluster);
+        var inner = new InnerHandlers(partitions.Operators, partitions.Contacts, transactions, _transactions!, acls,
+            new CredentialRequests(cluster.Entities), new QuotaRequests(cluster, _quotas), loggers);
+        return new(cluster, partitions, controller, topics, new ConfigDescription(settings, cluster),
+            new ConfigAlteration(settings, cluster, partitions.OnClusterChanged), _producerIds, groups,
+            new ConsumerZnodes(cluster), new ControllerOrders(cluster, partitions, controller, _log), inner);
+    }
+
+    private TransactionApis StartTransactions(TopicCreation topics)
+    {
+        _markerLinks = new(_cluster!, clock, settings.OffsetsCommitTimeoutMs + (long)PeerResponseMs);
+        _verificationLinks = new(_cluster!, clock, PeerResponseMs);
+        var markers = new MarkerSender(_cluster!, _groups!, _markerLinks);
+        _transactions = new(_groups!.Loop, markers, GroupClock ?? clock, observers.Transactions.Invoke);
+        var lookup = new CoordinatorLookup(_cluster!, topics);
+        var apis = new TransactionApis(_cluster!, _transactions, _producerIds!, lookup, _verificationLinks);
+        _partitions!.Verifier = apis.VerifyAsync;
+        return apis;
+    }
+
+    private ConnectionLimits NewConnectionLimits()
+    {
+        ConnectionLimits.CheckHosts(settings);
+        var rates = new ConnectionRates(() => _cluster!.Settings, _quotas!, clock, _audit);
+        return new(() => _cluster!.Settings, rates, _audit);
+    }
+}
