@@ -13,8 +13,7 @@ internal sealed partial class BroadcastLoop
     /// disconnected follower catch up without receiving the whole snapshot.</summary>
     private const int RetainedTransactions = 1000;
 
-    private const int ManyEffects = 1000;
-
+    private readonly EffectOrder _order = new(manyEffects: 1000);
     private readonly SnapshotSchedule _snapshots;
     private bool _isTakingSnapshot, _isActive;
 
@@ -29,23 +28,10 @@ internal sealed partial class BroadcastLoop
         var step = _broadcast.Take(input);
         if (step.Ignored is { } why && _logger.IsEnabled(LogLevel.Debug))
             _logger.LogDebug("{Input} ignored: {Why}", input, why);
-        var effects = step.Effects.AsSpan();
-        if (!_isActive && effects.Length > ManyEffects) effects = CatchUp(effects);
-        foreach (var effect in effects) Run(effect);
-    }
-
-    /// <summary>Carries out the deliveries and messages at the start of a long step, and returns the rest. The messages
-    /// leave first, so that a new leader's followers apply their history while it applies its own. Only the time tells
-    /// the difference, because a service that isn't active sends nothing.</summary>
-    private ReadOnlySpan<Effect> CatchUp(ReadOnlySpan<Effect> effects)
-    {
-        var count = 0;
-        for (; count < effects.Length && effects[count] is Zab.Send or Deliver; count++)
-            if (effects[count] is Send send) Run(send);
-        foreach (var link in _links.Values) link.Flush();
-        foreach (var effect in effects[..count])
-            if (effect is Deliver) Run(effect);
-        return effects[count..];
+        var (early, later) = _order.Split(step.Effects, _isActive);
+        foreach (var message in early) Run(message);
+        if (!early.IsEmpty) foreach (var link in _links.Values) link.Flush();
+        foreach (var effect in later) Run(effect);
     }
 
     private void Run(Effect effect)

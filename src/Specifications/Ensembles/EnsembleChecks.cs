@@ -14,5 +14,7 @@ public static class EnsembleChecks
             nodes: 1, _ => new DataWorld()),
         WorldEntry.Of("spec-zab-ensemble", Areas.Zab, () => "up to five servers that crash, lose disks and recover",
             EnsembleSetup.MaxServers, variant => new EnsembleWorld(variant.Rules), typeof(Peer)),
+        WorldEntry.Of("spec-zab-order", Areas.Zab, () => "long steps whose messages leave ahead of their deliveries",
+            nodes: 1, variant => new EffectOrderWorld(variant.Rules), typeof(EffectOrder)),
     ];
 }
