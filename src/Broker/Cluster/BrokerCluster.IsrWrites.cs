@@ -13,6 +13,7 @@ public sealed partial class BrokerCluster
 {
     private const int IsrsPerWrite = 250;
 
+    private readonly IsrWriteRules _isrRules = new();
     private readonly Queue<IsrWrite> _unwritten = [];
     private Task _lastIsrWrite = Task.CompletedTask;
     private bool _isWritingIsrs;
@@ -89,29 +90,37 @@ public sealed partial class BrokerCluster
         if (allowed.Length > 0) await WriteTogetherAsync(client, check, allowed).ConfigureAwait(false);
     }
 
-    /// <summary>If the ensemble refuses the transaction, each write gets its own, so that one fails alone.</summary>
     private async Task WriteTogetherAsync(ZooKeeperClient client, CheckOperation check, IsrWrite[] writes)
     {
+        ZooKeeperException? failure = null;
         try
         {
             var results = await client.MultiAsync([check, .. writes.Select(OperationOf)]).ConfigureAwait(false);
             for (var at = 0; at < writes.Length; at++) writes[at].Version = results[at + 1].Stat!.Value.Version;
-            NotifyIsrChanges(writes.Select(write => write.Partition));
-        }
-        catch (ZooKeeperException e) when (IsConnectionLost(e))
-        {
-            NotifyIsrChanges(writes.Select(write => write.Partition));     // ZooKeeper may still have carried them out.
-        }
-        catch (ZooKeeperException) when (writes.Length > 1)
-        {
-            await Task.WhenAll([.. writes.Select(one => WriteTogetherAsync(client, check, [one]))])
-                .ConfigureAwait(false);
         }
         catch (ZooKeeperException e)
         {
-            await ReportAsync(e).ConfigureAwait(false);
+            failure = e;
+        }
+        switch (_isrRules.After(OutcomeOf(failure), writes.Length))
+        {
+            case IsrWriteSequel.TellController:
+                NotifyIsrChanges(writes.Select(write => write.Partition));
+                break;
+            case IsrWriteSequel.RepeatEachAlone:
+                await Task.WhenAll([.. writes.Select(one => WriteTogetherAsync(client, check, [one]))])
+                    .ConfigureAwait(false);
+                break;
+            case IsrWriteSequel.ReportAndPause:
+                await ReportAsync(failure!).ConfigureAwait(false);
+                break;
         }
     }
+
+    private static IsrWriteOutcome OutcomeOf(ZooKeeperException? failure) => failure is null ? IsrWriteOutcome.Stored
+        : IsConnectionLost(failure) ? IsrWriteOutcome.Unknown
+        : failure.Error is ZooKeeperError.BadVersion or ZooKeeperError.NoNode ? IsrWriteOutcome.Outdated
+        : IsrWriteOutcome.Denied;
 
     private SetDataOperation OperationOf(IsrWrite write)
     {
@@ -138,7 +147,7 @@ public sealed partial class BrokerCluster
     /// <summary>Tells the operator of a denial, and waits, because the leader will try again at once.</summary>
     private async Task ReportAsync(ZooKeeperException e)
     {
-        if (IsConnectionLost(e) || e.Error is ZooKeeperError.BadVersion or ZooKeeperError.NoNode) return;
+        if (OutcomeOf(e) != IsrWriteOutcome.Denied) return;
         Troubles.Report("change an ISR", e);
         await _clock.TryDelay(RetryMs, _closing).ConfigureAwait(false);
     }

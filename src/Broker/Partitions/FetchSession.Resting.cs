@@ -1,4 +1,5 @@
 using Reference.Replication;
+using Reference.Replication.Fetching;
 using Reference.Replication.Replicas;
 
 namespace Reference.Broker.Partitions;
@@ -12,15 +13,14 @@ internal readonly record struct FetchTerms(BrokerId Replica, BrokerEpoch BrokerE
 /// others. A resting partition wakes before anything can change what it offers.</summary>
 public sealed partial class FetchSession
 {
-    private static readonly Comparer<FetchedPartition> ByPlace =
-        Comparer<FetchedPartition>.Create((one, other) => one.Place.CompareTo(other.Place));
+    private static readonly Comparison<FetchedPartition> ByPlace = (one, other) => one.Place.CompareTo(other.Place);
 
     private readonly List<FetchedPartition> _awake = [];
     private FetchTerms _terms;
     private long _fetchedMs;
     private bool _isInOrder = true, _isClosed;
 
-    /// <summary>The partitions that don't rest, in the order of <see cref="Partitions"/>.</summary>
+    /// <summary>The partitions that don't rest, in the order in which a response reads them.</summary>
     internal List<FetchedPartition> Awake
     {
         get
@@ -74,8 +74,8 @@ public sealed partial class FetchSession
         _isInOrder &= _awake.Count == 0 || _awake[^1].Place < wanted.Place;
         _awake.Add(wanted);
         foreach (var fetch in Waiting) fetch.Watch(partition);
-        if (_terms.Replica.Value >= 0 && FetchOf(wanted) is var last && Replica.IsNews(partition.State, last))
-            partition.Take(last);
+        if (_terms.Replica.Value < 0) return;
+        if (FetchOf(wanted) is var last && FetchRules.Standard.IsOwed(partition.State, last)) partition.Take(last);
     }
 
     /// <summary>Makes the partitions forget a session that has ended.</summary>

@@ -1,4 +1,5 @@
 using Reference.Replication;
+using Reference.Replication.Fetching;
 using Reference.Replication.Replicas;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -45,14 +46,16 @@ public sealed class FetchedPartition(PartitionId id)
     /// <summary>The last stable offset that the broker last reported to the client, or −1.</summary>
     internal long SentLastStable { get; set; } = -1;
 
+    internal Marks Sent => new(SentHighWatermark, SentLogStart, SentLastStable);
+
     /// <summary>How far the current request may read, if it is read_committed.</summary>
     internal StableRead? Stable { get; set; }
 
     /// <summary>The ACLs under which the client was last allowed to read this partition.</summary>
     internal object? ReadableUnder { get; set; }
 
-    /// <summary>Rises with each partition that joins the session.</summary>
-    internal long Place { get; init; }
+    /// <summary>A response reads the partitions with lower places first.</summary>
+    internal long Place { get; set; }
 
     /// <summary>The replica, if it had nothing more for the latest response, so that the partition may rest.</summary>
     internal HostedPartition? QuietIn { get; set; }
@@ -75,7 +78,7 @@ public sealed class FetchedPartition(PartitionId id)
 public sealed partial class FetchSession(int id, bool isFollower, long nowMs)
 {
     private readonly Dictionary<(PartitionId, Guid), FetchedPartition> _byId = [];
-    private long _places, _firstPlace;
+    private long _places;
 
     public int Id => id;
 
@@ -97,17 +100,12 @@ public sealed partial class FetchSession(int id, bool isFollower, long nowMs)
 
     /// <summary>The position in the list <c>Partitions</c> at which the next fetch response starts. The start rotates,
     /// so that the same partitions don't fill every response.</summary>
-    public int FirstIndex => FirstIn(Partitions);
+    public int FirstIndex => Math.Max(0, Partitions.IndexOf(Partitions.MinBy(partition => partition.Place)!));
 
-    /// <summary>Returns the position at which the next response starts, in a list that has the session's order.
-    /// </summary>
-    internal int FirstIn(List<FetchedPartition> partitions) =>
-        Math.Max(0, partitions.FindIndex(partition => partition.Place >= _firstPlace));
+    internal SessionHead Head => new(NextEpoch, isFollower, UsesIds, LastUsedMs);
 
     /// <summary>Remembers the high watermarks and log start offsets that a fetch response reports to the
-    /// client.</summary>
-    /// <remarks>The next response starts after the last partition that returned records. Rotating the order keeps the
-    /// first partitions from filling every response.</remarks>
+    /// client, and which partitions have had their turn.</summary>
     /// <param name="response">A response that lists only partitions of this session.</param>
     public void NoteSent(FetchResponse response)
     {
@@ -120,7 +118,7 @@ public sealed partial class FetchSession(int id, bool isFollower, long nowMs)
                     ? (result.HighWatermark, result.LogStartOffset)
                     : (-1, -1);
                 sent.SentLastStable = result.LastStableOffset;
-                if (result.Records.Length > 0) _firstPlace = sent.Place + 1;
+                if (FetchRules.Standard.GoesLast(result.Records.Length)) (sent.Place, _isInOrder) = (_places++, false);
             }
         }
     }
@@ -148,7 +146,7 @@ public sealed partial class FetchSession(int id, bool isFollower, long nowMs)
         LastUsedMs = nowMs;
     }
 
-    public void AdvanceEpoch() => NextEpoch = NextEpoch == int.MaxValue ? 1 : NextEpoch + 1;
+    public void AdvanceEpoch() => NextEpoch = FetchRules.Standard.EpochAfter(NextEpoch);
 
     private void Forget(ForgottenTopic[] topics)
     {

@@ -1,3 +1,4 @@
+using Reference.Replication.Fetching;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -7,9 +8,6 @@ namespace Reference.Broker.Partitions;
 /// memory.</summary>
 public sealed class FetchSessions(int slots)
 {
-    private const int Sessionless = 0, FinalEpoch = -1, InitialEpoch = 0;
-    private const long EvictableAfterMs = 120_000;
-
     private readonly Dictionary<int, FetchSession> _sessions = [];
 
     /// <summary>Finds or creates the fetch session for a request, and updates the session's partitions. Returns an
@@ -17,29 +15,27 @@ public sealed class FetchSessions(int slots)
     public (FetchSession? Session, ErrorCode Error, bool IsFullFetch) FindOrCreate(FetchRequest request, long nowMs) =>
         FindOrCreate(request, nowMs, usesIds: false);
 
-    [Rule("FETCH-SESSION-1"), Rule("FETCH-SESSION-2"), Rule("SEC-ACL-9")]
+    [Rule("SEC-ACL-9")]
     internal (FetchSession? Session, ErrorCode Error, bool IsFullFetch) FindOrCreate(FetchRequest request, long nowMs,
         bool usesIds, string? owner = null)
     {
         var session = _sessions.GetValueOrDefault(request.SessionId);
         if (session?.Owner != owner) session = null;
-        if (request.SessionEpoch is FinalEpoch or InitialEpoch)
+        var hasPartitions = Array.Exists(request.Topics, topic => topic.Partitions.Length > 0);
+        var verdict = FetchRules.Standard.Judge(session?.Head, request.SessionEpoch, usesIds, hasPartitions);
+        if (verdict is SessionVerdict.Open or SessionVerdict.End)
         {
             if (session is not null) Close(session);
             var isFollower = (request.Replica?.ReplicaId ?? request.ReplicaId) >= 0;
-            var wantsSession = request.SessionEpoch == InitialEpoch
-                && request.Topics.Any(topic => topic.Partitions.Length > 0);
-            var id = wantsSession && TryMakeRoom(isFollower, nowMs) ? NewId() : Sessionless;
+            var id = verdict == SessionVerdict.Open && TryMakeRoom(isFollower, nowMs) ? NewId() : FetchRules.NoSession;
             var created = new FetchSession(id, isFollower, nowMs) { UsesIds = usesIds, Owner = owner };
             created.Update(request, nowMs);
-            if (created.Id != Sessionless) _sessions[created.Id] = created;
+            if (created.Id != FetchRules.NoSession) _sessions[created.Id] = created;
             return (created, ErrorCode.None, true);
         }
 
-        if (session is null) return (null, ErrorCode.FetchSessionIdNotFound, false);
-        if (session.NextEpoch != request.SessionEpoch) return (null, ErrorCode.InvalidFetchSessionEpoch, false);
-        if (session.UsesIds != usesIds) return (null, ErrorCode.FetchSessionTopicIdError, false);
-        session.Update(request, nowMs);
+        if (verdict != SessionVerdict.Continue) return (null, (ErrorCode)verdict, false);
+        session!.Update(request, nowMs);
         session.AdvanceEpoch();
         return (session, ErrorCode.None, false);
     }
@@ -51,7 +47,7 @@ public sealed class FetchSessions(int slots)
     {
         if (_sessions.Count < slots) return true;
         var evicted = _sessions.Values
-            .Where(session => nowMs - session.LastUsedMs >= EvictableAfterMs || (isFollower && !session.IsFollower))
+            .Where(session => FetchRules.Standard.MayEvict(session.Head, isFollower, nowMs))
             .MinBy(session => session.LastUsedMs);
         if (evicted is not null) Close(evicted);
         return evicted is not null;
@@ -63,7 +59,7 @@ public sealed class FetchSessions(int slots)
     internal void CloseAbandoned(long nowMs)
     {
         foreach (var session in _sessions.Values)
-            if (session.IsFollower && nowMs - session.LastUsedMs >= EvictableAfterMs) Close(session);
+            if (FetchRules.Standard.IsAbandoned(session.Head, nowMs)) Close(session);
     }
 
     private void Close(FetchSession session)

@@ -1,4 +1,5 @@
 using Reference.Replication;
+using Reference.Replication.Fetching;
 using Reference.Replication.Replicas;
 using Reference.Wire.Batches;
 using Reference.Wire.Messages;
@@ -62,6 +63,6 @@ public readonly record struct FetchedBatches(PartitionFetch Request, FetchAnswer
     }
 
     private static bool HasChanges(PartitionFetch request, FetchPartitionResult result) =>
-        Math.Min(result.HighWatermark, request.From) != request.HighWatermark
-            || result.LogStartOffset > request.LogStart;
+        FetchRules.Standard.Concerns(new(result.HighWatermark, result.LogStartOffset, -1),
+            new(request.HighWatermark, request.LogStart, -1), request.From);
 }

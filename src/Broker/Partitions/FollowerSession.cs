@@ -1,6 +1,7 @@
 using System.Globalization;
 using Reference.Broker.Settings;
 using Reference.Replication;
+using Reference.Replication.Fetching;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -11,7 +12,8 @@ namespace Reference.Broker.Partitions;
 public sealed class FollowerSession
 {
     private readonly Dictionary<PartitionId, PartitionFetch> _known = [];
-    private int _id, _epoch, _throttledMaxBytes;
+    private SessionTicket _ticket;
+    private int _throttledMaxBytes;
 
     /// <summary>Whether the requests name topics by id. A change begins a new session.</summary>
     internal bool UsesIds
@@ -38,8 +40,9 @@ public sealed class FollowerSession
         Dictionary<PartitionId, PartitionFetch> wanted, HashSet<PartitionId> touched, int maxWaitMs)
     {
         List<PartitionFetch> changed = [], forgotten = [];
-        if (_epoch == 0) _known.Clear();
-        foreach (var id in _epoch == 0 ? wanted.Keys : touched.AsEnumerable())
+        var isFull = _ticket.Epoch == FetchRules.InitialEpoch;
+        if (isFull) _known.Clear();
+        foreach (var id in isFull ? wanted.Keys : touched.AsEnumerable())
         {
             var (wasKnown, isWanted) = (_known.Remove(id, out var known), wanted.TryGetValue(id, out var now));
             if (wasKnown && (!isWanted || now.TopicId != known.TopicId)) forgotten.Add(known);
@@ -53,10 +56,10 @@ public sealed class FollowerSession
             MaxWaitMs = Math.Min(settings.ReplicaFetchWaitMaxMs, maxWaitMs),
             MinBytes = 1,
             MaxBytes = settings.ReplicaFetchResponseMaxBytes,
-            SessionId = _id,
-            SessionEpoch = _epoch,
+            SessionId = _ticket.Id,
+            SessionEpoch = _ticket.Epoch,
             RackId = self.Value.ToString(CultureInfo.InvariantCulture),     // for the versions without Replica
-            Topics = TopicsOf(settings, changed),
+            Topics = isFull ? TopicsInTurn(settings, changed) : TopicsOf(settings, changed),
             ForgottenTopics = forgotten.Count == 0 ? [] : ToWire(forgotten),
         };
         _throttledMaxBytes = ThrottledMaxBytes;
@@ -72,19 +75,31 @@ public sealed class FollowerSession
             Reset();
             return false;
         }
-        if (_epoch == 0) _id = response.SessionId;
-        _epoch = _id == 0 ? 0 : _epoch == int.MaxValue ? 1 : _epoch + 1;
+        _ticket = FetchRules.Standard.AfterResponse(_ticket, response.SessionId);
         return true;
     }
 
     /// <summary>Ends the fetch session, so that the next request starts a new session.</summary>
-    public void Reset() => _epoch = 0;
+    public void Reset() => _ticket = FetchRules.Standard.AfterFailure(_ticket);
 
     /// <summary>Returns whether <c>known</c> and <c>wanted</c> result in the same fetch request. Their high watermarks
     /// may differ, because fetch requests don't contain a high watermark.</summary>
     private bool IsSame(PartitionFetch known, PartitionFetch wanted) =>
         known with { HighWatermark = wanted.HighWatermark } == wanted
         && (!wanted.MayPause || _throttledMaxBytes == ThrottledMaxBytes);
+
+    /// <summary>A topic may appear several times, or its idle partitions would keep its busy ones in front.</summary>
+    [Rule("FETCH-READ-3")]
+    private FetchTopic[] TopicsInTurn(BrokerSettings settings, List<PartitionFetch> all)
+    {
+        List<List<PartitionFetch>> runs = [];
+        foreach (var fetch in all.GroupBy(one => one.Topic).SelectMany(topic => topic).OrderBy(one => one.Place))
+        {
+            if (runs is [] || runs[^1][0].Topic != fetch.Topic) runs.Add([]);
+            runs[^1].Add(fetch);
+        }
+        return [.. runs.Select(run => ToWire(run[0].Topic, [.. run.Select(fetch => ToWire(settings, fetch))]))];
+    }
 
     private FetchTopic[] TopicsOf(BrokerSettings settings, List<PartitionFetch> changed) => changed is [var only]
         ? [ToWire(only.Topic, [ToWire(settings, only)])]

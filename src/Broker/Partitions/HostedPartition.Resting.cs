@@ -1,5 +1,3 @@
-using Reference.Replication.Replicas;
-
 namespace Reference.Broker.Partitions;
 
 /// <summary>The fetch sessions in which a partition rests.</summary>
@@ -20,13 +18,5 @@ public sealed partial class HostedPartition
     internal void WakeSessions()
     {
         while (_resting is [.., var (session, wanted)]) session.Wake(wanted);
-    }
-
-    /// <summary>Fetches and timers come to idle partitions too. They add no records, and what else they change marks
-    /// the partition as changed, which wakes it as well.</summary>
-    [Rule("FETCH-SESSION-4")]
-    private void WakeSessionsBefore(ReplicaInput input)
-    {
-        if (input is not (FetchReceived or AlarmFired or ProducersIdle)) WakeSessions();
     }
 }

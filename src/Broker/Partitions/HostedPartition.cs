@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Reference.Broker.Storage;
 using Reference.Hosting;
 using Reference.Replication;
+using Reference.Replication.Fetching;
 using Reference.Replication.Replicas;
 using Reference.Wire.Batches;
 
@@ -74,6 +75,9 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     /// <summary>The topic id in the controller's last command. It is empty if the controller knows no ids, and then the
     /// leader may not know this one either.</summary>
     internal Guid CommandedId { get; set; }
+
+    /// <summary>A follower's full request lists the partitions with lower places first.</summary>
+    internal long FetchPlace { get; set; }
 
     private long FetchLag => State.Lead is null ? Math.Max(0, _leadersHighWatermark - State.Log.End) : 0;
 
@@ -150,7 +154,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     public string? Take(ReplicaInput input)
     {
         host.AssertInside();
-        WakeSessionsBefore(input);
+        if (FetchRules.Standard.WakesBefore(input)) WakeSessions();
         if (IsParked)
         {
             TakeLater(input);

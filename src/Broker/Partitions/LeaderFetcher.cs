@@ -3,6 +3,7 @@ using Reference.Broker.Connections;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Replication;
+using Reference.Replication.Fetching;
 using Reference.Replication.Replicas;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -24,6 +25,9 @@ public readonly record struct PartitionFetch(
 
     /// <inheritdoc cref="HostedPartition.MayPause"/>
     internal bool MayPause { get; init; }
+
+    /// <inheritdoc cref="HostedPartition.FetchPlace"/>
+    internal long Place { get; init; }
 
     internal (string Name, Guid Id) Topic => (Partition.Id.Topic, TopicId);
 }
@@ -78,6 +82,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
                 {
                     TopicId = partition.CommandedId,
                     MayPause = partition.MayPause,
+                    Place = partition.FetchPlace,
                 };
             _changed.Add(partition.Id);
         }
@@ -361,9 +366,10 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     }
 
     /// <summary>Returns whether the disk has stalled over these batches.</summary>
-    private static bool Deliver(FetchedBatches fetched)
+    private bool Deliver(FetchedBatches fetched)
     {
         var partition = fetched.Request.Partition;
+        if (FetchRules.Standard.GoesLast(fetched.Bytes.Length)) partition.FetchPlace = host.NextToken() + 1;
         var wasParked = partition.IsParked;
         if (wasParked) AskAgainLater(partition, fetched.Request.LeaderEpoch);
         else partition.Receive(fetched.Answer, fetched.Bytes);

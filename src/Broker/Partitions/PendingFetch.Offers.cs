@@ -1,4 +1,5 @@
 using Reference.Replication;
+using Reference.Replication.Fetching;
 using Reference.Replication.Replicas;
 using Reference.Wire.Batches;
 using Reference.Wire.Messages;
@@ -90,9 +91,8 @@ public sealed partial class PendingFetch
     /// on the followers and their racks, so that is asked each time.</summary>
     [Rule("FETCH-SESSION-4")]
     private bool IsQuiet(FetchedPartition wanted, in Offer offer) =>
-        !offer.IsParked && !offer.IsUrgent && wanted.Offset >= offer.Fetchable.UpTo && (IsFollower
-            ? Replica.MaySkipFetches(offer.Partition!.State, new(ReplicaId), wanted.Offset)
-            : !(host.Settings.RackAwareFetch && request.RackId != ""));
+        !offer.IsParked && !offer.IsUrgent && (IsFollower || !host.Settings.RackAwareFetch || request.RackId == "")
+        && FetchRules.Standard.MayRest(offer.Partition!.State, new(ReplicaId), wanted.Offset, offer.Fetchable.UpTo);
 
     private BrokerId? Nearest(ReplicaState state, FetchedPartition wanted)
     {

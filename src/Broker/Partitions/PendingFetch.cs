@@ -3,6 +3,7 @@ using Reference.Broker.Connections;
 using Reference.Broker.Storage;
 using Reference.Hosting;
 using Reference.Replication;
+using Reference.Replication.Fetching;
 using Reference.Replication.Replicas;
 using Reference.Wire.Batches;
 using Reference.Wire.Messages;
@@ -124,7 +125,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         var wanted = IsFollower ? request.MaxBytes : Math.Min(request.MaxBytes, host.Settings.FetchMaxBytes);
         var limit = caller.IsThrottled ? 0 : caller.Memory.Grant(Math.Max(wanted, 1), IsFollower);
         var bytes = Read(response, slices, limit, out var isUrgent);
-        if (bytes < Math.Min(request.MinBytes, Math.Max(limit / 2, 1)) && !mustAnswer && !isUrgent)
+        if (!FetchRules.Standard.IsEnough(bytes, request.MinBytes, limit) && !mustAnswer && !isUrgent)
         {
             slices.Dispose();
             return false;
@@ -161,12 +162,11 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         var topics = new List<(FetchedPartition First, List<FetchPartitionResult> Partitions)>();
         var bytes = 0;
         var awake = _session.Awake;
-        var (count, first) = (awake.Count, _session.FirstIn(awake));
         isUrgent = false;
         Old?.Pending.Clear();
-        for (var n = 0; n < count; n++)
+        for (var n = 0; n < awake.Count; n++)
         {
-            var wanted = awake[(first + n) % count];
+            var wanted = awake[n];
             var offer = OfferFor(wanted);
             isUrgent |= offer.IsUrgent;
             wanted.QuietIn = IsQuiet(wanted, offer) ? offer.Partition : null;
@@ -174,8 +174,8 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
             if (offer.IsParked && (IsFollower || !_isFullFetch)) continue;
             var result = ResultOf(wanted, offer, response);
             if (IsFollower) NoteOutcome(offer.Partition?.Id ?? host.Lookup.NameOf(wanted) ?? wanted.Id, result.Error);
-            if (wanted.Offset < offer.Fetchable.UpTo && result.Error == ErrorCode.None && bytes < limit)
-                bytes += AddRecords(wanted, offer, result, slices, limit - bytes, isFirst: bytes == 0);
+            if (wanted.Offset < offer.Fetchable.UpTo && result.Error == ErrorCode.None)
+                bytes += AddRecords(wanted, offer, result, slices, bytes, limit);
             if (!_isFullFetch && !offer.IsUrgent && !HasChanges(wanted, result)) continue;
             if (topics.Count == 0 || !topics[^1].First.IsOf(wanted.Id.Topic, wanted.TopicId)) topics.Add((wanted, []));
             topics[^1].Partitions.Add(result);
@@ -197,10 +197,11 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     }
 
     private int AddRecords(FetchedPartition wanted, in Offer offer, FetchPartitionResult result, Slices slices,
-        int room, bool isFirst)
+        int usedBytes, int limit)
     {
         var (partition, below) = (offer.Partition!, offer.Fetchable.UpTo);
-        var maxBytes = Math.Min(offer.IsSlowed ? host.LeaderLimit.Portion(wanted.MaxBytes) : wanted.MaxBytes, room);
+        var wantedBytes = offer.IsSlowed ? host.LeaderLimit.Portion(wanted.MaxBytes) : wanted.MaxBytes;
+        if (FetchRules.Standard.PortionOf(wantedBytes, usedBytes, limit) is not var (maxBytes, isFirst)) return 0;
         var slice = partition.Worker is null
             ? ReadLog(partition.Log, wanted.Offset, maxBytes, isFirst, below)
             : ReadByWorker(partition, wanted.Offset, maxBytes, isFirst, below);
@@ -227,10 +228,9 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     }
 
     /// <summary>Returns whether a partition's entry in a fetch response tells the client anything new.</summary>
-    [Rule("FETCH-SESSION-2")]
     private static bool HasChanges(FetchedPartition wanted, FetchPartitionResult result) =>
-        result.Records.Length > 0 || result.HighWatermark != wanted.SentHighWatermark
-            || result.LogStartOffset != wanted.SentLogStart || result.LastStableOffset != wanted.SentLastStable;
+        FetchRules.Standard.IsListed(result.Records.Length,
+            new(result.HighWatermark, result.LogStartOffset, result.LastStableOffset), wanted.Sent);
 
     private void Finish(FetchResponse response)
     {

@@ -52,12 +52,8 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
         return [.. partitions.Select(p => (p, ResultOf(errors.GetValueOrDefault(p, ErrorCode.RequestTimedOut))))];
     }
 
-    private static MarkerResult ResultOf(ErrorCode error) => error switch
-    {
-        ErrorCode.None => MarkerResult.Written,
-        ErrorCode.InvalidProducerEpoch => MarkerResult.Outdated,
-        _ => MarkerResult.Failed,
-    };
+    private static MarkerResult ResultOf(ErrorCode error) =>
+        TransactionCoordinator.ResultOf((Replication.Replicas.ReplicaError)error);
 
     /// <summary>A partition that this broker's metadata lacks may just be new, so the ensemble decides.</summary>
     private async Task<(PartitionId, MarkerResult)[]> FindDeletedAsync(PartitionId[] partitions)

@@ -17,6 +17,15 @@ public partial class TransactionCoordinator
             : new(s.With(id, entry with { Unmarked = partitions }), [MarkersFor(s, id, partitions)]);
     }
 
+    /// <summary>Returns what a leader's response means. Any other error may pass, so the marker is repeated.</summary>
+    [Rule("TXN-MARK-1")]
+    internal static MarkerResult ResultOf(Replicas.ReplicaError error) => error switch
+    {
+        Replicas.ReplicaError.None => MarkerResult.Written,
+        Replicas.ReplicaError.InvalidProducerEpoch => MarkerResult.Outdated,
+        _ => MarkerResult.Failed,
+    };
+
     /// <summary>Repeats a marker until its partition has it, or can never take it.</summary>
     [Rule("TXN-MARK-1")]
     protected virtual Step OnMarkerAnswered(TransactionsState s, MarkerAnswered i)

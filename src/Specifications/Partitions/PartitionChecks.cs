@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Replication.Fetching;
 using Reference.Replication.Replicas;
 using Reference.Worlds.Catalog;
 
@@ -17,6 +18,10 @@ public static class PartitionChecks
             _ => new CleanupWorld()),
         WorldEntry.Of("spec-partition-metadata", Areas.Replicas, () => "sets of brokers, ids and leader epochs", 1,
             _ => new MetadataWorld()),
+        WorldEntry.Of("spec-fetch", Areas.Replicas, () => "a fetch session with full responses and idle partitions", 1,
+            variant => new FetchWorld(variant.Rules.New<FetchRules>()), typeof(FetchRules)),
+        WorldEntry.Of("spec-isr-writes", Areas.Replicas, () => "ISR changes that share a transaction, which fails", 1,
+            variant => new IsrWriteWorld(variant.Rules.New<IsrWriteRules>()), typeof(IsrWriteRules)),
     ];
 
     // The Replica subclasses that reproduce known bugs have no constructor with a ProducerRules parameter.

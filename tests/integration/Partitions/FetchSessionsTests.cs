@@ -61,6 +61,22 @@ public class FetchSessionsTests
         Assert.Equal(ErrorCode.None, sessions.FindOrCreate(new() { SessionId = consumer, SessionEpoch = 1 }, 2).Error);
     }
 
+    [Fact, Trait("Rule", "FETCH-READ-3")]
+    public void A_partition_that_was_passed_over_between_two_others_comes_first()
+    {
+        var request = Open();
+        request.Topics[0].Partitions = [new() { Index = 0 }, new() { Index = 1 }, new() { Index = 2 }];
+        var session = new FetchSessions(slots: 1).FindOrCreate(request, 0).Session!;
+        Records some = new(new byte[1]);
+        FetchPartitionResult[] results =
+            [new() { Records = some }, new() { Index = 1 }, new() { Index = 2, Records = some }];
+
+        session.NoteSent(new() { Topics = [new() { Name = "t", Partitions = results }] });
+
+        Assert.Equal(1, session.FirstIndex);
+        Assert.Equal([1, 0, 2], session.Awake.Select(partition => partition.Id.Partition));
+    }
+
     [Fact, Trait("Rule", "FETCH-SESSION-1")]
     public void Session_epochs_count_up_and_epoch_minus_1_ends_the_session()
     {

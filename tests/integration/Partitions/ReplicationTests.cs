@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Reference.Broker.Partitions;
 using Reference.Clients.Kafka;
 using Reference.Integration.Storage;
 using Reference.Replication;
@@ -55,6 +56,23 @@ public class ReplicationTests
         Assert.Equal(bytes[0], bytes[1]);
         Assert.Equal(bytes[0], bytes[2]);
         Assert.Equal(100, all.Brokers[1].ReplicaOf(T0).HighWatermark);
+    }
+
+    [Fact, Trait("Rule", "FETCH-READ-3")]
+    public async Task A_full_request_lists_the_partition_last_that_got_records_last()
+    {
+        await using var all = await ThreeBrokers();
+        PartitionId[] ids = [T0, new("t", 1), new("u", 0)];
+        foreach (var id in ids[1..]) await all.SetLeader(id, leader: 1, epoch: 0, isr: All, replicas: All);
+        using (var leader = await all.Connect(1)) await Produce(leader, Batch(T0, -1, "served"));
+        var host = all.Brokers[2].Partitions;
+
+        var request = await host.Ask(() => new FollowerSession().NextRequest(host.Settings, new(1), ids.ToDictionary(
+            id => id,
+            id => new PartitionFetch(host.Find(id)!, new(0), 0, 0, 0) { Place = host.Find(id)!.FetchPlace })));
+
+        Assert.Equal(["t-1", "u-0", "t-0"],
+            request.Topics.SelectMany(t => t.Partitions, (t, p) => $"{t.Name}-{p.Index}"));
     }
 
     [Fact, Trait("Rule", "REPL-READ-5")]
