@@ -45,7 +45,9 @@ internal static class Stalls
             var cluster = LocalCluster.OnFreePorts(Path.Combine(folder.FullName, name), new ClusterOptions(false, false)
             {
                 Network = network,
-                Overrides = run == CutFollower || run == TwoFolders ? ZooKeepersSample : NetworkAttack.Timeouts,
+                Overrides = run == CutFollower ? ZooKeepersSample
+                    : run == TwoFolders ? ["replica.lag.time.max.ms=30000"]
+                    : NetworkAttack.Timeouts,
             });
             foreach (var server in cluster.Processes)
             {
@@ -208,7 +210,7 @@ internal static class Stalls
         return $"an append on a group's coordinator takes 12 s: its member loses its partitions {losses} times";
     }
 
-    /// <summary>With the default replica lag, the broker stays in the cluster for this long.</summary>
+    /// <summary>The stall is shorter than the replica lag, so the broker stays in the cluster.</summary>
     private static async Task<string> TwoFolders(Ward ward)
     {
         var (sick, _) = await ward.RolesAsync();

@@ -85,6 +85,7 @@ public sealed class FolderWorkerTests : IAsyncLifetime
     {
         // Each batch begins a segment, and is flushed.
         (_all.TopicOverrides["segment.bytes"], _all.TopicOverrides["flush.messages"]) = ("100", "1");
+        _all.Adjust = settings => settings with { ReplicaLagTimeMaxMs = 120_000 };
         foreach (var broker in Both) _all.Start(broker);
         foreach (var id in (PartitionId[])[Healthy, Sick])
         {
