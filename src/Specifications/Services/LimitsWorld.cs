@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Coordination;
 using Reference.Specifications.Events;
+using Reference.Worlds.Nodes;
 using Reference.Worlds.Services;
 
 namespace Reference.Specifications.Services;
@@ -23,15 +24,14 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
         new("delete", w => w.Delete(w.Dice.AnyIn(All))),
         new("change a quota", w => w.Limit(w.Dice.AnyIn(Roots))),
         new("the leader cleans up", w => w.CleanUp()),
-        new("!restart from a snapshot", w => w.Restart()),
+        new("!restart from a snapshot", w => w.Boot(w._node.Restarted())),
     ];
 
     private Settings _settings = null!;
-    private Server _server = null!;
-    private ServerState _state = null!;
+    private ServerNode _node = null!;
     private Result? _result;
     private int _epoch;
-    private long _zxid, _wallMs;
+    private long _wallMs;
 
     private ImmutableDictionary<string, Written> _znodes = [];
 
@@ -58,8 +58,7 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
             Config = Dice.AnyOf("", "server.1=a:1:2"),
         };
         Note(() => $"the server starts with {_settings}");
-        _server = rules.New<Server>(_settings);
-        Boot(ServiceState.Initial);
+        Boot(ServerNode.Start(rules.New<Server>(_settings)));
         foreach (var path in Roots.SelectMany(root => new[] { root, $"{root}/zookeeper_stats" }))
             Ask(Requests.Create(Folder + path));
         Ask(Requests.Create($"{Folder}/zookeeper_stats"));
@@ -75,8 +74,8 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
         _wallMs += Dice.Below(3);
         Events.Take(this, move);
         Require("COORD-TTL-2", "a server keeps track of exactly the znodes that it may have to clean up",
-            _state.Committed.Tree.Containers.SetEquals(WithMode(CreateMode.Container))
-            && _state.Committed.Tree.WithTtl.SetEquals(WithMode(CreateMode.PersistentWithTtl)));
+            _node.State.Committed.Tree.Containers.SetEquals(WithMode(CreateMode.Container))
+            && _node.State.Committed.Tree.WithTtl.SetEquals(WithMode(CreateMode.PersistentWithTtl)));
         foreach (var root in Roots)
             Require("COORD-QUOTA-1", "a subtree shows what it uses, while it has a quota",
                 Read($"{Folder}{root}/zookeeper_stats")
@@ -142,7 +141,7 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
             + $"byteHardLimit={bytes ?? -1};countHardLimit={count ?? -1}";
         Ask(removes ? new DeleteRequest(path, -1) : had ? Requests.Set(path, text) : Requests.Create(path, data: text));
         _limits = removes ? _limits.Remove(root) : _limits.SetItem(root, (count, bytes));
-        if (!removes && _state.Committed.Tree.Quotas.GetValueOrDefault(root) is { } quota)
+        if (!removes && _node.State.Committed.Tree.Quotas.GetValueOrDefault(root) is { } quota)
             Require("COORD-QUOTA-2", "the operator is warned exactly if a subtree exceeds a soft limit",
                 quota.IsAbove(quota.Soft) == (Within(root).Count() > softCount || BytesIn(root) > softBytes));
     }
@@ -173,13 +172,9 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
         _ => false,
     };
 
-    private void Restart() =>
-        Boot(ServiceState.Restore(_state.Committed.Tree.Nodes, _state.Committed.Sessions, _state.Committed.LastZxid));
-
-    private void Boot(ServiceState snapshot)
+    private void Boot(ServerNode node)
     {
-        (_state, _epoch) = (_server.InitialState(snapshot), _epoch + 1);
-        _zxid = (long)_epoch << 32;
+        (_node, _epoch) = (node, _epoch + 1);
         Give(new Activated(_epoch, Me, Now));
         Give(new ConnectRequested(new(1), "10.0.0.1", 0, 10_000, default, default, (ulong)_epoch, 1, Now));
     }
@@ -210,11 +205,9 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
     /// <summary>Commits each proposal at once.</summary>
     private void Give(Input input)
     {
-        var step = _server.Take(_state, input);
-        _state = step.State;
+        (_node, var step, var toClients, _, _) = _node.Take(input);
         Pin(input, step.Effects);
-        foreach (var effect in step.Effects)
-            if (effect is Reply reply) _result = reply.Result;
-            else if (effect is Propose proposal) Give(new Delivered(++_zxid, proposal.Transaction));
+        foreach (var (_, message) in toClients) _result = (message as Reply)?.Result ?? _result;
+        if (_node.Proposals is [var next, ..]) Give(next);
     }
 }

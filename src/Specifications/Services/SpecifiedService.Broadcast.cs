@@ -1,5 +1,6 @@
 using Reference.Checking.Observed;
 using Reference.Coordination;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Services;
 
@@ -18,11 +19,8 @@ internal sealed partial class SpecifiedService
 
     private int _epoch;
 
-    private SimulatedServer Boot(ServerId id, ServiceState snapshot, int position)
-    {
-        var core = rules.New<Server>(_settings.For(id));
-        return new(id, core, core.InitialState(snapshot), position);
-    }
+    private SimulatedServer Boot(ServerId id, ServiceState snapshot, int position) =>
+        new(id, ServerNode.Start(rules.New<Server>(_settings.For(id)), snapshot), position);
 
     /// <summary>Lets a server catch up and follow the leader, or lead if there is none.</summary>
     private void Join(int node)
@@ -109,7 +107,7 @@ internal sealed partial class SpecifiedService
         {
             try
             {
-                server.Core.Take(server.State, input);
+                server.Node.Take(input);
                 return false;
             }
             catch (InvalidOperationException)

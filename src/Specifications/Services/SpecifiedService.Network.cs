@@ -22,7 +22,7 @@ internal sealed partial class SpecifiedService
     private int LastUncommittedWrite(int leader, SessionId session) => Enumerable.Range(0, _log.Length)
         .LastOrDefault(index => index > _servers[leader].Position && _log[index].Header.Session == session);
 
-    private void Send(int node, SendServer e)
+    private void OnMessage(int node, SendServer e)
     {
         if (e.Message is Forward m)
             Require(Caused, WriteOf(node, m.Connection, m.Session) is { } asked
@@ -33,6 +33,10 @@ internal sealed partial class SpecifiedService
             if (!_uncommittedAt.ContainsKey(granted))
                 _uncommittedAt = _uncommittedAt.Add(granted, LastUncommittedWrite(node, granted.Session));
         }
+    }
+
+    private void Send(int node, SendServer e)
+    {
         var to = NodeOf(e.To);
         Store(to, _servers[to] with { Inbox = _servers[to].Inbox.Add((_servers[node].Id, e.Message)) });
         _recentMessages = WithNewest(_recentMessages, e.Message);

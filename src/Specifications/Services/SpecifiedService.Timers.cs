@@ -24,20 +24,16 @@ internal sealed partial class SpecifiedService
 
     private bool MayExpire(SessionId session) => _log[^1].Sessions.ContainsKey(session) && _nowMs >= SafeUntil(session);
 
-    private void SetTimer(int node, SetAlarm e)
+    private void OnTimerSet(int node, SetAlarm e)
     {
         var intervalMs = e.Alarm == Alarm.Heartbeat ? _settings.HeartbeatMs
             : e.Alarm == Alarm.Containers ? _settings.ContainerCheckMs : AloneMs(_servers[node]);
         Require(Punctual, e.InMs == intervalMs && e.InMs > 0, e);
-        Store(node, _servers[node] with { Timers = TimersExcept(node, e.Alarm).Add((e.Alarm, _nowMs + e.InMs)) });
     }
 
     private void CheckTimers(SimulatedServer server) => Require(Punctual,
         server.Leader is null ? HasAloneTimer(server) : server.Timers.Any(set => set.Alarm == Alarm.Heartbeat)
             && (!server.Leads || server.Timers.Any(set => set.Alarm == Alarm.Containers)), "a timer isn't set");
-
-    private ImmutableArray<(Alarm, long)> TimersExcept(int node, Alarm alarm) =>
-        _servers[node].Timers.RemoveAll(set => set.Alarm == alarm);
 
     /// <summary>Fires a timer, whether or not it is due, and sometimes just as a session stops being safe.</summary>
     private void FireAnyTimer(int node)
@@ -50,7 +46,6 @@ internal sealed partial class SpecifiedService
 
     private void Fire(int node, Alarm alarm)
     {
-        Store(node, _servers[node] with { Timers = TimersExcept(node, alarm) });
         var emptied = EmptiedIn(AppliedAt(node)).Intersect(EmptiedIn(_log[^1]));
         Give(node, new AlarmFired(alarm, Now));
         if (alarm == Alarm.Containers && _servers[node].Leads)

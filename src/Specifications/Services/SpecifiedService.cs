@@ -1,15 +1,17 @@
 using Reference.Checking;
 using Reference.Coordination;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Services;
 
 /// <summary>A server of <see cref="SpecifiedService"/>.</summary>
 /// <param name="Position">The index of the last transaction that it has been given.</param>
 /// <param name="Leader">The leader that it has been given, or null.</param>
-internal sealed record SimulatedServer(ServerId Id, Server Core, ServerState State, int Position,
-    ServerId? Leader = null)
+internal sealed record SimulatedServer(ServerId Id, ServerNode Node, int Position, ServerId? Leader = null)
 {
-    public ImmutableArray<(Alarm Alarm, long DueMs)> Timers { get; init; } = [];
+    public ImmutableArray<(Alarm Alarm, long DueMs)> Timers => Node.Alarms;
+
+    public ServerState State => Node.State;
 
     /// <summary>The messages that are on their way to this server, oldest first.</summary>
     public ImmutableArray<(ServerId From, Message Message)> Inbox { get; init; } = [];
@@ -118,8 +120,9 @@ internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<Specif
     private void Give(int node, Input input)
     {
         if (Broken is not null) return;
-        var (before, step) = (_servers[node].State, _servers[node].Core.Take(_servers[node].State, input));
-        Store(node, _servers[node] with { State = step.State });
+        var before = _servers[node].State;
+        var (next, step, _, toServers, _) = _servers[node].Node.Take(input, _nowMs);
+        Store(node, _servers[node] with { Node = next });
         Note(() => Wording.Printable($"gets {input} at {_nowMs} ms: {step.Ignored}{string.Join(", ", step.Effects)}"),
             node + 1);
         Pin(input, step.Effects);
@@ -127,11 +130,12 @@ internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<Specif
         Require(Ignores, !isStale || step.Effects.IsEmpty && step.State == before, input);
         foreach (var effect in step.Effects.TakeWhile(_ => Broken is null))
         {
-            CarryOut(node, input, effect);
+            Judge(node, input, effect);
             if (ServiceGoals.ReachedBy(input, effect) is { } goal) Reach(goal);
         }
         if (Broken is not null) return;
 
+        foreach (var sent in toServers) Send(node, sent);
         CheckDebts(node);
         CheckTimers(_servers[node]);
         CheckStatus(node, before);
@@ -170,13 +174,14 @@ internal sealed partial class SpecifiedService(Rules rules) : RandomWorld<Specif
         return true;
     }
 
-    private void CarryOut(int node, Input input, Effect effect)
+    /// <summary>Hands an effect to the properties that speak about it.</summary>
+    private void Judge(int node, Input input, Effect effect)
     {
         switch (effect)
         {
             case Propose e: OnProposal(node, input, e.Transaction); break;
-            case SendServer e: Send(node, e); break;
-            case SetAlarm e: SetTimer(node, e); break;
+            case SendServer e: OnMessage(node, e); break;
+            case SetAlarm e: OnTimerSet(node, e); break;
             case AnswerConnect e when Addressee(node, e.Connection) is { } client:
                 OnAnswer(client with { MustSee = LastUncommittedWrite(client, input) }, e);
                 break;

@@ -1,6 +1,5 @@
 using Reference.Checking;
 using Reference.Replication.Groups;
-using Reference.Replication.Groups.Membership;
 using static Reference.Worlds.Groups.GroupText;
 
 namespace Reference.Worlds.Groups;
@@ -26,7 +25,7 @@ public sealed partial record GroupWorld
     {
         if (!Offer().Contains(move)) return null;
         var world = this with { Broken = null, _verdict = null, Trail = [] };
-        return move.Kind == Restart ? world.RestartMember(move.Owner).CheckInvariants()
+        return move.Kind == Restart ? world.End(world.Begin().Restart(move.Owner).CheckState())
             : world.WithLimitsRaisedBy(1).After(move)?.WithLimitsRaisedBy(-1);
     }
 
@@ -40,8 +39,8 @@ public sealed partial record GroupWorld
             Heartbeat => Act($"Member {node} sends a heartbeat", isRoutine: true),
             Read => Act($"Member {node} asks for the committed offsets", isRoutine: _seen.Committed.IsEmpty),
             Commit => Act($"Member {node} commits offset {NextOffset(move)} of partition {move.Detail}"),
-            Store => Act($"The coordinator stores {Contents(_appends[0])} in its log",
-                isRoutine: _appends[0].Records is [GenerationRecord]),
+            Store => Act($"The coordinator stores {Contents(Writes[0])} in its log",
+                isRoutine: Writes[0].Records is [GenerationRecord]),
             Load => Act("The new coordinator finishes reading its log"),
             RebalanceTimeout =>
                 new(AwaitsOnlyDeadMembers() ? ChoiceKind.Act : ChoiceKind.OtherFault, node, "The rebalance times out"),
@@ -49,7 +48,7 @@ public sealed partial record GroupWorld
             PollTimeout => new(ChoiceKind.OtherFault, node, $"Member {node} takes too long between two polls"),
             Crash => new(ChoiceKind.Stop, node, $"Member {node} stops running"),
             Restart => new(ChoiceKind.Restart, node, $"Member {node} starts again"),
-            _ => DescribeFailover(lost: _appends.Count - move.Detail),
+            _ => DescribeFailover(lost: Writes.Length - move.Detail),
         };
 
         Choice Act(string text, bool isRoutine = false) => new(ChoiceKind.Act, node, text) { IsRoutine = isRoutine };
@@ -59,14 +58,14 @@ public sealed partial record GroupWorld
 
     private Choice DescribeExpiry(int m, int incarnation)
     {
-        var kind = HolderOf(Id(m, incarnation)) < 0 ? ChoiceKind.Act : ChoiceKind.OtherFault;
+        var kind = HolderOf(_members[m].Id(incarnation)) < 0 ? ChoiceKind.Act : ChoiceKind.OtherFault;
         var session = incarnation == _members[m].IdCount ? "session" : $"old session {incarnation}";
-        return new(kind, CoordinatorNode, $"The {session} of {MemberName(m)} expires");
+        return new(kind, Column, $"The {session} of {MemberName(m)} expires");
     }
 
     private Choice DescribeFailover(int lost) => lost == 0
-        ? new(ChoiceKind.Stop, CoordinatorNode, "The coordinator stops, and moves to another broker")
-        : new(ChoiceKind.CutPower, CoordinatorNode,
+        ? new(ChoiceKind.Stop, Column, "The coordinator stops, and moves to another broker")
+        : new(ChoiceKind.CutPower, Column,
             $"The coordinator loses power and {Words.Count(lost, "unfinished write")}, and moves to another broker");
 
     /// <summary>Returns a copy of the simulation that allows <c>extra</c> more offset commits, and <c>extra</c> more
@@ -77,12 +76,5 @@ public sealed partial record GroupWorld
         _crashes = Math.Max(0, _crashes + extra),
         _failovers = Math.Max(0, _failovers + extra),
         _stalls = Math.Max(0, _stalls + extra),
-    };
-
-    private GroupWorld RestartMember(int m) => this with
-    {
-        _coordinator = _coordinator.Abandon(token => token / TokenKinds == m),
-        _members = _members.SetItem(m,
-            _members[m] with { State = ConsumerState.Start, IsUp = true, Positions = _members[m].Positions.Clear() }),
     };
 }

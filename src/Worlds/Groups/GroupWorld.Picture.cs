@@ -1,5 +1,6 @@
 using Reference.Checking;
 using Reference.Replication.Groups;
+using Reference.Worlds.Nodes;
 using static Reference.Checking.Importance;
 using static Reference.Worlds.Groups.GroupText;
 
@@ -13,11 +14,10 @@ public sealed partial record GroupWorld : IPlayable<GroupWorld>
     [NotInFingerprint("text for people")]
     private Verdict? _verdict;
 
-    private int CoordinatorNode => _members.Length + 1;
+    /// <summary>The coordinator's number in pictures.</summary>
+    private int Column => _members.Length + 1;
 
-    private GroupVerdicts Verdicts => new(CoordinatorNode);
-
-    private Group? StoredGroup => _log.Groups.GetValueOrDefault(Name);
+    private Group? StoredGroup => _coordinator.Successor(0).State.Groups.GetValueOrDefault(Name);
 
     /// <inheritdoc/>
     public Picture Draw() => new([.. _members.Select(DrawMember), DrawCoordinator()], [])
@@ -29,14 +29,15 @@ public sealed partial record GroupWorld : IPlayable<GroupWorld>
     public Verdict? Explain() => _verdict;
 
     /// <inheritdoc/>
-    public string Dump() => GroupPicture.Dump(_members.Select(m => m.IsUp ? m.State : null), _coordinator);
+    public string Dump() => GroupPicture.Dump(_members.Select(m => m.IsUp ? m.State : null), _coordinator.State);
 
     /// <inheritdoc/>
     public IEnumerable<RunEvent> Tell(GroupWorld before, Move move, int number)
     {
         var report = new StepReport(number);
         if (before.FirstAction(move) is { } action) report.Add(action, before.Describe(move).IsFault);
-        return report.Record(() => (before with { _narrator = new(report, CoordinatorNode, SenderOf) }).Play(move));
+        var correct = _setup.Rules.GetType() == typeof(Coordinator) ? _setup.Rules : GroupWorlds.Group().Rules;
+        return report.Record(() => (before with { _narrator = new(report, _members, correct) }).Play(move));
     }
 
     /// <summary>Returns the label or arrow that represents a simulated event in the sequence diagram. For example, a
@@ -44,37 +45,23 @@ public sealed partial record GroupWorld : IPlayable<GroupWorld>
     /// own.</summary>
     private NodeAction? FirstAction(Move move) => move.Kind switch
     {
-        Read => NodeAction.Message(move.Owner + 1, CoordinatorNode, "FETCH OFFSETS", High),
-        Commit => NodeAction.Message(move.Owner + 1, CoordinatorNode,
+        Read => NodeAction.Message(move.Owner + 1, Column, "FETCH OFFSETS", High),
+        Commit => NodeAction.Message(move.Owner + 1, Column,
             $"COMMIT {OffsetName(new("t", move.Detail), NextOffset(move))}", High),
-        Store => new(CoordinatorNode, "store", Contents(_appends[0]), Normal),
-        Load => new(CoordinatorNode, "begin", "to serve the group", High),
+        Store => new(Column, "store", Contents(Writes[0]), Normal),
+        Load => new(Column, "begin", "to serve the group", High),
         PollTimeout => new(move.Owner + 1, "take", "too long", High),
         Crash => new(move.Owner + 1, "stop", "running", High),
         Restart => new(move.Owner + 1, "start", "again", High),
-        FailOver => new(CoordinatorNode, "move", "to another broker", High),
+        FailOver => new(Column, "move", "to another broker", High),
         _ => null,
     };
 
-    private int SenderOf(long token) =>
-        token != AbandonedRequests.Token && _members[(int)token / TokenKinds].IsUp ? ((int)token / TokenKinds) + 1 : 0;
-
-    /// <summary>Reports how the group coordinator reacts to an input. The report omits timestamps and timers, because
-    /// this simulation doesn't model time.</summary>
-    private void Narrate(CoordinatorState before, GroupInput input, Step<CoordinatorState, GroupEffect> step)
-    {
-        var correct = _setup.Rules.GetType() == typeof(Coordinator) ? _setup.Rules : GroupWorlds.Group().Rules;
-        _narrator?.Add(before, input, WithoutTimes(step), () => WithoutTimes(correct.Take(before, input)));
-
-        static Step<CoordinatorState, GroupEffect> WithoutTimes(Step<CoordinatorState, GroupEffect> step) =>
-            new(WithoutTimestamps(step.State), step.Effects.RemoveAll(e => e is SetSessionAlarm or SetRebalanceAlarm));
-    }
-
-    private NodePicture DrawMember(GroupWorldMember member, int m)
+    private NodePicture DrawMember(MemberNode member, int m)
     {
         var node = GroupPicture.OfMember(m, member.State, member.IsUp);
         var offsets = member.Positions.Where(p => member.IsUp && p.Value >= 0).Select(p => OffsetName(p.Key, p.Value));
-        var hasSession = (Group ?? StoredGroup)?.Members.ContainsKey(Id(m, member.IdCount)) ?? false;
+        var hasSession = (Group ?? StoredGroup)?.Members.ContainsKey(member.Id(member.IdCount)) ?? false;
         return node with
         {
             Memory = [.. node.Memory, .. GroupPicture.Blocks(offsets)],
@@ -84,11 +71,11 @@ public sealed partial record GroupWorld : IPlayable<GroupWorld>
 
     private NodePicture DrawCoordinator()
     {
-        var node = GroupPicture.OfCoordinator(_coordinator.Phase, Group);
+        var node = GroupPicture.OfCoordinator(_coordinator.State.Phase, Group);
         var stored = StoredGroup ?? Group.New(Name, 0);
         var generation = new Block(BlockKind.Epoch, GenerationName(stored.Generation));
         var offsets = stored.Offsets.Select(offset => OffsetName(offset.Key, offset.Value.Offset));
-        var writes = GroupPicture.Blocks(_appends.Select(Contents), BlockKind.Entry);
+        var writes = GroupPicture.Blocks(Writes.Select(Contents), BlockKind.Entry);
         return node with
         {
             Memory = [.. node.Memory.ExceptBy(writes.Add(generation).Select(b => b.Text), b => b.Text), .. writes],

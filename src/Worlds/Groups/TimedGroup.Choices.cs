@@ -1,6 +1,5 @@
 using Reference.Checking;
 using Reference.Replication.Groups;
-using Reference.Replication.Groups.Membership;
 using static Reference.Worlds.Groups.GroupText;
 
 namespace Reference.Worlds.Groups;
@@ -35,7 +34,7 @@ public sealed partial record TimedGroup
             && move == WaitFor(move.Detail))
             return world.RunFor(move.Detail);
         if (!Offer().Contains(move)) return null;
-        return move.Kind == Restart ? world.RestartMember(move.Owner).CheckInvariants()
+        return move.Kind == Restart ? world.End(world.Begin().Restart(move.Owner)).CheckInvariants()
             : world.WithMoreCrashes(1).After(move)?.WithMoreCrashes(-1);
     }
 
@@ -47,7 +46,7 @@ public sealed partial record TimedGroup
         {
             Wait => Act($"The group runs for {Words.Count(move.Detail, "second")} with heartbeats, but without polls"),
             Tick => Act("The clock runs for 1 second, but nobody reacts yet", isRoutine: true),
-            Fire => Act($"The coordinator checks {NextTimer}", isRoutine: !HasTimedOut(_alarms[0].Member)),
+            Fire => Act($"The coordinator checks {NextTimer}", isRoutine: !HasTimedOut(Alarms[0].Member)),
             CheckTimers => Act($"Member {node} checks its timers", isRoutine:
                 _members[move.Owner].State is not { SendsHeartbeats: true, PolledMs: < -TimedGroupSetup.MaxPollMs }),
             Poll => Act($"Member {node} polls for records"),
@@ -61,7 +60,7 @@ public sealed partial record TimedGroup
     }
 
     private string NextTimer =>
-        _alarms[0].Member is "" ? "the rebalance timer" : $"{MemberName(_alarms[0].Member)}'s session";
+        Alarms[0].Member is "" ? "the rebalance timer" : $"{MemberName(Alarms[0].Member)}'s session";
 
     /// <summary>Returns whether the session of the group member with the given id has timed out. If <c>id</c> is empty,
     /// returns whether the group's rebalance has timed out.</summary>
@@ -91,10 +90,4 @@ public sealed partial record TimedGroup
         for (var fired = 0; world.IsAlarmDue && fired < MaxAlarmsPerTick; fired++) world = world.FireAlarm();
         return world;
     }
-
-    private TimedGroup RestartMember(int m) =>
-        With(m, _members[m] with { State = ConsumerState.Start, IsUp = true }) with
-        {
-            _coordinator = _coordinator.Abandon(token => token / TokenKinds == m),
-        };
 }

@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
+using Reference.Worlds.Nodes;
 using static Reference.Checking.Importance;
 using static Reference.Worlds.Groups.GroupText;
 
@@ -14,13 +15,12 @@ public sealed partial record TimedGroup : IPlayable<TimedGroup>
     [NotInFingerprint("text for people")]
     private Verdict? _verdict;
 
-    private int CoordinatorNode => _members.Length + 1;
-
-    private GroupVerdicts Verdicts => new(CoordinatorNode);
+    /// <summary>The coordinator's number in pictures.</summary>
+    private int Column => _members.Length + 1;
 
     /// <inheritdoc/>
     public Picture Draw() =>
-        new([.. _members.Select(DrawMember), GroupPicture.OfCoordinator(_coordinator.Phase, Group)], [])
+        new([.. _members.Select(DrawMember), GroupPicture.OfCoordinator(_coordinator.State.Phase, Group)], [])
         {
             Caption = $"C is the group's coordinator. A session ends after {Seconds(TimedGroupSetup.SessionMs)} "
                 + $"without a heartbeat. A member must poll at least every {Seconds(TimedGroupSetup.MaxPollMs)}.",
@@ -30,25 +30,26 @@ public sealed partial record TimedGroup : IPlayable<TimedGroup>
     public Verdict? Explain() => _verdict;
 
     /// <inheritdoc/>
-    public string Dump() => GroupPicture.Dump(_members.Select(m => m.IsUp ? m.State : null), _coordinator)
-        + string.Concat(_alarms.Select(alarm => $"\n  alarm '{alarm.Member}' in {alarm.AtMs} ms"));
+    public string Dump() => GroupPicture.Dump(_members.Select(m => m.IsUp ? m.State : null), _coordinator.State)
+        + string.Concat(Alarms.Select(alarm => $"\n  alarm '{alarm.Member}' in {alarm.AtMs} ms"));
 
     /// <inheritdoc/>
     public IEnumerable<RunEvent> Tell(TimedGroup before, Move move, int number)
     {
         var report = new StepReport(number);
-        if (move.Kind == CrashPending) report.Add(NodeAction.Message(move.Owner + 1, CoordinatorNode, "JOIN", High));
+        if (move.Kind == CrashPending) report.Add(NodeAction.Message(move.Owner + 1, Column, "JOIN", High));
         if (before.FirstAction(move) is { } action) report.Add(action, isFault: move.Kind is Crash or CrashPending);
         if (move.Kind is Tick or Wait)
-            report.AddTime(CoordinatorNode, Words.Count(Math.Max(1, move.Detail), "second"));
-        return report.Record(() => (before with { _narrator = new(report, CoordinatorNode, SenderOf) }).Play(move));
+            report.AddTime(Column, Words.Count(Math.Max(1, move.Detail), "second"));
+        var correct = new Coordinator(TimedGroupSetup.CoordinatorSettings);
+        return report.Record(() => (before with { _narrator = new(report, _members, correct) }).Play(move));
     }
 
     /// <summary>Returns the label that represents a simulated event in the sequence diagram, such as "poll for
     /// records". Returns null if the event only advances the clock.</summary>
     private NodeAction? FirstAction(Move move) => move.Kind switch
     {
-        Fire => new(CoordinatorNode, "check", NextTimer, Fallback),
+        Fire => new(Column, "check", NextTimer, Fallback),
         CheckTimers => new(move.Owner + 1, "check", "its timers", Fallback),
         Poll => new(move.Owner + 1, "poll", "for records", Low),
         Crash => new(move.Owner + 1, "stop", "running", High),
@@ -57,21 +58,14 @@ public sealed partial record TimedGroup : IPlayable<TimedGroup>
         _ => null,
     };
 
-    private int SenderOf(long token) =>
-        token != AbandonedRequests.Token && _members[(int)token / TokenKinds].IsUp ? ((int)token / TokenKinds) + 1 : 0;
-
-    private void Narrate(GroupInput input, Step<CoordinatorState, GroupEffect> step) =>
-        _narrator?.Add(_coordinator, input, step,
-            () => new Coordinator(TimedGroupSetup.CoordinatorSettings).Take(_coordinator, input));
-
-    private NodePicture DrawMember(TimedMember member, int m)
+    private NodePicture DrawMember(MemberNode member, int m)
     {
         var node = GroupPicture.OfMember(m, member.State, member.IsUp);
         var isReading = member is { IsUp: true, State: { Phase: ConsumerPhase.Stable, MustRejoin: false } };
         return node with
         {
             Status = isReading ? LastPoll(member.State) : node.Status,
-            SessionLeft = Group?.Members.GetValueOrDefault(Id(m, member.IdCount)) is { } known
+            SessionLeft = Group?.Members.GetValueOrDefault(member.Id(member.IdCount)) is { } known
                 ? Math.Clamp((double)known.DeadlineMs / TimedGroupSetup.SessionMs, 0, 1)
                 : member.State.Member is "" ? null : 0,
         };

@@ -22,10 +22,6 @@ public sealed partial record TimedGroup
     [NotInFingerprint("only the check of recovery sets it, and the explorer doesn't run this check")]
     private int? _cutOff;
 
-    /// <summary>The latest generation of the consumer group that is stored in the coordinator's log.</summary>
-    [NotInFingerprint("only the check of recovery reads it, and the explorer doesn't run this check")]
-    private GenerationRecord? _stored;
-
     private IEnumerable<ConsumerState> Running => RunningExcept(stalled: null);
 
     /// <summary>Adds a check to the simulation: the consumer group must recover after faults, whether or not its
@@ -49,7 +45,7 @@ public sealed partial record TimedGroup
         run.Change(w => w with { _cutOff = member });
         run.Repeat(OutageRounds, () => RecoveryRound(run));
         run.Note(member, "reconnects to the coordinator");
-        run.Change(w => (w with { _cutOff = null }).Reconnect(member));
+        run.Change(w => w.End(w.Begin().Disconnect(member)) with { _cutOff = null });
         AwaitOwners(run, stalled: null);
     }
 
@@ -58,7 +54,7 @@ public sealed partial record TimedGroup
         if (run.Variant == 1)
         {
             run.Note(run.World._members.Length, "another broker becomes the coordinator, and reads the log");
-            run.Change(w => w.WithNewCoordinator());
+            run.Change(w => w.End(w.Begin().FailOver(kept: 0).Load()));
         }
         run.Await(GroupProgress.DeadMembersAreRemoved.Of<TimedGroup>(w => (w.Group, w.Running.Select(s => s.Member))),
             RecoveryRounds, () => RecoveryRound(run), DescribeMembers);
@@ -86,7 +82,7 @@ public sealed partial record TimedGroup
             run.Do(new(CheckTimers, m));
             if (m != stalled) run.Do(new(Poll, m));
         }
-        for (var alarms = run.World._alarms.Count; alarms > 0; alarms--) run.Do(new(Fire, coordinator));
+        for (var alarms = run.World.Alarms.Count; alarms > 0; alarms--) run.Do(new(Fire, coordinator));
         run.Do(new(Tick, coordinator));
     }
 
@@ -95,25 +91,6 @@ public sealed partial record TimedGroup
         && member.Phase == ConsumerPhase.Stable && member.Generation == group.Generation
             ? member.Owned.Count
             : null;
-
-    private TimedGroup WriteToLog(Append append) =>
-        append.Records is [.., GenerationRecord last] ? this with { _stored = last } : this;
-
-    /// <summary>Simulates a change of the group coordinator. The new coordinator inherits no timers, and loads the
-    /// group's state from the log.</summary>
-    private TimedGroup WithNewCoordinator()
-    {
-        var epoch = _coordinator.Epoch + 1;
-        var world = (this with { _coordinator = CoordinatorState.Start, _alarms = [] })
-            .StepCoordinator(new Elected(epoch), "another broker becomes the coordinator")
-            .StepCoordinator(new RecordsRead(epoch, _stored is null ? [] : [_stored]), "the coordinator reads its log")
-            .StepCoordinator(new LogRead(epoch, 0), "the coordinator has read its log");
-        for (var m = 0; m < _members.Length; m++) world = world.Reconnect(m);
-        return world;
-    }
-
-    private TimedGroup Reconnect(int m) =>
-        _members[m].IsUp ? StepMember(m, new CoordinatorLost(0), "loses its coordinator") : this;
 
     private static string DescribeMembers(TimedGroup w) =>
         $"the coordinator's list of members has {Words.List(w.Group?.Members.Keys ?? [], "no id")}; "

@@ -1,7 +1,7 @@
 using Reference.Checking;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
-using Reference.Worlds.Ensembles;
+using Reference.Worlds.Nodes;
 using static Reference.Replication.Groups.GroupInvariants;
 
 namespace Reference.Worlds.Groups;
@@ -48,7 +48,10 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
     /// member rejoins.</remarks>
     internal long LongestRebalanceMs => IsStatic ? 2 * MaxPollMs : MaxPollMs;
 
-    internal static ConsumerGroupSettings MemberSettings(int m, bool isStatic, int sessionMs) =>
+    internal MemberNode Member(int m) =>
+        new(new MemberSetup(Consumers[m], MemberSettings(m, IsStatic, SessionTimeoutMs), m, Members, MustKnowId: true));
+
+    private static ConsumerGroupSettings MemberSettings(int m, bool isStatic, int sessionMs) =>
         new(["t"], [Assignor.Range], isStatic ? $"i{m + 1}" : null, sessionMs, TickMs, MaxPollMs);
 }
 
@@ -59,10 +62,8 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
 /// state. Every timer fires when it is due, even if the coordinator has since set a later one.</remarks>
 public sealed partial record TimedGroup : IWorld<TimedGroup>
 {
-    private const string Name = "g";
+    private const string StaleAlarm = "a stale alarm rang", NeverJoined = "a pending member never came";
     private const int Tick = 0, Fire = 1, CheckTimers = 2, Poll = 3, Crash = 4, CrashPending = 5;
-    private const ulong Assigned = 1, Rebalanced = 2, SlowButAlive = 4, LeftOverdue = 8, SessionEnded = 16,
-        StaleAlarm = 32, NeverJoined = 64;
 
     /// <inheritdoc/>
     public static IReadOnlyList<string> Kinds { get; } =
@@ -70,24 +71,24 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
 
     /// <inheritdoc/>
     public static IReadOnlyList<string> Goals { get; } =
-        ["assigned", "rebalanced", "silent for a session and polled in time", "left for want of polls", "session ended",
-            "a stale alarm rang", "a pending member never came"];
+        [GroupMove.Assigned, GroupMove.Rebalanced, GroupMove.SlowButAlive, GroupMove.LeftOverdue,
+            GroupMove.SessionEnded, StaleAlarm, NeverJoined];
 
     [NotInFingerprint("the same in every state of a run")]
     private readonly TimedGroupSetup _setup;
-    private CoordinatorState _coordinator;
-    private ImmutableArray<TimedMember> _members;
-    private ImmutableSortedSet<(long AtMs, string Member)> _alarms = [];
+    private CoordinatorNode _coordinator;
+    private ImmutableArray<MemberNode> _members;
     private int _crashes;
+
+    /// <summary>A bit for each member that has checked its timers in this tick.</summary>
+    private ulong _ticked;
 
     /// <summary>Creates the simulation. The coordinator is ready, and no member has polled for records yet.</summary>
     public TimedGroup(TimedGroupSetup setup)
     {
         (_setup, _crashes) = (setup, setup.Crashes);
-        var elected = setup.Coordinator.Take(CoordinatorState.Start, new Elected(0)).State;
-        _coordinator = setup.Coordinator.Take(elected, new LogRead(0, 0)).State;
-        _members =
-            [.. Enumerable.Range(0, setup.Members).Select(_ => new TimedMember(ConsumerState.Start, true, 0, false))];
+        _coordinator = new CoordinatorNode(setup.Coordinator, KeptAlarms.All).Successor(0);
+        _members = [.. Enumerable.Range(0, setup.Members).Select(setup.Member)];
     }
 
     /// <inheritdoc/>
@@ -99,9 +100,11 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail { get; private init; } = [];
 
-    private Group? Group => _coordinator.Groups.GetValueOrDefault(Name);
+    private Group? Group => _coordinator.State.Groups.GetValueOrDefault(MemberNode.GroupName);
 
-    private bool IsAlarmDue => !_alarms.IsEmpty && _alarms[0].AtMs <= 0;
+    private ImmutableSortedSet<GroupAlarm> Alarms => _coordinator.Alarms;
+
+    private bool IsAlarmDue => !Alarms.IsEmpty && Alarms[0].AtMs <= 0;
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
@@ -123,17 +126,16 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
     {
         var m = move.Owner;
         if (move.Kind is >= CheckTimers && !(m < _members.Length && Can(move.Kind, m))) return null;
-        var world = this with { Trail = [] };
+        var world = Trail.Count == 0 ? this : this with { Trail = [] };
         return (move.Kind switch
         {
             Tick => CanTick() ? world.AdvanceClock() : null,
             Fire => IsAlarmDue ? world.FireAlarm() : null,
             CheckTimers => world.TickMember(m),
-            Poll => world.StepMember(m, new Polled(0), "polls"),
-            Crash => (world with { _crashes = _crashes - 1, Trail = TrailWith($"{m + 1} is killed") })
-                .With(m, _members[m] with { IsUp = false }),
-            CrashPending => (world.RequestJoin(m, new SendJoin(0, "", Protocols)) with { _crashes = _crashes - 1 })
-                .Log($"{m + 1} is killed when it gets its id").With(m, _members[m] with { IsUp = false }),
+            Poll => End(world.Begin().Log($"{m + 1} polls").Give(m, new Polled(0))),
+            Crash => WithMoreCrashes(-1).End(world.Begin().Kill(m)),
+            CrashPending => WithMoreCrashes(-1)
+                .End(world.Begin().Send(_members[m].Join(new(0, "", Protocols))).Put(_members[m]).Kill(m)),
             _ => null,
         })?.CheckInvariants();
     }
@@ -142,25 +144,20 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
     public ulong Fingerprint(ulong seed)
     {
         var f = new Fingerprint(seed);
-        f.Add(_coordinator);
-        foreach (var member in _members) f.Add(member);
-        foreach (var (at, member) in _alarms)
-        {
-            f.Add(at);
-            f.Add(member);
-        }
-        f.Add(_alarms.Count);
+        // Only the check of recovery reads the log, and the explorer doesn't run that check.
+        f.Add(_coordinator with { Log = [] });
+        foreach (var m in _members) f.Add(new TimedMember(m.State, m.IsUp, m.IdCount, HasTicked(m)));
         f.Add(_crashes);
         return f.Value;
     }
 
     /// <summary>Returns whether the simulated clock can advance by one tick. The clock waits until all due timers have
     /// fired and every running consumer has checked its timeouts.</summary>
-    private bool CanTick() => !IsAlarmDue && _members.All(m => m.HasTicked || !m.IsUp);
+    private bool CanTick() => !IsAlarmDue && _members.All(m => HasTicked(m) || !m.IsUp);
 
     private bool Can(int kind, int m) => _members[m] is { IsUp: true } member && kind switch
     {
-        CheckTimers => !member.HasTicked,
+        CheckTimers => !HasTicked(member),
         Poll => member.State.PolledMs < 0 || member.State.Phase == ConsumerPhase.Outside || member.State.MustRejoin,
         Crash => _crashes > 0,
         CrashPending =>
@@ -171,226 +168,75 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>
     private static ImmutableArray<GroupProtocol> Protocols { get; } =
         [new(Assignor.Range, ConsumerProtocol.Write(new Subscription(["t"], [])))];
 
-    private static string Id(int m, int incarnation) =>
-        string.Create(System.Globalization.CultureInfo.InvariantCulture, $"{m + 1}.{incarnation}");
+    private GroupMove Begin() => new(_setup.CheckedIds, Goals, _setup.Narrates)
+    {
+        Coordinator = _coordinator,
+        Members = _members,
+        CutOff = _cutOff,
+        Trail = Trail,
+        Narrator = _narrator,
+        Broken = Broken,
+        Reached = Reached,
+    };
 
-    private ImmutableArray<string> TrailWith(string line) => _setup.Narrates ? [.. Trail, line] : [];
+    private TimedGroup End(GroupMove move) => this with
+    {
+        _coordinator = move.Coordinator,
+        _members = move.Members,
+        _verdict = move.Verdict ?? _verdict,
+        Broken = move.Broken,
+        Reached = move.Reached,
+        Trail = move.Trail,
+    };
 
-    private TimedGroup Log(string line) => this with { Trail = TrailWith(line) };
+    private bool HasTicked(MemberNode member) => (_ticked >> member.Setup.Index & 1) != 0;
 
-    private TimedGroup With(int m, TimedMember member) => this with { _members = _members.SetItem(m, member) };
-
-    private TimedGroup TickMember(int m) =>
-        With(m, _members[m] with { HasTicked = true }).StepMember(m, new Ticked(0), "");
+    private TimedGroup TickMember(int m) => End(Begin().Give(m, new Ticked(0))) with { _ticked = _ticked | 1ul << m };
 
     /// <summary>Advances the clock of the simulation by one tick.</summary>
     /// <remarks>Times that are too old to matter become equal, so that the explorer finds fewer states.</remarks>
     private TimedGroup AdvanceClock()
     {
         static long Shift(long ms) => Math.Max(ms - TimedGroupSetup.TickMs, TimedGroupSetup.LongAgoMs);
-        var coordinator = Group is not { } g ? _coordinator : _coordinator.With(g with
+        var move = Begin().Log($"a tick passes").Put(_coordinator with
         {
-            SinceMs = Shift(g.SinceMs),
-            RebalanceDueMs = Shift(g.RebalanceDueMs),
-            Pending = g.Pending.ToImmutableSortedDictionary(p => p.Key, p => Shift(p.Value), StringComparer.Ordinal),
-            Members = g.Members.ToImmutableSortedDictionary(
-                m => m.Key, m => m.Value with { DeadlineMs = Shift(m.Value.DeadlineMs) }, StringComparer.Ordinal),
+            State = _coordinator.State.WithTimes(Shift),
+            Alarms = [.. Alarms.Select(alarm => alarm with { AtMs = alarm.AtMs - TimedGroupSetup.TickMs })],
         });
-        return this with
-        {
-            _coordinator = coordinator,
-            _alarms = [.. _alarms.Select(a => (a.AtMs - TimedGroupSetup.TickMs, a.Member))],
-            _members = [.. _members.Select(m => m with
+        foreach (var m in _members)
+            move.Put(m with
             {
-                HasTicked = false,
                 State = m.State with
                 {
                     PolledMs = Shift(m.State.PolledMs),
                     LastHeardMs = Shift(m.State.LastHeardMs),
                     LastHeartbeatMs = Shift(m.State.LastHeartbeatMs),
                 },
-            })],
-            Trail = TrailWith("a tick passes"),
-        };
+            });
+        return End(move) with { _ticked = 0 };
     }
 
-    /// <summary>Fires the coordinator's timer with the earliest deadline: either a member's session timeout or the
-    /// group's rebalance timeout.</summary>
-    /// <remarks>The rebalance timer is stored with an empty member id.</remarks>
     private TimedGroup FireAlarm()
     {
-        var (_, id) = _alarms[0];
-        var world = this with { _alarms = _alarms.Remove(_alarms[0]) };
-        if (id.Length == 0) return world.StepCoordinator(new RebalanceDue(Name, 0), "the rebalance is due");
-        if (Group is { } g && g.Members.TryGetValue(id, out var member) && member.DeadlineMs > 0)
-            world = world with { Reached = Reached | StaleAlarm };
-        if (Group?.Pending.ContainsKey(id) ?? false) world = world with { Reached = Reached | NeverJoined };
-        return world.StepCoordinator(new SessionDue(Name, id, 0), $"an alarm for the session of {id} rings");
-    }
-
-    /// <summary>Passes an input to a member's state machine, and carries out the effects at once.</summary>
-    private TimedGroup StepMember(int m, ConsumerInput input, string what)
-    {
-        var step = _setup.Consumers[m].Take(_members[m].State, input);
-        _narrator?.Add(m, _members[m].State, input, step,
-            new(TimedGroupSetup.MemberSettings(m, _setup.IsStatic, _setup.SessionTimeoutMs)));
-        var world = With(m, _members[m] with { State = step.State with { Request = 0 } });
-        if (what.Length > 0) world = world.Log($"{m + 1} {what}");
-        foreach (var effect in step.Effects) world = world.RunEffect(m, effect);
-        return world;
-    }
-
-    private TimedGroup RunEffect(int m, ConsumerEffect effect)
-    {
-        switch (effect)
-        {
-            case FindCoordinator:
-                return StepMember(m, new CoordinatorFound(0), "");
-            case SendJoin e:
-                return RequestJoin(m, e);
-            case SendSync e:
-                return StepCoordinator(
-                    new SyncRequested(Token(m, SyncToken), Name, e.Generation, e.Member, Instance(m), e.Assignments, 0),
-                    $"→coordinator {m + 1} syncs");
-            case SendHeartbeat when m == _cutOff:
-                return Log($"a heartbeat of {m + 1} is lost");
-            case SendHeartbeat e:
-                return StepCoordinator(
-                    new HeartbeatReceived(Token(m, HeartbeatToken), Name, e.Generation, e.Member, Instance(m), 0),
-                    $"→coordinator heartbeat of {m + 1}, generation {e.Generation}");
-            case SendLeave e:
-                return (this with { Reached = Reached | LeftOverdue })
-                    .StepCoordinator(new LeaveRequested(Token(m, LeaveToken), Name, [(e.Member, null)], 0),
-                        $"→coordinator {m + 1} leaves");
-            case Revoke:
-                return StepMember(m, new Released(0), "");
-            case Assign:
-                return this with { Reached = Reached | Assigned };
-            case NotifyUser e:
-                return Log($"{m + 1}: {e.Text}");
-            default:
-                return this;
-        }
-    }
-
-    private TimedGroup RequestJoin(int m, SendJoin e)
-    {
-        var id = e.Member.Length == 0 ? Id(m, _members[m].IdCount + 1) : "";
-        var world = id.Length == 0 ? this : With(m, _members[m] with { IdCount = _members[m].IdCount + 1 });
-        var request = new JoinRequested(Token(m, JoinToken), Name, e.Member, id, Instance(m), "c", "h",
-            _setup.SessionTimeoutMs, TimedGroupSetup.MaxPollMs, "consumer", e.Protocols, true, 0);
-        return world.StepCoordinator(request, $"→coordinator {m + 1} joins");
-    }
-
-    private const int JoinToken = 0, SyncToken = 1, HeartbeatToken = 2, LeaveToken = 3, TokenKinds = 4;
-
-    private static long Token(int m, int kind) => (m * TokenKinds) + kind;
-
-    private string? Instance(int m) => _setup.IsStatic ? $"i{m + 1}" : null;
-
-    private TimedGroup StepCoordinator(GroupInput input, string what)
-    {
-        var before = Group;
-        var step = _setup.Coordinator.Take(_coordinator, input);
-        if (_narrator is not null) Narrate(input, step);
-        var world = (this with { _coordinator = step.State }).Log(what);
-        if (before is { Generation: > 0 } && (world.Group?.Generation ?? 0) > before.Generation)
-            world = world with { Reached = world.Reached | Rebalanced };
-        world = world.CheckRemovals(before);
-        foreach (var effect in step.Effects)
-        {
-            world = effect switch
-            {
-                Append append => world.WriteToLog(append)
-                    .StepCoordinator(new Appended(append.Number, 0), "the log has committed the append"),
-                Answer answer => world.DeliverAnswer(answer),
-                SetSessionAlarm alarm => world with { _alarms = world._alarms.Add((alarm.AtMs, alarm.Member)) },
-                SetRebalanceAlarm alarm => world with { _alarms = world._alarms.Add((alarm.AtMs, "")) },
-                _ => world,
-            };
-        }
-        return world;
-    }
-
-    private TimedGroup DeliverAnswer(Answer answer)
-    {
-        var (m, kind) = ((int)(answer.Token / TokenKinds), (int)(answer.Token % TokenKinds));
-        var member = _members[m];
-        if (!member.IsUp) return this;
-        switch (kind)
-        {
-            // This response may be for a process that died when it got its id. The member's own state machine didn't
-            // send the request.
-            case JoinToken when member.State.Phase == ConsumerPhase.Joining:
-                var topics =
-                    ImmutableSortedDictionary.Create<string, int>(StringComparer.Ordinal).Add("t", _members.Length);
-                return StepMember(m, new JoinAnswered(member.State.Request, (JoinAnswer)answer.Body, topics, 0), "");
-            case SyncToken when member.State.Phase == ConsumerPhase.Syncing:
-                return StepMember(m, new SyncAnswered(member.State.Request, (SyncAnswer)answer.Body, 0), "");
-            case HeartbeatToken:
-                var error = answer.Body.Error;
-                var isSlow = error == GroupError.None && -member.State.PolledMs > TimedGroupSetup.SessionMs;
-                var world = this with { Reached = Reached | (isSlow ? SlowButAlive : 0) };
-                var (sent, current) = (member.State.Generation, Group?.Generation ?? -1);
-                if (IsViolated(HeartbeatsNeedTheCurrentGeneration, (error, sent, current)))
-                    world = world.WithViolation(HeartbeatsNeedTheCurrentGeneration,
-                        Verdicts.StaleHeartbeat(m, sent, current));
-                return world.StepMember(m, new HeartbeatAnswered(member.State.Generation, error, 0), "");
-            default:
-                return this;
-        }
-    }
-
-    /// <summary>Checks that the coordinator hasn't removed a healthy member from the group. A member is healthy while
-    /// it polls for records often enough.</summary>
-    private TimedGroup CheckRemovals(Group? before)
-    {
-        if (before is null) return this;
-        var world = this;
-        foreach (var id in before.Members.Keys)
-        {
-            if (Group?.Members.ContainsKey(id) ?? false) continue;
-            var holder = -1;
-            for (var m = 0; m < _members.Length; m++)
-                if (_members[m].IsUp && _members[m].State.SendsHeartbeats && _members[m].State.Member == id) holder = m;
-            if (holder < 0) world = world with { Reached = world.Reached | SessionEnded };
-            else if (world.IsViolated(PollingMembersStay,
-                (-_members[holder].State.PolledMs, TimedGroupSetup.MaxPollMs, TimedGroupSetup.TickMs)))
-                world = world.WithViolation(PollingMembersStay,
-                    Verdicts.HealthyMemberRemoved(holder, _members[holder].State));
-        }
-        return world;
+        var (alarm, id) = (Alarms[0], Alarms[0].Member);
+        var move = Begin().Put(_coordinator.Without(alarm)).Log($"an alarm for {(id is "" ? "the group" : id)} rings")
+            .Reach(StaleAlarm, Group?.Members.GetValueOrDefault(id)?.DeadlineMs > 0)
+            .Reach(NeverJoined, Group?.Pending.ContainsKey(id) ?? false);
+        return End(move.Give(alarm.Ring(0)));
     }
 
     private TimedGroup CheckInvariants()
     {
-        foreach (var invariant in CoordinatorState.Invariants)
-            if (IsViolated(invariant, _coordinator)) return WithViolation(invariant, Verdicts.Of(invariant, Group!));
-        for (var m = 0; m < _members.Length; m++)
-            if (_members[m] is { IsUp: true, HasTicked: true, State: var s }
-                && IsViolated(StalledMembersOwnNothing, (-s.PolledMs, TimedGroupSetup.MaxPollMs, s.Owned.Count)))
-                return WithViolation(StalledMembersOwnNothing, GroupVerdicts.StalledOwner(m, s));
+        var move = Begin().CheckState();
+        foreach (var member in _members)
+            if (member is { IsUp: true, State: var s } && HasTicked(member)
+                && !StalledMembersOwnNothing.Holds((-s.PolledMs, TimedGroupSetup.MaxPollMs, s.Owned.Count)))
+                move.Fail(StalledMembersOwnNothing, GroupVerdicts.StalledOwner(member.Setup.Index, s));
         if (!IsAlarmDue && Group is { Phase: GroupPhase.PreparingRebalance or GroupPhase.CompletingRebalance } g
-            && g.Members.Values.Any(m => m.IsWaiting)
-            && IsViolated(RebalancesEnd, (-g.SinceMs, _setup.LongestRebalanceMs)))
-            return WithViolation(RebalancesEnd, Verdicts.EndlessRebalance(g, _setup.LongestRebalanceMs));
-        return IsChecked(OneOwnerPerPartition) && GroupVerdicts.OfOwners(_members.Length, Owner) is { } verdict
-            ? WithViolation(OneOwnerPerPartition, verdict) : this;
-
-        ConsumerState? Owner(int m) => _members[m].IsUp ? _members[m].State : null;
+            && !RebalancesEnd.Holds((-g.SinceMs, _setup.LongestRebalanceMs)) && g.Members.Values.Any(m => m.IsWaiting))
+            move.Fail(RebalancesEnd, move.Verdicts.EndlessRebalance(g, _setup.LongestRebalanceMs));
+        return move.Verdict is null ? this : End(move);
     }
-
-    /// <summary>An invariant is checked if it is enabled, until the run's first violation.</summary>
-    private bool IsChecked<T>(Invariant<T> invariant) =>
-        Broken is null && (_setup.CheckedIds.IsEmpty || _setup.CheckedIds.Contains(invariant.Rule));
-
-    private bool IsViolated<T>(Invariant<T> invariant, T of) => IsChecked(invariant) && !invariant.Holds(of);
-
-    private TimedGroup WithViolation<T>(Invariant<T> invariant, Verdict verdict) => this with
-    {
-        Broken = new(invariant.Rule, invariant.Claim, $"{verdict.First.Text} {verdict.Second.Text}"),
-        _verdict = verdict,
-    };
 }
 
 /// <summary>One consumer in <c>TimedGroup</c>, which simulates a consumer group and its timeouts.</summary>

@@ -1,5 +1,6 @@
 using Reference.Checking;
 using Reference.Coordination;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Running;
 
@@ -13,9 +14,8 @@ internal sealed class ClockedSessions : ClockedCluster
 
     private static readonly Server Core = new(new(new(1)) { MinSessionTimeoutMs = SessionMs, HeartbeatMs = CheckMs });
 
-    private ServerState _server = Core.InitialState(ServiceState.Initial);
+    private ServerNode _node = ServerNode.Start(Core);
     private ImmutableArray<Client> _clients = [new(), new()];
-    private long _zxid = 1L << 32;
     private int _requests;
 
     public ClockedSessions() : base(firstWriteMs: 1500)
@@ -35,7 +35,7 @@ internal sealed class ClockedSessions : ClockedCluster
 
     private Moment At => new(Now, Now);
 
-    private bool Exists => _server.Committed.Tree.Find(Path) is not null;
+    private bool Exists => _node.State.Committed.Tree.Find(Path) is not null;
 
     private Client this[int node]
     {
@@ -48,7 +48,7 @@ internal sealed class ClockedSessions : ClockedCluster
 
     public override bool MayFail(int node) => node != Ensemble;
 
-    protected override object StateOf(int node) => node == Ensemble ? _server : this[node];
+    protected override object StateOf(int node) => node == Ensemble ? _node.State : this[node];
 
     protected override void Write()
     {
@@ -71,10 +71,10 @@ internal sealed class ClockedSessions : ClockedCluster
         switch (what)
         {
             case ConnectRequested connect: Take(connect with { At = At }); break;
-            case Requested request when _server.Connections.ContainsKey(request.Connection):
+            case Requested request when _node.State.Connections.ContainsKey(request.Connection):
                 Take(request with { At = At });
                 break;
-            case Requested request: Run(new Close(request.Connection, "the session has ended")); break;
+            case Requested request: Tell(request.Connection, new Close(request.Connection, "it has ended")); break;
             case Alarm alarm: Take(new AlarmFired(alarm, At)); break;
             case Delivered delivered: Commit(delivered); break;
             case PingRequest: PingOrConnect(node); break;
@@ -91,9 +91,9 @@ internal sealed class ClockedSessions : ClockedCluster
     {
         if (node == Ensemble)
             return new(NameOf(node), "E", NodeRole.Store,
-                $"has {Words.Count(_server.Committed.Sessions.Count, "session")}")
+                $"has {Words.Count(_node.State.Committed.Sessions.Count, "session")}")
             {
-                Memory = _server.Watches.All.Any() ? [new(BlockKind.Other, "a watch")] : [],
+                Memory = _node.State.Watches.All.Any() ? [new(BlockKind.Other, "a watch")] : [],
                 Disk = Exists ? [new(BlockKind.Entry, Path)] : [],
             };
         var client = this[node];
@@ -101,7 +101,7 @@ internal sealed class ClockedSessions : ClockedCluster
         return new(NameOf(node), node == Worker ? "1" : "2", NodeRole.Client, status)
         {
             Memory = client.Sees is { } sees ? [new(BlockKind.Other, sees)] : [],
-            SessionLeft = Left(_server.Leadership!.Deadlines.GetValueOrDefault(client.Session), atMs, SessionMs),
+            SessionLeft = Left(_node.State.Leadership!.Deadlines.GetValueOrDefault(client.Session), atMs, SessionMs),
         };
     }
 
@@ -145,25 +145,20 @@ internal sealed class ClockedSessions : ClockedCluster
 
     private void Take(Input input)
     {
-        (_server, var effects, _) = Core.Take(_server, input);
-        foreach (var effect in effects) Run(effect);
+        var (next, _, toClients, _, proposals) = _node.Take(input);
+        _node = next with { Alarms = [] };
+        foreach (var (to, message) in toClients) Tell(to, message);
+        foreach (var proposal in proposals) SetTimer(Ensemble, proposal, DiskMs);
+        foreach (var (alarm, inMs) in next.Alarms) SetTimer(Ensemble, alarm, inMs);
     }
 
-    private void Run(Effect effect)
+    private void Tell(ConnectionId to, Effect message) => Send(Ensemble, NodeOf(to), message, message switch
     {
-        switch (effect)
-        {
-            case Propose propose: SetTimer(Ensemble, new Delivered(++_zxid, propose.Transaction), DiskMs); break;
-            case SetAlarm set: SetTimer(Ensemble, set.Alarm, set.InMs); break;
-            case AnswerConnect answer: Tell(answer.Connection, "connected"); break;
-            case Reply reply: Tell(reply.Connection, reply.Result is ErrorResult ? "“no”" : "OK"); break;
-            case Notify change: Tell(change.Connection, $"“{Path} {Verb(change)}”"); break;
-            case Close close: Tell(close.Connection, "session expired"); break;
-        }
-
-        void Tell(ConnectionId to, string label) =>
-            Send(Ensemble, NodeOf(to), effect, label, isRoutine: effect is Reply { Xid: PingXid });
-    }
+        AnswerConnect => "connected",
+        Notify change => $"“{Path} {Verb(change)}”",
+        Close => "session expired",
+        _ => message is Reply { Result: ErrorResult } ? "“no”" : "OK",
+    }, isRoutine: message is Reply { Xid: PingXid });
 
     private sealed record Client(ConnectionId Connection = default, SessionId Session = default, string? Sees = null);
 }

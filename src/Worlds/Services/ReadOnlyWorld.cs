@@ -1,5 +1,6 @@
 using Reference.Checking;
 using Reference.Coordination;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Services;
 
@@ -30,10 +31,7 @@ internal sealed partial record ReadOnlyWorld : IWorld<ReadOnlyWorld>
 
     public IReadOnlyList<string> Trail { get; private init; } = [];
 
-    [NotInFingerprint("the same in every state of a run")]
-    private ImmutableArray<Server> Cores { get; init; }
-
-    private ImmutableArray<ServerState> Servers { get; init; }
+    private ImmutableArray<ServerNode> Servers { get; init; }
 
     private Sequence<Delivered> Log { get; init; } = [];
 
@@ -44,7 +42,7 @@ internal sealed partial record ReadOnlyWorld : IWorld<ReadOnlyWorld>
     private (int Connects, int Requests, int Faults) Left { get; init; }
 
     /// <summary>How many transactions of the log the second server has applied.</summary>
-    private int Applied => Log.Count(d => d.Zxid <= Servers[Other].Committed.LastZxid);
+    private int Applied => Log.Count(d => d.Zxid <= Servers[Other].State.Committed.LastZxid);
 
     private ConnectionId Connection => new(1 + Left.Connects);
 
@@ -53,8 +51,7 @@ internal sealed partial record ReadOnlyWorld : IWorld<ReadOnlyWorld>
         ImmutableArray<Server> cores = [make(new(new(1))), make(new(new(2)) { ReadOnlyAfterMs = 1 })];
         var world = new ReadOnlyWorld
         {
-            Cores = cores,
-            Servers = [.. cores.Select(core => core.InitialState(ServiceState.Initial))],
+            Servers = [.. cores.Select(core => ServerNode.Start(core))],
             Left = (connects, requests, faults),
         };
         return world.Activate(Leader).Activate(Other);
@@ -62,7 +59,7 @@ internal sealed partial record ReadOnlyWorld : IWorld<ReadOnlyWorld>
 
     public void Moves(List<Move> moves)
     {
-        var isInEpoch = Servers[Other].IsInEpoch;
+        var isInEpoch = Servers[Other].State.IsInEpoch;
         // Other is 1 for a client that allows read-only servers. Detail is 1 for one that wants a new session.
         if (Left.Connects > 0)
             moves.AddRange(
@@ -74,7 +71,7 @@ internal sealed partial record ReadOnlyWorld : IWorld<ReadOnlyWorld>
         if (Left.Faults == 0) return;
         if (isInEpoch) moves.Add(new(CutOff, Other));
         for (var kept = 0; kept <= Applied; kept++) moves.Add(new(Restart, Other, 0, kept));
-        if (!Servers[Leader].Committed.Sessions.IsEmpty) moves.Add(new(Expire, Leader));
+        if (!Servers[Leader].State.Committed.Sessions.IsEmpty) moves.Add(new(Expire, Leader));
     }
 
     public ReadOnlyWorld? After(Move move)
@@ -96,7 +93,7 @@ internal sealed partial record ReadOnlyWorld : IWorld<ReadOnlyWorld>
             Deliver => world.Take(Other, Log[Applied]),
             Wait => world.Take(Other, new AlarmFired(Alarm.ReadOnly, default)),
             Rejoin => Log.Skip(Applied).Aggregate(world, (w, next) => w.Take(Other, next)).Activate(Other),
-            Snapshot => world.Take(Other, new Restored(Servers[Leader].Committed)),
+            Snapshot => world.Take(Other, new Restored(Servers[Leader].State.Committed)),
             CutOff => world.Take(Other, new Deposed()),
             Restart => world.RestartWith(move.Detail),
             _ => world.Take(Leader, new AlarmFired(Alarm.Heartbeat, default))
@@ -107,7 +104,7 @@ internal sealed partial record ReadOnlyWorld : IWorld<ReadOnlyWorld>
     public ulong Fingerprint(ulong seed)
     {
         var f = new Fingerprint(seed);
-        f.AddAll(Servers);
+        foreach (var server in Servers) f.Add(server.State);
         foreach (var delivered in Log) f.Add(delivered);
         f.Add(History);
         f.Add(Client);
@@ -129,8 +126,8 @@ internal sealed partial record ReadOnlyWorld : IWorld<ReadOnlyWorld>
         {
             AcceptsReadOnly = acceptsReadOnly,
         });
-        if (Servers[i].Role != Role.ReadOnly || !acceptsReadOnly) return world;
-        return world.Reach(2, world.Client.IsOpen && Servers[i].Committed.Sessions.ContainsKey(client.Session))
+        if (Servers[i].State.Role != Role.ReadOnly || !acceptsReadOnly) return world;
+        return world.Reach(2, world.Client.IsOpen && Servers[i].State.Committed.Sessions.ContainsKey(client.Session))
             .Reach(3, !world.Client.IsOpen);
     }
 
@@ -143,30 +140,35 @@ internal sealed partial record ReadOnlyWorld : IWorld<ReadOnlyWorld>
             .Aggregate(ServiceState.Initial, (s, d) => s.Apply(d.Zxid, d.Transaction).State);
         return (this with
         {
-            Servers = Servers.SetItem(Other, Cores[Other].InitialState(data)),
+            Servers = Servers.SetItem(Other, ServerNode.Start(Servers[Other].Core, data)),
             Client = Client.Server == Other ? Client with { Server = -1, IsOpen = false } : Client,
         }).Take(Other, new Launched());
     }
 
     private ReadOnlyWorld Take(int i, Input input)
     {
-        var step = Cores[i].Take(Servers[i], input);
-        var history = History.After(new(i + 1), Servers[i], input, step);
+        var (node, step, toClients, toServers, proposals) = Servers[i].Take(input);
+        var history = History.After(new(i + 1), Servers[i].State, input, step);
         var world = this with
         {
-            Servers = Servers.SetItem(i, step.State),
+            Servers = Servers.SetItem(i, node),
             History = history,
             Broken = Broken ?? StepCheck.Of(history),
         };
-        return step.Effects.Aggregate(world, (w, effect) => w.Run(i, effect));
+        foreach (var (_, message) in toClients) world = world.Receive(message);
+        foreach (var (to, message) in world.Servers[Other].State.IsInEpoch ? toServers : [])
+            world = world.Take(to.Value - 1, new Received(new(i + 1), message, default));
+        return proposals.Aggregate(world, (w, proposal) => w.Commit(proposal.Transaction));
     }
 
-    private ReadOnlyWorld Run(int i, Effect effect) => effect switch
+    private ReadOnlyWorld Commit(Transaction proposed)
     {
-        Propose e when new Delivered(((long)Epoch << 32) + Log.Count + 1, e.Transaction) is var next =>
-            (this with { Log = Log.Add(next) }).Take(Leader, next),
-        SendServer e when Servers[Other].IsInEpoch =>
-            Take(e.To.Value - 1, new Received(new(i + 1), e.Message, default)),
+        var next = new Delivered(((long)Epoch << 32) + Log.Count + 1, proposed);
+        return (this with { Log = Log.Add(next) }).Take(Leader, next);
+    }
+
+    private ReadOnlyWorld Receive(Effect message) => message switch
+    {
         AnswerConnect e => this with
         {
             Client = Client with { IsOpen = e.TimeoutMs > 0, Session = e.Session, Password = e.Password },
@@ -183,7 +185,8 @@ internal sealed partial record ReadOnlyWorld : IWorld<ReadOnlyWorld>
         var rule = ServiceHistory.ReadsNeverGoBack;
         if (reply.Zxid < Client.SeenZxid)
             return this with { Broken = new(rule.Rule, rule.Claim, $"{reply} after 0x{Client.SeenZxid:x}") };
-        var isStale = Servers[Client.Server].Role == Role.ReadOnly && reply.Zxid < Servers[Leader].Committed.LastZxid;
+        var isStale = Servers[Client.Server].State.Role == Role.ReadOnly
+            && reply.Zxid < Servers[Leader].State.Committed.LastZxid;
         return (this with { Client = Client with { SeenZxid = reply.Zxid } })
             .Reach(0, isStale && reply.Result is DataResult)
             .Reach(1, reply.Result is ErrorResult { Error: ErrorCode.NotReadOnly });

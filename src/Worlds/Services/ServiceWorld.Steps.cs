@@ -1,5 +1,6 @@
 using Reference.Checking;
 using Reference.Coordination;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Services;
 
@@ -96,7 +97,7 @@ public sealed partial record ServiceWorld
         {
             var delivered = world.Broadcast.Delivered.SetItem(i, world.Broadcast.Committed);
             world = world with { Broadcast = world.Broadcast with { Delivered = delivered } };
-            world = world.Step(i, new Restored(Reload(Servers[Broadcast.Leader].Committed))).With(Goal(4));
+            world = world.Step(i, new Restored(NodeAt(Broadcast.Leader).Snapshot())).With(Goal(4));
         }
         return world.CatchUp(i).Step(i, new Activated(Broadcast.Epoch, new(Broadcast.Leader + 1), Now));
     }
@@ -158,10 +159,9 @@ public sealed partial record ServiceWorld
             Trail = [$"{i + 1} restarts with {Servers[i].Committed}, and delivers {replayed} transactions again"],
         };
         if (Servers[i].Role != Role.Inactive) world = world.Step(i, new Deposed());
-        var snapshot = Reload(world.Servers[i].Committed);
         world = world with
         {
-            Servers = world.Servers.SetItem(i, Cores[i].InitialState(snapshot)),
+            Servers = world.Servers.SetItem(i, world.NodeAt(i).Restarted().State),
             Broadcast = world.Broadcast with
             {
                 Delivered = world.Broadcast.Delivered.SetItem(i, world.Broadcast.Delivered[i] - replayed),
@@ -171,10 +171,8 @@ public sealed partial record ServiceWorld
         return replayed > 0 ? world.With(Goal(3)) : world;
     }
 
-    /// <summary>Rebuilds the state of the ZooKeeper service in the same way as a restarted server that loads the state
-    /// from disk.</summary>
-    private static ServiceState Reload(ServiceState written) =>
-        ServiceState.Restore(written.Tree.Nodes, written.Sessions, written.LastZxid);
+    /// <summary>A node keeps only its state here: proposals are in the broadcast, and alarms need no setting.</summary>
+    private ServerNode NodeAt(int i) => new(Cores[i], Servers[i]);
 
     /// <summary>Passes an input to a server's state machine, carries out the effects, and checks all
     /// invariants.</summary>
@@ -183,10 +181,10 @@ public sealed partial record ServiceWorld
     private ServiceWorld Step(int i, Input input)
     {
         var before = Servers[i];
-        Step<ServerState, Effect> step;
+        ServerStep taken;
         try
         {
-            step = Cores[i].Take(before, input);
+            taken = NodeAt(i).Take(input);
         }
         catch (InvalidOperationException contradiction)
         {
@@ -198,6 +196,7 @@ public sealed partial record ServiceWorld
                 Verdicts = new(this, new(new(i + 1), before, input, new(before, []))),
             };
         }
+        var step = taken.Step;
         Narrator?.Add(i, before, input, step, NowMs);
         var world = this with
         {
@@ -206,27 +205,19 @@ public sealed partial record ServiceWorld
             ClientHistory = ClientHistory.After(new(i + 1), before, input, step),
             Trail = step.Ignored is null ? Trail : Trail.And($"{i + 1} ignores {input}: {step.Ignored}"),
         };
-        foreach (var effect in step.Effects) world = world.Run(i, effect);
+        foreach (var (to, message) in taken.ToClients) world = world.SendToClient(i, to, message);
+        foreach (var (to, message) in taken.ToServers) world = world.SendToServer(i, to.Value - 1, message);
+        foreach (var (_, proposed) in world.Leads(i) ? taken.Proposals : []) world = world.Propose(i, proposed);
         if (Broken is not null) return world;
         world = world.CheckInvariants(i, before, input);
         return world.Broken is null ? world : world with { Verdicts = new(this, world.ServiceHistory.Latest!) };
     }
 
-    private ServiceWorld Run(int i, Effect effect) => effect switch
-    {
-        Propose e when Leads(i) => this with
-        {
-            Broadcast = Broadcast.Propose(e.Transaction),
-            Trail = Trail.And($"{i + 1} proposes {e.Transaction}"),
-        },
-        SendServer e when Leads(i) && Follows(e.To.Value - 1) || Follows(i) && Leads(e.To.Value - 1) =>
-            this with { Broadcast = Broadcast.Send(i, e.To.Value - 1, e.Message) },
-        AnswerConnect e => SendToClient(i, e.Connection, e),
-        Reply e => SendToClient(i, e.Connection, e),
-        Notify e => SendToClient(i, e.Connection, e),
-        Close e => SendToClient(i, e.Connection, e),
-        _ => this,
-    };
+    private ServiceWorld Propose(int i, Transaction proposed) =>
+        this with { Broadcast = Broadcast.Propose(proposed), Trail = Trail.And($"{i + 1} proposes {proposed}") };
+
+    private ServiceWorld SendToServer(int i, int to, Message message) => Leads(i) && Follows(to)
+        || Follows(i) && Leads(to) ? this with { Broadcast = Broadcast.Send(i, to, message) } : this;
 
     private ServiceWorld SendToClient(int i, ConnectionId connection, Effect effect)
     {

@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Coordination;
 using Reference.Worlds.Ensembles;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Services;
 
@@ -314,48 +315,31 @@ public sealed partial record TimedSessions(
     /// <summary>Passes an input to a server's state machine, and carries out the effects.</summary>
     private TimedSessions Take(int i, Input input)
     {
-        var step = Setup.Cores[i].Take(Servers[i], input);
+        var (node, step, toClients, toServers, proposals) = new ServerNode(Setup.Cores[i], Servers[i]).Take(input);
         Narrator?.Add(i, Servers[i], input, step, Now(i).NowMs);
-        var next = this with { Servers = Servers.SetItem(i, step.State) };
-        foreach (var effect in step.Effects) next = next.Run(i, effect);
-        return next;
+        var next = this with { Servers = Servers.SetItem(i, node.State) };
+        foreach (var (_, inMs) in node.Alarms.Where(set => set.Alarm == Alarm.Heartbeat))
+            next = next with { Heartbeats = Heartbeats.SetItem(i, (int)inMs / SessionSetup.TickMs) };
+        foreach (var (to, message) in toClients) next = next.Receive(next.ClientOf(to), message);
+        foreach (var (to, message) in toServers) next = next.Send(i, to.Value - 1, message);
+        return proposals.Aggregate(next, (world, proposal) => world.Commit(i, proposal.Transaction));
     }
 
-    private TimedSessions Run(int i, Effect effect)
+    private TimedSessions Commit(int i, Transaction proposed)
     {
-        switch (effect)
-        {
-            case Propose propose:
-                var zxid = Math.Max(Log.IsEmpty ? 0 : Log[^1].Zxid, (long)Epoch << 32) + 1;
-                var delivered = new Delivered(zxid, propose.Transaction);
-                var next = this with { Log = Log.Add(delivered) };
-                for (var to = 0; to < Servers.Length; to++) next = next.Send(i, to, delivered);
-                return propose.Transaction.Operation is CloseSession
-                    ? next.AfterSessionEnd(propose.Transaction.Header.Session)
-                    : next;
-            case SendServer send:
-                return Send(i, send.To.Value - 1, send.Message);
-            case SetAlarm { Alarm: Alarm.Heartbeat } alarm:
-                return this with { Heartbeats = Heartbeats.SetItem(i, alarm.InMs / SessionSetup.TickMs) };
-            case AnswerConnect answer when ClientOf(answer.Connection) is >= 0 and var c && answer.TimeoutMs > 0:
-                return With(c, Clients[c] with
-                {
-                    IsConfirmed = true,
-                    Session = answer.Session,
-                    Password = answer.Password,
-                    TicksLeft = Setup.TimeoutTicks / 3,
-                    SilentTicks = 0,
-                });
-            case Close close when ClientOf(close.Connection) is >= 0 and var c:
-                return With(c, Clients[c] with
-                {
-                    Connection = ConnectionId.None,
-                    IsConfirmed = false,
-                    TicksLeft = Setup.TimeoutTicks / 3,
-                });
-            default:
-                return this;
-        }
+        var delivered = new Delivered(Math.Max(Log.IsEmpty ? 0 : Log[^1].Zxid, (long)Epoch << 32) + 1, proposed);
+        var next = this with { Log = Log.Add(delivered) };
+        for (var to = 0; to < Servers.Length; to++) next = next.Send(i, to, delivered);
+        return proposed.Operation is CloseSession ? next.AfterSessionEnd(proposed.Header.Session) : next;
+    }
+
+    private TimedSessions Receive(int c, Effect message)
+    {
+        if (c < 0 || message is not (Close or AnswerConnect { TimeoutMs: > 0 })) return this;
+        var client = Clients[c] with { IsConfirmed = message is AnswerConnect, TicksLeft = Setup.TimeoutTicks / 3 };
+        return With(c, message is AnswerConnect answer
+            ? client with { Session = answer.Session, Password = answer.Password, SilentTicks = 0 }
+            : client with { Connection = ConnectionId.None });
     }
 
     private int ClientOf(ConnectionId connection)

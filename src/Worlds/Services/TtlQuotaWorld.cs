@@ -1,5 +1,6 @@
 using Reference.Checking;
 using Reference.Coordination;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Services;
 
@@ -51,14 +52,11 @@ internal sealed record TtlQuotaWorld : IWorld<TtlQuotaWorld>
 
     public IReadOnlyList<string> Trail { get; private init; } = [];
 
-    [NotInFingerprint("the same in every state of a run")]
-    private Server Core { get; init; } = null!;
-
-    private ServerState Leader { get; init; } = null!;
+    private ServerNode Leader { get; init; } = null!;
 
     private ServiceHistory History { get; init; } = ServiceHistory.New;
 
-    private Sequence<Delivered> Proposals { get; init; } = [];
+    private ImmutableArray<Delivered> Proposals => Leader.Proposals;
 
     private (int Requests, int Ticks, int Elections) Left { get; init; }
 
@@ -66,7 +64,7 @@ internal sealed record TtlQuotaWorld : IWorld<TtlQuotaWorld>
 
     private Moment Now => new(0, WallMs);
 
-    private ConnectionId Connection => new(Leader.Epoch);
+    private ConnectionId Connection => new(Leader.State.Epoch);
 
     public static TtlQuotaWorld Start(
         Func<Settings, Server> make, int requests = 3, int ticks = 2, int elections = 1)
@@ -80,12 +78,7 @@ internal sealed record TtlQuotaWorld : IWorld<TtlQuotaWorld>
                 new(SessionId.None, new(1), ConnectionId.None, 0, 0),
                 new Create(path, text, AclList.Open, 0, false))).State;
         }
-        var world = new TtlQuotaWorld
-        {
-            Core = core,
-            Leader = core.InitialState(data),
-            Left = (requests, ticks, elections),
-        };
+        var world = new TtlQuotaWorld { Leader = ServerNode.Start(core, data), Left = (requests, ticks, elections) };
         return world.Lead(epoch: 1);
     }
 
@@ -95,7 +88,7 @@ internal sealed record TtlQuotaWorld : IWorld<TtlQuotaWorld>
         if (!Proposals.IsEmpty) moves.Add(new(Commit, 0));
         moves.Add(new(Check, 0));
         if (Left.Ticks > 0) moves.Add(new(Tick, 0));
-        for (var kept = 0; Left.Elections > 0 && kept <= Proposals.Count; kept++) moves.Add(new(Elect, 0, 0, kept));
+        for (var kept = 0; Left.Elections > 0 && kept <= Proposals.Length; kept++) moves.Add(new(Elect, 0, 0, kept));
     }
 
     public TtlQuotaWorld? After(Move move)
@@ -121,7 +114,7 @@ internal sealed record TtlQuotaWorld : IWorld<TtlQuotaWorld>
     public ulong Fingerprint(ulong seed)
     {
         var f = new Fingerprint(seed);
-        f.Add(Leader);
+        f.Add(Leader.State);
         f.Add(History);
         foreach (var proposal in Proposals) f.Add(proposal);
         f.Add(WallMs);
@@ -134,14 +127,8 @@ internal sealed record TtlQuotaWorld : IWorld<TtlQuotaWorld>
     private TtlQuotaWorld ElectAnother(int kept)
     {
         var world = Take(new Deposed());
-        var (tree, sessions, zxid) = (Leader.Committed.Tree, Leader.Committed.Sessions, Leader.Committed.LastZxid);
-        world = world with
-        {
-            Leader = Core.InitialState(ServiceState.Restore(tree.Nodes, sessions, zxid)),
-            Proposals = [],
-            Left = Left with { Elections = Left.Elections - 1 },
-        };
-        return Proposals.Take(kept).Aggregate(world, (w, proposal) => w.Take(proposal)).Lead(Leader.Epoch + 1);
+        world = world with { Leader = Leader.Restarted(), Left = Left with { Elections = Left.Elections - 1 } };
+        return Proposals.Take(kept).Aggregate(world, (w, proposal) => w.Take(proposal)).Lead(Leader.State.Epoch + 1);
     }
 
     /// <summary>Begins an epoch, in which the client has a new session.</summary>
@@ -149,23 +136,16 @@ internal sealed record TtlQuotaWorld : IWorld<TtlQuotaWorld>
         .Take(new ConnectRequested(new(epoch), "127.0.0.1", 0, 0, SessionId.None, Blob.None, (ulong)epoch, 0, Now))
         .CommitNext();
 
-    private TtlQuotaWorld CommitNext() => (this with { Proposals = Proposals.RemoveFirst(1) }).Take(Proposals[0]);
+    private TtlQuotaWorld CommitNext() => Take(Proposals[0]);
 
     private TtlQuotaWorld Take(Input input)
     {
-        var step = Core.Take(Leader, input);
-        var history = History.After(new(1), Leader, input, step);
-        var proposals = Proposals;
-        foreach (var propose in step.Effects.OfType<Propose>())
-        {
-            var last = proposals.IsEmpty ? step.State.Committed.LastZxid : proposals[^1].Zxid;
-            proposals = proposals.Add(new(Math.Max(last, (long)step.State.Epoch << 32) + 1, propose.Transaction));
-        }
+        var taken = Leader.Take(input);
+        var history = History.After(new(1), Leader.State, input, taken.Step);
         return this with
         {
-            Leader = step.State,
+            Leader = taken.Next,
             History = history,
-            Proposals = proposals,
             Reached = Reached | GoalsOf(history.Latest!),
             Broken = Broken ?? StepCheck.Of(history)
                 ?? StepCheck.First([HardLimitsHold, ExpiredZnodesGo], history.Latest!, input),

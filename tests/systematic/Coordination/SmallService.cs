@@ -1,4 +1,5 @@
 using Reference.Coordination;
+using Reference.Worlds.Nodes;
 using Reference.Worlds.Services;
 
 namespace Reference.Systematic.Coordination;
@@ -9,15 +10,12 @@ namespace Reference.Systematic.Coordination;
 /// As with ZAB, a link keeps the order of messages and transactions from the leader.</remarks>
 internal sealed class SmallService
 {
-    private readonly Func<Settings, Server> _make;
-    private readonly SortedDictionary<int, Server> _cores = [];
-    private readonly SortedDictionary<int, ServerState> _states = [];
+    private readonly SortedDictionary<int, ServerNode> _nodes = [];
     private readonly SortedDictionary<(int From, int To), Queue<Input>> _links = [];
     private readonly SortedDictionary<int, int> _delivered = [];
     private readonly List<Delivered> _log = [];
     private readonly Queue<Delivered> _uncommitted = [];
     private int _epoch;
-    private uint _counter;
     private int[] _cutOff = [];
     private long _connections;
 
@@ -25,17 +23,16 @@ internal sealed class SmallService
     /// <param name="make">Creates a server, perhaps with a wrong rule. By default, all rules are correct.</param>
     public SmallService(int count = 3, Func<Settings, Server>? make = null)
     {
-        _make = make ?? (s => new Server(s));
+        make ??= s => new(s);
         for (var i = 1; i <= count; i++)
         {
-            _cores[i] = _make(new(new(i))
+            _nodes[i] = ServerNode.Start(make(new(new(i))
             {
                 MinSessionTimeoutMs = 100,
                 MaxSessionTimeoutMs = 10_000,
                 HeartbeatMs = 50,
                 ContainerCheckMs = 1_000,
-            });
-            _states[i] = _cores[i].InitialState(ServiceState.Initial);
+            }));
             _delivered[i] = 0;
             for (var j = 1; j <= count; j++) _links[(i, j)] = [];
         }
@@ -64,11 +61,11 @@ internal sealed class SmallService
 
     public Moment Now => new(NowMs, NowMs + 1_000_000);
 
-    public int Count => _states.Count;
+    public int Count => _nodes.Count;
 
-    public ServerState this[int server] => _states[server];
+    public ServerState this[int server] => _nodes[server].State;
 
-    public Server Core(int server) => _cores[server];
+    public Server Core(int server) => _nodes[server].Core;
 
     public IReadOnlyList<Delivered> Log => _log;
 
@@ -85,11 +82,10 @@ internal sealed class SmallService
     {
         foreach (var queue in _links.Values) queue.Clear();
         _cutOff = cutOff;
-        int[] members = [.. _states.Keys.Except(cutOff)];
+        int[] members = [.. _nodes.Keys.Except(cutOff)];
         foreach (var id in members)
-            if (_states[id].Role != Role.Inactive) Take(id, new Deposed());
+            if (this[id].Role != Role.Inactive) Take(id, new Deposed());
         _epoch++;
-        _counter = 0;
         Leader = leader;
         foreach (var id in members) CatchUp(id);
         Take(leader, new Activated(_epoch, new(leader), Now));
@@ -103,10 +99,10 @@ internal sealed class SmallService
     public void Restart(int id, int replayed)
     {
         Leave(id);
-        var source = _states[Leader].Committed.LastZxid >= _states[id].Committed.LastZxid ? Leader : id;
-        var snapshot = _states[source].Committed;
+        var source = this[Leader].Committed.LastZxid >= this[id].Committed.LastZxid ? Leader : id;
+        var snapshot = _nodes[source].Snapshot();
         _delivered[id] = Math.Max(0, _log.FindLastIndex(d => d.Zxid <= snapshot.LastZxid) + 1 - replayed);
-        Take(id, new Restored(ServiceState.Restore(snapshot.Tree.Nodes, snapshot.Sessions, snapshot.LastZxid)));
+        Take(id, new Restored(snapshot));
         CatchUp(id);
         Take(id, new Activated(_epoch, new(Leader), Now));
     }
@@ -126,7 +122,7 @@ internal sealed class SmallService
 
     public void Fire(Alarm alarm, params int[] servers)
     {
-        foreach (var id in servers.Length == 0 ? [.. _states.Keys] : servers) Take(id, new AlarmFired(alarm, Now));
+        foreach (var id in servers.Length == 0 ? [.. _nodes.Keys] : servers) Take(id, new AlarmFired(alarm, Now));
     }
 
     public ConnectionId Connect(int server, long seen = 0, SessionId session = default, Blob password = default,
@@ -147,12 +143,14 @@ internal sealed class SmallService
 
     public IReadOnlyList<Effect> Take(int id, Input input)
     {
-        var before = _states[id];
-        var step = _cores[id].Take(before, input);
-        _states[id] = step.State;
+        var before = this[id];
+        (_nodes[id], var step, var toClients, var toServers, var proposals) = _nodes[id].Take(input, NowMs);
         ServiceHistory = ServiceHistory.After(new(id), before, input, step);
-        Check(id, before, input, step.State);
-        foreach (var effect in step.Effects) Run(id, effect);
+        Broken ??= StepCheck.Of(ServiceHistory)?.ToString();
+        foreach (var (to, message) in toClients) Sent[to.Value].Add(message);
+        foreach (var (to, message) in toServers.Where(m => !_cutOff.Contains(id) && !_cutOff.Contains(m.To.Value)))
+            _links[(id, to.Value)].Enqueue(new Received(new(id), message, default));
+        foreach (var proposal in id == Leader ? proposals : []) Propose(proposal);
         LastEffects = step.Effects;
         return step.Effects;
     }
@@ -168,7 +166,7 @@ internal sealed class SmallService
         _links[(Leader, id)].Clear();
         _links[(id, Leader)].Clear();
         _cutOff = [.. _cutOff.Where(c => c != id)];
-        if (_states[id].Role != Role.Inactive) Take(id, new Deposed());
+        if (this[id].Role != Role.Inactive) Take(id, new Deposed());
     }
 
     private void CatchUp(int id)
@@ -176,37 +174,16 @@ internal sealed class SmallService
         while (_delivered[id] < _log.Count) Take(id, _log[_delivered[id]++]);
     }
 
-    private void Run(int id, Effect effect)
+    private void Propose(Delivered proposal)
     {
-        switch (effect)
-        {
-            case Propose when id != Leader: break;
-            case Propose e:
-                _log.Add(new(((long)_epoch << 32) + ++_counter, e.Transaction));
-                if (HoldsCommits) _uncommitted.Enqueue(_log[^1]);
-                else Commit(_log[^1]);
-                break;
-            case SendServer e when _cutOff.Contains(id) || _cutOff.Contains(e.To.Value): break;
-            case SendServer e: _links[(id, e.To.Value)].Enqueue(new Received(new(id), e.Message, default)); break;
-            case AnswerConnect e: Sent[e.Connection.Value].Add(e); break;
-            case Reply e: Sent[e.Connection.Value].Add(e); break;
-            case Notify e: Sent[e.Connection.Value].Add(e); break;
-            case Close e: Sent[e.Connection.Value].Add(e); break;
-        }
+        _log.Add(proposal);
+        if (HoldsCommits) _uncommitted.Enqueue(proposal);
+        else Commit(proposal);
     }
 
     private void Commit(Delivered proposal)
     {
-        foreach (var to in _states.Keys.Except(_cutOff)) _links[(Leader, to)].Enqueue(proposal);
-    }
-
-    private void Check(int id, ServerState before, Input input, ServerState after)
-    {
-        if (Broken is not null) return;
-        Broken = Invariants.OfServers.Where(i => !i.Holds(after)).Select(i => i.ToString())
-            .Concat(Invariants.OfSteps.Where(i => !i.Holds((before, after))).Select(i => i.ToString()))
-            .Concat(ServiceHistory.Invariants.Where(i => !i.Holds(ServiceHistory)).Select(i => i.ToString()))
-            .Select(invariant => $"{invariant} (server {id}, {input})").FirstOrDefault();
+        foreach (var to in _nodes.Keys.Except(_cutOff)) _links[(Leader, to)].Enqueue(proposal);
     }
 }
 

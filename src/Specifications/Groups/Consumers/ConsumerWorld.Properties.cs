@@ -75,7 +75,7 @@ internal sealed partial class ConsumerWorld
         Hear(input, error, isOut, forgetsId: leaves || error == GroupError.UnknownMemberId, isCutOff && !isOverdue);
         var mayJoin = input is Released or CoordinatorFound or Polled || error == GroupError.MemberIdRequired;
         foreach (var effect in effects)
-            CarryOut(effect, mayJoin && (!s.IsAssigned || s.IsToldToRejoin || s.Awaited is Revoke), input);
+            Judge(effect, mayJoin && (!s.IsAssigned || s.IsToldToRejoin || s.Awaited is Revoke), input);
         (s, _seen) = (_seen, _seen with { IsClosed = fails || input is Closing });
         if (input is SyncAnswered synced && error == GroupError.None)
             Require("GROUP-MEMBER-7", "a member reads exactly the partitions of its assignment",
@@ -83,9 +83,9 @@ internal sealed partial class ConsumerWorld
         else Require("GROUP-MEMBER-7", "only an assignment gives a member partitions", !effects.Any(e => e is Assign));
         Require("GROUP-MEMBER-7",
             "a member commits only for the partitions that its application reads, in its own generation",
-            _seen.IsClosed ? _state.Owned.IsEmpty : _state.Owned.SetEquals(s.Owned)
-                && (_state.Member, _state.Generation) == (s.Id, s.Generation));
-        var isLooking = _open.Any(effect => effect is FindCoordinator);
+            _seen.IsClosed ? _node.State.Owned.IsEmpty : _node.State.Owned.SetEquals(s.Owned)
+                && (_node.State.Member, _node.State.Generation) == (s.Id, s.Generation));
+        var isLooking = _open.Any(errand => errand.Cause is FindCoordinator);
         Require("GROUP-MEMBER-1",
             "a member that must join goes on without further polls, and one without a coordinator looks for it",
             _seen.IsClosed
@@ -117,7 +117,7 @@ internal sealed partial class ConsumerWorld
         };
     }
 
-    private void CarryOut(ConsumerEffect effect, bool mayJoin, ConsumerInput input)
+    private void Judge(ConsumerEffect effect, bool mayJoin, ConsumerInput input)
     {
         var (s, isEager) = (_seen, !_settings.Assignors.Contains(Assignor.CooperativeSticky));
         if (effect is SendJoin join)
@@ -132,7 +132,7 @@ internal sealed partial class ConsumerWorld
                 input is JoinAnswered && (sync.Generation, sync.Member) == (s.Generation, s.Id));
         if (effect is SendJoin or SendSync)
             Require("GROUP-MEMBER-4", "each request has a number of its own",
-                _open.Concat(_late).Count(other => NumberOf(other) == NumberOf(effect)) == 1);
+                _open.Concat(_late).Count(other => NumberOf(other.Cause) == NumberOf(effect)) == 1);
         if (effect is Revoke revoke)
             Require("GROUP-MEMBER-7",
                 "an eager member gives up everything at a poll, and a cooperative one only what has moved",

@@ -1,6 +1,7 @@
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
 using Reference.Specifications.Groups.Assignments;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Groups.Consumers;
 
@@ -22,45 +23,40 @@ internal sealed partial class ConsumerWorld
 
     /// <summary>Responds to a member's request as a healthy coordinator would: with success, <c>MemberIdRequired</c> or
     /// <c>RebalanceInProgress</c>.</summary>
-    private void Respond(ConsumerEffect effect)
+    private void Respond(MemberErrand errand)
     {
-        var error = effect switch
+        var error = errand.Cause switch
         {
             SendJoin { Member: "" } when Dice.OneIn(2) => GroupError.MemberIdRequired,
             SendHeartbeat or SendSync when Dice.OneIn(3) => GroupError.RebalanceInProgress,
             _ => GroupError.None,
         };
-        Complete(effect, error, ConsumerProtocol.Write([.. Dice.SomeOf(Partitions)]));
+        Complete(errand, error, ConsumerProtocol.Write([.. Dice.SomeOf(Partitions)]));
     }
 
     /// <summary>Simulates a coordinator that answers a consumer's request badly. The response usually has a random
     /// error code, but occasionally reports success. If the response includes a partition assignment, that assignment
     /// is empty or invalid.</summary>
-    private void Refuse(ConsumerEffect effect)
+    private void Refuse(MemberErrand errand)
     {
         var error = Dice.OneIn(2) ? Dice.AnyIn(CommonErrors)
             : Dice.AnyOf(GroupError.None, Dice.AnyIn(Enum.GetValues<GroupError>()));
-        Complete(effect, error, Dice.OneIn(2) ? default : new(InvalidBytes));
+        Complete(errand, error, Dice.OneIn(2) ? default : new(InvalidBytes));
     }
 
     private void Disconnect()
     {
-        var requests = _open.RemoveAll(effect => effect is FindCoordinator or Revoke);
+        var requests = _open.RemoveAll(errand => errand.Request is null);
         (_open, _late) = (_open.RemoveRange(requests), _late.AddRange(requests));
         Give(new CoordinatorLost(_nowMs));
     }
 
-    private void Complete(ConsumerEffect effect, GroupError error, Opaque assignment)
+    private void Complete(MemberErrand errand, GroupError error, Opaque assignment)
     {
-        (_open, _late) = (_open.Remove(effect), _late.Remove(effect));
-        switch (effect)
-        {
-            case FindCoordinator: Give(new CoordinatorFound(_nowMs)); break;
-            case Revoke: Give(new Released(_nowMs)); break;
-            case SendHeartbeat heartbeat: Give(new HeartbeatAnswered(heartbeat.Generation, error, _nowMs)); break;
-            case SendSync sync: Give(new SyncAnswered(sync.Request, new(error, assignment), _nowMs)); break;
-            case SendJoin join: CompleteJoin(join, error); break;
-        }
+        (_open, _late) = (_open.Remove(errand), _late.Remove(errand));
+        if (errand.Cause is SendJoin join) CompleteJoin(join, error);
+        else if (errand.Request is not { } request) Give(errand.Result! with { NowMs = _nowMs });
+        else Give(_node.InputFor(new(request.Token, new SyncAnswer(error, assignment)), _nowMs)!);
     }
 
     private void CompleteJoin(SendJoin join, GroupError error)

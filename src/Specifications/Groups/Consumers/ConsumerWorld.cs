@@ -3,6 +3,7 @@ using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
 using Reference.Specifications.Groups.Assignments;
 using Reference.Specifications.Groups.Printing;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Groups.Consumers;
 
@@ -15,17 +16,16 @@ internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerW
         Failed = "the member stops after a fatal error", Recovered = "the member recovers after the faults stop";
 
     private ConsumerGroupSettings _settings = null!;
-    private GroupConsumer _consumer = null!;
-    private ConsumerState _state = null!;
+    private MemberNode _node = null!;
     private long _nowMs;
 
     /// <summary>The operations that the consumer has started and that still await a result, such as requests to its
     /// coordinator.</summary>
-    private ImmutableArray<ConsumerEffect> _open = [];
+    private ImmutableArray<MemberErrand> _open = [];
 
     /// <summary>The member's requests that were in flight when a connection broke. Responses to these requests can
     /// still arrive much later.</summary>
-    private ImmutableArray<ConsumerEffect> _late = [];
+    private ImmutableArray<MemberErrand> _late = [];
 
     private enum Event { Start, Poll, Tick, Respond, Restart, Refuse, RespondLate, Pause, Disconnect, Close, Recover }
 
@@ -44,8 +44,8 @@ internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerW
                 [AssignmentRules.Range], [AssignmentRules.RoundRobin, AssignmentRules.Range]);
         _settings = new(Dice.OneIn(2) ? ["t"] : ["u", "t"], assignors, Dice.OneIn(3) ? "i" : null,
             SessionTimeoutMs: Dice.AnyOf(12, 30), HeartbeatMs: Dice.AnyOf(1, 4), MaxPollMs: Dice.AnyOf(10, 50));
-        _consumer = rules.New<GroupConsumer>(_settings);
-        (_state, _seen, _open, _late) = (ConsumerState.Start, new(), [], []);
+        _node = new(new MemberSetup(rules.New<GroupConsumer>(_settings), _settings, 0, 0, GetsLateAnswers: true));
+        (_seen, _open, _late) = (new(), [], []);
         Note(() => $"a consumer starts with {Print.List(assignors)}, {_settings}");
     }
 
@@ -63,7 +63,8 @@ internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerW
         Event.RespondLate => _late.IsEmpty ? 0 : 1 + (4 * _open.Length),
         Event.Restart => _seen.IsClosed ? 4 : 0,
         Event.Recover => _seen.IsClosed ? 0 : 1,
-        Event.Pause when _state is { Phase: ConsumerPhase.Outside or ConsumerPhase.Finding, Owned.Count: > 0 } => 30,
+        Event.Pause when _node.State
+            is { Phase: ConsumerPhase.Outside or ConsumerPhase.Finding, Owned.Count: > 0 } => 30,
         Event.Close => 1,
         _ => 2,
     };
@@ -103,10 +104,9 @@ internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerW
     {
         if (Broken is not null) return [];
         Note(() => Print.Of(input));
-        (_state, var effects, _) = _consumer.Take(_state, input);
+        (_node, (_, var effects, _), var errands) = _node.Take(input);
         Pin(input, effects.Select(Print.Of));
-        _open = _open.AddRange(
-            effects.Where(e => e is FindCoordinator or SendJoin or SendSync or SendHeartbeat or Revoke));
+        _open = _open.AddRange(errands.Where(errand => errand.Request is not LeaveRequested));
         foreach (var effect in effects) Note(() => Print.Of(effect));
         Check(input, effects);
         Reach(Moved, effects is [Revoke, Assign]);
@@ -124,7 +124,7 @@ internal sealed partial class ConsumerWorld(Rules rules) : RandomWorld<ConsumerW
         {
             _nowMs += _settings.HeartbeatMs;
             Give(new Polled(_nowMs));
-            foreach (var effect in _open) Complete(effect, GroupError.None, ConsumerProtocol.Write([.. Partitions]));
+            foreach (var errand in _open) Complete(errand, GroupError.None, ConsumerProtocol.Write([.. Partitions]));
             sendsHeartbeat = Give(new Ticked(_nowMs)) is [SendHeartbeat];
         }
         Require("GROUP-LIVE-2", "a member that keeps polling gets an assignment and sends heartbeats", sendsHeartbeat);

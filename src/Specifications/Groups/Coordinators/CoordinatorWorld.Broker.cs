@@ -1,5 +1,6 @@
 using Reference.Replication.Groups;
 using Reference.Specifications.Groups.Printing;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Groups.Coordinators;
 
@@ -8,12 +9,8 @@ internal sealed partial class CoordinatorWorld
 {
     private const int MaxStallEvents = 30, MaxInputsWithoutClients = 2_000;
 
-    private ImmutableArray<GroupRecord> _log = [], _unread = [];
+    private ImmutableArray<GroupRecord> _unread = [];
     private ImmutableArray<Write> _appends = [];
-
-    /// <summary>When each timer is due. A group's own timer has no member.</summary>
-    private ImmutableSortedDictionary<(string Group, string Member), long> _timers = null!;
-
     private CoordinatorPhase _phase;
     private int _epoch, _stalledEvents;
 
@@ -30,17 +27,16 @@ internal sealed partial class CoordinatorWorld
     {
         Note(() => $"the broker starts with {_settings}");
         BeginTerm(CoordinatorPhase.Idle, -1);
-        (_state, _appends, _open) = (CoordinatorState.Start, [], []);
-        _timers = ImmutableSortedDictionary<(string, string), long>.Empty;
+        (_node, _appends, _open) = (_node.Restarted(), [], []);
     }
 
     /// <summary>Some unfinished writes reach the log. The coordinator may still hear of any of them.</summary>
     private void BeginTerm(CoordinatorPhase phase, int epoch)
     {
-        _log = _log.AddRange(_appends.Take(Dice.Below(_appends.Length + 1)).SelectMany(append => append.Records));
-        while (Dice.OneIn(2)) _log = _log.Add(ForeignRecord(Dice.AnyIn(Names)));
+        _node = _node.Storing(_appends.Take(Dice.Below(_appends.Length + 1)).SelectMany(append => append.Records));
+        while (Dice.OneIn(2)) _node = _node.Storing(ForeignRecord(Dice.AnyIn(Names)));
         _appends = [.. _appends.Select(append => new Write(append.Number, null, null, [], []))];
-        (_phase, _epoch, _unread, _isLogInDoubt, _history, _deletedTopics) = (phase, epoch, _log, false, [], []);
+        (_phase, _epoch, _unread, _isLogInDoubt, _history, _deletedTopics) = (phase, epoch, _node.Log, false, [], []);
         (_joins, _heardMs, _promised, _waits, _emptySince) = ([], [], [], [], []);
     }
 
@@ -57,41 +53,36 @@ internal sealed partial class CoordinatorWorld
             _ => _phase != CoordinatorPhase.Active && TokenOf(input) is null && input is not TopicsDeleted,
         };
         Require("GROUP-LOAD-2", "news from another term changes nothing",
-            !isStale || (step.Effects.IsEmpty && _state == step.Before._state));
+            !isStale || (step.Effects.IsEmpty && State == step.Before.State));
         Require("GROUP-LOAD-2", "a coordinator reads its log after each election", step.Effects.OfType<Load>()
             .SequenceEqual(!isStale && input is Elected won ? [new Load(won.Epoch)] : []));
         if (!isStale && input is Elected elected) BeginTerm(CoordinatorPhase.Loading, elected.Epoch);
         if (!isStale && input is Resigned resigned) BeginTerm(CoordinatorPhase.Idle, resigned.Epoch);
         if (!isStale && input is LogRead) Restore();
-        foreach (var effect in step.Effects)
-            if (effect is SetSessionAlarm session)
-                _timers = _timers.SetItem((session.Group, session.Member), session.AtMs);
-            else if (effect is SetRebalanceAlarm group) _timers = _timers.SetItem((group.Group, ""), group.AtMs);
     }
 
     /// <summary>Fires a timer, which may be early, punctual or late.</summary>
     private void FireAnyTimer()
     {
-        var needed = _timers.Where(t => t.Key.Member == "" ? _waits.ContainsKey(t.Key.Group)
-            : Shown(t.Key.Group).Members.ContainsKey(t.Key.Member) || _promised.ContainsKey(t.Key)).ToList();
-        var timer = needed.Count == 0 ? Dice.AnyIn(_timers)
-            : Dice.AnyOf(needed.MinBy(t => t.Value), Dice.AnyIn(needed), Dice.AnyIn(_timers));
-        if (Dice.OneIn(2)) _nowMs = Math.Max(_nowMs, Dice.Near(timer.Value));
-        Fire(timer.Key);
+        var all = _node.Alarms.OrderBy(t => t.Key).ToList();
+        var needed = all.FindAll(t => t.Member == "" ? _waits.ContainsKey(t.Group)
+            : Shown(t.Group).Members.ContainsKey(t.Member) || _promised.ContainsKey(t.Key));
+        var timer = needed.Count == 0 ? Dice.AnyIn(all) : Dice.AnyOf(needed.Min(), Dice.AnyIn(needed), Dice.AnyIn(all));
+        if (Dice.OneIn(2)) _nowMs = Math.Max(_nowMs, Dice.Near(timer.AtMs));
+        Fire(timer);
     }
 
-    private void Fire((string Group, string Member) timer)
+    private void Fire(GroupAlarm timer)
     {
         // A timer can seem to fire twice, because a replaced timer may already be in the broker's queue.
-        if (!Dice.OneIn(8)) _timers = _timers.Remove(timer);
-        Give(timer.Member == "" ? new RebalanceDue(timer.Group, _nowMs)
-            : new SessionDue(timer.Group, timer.Member, _nowMs));
+        if (!Dice.OneIn(8)) _node = _node.Without(timer);
+        Give(timer.Ring(_nowMs));
     }
 
     private void CommitAppend()
     {
         var append = _appends[0];
-        (_log, _appends) = (_log.AddRange(append.Records), _appends.RemoveAt(0));
+        (_node, _appends) = (_node.Storing(append.Records), _appends.RemoveAt(0));
         Give(new Appended(append.Number, _nowMs), append);
         if (_phase == CoordinatorPhase.Active && _appends.IsEmpty && !_isLogInDoubt && Dice.OneIn(2)) CheckSuccessor();
     }
@@ -101,7 +92,7 @@ internal sealed partial class CoordinatorWorld
     {
         var isWritten = Dice.OneIn(4);
         var append = isWritten ? _appends[0] : Dice.AnyIn(_appends);
-        if (isWritten) _log = _log.AddRange(append.Records);
+        if (isWritten) _node = _node.Storing(append.Records);
         _isLogInDoubt |= isWritten || append != _appends[^1]
             || append.Records.Any(r => r is OffsetRecord { Value: null });
         _appends = _appends.Remove(append);
@@ -133,7 +124,8 @@ internal sealed partial class CoordinatorWorld
     private void ReadForEarlierTerm()
     {
         var epoch = _phase == CoordinatorPhase.Idle ? _epoch : _epoch - 1;
-        Give(Dice.OneIn(2) ? new LogRead(epoch, _nowMs) : new RecordsRead(epoch, _log[..Dice.Below(_log.Length + 1)]));
+        Give(Dice.OneIn(2) ? new LogRead(epoch, _nowMs)
+            : new RecordsRead(epoch, _node.Log[..Dice.Below(_node.Log.Length + 1)]));
     }
 
     private void RunWithoutClients()
@@ -144,17 +136,16 @@ internal sealed partial class CoordinatorWorld
             if (_phase != CoordinatorPhase.Active) ContinueLoading();
             else if (!_appends.IsEmpty) CommitAppend();
             else if (_undecided is [var offset, ..]) Give(Marker(++_token, offset.ProducerId, commits: false));
-            else if (_state.Groups.IsEmpty) break;
-            else if (_timers.IsEmpty) Give(new ExpiryDue(_nowMs += _settings.OffsetsRetentionMs));
+            else if (State.Groups.IsEmpty) break;
+            else if (_node.Alarms.IsEmpty) Give(new ExpiryDue(_nowMs += _settings.OffsetsRetentionMs));
             else
             {
-                var timer = _timers.MinBy(t => t.Value);
-                _nowMs = Math.Max(_nowMs + 1, timer.Value);
-                Fire(timer.Key);
+                _nowMs = Math.Max(_nowMs + 1, _node.Alarms.Min.AtMs);
+                Fire(_node.Alarms.Min);
             }
         }
         Require("GROUP-LIVE-1",
             "after all clients have stopped, every request gets a response, and every group disappears",
-            _open.IsEmpty && _state.Groups.IsEmpty, () => $"the groups {Print.List(_state.Groups.Keys)} remain");
+            _open.IsEmpty && State.Groups.IsEmpty, () => $"the groups {Print.List(State.Groups.Keys)} remain");
     }
 }

@@ -23,7 +23,7 @@ internal sealed partial class CoordinatorWorld
     private void Restore()
     {
         _phase = CoordinatorPhase.Active;
-        Learn(_log);
+        Learn(_node.Log);
         foreach (var (group, stored) in Names.Select(name => (Shown(name), StoredOf(name))))
         {
             foreach (var m in stored.Members)
@@ -39,18 +39,17 @@ internal sealed partial class CoordinatorWorld
         }
     }
 
-    private void CheckWrites(Step step)
+    private void CheckWrites(Step step, ImmutableArray<Append> writes)
     {
         if (step is { Input: Appended, Stored.Group: not null }) Learn(step.Stored.Served);
         var wanted = DropDeletedTopics(step.Input).ToHashSet<GroupRecord>();
         if (_phase == CoordinatorPhase.Active && step.Error == GroupError.None)
             wanted.UnionWith(WantedOffsets(step.Input));
-        var writes = step.Effects.Select(AsAppend).OfType<Append>().ToList();
         Require("GROUP-COMMIT-2", "the log gets the offsets that are committed, and loses those that must go",
             wanted.SetEquals(writes.SelectMany(write => write.Records).Where(r => r is not GenerationRecord)));
         Reach(Expired, step.Input is ExpiryDue && wanted.Count > 0);
 
-        if (_appends.IsEmpty && writes.Count > 0 && Dice.OneIn(4)) _stalledEvents = Dice.Below(MaxStallEvents);
+        if (_appends.IsEmpty && !writes.IsEmpty && Dice.OneIn(4)) _stalledEvents = Dice.Below(MaxStallEvents);
         foreach (var (number, records) in writes)
         {
             Require("GROUP-APPEND-1", "each write has records, and a number of its own",
@@ -60,14 +59,6 @@ internal sealed partial class CoordinatorWorld
                 CheckRecord(record.Value, Shown(record.Group), step.Input as SyncRequested);
         }
     }
-
-    private static Append? AsAppend(GroupEffect effect) => effect switch
-    {
-        AppendMarker e => new(e.Number, [new MarkerRecord(e.Marker.Producer.Id, e.Marker.Commit)]),
-        AppendInTransaction e => new(e.Number, [.. e.Records.Cast<OffsetRecord>()
-            .Select(offset => new PendingOffsetRecord(offset.Group, offset.Partition, offset.Value!, e.Producer.Id))]),
-        _ => effect as Append,
-    };
 
     private void CheckRecord(StoredGeneration? stored, Group group, SyncRequested? sync)
     {
@@ -109,8 +100,7 @@ internal sealed partial class CoordinatorWorld
     /// <summary>Lets another coordinator read the log, and compares what clients would get from it.</summary>
     private void CheckSuccessor()
     {
-        GroupInput[] inputs = [new Elected(0), new RecordsRead(0, _log), new LogRead(0, _nowMs)];
-        var groups = inputs.Aggregate(CoordinatorState.Start, (s, input) => _coordinator.Take(s, input).State).Groups;
+        var groups = _node.Successor(_nowMs).State.Groups;
         foreach (var name in groups.Keys)
             Require("GROUP-DELETE-1", "a successor wouldn't bring a deleted group back", Exists(name), () => name);
         foreach (var group in Names.Select(Shown))

@@ -16,8 +16,14 @@ internal sealed partial class CoordinatorWorld
 
     private long SessionEnd(string member) => _heardMs[member] + _joins[member].SessionTimeoutMs;
 
-    private bool HasTimer(string group, string member, long byMs) =>
-        _timers.TryGetValue((group, member), out var dueMs) && dueMs <= byMs;
+    private long? TimerOf(string group, string member)
+    {
+        foreach (var alarm in _node.Alarms)
+            if (alarm.Key == (group, member)) return alarm.AtMs;
+        return null;
+    }
+
+    private bool HasTimer(string group, string member, long byMs) => TimerOf(group, member) <= byMs;
 
     /// <summary>A static member keeps its seat when it restarts under another id.</summary>
     private static string SeatOf(Member member) => member.Instance ?? member.Id;
@@ -63,7 +69,7 @@ internal sealed partial class CoordinatorWorld
         // Few runs wait for the last moment of a session, so each renewed one is tried on a copy.
         foreach (var id in group.Members.Keys.Where(id => _heardMs[id] != step.Before._heardMs.GetValueOrDefault(id)))
             Require("GROUP-BEAT-2", "a member keeps its seat for a whole session after each sign of life",
-                _coordinator.Take(_state, new SessionDue(name, id, SessionEnd(id) - 1)).State.Groups[name].Members
+                _node.Core.Take(State, new SessionDue(name, id, SessionEnd(id) - 1)).State.Groups[name].Members
                     .ContainsKey(id));
     }
 

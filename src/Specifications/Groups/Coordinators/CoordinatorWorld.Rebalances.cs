@@ -81,7 +81,7 @@ internal sealed partial class CoordinatorWorld
     private void CheckDeadline(Step step, Group old, Group group, bool isDue)
     {
         var (name, wait, endMs) = (group.Name, _waits.GetValueOrDefault(group.Name), _nowMs + Patience(group));
-        var (timerMs, delayEndMs) = (_timers.GetValueOrDefault((name, ""), -1), _nowMs + _settings.InitialDelayMs);
+        var (timerMs, delayEndMs) = (TimerOf(name, "") ?? -1, _nowMs + _settings.InitialDelayMs);
         var goesOn = (old.Phase, old.Generation) == (group.Phase, group.Generation);
         var awaitsNewcomers = isDue && wait is { HasNewcomer: true } && _nowMs < wait.LimitMs;
         var awaitsStatics = isDue && old.Phase == GroupPhase.PreparingRebalance

@@ -103,7 +103,7 @@ internal sealed partial class CoordinatorWorld
             NoteSignOfLife(step.Input);
         else if (step.Error == GroupError.MemberIdRequired && step.Input is JoinRequested join)
             _promised = _promised.Add((join.Group, join.NewMember), _nowMs + join.SessionTimeoutMs);
-        else Require("GROUP-FENCE", "a refusal changes nothing", step.Effects is [_] && _state == step.Before._state);
+        else Require("GROUP-FENCE", "a refusal changes nothing", step.Effects is [_] && State == step.Before.State);
     }
 
     private void CheckAnswer(Step step, Answer answer)

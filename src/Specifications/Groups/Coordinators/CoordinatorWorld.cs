@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Replication.Groups;
 using Reference.Specifications.Groups.Printing;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Groups.Coordinators;
 
@@ -23,8 +24,7 @@ internal sealed partial class CoordinatorWorld(Rules rules) : RandomWorld<Coordi
     private static readonly ImmutableArray<string> Names = ["", BusyGroup, "h"];
 
     private GroupSettings _settings = null!;
-    private Coordinator _coordinator = null!;
-    private CoordinatorState _state = null!;
+    private CoordinatorNode _node = null!;
     private int _groupSize, _staticPercent;
     private long _nowMs, _token;
 
@@ -48,11 +48,13 @@ internal sealed partial class CoordinatorWorld(Rules rules) : RandomWorld<Coordi
         TopicGone, Unstable,
     ];
 
+    private CoordinatorState State => _node.State;
+
     /// <summary>Returns a group as DescribeGroups shows it. A group that doesn't exist looks like an empty
     /// one.</summary>
-    private Group Shown(string name) => Exists(name) ? _state.Groups[name] : Group.New(name, 0);
+    private Group Shown(string name) => Exists(name) ? State.Groups[name] : Group.New(name, 0);
 
-    private bool Exists(string name) => _phase == CoordinatorPhase.Active && _state.Groups.ContainsKey(name);
+    private bool Exists(string name) => _phase == CoordinatorPhase.Active && State.Groups.ContainsKey(name);
 
     protected override void Start()
     {
@@ -61,7 +63,7 @@ internal sealed partial class CoordinatorWorld(Rules rules) : RandomWorld<Coordi
             StoreRetryMs: Dice.AnyOf(3, 7));
         _settings = _settings with { MaxSize = Dice.AnyOf(2, 3, 9, 9) };
         (_groupSize, _staticPercent) = (1 + Dice.Below(4), Dice.AnyOf(0, 50, 100));
-        _coordinator = rules.New<Coordinator>(_settings);
+        _node = new(rules.New<Coordinator>(_settings));
         StartBroker();
     }
 
@@ -79,7 +81,7 @@ internal sealed partial class CoordinatorWorld(Rules rules) : RandomWorld<Coordi
         Event.Restart when group.Phase == GroupPhase.Stable => 3,
         Event.Delete or Event.Expiry when group is { Phase: GroupPhase.Empty, Generation: > 0 } => 2,
         Event.Store or Event.FailWrite => _stalledEvents > 0 ? 0 : Math.Min(6, 2 * _appends.Length),
-        Event.Timer => _timers.IsEmpty ? 0 : 2,
+        Event.Timer => _node.Alarms.IsEmpty ? 0 : 2,
         Event.Load => _phase == CoordinatorPhase.Active ? 0 : 10,
         Event.Rejoin or Event.Leave => 4,
         _ => 1,
@@ -119,20 +121,20 @@ internal sealed partial class CoordinatorWorld(Rules rules) : RandomWorld<Coordi
         if (Broken is not null) return;
         Note(() => (TokenOf(input) is null ? "" : "2→1 ") + Print.Of(input));
         var before = (CoordinatorWorld)MemberwiseClone();
-        (_state, var effects, _) = _coordinator.Take(_state, input);
+        (_node, (_, var effects, _), var writes, var answers) = _node.Take(input);
         Pin(input, effects.Select(Print.Of));
         foreach (var effect in effects) Note(() => (effect is Answer ? "1→2 " : "") + Print.Of(effect));
-        if (!ReferenceEquals(before._state, _state))
+        if (!ReferenceEquals(before.State, State))
         {
-            RequireAll(CoordinatorState.Invariants, _state);
-            RequireAll(CoordinatorState.StepInvariants, (before._state, _state));
+            RequireAll(CoordinatorState.Invariants, State);
+            RequireAll(CoordinatorState.StepInvariants, (before.State, State));
         }
         var step = new Step(before, input, effects, stored);
         CheckTerm(step);
         CheckRequest(step);
         if (Broken is not null) return;
-        CheckWrites(step);
-        foreach (var answer in effects.OfType<Answer>()) CheckAnswer(step, answer);
+        CheckWrites(step, writes);
+        foreach (var answer in answers) CheckAnswer(step, answer);
         foreach (var name in Names) CheckGroup(step, name);
         foreach (var request in _open)
             Require("GROUP-LIVE-1", "a request waits only for the log, for other members or for the group leader",

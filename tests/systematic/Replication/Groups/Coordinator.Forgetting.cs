@@ -30,7 +30,7 @@ public class CoordinatorForgettingTests
         var old = g.Commit("", -1, 5);
         g.Take(Deletion);
         g.Commit("", -1, 1);
-        g.Take(new Appended(g.InFlight.Peek().Number, g.Now));
+        g.CommitNext();
         Assert.Equal((GroupError.None, null), (g.Error(old), g.Fetch()));
 
         g.Commit();
@@ -121,7 +121,7 @@ public class CoordinatorForgettingTests
         var g = WithOffsets(null);
         g.Take(new OffsetDeletionRequested(Token + 1, "another", [T0], g.Now));
         g.Take(new OffsetDeletionRequested(Token + 2, SmallGroup.Name, [T0], g.Now));
-        g.Take(new AppendFailed(g.InFlight.Dequeue().Number, GroupError.NotAvailable, g.Now));
+        g.Take(new AppendFailed(g.InFlight[0].Number, GroupError.NotAvailable, g.Now));
         g.Take(new OffsetDeletionRequested(Token + 3, SmallGroup.Name, [T0], g.Now));
         g.Join("a", type: "connect");
         g.Take(new OffsetDeletionRequested(Token + 4, SmallGroup.Name, [T0], g.Now));

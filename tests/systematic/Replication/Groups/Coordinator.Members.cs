@@ -339,7 +339,7 @@ public class CoordinatorMembersTests
         g.Commit();
         var refused = g.Join("a2", instance: "i");
         Assert.Equal(GroupError.None, g.Heartbeat("a", instance: "i"));
-        g.Take(new AppendFailed(g.InFlight.Dequeue().Number, GroupError.NotAvailable, g.Now));
+        g.Take(new AppendFailed(g.InFlight[0].Number, GroupError.NotAvailable, g.Now));
         Assert.Equal((GroupError.NotAvailable, GroupPhase.Stable), (g.Error(refused), g.Phase));
         Assert.Equal(GroupError.None, g.Heartbeat("a", instance: "i"));
 
@@ -391,7 +391,7 @@ public class CoordinatorMembersTests
     {
         var g = SmallGroup.Stable("a");
         g.Leave(("a", null));
-        g.Take(new AppendFailed(g.InFlight.Dequeue().Number, GroupError.NotAvailable, g.Now));
+        g.Take(new AppendFailed(g.InFlight[0].Number, GroupError.NotAvailable, g.Now));
         Assert.Equal(g.Now + 1_000, g.RebalanceAlarm);
         Assert.Empty(g.InFlight);
         g.Take(new RebalanceDue("g", g.RebalanceAlarm));

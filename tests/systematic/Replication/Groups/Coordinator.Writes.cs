@@ -33,7 +33,7 @@ public class CoordinatorWritesTests
     {
         var g = SmallGroup.Stable("a");
         g.Leave(("a", null));
-        g.Take(new AppendFailed(g.InFlight.Dequeue().Number, GroupError.NotAvailable, g.Now));
+        g.Take(new AppendFailed(g.InFlight[0].Number, GroupError.NotAvailable, g.Now));
         g.Delete();
         g.Take(new RebalanceDue("g", g.RebalanceAlarm));
         g.Commit();

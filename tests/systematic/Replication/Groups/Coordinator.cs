@@ -21,7 +21,7 @@ public class CoordinatorTests
     public void The_last_record_of_each_key_counts()
     {
         var g = new SmallGroup();
-        g.Log.AddRange(
+        g.Store(
         [
             new OffsetRecord("g", SmallGroup.T0, new(1, -1, "", 1)),
             new OffsetRecord("h", SmallGroup.T0, new(1, -1, "", 1)),
@@ -59,7 +59,7 @@ public class CoordinatorTests
         g.Take(new Resigned(2));
         Assert.Equal((GroupError.NotCoordinator, GroupError.NotCoordinator), (g.Error(join), g.Error(commit)));
         Assert.Empty(g.State.Groups);
-        var late = g.InFlight.Dequeue();
+        var late = g.InFlight[0];
         g.Lead(3);
         Assert.NotNull(g.Take(new Appended(late.Number, g.Now)));
         Assert.Null(g.Fetch());
@@ -85,14 +85,14 @@ public class CoordinatorTests
         var g = SmallGroup.Active();
         g.Join("a");
         var sync = g.Sync("a", assigned: "a");
-        g.Take(new AppendFailed(g.InFlight.Dequeue().Number, GroupError.NotAvailable, g.Now));
+        g.Take(new AppendFailed(g.InFlight[0].Number, GroupError.NotAvailable, g.Now));
         Assert.Equal(GroupError.RebalanceInProgress, g.Error(sync));
         Assert.Equal(GroupPhase.PreparingRebalance, g.Phase);
         g.Join("", "a");
         g.SyncAll();
         g.Commit();
         var commit = g.Commit("a", g.Group.Generation, 5);
-        g.Take(new AppendFailed(g.InFlight.Dequeue().Number, GroupError.NotAvailable, g.Now));
+        g.Take(new AppendFailed(g.InFlight[0].Number, GroupError.NotAvailable, g.Now));
         Assert.Equal(GroupError.NotAvailable, g.Error(commit));
         Assert.Null(g.Fetch());
     }
@@ -130,7 +130,7 @@ public class CoordinatorTests
         var g = SmallGroup.Active();
         var commit = g.Commit("", -1, 5);
         Assert.Empty(Assert.IsType<ListAnswer>(g.Answers[g.List()]).Groups);
-        g.Take(new AppendFailed(g.InFlight.Dequeue().Number, GroupError.NotAvailable, g.Now));
+        g.Take(new AppendFailed(g.InFlight[0].Number, GroupError.NotAvailable, g.Now));
         Assert.Equal(GroupError.NotAvailable, g.Error(commit));
         Assert.Empty(g.State.Groups);
         g.Commit("", -1, 6);

@@ -1,5 +1,6 @@
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Systematic.Replication.Groups;
 
@@ -9,15 +10,15 @@ internal sealed class SmallGroup(GroupSettings? settings = null)
 {
     public const string Name = "g";
     public static readonly GroupSettings NoDelay = new(InitialDelayMs: 0);
-    private readonly Coordinator _rules = new(settings ?? NoDelay);
+    private CoordinatorNode _node = new(new Coordinator(settings ?? NoDelay));
     private long _tokens;
 
-    public CoordinatorState State { get; private set; } = CoordinatorState.Start;
-    public List<GroupRecord> Log { get; } = [];
-    public Queue<Append> InFlight { get; } = new();
+    public CoordinatorState State => _node.State;
+    public IReadOnlyList<Append> InFlight => _node.Writes;
+    public List<GroupRecord> Log => [.. _node.Log];
     public Dictionary<long, GroupAnswer> Answers { get; } = [];
-    public Dictionary<string, long> SessionAlarms { get; } = [];
-    public long RebalanceAlarm { get; private set; }
+    public Dictionary<string, long> SessionAlarms => _node.Alarms.ToDictionary(a => a.Member, a => a.AtMs);
+    public long RebalanceAlarm => SessionAlarms[""];
     public long Now { get; set; } = 1_000;
     public Group Group => State.Groups[Name];
     public GroupPhase Phase => Group.Phase;
@@ -47,40 +48,36 @@ internal sealed class SmallGroup(GroupSettings? settings = null)
     public string? Take(GroupInput input)
     {
         var before = State;
-        var step = _rules.Take(before, input);
-        State = step.State;
+        (_node, var step, _, var answers) = _node.Take(input);
         foreach (var invariant in CoordinatorState.Invariants)
             Assert.True(invariant.Holds(State), invariant.ToString());
         foreach (var invariant in CoordinatorState.StepInvariants)
             Assert.True(invariant.Holds((before, State)), invariant.ToString());
-        foreach (var effect in step.Effects)
-        {
-            if (effect is Append append) InFlight.Enqueue(append);
-            if (effect is Answer answer)
-                Assert.True(Answers.TryAdd(answer.Token, answer.Body), $"request {answer.Token} got two responses");
-            if (effect is SetSessionAlarm session) SessionAlarms[session.Member] = session.AtMs;
-            if (effect is SetRebalanceAlarm rebalance) RebalanceAlarm = rebalance.AtMs;
-        }
+        foreach (var answer in answers)
+            Assert.True(Answers.TryAdd(answer.Token, answer.Body), $"request {answer.Token} got two responses");
         return step.Ignored;
     }
 
     public void Lead(int epoch)
     {
         Take(new Elected(epoch));
-        Take(new RecordsRead(epoch, [.. Log]));
-        Take(new LogRead(epoch, Now));
+        foreach (var input in _node.Reading(epoch, Now)) Take(input);
     }
 
     /// <summary>Writes the coordinator's new records to its log, and reports to the coordinator that they are
     /// committed.</summary>
     public void Commit()
     {
-        while (InFlight.TryDequeue(out var append))
-        {
-            Log.AddRange(append.Records);
-            Take(new Appended(append.Number, Now));
-        }
+        while (InFlight.Count > 0) CommitNext();
     }
+
+    public void CommitNext()
+    {
+        Store(InFlight[0].Records);
+        Take(new Appended(InFlight[0].Number, Now));
+    }
+
+    public void Store(IEnumerable<GroupRecord> records) => _node = _node.Storing(records);
 
     public long Join(string newId, string id = "", string? instance = null, bool mustKnowId = false,
         string metadata = "t", int sessionMs = 10_000, int rebalanceMs = 60_000, string type = "consumer",
