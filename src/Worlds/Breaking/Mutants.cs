@@ -25,7 +25,12 @@ public static class Mutants
             && ZooBugs.All.Concat(ZooBugs.HarmlessChanges).FirstOrDefault(known => known.Id == mutant) is { } bug)
             return StageOf(bug, world, invariant);
         var entry = WorldCatalog.Find(world) ?? ZooBugs.All.FirstOrDefault(known => known.World == world)?.Simulation;
-        if (entry is null) return null;
+        return entry is null ? null : StageOf(entry, mutant, invariant);
+    }
+
+    /// <summary>Returns a world with a simple wrong form of a rule, or null if there is no such form.</summary>
+    internal static Stage? StageOf(WorldEntry entry, string? mutant, string? invariant = null)
+    {
         if (mutant is null) return entry.Make(Rules.Correct, [], null);
         if (!RuntimeFeature.IsDynamicCodeSupported)
             throw new InvalidDataException(

@@ -99,8 +99,8 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
         if (returns == typeof(bool)) return ["always", "never"];
         var forms = new List<string>();
         if (parameters.Any(p => p.ParameterType == returns)) forms.Add("unchanged");
-        if (returns.IsValueType || IsEnumerable(returns) || IsRecord(returns) || EmptyOf(returns) is not null)
-            forms.Add("empty");
+        if (returns.IsValueType || returns == typeof(string) || IsEnumerable(returns) || IsRecord(returns)
+            || EmptyOf(returns) is not null) forms.Add("empty");
         return forms;
     }
 

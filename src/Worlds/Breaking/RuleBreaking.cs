@@ -125,6 +125,21 @@ public static partial class RuleBreaking
         return goal ?? SearchByModel(rule, specText, seed);
     }
 
+    /// <summary>Returns a run of the given worlds in which a simple wrong form of a rule breaks a property. An
+    /// exception doesn't count, because it shows no harm.</summary>
+    internal static (Stage Stage, Finding Found)? FindIn(
+        IEnumerable<WorldEntry> worlds, string rule, ulong seed, long runs)
+    {
+        foreach (var world in worlds)
+            foreach (var form in NaiveForm.Of(rule, world.Cores))
+            {
+                var stage = world.Make(Rules.Correct.With(form.Subclass), [], form.Id);
+                if (stage.Simulate(seed, runs).Found is { Broken.Invariant: not Thrown.InvariantId } found)
+                    return (stage, found);
+            }
+        return null;
+    }
+
     /// <summary>Lets the proved model judge a rule's simple wrong forms, in the worlds of that rule's known bugs. It
     /// needs only the wrong step, where an invariant needs the harm.</summary>
     internal static Detection? SearchByModel(string rule, string specText, ulong seed) =>
@@ -145,7 +160,7 @@ public static partial class RuleBreaking
     private static IEnumerable<WorldEntry> WorldsOf(NaiveForm form) =>
         WorldCatalog.All.Where(w => w.Cores.Contains(form.Core));
 
-    private static Detection DetectionOf(Stage stage, Finding found) =>
+    internal static Detection DetectionOf(Stage stage, Finding found) =>
         new(NaiveForm.Find(stage.Mutant!)!.About, stage.World,
             Counterexample.Of(stage, stage.Shrink(found), "break"), null);
 

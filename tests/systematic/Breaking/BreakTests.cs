@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Checking.Tools;
 using Reference.Commands;
+using Reference.Specifications.Catalog;
 using Reference.Worlds.Breaking;
 using Reference.Worlds.Catalog;
 using Reference.Worlds.Playground;
@@ -111,6 +112,7 @@ public class BreakTests
         var gaps = RuleBreaking.Breakable.Where(r => r.StartsWith(area, StringComparison.Ordinal))
             .Except(EmbeddedSpec.Gaps().Keys)
             .Where(r => SavedRuns.OfRule(r) is not { } run || SavedRuns.BrokenBy(run) is null)
+            .Where(r => RuleBreaking.FindIn(SpecifiedWorlds.All, r, seed: 1, runs: 100) is null)
             .Where(r => RuleBreaking.Search(r, index[r].Why, 1, 300, goalIsEnough: true) is null).ToList();
         Assert.Empty(gaps);
     }

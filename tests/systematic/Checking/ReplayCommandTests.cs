@@ -29,6 +29,16 @@ public sealed class ReplayCommandTests : IDisposable
         Assert.Equal(ExitCodes.WrongUsage, Run("replay fixed.json missing.json").ExitCode);
     }
 
+    [Fact, Trait("Tier", "Full")]
+    public void A_rule_that_only_hostile_inputs_need_is_broken_by_a_run_that_replays()
+    {
+        Assert.Equal(ExitCodes.Failure, Run("break GROUP-MEMBER-9 --runs 1 --folder .").ExitCode);
+
+        Assert.Equal("spec-group-consumer",
+            CounterexampleFile.Load(Path.Combine(_folder, "GROUP-MEMBER-9.json")).World);
+        Assert.Contains("still breaks", Run("replay GROUP-MEMBER-9.json").Output);
+    }
+
     [Theory]
     [InlineData("explore"), InlineData("zoo"), InlineData("walk"), InlineData("replay"), InlineData("break")]
     [InlineData("calibrate"), InlineData("rules"), InlineData("coyote"), InlineData("spec"), InlineData("scripts")]

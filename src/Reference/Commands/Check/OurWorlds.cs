@@ -14,19 +14,21 @@ internal static class OurWorlds
     public static ImmutableArray<ExploredWorld> ForExplorer() =>
         [.. ExploredWorlds.All, ProgressChecks.Livelock, .. ExploredWorlds.Flawed];
 
-    public static ImmutableArray<Stage> ForRandomRuns()
-    {
-        var worlds = WorldCatalog.All.AddRange(ProgressChecks.Recoveries);
-        // The native executable leaves out the specifications, so that the file stays small.
-        if (RuntimeFeature.IsDynamicCodeSupported) worlds = worlds.AddRange(SpecifiedWorlds.All);
-        return [.. worlds.Select(world => world.Make(Rules.Correct, [], null))];
-    }
+    public static ImmutableArray<Stage> ForRandomRuns() =>
+        [.. WorldCatalog.All.Concat(ProgressChecks.Recoveries).Concat(Hostile())
+            .Select(world => world.Make(Rules.Correct, [], null))];
+
+    /// <summary>The native executable leaves these out, so that the file stays small.</summary>
+    public static ImmutableArray<WorldEntry> Hostile() =>
+        RuntimeFeature.IsDynamicCodeSupported ? SpecifiedWorlds.All : [];
 
     /// <summary>Recreates the simulation in which a saved run happened, including any deliberate bug that the run
     /// used.</summary>
     public static Stage StageOf(Counterexample run)
     {
-        if (run.Mutant is not null) return run.Stage();
+        if (run.Mutant is not null)
+            return Hostile().Where(world => world.Name == run.World)
+                .Select(world => Mutants.StageOf(world, run.Mutant)).FirstOrDefault() ?? run.Stage();
         var stages = run.Engine == ExploreCommand.Engine
             ? ForExplorer().Select(world => world.Make(true))
             : ForRandomRuns();

@@ -62,8 +62,7 @@ public static class BreakCommand
             var entry = EmbeddedSpec.Rules()[id];
             foreach (var line in $"{id}  {entry.Text}\n  {entry.Why}\n".Split('\n')
                 .SelectMany(text => Diagram.Wrapped(text, indent: "  "))) Console.Out.WriteLine(line);
-            var noticed = RuleBreaking.Search(
-                id, entry.Why, parsed.GetValue(seed), parsed.GetValue(runs), !parsed.GetValue(naive));
+            var noticed = Search(id, entry.Why, parsed.GetValue(seed), parsed.GetValue(runs), !parsed.GetValue(naive));
             string? file = null;
             if (noticed?.Counterexample is { } kept)
             {
@@ -100,6 +99,15 @@ public static class BreakCommand
         return command;
     }
 
+    /// <summary>Hostile inputs come last, because a run of a whole cluster shows better why a rule is needed.</summary>
+    private static Detection? Search(string rule, string why, ulong seed, long runs, bool useZooBugs)
+    {
+        var inCluster = RuleBreaking.Search(rule, why, seed, runs, useZooBugs);
+        return inCluster?.Counterexample is null or { Invariant: Thrown.InvariantId }
+            && RuleBreaking.FindIn(OurWorlds.Hostile(), rule, seed, Math.Max(100, runs / 10)) is var (stage, found)
+            ? RuleBreaking.DetectionOf(stage, found) : inCluster;
+    }
+
     private static int BreakArea(string area, ulong seed, long runs, bool useZooBugs)
     {
         var index = EmbeddedSpec.Rules();
@@ -107,7 +115,7 @@ public static class BreakCommand
         var any = false;
         foreach (var id in RuleBreaking.Breakable.Where(r => r.StartsWith(area + "-", StringComparison.Ordinal)))
         {
-            var noticed = RuleBreaking.Search(id, index[id].Why, seed, runs, useZooBugs);
+            var noticed = Search(id, index[id].Why, seed, runs, useZooBugs);
             any |= noticed is not null;
             Console.Out.WriteLine($"{id,-15} {noticed switch
             {
