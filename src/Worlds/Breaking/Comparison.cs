@@ -1,9 +1,11 @@
 using Reference.Checking;
 using Reference.Replication.Controllers;
+using Reference.Replication.Groups;
 using Reference.Replication.Replicas;
 using Reference.Replication.Transactions;
 using Reference.Worlds.Clusters;
 using Reference.Worlds.Ensembles;
+using Reference.Worlds.Groups;
 using Reference.Worlds.Partitions;
 using Reference.Worlds.Transactions;
 using Reference.Worlds.Zoo;
@@ -125,6 +127,7 @@ public sealed record ComparedWorld(
         OfSearch("zab-orders", EnsembleWorlds.WithObserver(EnsembleWorlds.Full(rounds: 1)) with { Wins = 2 }),
         Isr("isr-changes", shrinks: 1, expands: 1, crashes: 0),
         Isr("isr-crash", shrinks: 0, expands: 0, crashes: 1),
+        Group("group-failover", GroupWorlds.Group(members: 2, partitions: 1, commits: 1, stalls: 0)),
         Cluster("cluster-expiry", crashes: 0, expiries: 1),
         Cluster("cluster-crash", crashes: 1, expiries: 0),
         Transactions("txn-two", new(2, 1, 1, RaisesEpoch: true) { Faults = new() { Failovers = 1, LateMessages = 1 } }),
@@ -160,6 +163,15 @@ public sealed record ComparedWorld(
                 me => rules.New<Replica>(me, ReplicaSetup.LagMs), brokers: 2, minInSync: 1, epochs: 2, records: 1,
                 shrinks, expands, crashes, invariants);
             return ExploreFrom(() => IsrWorld.Start(setup with { Narrates = false, Reduced = reduced }), setup, bounds);
+        });
+
+    internal static ComparedWorld Group(string name, GroupSetup setup) =>
+        new(name, [typeof(Coordinator)], (rules, invariants, reduced, bounds) =>
+        {
+            var core = rules.New<Coordinator>(new GroupSettings(InitialDelayMs: 0));
+            var start = GroupWorld.ForExplorer(setup with { Rules = core, CheckedIds = invariants }, reduced);
+            var checksThrown = invariants.IsEmpty || invariants.Contains(Thrown.InvariantId);
+            return Explorer.Run(new WorldModel<Guarded<GroupWorld>>(() => new(start, checksThrown)), bounds);
         });
 
     private static ComparedWorld Cluster(string name, int crashes, int expiries) => new(

@@ -150,18 +150,17 @@ public static class ExploredWorlds
             "a partition with real controllers: 3 replicas, min.insync.replicas=2, 2 controllers, 1 expired "
             + "session, 1 power loss, 1 record, leaders may expand the ISR once",
             ClusterWorlds.Cluster()) with { IsLong = true },
-        ExploredWorld.Of("group-2",
+        Of("group-2",
             "a consumer group: 2 members, 1 partition, 2 generations, 1 commit, 1 new coordinator, 1 slow member",
-            narrates => new GroupWorld(
-                GroupWorlds.Group(members: 2, partitions: 1, commits: 1, crashes: 0) with { Narrates = narrates })),
-        ExploredWorld.Of("group-2-crash",
+            GroupWorlds.Group(members: 2, partitions: 1, commits: 1, crashes: 0)),
+        Of("group-2-crash",
             "a consumer group: 2 members, 1 partition, 2 generations, 2 commits, 1 crash, 1 new coordinator, 1 slow "
             + "member",
-            narrates => new GroupWorld(GroupWorlds.Group(members: 2, partitions: 1) with { Narrates = narrates })),
-        ExploredWorld.Of("group",
+            GroupWorlds.Group(members: 2, partitions: 1)),
+        Of("group",
             "a consumer group: 3 members, 2 partitions, 2 generations, 2 commits, 1 crash, 1 new coordinator, "
             + "1 slow member",
-            narrates => new GroupWorld(GroupWorlds.Group() with { Narrates = narrates })) with { IsLong = true },
+            GroupWorlds.Group()) with { IsLong = true },
         ExploredWorld.Of("timed-group",
             "a consumer group with clocks: 2 members, 2 generations, 1 crash",
             narrates => new TimedGroup(GroupWorlds.TimedGroup(generations: 2) with { Narrates = narrates })),
@@ -274,6 +273,10 @@ public static class ExploredWorlds
         ClusterWorld Start(bool narrates, bool reduced) =>
             ClusterWorld.Start(setup.WithNarration(narrates) with { Reduced = reduced });
     }
+
+    private static ExploredWorld Of(string name, string about, GroupSetup setup) => Reducible(name, about, nodes: 1,
+        request => Explore(request, () => GroupWorld.ForExplorer(setup, request.Reduced, request.Seed)),
+        (narrates, _) => new GroupWorld(setup with { Narrates = narrates }));
 
     /// <summary>Creates the catalog entry for a simulation whose state-space reductions can be switched off.</summary>
     /// <remarks>The first argument of <paramref name="start"/> says whether to describe events in words. The second

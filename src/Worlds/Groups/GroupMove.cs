@@ -22,6 +22,9 @@ internal sealed partial class GroupMove(ImmutableArray<string> checkedIds, IRead
 
     public GroupNarrator? Narrator { get; init; }
 
+    /// <summary>Only the explorer has one, since it keeps nothing for a narrator.</summary>
+    public GroupCache? Cache { get; init; }
+
     /// <summary>The member whose heartbeats are lost.</summary>
     public int? CutOff { get; init; }
 
@@ -38,13 +41,13 @@ internal sealed partial class GroupMove(ImmutableArray<string> checkedIds, IRead
 
     public GroupMove Put(MemberNode member)
     {
-        Members = Members.SetItem(member.Setup.Index, member);
+        Members = Members.SetItem(member.Setup.Index, Cache?[member].Node ?? member);
         return this;
     }
 
     public GroupMove Put(CoordinatorNode coordinator)
     {
-        Coordinator = coordinator;
+        Coordinator = Cache?[coordinator].Node ?? coordinator;
         return this;
     }
 
@@ -59,9 +62,10 @@ internal sealed partial class GroupMove(ImmutableArray<string> checkedIds, IRead
 
     public GroupMove Give(int m, ConsumerInput input)
     {
-        var (next, step, errands) = Members[m].Take(input);
+        var (next, step, errands) = Cache?.Take(Members[m], input) ?? Members[m].Take(input);
         Narrator?.Add(Members[m], input, step);
-        Put(next).Reach(Assigned, step.Effects.Any(effect => effect is Assign));
+        _hasAssigned |= step.Effects.Any(effect => effect is Assign);
+        Put(next).Reach(Assigned, _hasAssigned);
         if (narrates)
             foreach (var notice in step.Effects.OfType<NotifyUser>()) Log($"{m + 1}: {notice.Text}");
         foreach (var errand in errands)
@@ -83,18 +87,21 @@ internal sealed partial class GroupMove(ImmutableArray<string> checkedIds, IRead
 
     public GroupMove Give(GroupInput input)
     {
-        var (before, (next, step, writes, answers)) = (Group, Coordinator.Take(input));
+        var (before, (next, step, _, answers)) = (Group, Cache?.Take(Coordinator, input) ?? Take(Coordinator, input));
         Narrator?.Add(Coordinator, input, step);
-        Coordinator = HasClock ? next : next with { State = next.State.WithTimes(_ => 0) };
+        Coordinator = next;
         Reach(Rebalanced, before is { Generation: > 0 } && Group?.Generation > before.Generation);
         if (HasClock && before is not null) CheckRemovals(before);
         foreach (var answer in answers) Deliver(answer);
-        foreach (var write in HasClock ? writes : []) Commit(write);
-        return this;
+        return HasClock && !Coordinator.Writes.IsEmpty ? Commit() : this;
     }
 
-    public GroupMove Commit(Append write) =>
-        Store(write).Log($"the log has committed the append").Give(new Appended(write.Number, 0));
+    /// <summary>Commits the oldest write.</summary>
+    public GroupMove Commit()
+    {
+        Store(Coordinator.Writes[0]).Log($"the log has committed the append");
+        return Give(new Appended(Coordinator.Writes[0].Number, 0));
+    }
 
     /// <summary>Elects another broker, whose log has the first <paramref name="kept"/> unfinished writes.</summary>
     public GroupMove FailOver(int kept)
@@ -113,12 +120,23 @@ internal sealed partial class GroupMove(ImmutableArray<string> checkedIds, IRead
         return Log($"the coordinator has read its log");
     }
 
+    public static CoordinatorStep Take(CoordinatorNode node, GroupInput input)
+    {
+        var step = node.Take(input);
+        return node.Keeps != KeptAlarms.None || ReferenceEquals(step.Next.State, node.State) ? step
+            : step with { Next = step.Next with { State = step.Next.State.WithTimes(_ => 0) } };
+    }
+
     /// <summary>The log stays compacted and sorted, so that logs with the same content are one state.</summary>
+    public static CoordinatorNode Stored(CoordinatorNode node, Append write) => node with
+    {
+        Log = [.. node.Storing(write.Records).Compacted().Log.OrderBy(record => (record as OffsetRecord)?.Partition)],
+    };
+
     private GroupMove Store(Append write)
     {
         CheckWrite(write);
-        var log = Coordinator.Storing(write.Records).Compacted().Log;
-        return Put(Coordinator with { Log = [.. log.OrderBy(record => (record as OffsetRecord)?.Partition)] });
+        return Put(Cache?.Store(Coordinator, write) ?? Stored(Coordinator, write));
     }
 
     private void Deliver(Answer answer)

@@ -131,7 +131,7 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
     {
-        if ((Group?.Generation ?? 0) <= _setup.Generations) AddMoves(moves);
+        if (!IsOver) AddMoves(moves);
     }
 
     private void AddMoves(List<Move> moves)
@@ -166,7 +166,7 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
             Heartbeat => Begin().Log($"{m + 1} beats").Give(m, new Ticked(0)),
             Read => Begin().Send(_members[m].Fetch()),
             Commit => CommitOffset(_members[m], new("t", move.Detail)),
-            Store when !Writes.IsEmpty => Begin().Commit(Writes[0]),
+            Store when !Writes.IsEmpty => Begin().Commit(),
             RebalanceTimeout when CanRebalanceTimeOut() =>
                 Begin().Log($"the rebalance stops waiting").Give(new RebalanceDue(Name, 0)),
             Evict when move.Other < _members.Length && CanEvict(move.Other, move.Detail) =>
@@ -184,6 +184,7 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
         if (move.Kind == Crash) next._crashes--;
         if (move.Kind == FailOver) next._failovers--;
         if (IsStall(move)) next._stalls--;
+        next._isCovered = Covers(move, next);
         return next;
     }
 
@@ -191,8 +192,13 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
     public ulong Fingerprint(ulong seed)
     {
         var f = new Fingerprint(seed);
-        f.Add(_coordinator);
-        foreach (var member in _members) f.Add(member);
+        if (_cache is not null && IsOver) return f.Value;
+        if (_cache is not null) AddLiveParts(ref f, _cache);
+        else
+        {
+            f.Add(_coordinator);
+            foreach (var member in _members) f.Add(member);
+        }
         f.Add(_seen);
         f.Add(_commits);
         f.Add(_crashes);
@@ -206,6 +212,7 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
         Coordinator = _coordinator,
         Members = _members,
         Seen = _seen,
+        Cache = _cache,
         Narrator = _narrator,
         Broken = Broken,
         Reached = Reached,
@@ -251,7 +258,9 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
     {
         for (var m = 0; m < _members.Length; m++)
             if (_members[m].IsUp && _members[m].State.Member == id) return m;
-        return -1;
+        // A newcomer learns its id only from the response for which it waits.
+        var waiter = MemberNode.SenderOf(Group?.Members.GetValueOrDefault(id)?.JoinToken ?? AbandonedRequests.Token);
+        return waiter >= 0 && _members[waiter].IsUp ? waiter : -1;
     }
 
     /// <summary>Returns whether the group's rebalance is waiting only for members that have died.</summary>
