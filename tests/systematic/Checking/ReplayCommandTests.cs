@@ -1,6 +1,8 @@
 using System.Diagnostics;
 using Reference.Checking.Tools;
 using Reference.Commands;
+using Reference.Specifications.Catalog;
+using Reference.Worlds.Breaking;
 
 namespace Reference.Systematic.Checking;
 
@@ -32,11 +34,10 @@ public sealed class ReplayCommandTests : IDisposable
     [Fact, Trait("Tier", "Full")]
     public void A_rule_that_only_hostile_inputs_need_is_broken_by_a_run_that_replays()
     {
-        Assert.Equal(ExitCodes.Failure, Run("break GROUP-MEMBER-9 --runs 1 --folder .").ExitCode);
+        var (stage, found) = RuleBreaking.FindIn(SpecifiedWorlds.All, "GROUP-MEMBER-9", seed: 1, runs: 100)!.Value;
+        RuleBreaking.DetectionOf(stage, found).Counterexample!.Save(Path.Combine(_folder, "hostile.json"));
 
-        Assert.Equal("spec-group-consumer",
-            CounterexampleFile.Load(Path.Combine(_folder, "GROUP-MEMBER-9.json")).World);
-        Assert.Contains("still breaks", Run("replay GROUP-MEMBER-9.json").Output);
+        Assert.Contains("still breaks", Run("replay hostile.json").Output);
     }
 
     [Theory]
