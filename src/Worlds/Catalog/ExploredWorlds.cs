@@ -157,6 +157,9 @@ public static class ExploredWorlds
             "a consumer group: 2 members, 1 partition, 2 generations, 2 commits, 1 crash, 1 new coordinator, 1 slow "
             + "member",
             GroupWorlds.Group(members: 2, partitions: 1)),
+        Of("group-2-cooperative",
+            "a consumer group: 2 cooperative members, 2 partitions, 3 generations, 2 commits, 1 slow member",
+            GroupWorlds.Group(members: 2, generations: 3, crashes: 0, failovers: 0) with { IsCooperative = true }),
         Of("group",
             "a consumer group: 3 members, 2 partitions, 2 generations, 2 commits, 1 crash, 1 new coordinator, "
             + "1 slow member",
@@ -168,6 +171,10 @@ public static class ExploredWorlds
             "a consumer group with clocks: 2 static members, 2 generations, 1 crash",
             narrates => new TimedGroup(
                 GroupWorlds.TimedGroup(generations: 2, isStatic: true) with { Narrates = narrates })),
+        ExploredWorld.Of("timed-group-delay",
+            "a consumer group with clocks: 2 members, an initial delay, 1 generation",
+            narrates => new TimedGroup(
+                GroupWorlds.TimedGroup(generations: 1, crashes: 0).WithInitialDelay() with { Narrates = narrates })),
         ExploredWorld.Of("timed-group-more",
             "a consumer group with clocks: 2 members, 3 generations, 1 crash",
             narrates => new TimedGroup(GroupWorlds.TimedGroup() with { Narrates = narrates })) with { IsLong = true },

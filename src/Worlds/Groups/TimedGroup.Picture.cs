@@ -41,7 +41,7 @@ public sealed partial record TimedGroup : IPlayable<TimedGroup>
         if (before.FirstAction(move) is { } action) report.Add(action, isFault: move.Kind is Crash or CrashPending);
         if (move.Kind is Tick or Wait)
             report.AddTime(Column, Words.Count(Math.Max(1, move.Detail), "second"));
-        var correct = new Coordinator(TimedGroupSetup.CoordinatorSettings);
+        var correct = new Coordinator(_setup.CoordinatorSettings);
         return report.Record(() => (before with { _narrator = new(report, _members, correct) }).Play(move));
     }
 

@@ -26,7 +26,7 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
     /// to the current time, so past times are negative.</summary>
     internal const long LongAgoMs = -(2 * MaxPollMs) - (2 * TickMs);
 
-    internal static GroupSettings CoordinatorSettings { get; } = new(MinSessionTimeoutMs: 0, InitialDelayMs: 0);
+    private static readonly GroupSettings NoDelay = new(MinSessionTimeoutMs: 0, InitialDelayMs: 0);
 
     /// <summary>The numbers of the invariants to evaluate, such as GROUP-INV-7. If the list is empty, all invariants
     /// are evaluated.</summary>
@@ -36,7 +36,9 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
     public bool Narrates { get; init; } = true;
 
     /// <summary>The state machine of the coordinator.</summary>
-    public Coordinator Coordinator { get; } = Rules.New<Coordinator>(CoordinatorSettings);
+    public Coordinator Coordinator { get; private init; } = Rules.New<Coordinator>(NoDelay);
+
+    internal GroupSettings CoordinatorSettings { get; private init; } = NoDelay;
 
     /// <summary>One state machine for each member of the consumer group.</summary>
     public ImmutableArray<GroupConsumer> Consumers { get; } =
@@ -47,6 +49,13 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
     /// <remarks>The limit is doubled for static members, because the coordinator keeps waiting until at least one
     /// member rejoins.</remarks>
     internal long LongestRebalanceMs => IsStatic ? 2 * MaxPollMs : MaxPollMs;
+
+    /// <summary>Lets an empty group wait for more members, as brokers do by default.</summary>
+    internal TimedGroupSetup WithInitialDelay()
+    {
+        var settings = NoDelay with { InitialDelayMs = TickMs };
+        return this with { CoordinatorSettings = settings, Coordinator = Rules.New<Coordinator>(settings) };
+    }
 
     internal MemberNode Member(int m) =>
         new(new MemberSetup(Consumers[m], MemberSettings(m, IsStatic, SessionTimeoutMs), m, Members, MustKnowId: true));
