@@ -22,8 +22,6 @@ public sealed partial class ControllerWorld
     private ImmutableHashSet<(PartitionId, BrokerEpoch)> _hosted = [];
 
     private ImmutableHashSet<(PartitionId Id, BrokerId Broker)> _deleted = [];
-    private ImmutableArray<RegisteredBroker> _connections = [];
-    private ImmutableArray<Send> _sent = [];
     private int _lastCorrelation;
 
     private IEnumerable<BrokerId> Registered => RandomTopics.Brokers.Where(id => ZnodeOf(id) is not null);
@@ -106,11 +104,10 @@ public sealed partial class ControllerWorld
 
     private void Respond(ImmutableArray<Send> sends, bool canFail)
     {
-        foreach (var send in sends.Where(send => _sent.Contains(send)))
+        foreach (var send in sends.Where(send => Sent.Contains(send)))
         {
             var (id, request, isLost) = (send.To, send.Request, canFail && Dice.OneIn(3));
             var error = isLost && Dice.OneIn(2) ? ErrorCode.None : Receive(id, request);
-            _sent = _sent.Remove(send);
             if (isLost || error != ErrorCode.None) _retrying = _retrying.Add(request.BrokerEpoch.Value);
             else if (request is LeaderAndIsr roles)
                 _hosted = _hosted.Union(roles.Partitions.Select(order => (order.Partition, request.BrokerEpoch)));
@@ -144,7 +141,4 @@ public sealed partial class ControllerWorld
         _brokers = _brokers.SetItem(id.Value, broker with { Seen = seen });
         return error;
     }
-
-    private void Disconnect(BrokerId id, params ReadOnlySpan<RegisteredBroker> successor) => (_connections, _sent) =
-        (_connections.RemoveAll(broker => broker.Id == id).AddRange(successor), _sent.RemoveAll(send => send.To == id));
 }

@@ -28,7 +28,7 @@ public sealed partial class ControllerWorld
     {
         var id = AnyBroker();
         var epoch = Dice.OneIn(OddValueRarity) ? new(Dice.Near(EpochOf(id).Value)) : EpochOf(id);
-        if (Dice.OneIn(2)) Fire(_timers.OfType<RebalanceLeaders>());
+        if (Dice.OneIn(2)) Fire(_node.Alarms.OfType<RebalanceLeaders>());
         Give(Dice.AnyOf<Input>(new ControlledShutdown(NewCall(), id, epoch), new ConnectionRefused(id, epoch),
             new ElectPreferred([]), new ElectPreferred(Random.Partitions())));
     }
@@ -36,7 +36,7 @@ public sealed partial class ControllerWorld
     /// <summary>Gives the controller several inputs while it waits for ZooKeeper.</summary>
     private void RaceWithEnsemble()
     {
-        for (var rounds = Dice.AnyOf(0, 0, 3); rounds > 0; rounds--) Respond(_sent, canFail: false);
+        for (var rounds = Dice.AnyOf(0, 0, 3); rounds > 0; rounds--) Respond(Sent, canFail: false);
         if (Dice.OneIn(2)) Give(new ElectPreferred([]));
         foreach (var id in Random.Replicas(Dice.Below(3))) Give(new ConnectionRefused(id, EpochOf(id)));
     }
@@ -47,13 +47,13 @@ public sealed partial class ControllerWorld
         AskAboutTopics();
         AskToMoveLeaders();
         OperatorActs();
-        var (id, before) = (AnyBroker(), _state);
-        var epoch = _sent.FirstOrDefault(send => send.To == id) is { } open ? new(open.Request.BrokerEpoch.Value - 1)
+        var (id, before) = (AnyBroker(), _node.State);
+        var epoch = Sent.FirstOrDefault(send => send.To == id) is { } open ? new(open.Request.BrokerEpoch.Value - 1)
             : EpochOf(id);
         Give(Dice.AnyOf<Input>(new Unanswered(id, epoch), new Answered(id, epoch, ErrorCode.None, [])));
         Require("CTRL-SEND-2", "a response from an earlier registration changes nothing",
             _controller is Overwhelmed      // any input may let it go on with work that it has put off
-            || Kernel.Fingerprint.Of(before) == Kernel.Fingerprint.Of(_state));
+            || Kernel.Fingerprint.Of(before) == Kernel.Fingerprint.Of(_node.State));
     }
 
     private void NoteRequest(Input input, ImmutableArray<Effect> effects, Write? denied)

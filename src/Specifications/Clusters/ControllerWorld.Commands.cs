@@ -10,16 +10,16 @@ public sealed partial class ControllerWorld
     {
         var (to, request) = send;
         Require("CTRL-SEND-2", "a broker gets one request at a time, and none during the pause after a failure",
-            _sent.All(other => other.To != to) && !_retrying.Contains(request.BrokerEpoch.Value));
+            Sent.All(other => other.To != to) && !_retrying.Contains(request.BrokerEpoch.Value));
         Require("CTRL-SEND-1", "a request names the controller's own epoch and the receiver's current registration",
             _isActive && (request.Controller, request.ControllerEpoch) == (Me, _wonEpoch)
-            && request.BrokerEpoch.Value == HeardEpoch(to) && _connections.Any(b => b.Epoch == request.BrokerEpoch));
+            && request.BrokerEpoch.Value == HeardEpoch(to)
+            && _node.Connections.Any(b => b.Epoch == request.BrokerEpoch));
         Require("CTRL-SEND-1", "a broker gets no more commands at once than the limit allows",
             SimulatedBroker.CommandsIn(request).Count() <= Settings.PartitionsPerRequest);
         Require("CTRL-META-2", "a broker gets the metadata before any command", request is UpdateMetadata
             || HeardBroker(Me) is null || EpochOf(to) != request.BrokerEpoch
             || _brokers[to.Value].Seen is var seen && seen.MetadataBrokerEpoch == request.BrokerEpoch);
-        _sent = _sent.Add(send);
         switch (request)
         {
             case UpdateMetadata update:
@@ -83,12 +83,12 @@ public sealed partial class ControllerWorld
             "a topic's znodes go only on request, when no replica has a log and no broker lists it",
             _doomed.Contains(topic)
                 && PartitionsOf(topic, Heard).All(p => p.Replicas.All(r => _deleted.Contains((p.Id, r)))
-                && !_sent.Any(send => send.Request is UpdateMetadata update
+                && !Sent.Any(send => send.Request is UpdateMetadata update
                     && update.Partitions.Any(o => o.Partition == p.Id))));
     }
 
     /// <summary>The brokers that the controller's requests reach, as far as it can know.</summary>
-    private IEnumerable<SimulatedBroker> Listeners => _connections
+    private IEnumerable<SimulatedBroker> Listeners => _node.Connections
         .Where(b => b.Epoch == EpochOf(b.Id) && !_retrying.Contains(b.Epoch.Value))
         .Select(b => _brokers[b.Id.Value]).Where(broker => broker.Seen.ControllerEpoch <= _wonEpoch);
 }

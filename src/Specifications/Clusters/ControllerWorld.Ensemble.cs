@@ -1,5 +1,6 @@
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Clusters;
 
@@ -16,7 +17,7 @@ public sealed partial class ControllerWorld
 
     private BrokerSet _suspected = [];
 
-    private int StoredEpoch => (_ensemble[MetadataKey.ControllerEpoch]?.Value as ControllerEpochZnode)?.Epoch ?? 0;
+    private int StoredEpoch => _ensemble.Store.ControllerEpoch();
 
     private MetadataNode? Seat => _ensemble[MetadataKey.Controller];
 
@@ -45,11 +46,10 @@ public sealed partial class ControllerWorld
     {
         for (; requests > 0 && !_ensemble.Requests.IsEmpty; requests--)
         {
-            var (before, seat, epoch, request) = (_ensemble.Store, Seat, StoredEpoch, _ensemble.Requests.Peek());
-            _ensemble = _ensemble.Serve();
-            if (_ensemble.Store.Zxid == before.Zxid) continue;
-            RequireAll(MetadataStore.Invariants, _ensemble.Store);
-            RequireAll(MetadataStore.StepInvariants, (before, _ensemble.Store));
+            var (seat, epoch, request) = (Seat, StoredEpoch, _ensemble.Requests.Peek());
+            _ensemble = _ensemble.Serve(out var change);
+            if (change is null) continue;
+            Report(change.Judge([])?.Broken);
             if (seat is null && Seat is not null) _wonEpoch = StoredEpoch;
             else if (seat is not null && Seat is null)
                 Require("CTRL-SEAT-2",

@@ -141,7 +141,7 @@ public sealed partial class ControllerWorld
 
     private void EndTerm()
     {
-        (_isActive, _wasDenied, _connections, _sent, _duties) = (false, false, [], [], []);
+        (_isActive, _wasDenied, _duties) = (false, false, []);
         (_unreachable, _stopping, _retrying, _deleted, _vanished) = ([], [], [], [], []);
     }
 }

@@ -11,8 +11,8 @@ public sealed partial class ControllerWorld
     /// <summary>What must have been true at some moment before the next calm.</summary>
     private ImmutableArray<(string Rule, string Claim, Func<ControllerWorld, bool> IsDone)> _duties = [];
 
-    private bool IsIdle => _ensemble.IsIdle && _sent.IsEmpty
-        && _retrying.All(epoch => !_connections.Any(b => b.Epoch.Value == epoch));
+    private bool IsIdle => _ensemble.IsIdle && Sent.IsEmpty
+        && _retrying.All(epoch => !_node.Connections.Any(b => b.Epoch.Value == epoch));
 
     private void Owe(string rule, string claim, Func<ControllerWorld, bool> isDone)
     {
@@ -23,8 +23,8 @@ public sealed partial class ControllerWorld
     {
         RunEnsemble(RepliesPerRound);
         foreach (var id in Registered.Where(id => IsOverwritten(ZnodeOf(id)))) Register(id);
-        Fire(_timers.OfType<RetryBroker>());
-        Respond(_sent, canFail: false);
+        Fire(_node.Alarms.OfType<RetryBroker>());
+        Respond(Sent, canFail: false);
     }
 
     private void Recover()
@@ -58,7 +58,7 @@ public sealed partial class ControllerWorld
         Require("CTRL-INV-9", "the controller reads every change, and is connected to each registered broker",
             HeardPartitions().Select(Kept).SequenceEqual(StoredPartitions().Select(Kept))
             && HeardTopics.All(t => Heard(MetadataKey.TopicSettings(t)) == _ensemble[MetadataKey.TopicSettings(t)])
-            && _connections.Select(b => b.Epoch).Order().SequenceEqual(registered.Select(EpochOf).Order()));
+            && _node.Connections.Select(b => b.Epoch).Order().SequenceEqual(registered.Select(EpochOf).Order()));
         foreach (var p in KeptPartitions())
             Require("CTRL-LIVE-2", "the fittest live replica leads, and no dead or stopping follower holds up commits",
                 IsSettled(p), () => $"{p.Id} on [{string.Join(',', p.Replicas)}] stays at {p.State}");
@@ -66,7 +66,7 @@ public sealed partial class ControllerWorld
             "the controller removes each note that it has dealt with, and keeps its timer for preferred leaders",
             store.List(MetadataKey.IsrChanges).IsEmpty && _ensemble[MetadataKey.PreferredElection] is null
             && _doomed.SetEquals(store.List(MetadataKey.Deletions))
-            && _timers.Contains(new RebalanceLeaders()) == Settings.AutoLeaderRebalance);
+            && _node.Alarms.Contains(new RebalanceLeaders()) == Settings.AutoLeaderRebalance);
         Expect(ControllerProgress.LossReportsAreCleared, store);
         Expect(ControllerProgress.ClientsAreAnswered, _shutdowns.Length + _deferred.Length);
         CheckMovesAtCalm();
@@ -76,8 +76,8 @@ public sealed partial class ControllerWorld
 
     private void CheckBrokers()
     {
-        var idle = Registered.Where(id => _sent.All(send => send.To != id) && !_brokers[id.Value].NeedsRestart
-            && !(_retrying.Contains(HeardEpoch(id)) && _timers.Contains(new RetryBroker(id)))).ToList();
+        var idle = Registered.Where(id => Sent.All(send => send.To != id) && !_brokers[id.Value].NeedsRestart
+            && !(_retrying.Contains(HeardEpoch(id)) && _node.Alarms.Contains(new RetryBroker(id)))).ToList();
         foreach (var id in idle)
         {
             var broker = _brokers[id.Value];
@@ -96,7 +96,7 @@ public sealed partial class ControllerWorld
                         : !IsStopping(id) || p.State!.Isr.Contains(id) || IsWrittenByLeader(p)));
         }
         // No client waits for a broker whose last request has failed.
-        if (_sent.IsEmpty)
+        if (Sent.IsEmpty)
             Expect(ControllerProgress.ClientsAreAnswered,
                 _wishes.GroupBy(wish => wish.Call).Count(call => call.All(IsOver)));
         if (idle.Count == Registered.Count() && !_wasDenied && _doomed.All(t => HeardAssignment(t)!.Moves.IsEmpty))

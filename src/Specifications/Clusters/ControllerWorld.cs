@@ -3,6 +3,7 @@ using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Specifications.Events;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Clusters;
 
@@ -21,9 +22,9 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
         new("the ensemble works", w => w.Serve(w.Dice.AnyOf(1, 2, 3, 8)), w => !w._ensemble.Requests.IsEmpty),
         new("a reply arrives", w => w.Deliver(), w => !w._ensemble.Replies.IsEmpty),
         new("several replies arrive", w => w.RunEnsemble(w.Dice.AnyOf(2, 4, 50)), w => !w._ensemble.IsIdle),
-        new("the controller catches up", w => w.CatchUp(), w => !w._ensemble.IsIdle || !w._sent.IsEmpty),
-        new("brokers respond", w => w.Respond(w.Dice.SomeOf(w._sent), canFail: true), w => !w._sent.IsEmpty),
-        new("timers fire", w => w.Fire(w.Dice.SomeOf(w._timers)), w => !w._timers.IsEmpty),
+        new("the controller catches up", w => w.CatchUp(), w => !w._ensemble.IsIdle || !w.Sent.IsEmpty),
+        new("brokers respond", w => w.Respond(w.Dice.SomeOf(w.Sent), canFail: true), w => !w.Sent.IsEmpty),
+        new("timers fire", w => w.Fire(w.Dice.SomeOf(w._node.Alarms)), w => !w._node.Timers.IsEmpty),
         new("connect", w => w.Connect(), w => !w._ensemble.IsConnected || w.StoredEpoch == int.MaxValue),
         new("another candidate acts", w => w.ChangeController(), w => !w.HoldsSeat),
         new("the controller seems dead", w => w.SuspectController(), w => !w.HoldsSeat && w._ensemble.IsConnected),
@@ -63,8 +64,7 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
 
     private readonly ControllerFence _fence = rules.New<ControllerFence>();
     private Controller _controller = null!;
-    private ControllerState _state = ControllerState.Initial;
-    private ImmutableArray<Alarm> _timers = [];
+    private ControllerNode _node = ControllerNode.Started;
 
     /// <summary>Without deletions and moves, partitions live longer and go through more elections.</summary>
     private bool _deletesTopics, _movesPartitions;
@@ -81,6 +81,8 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
     {
         protected override int Bulk => 2;
     }
+
+    private ImmutableArray<Send> Sent => _node.Awaited;
 
     private RandomTopics Random => new(Dice, OddValueRarity);
 
@@ -120,22 +122,26 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
     {
         if (Broken is not null) return;
         Note(() => $"the controller learns: {input}");
-        var step = _controller.Take(_state, input);
-        Pin(input, step.Effects);
-        RequireAll(ControllerState.Invariants, step.State);
-        if (step.Effects.Any(effect => effect is Write))
-            RequireAll(ControllerState.StepInvariants, (_state, step.State));
-        if (_controller.Refuses(_state, input, step) is { } refusal)
-            Report(new(PartitionJudge.Invariant, PartitionJudge.Claim, $"{refusal}"));
-        _state = step.State;
-        if (IsCalm) foreach (var goal in ControllerState.Goals) Reach(goal.Name, goal.Reached(_state));
+        var step = _node.Decide(_controller, input);
+        (_node, var effects) = (step.Node, step.Taken.Effects);
+        Pin(input, effects);
+        Report(step.Judge([])?.Broken);
+        if (Planted.IsIn(_controller)) Report(step.Judge([PartitionJudge.Invariant])?.Broken);
+        if (IsCalm) foreach (var goal in ControllerState.Goals) Reach(goal.Name, goal.Reached(_node.State));
 
         var denied = input is Denied { IsWrite: true } ? _writes[0].Write : null;
         Hear(input);
         NoteElectionReasons(input);
-        NoteRequest(input, step.Effects, denied);
-        CheckSeat(input, step.Effects, denied);
-        foreach (var effect in step.Effects) CarryOut(effect, input, step.Effects.Any(e => e is Resign));
+        NoteRequest(input, effects, denied);
+        CheckSeat(input, effects, denied);
+        foreach (var effect in effects)
+        {
+            Check(effect, input, effects.Any(e => e is Resign));
+            step.Run(effect);
+            _node = step.Node;
+        }
+        _ensemble = _ensemble.Ask(step.ToStore);
+        if (step.StartsOver) StartOverLater();
         CheckAnswersAreDue(input);
         _duties = _duties.RemoveAll(duty => duty.IsDone(this));
         _failed = [];
@@ -143,43 +149,34 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
         if (IsCalm && Broken is null && (_controller is not Overwhelmed || IsIdle)) CheckCalm();
     }
 
-    private void CarryOut(Effect effect, Input input, bool resigns)
+    private void Check(Effect effect, Input input, bool resigns)
     {
         Note(() => $"the controller acts: {effect}");
         foreach (var goal in RareEffects) Reach(goal.Name, goal.Reached(effect));
-        if (effect is Watch or Read or List or Write) _ensemble = _ensemble.Ask(effect);
         switch (effect)
         {
             case Write write: CheckWrite(write, input); break;
-            case SetAlarm set: SetTimer(set); break;
+            case SetAlarm set: CheckTimer(set); break;
             case AnswerTopics a: CheckAnswer(a.Call, [.. a.Topics.Select(t => (t.Topic, t.Error))]); break;
             case AnswerPartitions a:
                 CheckAnswer(a.Call,
                 [.. a.Partitions.Select(p => ($"{p.Partition}", p.Error))]); break;
             case AnswerShutdown answer: CheckAnswer(answer, input, resigns); break;
-            case ConnectBroker connect: Disconnect(connect.Broker.Id, connect.Broker); break;
-            case DisconnectBroker disconnect: Disconnect(disconnect.Broker); break;
             case Send send: CheckSend(send); break;
             case Activate: (_isActive, _judged) = (true, []); break;
             case Resign: EndTerm(); break;
-            case StartOver: StartOverLater(); break;
         }
     }
 
-    private void SetTimer(SetAlarm set)
+    private void CheckTimer(SetAlarm set)
     {
         Require("CTRL", "retries and the checks for preferred leaders wait as long as the settings say",
             set.Alarm is CallDue || (_controller is Overwhelmed && set.Alarm is RetryBroker && set.AfterMs > 0)
             || set.AfterMs == (set.Alarm is RetryBroker ? Settings.RetryMs : Settings.LeaderImbalanceCheckMs));
-        _timers = _timers.Remove(set.Alarm).Add(set.Alarm);
     }
 
     private void Fire(IEnumerable<Alarm> timers)
     {
-        foreach (var timer in timers)
-        {
-            _timers = _timers.Remove(timer);
-            Give(new AlarmFired(timer));
-        }
+        foreach (var timer in timers) Give(new AlarmFired(timer));
     }
 }

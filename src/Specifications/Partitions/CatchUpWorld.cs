@@ -1,6 +1,8 @@
 using Reference.Checking;
+using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Partitions;
 
@@ -21,7 +23,7 @@ internal sealed class CatchUpWorld(Replica replica) : RandomWorld<CatchUpWorld>,
 
     private static readonly BrokerId LeaderId = new(2);
 
-    private ReplicaHost _follower = null!;
+    private ReplicaNode _follower = null!;
     private LeaderModel _leader = new(new(0, [], new(0)), []);
 
     /// <summary>The logs of the partition's earlier leaders. In a simulated election, the new leader may start with one
@@ -85,7 +87,7 @@ internal sealed class CatchUpWorld(Replica replica) : RandomWorld<CatchUpWorld>,
     }
 
     private void AnnounceLeader() => Give(new LeaderAndIsrReceived(
-        new(LeaderId, _leader.Epoch, [LeaderId], [], ControllerEpoch: 1, Version: 0), [ReplicaHost.Me, LeaderId], 0));
+        new(LeaderId, _leader.Epoch, [LeaderId], [], ControllerEpoch: 1, Version: 0), [replica.Me, LeaderId], 0));
 
     private void CatchUp()
     {
@@ -94,7 +96,7 @@ internal sealed class CatchUpWorld(Replica replica) : RandomWorld<CatchUpWorld>,
         Reach(InsideBatch, _follower.Disk.End < log.Start && _leader.Batches.Any(b => b.BaseOffset < log.Start));
         for (var left = SpareRequests + _follower.Disk.Epochs.Length; left > 0; left--) Respond(int.MaxValue);
 
-        var copy = _follower.Disk.ToModel();
+        var copy = LogModel.Of(_follower.Disk);
         Report(FollowerCatchesUp.Same("log end", log.End, copy.End));
         Report(FollowerCatchesUp.Same("high watermark", log.End, _follower.State.HighWatermark));
         Report(LogsAreEqual.SameItems(log.Records.TakeLast(copy.Records.Length), copy.Records));
@@ -119,12 +121,11 @@ internal sealed class CatchUpWorld(Replica replica) : RandomWorld<CatchUpWorld>,
 
     private void Give(ReplicaInput input)
     {
-        var step = replica.Take(_follower.State, input);
+        var taken = _follower.Take(replica, input);
+        (_follower, var step) = (taken.Node, taken.Taken);
         Note(() => $"{input}; effects: {string.Join(", ", step.Effects)}");
         Pin(input, step.Effects);
-        _follower = _follower with { State = step.State };
-        foreach (var effect in step.Effects) _follower = _follower.Run(effect);
-
+        Report(taken.Judge([PartitionJudge.Invariant])?.Broken);
         if (step.Effects.Any(effect => effect is TruncateFully)) _copied = [];
         if (step.Effects.Any(effect => effect is AppendFetched))
             _copied = _copied.AddRange(((FetchAnswered)input).Batches);

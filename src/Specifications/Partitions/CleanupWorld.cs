@@ -127,7 +127,7 @@ internal sealed class CleanupWorld : RandomWorld<CleanupWorld>, IWorld<CleanupWo
     private void FindWatermarks()
     {
         BrokerId[] followers = [new(0), new(2), new(3)];
-        var (leader, inSync, own) = (ReplicaHost.Me, Dice.SomeOf(followers), Dice.Below(Small));
+        var (leader, inSync, own) = (PartitionChecks.Me, Dice.SomeOf(followers), Dice.Below(Small));
         var reported = Dice.SomeOf(followers).ToDictionary(broker => broker, _ => (long)Dice.Below(Small));
         Note(() => $"the leader has the offset {own}; followers in sync: {string.Join(',', inSync)}; "
             + $"reported offsets: {string.Join(' ', reported)}");

@@ -1,5 +1,6 @@
 using Reference.Replication;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Partitions;
 
@@ -12,6 +13,9 @@ internal sealed record LogModel(long Start, ImmutableArray<LeaderEpoch> Records,
     public long End => Start + Records.Length;
 
     public LeaderEpoch LastEpoch => EmptyEpoch ?? Records.LastOrDefault(LeaderEpoch.None);
+
+    public static LogModel Of(ReplicaDisk disk) => new(disk.Start,
+        [.. Enumerable.Range((int)disk.Start, (int)(disk.End - disk.Start)).Select(offset => disk.EpochAt(offset))]);
 
     /// <summary>Returns each leader epoch of the log with the offset at which the epoch starts.</summary>
     public IEnumerable<EpochStart> History()

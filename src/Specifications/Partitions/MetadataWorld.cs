@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Partitions;
 
@@ -117,7 +118,7 @@ internal sealed class MetadataWorld : RandomWorld<MetadataWorld>, IWorld<Metadat
         if (!increases || history is null || file.IsEmpty) return;
 
         var disk = ReplicaDisk.EmptyAt(file[0].StartOffset) with { End = file[^1].StartOffset + 1, Epochs = file };
-        CompareHistory(history, disk.ToModel());
+        CompareHistory(history, LogModel.Of(disk));
     }
 
     private void CompareHistory(LeaderEpochs history, LogModel log)

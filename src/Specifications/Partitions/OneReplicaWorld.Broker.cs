@@ -1,32 +1,33 @@
 using Reference.Replication;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Partitions;
 
 /// <summary>The broker that hosts the replica, with its files, timers and restarts.</summary>
 internal sealed partial class OneReplicaWorld
 {
-    private Step<ReplicaState, ReplicaEffect> Run(ReplicaInput input, int maxEffects)
+    private ReplicaStep Run(ReplicaInput input, int maxEffects)
     {
         Note(() => $"at {_nowMs} ms, the replica gets {input}");
-        var step = replica.Take(_host.State, input);
-        Pin(input, step.Effects);
-        _host = _host with { State = step.State };
-        foreach (var effect in step.Effects.Take(maxEffects))
+        var step = _host.Decide(replica, input);
+        Pin(input, step.Taken.Effects);
+        _host = step.Node;
+        foreach (var effect in step.Taken.Effects.Take(maxEffects))
         {
             Note(() => $"effect: {effect}");
             Require("REPL", "the broker can carry out each effect with its current files", Disk.Allows(effect),
                 () => $"'{effect}' is impossible with {Disk}");
             foreach (var goal in EffectGoals) Reach(goal.Name, goal.Reached(effect));
-            _host = _host.Run(effect);
+            step.Run(effect);
+            _host = step.Node;
         }
         return step;
     }
 
     private void Fire(ReplicaAlarm timer)
     {
-        _host = _host with { Timers = _host.Timers.Remove(timer) };
-        if (timer == ReplicaAlarm.LagCheck && Dice.OneIn(2)) _nowMs += Dice.Below((int)ReplicaHost.MaxLagMs + 1);
+        if (timer == ReplicaAlarm.LagCheck && Dice.OneIn(2)) _nowMs += Dice.Below((int)PartitionChecks.MaxLagMs + 1);
         Give(new AlarmFired(timer, _nowMs));
     }
 

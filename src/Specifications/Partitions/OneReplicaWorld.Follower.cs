@@ -15,7 +15,7 @@ internal sealed partial class OneReplicaWorld
     private ReplicaInput LeadersResponse(bool toFetch)
     {
         if (Dice.OneIn(8)) return new LeaderUnreachable(Epoch());
-        var (log, error) = (Disk.ToModel(), Usually(ReplicaError.None, Dice.AnyOf(ReplicaError.OffsetOutOfRange,
+        var (log, error) = (LogModel.Of(Disk), Usually(ReplicaError.None, Dice.AnyOf(ReplicaError.OffsetOutOfRange,
             Dice.AnyOf(ReplicaError.NotLeader, ReplicaError.FencedLeaderEpoch, ReplicaError.UnknownLeaderEpoch))));
         if (!toFetch)
         {
@@ -45,7 +45,7 @@ internal sealed partial class OneReplicaWorld
     private void CheckLeadersResponse(ReplicaInput input, ImmutableArray<ReplicaEffect> effects, OneReplicaWorld before)
     {
         if (input is not (FetchAnswered or EpochEndAnswered or LeaderUnreachable)) return;
-        var (old, log) = (before.Disk.ToModel(), Disk.ToModel());
+        var (old, log) = (LogModel.Of(before.Disk), LogModel.Of(Disk));
         if (!effects.Any(effect => effect is Fetch or AskEpochEnd)) _host = _host with { Request = null };
         if (input is EpochEndAnswered { Error: ReplicaError.None, End: var end })
         {

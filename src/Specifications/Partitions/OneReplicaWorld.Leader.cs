@@ -23,7 +23,7 @@ internal sealed partial class OneReplicaWorld
     private bool HasOnlyDeleted(FollowerModel f) => Math.Max(f.Start, 0) < f.End && f.End <= Disk.Start;
 
     private bool Lags(BrokerId broker, long nowMs) => FollowerOn(broker) is { } follower
-        && follower.End != Disk.End && !follower.WasCaughtUpSince(nowMs - ReplicaHost.MaxLagMs);
+        && follower.End != Disk.End && !follower.WasCaughtUpSince(nowMs - PartitionChecks.MaxLagMs);
 
     private FetchReceived AnyFetch()
     {
@@ -41,7 +41,7 @@ internal sealed partial class OneReplicaWorld
 
     /// <summary>Whether the follower's last record is one that the leader doesn't have.</summary>
     private bool Diverges(FetchReceived fetch) => fetch.LastEpoch != LeaderEpoch.None
-        && Disk.ToModel().Enter(_epoch).AnswerFor(fetch.LastEpoch) is var end
+        && LogModel.Of(Disk).Enter(_epoch).AnswerFor(fetch.LastEpoch) is var end
         && (end.Epoch != fetch.LastEpoch || end.EndOffset < fetch.Offset);
 
     private bool IsFromBeforeRestart(FetchReceived fetch) => fetch.BrokerEpoch.Value < FollowerOn(fetch.Replica)?.Epoch;

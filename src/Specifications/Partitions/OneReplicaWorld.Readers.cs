@@ -17,7 +17,7 @@ internal sealed partial class OneReplicaWorld
     {
         var (answers, wanted) = (effects.OfType<AnswerDelete>().ToList(), oldStart);
         if (input is LogStartMoved moved) wanted = Math.Min(moved.Offset, Committed);
-        if (input is LogStartMoved && wanted > oldStart) _host = _host.Run(new MoveLogStart(wanted));
+        if (input is LogStartMoved && wanted > oldStart) _host = _host with { Disk = Disk.DeleteBelow(wanted) };
         if (input is DeleteRecordsReceived request)
         {
             var offset = request.Offset == -1 ? Committed : request.Offset;
@@ -77,7 +77,7 @@ internal sealed partial class OneReplicaWorld
                 : (-1, LeaderEpoch.None)));
         RequireReason("REPL-FENCE-2", end.Error, faults);
         Require("REPL-EPOCH-2", "an epoch ends where the first record of a later epoch is",
-            end.End == (end.Error == ReplicaError.None ? Disk.ToModel().Enter(_epoch).AnswerFor(asked)
+            end.End == (end.Error == ReplicaError.None ? LogModel.Of(Disk).Enter(_epoch).AnswerFor(asked)
                 : EpochEnd.Undefined));
         if (Leads) CheckTraffic(offset, rack: [.. Dice.SomeOf(Others.Add(Me))]);
         if (Follows)

@@ -3,6 +3,7 @@ using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Specifications.Events;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Partitions;
 
@@ -59,7 +60,7 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
         new("the high watermark is stored", e => e is CheckpointHighWatermark),
     ];
 
-    private ReplicaHost _host = null!;
+    private ReplicaNode _host = null!;
     private ReplicaSettings _settings = null!;
     private long _nowMs;
 
@@ -67,7 +68,7 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
 
     public static IReadOnlyList<string> Goals { get; } = [LagEnds, .. EffectGoals.Select(goal => goal.Name)];
 
-    private static BrokerId Me => ReplicaHost.Me;
+    private static BrokerId Me => PartitionChecks.Me;
 
     private ReplicaDisk Disk => _host.Disk;
 
@@ -95,12 +96,13 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
     private void Give(ReplicaInput input)
     {
         var (before, isStale) = ((OneReplicaWorld)MemberwiseClone(), IsStale(input));
-        var step = Run(input, int.MaxValue);
-        if (step.Effects is [ReadProducers read])
+        var last = Run(input, int.MaxValue);
+        if (last.AwaitsProducers is { } waiting)
         {
             _batches = Disk.Idempotent;
-            step = Run(new ProducersRead(replica.ProducersIn(_batches), read.Waiting), int.MaxValue);
+            last = Run(new ProducersRead(replica.ProducersIn(_batches), waiting), int.MaxValue);
         }
+        var step = last.Taken;
         Require("REPL-FENCE", "a stale or forged message changes nothing",
             !isStale || (step.State == before._host.State && step.Effects.All(IsRefusal)));
         Require("REPL-TRUNC", "only a producer, a leader's response or a deletion changes a log",
@@ -114,12 +116,17 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
         CheckBatches(input, step, before.Disk.End);
         CheckDeletions(input, step.Effects, before.Disk.Start);
         RequireAll(ReplicaInvariants.OfStep, (before._host.State, step.State));
-        if (step.Effects.Any(e => e is WriteIsr) && replica.Refuses(before._host.State, input, step) is { } refusal)
-            Report(new(PartitionJudge.Invariant, PartitionJudge.Claim, $"{refusal}"));
+        if (!IsDeceived(last)) Report(last.Judge([PartitionJudge.Invariant])?.Broken);
         CheckFiles(input);
         CheckRequests(step.Effects);
         CheckReads(Epoch(), Offset(), EpochInLog());
     }
+
+    /// <summary>The proved model assumes that leaders answer truthfully, and that no controller changes an ISR within
+    /// a leader epoch, under a write in flight.</summary>
+    private static bool IsDeceived(ReplicaStep step) => step.Input is FetchAnswered or EpochEndAnswered
+        || (step.ToStore.IsEmpty && step.Node.State is { Lead.Change: { } change, Partition: { } known }
+            && !change.Elr.IsSubsetOf(Candidates(known)));
 
     private bool IsStale(ReplicaInput input) => input switch
     {

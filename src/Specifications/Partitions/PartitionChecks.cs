@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Replication;
 using Reference.Replication.Fetching;
 using Reference.Replication.Replicas;
 using Reference.Worlds.Catalog;
@@ -8,6 +9,11 @@ namespace Reference.Specifications.Partitions;
 /// <summary>Lists the simulations that give partition replicas hostile inputs.</summary>
 public static class PartitionChecks
 {
+    /// <summary>The value of replica.lag.time.max.ms.</summary>
+    internal const long MaxLagMs = 4;
+
+    internal static readonly BrokerId Me = new(1);
+
     public static ImmutableArray<WorldEntry> All { get; } =
     [
         WorldEntry.Of("spec-replica", Areas.Replicas, () => "one replica that gets inputs of every kind", 1,
@@ -26,6 +32,6 @@ public static class PartitionChecks
 
     // The Replica subclasses that reproduce known bugs have no constructor with a ProducerRules parameter.
     private static Replica NewReplica(Rules rules) => rules.ClassOf(typeof(ProducerRules)) == typeof(ProducerRules)
-        ? rules.New<Replica>(ReplicaHost.Me, ReplicaHost.MaxLagMs)
-        : rules.New<Replica>(ReplicaHost.Me, ReplicaHost.MaxLagMs, rules.New<ProducerRules>());
+        ? rules.New<Replica>(Me, MaxLagMs)
+        : rules.New<Replica>(Me, MaxLagMs, rules.New<ProducerRules>());
 }

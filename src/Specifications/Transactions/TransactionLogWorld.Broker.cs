@@ -16,12 +16,6 @@ internal sealed partial class TransactionLogWorld
     private ImmutableArray<TransactionRecord> _log = [];
     private int _read;
 
-    /// <summary>The records that aren't committed yet, oldest first.</summary>
-    private ImmutableArray<Store> _appending = [];
-
-    /// <summary>The markers without a response, also those of earlier terms.</summary>
-    private ImmutableArray<MarkerAnswered> _markers = [];
-
     /// <summary>What the broker has told the coordinator about an id in this term, and what it still owes.</summary>
     private sealed record SeenId
     {
@@ -42,20 +36,16 @@ internal sealed partial class TransactionLogWorld
 
         /// <summary>The partitions whose marker has failed since the last retry.</summary>
         public ImmutableHashSet<PartitionId> Paused { get; init; } = [];
-
-        public long? RetryAtMs { get; init; }
-
-        public long? HoldAtMs { get; init; }
     }
 
     private bool IsServing => _term == TermPhase.Active;
 
     private void Change(string id, Func<SeenId, SeenId> change) => _ids = _ids.SetItem(id, change(_ids[id]));
 
-    private bool IsAppending(string id) => _appending.Any(store => store.IsAwaited && store.Record.Id == id);
+    private bool IsAppending(string id) => _node.Appending.Any(store => store.IsAwaited && store.Record.Id == id);
 
     private bool IsMarking(string id, PartitionId partition) =>
-        _markers.Any(marker => (marker.Epoch, marker.Id, marker.Partition) == (_epoch, id, partition));
+        _node.Markers.Any(m => (m.Marker.CoordinatorEpoch, m.Id, m.Partition) == (_epoch, id, partition));
 
     private void Load()
     {
@@ -87,31 +77,31 @@ internal sealed partial class TransactionLogWorld
     /// without having heard that it had stopped.</summary>
     private void EndTerm()
     {
-        _log = _log.AddRange(_appending.Take(Dice.Below(_appending.Length + 1)).Select(store => store.Record));
-        (_term, _appending) = (TermPhase.Idle, []);
-        foreach (var id in Ids) Change(id, old => new() { RetryAtMs = old.RetryAtMs, HoldAtMs = old.HoldAtMs });
+        _log = _log.AddRange(_node.Appending.Take(Dice.Below(_node.Appending.Length + 1)).Select(s => s.Record));
+        (_term, _node) = (TermPhase.Idle, _node with { Appending = [] });
+        foreach (var id in Ids) Change(id, _ => new());
         if (Dice.OneIn(3)) BeginTerm();
         else Give(new TermEnded(_epoch += Dice.Below(2)));
     }
 
     private void SendStaleInput()
     {
-        var (id, before) = (Dice.AnyIn(Ids), Kernel.Fingerprint.Of(_state));
+        var (id, before) = (Dice.AnyIn(Ids), Kernel.Fingerprint.Of(_node.State));
         var (earlier, ended) = (_epoch - 1, _term == TermPhase.Idle ? _epoch : _epoch - 1);
         var notLoading = _term == TermPhase.Loading ? earlier : _epoch;
         var effects = Give(Dice.AnyOf<TransactionInput>(new TermBegan(_epoch), new TermBegan(earlier),
             new TermEnded(ended), new LoadFinished(notLoading), new TransactionsRead(notLoading, [new(id, null)]),
             new RecordStored(ended, id), new StoreFailed(ended, id, TransactionError.NotAvailable)));
         Require("TXN-LOAD-1", "news of an earlier term changes nothing",
-            effects.IsEmpty && Kernel.Fingerprint.Of(_state) == before);
+            effects.IsEmpty && Kernel.Fingerprint.Of(_node.State) == before);
     }
 
     private void FinishWrite(bool fails)
     {
         var (store, error) =
-            (_appending[0], Dice.AnyOf(TransactionError.NotAvailable, TransactionError.RecordTooLarge));
+            (_node.Appending[0], Dice.AnyOf(TransactionError.NotAvailable, TransactionError.RecordTooLarge));
         var (id, value) = store.Record;
-        _appending = _appending.RemoveAt(0);
+        _node = _node with { Appending = _node.Appending.RemoveAt(0) };
         if (!fails || (error != TransactionError.RecordTooLarge && Dice.OneIn(2))) _log = _log.Add(store.Record);
         if (!store.IsAwaited) return;
 
@@ -121,7 +111,7 @@ internal sealed partial class TransactionLogWorld
         Give(fails ? new StoreFailed(_epoch, id, error) : new RecordStored(_epoch, id));
     }
 
-    private void Send(WriteMarkers send)
+    private void CheckMarkers(WriteMarkers send)
     {
         var (seen, marker) = (_ids[send.Id], send.Marker);
         Require("TXN-MARK-1", "a marker carries the committed decision, its producer and the present term",
@@ -130,20 +120,19 @@ internal sealed partial class TransactionLogWorld
             && send.Partitions.IsSubsetOf(t.Partitions));
         Require("TXN-MARK-1", "a partition gets a marker again only after a failure and a pause",
             send.Partitions.All(p => !IsMarking(send.Id, p) && !seen.Marked.Contains(p) && !seen.Paused.Contains(p)));
-        _markers = _markers.AddRange(send.Partitions.Select(p => new MarkerAnswered(_epoch, send.Id, p, default)));
     }
 
     private void AnswerMarkers(bool canFail)
     {
-        foreach (var marker in Dice.SomeOf(_markers))
+        foreach (var marker in Dice.SomeOf(_node.Markers))
         {
             var result = canFail ? MarkerResult.Failed : Dice.AnyOf(MarkerResult.Written, MarkerResult.Written,
                 MarkerResult.Outdated, MarkerResult.PartitionDeleted);
-            _markers = _markers.Remove(marker);
-            if (marker.Epoch == _epoch && IsServing)
+            _node = _node with { Markers = _node.Markers.Remove(marker) };
+            if (marker.Marker.CoordinatorEpoch == _epoch && IsServing)
                 Change(marker.Id, seen => canFail ? seen with { Paused = seen.Paused.Add(marker.Partition) }
                     : seen with { Marked = seen.Marked.Add(marker.Partition) });
-            Give(marker with { Result = result });
+            Give(new MarkerAnswered(marker.Marker.CoordinatorEpoch, marker.Id, marker.Partition, result));
         }
     }
 }

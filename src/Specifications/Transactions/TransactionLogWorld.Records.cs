@@ -12,7 +12,6 @@ internal sealed partial class TransactionLogWorld
         var (seen, old) = (_ids[id], _ids[id].Logged);
         Require("TXN-LOG-1", "only a serving coordinator writes, in its own term, and one change of an id at a time",
             IsServing && store.Epoch == _epoch && !IsAppending(id) && !seen.IsPaused);
-        _appending = _appending.Add(store);
         if (seen.Writing is { } unsure)
         {
             Require("TXN-LOG-2", "a write that may have reached the log is followed only by itself",

@@ -2,6 +2,7 @@ using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Transactions;
 using Reference.Specifications.Events;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Transactions;
 
@@ -22,12 +23,12 @@ internal sealed partial class TransactionLogWorld(Rules rules)
         new("a producer goes on", w => w.Give(w.NextRequest())),
         new("somebody sends anything", w => w.Give(w.AnyRequest())),
         new("a request arrives again", w => w.RepeatRequest(), w => !w._sent.IsEmpty),
-        new("a record is committed", w => w.FinishWrite(fails: false), w => !w._appending.IsEmpty),
-        new("partitions respond", w => w.AnswerMarkers(canFail: false), w => !w._markers.IsEmpty),
+        new("a record is committed", w => w.FinishWrite(fails: false), w => !w._node.Appending.IsEmpty),
+        new("partitions respond", w => w.AnswerMarkers(canFail: false), w => !w._node.Markers.IsEmpty),
         new("time passes", w => w.Wait()),
         new("the broker takes over", w => w.Load(), w => !w.IsServing),
-        new("!a write fails", w => w.FinishWrite(fails: true), w => !w._appending.IsEmpty),
-        new("!markers fail", w => w.AnswerMarkers(canFail: true), w => !w._markers.IsEmpty),
+        new("!a write fails", w => w.FinishWrite(fails: true), w => !w._node.Appending.IsEmpty),
+        new("!markers fail", w => w.AnswerMarkers(canFail: true), w => !w._node.Markers.IsEmpty),
         new("!the term ends", w => w.EndTerm(), w => w._term != TermPhase.Idle),
         new("!news of an earlier term arrives", w => w.SendStaleInput()),
     ];
@@ -48,7 +49,7 @@ internal sealed partial class TransactionLogWorld(Rules rules)
 
     private TransactionCoordinator _coordinator = null!;
     private TransactionSettings _settings = null!;
-    private TransactionsState _state = TransactionsState.Start;
+    private TransactionNode _node = new(TransactionsState.Start);
     private long _nowMs;
 
     public static IReadOnlyList<string> Kinds { get; } = Events.Kinds();
@@ -73,52 +74,50 @@ internal sealed partial class TransactionLogWorld(Rules rules)
         Note(() => $"at {_nowMs} ms, the coordinator learns: {input}");
         if (input is TransactionRequest request)
             (_waiting, _sent) = (_waiting.Add(request with { Token = _lastToken, NowMs = _nowMs }), _sent.Add(request));
-        var step = _coordinator.Take(_state, input);
-        Pin(input, step.Effects);
-        RequireAll(TransactionsState.Invariants, step.State);
-        RequireAll(TransactionsState.StepInvariants, (_state, step.State));
-        _state = step.State;
-        foreach (var effect in step.Effects) CarryOut(effect, input);
+        var step = _node.Decide(_coordinator, input, _nowMs);
+        (_node, var effects) = (step.Node, step.Taken.Effects);
+        Pin(input, effects);
+        Report(step.Judge([])?.Broken);
+        foreach (var effect in effects)
+        {
+            Check(effect, input);
+            step.Run(effect);
+            _node = step.Node;
+        }
         foreach (var id in Ids) CheckProgress(id, input);
         Require("TXN-LOAD-1", "only a serving coordinator keeps a request waiting",
             _waiting.All(waiting => IsServing && Ids.Contains(waiting.Id)));
-        return step.Effects;
+        return effects;
     }
 
-    private void CarryOut(TransactionEffect effect, TransactionInput input)
+    private void Check(TransactionEffect effect, TransactionInput input)
     {
         Note(() => $"the coordinator acts: {effect}");
         foreach (var goal in RareSteps) Reach(goal.Name, goal.Reached((input, effect)));
-        switch (effect)
-        {
-            case Store store: Append(store, input); break;
-            case WriteMarkers markers: Send(markers); break;
-            case Reply reply: CheckReply(reply, input); break;
-            case SetHoldAlarm alarm: Change(alarm.Id, id => id with { HoldAtMs = alarm.AtMs }); break;
-            case SetRetryAlarm alarm:
-                Require("TXN-LOG-2", "the pause before a retry is as long as the settings say",
-                    alarm.AfterMs == _settings.RetryMs);
-                Change(alarm.Id, id => id with { RetryAtMs = _nowMs + alarm.AfterMs });
-                break;
-        }
+        if (effect is Store store) Append(store, input);
+        if (effect is WriteMarkers markers) CheckMarkers(markers);
+        if (effect is Reply reply) CheckReply(reply, input);
+        Require("TXN-LOG-2", "the pause before a retry is as long as the settings say",
+            effect is not SetRetryAlarm alarm || alarm.AfterMs == _settings.RetryMs);
     }
+
+    private long? HoldAtMs(string id) => _node.Holds.GetValueOrDefault(id);
 
     /// <summary>Moves the clock, often to just around a deadline, and fires some of the timers that are due.</summary>
     private void Wait()
     {
         var (id, seen) = Dice.AnyIn(_ids);
-        var deadline = Dice.AnyOf(seen.HoldAtMs, seen.RetryAtMs, seen.Logged?.StartedMs + seen.Logged?.TimeoutMs,
+        var retryAtMs = _node.Retries.GetValueOrDefault(id);
+        var deadline = Dice.AnyOf(HoldAtMs(id), retryAtMs, seen.Logged?.StartedMs + seen.Logged?.TimeoutMs,
             Dice.OneIn(3) ? seen.Logged?.UpdatedMs + _settings.IdExpirationMs : null);
         _nowMs = Math.Max(_nowMs, Dice.Near(deadline ?? _nowMs + 2));
         if (Dice.OneIn(2)) Give(Dice.AnyOf<TransactionInput>(new TimeoutsDue(_nowMs), new IdExpiryDue(_nowMs)));
-        if (seen.RetryAtMs <= _nowMs)
+        if (retryAtMs <= _nowMs)
         {
-            Change(id, due => due with { RetryAtMs = null, Paused = [], IsPaused = false });
+            Change(id, due => due with { Paused = [], IsPaused = false });
             Give(new RetryDue(id));
         }
-        if (_ids[id].HoldAtMs is not { } holdAtMs || holdAtMs > _nowMs + 1) return;
-        Change(id, due => due with { HoldAtMs = null });
-        Give(new HoldDue(id, _nowMs));
+        if (HoldAtMs(id) <= _nowMs + 1) Give(new HoldDue(id, _nowMs));
     }
 
     /// <summary>Demands that whatever is unfinished has a write, a marker or a timer that will take it further.
@@ -127,7 +126,7 @@ internal sealed partial class TransactionLogWorld(Rules rules)
     {
         if (!IsServing) return;
         var (seen, waiting) = (_ids[id], _waiting.RemoveAll(request => request.Id != id));
-        var (isWriting, hasTimer) = (seen.Writing is not null, seen.RetryAtMs is not null);
+        var (isWriting, hasTimer) = (seen.Writing is not null, _node.Retries.ContainsKey(id));
         Require("TXN-LOG-2", "a write that may have reached the log is repeated until it succeeds",
             !isWriting || (seen.IsPaused ? hasTimer : IsAppending(id)));
         Require("TXN-LIVE-2", "each partition of a decided transaction gets its marker, and then the transaction ends",
@@ -138,8 +137,8 @@ internal sealed partial class TransactionLogWorld(Rules rules)
             waiting.All(request => request is not VerifyRequested && (isWriting || seen.Logged?.IsPrepared == true)));
         Require("TXN-HOLD-1", "a request whose own write isn't under way gets a response in time",
             waiting.Where(request => request.Token != seen.Writer).All(request =>
-                seen.HoldAtMs <= request.NowMs + _settings.HoldMs
-                && !(input is HoldDue due && due.Id == id && seen.HoldAtMs <= _nowMs)));
+                HoldAtMs(id) <= request.NowMs + _settings.HoldMs
+                && !(input is HoldDue due && due.Id == id && HoldAtMs(id) <= _nowMs)));
         Require("TXN-TIMEOUT-1", "a transaction that outlasts its timeout is aborted",
             input is not TimeoutsDue || isWriting || !HasTimedOut(seen.Logged));
         Require("TXN-EXPIRE-1", "an id that nobody uses is deleted",

@@ -3,6 +3,7 @@ using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
 using Reference.Worlds.Ensembles;
+using Reference.Worlds.Nodes;
 using Reference.Worlds.Partitions;
 using Reference.Worlds.Services;
 
@@ -12,13 +13,12 @@ namespace Reference.Worlds.Clusters;
 /// cluster.</summary>
 public sealed partial record ClusterWorld
 {
-    private ClusterWorld CheckStore(MetadataStore before, MetadataStore after)
+    private ImmutableArray<string> CheckedIds => _setup.Partition.CheckedIds;
+
+    private ClusterWorld CheckStore(StoreChange change)
     {
-        var broken = _broken;
-        foreach (var invariant in MetadataStore.Invariants)
-            broken ??= Check(invariant, after, rule => ExplainStore(rule, before, after));
-        foreach (var invariant in MetadataStore.StepInvariants)
-            broken ??= Check(invariant, (before, after), rule => ExplainStore(rule, before, after));
+        var (before, after) = (change.Before, change.After);
+        var broken = _broken ?? Breach.Of(change.Judge(CheckedIds, rule => ExplainStore(rule, before, after)));
         if (StateOf(before) is { } was && StateOf(after) is { } now)
             broken ??= Check(ClusterInvariants.NewLeadersWereInSync, (was, now.Leader),
                 _ => IneligibleLeader(was, now));
@@ -29,19 +29,7 @@ public sealed partial record ClusterWorld
         return _setup.Reassignments == 0 ? world : world.CheckMove(before, after);
     }
 
-    private static int ControllerEpochIn(MetadataStore store) =>
-        store.Read(MetadataKey.ControllerEpoch).Node?.Value is ControllerEpochZnode znode ? znode.Epoch : 0;
-
-    private Breach? CheckController(int i, ControllerState before, ControllerState after)
-    {
-        Breach? broken = null;
-        foreach (var invariant in ControllerState.Invariants)
-            broken ??= Check(invariant, after, rule => ExplainController(rule, i + 1, after));
-        if (!ReferenceEquals(before.Writes, after.Writes)) // otherwise the controller has decided nothing
-            foreach (var invariant in ControllerState.StepInvariants)
-                broken ??= Check(invariant, (before, after), rule => ExplainController(rule, i + 1, after));
-        return broken;
-    }
+    private static int ControllerEpochIn(MetadataStore store) => store.ControllerEpoch();
 
     /// <summary>Checks the partition state in a controller's LeaderAndIsr request against the state that is stored in
     /// ZooKeeper.</summary>

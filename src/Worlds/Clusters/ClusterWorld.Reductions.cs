@@ -1,8 +1,6 @@
 using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
 using Reference.Worlds.Services;
-using Step =
-    Reference.Kernel.Step<Reference.Replication.Controllers.ControllerState, Reference.Replication.Controllers.Effect>;
 
 namespace Reference.Worlds.Clusters;
 
@@ -71,30 +69,28 @@ public sealed partial record ClusterWorld
     /// <summary>Removes the cluster metadata from a controller's requests. Simulated brokers don't need the metadata,
     /// because they have no metadata cache.</summary>
     /// <remarks>The requests themselves stay, because they delay later requests.</remarks>
-    private Step WithoutMetadata(Step step)
+    private ControllerState WithoutMetadata(ControllerState state)
     {
-        if (!_setup.Reduced || _setup.Deletions > 0 || step.State.Outboxes.IsEmpty) return step;
-        var outboxes = step.State.Outboxes;
+        if (KeepsMetadata(state)) return state;
+        var outboxes = state.Outboxes;
         foreach (var (id, outbox) in outboxes)
         {
             var bare = outbox with
             {
                 Metadata = outbox.Metadata.Clear(),
                 BrokersChanged = outbox.BrokersChanged || !outbox.Metadata.IsEmpty,
-                InFlight = outbox.InFlight is null ? null : WithoutMetadata(outbox.InFlight),
+                InFlight = outbox.InFlight is null ? null : WithoutMetadata(outbox.InFlight, state),
             };
             if (bare != outbox) outboxes = outboxes.SetItem(id, bare);
         }
-        return step with
-        {
-            State = step.State with { Outboxes = outboxes },
-            Effects = [.. step.Effects.Select(
-                e => e is Send send ? send with { Request = WithoutMetadata(send.Request) } : e)],
-        };
+        return state with { Outboxes = outboxes };
     }
 
-    private static ControllerRequest WithoutMetadata(ControllerRequest request) => request switch
+    private bool KeepsMetadata(ControllerState s) => !_setup.Reduced || _setup.Deletions > 0 || s.Outboxes.IsEmpty;
+
+    private ControllerRequest WithoutMetadata(ControllerRequest request, ControllerState sender) => request switch
     {
+        _ when KeepsMetadata(sender) => request,
         UpdateMetadata update => update with { Partitions = [], Brokers = [] },
         LeaderAndIsr order => order with { Brokers = [] },
         _ => request,

@@ -3,6 +3,7 @@ using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Nodes;
 using Reference.Worlds.Partitions;
 using Reference.Worlds.Services;
 using ErrorCode = Reference.Replication.Controllers.ErrorCode;
@@ -39,28 +40,23 @@ public sealed partial record ClusterWorld
     {
         var makesEpoch = operations.Any(o => o is CreateEntry { Key.Kind: MetadataKind.Broker });
         var from = makesEpoch ? Stored with { Zxid = Stored.Zxid + 1 } : Stored;
-        var (store, answer, changed) = from.Write(session, operations);
-        if (answer.Error != MetadataError.None) return (this, answer);
-        return (UpdateStore(makesEpoch ? store : store with { Zxid = Stored.Zxid }, changed), answer);
+        var change = StoreChange.Of(from, session, operations, out var answer);
+        return (change is null ? this : UpdateStore(change, makesEpoch), answer);
     }
 
     /// <summary>Replaces the ensemble's data, and notifies the brokers that watch a changed znode.</summary>
-    private ClusterWorld UpdateStore(MetadataStore after, ImmutableArray<MetadataKey> changed)
+    private ClusterWorld UpdateStore(StoreChange change, bool makesEpoch = false)
     {
-        var before = Stored;
-        var lines = changed.Select(k => $"store: {k} = {after.Read(k).Node?.ToString() ?? "deleted"}");
-        var world = this with { _stored = after, _trail = Narrates ? [.. _trail, .. lines] : [] };
-        world = world.CheckStore(before, after);
-        foreach (var key in changed)
+        var after = makesEpoch ? change.After : change.After with { Zxid = Stored.Zxid };
+        var lines = change.Keys.Select(k => $"store: {k} = {after.Read(k).Node?.ToString() ?? "deleted"}");
+        var world = (this with { _stored = after, _trail = Narrates ? [.. _trail, .. lines] : [] }).CheckStore(change);
+        foreach (var key in change.Keys)
         {
-            // only a new or deleted znode changes the list of its parent's children
-            var folder =
-                before.Entries.ContainsKey(key) != after.Entries.ContainsKey(key) ? MetadataStore.FolderOf(key) : null;
+            var watched = change.WatchedAs(key);
             for (var i = 0; i < world._brokers.Length; i++)
             {
                 if (!world.HasSession(i)) continue;
-                world = world.FireWatch(i, key);
-                if (folder is { } f) world = world.FireWatch(i, f);
+                foreach (var fired in watched) world = world.FireWatch(i, fired);
                 if (key == MetadataKey.Broker(Id(i)) && world.Broker(i).WatchesRegistration)
                     world = world.With(i, world.Broker(i) with { WatchesRegistration = false })
                         .StepRegistrar(i, new Changed(key));
@@ -74,12 +70,8 @@ public sealed partial record ClusterWorld
         : this;
 
     /// <summary>Ends a broker's session, and deletes the ephemeral znodes of this session.</summary>
-    private ClusterWorld EndSession(long session, FormattableString line)
-    {
-        var gone = Stored.Entries.Where(e => e.Value.Owner == session).Select(e => e.Key).ToImmutableArray();
-        return (this with { _trail = TrailWith(line) })
-            .UpdateStore(Stored.EndSession(session) with { Zxid = Stored.Zxid }, gone);
-    }
+    private ClusterWorld EndSession(long session, FormattableString line) =>
+        (this with { _trail = TrailWith(line) }).UpdateStore(StoreChange.OfExpiry(Stored, session));
 
     /// <summary>Lets the simulated ZooKeeper execute the next queued request from the controller on broker <c>i</c>.
     /// The queue can start with the two requests "watch znode X" and "read znode X". ZooKeeper executes such a pair in
@@ -87,30 +79,13 @@ public sealed partial record ClusterWorld
     private ClusterWorld ServeController(int i)
     {
         var broker = Broker(i);
-        var request = broker.Requests[0];
-        if (request is Watch watch)
-        {
-            var watching = With(i,
-                broker with { Requests = broker.Requests.RemoveFirst(1), Watches = broker.Watches.Union(watch.Keys) });
-            return WatchesAndReads(broker.Requests) ? watching.ServeController(i) : watching;
-        }
-        if (request is Read { Keys: var keys } && _setup.ReadsOneByOne && broker.ReadSoFar.Length + 1 < keys.Length)
-            return With(i,
-                broker with { ReadSoFar = broker.ReadSoFar.Add(Stored.Read(keys[broker.ReadSoFar.Length])) });
-        var served = With(i, broker with { Requests = broker.Requests.RemoveFirst(1), ReadSoFar = [] });
-        switch (request)
-        {
-            case Read read:
-                return served.StepController(i,
-                    new Found([.. broker.ReadSoFar, .. read.Keys.Skip(broker.ReadSoFar.Length).Select(Stored.Read)]));
-            case List list:
-                return served.StepController(i, new Listed(list.Folder, Stored.List(list.Folder)));
-            case Write write:
-                var (written, answer) = served.Transact(broker.Session, write.Operations);
-                return written.StepController(i, answer);
-            default:
-                throw new InvalidOperationException($"the ensemble can't handle {request}");
-        }
+        var (client, change, response) = new StoreClient(broker.Session, broker.Watches, broker.ReadSoFar)
+            .Serve(Stored, broker.Requests[0], _setup.ReadsOneByOne);
+        var left = client.ReadSoFar.IsEmpty ? broker.Requests.RemoveFirst(1) : broker.Requests;
+        var world = With(i, broker with { Requests = left, Watches = client.Watches, ReadSoFar = client.ReadSoFar });
+        if (change is not null) world = world.UpdateStore(change);
+        if (response is not null) return world.StepController(i, response);
+        return WatchesAndReads(broker.Requests) ? world.ServeController(i) : world;
     }
 
     /// <summary>Returns whether the sequence begins with a request that watches a znode, followed by a request that
@@ -128,10 +103,7 @@ public sealed partial record ClusterWorld
         switch (_replicas.Broker(i).ToStore[0])
         {
             case WriteIsr write:
-                var state = new PartitionState(Id(i), write.LeaderEpoch, write.Isr, write.Elr, write.ControllerEpoch,
-                    write.ExpectedVersion + 1);
-                var (world, answer) = Transact(0,
-                    [new SetEntry(MetadataKey.Partition(Partition), new PartitionEntry(state), write.ExpectedVersion)]);
+                var (world, answer) = Transact(0, [BrokerZnodes.IsrWrite(Partition, Id(i), write)]);
                 if (answer.Error != MetadataError.None)
                     return world with
                     {
@@ -144,8 +116,7 @@ public sealed partial record ClusterWorld
                 if (!_setup.NotifiesIsrChanges) return world;
                 // One note at a time saves states, but a move needs each of them.
                 if (_setup.Reassignments == 0 && !Stored.List(MetadataKey.IsrChanges).IsEmpty) return world;
-                var name = $"isr_change_{(_setup.Reassignments == 0 ? 1 : version)}";
-                var notice = new CreateEntry(MetadataKey.IsrChange(name), new PartitionList([Partition]));
+                var notice = BrokerZnodes.IsrNote(Partition, _setup.Reassignments == 0 ? 1 : version);
                 return world.Transact(0, [notice]).World;
             case ReadState read:
                 return this with
@@ -158,9 +129,7 @@ public sealed partial record ClusterWorld
         }
     }
 
-    private static PartitionState? StateOf(MetadataStore store) =>
-        store.Read(MetadataKey.Partition(Partition)).Node is { Value: PartitionEntry entry } node
-            ? entry.State with { Version = node.Version } : null;
+    private static PartitionState? StateOf(MetadataStore store) => store.StateOf(Partition);
 
     /// <summary>A broker opens a session, registers itself, and looks for the controller.</summary>
     private ClusterWorld OpenSession(int i)
@@ -205,46 +174,42 @@ public sealed partial record ClusterWorld
     private ClusterWorld StepController(int i, Input input)
     {
         if (i >= _setup.Controllers) return this;
+        var broker = Broker(i);
         // A narrated step shows which rules have run.
-        var (step, breach) = Narrates ? TakeAndCheck(i, input)
-            : _caches.ControllerSteps.Of(_setup.ControllerCores[i], Broker(i).Controller, input,
+        var taken = Narrates ? TakeAndCheck(i, input)
+            : _caches.ControllerSteps.Of(_setup.ControllerCores[i], broker.Controller, input,
                 () => TakeAndCheck(i, input));
-        var ignored = step.Ignored is { } why ? $" (ignored: {why})" : "";
+        var ignored = Narrates && taken.Ignored is { } why ? $" (ignored: {why})" : "";
+        var requests = taken.ToStore.Aggregate(broker.Requests, (queue, request) => queue.Add(request));
         var world = this with
         {
-            _now = _now.SetItem(i, Broker(i) with { Controller = step.State }),
+            _now = _now.SetItem(i, broker with { Controller = taken.State, Requests = requests }),
             _trail = TrailWith($"{i + 1} controller: {input}{ignored}"),
-            _broken = _broken ?? breach,
+            _broken = _broken ?? taken.Breach,
         };
-        foreach (var effect in step.Effects) world = world.RunEffect(i, effect);
+        if (!taken.Closed.IsEmpty) world = world.StopAwaiting(r => r.From == i && taken.Closed.Contains(Id(r.To)));
+        foreach (var request in taken.ToBrokers) world = world.SendRequest(request);
         return world;
     }
 
+    /// <summary>The node's timers are left out, because any may fire at any time.</summary>
     private ControllerSteps.Checked TakeAndCheck(int i, Input input)
     {
-        var (core, before) = (_setup.ControllerCores[i], Broker(i).Controller);
-        var taken = core.Take(before, input);
-        var step = WithoutMetadata(taken);
-        return new(step, CheckController(i, before, step.State)
-            ?? ModelVerdicts.Of(_setup.Partition.CheckedIds, core, before, input, taken));
+        var step = new ControllerNode(Broker(i).Controller).Take(_setup.ControllerCores[i], input);
+        var state = WithoutMetadata(step.Node.State);
+        var requests =
+            from send in step.ToBrokers
+            let request = WithoutMetadata(send.Request, state)
+            select new RequestInFlight(i, send.To.Value - 1, request, Correlation: 0, step.Node.Awaited.Contains(send),
+                Kernel.Fingerprint.Of(request, _caches.Seed));
+        return new(state, step.ToStore, [.. requests], step.Resigns ? _setup.Partition.AllBrokers : step.Closed,
+            step.Taken.Ignored, Breach.Of(step.Judge(CheckedIds, rule => ExplainController(rule, i + 1, state))));
     }
 
-    private ClusterWorld Judged(Breach? refusal) => refusal is null ? this : this with { _broken = _broken ?? refusal };
-
-    private ClusterWorld RunEffect(int i, Effect effect) => effect switch
+    private ClusterWorld SendRequest(RequestInFlight r) => CheckCommand(new(Id(r.To), r.Request)) with
     {
-        Watch or Read or List or Write => With(i, Broker(i) with { Requests = Broker(i).Requests.Add(effect) }),
-        Send send => CheckCommand(send) with
-        {
-            _requests = Sorted(_requests.Add(new(i, send.To.Value - 1, send.Request,
-                NextCorrelation(send.To.Value - 1, send.Request.ControllerEpoch), true,
-                Reference.Kernel.Fingerprint.Of(send.Request, _caches.Seed)))),
-            _trail = TrailWith($"{i + 1}→{send.To} {send.Request}"),
-        },
-        ConnectBroker connect => StopAwaiting(r => r.From == i && r.To == connect.Broker.Id.Value - 1),
-        DisconnectBroker disconnect => StopAwaiting(r => r.From == i && r.To == disconnect.Broker.Value - 1),
-        Resign => StopAwaiting(r => r.From == i),
-        _ => this, // other effects change nothing here: timers may fire at any time
+        _requests = Sorted(_requests.Add(r with { Correlation = NextCorrelation(r.To, r.Request.ControllerEpoch) })),
+        _trail = TrailWith($"{r.From + 1}→{r.To + 1} {r.Request}"),
     };
 
     private ClusterWorld StopAwaiting(Func<RequestInFlight, bool> which) => _requests.Any(which)
@@ -277,40 +242,30 @@ public sealed partial record ClusterWorld
         for (var steps = 0; inputs.TryDequeue(out var next); steps++)
         {
             ThrowIfEndless(steps);
-            var step = _setup.Registrars[i].Take(world.Broker(i).Registration, next);
-            world = world.With(i, world.Broker(i) with { Registration = step.State }).Judged(
-                ModelVerdicts.Of(_setup.Partition, _setup.Registrars[i], i, world.Broker(i).Registration, next, step));
-            foreach (var effect in step.Effects)
+            var broker = world.Broker(i);
+            var step = new RegistrarNode(broker.Registration, null).Take(_setup.Registrars[i], next);
+            var (node, registers) = (step.Node, step.Node.Epoch != 0);
+            world = world.With(i, broker with { Registration = node.State }) with
             {
-                switch (effect)
-                {
-                    case Watch:
-                        world = world.With(i, world.Broker(i) with { WatchesRegistration = true });
-                        break;
-                    case Read read:
-                        var stored = world.Stored;
-                        inputs.Enqueue(new Found([.. read.Keys.Select(stored.Read)]));
-                        break;
-                    case Write write:
-                        (world, var answer) = world.Transact(world.Broker(i).Session, write.Operations);
-                        inputs.Enqueue(answer);
-                        break;
-                    case MarkTailKept:
-                        world = world with { _replicas = world._replicas.WithTailKept(i) };
-                        break;
-                    case Registered registered:
-                        world = world with
-                        {
-                            _trail = world.TrailWith($"{i + 1} {registered}"),
-                            _reached = world._reached | Goal(4),
-                        };
-                        break;
-                    default:
-                        break; // other effects change nothing here, because no other broker has the same id
-                }
+                _broken = world._broken ?? Breach.Of(step.Judge(CheckedIds, Id(i))),
+                _replicas = node.HasTailMark ? world._replicas.WithTailKept(i) : world._replicas,
+                _trail = registers ? world.TrailWith($"{i + 1} {new Registered(new(node.Epoch))}") : world._trail,
+                _reached = world._reached | (registers ? Goal(4) : 0),
+            };
+            foreach (var request in step.ToStore)
+            {
+                (world, var response) = world.ServeRegistrar(i, request);
+                if (response is not null) inputs.Enqueue(response);
             }
         }
         return world;
+    }
+
+    private (ClusterWorld World, Input? Response) ServeRegistrar(int i, Effect request)
+    {
+        if (request is Write write) return Transact(Broker(i).Session, write.Operations);
+        var (client, _, response) = StoreClient.Of(Broker(i).Session).Serve(Stored, request);
+        return (client.Watches.IsEmpty ? this : With(i, Broker(i) with { WatchesRegistration = true }), response);
     }
 
     private static ulong Goal(int index) => 1ul << (FirstGoal + index);
@@ -369,8 +324,8 @@ public sealed partial record ClusterWorld
         var world = With(i, broker with { Seen = seen with { MetadataEpoch = 0, MetadataBrokerEpoch = default } }) with
         {
             _trail = TrailWith($"→{i + 1} {refused}{request}"),
-            _broken = _broken ?? ModelVerdicts.Of(
-                _setup.Partition, _setup.Fence, i, broker.Seen, request, correlation, mine, granted, (error, seen)),
+            _broken = _broken ?? Breach.Of(ModelVerdicts.Of(
+                CheckedIds, _setup.Fence, Id(i), broker.Seen, request, correlation, mine, granted, (error, seen))),
         };
         if (error == ErrorCode.StaleControllerEpoch) world = world with { _reached = world._reached | Goal(2) };
         if (error == ErrorCode.StaleBrokerEpoch) world = world with { _reached = world._reached | Goal(3) };

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Reference.Checking;
+using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Worlds.Partitions;
 
@@ -17,11 +18,13 @@ internal sealed class ControllerSteps(ulong seed)
     {
         var key = new Key(core, state, Fingerprint.Of(input, seed));
         if (_known.TryGetValue(key, out var known)) return known;
-        var (step, breach) = take();
-        return _known.GetOrAdd(key, new Checked(step with { State = _states.Of(step.State).Value }, breach));
+        var step = take();
+        return _known.GetOrAdd(key, step with { State = _states.Of(step.State).Value });
     }
 
-    public sealed record Checked(Step<ControllerState, Effect> Step, Breach? Breach);
+    /// <summary>What a search needs of a <see cref="Nodes.ControllerStep"/>.</summary>
+    public sealed record Checked(ControllerState State, ImmutableArray<Effect> ToStore,
+        ImmutableArray<RequestInFlight> ToBrokers, BrokerSet Closed, string? Ignored, Breach? Breach);
 
     private readonly record struct Key(Controller Core, ControllerState State, ulong Input)
     {

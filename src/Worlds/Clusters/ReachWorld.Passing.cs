@@ -1,5 +1,6 @@
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Reference.Worlds.Nodes;
 using Reference.Worlds.Partitions;
 
 namespace Reference.Worlds.Clusters;
@@ -33,11 +34,11 @@ internal sealed partial record ReachWorld
         public void Start(int i)
         {
             Store = Store.OpenSession();
-            _brokers[i] = new() { Session = Store.Zxid };
+            _brokers[i] = new() { Client = StoreClient.Of(Store.Zxid) };
             var key = MetadataKey.Broker(IdOf(i));
             Write(i, [new RemoveEntry(key)]);
             Write(i, [new CreateEntry(key, new BrokerRegistration([]), Ephemeral: true)]);
-            _inputs.Enqueue((i, new Connected(_brokers[i].Session)));
+            _inputs.Enqueue((i, new Connected(_brokers[i].Client.Session)));
             Settle();
         }
 
@@ -48,8 +49,8 @@ internal sealed partial record ReachWorld
             {
                 foreach (var i in Running)
                 {
-                    foreach (var alarm in _brokers[i].Alarms) _inputs.Enqueue((i, new AlarmFired(alarm)));
-                    _brokers[i] = _brokers[i] with { Alarms = [] };
+                    foreach (var alarm in _brokers[i].Host.Alarms.Where(alarm => alarm is not ProbeRoundEnds))
+                        _inputs.Enqueue((i, new AlarmFired(alarm)));
                     ProbeAll(i);
                     if (_brokers[i].Controller is { Value: > 0 } controller && controller != IdOf(i))
                         Probe(i, controller, BrokerEpoch.Unknown);
@@ -80,7 +81,7 @@ internal sealed partial record ReachWorld
                 Write(leader,
                 [
                     new SetEntry(MetadataKey.Partition(Partition), changed, state.Version),
-                    new CreateEntry(MetadataKey.IsrChange($"{Store.Zxid:D10}"), new PartitionList([Partition])),
+                    BrokerZnodes.IsrNote(Partition, Store.Zxid),
                 ]);
                 Settle();
             }
@@ -91,39 +92,28 @@ internal sealed partial record ReachWorld
         {
             while (Breach is null && _taken++ < MaxInputs && _inputs.TryDequeue(out var next))
             {
-                var step = world.Cores[next.Broker].Take(_brokers[next.Broker].State, next.Input);
-                _brokers[next.Broker] = _brokers[next.Broker] with { State = step.State };
-                foreach (var effect in step.Effects)
-                    if (Run(next.Broker, effect) is { } result) _inputs.Enqueue((next.Broker, result));
+                var (i, step) = (next.Broker, _brokers[next.Broker].Host.Take(world.Cores[next.Broker], next.Input));
+                _brokers[i] = _brokers[i] with { Host = step.Node };
+                if (step.ToOperator.Any(news => news is Activate)) Rows.Add(new(i + 1, "becomes the controller"));
+                foreach (var broker in step.Probed) Probe(i, broker.Id, broker.Epoch);
+                foreach (var request in step.ToStore) Serve(i, request);
+                foreach (var (to, request) in step.ToBrokers) _inputs.Enqueue((i, Send(i, to.Value - 1, request)));
+                Breach ??= Breach.Of(step.Judge(world.Checked));
             }
         }
 
-        private Input? Run(int i, Effect effect)
+        private void Serve(int i, Effect request)
         {
-            switch (effect)
-            {
-                case Read read: return new Found([.. read.Keys.Select(Store.Read)]);
-                case List list: return new Listed(list.Folder, Store.List(list.Folder));
-                case Write write: return WriteAsController(i, write);
-                case Send send: return Send(i, send.To.Value - 1, send.Request);
-                case Watch watch:
-                    _brokers[i] = _brokers[i] with { Watches = _brokers[i].Watches.Union(watch.Keys) };
-                    break;
-                case ConnectBroker connect: Probe(i, connect.Broker.Id, connect.Broker.Epoch); break;
-                case ProbeBrokers: ProbeAll(i); break;
-                case SetAlarm { Alarm: not ProbeRoundEnds } set:
-                    _brokers[i] = _brokers[i] with { Alarms = _brokers[i].Alarms.Remove(set.Alarm).Add(set.Alarm) };
-                    break;
-                case Activate: Rows.Add(new(i + 1, "becomes the controller")); break;
-                case SetAlarm or Resign or DisconnectBroker or ReportUnreached: break;
-                default: throw new InvalidOperationException($"this world has no code for the effect {effect}");
-            }
-            return null;
+            var (client, change, response) = _brokers[i].Client.Serve(Store, request);
+            _brokers[i] = _brokers[i] with { Client = client };
+            Publish(change);
+            if (change is not null) JudgeWrite(i, StateIn(change.Before), ControllerIn(change.Before));
+            if (response is not null) _inputs.Enqueue((i, response));
         }
 
         private void ProbeAll(int i)
         {
-            if (_brokers[i].State is not { Phase: ControllerPhase.Active } active) return;
+            if (_brokers[i].Host.State is not { Phase: ControllerPhase.Active } active) return;
             foreach (var broker in active.Brokers.Values) Probe(i, broker.Id, broker.Epoch);
         }
 
@@ -146,23 +136,20 @@ internal sealed partial record ReachWorld
             return new Answered(IdOf(to), request.BrokerEpoch, ErrorCode.None, []);
         }
 
-        private Wrote WriteAsController(int i, Write write)
+        private void JudgeWrite(int i, PartitionState? before, BrokerId? controller)
         {
-            var (before, controller) = (StateIn(Store), ControllerIn(Store));
-            var answer = Write(i, write.Operations);
             if (StateIn(Store) is { } after && before is not null && after.LeaderEpoch != before.LeaderEpoch)
             {
                 Rows.Add(new(i + 1, $"chooses leader {after.Leader} with the ISR {after.Isr}"));
                 if (after.Leader != before.Leader && world.IsUp(before.Leader.Value - 1)) Reached |= 2;
                 Judge(i, before.Isr, after.Isr, "from the ISR");
             }
-            if (controller is not { } old || ControllerIn(Store) is not null) return answer;
+            if (controller is not { } old || ControllerIn(Store) is not null) return;
 
             Rows.Add(new(i + 1, old == IdOf(i) ? "gives way" : $"evicts controller {old}"));
             if (old == IdOf(i)) Reached |= 1;
             else if (_brokers[i].MayEvict) _brokers[i] = _brokers[i] with { MayEvict = false };
             else Judge(i, [old], BrokerSet.Empty, "as the controller");
-            return answer;
         }
 
         private void Judge(int writer, BrokerSet had, BrokerSet has, string role)
@@ -172,17 +159,18 @@ internal sealed partial record ReachWorld
                 () => RoleLost(writer, had.Except(has).First(world.Healthy.Contains), role));
         }
 
-        private Wrote Write(int i, ImmutableArray<MetadataOperation> operations)
+        private void Write(int i, ImmutableArray<MetadataOperation> operations) =>
+            Publish(StoreChange.Of(Store, _brokers[i].Client.Session, operations, out _));
+
+        private void Publish(StoreChange? change)
         {
-            (Store, var answer, var changed) = Store.Write(_brokers[i].Session, operations);
-            var keys = changed.Concat(changed.Select(MetadataStore.FolderOf).OfType<MetadataKey>()).Distinct().ToList();
-            foreach (var watcher in Running)
+            if (change is null) return;
+            (Store, Breach) = (change.After, Breach ?? Breach.Of(change.Judge(world.Checked)));
+            foreach (var i in Running)
             {
-                foreach (var key in keys.Where(_brokers[watcher].Watches.Contains))
-                    _inputs.Enqueue((watcher, new Changed(key)));
-                _brokers[watcher] = _brokers[watcher] with { Watches = _brokers[watcher].Watches.Except(keys) };
+                var client = _brokers[i].Client.Notice(change, changed => _inputs.Enqueue((i, changed)));
+                _brokers[i] = _brokers[i] with { Client = client };
             }
-            return answer;
         }
     }
 }

@@ -15,7 +15,7 @@ internal sealed partial record ReachWorld : IPlayable<ReachWorld>, IComparableWo
             + (Waited == 0 ? $"This is round {Now}." : $"No commit for {Words.Count(Waited, "round")}."),
     };
 
-    public string Dump() => string.Join('\n', Brokers.Select((broker, i) => $"broker {i + 1}: {broker.State}")
+    public string Dump() => string.Join('\n', Brokers.Select((broker, i) => $"broker {i + 1}: {broker.Host.State}")
         .Append($"ensemble: {Store}"));
 
     public IEnumerable<Move> Offer() => this.ListMoves();

@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Reference.Worlds.Nodes;
 using Reference.Worlds.Partitions;
 
 namespace Reference.Worlds.Clusters;
@@ -28,7 +29,7 @@ internal sealed partial record ReachWorld : IWorld<ReachWorld>
         var passing = new Passing(this, first: 0);
         for (var i = 0; i < Size; i++) passing.Start(i);
         for (var round = 0; round < 2; round++) passing.Round();
-        (Store, Brokers) = (passing.Store, passing.Brokers);
+        (Store, Brokers, Breach) = (passing.Store, passing.Brokers, passing.Breach);
     }
 
     public static IReadOnlyList<string> Kinds { get; } =
@@ -130,10 +131,7 @@ internal sealed partial record ReachWorld : IWorld<ReachWorld>
         })),
     ];
 
-    private static PartitionState? StateIn(MetadataStore store) =>
-        store.Read(MetadataKey.Partition(Partition)).Node is { Value: PartitionEntry entry } node
-            ? entry.State with { Version = node.Version }
-            : null;
+    private static PartitionState? StateIn(MetadataStore store) => store.StateOf(Partition);
 
     private static BrokerId? ControllerIn(MetadataStore store) =>
         (store.Read(MetadataKey.Controller).Node?.Value as ControllerZnode)?.Broker;
@@ -152,14 +150,10 @@ internal sealed partial record ReachWorld : IWorld<ReachWorld>
 
     private sealed partial record Node : IFingerprinted
     {
-        public ControllerState State { get; init; } = ControllerState.Initial;
+        /// <summary>Its timers fire within half a round, except the one that ends the round.</summary>
+        public ControllerNode Host { get; init; } = ControllerNode.Started;
 
-        public long Session { get; init; }
-
-        public ImmutableSortedSet<MetadataKey> Watches { get; init; } = [];
-
-        /// <summary>The alarms that fire within half a round.</summary>
-        public ImmutableArray<Alarm> Alarms { get; init; } = [];
+        public StoreClient Client { get; init; } = StoreClient.Of(0);
 
         /// <summary>The leader epoch of the last command.</summary>
         public LeaderEpoch Epoch { get; init; } = LeaderEpoch.None;

@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Partitions;
 
@@ -8,4 +9,7 @@ namespace Reference.Worlds.Partitions;
 public sealed record Breach(string Invariant, string Claim, Verdict Verdict)
 {
     public Broken Broken { get; } = new(Invariant, Claim, $"{Verdict.First} {Verdict.Second}");
+
+    internal static Breach? Of(Objection? objection) =>
+        objection is null ? null : new(objection.Invariant, objection.Claim, objection.Verdict);
 }

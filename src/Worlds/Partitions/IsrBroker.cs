@@ -1,5 +1,6 @@
 using Reference.Replication;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Partitions;
 
@@ -71,66 +72,22 @@ public sealed record IsrStep(IsrBroker Next, FetchReply? Response, ImmutableArra
     public static IsrStep Of(IsrSetup setup, int i, IsrBroker broker, ReplicaInput input,
         Sequence<HistoryRecord>? fetched)
     {
-        var before = broker.State;
-        var step = setup.Replicas[i].Take(before, input);
-        var next = broker with { State = WithoutTimestamps(step.State) };
-        if (step.State.EnteredEpoch != before.EnteredEpoch) next = LeaveEpoch(setup, broker, next);
-
-        FetchReply? response = null;
-        WriteIsr? write = null;
-        var (refused, isDeleted) = (ReplicaError.None, false);
-        var answered = ImmutableArray.CreateBuilder<AnswerProduce>();
-        foreach (var effect in step.Effects)
+        var step = ReplicaNode.Of(broker.State, broker.Records).Take(setup.Replicas[i], input, fetched);
+        var next = broker with
         {
-            switch (effect)
-            {
-                case Append append:
-                    next = next with { Records = next.Records.Add(new(append.Batch.Epoch, (int)append.Token)) };
-                    break;
-                case AppendFetched appended:
-                    for (var r = 0; r < appended.End - appended.From; r++)
-                        next = next with { Records = next.Records.Add(fetched![r]) };
-                    break;
-                case Truncate truncate:
-                    next = next with { Records = next.Records.RemoveLast(next.Records.Count - (int)truncate.End) };
-                    break;
-                case TruncateFully:
-                    next = next with { Records = [] };
-                    break;
-                case AnswerProduce { Error: ReplicaError.None } answer:
-                    answered.Add(answer);
-                    break;
-                case AnswerFetch answer:
-                    response = Answers.ToFetch(answer, next.Records, logStart: 0);
-                    break;
-                case WriteIsr order:
-                    write = order;
-                    next = next with { ToStore = next.ToStore.Add(order) };
-                    break;
-                case ReadState:
-                    next = next with { ToStore = next.ToStore.Add(effect) };
-                    break;
-                case RefuseOrder refusal:
-                    refused = refusal.Error;
-                    break;
-                case DeleteLog:
-                    isDeleted = true;
-                    next = next with { Records = [] };
-                    break;
-                case Fetch when !setup.Reduced:
-                    next = next with { Request = next.Fetch };
-                    break;
-                case AskEpochEnd ask when !setup.Reduced:
-                    next = next with { Request = new EpochEndQuery(ask.LeaderEpoch, ask.Epoch) };
-                    break;
-                default:
-                    break; // other effects change nothing here: timers may fire at any time
-            }
-        }
-        var line = !setup.Narrates ? "" : step.Ignored is null ? $"{input}" : $"{input} (ignored: {step.Ignored})";
-        var breach = CheckInvariants(setup, i, before, step.State)
-            ?? ModelVerdicts.Of(setup.CheckedIds, setup.Replicas[i], before, input, step);
-        return new(next, response, answered.DrainToImmutable(), write, refused, isDeleted, breach, line);
+            State = WithoutTimestamps(step.Node.State),
+            Records = step.Node.Disk.Records!,
+            ToStore = [.. broker.ToStore, .. step.ToStore],
+        };
+        if (next.State.EnteredEpoch != broker.State.EnteredEpoch) next = LeaveEpoch(setup, broker, next);
+        if (!setup.Reduced && step.Node.Request is { } request)
+            next = next with { Request = ReplicaMessage.Of(request, broker.BrokerEpoch).Message };
+
+        var line = !setup.Narrates ? "" : step.Taken.Ignored is { } why ? $"{input} (ignored: {why})" : $"{input}";
+        return new(next, step.ToFollower is { } answer ? FetchReply.Of(step.Node.Disk, answer) : null,
+            step.ToProducers.RemoveAll(one => one.Error != ReplicaError.None),
+            step.ToStore.OfType<WriteIsr>().LastOrDefault(), step.ToController, step.IsDeleted,
+            Breach.Of(step.Judge(setup.CheckedIds)), line);
     }
 
     /// <summary>Makes a simulated follower stop waiting for its old leader when a new leader epoch begins. A fetch
@@ -161,16 +118,5 @@ public sealed record IsrStep(IsrBroker Next, FetchReply? Response, ImmutableArra
             return s with { Lead = lead with { Followers = [.. cleared] } };
         }
         return s;
-    }
-
-    private static Breach? CheckInvariants(IsrSetup setup, int i, ReplicaState before, ReplicaState after)
-    {
-        foreach (var invariant in ReplicaInvariants.OfState)
-            if (setup.Checks(invariant.Rule) && !invariant.Holds(after))
-                return new(invariant.Rule, invariant.Claim, ReplicaVerdicts.Of(invariant.Rule, i + 1, before, after));
-        foreach (var invariant in ReplicaInvariants.OfStep)
-            if (setup.Checks(invariant.Rule) && !invariant.Holds((before, after)))
-                return new(invariant.Rule, invariant.Claim, ReplicaVerdicts.Of(invariant.Rule, i + 1, before, after));
-        return null;
     }
 }

@@ -62,19 +62,3 @@ public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Record
     /// <summary>The set of all brokers. Each broker has a replica of the partition.</summary>
     public BrokerSet AllBrokers { get; } = BrokerSet.Of(Enumerable.Range(1, Brokers).Select(id => new BrokerId(id)));
 }
-
-/// <summary>A stand-in for the controller in simple simulations. When a broker restarts and may have lost records, this
-/// class decides whether the broker stays in the ISR.</summary>
-public class Oracle
-{
-    /// <summary>Returns the new ISR and the new eligible leader replicas (ELR) after a broker may have lost data. The
-    /// broker is removed from both sets. As an exception, the sets stay unchanged if they contain no other
-    /// broker.</summary>
-    /// <remarks>This is the rule CTRL-REBOOT-1.</remarks>
-    public virtual (BrokerSet Isr, BrokerSet Elr) AfterDataLoss(PartitionState stored, BrokerId broker)
-    {
-        if (stored.Isr.Union(stored.Elr).Count <= 1) return (stored.Isr, stored.Elr);
-        var elr = stored.Elr.Remove(broker);
-        return (stored.Isr.Count > 1 || !elr.IsEmpty ? stored.Isr.Remove(broker) : stored.Isr, elr);
-    }
-}

@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Partitions;
 
@@ -263,7 +264,7 @@ public sealed partial record IsrWorld
     /// <c>loseAnswer</c> is true, the broker doesn't learn whether the request succeeded.</summary>
     private IsrWorld ServeStoreRequest(int i, IsrBroker broker, bool loseAnswer)
     {
-        var (stored, answer) = Answers.OfEnsemble(Stored, broker.ToStore[0], loseAnswer);
+        var (stored, answer) = Oracle.Serve(Stored, broker.ToStore[0], loseAnswer);
         var next = broker with
         {
             ToStore = broker.ToStore.RemoveFirst(1),
@@ -292,23 +293,20 @@ public sealed partial record IsrWorld
     private bool CanElect(int i)
     {
         if (Setup.HasControllers || !HasEpochsLeft || !Broker(i).IsRegistered) return false;
-        var anyInSync = false;
-        var anyGone = false;
-        foreach (var member in Stored.Isr)
-        {
-            anyInSync |= Broker(member.Value - 1).IsRegistered;
-            anyGone |= !Broker(member.Value - 1).IsRegistered;
-        }
-        return (anyInSync ? Stored.Isr : Stored.Elr).Contains(Id(i)) && (Stored.Leader != Id(i) || anyGone);
+        var isr = RegisteredIsr();
+        return Oracle.Candidates(Stored, isr).Contains(Id(i))
+            && (Stored.Leader != Id(i) || isr.Count < Stored.Isr.Count);
     }
 
-    private IsrWorld ElectLeader(int i)
+    private BrokerSet RegisteredIsr()
     {
-        var isr = BrokerSet.Of(Stored.Isr.Where(b => Broker(b.Value - 1).IsRegistered));
-        if (isr.IsEmpty) isr = BrokerSet.Of([Id(i)]);
-        var elr = isr.Count >= Setup.MinInSync ? BrokerSet.Empty : Stored.Isr.Union(Stored.Elr).Except(isr);
-        return PublishState(new(Id(i), Stored.LeaderEpoch.Next, isr, elr, 1, Stored.Version + 1), "elects");
+        var isr = Stored.Isr;
+        foreach (var member in Stored.Isr) if (!Broker(member.Value - 1).IsRegistered) isr = isr.Remove(member);
+        return isr;
     }
+
+    private IsrWorld ElectLeader(int i) =>
+        PublishState(Oracle.Elect(Stored, Id(i), RegisteredIsr(), Setup.MinInSync), "elects");
 
     /// <summary>Simulates how the controller publishes a partition's new leader and ISR. The controller stores them in
     /// ZooKeeper, and sends them to every broker that is registered and running.</summary>
@@ -345,21 +343,13 @@ public sealed partial record IsrWorld
         var epoch = _brokers.Max(b => b.Value.BrokerEpoch) + 1;
         var world = With(i, broker with { IsRegistered = true, BrokerEpoch = epoch, KeptTail = true, Orders = [] },
             $"{i + 1} registers with broker epoch {epoch}");
-        var (isr, elr) = broker.KeptTail ? (Stored.Isr, Stored.Elr) : Setup.Oracle.AfterDataLoss(Stored, Id(i));
         if (!NeedsNewEpoch(broker))
             return world.With(i, world.Broker(i) with { Orders = [Stored] },
                 $"{i + 1} registers with broker epoch {epoch}");
-        if (isr.IsEmpty) (isr, elr) = (elr, BrokerSet.Empty);
-        var state = Stored with
-        {
-            Leader = Stored.Leader == Id(i) ? BrokerId.None : Stored.Leader,
-            LeaderEpoch = Stored.LeaderEpoch.Next,
-            Isr = isr,
-            Elr = elr,
-            Version = Stored.Version + 1,
-        };
-        if (!broker.KeptTail && ModelVerdicts.OfReadmission(Setup, state, Id(i)) is { } refused)
-            world = world with { Breach = Breach ?? refused };
+        var state = Setup.Oracle.Readmit(Stored, Id(i), broker.KeptTail);
+        if (!broker.KeptTail
+            && ModelVerdicts.OfReadmission(Setup.CheckedIds, Setup.Oracle, state, Setup.AllBrokers, Id(i)) is { } no)
+            world = world with { Breach = Breach ?? Breach.Of(no) };
         return world.PublishState(state, $"takes {i + 1} back{(broker.KeptTail ? "" : ", which may lack records")}");
     }
 

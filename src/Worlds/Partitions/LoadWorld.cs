@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Partitions;
 
@@ -36,8 +37,9 @@ public sealed partial record LoadWorld : IWorld<LoadWorld>
     {
         (_rules, _ticksLeft, _isChecked) = (rules(new(1), LagTicks), ticks, isChecked);
         var both = BrokerSet.Of([new(1), new(2)]);
-        _leader = _rules.Take(_rules.Recover(ReplicaLog.Empty, new(1), cleanly: true),
-            new LeaderAndIsrReceived(new(new(1), LeaderEpoch.First, both, BrokerSet.Empty, 1, 0), both, 0)).State;
+        var step = ReplicaNode.Of(_rules.Recover(ReplicaLog.Empty, new(1), cleanly: true)).Take(_rules,
+            new LeaderAndIsrReceived(new(new(1), LeaderEpoch.First, both, BrokerSet.Empty, 1, 0), both, 0));
+        (_leader, Breach) = (step.Node.State, Judge(step));
     }
 
     /// <inheritdoc/>
@@ -107,18 +109,22 @@ public sealed partial record LoadWorld : IWorld<LoadWorld>
 
     private LoadWorld StepLeader(ReplicaInput input)
     {
-        var step = _rules.Take(_leader, input);
-        var expelled = step.Effects.OfType<WriteIsr>().Any(w => !w.Isr.Contains(new(2)));
+        var step = ReplicaNode.Of(_leader).Take(_rules, input);
+        var state = step.Node.State;
+        var expelled = step.ToStore.OfType<WriteIsr>().Any(w => !w.Isr.Contains(new(2)));
         var seen = new FollowerUnderLoad(KeepsUp: true, expelled);
         return this with
         {
-            _leader = step.State,
-            Reached = Reached | (step.State.HighWatermark > _leader.HighWatermark ? Advanced : 0),
+            _leader = state,
+            Reached = Reached | (state.HighWatermark > _leader.HighWatermark ? Advanced : 0),
             Breach = Check(FollowerUnderLoad.FollowersThatKeepUpStayInTheIsr, seen, HealthyFollowerRemoved)
-                ?? Check(FollowerUnderLoad.OffsetsCountTheRecords, (step.State, _model.Produced, _model.Confirmed),
-                    () => WrongOffsets(step.State)),
+                ?? Check(FollowerUnderLoad.OffsetsCountTheRecords, (state, _model.Produced, _model.Confirmed),
+                    () => WrongOffsets(state))
+                ?? Judge(step),
         };
     }
+
+    private Breach? Judge(ReplicaStep step) => _isChecked ? Breach.Of(step.Judge([])) : null;
 
     private Breach? Check<T>(Invariant<T> invariant, T seen, Func<Verdict> explain) =>
         _isChecked && !invariant.Holds(seen) ? new(invariant.Rule, invariant.Claim, explain()) : null;

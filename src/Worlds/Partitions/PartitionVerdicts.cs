@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Partitions;
 

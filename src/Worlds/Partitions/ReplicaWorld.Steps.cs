@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Partitions;
 
@@ -11,100 +12,59 @@ public sealed partial record ReplicaWorld
     private ReplicaWorld Step(int i, ReplicaInput input, FormattableString line,
         Sequence<HistoryRecord>? fetched = null)
     {
-        var before = Brokers[i].State;
-        var step = Setup.Replicas[i].Take(before, input);
-        if (step.Effects is [ReadProducers read])
-        {
-            var producers = Setup.Replicas[i].ProducersIn(SimulatedProducer.BatchesIn(Brokers[i].Records));
-            return Step(i, new ProducersRead(producers, read.Waiting), line);
-        }
+        var (broker, before) = (Brokers[i], Brokers[i].State);
+        var awaited = broker.Awaiting is var (leader, epoch) ? new Fetch(leader, epoch, before.Log.End) : null;
+        var step = (ReplicaNode.Of(before, broker.Records) with { Request = awaited, FlushingTo = broker.FlushTo })
+            .Take(Setup.Replicas[i], input, fetched, SimulatedProducer.BatchesIn(broker.Records));
+        var (node, ignored) = (step.Node, step.Taken.Ignored);
         // A late response to an earlier request doesn't end the wait for the latest, which can still time out.
-        var awaiting = input is FetchAnswered or EpochEndAnswered && step.Ignored is null ? null : Brokers[i].Awaiting;
-        var world = With(i, Brokers[i] with { State = step.State, Awaiting = awaiting }) with
+        var isAnswered = input is FetchAnswered or EpochEndAnswered && ignored is null;
+        var world = With(i, broker with
         {
-            Trail = step.Ignored is null ? Lines.Of(line) : Lines.Of($"{line} (ignored: {step.Ignored})"),
+            State = node.State,
+            Records = node.Disk.Records!,
+            Alarms = node.Timers.Aggregate(broker.Alarms, (set, alarm) => set | 1 << (int)alarm),
+            FlushTo = node.WantsFlush ? node.State.Log.End : node.FlushingTo ?? -1,
+            Awaiting = isAnswered || node.Request is null ? null : broker.Awaiting,
+        }) with
+        {
+            Links = step.ToFollower is not { } reply ? Links
+                : Links.Send(i, reply.Replica.Value - 1, FetchReply.Of(node.Disk, reply)),
+            Trail = ignored is null ? Lines.Of(line) : Lines.Of($"{line} (ignored: {ignored})"),
+            Breach = Breach ?? Breach.Of(step.Judge(Setup.CheckedIds)),
         };
-        foreach (var effect in step.Effects) world = world.RunEffect(i, effect, input, fetched);
+        foreach (var answer in step.ToProducers) world = world.AnswerProducer(i, answer);
+        foreach (var request in step.ToStore) world = world.AskStore(i, request);
+        if (node.Request is { } asked && !ReferenceEquals(asked, awaited)) world = world.AskLeader(i, asked);
 
-        if (before.Lead is null && step.State is { Lead: not null, Partition: { } partition }
-            || before.Partition?.LeaderEpoch != step.State.Partition?.LeaderEpoch && step.State.Lead is not null)
-        {
-            var epoch = step.State.Partition!.LeaderEpoch;
-            var leaders = world.Leaders.GetValueOrDefault(epoch, BrokerSet.Empty).Add(Id(i));
-            world = world.NoteFailover(i) with { Leaders = world.Leaders.SetItem(epoch, leaders) };
-        }
-
-        var broken = world.Breach;
-        foreach (var invariant in ReplicaInvariants.OfState)
-            if (broken is null && Setup.Checks(invariant.Rule) && !invariant.Holds(step.State))
-                broken = new(invariant.Rule, invariant.Claim,
-                    ReplicaVerdicts.Of(invariant.Rule, i + 1, before, step.State));
-        foreach (var invariant in ReplicaInvariants.OfStep)
-            if (broken is null && Setup.Checks(invariant.Rule) && !invariant.Holds((before, step.State)))
-                broken = new(invariant.Rule, invariant.Claim,
-                    ReplicaVerdicts.Of(invariant.Rule, i + 1, before, step.State));
-        broken ??= ModelVerdicts.Of(Setup.CheckedIds, Setup.Replicas[i], before, input, step);
-        return world with { Breach = broken };
+        if (node.State is not { Lead: not null, Partition.LeaderEpoch: var led }
+            || (before.Lead is not null && before.Partition?.LeaderEpoch == led)) return world;
+        var leaders = Leaders.GetValueOrDefault(led, BrokerSet.Empty).Add(Id(i));
+        return world.NoteFailover(i) with { Leaders = Leaders.SetItem(led, leaders) };
     }
 
-    private ReplicaWorld RunEffect(int i, ReplicaEffect effect, ReplicaInput input, Sequence<HistoryRecord>? fetched)
+    private ReplicaWorld AnswerProducer(int i, AnswerProduce answer) => answer.Error switch
     {
-        var broker = Brokers[i];
-        switch (effect)
-        {
-            case Append append:
-                return With(i,
-                    broker with { Records = broker.Records.Add(new(append.Batch.Epoch, (int)append.Token)) });
-            case AppendFetched appended:
-                var records = broker.Records;
-                for (var r = 0; r < appended.End - appended.From; r++) records = records.Add(fetched![r]);
-                return With(i, broker with { Records = records });
-            case Truncate truncate:
-                var removed = broker.Records.Count - (int)(truncate.End - broker.State.Log.Start);
-                return With(i, broker with { Records = broker.Records.RemoveLast(removed), FlushTo = -1 });
-            case TruncateFully:
-                return With(i, broker with { Records = [], FlushTo = -1 });
-            case Flush flush:
-                return With(i, broker with { FlushTo = flush.End });
-            case AnswerProduce { Error: ReplicaError.None } answer:
-                return Acknowledge(i, answer);
-            case AnswerProduce { Error: ReplicaError.OutOfOrderSequence }:
-                return WithGoal(SimulatedProducer.GapRefused);
-            case AnswerProduce { Error: ReplicaError.InvalidProducerEpoch }:
-                return WithGoal(SimulatedProducer.FormerRefused);
-            case AnswerFetch answer:
-                var reply = Answers.ToFetch(answer, Brokers[i].Records, Brokers[i].State.Log.Start);
-                return this with { Links = Links.Send(i, answer.Replica.Value - 1, reply) };
-            case Fetch fetch:
-                return SendRequest(i, fetch.Leader, fetch.LeaderEpoch,
-                    new FollowerFetch(fetch.LeaderEpoch, fetch.From, new(broker.BrokerEpoch)));
-            case AskEpochEnd ask:
-                return SendRequest(i, ask.Leader, ask.LeaderEpoch, new EpochEndQuery(ask.LeaderEpoch, ask.Epoch));
-            case StopFetching:
-                return With(i, broker with { Awaiting = null });
-            case WriteIsr write:
-                // Like a real leader, this one checks the joining broker's registration before it sends the write. The
-                // write itself arrives later, and succeeds only on the expected version.
-                var stale = write.Joiner != BrokerId.None && Brokers[write.Joiner.Value - 1] is var joiner
-                    && !(joiner.IsRegistered && joiner.BrokerEpoch == write.JoinerEpoch.Value);
-                return With(i, stale
-                    ? broker with { FromStore = broker.FromStore.Add(new IsrWriteFailed(write.LeaderEpoch)) }
-                    : broker with { ToStore = broker.ToStore.Add(write) });
-            case ReadState:
-                return With(i, broker with { ToStore = broker.ToStore.Add(effect) });
-            case SetAlarm alarm:
-                return With(i, broker with { Alarms = broker.Alarms | 1 << (int)alarm.Alarm });
-            default:
-                // The state already contains the result of all other effects.
-                return this;
-        }
-    }
+        ReplicaError.None => Acknowledge(i, answer),
+        ReplicaError.OutOfOrderSequence => WithGoal(SimulatedProducer.GapRefused),
+        ReplicaError.InvalidProducerEpoch => WithGoal(SimulatedProducer.FormerRefused),
+        _ => this,
+    };
 
-    private ReplicaWorld SendRequest(int i, BrokerId leader, LeaderEpoch epoch, ReplicaMessage request) =>
-        With(i, Brokers[i] with { Awaiting = (leader, epoch) }) with
-        {
-            Links = Links.Send(i, leader.Value - 1, request),
-        };
+    /// <summary>Like a real leader, this one checks a joining broker's registration before it sends the write. The
+    /// write itself arrives later, and succeeds only on the expected version.</summary>
+    private ReplicaWorld AskStore(int i, ReplicaEffect request) => With(i,
+        request is WriteIsr write && write.Joiner != BrokerId.None && Brokers[write.Joiner.Value - 1] is var joiner
+        && !(joiner.IsRegistered && joiner.BrokerEpoch == write.JoinerEpoch.Value)
+            ? Brokers[i] with { FromStore = Brokers[i].FromStore.Add(new IsrWriteFailed(write.LeaderEpoch)) }
+            : Brokers[i] with { ToStore = Brokers[i].ToStore.Add(request) });
+
+    private ReplicaWorld AskLeader(int i, ReplicaEffect request)
+    {
+        var (leader, epoch, message) = ReplicaMessage.Of(request, Brokers[i].BrokerEpoch);
+        return (this with { Links = Links.Send(i, leader.Value - 1, message) })
+            .With(i, Brokers[i] with { Awaiting = (leader, epoch) });
+    }
 
     private ReplicaWorld DeliverPacket(int i, int other)
     {
@@ -180,7 +140,7 @@ public sealed partial record ReplicaWorld
     private ReplicaWorld ServeStoreRequest(int i, ReplicaBroker broker, bool loseAnswer)
     {
         var asked = broker.ToStore[0];
-        var (stored, answer) = Answers.OfEnsemble(Stored, asked, loseAnswer);
+        var (stored, answer) = Oracle.Serve(Stored, asked, loseAnswer);
         var next = broker with
         {
             ToStore = broker.ToStore.RemoveFirst(1),
@@ -196,26 +156,18 @@ public sealed partial record ReplicaWorld
 
     /// <summary>Returns whether the controller can make this broker the leader now. If any in-sync replica is
     /// available, only in-sync replicas can become leader.</summary>
-    private bool CanElect(int i)
-    {
-        if (!Brokers[i].IsRegistered) return false;
-        var anyInSync = Stored.Isr.Any(b => Brokers[b.Value - 1].IsRegistered);
-        if (!(anyInSync ? Stored.Isr : Stored.Elr).Contains(Id(i))) return false;
-        var leaderIsGone = Stored.Leader == BrokerId.None || !Brokers[Stored.Leader.Value - 1].IsRegistered;
-        var memberIsGone = Stored.Isr.Any(b => !Brokers[b.Value - 1].IsRegistered);
-        return leaderIsGone || memberIsGone && Stored.Leader == Id(i) || Elections > 0 && Stored.Leader != Id(i);
-    }
+    private bool CanElect(int i) =>
+        Brokers[i].IsRegistered && RegisteredIsr is var isr && Oracle.Candidates(Stored, isr).Contains(Id(i))
+        && (IsLeaderGone || (Stored.Leader == Id(i) ? isr.Count < Stored.Isr.Count : Elections > 0));
 
-    private ReplicaWorld ElectLeader(int i)
-    {
-        var isr = BrokerSet.Of(Stored.Isr.Where(b => Brokers[b.Value - 1].IsRegistered));
-        if (isr.IsEmpty) isr = BrokerSet.Of([Id(i)]);
-        var elr = isr.Count >= Setup.MinInSync ? BrokerSet.Empty : Stored.Isr.Union(Stored.Elr).Except(isr);
-        var forced = Stored.Leader == BrokerId.None || !Brokers[Stored.Leader.Value - 1].IsRegistered
-            || Stored.Leader == Id(i);
-        return (this with { Elections = forced ? Elections : Elections - 1 })
-            .PublishState(new(Id(i), Stored.LeaderEpoch.Next, isr, elr, 1, Stored.Version + 1), "elects");
-    }
+    private BrokerSet RegisteredIsr =>
+        Stored.Isr.Aggregate(Stored.Isr, (isr, b) => Brokers[b.Value - 1].IsRegistered ? isr : isr.Remove(b));
+
+    private bool IsLeaderGone => Stored.Leader == BrokerId.None || !Brokers[Stored.Leader.Value - 1].IsRegistered;
+
+    private ReplicaWorld ElectLeader(int i) =>
+        (this with { Elections = IsLeaderGone || Stored.Leader == Id(i) ? Elections : Elections - 1 })
+            .PublishState(Oracle.Elect(Stored, Id(i), RegisteredIsr, Setup.MinInSync), "elects");
 
     /// <summary>Writes the controller's new partition state to the ensemble, and sends the state to every broker that
     /// is registered and running.</summary>
@@ -235,19 +187,9 @@ public sealed partial record ReplicaWorld
         var epoch = LastBrokerEpoch + 1;
         var registered = broker with { IsRegistered = true, BrokerEpoch = epoch, KeptTail = true, Orders = [] };
         var world = With(i, registered) with { LastBrokerEpoch = epoch };
-        var isr = Stored.Isr;
-        var elr = Stored.Elr;
-        if (!broker.KeptTail && isr.Union(elr).Count > 1)
-        {
-            elr = elr.Remove(Id(i));
-            if (isr.Count > 1 || !elr.IsEmpty) isr = isr.Remove(Id(i));
-        }
         var changes = !broker.KeptTail || Stored.Leader == Id(i);
         if (!changes) return (world with { Trail = [$"{i + 1} registers with broker epoch {epoch}"] }).SendState(i);
-        if (isr.IsEmpty) (isr, elr) = (elr, BrokerSet.Empty);
-        var state = Stored.Leader == Id(i)
-            ? new PartitionState(BrokerId.None, Stored.LeaderEpoch.Next, isr, elr, 1, Stored.Version + 1)
-            : Stored with { LeaderEpoch = Stored.LeaderEpoch.Next, Isr = isr, Elr = elr, Version = Stored.Version + 1 };
+        var state = new Oracle().Readmit(Stored, Id(i), broker.KeptTail);
         return world.PublishState(state, $"takes {i + 1} back{(broker.KeptTail ? "" : ", which may lack records")}");
     }
 

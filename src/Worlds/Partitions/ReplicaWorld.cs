@@ -3,6 +3,7 @@ using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Worlds.Ensembles;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Partitions;
 
@@ -79,7 +80,17 @@ public sealed record ReplicaBroker(
 }
 
 /// <summary>A message between the replicas of a partition.</summary>
-public abstract partial record ReplicaMessage : IFingerprinted;
+public abstract partial record ReplicaMessage : IFingerprinted
+{
+    /// <summary>Returns the message for a node's <see cref="ReplicaNode.Request"/>.</summary>
+    internal static (BrokerId Leader, LeaderEpoch Epoch, ReplicaMessage Message) Of(
+        ReplicaEffect request, long brokerEpoch) => request switch
+        {
+            Fetch e => (e.Leader, e.LeaderEpoch, new FollowerFetch(e.LeaderEpoch, e.From, new(brokerEpoch))),
+            AskEpochEnd e => (e.Leader, e.LeaderEpoch, new EpochEndQuery(e.LeaderEpoch, e.Epoch)),
+            _ => throw new InvalidOperationException($"a follower can't send {request}"),
+        };
+}
 
 /// <summary>A follower's request for records.</summary>
 public sealed partial record FollowerFetch(LeaderEpoch Epoch, long From, BrokerEpoch BrokerEpoch) : ReplicaMessage
@@ -91,6 +102,12 @@ public sealed partial record FollowerFetch(LeaderEpoch Epoch, long From, BrokerE
 /// <summary>A leader's response to a fetch request, together with the records.</summary>
 public sealed partial record FetchReply(FetchAnswered Answer, Sequence<HistoryRecord> Records) : ReplicaMessage
 {
+    internal static FetchReply Of(ReplicaDisk disk, AnswerFetch answer)
+    {
+        var (answered, records) = disk.Read(answer);
+        return new(answered, records);
+    }
+
     /// <inheritdoc/>
     public override string ToString() => Answer.ToString();
 }

@@ -118,6 +118,8 @@ internal abstract partial class ClockedCluster
             if (!invariant.Holds(step)) Broken ??= new(invariant.Rule, invariant.Claim, NameOf(node));
     }
 
+    protected void Raise(Nodes.Objection? objection) => Broken ??= objection?.Broken;
+
     protected void Restart(int node, string news)
     {
         End(trouble => trouble.Kind == MarkKind.Down && trouble.Node == node);

@@ -29,7 +29,7 @@ internal sealed partial class ClockedPartition
         if (_client is not { Waiting: > 0, AsksNode: 0 } || LeaderNode == 0) return;
         _client = _client with { AsksNode = LeaderNode, Token = _client.Token + 1 };
         SetTimer(Client, Errand.GiveUp, ProduceTimeoutMs);
-        Send(Client, LeaderNode, new Produce(_client.Token, new(_client.Letter)), $"write {_client.Letter}");
+        Send(Client, LeaderNode, new Produce(_client.Token, _client.Record), $"write {_client.Letter}");
     }
 
     private void HandleAtClient(object what)
@@ -73,11 +73,9 @@ internal sealed partial class ClockedPartition
     private void AnswerConsumer(int node, long offset)
     {
         var readable = Cores[node - FirstBroker].Readable(this[node].State, LeaderEpoch.None, offset);
-        var records = readable.Error != ReplicaError.None ? []
-            : this[node].Records.RemoveAll(record => record.Offset < offset || record.Offset >= readable.UpTo);
-        var consumed = records is [.., var last]
-            ? new Consumed(last.Offset + 1, last.Name) : new(readable.LogStart, null);
-        Send(node, Client, consumed, records.IsEmpty ? "“nothing new”" : Names(records));
+        var records = readable.Error != ReplicaError.None ? [] : this[node].Between(offset, readable.UpTo);
+        Consumed consumed = records is [.., var last] ? new(readable.UpTo, Name(last)) : new(readable.LogStart, null);
+        Send(node, Client, consumed, records is [] ? "“nothing new”" : Names(records));
     }
 
     private NodePicture DrawClient()
@@ -95,10 +93,12 @@ internal sealed partial class ClockedPartition
     private sealed record ClientState(int Waiting = 0, int Number = 0, long Token = 0, int AsksNode = 0,
         long Position = 0, string? Saved = null, string? LastRead = null)
     {
-        public string Letter => PartitionText.Letter(Number % PartitionText.MaxRecords + 1);
+        public string Letter => Name(Record);
+
+        internal HistoryRecord Record => new(LeaderEpoch.None, Number % PartitionText.MaxRecords + 1);
     }
 
-    private sealed record Produce(long Token, StoredRecord Record);
+    private sealed record Produce(long Token, HistoryRecord Record);
 
     private sealed record Consume(long Offset);
 

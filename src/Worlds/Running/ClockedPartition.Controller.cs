@@ -2,6 +2,7 @@ using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Worlds.Clusters;
+using Reference.Worlds.Nodes;
 using Reference.Worlds.Partitions;
 using Replicas = Reference.Replication.Replicas;
 
@@ -13,7 +14,7 @@ internal sealed partial class ClockedPartition
 {
     private const int HeartbeatMs = 900, SessionMs = 2000;
 
-    private static readonly Controller ControllerCore = new(new(IdOf(ControllerNode))
+    private static readonly Controller ControllerCore = new(new(IdOf(Control))
     {
         AutoLeaderRebalance = false,
         MinInsyncReplicas = MinInSync,
@@ -26,18 +27,17 @@ internal sealed partial class ClockedPartition
     private static readonly ControllerFence Fence = new();
 
     private MetadataStore _store = MetadataStore.Empty;
-    private ControllerState _controller = ControllerState.Initial;
-    private ImmutableArray<(int Node, MetadataKey Key)> _watches = [];
+    private ControllerNode _controller = ControllerNode.Started;
+
+    /// <summary>Each node's connection to the ensemble, by the node's number.</summary>
+    private ImmutableArray<StoreClient> _links = [.. Enumerable.Repeat(StoreClient.Of(0), Control + 1)];
 
     /// <summary>The ensemble's responses and watch events, which the cores take in this order.</summary>
     private ImmutableArray<(int Node, Input Input)> _inputs = [];
 
-    private long _controllerSession;
     private int _orders;
 
-    private PartitionState? Stored =>
-        _store.Read(MetadataKey.Partition(Partition)).Node is { Value: PartitionEntry entry } node
-            ? entry.State with { Version = node.Version } : null;
+    private PartitionState? Stored => _store.StateOf(Partition);
 
     private BrokerEpoch RegisteredEpoch(BrokerId broker) =>
         _store.Read(MetadataKey.Broker(broker)).Node is { } node ? new(node.Czxid) : BrokerEpoch.Unknown;
@@ -50,16 +50,21 @@ internal sealed partial class ClockedPartition
             SetTimer(node, Errand.Heartbeat, HeartbeatMs * (node - 1) / 3);
         }
         var assignment = new TopicAssignment([[new(1), new(2), new(3)]]);
-        Transact(0, [new CreateEntry(MetadataKey.Topic(Partition.Topic), assignment)]);
+        Transact(new CreateEntry(MetadataKey.Topic(Partition.Topic), assignment));
+        OpenSession(Control);
+    }
+
+    private void OpenSession(int node)
+    {
         _store = _store.OpenSession();
-        _controllerSession = _store.Zxid;
-        Give(ControllerNode, new Connected(_controllerSession));
+        _links = _links.SetItem(node, StoreClient.Of(_store.Zxid));
+        Give(node, new Connected(_store.Zxid));
         TakeInputs();
     }
 
     private void SendHeartbeat(int node)
     {
-        Send(node, ControllerNode, Errand.Heartbeat, "heartbeat", isRoutine: true);
+        Send(node, Control, Errand.Heartbeat, "heartbeat", isRoutine: true);
         SetTimer(node, Errand.Heartbeat, HeartbeatMs);
     }
 
@@ -72,8 +77,8 @@ internal sealed partial class ClockedPartition
             case SessionEnd end: EndSession(end.Node); break;
             case Replicas.WriteIsr write: StoreIsr(from, write); break;
             case Replicas.ReadState read: Respond(from, new Replicas.StateRead(read.LeaderEpoch, Stored)); break;
-            case Alarm alarm: Give(ControllerNode, new AlarmFired(alarm)); break;
-            case Input input: Give(ControllerNode, input); break;
+            case Alarm alarm: Give(Control, new AlarmFired(alarm)); break;
+            case Input input: Give(Control, input); break;
         }
         TakeInputs();
         Narrate(before, Stored!);
@@ -81,68 +86,51 @@ internal sealed partial class ClockedPartition
 
     private void OnHeartbeat(int node)
     {
-        SetTimer(ControllerNode, new SessionEnd(node), SessionMs);
-        if (_store.Sessions.Contains(this[node].Session)) return;
-        if (this[node].Session != 0) Give(node, new Expired());
-        _store = _store.OpenSession();
-        this[node] = this[node] with { Session = _store.Zxid };
-        Give(node, new Connected(_store.Zxid));
-        TakeInputs();
-        CloseSessions(session => session != _controllerSession && _brokers.All(broker => broker.Session != session));
+        SetTimer(Control, new SessionEnd(node), SessionMs);
+        if (_store.Sessions.Contains(_links[node].Session)) return;
+        if (_links[node].Session != 0) Give(node, new Expired());
+        OpenSession(node);
+        CloseSessions(session => _links.All(link => link.Session != session));
     }
 
     private void EndSession(int node)
     {
-        Note(ControllerNode, $"misses broker {IdOf(node)}", MarkKind.Change,
+        Note(Control, $"misses broker {IdOf(node)}", MarkKind.Change,
             $"The session of broker {IdOf(node)} expires, so the controller takes it for dead.");
-        _watches = _watches.RemoveAll(watch => watch.Node == node);
+        _links = _links.SetItem(node, StoreClient.Of(_links[node].Session));
         var owner = _store.Read(MetadataKey.Broker(IdOf(node))).Node?.Owner;
         CloseSessions(session => session == owner);
     }
 
     private void CloseSessions(Func<long, bool> which)
     {
-        foreach (var session in _store.Sessions.Where(which))
-            Replace(_store.EndSession(session),
-                [.. _store.Entries.Where(e => e.Value.Owner == session).Select(e => e.Key)]);
+        foreach (var session in _store.Sessions.Where(which)) Publish(StoreChange.OfExpiry(_store, session));
     }
 
     private void StoreIsr(int node, Replicas.WriteIsr write)
     {
-        var state = new PartitionState(IdOf(node), write.LeaderEpoch, write.Isr, write.Elr, write.ControllerEpoch,
-            write.ExpectedVersion + 1);
-        var entry = new SetEntry(MetadataKey.Partition(Partition), new PartitionEntry(state), write.ExpectedVersion);
         var isJoinerGone = write.Joiner != BrokerId.None && RegisteredEpoch(write.Joiner) != write.JoinerEpoch;
-        if (isJoinerGone || Transact(0, [entry]).Error != MetadataError.None)
+        if (isJoinerGone || !Transact(BrokerZnodes.IsrWrite(Partition, IdOf(node), write)))
         {
             Respond(node, new Replicas.IsrWriteFailed(write.LeaderEpoch));
             return;
         }
-        Respond(node, new Replicas.IsrWritten(write.LeaderEpoch, state.Version));
-        Transact(0, [new CreateEntry(MetadataKey.IsrChange("isr_change_1"), new PartitionList([Partition]))]);
+        Respond(node, new Replicas.IsrWritten(write.LeaderEpoch, Stored!.Version));
+        Transact(BrokerZnodes.IsrNote(Partition, 1));
     }
 
     private void Respond(int node, Replicas.ReplicaInput input) =>
-        Send(ControllerNode, node, input, PartitionText.Label(input));
+        Send(Control, node, input, PartitionText.Label(input));
 
-    private Wrote Transact(long session, ImmutableArray<MetadataOperation> operations)
-    {
-        var (store, answer, changed) = _store.Write(session, operations);
-        Replace(store, changed);
-        return answer;
-    }
+    private bool Transact(MetadataOperation operation) => Publish(StoreChange.Of(_store, 0, [operation], out _));
 
-    /// <summary>Changes the ensemble's data, and fires the watches.</summary>
-    private void Replace(MetadataStore store, ImmutableArray<MetadataKey> changed)
+    private bool Publish(StoreChange? change)
     {
-        var folders = changed.Where(key => _store.Entries.ContainsKey(key) != store.Entries.ContainsKey(key))
-            .Select(MetadataStore.FolderOf).ToList();
-        _store = store;
-        foreach (var watch in _watches.Where(watch => changed.Contains(watch.Key) || folders.Contains(watch.Key)))
-        {
-            _watches = _watches.Remove(watch);
-            Give(watch.Node, new Changed(watch.Key));
-        }
+        if (change is null) return false;
+        _store = change.After;
+        _links = [.. _links.Select((link, node) => link.Notice(change, changed => Give(node, changed)))];
+        Raise(change.Judge([]));
+        return true;
     }
 
     private void Give(int node, Input input) => _inputs = _inputs.Add((node, input));
@@ -152,71 +140,70 @@ internal sealed partial class ClockedPartition
         while (_inputs is [var (node, input), ..])
         {
             _inputs = _inputs.RemoveAt(0);
-            ImmutableArray<Effect> effects;
-            if (node == ControllerNode) (_controller, effects, _) = ControllerCore.Take(_controller, input);
-            else
+            foreach (var request in node == Control ? StepController(input) : StepRegistrar(node, input))
             {
-                (var registration, effects, _) = Registrars[node - FirstBroker].Take(this[node].Registration, input);
-                this[node] = this[node] with { Registration = registration };
+                var (link, change, response) = _links[node].Serve(_store, request);
+                _links = _links.SetItem(node, link);
+                Publish(change);
+                if (response is not null) Give(node, response);
             }
-            foreach (var effect in effects) Run(node, effect);
         }
     }
 
-    private void Run(int node, Effect effect)
+    /// <summary>Returns the requests to the ensemble. Metadata changes no replica, so the diagram leaves it out.
+    /// </summary>
+    private ImmutableArray<Effect> StepController(Input input)
     {
-        switch (effect)
-        {
-            case Watch watch: _watches = [.. _watches.Union(watch.Keys.Select(key => (node, key)))]; break;
-            case Replication.Controllers.Read read: Give(node, new Found([.. read.Keys.Select(_store.Read)])); break;
-            case List list: Give(node, new Listed(list.Folder, _store.List(list.Folder))); break;
-            case Replication.Controllers.Write write:
-                var session = node == ControllerNode ? _controllerSession : this[node].Session;
-                Give(node, Transact(session, write.Operations));
-                break;
-            case SetAlarm set when node == ControllerNode: SetTimer(node, set.Alarm, set.AfterMs); break;
-            case Replication.Controllers.Send { Request: UpdateMetadata request } send:
-                // It changes no replica, so the diagram leaves it out.
-                Give(node, new Answered(send.To, request.BrokerEpoch, ErrorCode.None, []));
-                break;
-            case Replication.Controllers.Send send:
-                Send(node, NodeOf(send.To), new Order(send.Request, ++_orders), ClusterText.Label(send.Request));
-                break;
-        }
+        var step = _controller.Take(ControllerCore, input);
+        _controller = step.Node with { Timers = [] };
+        Raise(step.Judge([]));
+        foreach (var (alarm, afterMs) in step.Node.Timers) SetTimer(Control, alarm, afterMs);
+        foreach (var (to, request) in step.ToBrokers)
+            if (request is UpdateMetadata) Give(Control, new Answered(to, request.BrokerEpoch, ErrorCode.None, []));
+            else Send(Control, NodeOf(to), new Order(request, ++_orders), ClusterText.Label(request));
+        return step.ToStore;
+    }
+
+    private ImmutableArray<Effect> StepRegistrar(int node, Input input)
+    {
+        var step = this[node].Registrar.Take(Registrars[node - FirstBroker], input);
+        this[node] = this[node] with { Registrar = step.Node };
+        Raise(step.Judge([], IdOf(node)));
+        return step.ToStore;
     }
 
     private void Obey(int node, Order order)
     {
         var (request, broker) = (order.Request, this[node]);
         var (error, seen) = Fence.Check(
-            broker.Seen, request, order.Number, broker.Registration.Epoch, request.ControllerEpoch);
+            broker.Seen, request, order.Number, broker.Registrar.State.Epoch, request.ControllerEpoch);
         this[node] = broker with { Seen = seen };
         if (error == ErrorCode.None && request is LeaderAndIsr { Partitions: [var only] })
             Take(node, new Replicas.LeaderAndIsrReceived(only.State, BrokerSet.Of(only.Replicas), Now));
-        Send(node, ControllerNode, new Answered(IdOf(node), request.BrokerEpoch, error, []),
+        Send(node, Control, new Answered(IdOf(node), request.BrokerEpoch, error, []),
             error == ErrorCode.None ? "OK" : "order refused", isRoutine: true);
     }
 
     private void OnOrderLost(int to, object what)
     {
-        if (what is Order order) Expire(ControllerNode, new Unanswered(IdOf(to), order.Request.BrokerEpoch));
-        if (what is Answered answer) Expire(ControllerNode, new Unanswered(answer.Broker, answer.BrokerEpoch));
+        if (what is Order order) Expire(Control, new Unanswered(IdOf(to), order.Request.BrokerEpoch));
+        if (what is Answered answer) Expire(Control, new Unanswered(answer.Broker, answer.BrokerEpoch));
     }
 
     private void Narrate(PartitionState before, PartitionState after)
     {
         if (after.Leader != before.Leader && after.Leader == BrokerId.None)
-            Note(ControllerNode, "finds no leader", MarkKind.Change,
+            Note(Control, "finds no leader", MarkKind.Change,
                 "No running broker is known to have all committed records, so nobody leads.");
         else if (after.Leader != before.Leader)
-            Note(ControllerNode, $"chooses broker {after.Leader}", MarkKind.Change,
+            Note(Control, $"chooses broker {after.Leader}", MarkKind.Change,
                 $"The controller chooses broker {after.Leader}, which has all committed records.");
         else if (!after.Isr.Equals(before.Isr))
-            Note(ControllerNode, $"stores ISR {after.Isr.Numbers()}", MarkKind.Change,
+            Note(Control, $"stores ISR {after.Isr.Numbers()}", MarkKind.Change,
                 $"The in-sync replicas are now {after.Isr.FullNames()}.");
     }
 
-    private NodePicture DrawController() => new(NameOf(ControllerNode), "Co", NodeRole.Store, "picks leaders")
+    private NodePicture DrawController() => new(NameOf(Control), "Co", NodeRole.Store, "picks leaders")
     {
         Disk = Stored is not { } state ? [] :
         [
@@ -231,18 +218,14 @@ internal sealed partial class ClockedPartition
 
     private sealed partial record Broker
     {
-        public required RegistrarState Registration { get; init; }
-
-        /// <summary>The broker's latest session, which may have expired, or 0.</summary>
-        public long Session { get; init; }
+        public required RegistrarNode Registrar { get; init; }
 
         public ControllerSeen Seen { get; init; } = ControllerSeen.None;
 
-        public static Broker Started(
-            Replicas.Replica core, Replicas.ReplicaLog log, ImmutableArray<StoredRecord> records, string? cluster) =>
-            new(core.Recover(log, new(MinInSync), cleanly: true), records)
+        public static Broker Started(Replicas.Replica core, ReplicaDisk disk, string? cluster) =>
+            new(core.Recover(disk.Read(), new(MinInSync), cleanly: true), disk)
             {
-                Registration = RegistrarState.Start(cluster, tailKept: true),
+                Registrar = RegistrarNode.Start(cluster),
             };
     }
 }

@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Nodes;
 using Reference.Worlds.Partitions;
 
 namespace Reference.Worlds.Running;
@@ -9,7 +10,7 @@ namespace Reference.Worlds.Running;
 /// <remarks>The disks are as fast as memory, and two replicas must be in sync.</remarks>
 internal sealed partial class ClockedPartition : ClockedCluster
 {
-    private const int Client = 1, FirstBroker = 2, LastBroker = 4, ControllerNode = 5;
+    private const int Client = 1, FirstBroker = 2, LastBroker = 4, Control = 5;
     private const int MinInSync = 2, Kept = 8, RecordsShown = 4;
     private const int FetchWaitMs = 2400, LagMs = 4200, TimeoutMs = 1000, RetryMs = 300;
 
@@ -22,31 +23,31 @@ internal sealed partial class ClockedPartition : ClockedCluster
 
     public ClockedPartition() : base(firstWriteMs: 1100)
     {
-        _brokers = [.. Cores.Select(core => Broker.Started(core, ReplicaLog.Empty, [], null))];
+        _brokers = [.. Cores.Select(core => Broker.Started(core, ReplicaDisk.Of(ReplicaLog.Empty, []), null))];
         StartController();
     }
 
-    public override int Nodes => ControllerNode;
+    public override int Nodes => Control;
 
     protected override string Caption => Stored is { } state
         ? $"In sync (ISR): {state.Isr.FullNames()}." : "";
 
     public override string NameOf(int node) =>
-        node switch { Client => "the client", ControllerNode => "the controller", _ => $"broker {IdOf(node)}" };
+        node switch { Client => "the client", Control => "the controller", _ => $"broker {IdOf(node)}" };
 
     public override bool MayFail(int node) => node is >= FirstBroker and <= LastBroker;
 
     protected override object StateOf(int node) => node switch
     {
         Client => _client,
-        ControllerNode => $"{_controller}\n  {_store}",
+        Control => $"{_controller.State}\n  {_store}",
         _ => this[node].State,
     };
 
     protected override void Handle(int node, int from, object what)
     {
         if (node == Client) HandleAtClient(what);
-        else if (node == ControllerNode) HandleAtController(from, what);
+        else if (node == Control) HandleAtController(from, what);
         else HandleAtBroker(node, from, what);
     }
 
@@ -59,7 +60,8 @@ internal sealed partial class ClockedPartition : ClockedCluster
     protected override void OnRestarted(int node)
     {
         var old = this[node];
-        this[node] = Broker.Started(Cores[node - FirstBroker], old.State.Log, old.Records, old.Registration.Cluster);
+        this[node] = Broker.Started(Cores[node - FirstBroker], old.Disk, old.Registrar.Cluster);
+        _links = _links.SetItem(node, StoreClient.Of(0));
         SetTimer(node, Errand.Heartbeat, 0);
     }
 
@@ -69,7 +71,7 @@ internal sealed partial class ClockedPartition : ClockedCluster
         switch (what)
         {
             case FetchReceived fetch: Expire(NodeOf(fetch.Replica), new LeaderUnreachable(fetch.LeaderEpoch)); break;
-            case Fetched fetched: Expire(to, new LeaderUnreachable(fetched.Answer.LeaderEpoch)); break;
+            case FetchReply fetched: Expire(to, new LeaderUnreachable(fetched.Answer.LeaderEpoch)); break;
             case AskEpochEnd ask: Expire(from, new LeaderUnreachable(ask.LeaderEpoch)); break;
             case EpochEndAnswered answer: Expire(to, new LeaderUnreachable(answer.LeaderEpoch)); break;
             case WriteIsr write: Expire(from, new IsrWriteFailed(write.LeaderEpoch)); break;
@@ -85,10 +87,10 @@ internal sealed partial class ClockedPartition : ClockedCluster
     protected override NodePicture DrawNode(int node, long atMs)
     {
         if (node == Client) return DrawClient();
-        if (node == ControllerNode) return DrawController();
-        var (state, shown) = (this[node].State, this[node].Records.TakeLast(RecordsShown).ToList());
+        if (node == Control) return DrawController();
+        var (state, shown) = (this[node].State, this[node].Disk.Records!.TakeLast(RecordsShown).ToList());
         var start = state.Log.End - shown.Count;
-        List<Block> disk = [.. PartitionDiagram.DrawLog(shown.Select(r => r.Name), state.HighWatermark, start)];
+        List<Block> disk = [.. PartitionDiagram.DrawLog(shown.Select(Name), state.HighWatermark, start)];
         if (start > 0) disk.Insert(0, new(BlockKind.Older, "…"));
         var status = state switch
         {
@@ -100,7 +102,7 @@ internal sealed partial class ClockedPartition : ClockedCluster
         {
             Disk = [.. disk],
             IsInIsr = Stored?.Isr.Contains(IdOf(node)),
-            SessionLeft = Left(DueMs(ControllerNode, new SessionEnd(node)), atMs, SessionMs),
+            SessionLeft = Left(DueMs(Control, new SessionEnd(node)), atMs, SessionMs),
         };
     }
 
@@ -114,10 +116,12 @@ internal sealed partial class ClockedPartition : ClockedCluster
 
     private static int NodeOf(BrokerId broker) => broker.Value + FirstBroker - 1;
 
-    private static string Names(IReadOnlyList<StoredRecord> records) => records switch
+    private static string Name(HistoryRecord record) => PartitionText.Letter(record.Value);
+
+    private static string Names(IReadOnlyList<HistoryRecord> records) => records switch
     {
-        [var only] => $"record {only.Name}",
-        [var first, var second] => $"records {first.Name}, {second.Name}",
+        [var only] => $"record {Name(only)}",
+        [var first, var second] => $"records {Name(first)}, {Name(second)}",
         _ => Words.Count(records.Count, "record"),
     };
 
@@ -135,7 +139,7 @@ internal sealed partial class ClockedPartition : ClockedCluster
             case FetchReceived fetch:
                 Take(node, fetch with { NowMs = Now, Registered = RegisteredEpoch(fetch.Replica) });
                 break;
-            case Fetched fetched: Take(node, fetched.Answer, fetched.Records); break;
+            case FetchReply fetched: Take(node, fetched.Answer, fetched.Records); break;
             case FetchEnd end: AnswerHeldFetches(node, end.Follower); break;
             case AskEpochEnd ask:
                 var found = Cores[node - FirstBroker].EpochEndOffset(this[node].State, ask.LeaderEpoch, ask.Epoch);
@@ -144,76 +148,58 @@ internal sealed partial class ClockedPartition : ClockedCluster
                 break;
             case ReplicaAlarm alarm: Take(node, new AlarmFired(alarm, Now)); break;
             case ReplicaInput input: Take(node, input); break;
-            case ReplicaEffect effect: Run(node, effect, []); break;
+            case ReadState again: AskStore(node, again); break;
             case Order order: Obey(node, order); break;
             case Errand.Heartbeat: SendHeartbeat(node); break;
         }
     }
 
-    private void Take(int node, ReplicaInput input, ImmutableArray<StoredRecord> arriving = default)
+    private void Take(int node, ReplicaInput input, Sequence<HistoryRecord>? arriving = null)
     {
-        var before = this[node].State;
-        var step = Cores[node - FirstBroker].Take(before, input);
-        this[node] = this[node] with { State = step.State };
-        Check(ReplicaInvariants.OfStep, (before, step.State), node);
-        if (step.State.Lead is not null && (before.Lead is null || before.EnteredEpoch != step.State.EnteredEpoch))
-            Note(node, $"leads epoch {step.State.EnteredEpoch}", MarkKind.Change,
-                before.Lead is null ? $"Broker {IdOf(node)} leads epoch {step.State.EnteredEpoch}." : null);
-        foreach (var effect in step.Effects) Run(node, effect, arriving);
+        var was = this[node];
+        var step = new ReplicaNode(was.State, was.Disk).Take(Cores[node - FirstBroker], input, arriving);
+        var (state, disk) = step.Node;
+        this[node] = was with { State = state, Disk = disk with { Flushed = disk.End } };
+        Raise(step.Judge([]));
+        Narrate(node, was, this[node]);
+        foreach (var alarm in step.Node.Timers)
+            SetTimer(node, alarm, alarm == ReplicaAlarm.Retry ? RetryMs : LagMs / 2);
+        foreach (var request in step.ToStore) AskStore(node, request);
+        foreach (var answer in step.ToProducers) AnswerProducer(node, answer);
+        if (step.ToFollower is { } fetched) Hold(node, fetched);
+        if (step.Node.Request is AskEpochEnd ask) Send(node, NodeOf(ask.Leader), ask, $"end of epoch {ask.Epoch}?");
+        if (step.Node.Request is Fetch fetch)
+            Send(node, NodeOf(fetch.Leader),
+                new FetchReceived(IdOf(node), was.Registrar.State.Epoch, fetch.LeaderEpoch, fetch.From, 0),
+                $"FETCH {fetch.From}", isRoutine: arriving is null or []);
         AnswerHeldFetches(node, BrokerId.None);
 
-        var (state, records) = (this[node].State, this[node].Records);
-        this[node] = this[node] with { Records = records.RemoveAll(record => record.Offset < state.Log.Start) };
         if (state.Log.Flushed < state.Log.End) Take(node, new Flushed(state.Log.End));
         else if (state.Lead is not null && state.HighWatermark - state.Log.Start > 2 * Kept)
-            Take(node, new LogStartMoved(state.HighWatermark - Kept));
-    }
-
-    private void Run(int node, ReplicaEffect effect, ImmutableArray<StoredRecord> arriving)
-    {
-        var broker = this[node];
-        switch (effect)
         {
-            case Append { Batch: var batch }:
-                Store(node, [arriving[0] with { Offset = batch.BaseOffset, Epoch = batch.Epoch }]);
-                break;
-            case AppendFetched: Store(node, arriving); break;
-            case Truncate cut: Delete(node, cut.End); break;
-            case TruncateFully: this[node] = broker with { Records = [] }; break;
-            case HighWatermarkAdvanced moved when broker.State.Lead is not null && moved.Offset > _committed:
-                _committed = moved.Offset;
-                var name = broker.Records.First(record => record.Offset == moved.Offset - 1).Name;
-                Note(node, $"commits {name}", MarkKind.Commit,
-                    $"Record {name} is committed, because all in-sync replicas have it.");
-                break;
-            case AnswerProduce answer: AnswerProducer(node, answer); break;
-            case AnswerFetch answer: Hold(node, answer); break;
-            case Fetch fetch:
-                Send(node, NodeOf(fetch.Leader),
-                    new FetchReceived(IdOf(node), broker.Registration.Epoch, fetch.LeaderEpoch, fetch.From, 0),
-                    $"FETCH {fetch.From}", isRoutine: arriving.IsDefaultOrEmpty);
-                break;
-            case AskEpochEnd ask: Send(node, NodeOf(ask.Leader), ask, $"end of epoch {ask.Epoch}?"); break;
-            case WriteIsr or ReadState: Send(node, ControllerNode, effect, PartitionText.Label(effect)); break;
-            case SetAlarm set:
-                SetTimer(node, set.Alarm, set.Alarm == ReplicaAlarm.Retry ? RetryMs : LagMs / 2);
-                break;
+            this[node] = this[node] with { Disk = this[node].Disk.DeleteBelow(state.HighWatermark - Kept) };
+            Take(node, new LogStartMoved(state.HighWatermark - Kept));
         }
     }
 
-    private void Store(int node, ImmutableArray<StoredRecord> records)
-    {
-        this[node] = this[node] with { Records = this[node].Records.AddRange(records) };
-        Note(node, $"stores {(records is [var only] ? only.Name : Names(records))}");
-    }
+    private void AskStore(int node, ReplicaEffect asked) => Send(node, Control, asked, PartitionText.Label(asked));
 
-    private void Delete(int node, long end)
+    private void Narrate(int node, Broker was, Broker now)
     {
-        var gone = this[node].Records.RemoveAll(record => record.Offset < end);
-        this[node] = this[node] with { Records = this[node].Records.RemoveRange(gone) };
-        if (gone.IsEmpty) return;
-        Note(node, $"deletes {Names(gone)}", MarkKind.Change,
-            $"Broker {IdOf(node)} deletes {Names(gone)}, which the new leader doesn't have.");
+        var (epoch, leads) = (now.State.EnteredEpoch, now.State.Lead is not null);
+        if (leads && (was.State.Lead is null || was.State.EnteredEpoch != epoch))
+            Note(node, $"leads epoch {epoch}", MarkKind.Change,
+                was.State.Lead is null ? $"Broker {IdOf(node)} leads epoch {epoch}." : null);
+        if (now.Between(was.Disk.End, now.Disk.End) is [_, ..] added)
+            Note(node, $"stores {(added is [var only] ? Name(only) : Names(added))}");
+        if (was.Between(now.Disk.End, was.Disk.End) is [_, ..] gone)
+            Note(node, $"deletes {Names(gone)}", MarkKind.Change,
+                $"Broker {IdOf(node)} deletes {Names(gone)}, which the new leader doesn't have.");
+        if (!leads || now.Between(_committed, now.State.HighWatermark) is not [.., var last]) return;
+
+        _committed = now.State.HighWatermark;
+        Note(node, $"commits {Name(last)}", MarkKind.Commit,
+            $"Record {Name(last)} is committed, because all in-sync replicas have it.");
     }
 
     /// <summary>Lets a follower wait for records, as a broker does.</summary>
@@ -249,30 +235,27 @@ internal sealed partial class ClockedPartition : ClockedCluster
 
     private void Answer(int node, AnswerFetch answer)
     {
-        var isRefused = answer.Error != ReplicaError.None;
-        var records = isRefused ? [] : this[node].Records.RemoveAll(record => record.Offset < answer.From);
-        var answered = new FetchAnswered(answer.LeaderEpoch, answer.From, answer.Error, answer.HighWatermark,
-            answer.LogStart, [.. records.Select(record => new Batch(record.Epoch, record.Offset, record.Offset))]);
+        var reply = FetchReply.Of(this[node].Disk, answer);
+        var (records, isRefused) = (reply.Records, answer.Error != ReplicaError.None);
         this[node] = this[node] with { Told = this[node].Told.SetItem(answer.Replica.Value - 1, answer.HighWatermark) };
         var label = isRefused ? "FETCH refused"
             : records.IsEmpty ? $"watermark {answer.HighWatermark}" : Names(records);
-        Send(node, NodeOf(answer.Replica), new Fetched(answered, records), label, isRoutine: records.IsEmpty);
+        Send(node, NodeOf(answer.Replica), reply, label, isRoutine: records.IsEmpty);
     }
 
     private enum Errand { Heartbeat, Resend, GiveUp }
 
-    private sealed record StoredRecord(string Name, long Offset = 0, LeaderEpoch Epoch = default);
-
-    private sealed record Fetched(FetchAnswered Answer, ImmutableArray<StoredRecord> Records);
-
     private sealed record FetchEnd(BrokerId Follower);
 
-    private sealed partial record Broker(ReplicaState State, ImmutableArray<StoredRecord> Records)
+    private sealed partial record Broker(ReplicaState State, ReplicaDisk Disk)
     {
         /// <summary>The fetches that wait for news.</summary>
         public ImmutableArray<FetchReceived> Held { get; init; } = [];
 
         /// <summary>The high watermark that each broker was last told.</summary>
         public ImmutableArray<long> Told { get; init; } = [0, 0, 0];
+
+        public HistoryRecord[] Between(long from, long upTo) =>
+            from >= upTo ? [] : [.. Disk.Records!.Take((int)(upTo - Disk.Start)).Skip((int)(from - Disk.Start))];
     }
 }

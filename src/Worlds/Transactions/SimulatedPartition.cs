@@ -39,15 +39,12 @@ internal sealed partial record SimulatedPartition(
     public IEnumerable<ProducerBatch> Batches =>
         Log.Where(entry => !entry.IsPlain && !entry.IsRemoved).Select(entry => entry.Batch);
 
-    /// <summary>Returns a replica that has just begun to lead with a log.</summary>
-    public static SimulatedPartition Lead(
-        Replica replica, ImmutableArray<LogEntry> log, long highWatermark, int epoch, bool hasFollower)
+    /// <summary>Returns a replica that has just started with a log.</summary>
+    public static SimulatedPartition Recover(Replica replica, ImmutableArray<LogEntry> log, long highWatermark)
     {
         var epochs = log.IsEmpty ? LeaderEpochs.Empty : LeaderEpochs.Of([new EpochStart(LeaderEpoch.First, 0)]);
         var stored = new ReplicaLog(epochs, 0, log.Length, log.Length, highWatermark);
-        BrokerSet all = hasFollower ? [replica.Me, Follower] : [replica.Me];
-        var order = new LeaderAndIsrReceived(new(replica.Me, new(epoch), all, [], 1, 1), all, 0);
-        return new(replica.Take(replica.Recover(stored, new(MinInSync: 1), cleanly: true), order).State, log, []);
+        return new(replica.Recover(stored, new(MinInSync: 1), cleanly: true), log, []);
     }
 
     /// <summary>Returns the records of a read, and whether a consumer keeps each. Like a real one, it drops a

@@ -3,6 +3,7 @@ using Reference.Replication;
 using Reference.Replication.Groups;
 using Reference.Replication.Replicas;
 using Reference.Replication.Transactions;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Transactions;
 
@@ -128,9 +129,15 @@ internal sealed record TransactionCores(TransactionCoordinator Coordinator, Repl
 {
     private const long LagMs = 50;
 
+    private readonly SharedMemo<Objection?> _judged = new();
+
     public static TransactionCores Of(Rules rules, TransactionSetup setup) => new(
         rules.New<TransactionCoordinator>(
             new TransactionSettings(IdExpirationMs: 1, HoldMs: 1, LastEpoch: setup.LastEpoch)),
         rules.New<Replica>(new BrokerId(1), LagMs),
         rules.New<Coordinator>(new GroupSettings(InitialDelayMs: 0)));
+
+    /// <summary>Judges each step of a leader only once, since a search takes it beside many other states.</summary>
+    public Objection? Judge(ReplicaStep step, ImmutableArray<string> checks) =>
+        _judged.Of(0, 0, (long)Fingerprint.Of(step.Input, Fingerprint.Of(step.Before)), step.Judge, checks);
 }

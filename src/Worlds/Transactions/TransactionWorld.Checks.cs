@@ -133,20 +133,9 @@ internal sealed partial record TransactionWorld
                 new($"Yet it writes {Describe(id, next)}.", "Its successor would send no markers.", CoordinatorNode)))
             : this;
 
-    private TransactionWorld JudgeStep(TransactionsState before)
-    {
-        var world = this;
-        foreach (var invariant in TransactionsState.Invariants)
-            if (!invariant.Holds(_coordinator)) world = world.Breaks(new(invariant.Rule, invariant.Claim), Explain);
-        foreach (var invariant in TransactionsState.StepInvariants)
-            if (!invariant.Holds((before, _coordinator)))
-                world = world.Breaks(new(invariant.Rule, invariant.Claim), Explain);
-        return world;
-
-        Verdict Explain() => new("The coordinator breaks a rule of its own.",
-            new($"It had {Describe(before)}.", "", CoordinatorNode),
-            new($"Now it has {Describe(_coordinator)}.", "", CoordinatorNode));
-    }
+    private Verdict WrongStepTo(TransactionsState next) => new("The coordinator breaks a rule of its own.",
+        new($"It had {Describe(_coordinator)}.", "", CoordinatorNode),
+        new($"Now it has {Describe(next)}.", "", CoordinatorNode));
 
     private TransactionWorld JudgeCoordinator()
     {

@@ -1,6 +1,8 @@
 using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Replication.Transactions;
+using Reference.Worlds.Nodes;
+using Reference.Worlds.Partitions;
 
 namespace Reference.Worlds.Transactions;
 
@@ -57,24 +59,23 @@ internal sealed partial record TransactionWorld
         };
     }
 
-    private TransactionWorld Took(TransactionInput input, ImmutableArray<TransactionEffect> effects) =>
-        this with { _steps = _steps.Push((input, effects)) };
-
     private TransactionWorld Coordinate(TransactionInput input)
     {
-        var step = _cores.Coordinator.Take(_coordinator, input);
-        var world = (this with { _coordinator = step.State, _lastProducerId = _lastProducerId + SpareIdsIn(input) })
-            .Took(input, step.Effects).JudgeStep(_coordinator);
-        foreach (var effect in step.Effects)
-            world = effect switch
-            {
-                Store e => world.OnStore(NumberOfId(e.Record.Id), e),
-                Reply e => world.Respond(e.Token, (short)e.Error, e.Producer),
-                WriteMarkers e => e.Partitions.Aggregate(world, (at, p) => at.Sending(MarkerOf(e, p))),
-                SetRetryAlarm e => world.With(NumberOfId(e.Id), world._logs[NumberOfId(e.Id)] with { HasAlarm = true }),
-                SetHoldAlarm => world.Reaching(Held),
-                _ => world,
-            };
+        var step = new TransactionNode(_coordinator).Take(_cores.Coordinator, input);
+        var node = step.Node;
+        var world = this with
+        {
+            _coordinator = node.State,
+            _lastProducerId = _lastProducerId + SpareIdsIn(input),
+            _steps = _steps.Push((input, step.Taken.Effects)),
+            Breach = Breach ?? Breach.Of(step.Judge(_setup.CheckedIds, _ => WrongStepTo(node.State))),
+            Reached = Reached | (node.Holds.IsEmpty ? 0 : Held),
+        };
+        foreach (var write in node.Appending) world = world.OnStore(NumberOfId(write.Record.Id), write);
+        foreach (var reply in step.Replies) world = world.Respond(reply.Token, (short)reply.Error, reply.Producer);
+        foreach (var (id, partition, marker) in node.Markers) world = world.Sending(MarkerOf(id, partition, marker));
+        foreach (var (id, _) in node.Retries)
+            world = world.With(NumberOfId(id), world._logs[NumberOfId(id)] with { HasAlarm = true });
         return world;
     }
 
@@ -82,12 +83,12 @@ internal sealed partial record TransactionWorld
     private int SpareIdsIn(TransactionInput input) =>
         input is InitRequested || (input is EndRequested end && end.Producer.Epoch + 1 >= _setup.LastEpoch) ? 1 : 0;
 
-    private static Message MarkerOf(WriteMarkers e, PartitionId partition) =>
-        new(MessageKind.Marker, NumberOfId(e.Id), 0, partition.Partition, e.Marker.Producer)
+    private static Message MarkerOf(string id, PartitionId partition, TransactionMarker marker) =>
+        new(MessageKind.Marker, NumberOfId(id), 0, partition.Partition, marker.Producer)
         {
-            Commit = e.Marker.Commit,
-            CoordinatorEpoch = e.Marker.CoordinatorEpoch,
-            EndsEarlierEpoch = e.Marker.EndsEarlierEpoch,
+            Commit = marker.Commit,
+            CoordinatorEpoch = marker.CoordinatorEpoch,
+            EndsEarlierEpoch = marker.EndsEarlierEpoch,
         };
 
     private TransactionWorld OnStore(int id, Store write) => JudgeRecord(id, write.Record.Value)
@@ -134,13 +135,13 @@ internal sealed partial record TransactionWorld
 
     private TransactionWorld OnVerify(Message question)
     {
-        var request = RequestOf(question);
-        var effects = _cores.Coordinator.Take(_coordinator, request).Effects;
-        if (effects.OfType<Reply>().FirstOrDefault() is not { } reply) return this;
+        var step = new TransactionNode(_coordinator).Take(_cores.Coordinator, RequestOf(question));
+        if (step.Replies is not [var reply, ..]) return this;
         var error = reply.Error == TransactionError.ProducerFenced
             ? (short)ReplicaError.InvalidProducerEpoch
             : (short)reply.Error;
-        return Took(request, effects).Sending(question with { Kind = MessageKind.Verified, Error = error });
+        return (this with { _steps = _steps.Push((step.Input, step.Taken.Effects)) })
+            .Sending(question with { Kind = MessageKind.Verified, Error = error });
     }
 
     private TransactionWorld OnDelayMarker(Message marker) =>

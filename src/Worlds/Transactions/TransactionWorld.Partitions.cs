@@ -1,5 +1,8 @@
+using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Replication.Transactions;
+using Reference.Worlds.Nodes;
+using Reference.Worlds.Partitions;
 
 namespace Reference.Worlds.Transactions;
 
@@ -46,8 +49,8 @@ internal sealed partial record TransactionWorld
     private TransactionWorld OnFailLeader(int at, int lost)
     {
         var old = _partitions[at];
-        var world = With(at, SimulatedPartition.Lead(_cores.Replica, old.Log[..^lost], old.State.HighWatermark,
-            old.State.Partition!.LeaderEpoch.Value + 1, _setup.HasFollowers)) with
+        var world = With(at, SimulatedPartition.Recover(_cores.Replica, old.Log[..^lost], old.State.HighWatermark))
+            .Appoint(at, old.State.Partition!.LeaderEpoch.Next) with
         {
             _inFlight = _inFlight.RemoveAll(m =>
                 m.Partition == at && m.Kind is MessageKind.Verify or MessageKind.Verified),
@@ -58,22 +61,26 @@ internal sealed partial record TransactionWorld
                 (next, m) => next.Respond(m.Token, (short)ReplicaError.NotLeader, ProducerIdentity.None));
     }
 
+    private TransactionWorld Appoint(int at, LeaderEpoch epoch)
+    {
+        BrokerSet all = _setup.HasFollowers ? [_cores.Replica.Me, SimulatedPartition.Follower] : [_cores.Replica.Me];
+        return Lead(at, new LeaderAndIsrReceived(new(_cores.Replica.Me, epoch, all, [], 1, 1), all, 0));
+    }
+
     private TransactionWorld Lead(int at, ReplicaInput input)
     {
-        var step = _cores.Replica.Take(_partitions[at].State, input);
-        var world = With(at, _partitions[at] with { State = step.State });
-        foreach (var effect in step.Effects)
-            world = effect switch
-            {
-                ReadProducers e => world.Lead(
-                    at, new ProducersRead(_cores.Replica.ProducersIn(world._partitions[at].Batches), e.Waiting)),
-                VerifyTransaction e => world.Sending(
-                    Message.Of(e.Token) with { Kind = MessageKind.Verify, Producer = new(e.ProducerId, e.Epoch) }),
-                Append e => world.OnAppend(at, e),
-                AnswerProduce e => world.OnAnswer(at, e),
-                _ => world,
-            };
-        return world;
+        var partition = _partitions[at];
+        var step = ReplicaNode.Of(partition.State).Take(_cores.Replica, input, batches: partition.Batches);
+        var world = With(at, partition with { State = step.Node.State });
+        foreach (var append in step.Appended) world = world.OnAppend(at, append);
+        foreach (var answer in step.ToProducers) world = world.OnAnswer(at, answer);
+        foreach (var (token, id, epoch) in step.ToCoordinator)
+            world = world.Sending(Message.Of(token) with { Kind = MessageKind.Verify, Producer = new(id, epoch) });
+        if (world.Breach is not null || _cores.Judge(step, _setup.CheckedIds) is not { } objection) return world;
+
+        var (verdict, node) = (objection.Verdict, NodeOf(at));
+        var (first, second) = (verdict.First with { Node = node }, verdict.Second with { Node = node });
+        return world with { Breach = Breach.Of(objection with { Verdict = new(verdict.Headline, first, second) }) };
     }
 
     private TransactionWorld OnAppend(int at, Append e)

@@ -63,8 +63,8 @@ internal sealed partial record TransactionWorld : IWorld<TransactionWorld>
     private TransactionWorld(TransactionSetup setup, TransactionCores cores)
     {
         (_setup, _cores, _faults) = (setup, cores, setup.Faults);
-        var empty = SimulatedPartition.Lead(cores.Replica, [], 0, epoch: 0, setup.HasFollowers);
-        _compared = _partitions = [.. Enumerable.Repeat(empty, setup.Logs)];
+        var empty = SimulatedPartition.Recover(cores.Replica, [], 0);
+        _partitions = [.. Enumerable.Repeat(empty, setup.Logs)];
         _logs = [.. Enumerable.Repeat(CoordinatorLog.Empty, setup.Producers)];
         _clients = [.. Enumerable.Range(0, setup.Clients).Select(client => new SimulatedClient(
             client % setup.Producers, ClientStage.Absent, ProducerIdentity.None, [.. new int[setup.Logs]]))];
@@ -88,7 +88,9 @@ internal sealed partial record TransactionWorld : IWorld<TransactionWorld>
     /// producer 1 owns the input, and the others wait for a rebalance.</summary>
     public static TransactionWorld Start(TransactionSetup setup, Rules rules)
     {
-        var world = new TransactionWorld(setup, TransactionCores.Of(rules, setup)).Elect();
+        var world = new TransactionWorld(setup, TransactionCores.Of(rules, setup));
+        for (var at = 0; at < setup.Logs; at++) world = world.Appoint(at, new(0));
+        world = (world with { _compared = world._partitions }).Elect();
         for (var client = 0; client < setup.Producers; client++)
             world = world.With(client, world._clients[client] with { Stage = ClientStage.Initializing })
                 .OnSend(client, GoesOn).OnCommit(client);

@@ -414,7 +414,7 @@ public class ControllerTests
         cluster.Start(Three, tailKept: false);
         while (cluster.Step())
         {
-            var sent = cluster.Active.Sent.GetValueOrDefault(Three).Request;
+            var sent = cluster.Active.Sent.GetValueOrDefault(Three)?.Request;
             var entry = cluster.Store.Read(MetadataKey.Broker(Three)).Node;
             if (sent is LeaderAndIsr) Assert.True(((BrokerRegistration)entry!.Value).TailKept);
         }
@@ -444,7 +444,6 @@ public class ControllerTests
         cluster.Take(controller, true, new ControlledShutdown(new(50), Two, cluster.Nodes[Two].Registration.Epoch));
         while (!controller.Sent.TryGetValue(Three, out var sent) || sent.Request is not LeaderAndIsr)
             Assert.True(cluster.Step());
-        controller.Sent.Remove(Three);
         cluster.Take(controller, true, new Answered(Three, cluster.Nodes[Three].Registration.Epoch, ErrorCode.None,
             [new(new("t", 0), ErrorCode.KafkaStorageError)]));
         cluster.Run();
@@ -462,7 +461,6 @@ public class ControllerTests
             Assert.True(cluster.Step());
         foreach (var id in others)
         {
-            controller.Sent.Remove(id);
             cluster.Take(controller, true, new Answered(id, cluster.Nodes[id].Registration.Epoch, ErrorCode.None,
                 [new(new("t", 0), ErrorCode.KafkaStorageError)]));
         }
@@ -725,7 +723,7 @@ public class ControllerTests
         cluster.EndSession(Three);
         while (cluster.Step())
         {
-            foreach (var (request, _) in cluster.Active.Sent.Values)
+            foreach (var (_, request) in cluster.Active.Sent.Values)
             {
                 if (request is LeaderAndIsr order)
                     Assert.All(order.Partitions,

@@ -1,7 +1,7 @@
 using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Controllers;
-using Control = Reference.Replication.Controllers;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Systematic.Replication.Controllers;
 
@@ -45,23 +45,24 @@ public sealed class SmallCluster
         public BrokerId Id => id;
         public bool IsUp { get; set; }
         public bool IsPaused { get; set; }
-        public long Session { get; set; }
         public int Process { get; set; }
         public List<long> OldSessions { get; } = [];
         public Controller? Controller { get; set; }
-        public ControllerState State { get; set; } = ControllerState.Initial;
         public Registrar? Registrar { get; set; }
-        public RegistrarState Registration { get; set; } = RegistrarState.Start(null, true);
-        public string? Cluster { get; set; }
-        public bool HasTailMark { get; set; }
-        public string? Refused { get; set; }
+        internal ControllerNode Host { get; set; } = ControllerNode.Started;
+        internal RegistrarNode RegistrarHost { get; set; } = RegistrarNode.Start(null);
+
+        /// <summary>The two cores share a session, but not their watches. The key is true for the controller.</summary>
+        internal Dictionary<bool, StoreClient> Clients { get; } =
+            new() { [true] = StoreClient.Of(0), [false] = StoreClient.Of(0) };
+
+        public long Session => Clients[true].Session;
+        public ControllerState State => Host.State;
+        public RegistrarState Registration => RegistrarHost.State;
+        public bool HasTailMark => RegistrarHost.HasTailMark;
+        public IReadOnlyDictionary<BrokerId, Send> Sent => Host.Awaited.ToDictionary(send => send.To);
         public Queue<(bool ForController, Effect Request)> Requests { get; } = new();
-        public List<MetadataEntry> PartialRead { get; } = [];
-        public Queue<(bool? ForController, Input Input)> Replies { get; } = new();
-        public List<(bool ForController, MetadataKey Key)> Watches { get; } = [];
-        public Dictionary<BrokerId, (ControllerRequest Request, int Correlation)> Sent { get; } = [];
-        public SortedDictionary<string, (bool ForController, Alarm Alarm)> Alarms { get; } =
-            new(StringComparer.Ordinal);
+        public Queue<(bool ForController, Input Input)> Replies { get; } = new();
         public ControllerSeen Seen { get; set; } = ControllerSeen.None;
         public SortedDictionary<PartitionId, PartitionState> Replicas { get; } = [];
         public Dictionary<PartitionId, (LeaderEpoch Epoch, int Process)> Led { get; } = [];
@@ -71,10 +72,7 @@ public sealed class SmallCluster
 
     public Node Active => Nodes.Values.Single(n => n.State.Phase == ControllerPhase.Active);
 
-    public PartitionState? StateOf(string topic, int partition = 0) =>
-        Store.Read(MetadataKey.Partition(new(topic, partition))).Node is { Value: PartitionEntry entry } node
-            ? entry.State with { Version = node.Version }
-            : null;
+    public PartitionState? StateOf(string topic, int partition = 0) => Store.StateOf(new(topic, partition));
 
     public TopicAssignment AssignmentOf(string topic) =>
         (TopicAssignment)Store.Read(MetadataKey.Topic(topic)).Node!.Value;
@@ -84,16 +82,15 @@ public sealed class SmallCluster
         var node = Nodes[id];
         node.IsUp = true;
         node.Process++;
-        node.Refused = null;
         node.Controller = _controllerOf(id);
-        node.State = ControllerState.Initial;
+        node.Host = ControllerNode.Started;
         node.Registrar = new(new(id, [new("PLAINTEXT", "PLAINTEXT", "127.0.0.1", 9090 + id.Value)],
             $"folder-{id}", $"cluster-of-{id}", 10_000));
-        node.Registration = RegistrarState.Start(node.Cluster, tailKept, lost);
+        node.RegistrarHost = RegistrarNode.Start(node.RegistrarHost.Cluster, tailKept, lost);
         node.Seen = ControllerSeen.None;
         // A restarted broker doesn't know its previous session.
         if (Store.Sessions.Contains(node.Session)) node.OldSessions.Add(node.Session);
-        node.Session = 0;
+        DropConnection(node, session: 0);
         Connect(id);
     }
 
@@ -110,8 +107,8 @@ public sealed class SmallCluster
         var node = Nodes[id];
         if (!Store.Sessions.Contains(node.Session))
         {
-            UpdateStore(Store.OpenSession(), []);
-            node.Session = Store.Zxid;
+            Store = Store.OpenSession();
+            DropConnection(node, Store.Zxid);
         }
         Take(node, null, new Connected(node.Session));
     }
@@ -142,9 +139,7 @@ public sealed class SmallCluster
         var node = Nodes[id];
         node.IsUp = false;
         DropConnection(node);
-        node.Sent.Clear();
-        node.Alarms.Clear();
-        node.State = ControllerState.Initial;
+        node.Host = ControllerNode.Started;
         node.Metadata.Clear();
         node.LiveBrokers = BrokerSet.Empty;
     }
@@ -161,17 +156,14 @@ public sealed class SmallCluster
 
     private void EndSession(long session)
     {
-        if (!Store.Sessions.Contains(session)) return;
-        var gone = Store.Entries.Where(e => e.Value.Owner == session).Select(e => e.Key).ToImmutableArray();
-        UpdateStore(Store.EndSession(session), gone);
+        if (Store.Sessions.Contains(session)) Publish(StoreChange.OfExpiry(Store, session));
     }
 
-    private static void DropConnection(Node node)
+    private static void DropConnection(Node node, long? session = null)
     {
         node.Requests.Clear();
-        node.PartialRead.Clear();
         node.Replies.Clear();
-        node.Watches.Clear();
+        node.Clients[true] = node.Clients[false] = StoreClient.Of(session ?? node.Session);
     }
 
     /// <summary>Sends a client's request to the controller, and returns the request's id. The function <c>call</c>
@@ -204,18 +196,15 @@ public sealed class SmallCluster
         var state = StateOf(id.Topic, id.Partition)!;
         var key = MetadataKey.Partition(id);
         var entry = new PartitionEntry(state with { Isr = isr, Elr = elr });
-        var written = Write(0, [new SetEntry(key, entry, version ?? state.Version)]);
-        if (written)
-            Write(0, [new CreateEntry(MetadataKey.IsrChange($"isr_change_{Store.Zxid:D10}"), new PartitionList([id]))]);
-        return written;
+        return Write(0, new SetEntry(key, entry, version ?? state.Version))
+            && Write(0, BrokerZnodes.IsrNote(id, Store.Zxid));
     }
 
     /// <summary>Changes znodes directly, as an administrator can do by hand. Returns whether the write
     /// succeeded.</summary>
     public bool Write(long session, params ImmutableArray<MetadataOperation> operations)
     {
-        var (store, answer, changed) = Store.Write(session, operations);
-        UpdateStore(store, changed);
+        Publish(StoreChange.Of(Store, session, operations, out var answer));
         return answer.Error == MetadataError.None;
     }
 
@@ -233,11 +222,11 @@ public sealed class SmallCluster
     public bool Step()
     {
         var node = Nodes.Values.FirstOrDefault(n =>
-            n.IsUp && !n.IsPaused && n.Replies.Count + n.Requests.Count + n.Sent.Count > 0);
+            n.IsUp && !n.IsPaused && n.Replies.Count + n.Requests.Count + n.Host.Awaited.Length > 0);
         if (node is null) return false;
         if (node.Replies.Count > 0) DeliverReply(node);
         else if (node.Requests.Count > 0) Serve(node);
-        else DeliverRequest(node, node.Sent.Keys.First());
+        else DeliverRequest(node, node.Host.Awaited[^1]);
         return true;
     }
 
@@ -247,13 +236,10 @@ public sealed class SmallCluster
     {
         foreach (var node in Nodes.Values.Where(n => n.IsUp))
         {
-            var due = node.Alarms.Where(a => a.Value.Alarm is RetryBroker retry && Nodes[retry.Broker].IsUp).ToArray();
-            foreach (var (name, (_, alarm)) in due)
-            {
-                node.Alarms.Remove(name);
-                Take(node, true, new AlarmFired(alarm));
-                return true;
-            }
+            if (node.Host.Alarms.OfType<RetryBroker>().Where(retry => Nodes[retry.Broker].IsUp)
+                .MinBy(retry => retry.Broker) is not { } due) continue;
+            Take(node, true, new AlarmFired(due));
+            return true;
         }
         return false;
     }
@@ -264,12 +250,9 @@ public sealed class SmallCluster
     {
         foreach (var node in Nodes.Values.Where(n => n.IsUp))
         {
-            var due = node.Alarms.Where(a => calls || a.Value.Alarm is not CallDue).ToArray();
-            foreach (var (name, (forController, alarm)) in due)
-            {
-                node.Alarms.Remove(name);
-                Take(node, forController, new AlarmFired(alarm));
-            }
+            foreach (var alarm in node.Host.Alarms.Where(alarm => calls || alarm is not CallDue))
+                Take(node, true, new AlarmFired(alarm));
+            if (node.RegistrarHost.IsTimerSet) Take(node, false, new AlarmFired(new RegistrationDue()));
         }
     }
 
@@ -288,70 +271,40 @@ public sealed class SmallCluster
             return;
         }
         var (forController, request) = node.Requests.Peek();
-        switch (request)
-        {
-            case Watch watch:
-                node.Watches.AddRange(watch.Keys.Select(k => (forController, k)));
-                break;
-            case Control.List list:
-                node.Replies.Enqueue((forController, new Listed(list.Folder, Store.List(list.Folder))));
-                break;
-            case Read read:
-                node.PartialRead.Add(Store.Read(read.Keys[node.PartialRead.Count]));
-                if (node.PartialRead.Count < read.Keys.Length) return;
-                node.Replies.Enqueue((forController, new Found([.. node.PartialRead])));
-                node.PartialRead.Clear();
-                break;
-            case Write write:
-                var (store, answer, changed) = Store.Write(node.Session, write.Operations);
-                UpdateStore(store, changed);
-                node.Replies.Enqueue((forController, answer));
-                break;
-            default: throw new InvalidOperationException(request.ToString());
-        }
-        node.Requests.Dequeue();
+        var (client, change, response) = node.Clients[forController].Serve(Store, request, readsOneByOne: true);
+        node.Clients[forController] = client;
+        if (client.ReadSoFar.IsEmpty) node.Requests.Dequeue();
+        Publish(change);
+        if (response is not null) node.Replies.Enqueue((forController, response));
     }
 
-    private void UpdateStore(MetadataStore after, ImmutableArray<MetadataKey> changed)
+    private void Publish(StoreChange? change)
     {
-        var before = Store;
-        Store = after;
-        foreach (var invariant in MetadataStore.Invariants)
-            if (!invariant.Holds(after)) Assert.Fail(WithLog(invariant.ToString()));
-        foreach (var invariant in MetadataStore.StepInvariants)
-            if (!invariant.Holds((before, after))) Assert.Fail(WithLog(invariant.ToString()));
-        foreach (var key in changed)
+        if (change is null) return;
+        Store = change.After;
+        Fail(change.Judge([]));
+        foreach (var key in change.Keys)
         {
-            Log.Add($"      store: {key} = {after.Read(key).Node?.ToString() ?? "gone"}");
-            if (after.Read(key).Node?.Value is TopicAssignment topic)
+            Log.Add($"      store: {key} = {Store.Read(key).Node?.ToString() ?? "gone"}");
+            if (Store.Read(key).Node?.Value is TopicAssignment topic)
                 _dismissed.UnionWith(
                     topic.Leftovers.SelectMany(l => l.Value.Select(b => (new PartitionId(key.Name, l.Key), b))));
-            // A watch on the parent fires only if a child is created or deleted.
-            var folder = before.Entries.ContainsKey(key) != after.Entries.ContainsKey(key)
-                ? MetadataStore.FolderOf(key)
-                : null;
-            foreach (var node in Nodes.Values)
-            {
-                foreach (var watch in node.Watches.Where(w => w.Key == key || w.Key == folder).Distinct().ToArray())
-                {
-                    node.Watches.RemoveAll(w => w == watch);
-                    node.Replies.Enqueue((watch.ForController, new Changed(watch.Key)));
-                }
-            }
         }
+        foreach (var node in Nodes.Values)
+            foreach (var (forController, client) in node.Clients.ToArray())
+                node.Clients[forController] = client.Notice(change, e => node.Replies.Enqueue((forController, e)));
     }
 
     /// <summary>Delivers a controller's request to a broker. The request fails if the broker is down.</summary>
-    private void DeliverRequest(Node from, BrokerId id)
+    private void DeliverRequest(Node from, Send send)
     {
-        var (request, correlation) = from.Sent[id];
-        from.Sent.Remove(id);
+        var (id, request) = send;
         if (!Nodes[id].IsUp)
         {
             Take(from, true, new Unanswered(id, request.BrokerEpoch));
             return;
         }
-        var answer = Obey(Nodes[id], request, correlation);
+        var answer = Obey(Nodes[id], request, ++_correlation);
         Arrived?.Invoke(from.Id, request, id, answer.Error);
         Take(from, true, answer);
     }
@@ -359,7 +312,7 @@ public sealed class SmallCluster
     /// <summary>Breaks the connection between a controller and a broker, which loses the request in flight.</summary>
     public void Break(Node from, BrokerId id)
     {
-        if (from.Sent.Remove(id, out var sent)) Take(from, true, new Unanswered(id, sent.Request.BrokerEpoch));
+        if (from.Sent.TryGetValue(id, out var sent)) Take(from, true, new Unanswered(id, sent.Request.BrokerEpoch));
     }
 
     /// <summary>Tells the other running brokers that broker <c>id</c> has refused a connection. A broker that is
@@ -377,7 +330,7 @@ public sealed class SmallCluster
     public Answered Obey(Node broker, ControllerRequest request, int correlation)
     {
         var (error, seen) = _fence.Check(broker.Seen, request, correlation, broker.Registration.Epoch,
-            Store.Read(MetadataKey.ControllerEpoch).Node?.Value is ControllerEpochZnode znode ? znode.Epoch : 0);
+            Store.ControllerEpoch());
         var replacesAll = error == ErrorCode.None && request is UpdateMetadata update
             && _fence.ReplacesAll(broker.Seen, update);
         broker.Seen = seen;
@@ -447,56 +400,37 @@ public sealed class SmallCluster
 
     private void TakeController(Node node, Input input)
     {
-        var before = node.State;
-        var step = node.Controller!.Take(before, input);
-        Log.Add($"{node.Id} {input}{(step.Ignored is { } why ? $" (ignored: {why})" : "")}");
-        node.State = step.State;
-        foreach (var invariant in ControllerState.Invariants)
-            if (!invariant.Holds(step.State)) Assert.Fail(WithLog(invariant.ToString()));
-        foreach (var invariant in ControllerState.StepInvariants)
-            if (!invariant.Holds((before, step.State))) Assert.Fail(WithLog(invariant.ToString()));
-        if (node.Controller.GetType() == typeof(Controller)) Assert.Null(node.Controller.Refuses(before, input, step));
-        foreach (var effect in step.Effects) Run(node, forController: true, effect);
+        var step = node.Host.Take(node.Controller!, input);
+        node.Host = step.Node;
+        Record($"{node.Id}", step);
+        // A test makes a controller wrong to show the harm, before which the proved model would end the run.
+        if (step.Judge([]) is { } objection
+            && (objection.Invariant != PartitionJudge.Invariant || node.Controller!.GetType() == typeof(Controller)))
+            Fail(objection);
+        foreach (var request in step.ToStore) node.Requests.Enqueue((true, request));
+        foreach (var (call, answer) in step.ToClients) Answers.Add(call, answer);
+        Abandoned.AddRange(step.ToOperator.OfType<ReportNoCandidate>().Select(report => report.Partition));
+        Assert.Distinct(node.Host.Awaited.Select(send => send.To));
     }
 
     private void TakeRegistrar(Node node, Input input)
     {
-        var step = node.Registrar!.Take(node.Registration, input);
-        if (input is not (Connected or Disconnected or Expired))
-            Log.Add($"{node.Id} registrar: {input}{(step.Ignored is { } why ? $" (ignored: {why})" : "")}");
-        node.Registration = step.State;
-        foreach (var effect in step.Effects) Run(node, forController: false, effect);
+        var step = node.RegistrarHost.Take(node.Registrar!, input);
+        node.RegistrarHost = step.Node;
+        Record($"{node.Id} registrar:", step);
+        Fail(step.Judge([], node.Id));
+        foreach (var request in step.ToStore) node.Requests.Enqueue((false, request));
     }
 
-    private void Run(Node node, bool forController, Effect effect)
+    private void Record<TState>(string who, BrokerStep<TState, Input, Effect> step)
     {
-        Log.Add($"    {node.Id} {effect}");
-        switch (effect)
-        {
-            case Watch or Read or Control.List or Control.Write: node.Requests.Enqueue((forController, effect)); break;
-            case Send send:
-                Assert.False(node.Sent.ContainsKey(send.To), WithLog("two requests to one broker are in flight"));
-                node.Sent[send.To] = (send.Request, ++_correlation);
-                break;
-            case ConnectBroker connect: node.Sent.Remove(connect.Broker.Id); break;
-            case Control.DisconnectBroker disconnect: node.Sent.Remove(disconnect.Broker); break;
-            case Resign:
-                node.Sent.Clear();
-                foreach (var alarm in node.Alarms.Where(a => a.Value.ForController).Select(a => a.Key).ToArray())
-                    node.Alarms.Remove(alarm);
-                break;
-            case SetAlarm alarm: node.Alarms[alarm.Alarm.ToString()!] = (forController, alarm.Alarm); break;
-            case AnswerTopics answer: Answers.Add(answer.Call, answer); break;
-            case AnswerShutdown answer: Answers.Add(answer.Call, answer); break;
-            case AnswerPartitions answer: Answers.Add(answer.Call, answer); break;
-            case JoinCluster join: node.Cluster = join.Id; break;
-            case MarkTailKept: node.HasTailMark = true; break;
-            case Refuse refuse: node.Refused = refuse.Why; break;
-            case ReportNoCandidate report: Abandoned.Add(report.Partition); break;
-            case Activate or CannotElect or Registered or Unregistered or ReportRefusedMove: break;
-            case ProbeBrokers or ReportUnreached: break;
-            default: throw new InvalidOperationException(effect.ToString());
-        }
+        Log.Add($"{who} {step.Input}{(step.Taken.Ignored is { } why ? $" (ignored: {why})" : "")}");
+        Log.AddRange(step.Taken.Effects.Select(effect => $"    {who} {effect}"));
+    }
+
+    private void Fail(Objection? objection)
+    {
+        if (objection is not null) Assert.Fail(WithLog($"{objection.Broken}"));
     }
 
     private string WithLog(string message) => $"{message}\n{string.Join('\n', Log.TakeLast(80))}";

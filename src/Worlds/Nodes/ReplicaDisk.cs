@@ -1,7 +1,7 @@
 using Reference.Replication;
 using Reference.Replication.Replicas;
 
-namespace Reference.Specifications.Partitions;
+namespace Reference.Worlds.Nodes;
 
 /// <summary>The simulated files of one replica. A restarted replica knows only what these files contain.</summary>
 /// <param name="Start">The offset of the first record.</param>
@@ -13,6 +13,9 @@ namespace Reference.Specifications.Partitions;
 internal sealed record ReplicaDisk(long Start, long End, long Flushed, long Checkpoint,
     ImmutableArray<EpochStart> Epochs, ImmutableArray<ProducerBatch> Idempotent)
 {
+    /// <summary>The records from <see cref="Start"/> on, or null in a world that knows only offsets.</summary>
+    public Sequence<HistoryRecord>? Records { get; init; }
+
     public LeaderEpoch LastEpoch => EpochAt(long.MaxValue);
 
     /// <summary>The end of the records that the files show to be committed.</summary>
@@ -20,11 +23,31 @@ internal sealed record ReplicaDisk(long Start, long End, long Flushed, long Chec
 
     public static ReplicaDisk EmptyAt(long offset) => new(offset, offset, offset, 0, [], []);
 
+    public static ReplicaDisk Of(ReplicaLog log, Sequence<HistoryRecord>? records) =>
+        new(log.Start, log.End, log.Flushed, log.CheckpointedHighWatermark, log.Epochs.Entries, [])
+        {
+            Records = records,
+        };
+
     /// <summary>Returns the log state that a starting broker would read from this simulated disk.</summary>
     public ReplicaLog Read() => new(LeaderEpochs.Of([.. Epochs]), Start, End, Flushed, Checkpoint);
 
-    public LogModel ToModel() =>
-        new(Start, [.. Enumerable.Range((int)Start, (int)(End - Start)).Select(offset => EpochAt(offset))]);
+    /// <summary>Returns a leader's response to a fetch, which has a batch for each leader epoch.</summary>
+    public (FetchAnswered Answer, Sequence<HistoryRecord> Records) Read(AnswerFetch answer)
+    {
+        var records = Sequence<HistoryRecord>.Empty;
+        var batches = ImmutableArray.CreateBuilder<Batch>();
+        for (var offset = answer.From; offset < answer.UpTo && answer.Error == ReplicaError.None; offset++)
+        {
+            var record = Records![(int)(offset - Start)];
+            records = records.Add(record);
+            if (batches is [.., var last] && last.Epoch == record.Epoch)
+                batches[^1] = last with { LastOffset = offset };
+            else batches.Add(new(record.Epoch, offset, offset));
+        }
+        return (new(answer.LeaderEpoch, answer.From, answer.Error, answer.HighWatermark, answer.LogStart,
+            batches.ToImmutable()), records);
+    }
 
     /// <summary>Returns whether the given effect is valid for the replica's files in their current state. For example,
     /// an append must start at the log's end, and a truncation must remove something.</summary>
@@ -43,24 +66,22 @@ internal sealed record ReplicaDisk(long Start, long End, long Flushed, long Chec
         _ => true,
     };
 
-    public ReplicaDisk After(ReplicaEffect effect) => effect switch
-    {
-        Append e => this with { End = e.Batch.LastOffset + 1 },
-        AppendFetched e => this with { End = e.End },
-        WriteEpoch e => this with { Epochs = EpochsBelow(e.StartOffset).Add(new(e.Epoch, e.StartOffset)) },
-        Truncate e => LoseFrom(e.End) with { Epochs = EpochsBelow(e.End) },
-        TruncateFully e => EmptyAt(e.Start) with { Checkpoint = Checkpoint },
-        MoveLogStart e => DeleteBelow(e.Start),
-        CheckpointHighWatermark e => this with { Checkpoint = e.Offset },
-        DeleteLog => EmptyAt(0),
-        _ => this,
-    };
+    public ReplicaDisk Add(HistoryRecord record, long end) => this with { End = end, Records = Records?.Add(record) };
+
+    public ReplicaDisk AddAll(IEnumerable<HistoryRecord> records, long end) =>
+        this with { End = end, Records = records.Aggregate(Records, (log, record) => log?.Add(record)) };
+
+    public ReplicaDisk Enter(EpochStart epoch) => this with { Epochs = EpochsBelow(epoch.StartOffset).Add(epoch) };
+
+    public ReplicaDisk RestartAt(long offset) =>
+        EmptyAt(offset) with { Checkpoint = Checkpoint, Records = Records is null ? null : [] };
 
     /// <summary>Simulates a power failure that loses all records from the given offset on. The stored leader epochs and
     /// the stored high watermark don't change.</summary>
     public ReplicaDisk LoseFrom(long offset) => this with
     {
         End = offset,
+        Records = Records?.RemoveLast(Records.Count - (int)(offset - Start)),
         Flushed = Math.Min(Flushed, offset),
         Idempotent = Idempotent.RemoveAll(batch => batch.BaseOffset + batch.Records > offset),
     };
@@ -68,6 +89,7 @@ internal sealed record ReplicaDisk(long Start, long End, long Flushed, long Chec
     public ReplicaDisk DeleteBelow(long offset) => this with
     {
         Start = offset,
+        Records = Records?.RemoveFirst((int)(offset - Start)),
         Epochs = [new(EpochAt(offset), offset), .. Epochs.Where(entry => entry.StartOffset > offset)],
         Idempotent = Idempotent.RemoveAll(batch => batch.BaseOffset + batch.Records <= offset),
     };

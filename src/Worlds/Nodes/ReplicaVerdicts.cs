@@ -1,7 +1,7 @@
 using Reference.Checking;
 using Reference.Replication.Replicas;
 
-namespace Reference.Worlds.Partitions;
+namespace Reference.Worlds.Nodes;
 
 /// <summary>Explains violations of the invariants that concern one step of a single replica.</summary>
 internal static class ReplicaVerdicts

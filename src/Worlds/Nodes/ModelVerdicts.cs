@@ -4,37 +4,37 @@ using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
 
-namespace Reference.Worlds.Partitions;
+namespace Reference.Worlds.Nodes;
 
-/// <summary>Lets the proved model judge the steps in the worlds of partitions and clusters, if it is among their
-/// checks. The page leaves it out, which keeps its download small.</summary>
+/// <summary>Lets the proved model judge the steps of a broker's cores, if it is among a world's checks. The page leaves
+/// it out, which keeps its download small.</summary>
 internal static class ModelVerdicts
 {
-    public static Breach? Of(ImmutableArray<string> checks, Replica core, ReplicaState before, ReplicaInput input,
+    public static Objection? Of(ImmutableArray<string> checks, Replica core, ReplicaState before, ReplicaInput input,
         Step<ReplicaState, ReplicaEffect> step) => !OperatingSystem.IsBrowser() && Judges(checks, core)
             ? Explain(core.Refuses(before, input, step), core.Me.Value, input)
             : null;
 
-    public static Breach? Of(ImmutableArray<string> checks, Controller core, ControllerState before, Input input,
+    public static Objection? Of(ImmutableArray<string> checks, Controller core, ControllerState before, Input input,
         Step<ControllerState, Effect> step) => !OperatingSystem.IsBrowser() && Judges(checks, core)
             ? Explain(core.Refuses(before, input, step), core.Settings.Me.Value, input)
             : null;
 
     /// <summary>Judges the controller's stand-in, which lets a broker serve again after a loss of records.</summary>
-    public static Breach? OfReadmission(IsrSetup setup, PartitionState stored, BrokerId broker) =>
-        !OperatingSystem.IsBrowser() && Judges(setup.CheckedIds, setup.Oracle)
-            ? Explain(ControllerJudge.OfReadmission(stored, setup.AllBrokers, broker), broker.Value, "registering")
+    public static Objection? OfReadmission(ImmutableArray<string> checks, object oracle, PartitionState stored,
+        BrokerSet replicas, BrokerId broker) => !OperatingSystem.IsBrowser() && Judges(checks, oracle)
+            ? Explain(ControllerJudge.OfReadmission(stored, replicas, broker), broker.Value, "registering")
             : null;
 
-    public static Breach? Of(IsrSetup setup, Registrar core, int i, RegistrarState before, Input input,
-        Step<RegistrarState, Effect> step) => !OperatingSystem.IsBrowser() && Judges(setup.CheckedIds, core)
-            ? Explain(AdmissionJudge.OfRegistrar(before, input, step), i + 1, input)
+    public static Objection? Of(ImmutableArray<string> checks, Registrar core, BrokerId me, RegistrarState before,
+        Input input, Step<RegistrarState, Effect> step) => !OperatingSystem.IsBrowser() && Judges(checks, core)
+            ? Explain(AdmissionJudge.OfRegistrar(before, input, step), me.Value, input)
             : null;
 
-    public static Breach? Of(IsrSetup setup, ControllerFence core, int i, ControllerSeen before,
+    public static Objection? Of(ImmutableArray<string> checks, ControllerFence core, BrokerId me, ControllerSeen before,
         ControllerRequest request, int correlation, BrokerEpoch mine, int granted, (ErrorCode, ControllerSeen) after) =>
-        !OperatingSystem.IsBrowser() && Judges(setup.CheckedIds, core)
-            ? Explain(AdmissionJudge.OfFence(before, request, correlation, mine, granted, after), i + 1, request)
+        !OperatingSystem.IsBrowser() && Judges(checks, core)
+            ? Explain(AdmissionJudge.OfFence(before, request, correlation, mine, granted, after), me.Value, request)
             : null;
 
     public static Verdict Explain(Refusal refusal, string kind, int node, object input) =>
@@ -45,6 +45,6 @@ internal static class ModelVerdicts
     private static bool Judges(ImmutableArray<string> checks, object core) =>
         checks.IsEmpty ? !Planted.IsIn(core) : checks.Contains(PartitionJudge.Invariant);
 
-    private static Breach? Explain(Refusal? refusal, int broker, object input) => refusal is null ? null
+    private static Objection? Explain(Refusal? refusal, int broker, object input) => refusal is null ? null
         : new(PartitionJudge.Invariant, PartitionJudge.Claim, Explain(refusal, "Broker", broker, input));
 }

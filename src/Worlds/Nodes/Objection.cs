@@ -1,0 +1,27 @@
+using Reference.Checking;
+
+namespace Reference.Worlds.Nodes;
+
+/// <summary>Why an invariant or a proved model forbids a step of a broker, or a change of its znodes.</summary>
+internal sealed record Objection(string Invariant, string Claim, Verdict Verdict)
+{
+    public Broken Broken => new(Invariant, Claim, $"{Verdict.First} {Verdict.Second}");
+
+    /// <summary>Returns the first violation among the invariants named in <c>checks</c>, or among all if that is empty.
+    /// Without <c>explain</c>, the verdict only prints both states.</summary>
+    public static Objection? ToChange<T>(T before, T after, ImmutableArray<string> checks,
+        ImmutableArray<Invariant<T>> ofState, ImmutableArray<Invariant<(T, T)>> ofStep, Func<string, Verdict>? explain)
+    {
+        if ((FirstBroken(ofState, after) ?? FirstBroken(ofStep, (before, after))) is not var (rule, claim)) return null;
+        return new(rule, claim, explain?.Invoke(rule)
+            ?? new("A broker breaks an invariant.", new($"The state was: {before}."), new($"Now it is: {after}.")));
+
+        (string, string)? FirstBroken<TSeen>(ImmutableArray<Invariant<TSeen>> invariants, TSeen seen)
+        {
+            foreach (var invariant in invariants)
+                if ((checks.IsEmpty || checks.Contains(invariant.Rule)) && !invariant.Holds(seen))
+                    return (invariant.Rule, invariant.Claim);
+            return null;
+        }
+    }
+}
