@@ -28,6 +28,7 @@ internal sealed class RandomTopics(Dice dice, int oddValueRarity)
         UncleanLeaderElection = dice.OneIn(3),
         DeleteTopics = !dice.OneIn(6),
         AutoLeaderRebalance = !dice.OneIn(4),
+        LeaderImbalanceCheckMs = 7_000,
         LeaderImbalancePercent = dice.AnyOf(0, 49, 50, 50, 100),
         PartitionsPerWrite = dice.AnyOf(1, 2, 100),
         PartitionsPerRequest = dice.AnyOf(1, 2, 100),

@@ -65,6 +65,16 @@ internal sealed partial class OneReplicaWorld
 
     private static BrokerSet Candidates(PartitionState state) => state.Isr.Union(state.Elr);
 
+    /// <summary>Tries what the broker would do now if no follower fetched, and no command came.</summary>
+    private void CheckUntoldLeader()
+    {
+        var stops = Replica.MayBeDeposed(_host.State, fetching: [])
+            && replica.CommandAfter(_host.State, Latest) is { } command
+            && _host.Take(replica, command).Node.State.Lead is null;
+        Require("REPL-ROLE-5", "a leader that has lost its followers stops if it is replaced, and only then",
+            Latest.Leader == Me ? !stops : stops || _host.State.Partition!.Isr.Count == 1);
+    }
+
     private void ServeStoreRequest()
     {
         if (_write is { } write && write.ExpectedVersion == Latest.Version && !Dice.OneIn(4))

@@ -118,6 +118,7 @@ internal sealed partial class OneReplicaWorld(Replica replica) : RandomWorld<One
         RequireAll(ReplicaInvariants.OfStep, (before._host.State, step.State));
         if (!IsDeceived(last)) Report(last.Judge([PartitionJudge.Invariant])?.Broken);
         CheckFiles(input);
+        if (Leads && input is AlarmFired { Alarm: ReplicaAlarm.LagCheck }) CheckUntoldLeader();
         CheckRequests(step.Effects);
         CheckReads(Epoch(), Offset(), EpochInLog());
     }
