@@ -190,10 +190,15 @@ public static class ExploredWorlds
             "an idempotent producer: 3 batches, 2 broken connections, 1 refused batch, 1 new leader, 1 restart, "
             + "1 new producer",
             () => new ProducerWorld(PartitionWorlds.Producer())),
-        ExploredWorld.Of("producer-2",
-            "an idempotent producer: 4 batches, 2 broken connections, 1 refused batch, 2 new leaders, 1 restart, "
+        ExploredWorld.Of("producer-broker",
+            "an idempotent producer at a broker: 3 batches, 1 broken connection, 1 refused batch, 1 new leader, "
             + "1 new producer",
-            () => new ProducerWorld(PartitionWorlds.Producer(records: 4, failovers: 2))),
+            () => new ProducerWorld(PartitionWorlds.ProducerAtBroker())),
+        ExploredWorld.Of("producer-2",
+            "an idempotent producer at a broker: 4 batches, 2 broken connections, 1 refused batch, 2 new leaders, "
+            + "1 restart, 1 new producer",
+            () => new ProducerWorld(
+                PartitionWorlds.Producer(records: 4, failovers: 2) with { KnowsConnections = true })),
         ExploredWorld.Of("load",
             "a leader under constant load, and a follower that fetches everything: 16 ticks",
             () => new LoadWorld((me, lag) => new Reference.Replication.Replicas.Replica(me, lag), 16, isChecked: true)),

@@ -36,11 +36,21 @@ internal static class TransactionWorlds
         Entry("txn39-small", new(1, 2, 2, RaisesEpoch: false) { Faults = new() { Failovers = 1, Timeouts = 1 } }),
     ];
 
+    public static WorldEntry ProducerIds => WorldEntry.Of("producer-ids", Areas.Producers, () => ProducerIdWorld.About,
+        2, v => new ProducerIdWorld(v.Rules), typeof(ProducerIdAllocator)) with
+    {
+        Proof = Proof.AllStates,
+    };
+
     public static ExploredWorld[] Explored =>
     [
         .. Exhausted.Select(world => Explore(world.Key, world.Value)),
         Explore("txn-2", Two(raisesEpoch: true, new() { Failovers = 1, LateMessages = 1 })) with { IsLong = true },
         Explore("txn39-2", Two(raisesEpoch: false, new() { Failovers = 1 })),
+        // With a second transaction, a late message breaks this protocol: see Flawed.
+        Explore("txn39-2-late", new(2, 2, 1, RaisesEpoch: false) { Faults = new() { LateMessages = 1 } }),
+        Explore("txn39-2-late-failover",
+            new(2, 1, 1, RaisesEpoch: false) { Faults = new() { Failovers = 1, LateMessages = 1 } }),
         ExploredWorld.Of("producer-ids", ProducerIdWorld.About, () => new ProducerIdWorld(Rules.Correct)),
         ExploredWorld.Of("topic-ids", TopicIdWorld.About, () => new TopicIdWorld(Rules.Correct)),
     ];

@@ -52,6 +52,12 @@ public static class WorldCatalog
                 + "1 restart and 1 new producer",
             2, v => new ProducerWorld(PartitionWorlds.Producer(v.Rules.New<ProducerRules>(), v.Invariants)),
             typeof(ProducerRules)) with { Proof = Proof.AllStates },
+        WorldEntry.Of("producer-broker", Areas.Producers,
+            () => "an idempotent producer at a broker: at most 3 batches, 1 broken connection, 1 refused batch, "
+                + "1 new leader and 1 new producer",
+            2, v => new ProducerWorld(PartitionWorlds.ProducerAtBroker(v.Rules.New<ProducerRules>(), v.Invariants)),
+            typeof(ProducerRules)) with { Proof = Proof.AllStates },
+        TransactionWorlds.ProducerIds,
         Entries.Group("group", GroupWorlds.Group()),
         TimedGroup("timed-group", isStatic: false),
         TimedGroup("timed-group-static", isStatic: true),

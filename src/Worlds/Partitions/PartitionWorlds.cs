@@ -45,4 +45,7 @@ public static class PartitionWorlds
             Renewals = renewals,
             CheckedIds = checkedIds.IsDefault ? [] : checkedIds,
         };
+
+    internal static ProducerSetup ProducerAtBroker(ProducerRules? rules = null, ImmutableArray<string> ids = default) =>
+        Producer(rules, ids, breaks: 1, restarts: 0) with { KnowsConnections = true };
 }

@@ -41,9 +41,9 @@ public sealed partial record ProducerWorld
     Cause IComparableWorld<ProducerWorld>.CauseOf(Move move) => move.Kind switch
     {
         Send => Cause.At(Producer, "the producer", $"sends {CurrentBatch(_next)}").AsRoutine(),
-        Deliver => Arrival(CurrentBatch(_inFlight[0]), ""),
-        DeliverLate => Arrival(CurrentBatch(_late[0]), " over the old connection"),
-        DeliverFormer => Arrival(FormerBatch(_former[0]), " from the old producer"),
+        Deliver => Arrival(CurrentBatch(_inFlight[0]), Connections.Open, ""),
+        DeliverLate => Arrival(CurrentBatch(_late[0]), Connections.Broken, " over the old connection"),
+        DeliverFormer => Arrival(FormerBatch(_former[0]), Connections.Former, " from the old producer"),
         Copy => Cause.Of(new(Leader, Follower, $"{Logged[_copied]}"), $"The follower copies {Logged[_copied]}",
             ChoiceKind.Act),
         Break => Cause.Of(new(Producer, Leader, "connection"),
@@ -64,9 +64,9 @@ public sealed partial record ProducerWorld
         foreach (var batch in Saved.Except(before.Saved)) yield return new(Producer, $"{batch} is saved", Leader);
     }
 
-    private Cause Arrival(BatchName name, string origin)
+    private Cause Arrival(BatchName name, Connections connection, string origin)
     {
-        var reaction = _setup.Rules.Check(_known, BatchOf((short)name.Epoch, name.Number), isWholeLog: true) switch
+        var reaction = VerdictOn(BatchOf((short)name.Epoch, name.Number), connection) switch
         {
             { Error: not ReplicaError.None } => $"refuses {name}",
             { Duplicate: not null } => "recognizes a duplicate",

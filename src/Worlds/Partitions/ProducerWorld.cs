@@ -20,6 +20,10 @@ public sealed record ProducerSetup(int Records, int Breaks, int Refusals, int Fa
 
     /// <summary>The maximum number of batches that the producer has in flight at the same time.</summary>
     public int InFlight { get; init; } = 3;
+
+    /// <summary>Whether the leader knows each batch's connection, as a broker does (REPL-IDEM-8). Otherwise it must
+    /// expect them in any order (REPL-IDEM-4).</summary>
+    internal bool KnowsConnections { get; init; }
 }
 
 /// <summary>Simulates an idempotent producer, a leader and one follower. The leader runs the real code that accepts or
@@ -62,6 +66,7 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
     private ImmutableArray<(short Epoch, int First)> _formerAcked = [];
     private int _next, _breaks, _refusals, _failovers, _restarts, _renewals;
     private short _epoch;
+    private Connections _refusing; // those whose last batch was refused, while the producer is unknown
 
     /// <summary>Creates the simulation before the producer has sent anything.</summary>
     public ProducerWorld(ProducerSetup setup) => (_setup, _breaks, _refusals, _failovers, _restarts, _renewals) =
@@ -103,16 +108,18 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
     {
         Send when CanSend => this with { _inFlight = _inFlight.Add(_next), _next = _next + 1 },
         Deliver when !_inFlight.IsEmpty =>
-            (this with { _inFlight = _inFlight.RemoveAt(0) }).DeliverBatch(_epoch, _inFlight[0], isAwaited: true),
+            (this with { _inFlight = _inFlight.RemoveAt(0) }).DeliverBatch(_epoch, _inFlight[0], Connections.Open),
         DeliverLate when !_late.IsEmpty =>
-            (this with { _late = _late.RemoveAt(0) }).DeliverBatch(_epoch, _late[0], isAwaited: false),
+            (this with { _late = _late.RemoveAt(0) }).DeliverBatch(_epoch, _late[0], Connections.Broken),
         Refuse when !_inFlight.IsEmpty && _refusals > 0 =>
-            this with { _inFlight = _inFlight.RemoveAt(0), _refusals = _refusals - 1 },
+            (this with { _inFlight = _inFlight.RemoveAt(0), _refusals = _refusals - 1 }).Refusing(Connections.Open),
         Copy when _copied < _log.Length => CopyBatch(),
         Break when _breaks > 0 && _next > 0 => this with
         {
             _breaks = _breaks - 1,
             _late = _inFlight,
+            _refusing = (_refusing & Connections.Former)
+                | (_refusing.HasFlag(Connections.Open) && !_inFlight.IsEmpty ? Connections.Broken : 0),
             _inFlight = UnacknowledgedBelow(_next),
             _uncommitted = [],
         },
@@ -121,7 +128,7 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
             this with { _restarts = _restarts - 1, _known = KnownFrom(_log), Reached = Reached | Reloaded },
         Renew when _renewals > 0 && _next > 0 => ReplaceProducer(),
         DeliverFormer when !_former.IsEmpty => (this with { _former = _former.RemoveAt(0) })
-            .DeliverBatch((short)(_epoch - 1), _former[0], isAwaited: false),
+            .DeliverBatch((short)(_epoch - 1), _former[0], Connections.Former),
         _ => null,
     };
 
@@ -148,6 +155,7 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
         foreach (var (epoch, first) in _formerAcked) f.Add(((long)epoch << 32) | (uint)first);
         f.Add(_formerAcked.Length);
         f.Add(_epoch);
+        f.Add((int)_refusing);
         f.Add(_renewals);
         f.Add(_next);
         f.Add(_breaks);
@@ -197,14 +205,14 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
 
     /// <summary>A batch reaches the leader. The leader compares the batch with what it knows of the producer, and
     /// accepts or refuses the batch.</summary>
-    private ProducerWorld DeliverBatch(short epoch, int number, bool isAwaited)
+    private ProducerWorld DeliverBatch(short epoch, int number, Connections connection)
     {
         var batch = BatchOf(epoch, number);
-        var verdict = _setup.Rules.Check(_known, batch, isWholeLog: true);
+        var (verdict, isAwaited) = (VerdictOn(batch, connection), connection == Connections.Open);
         var after = verdict switch
         {
             { Error: ReplicaError.InvalidProducerEpoch } => this with { Reached = Reached | Refused | Fenced },
-            { Error: not ReplicaError.None } => this with { Reached = Reached | Refused },
+            { Error: not ReplicaError.None } => Refusing(connection) with { Reached = Reached | Refused },
             { Duplicate: { } original } => AnswerDuplicate(number, (int)original.BaseOffset, isAwaited),
             _ => AppendBatch(batch, number, isAwaited),
         };
@@ -212,10 +220,19 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
         return after.With(after.Breach ?? CompareWithModel(new(epoch, number), verdict));
     }
 
+    /// <summary>The numbers on a connection rise, so a batch follows whichever was refused before it.</summary>
+    private ProducerVerdict VerdictOn(ProducerBatch batch, Connections connection) => _setup.KnowsConnections
+        ? _setup.Rules.CheckInOrder(_known, batch, followsRefusal: _refusing.HasFlag(connection))
+        : _setup.Rules.Check(_known, batch, isWholeLog: true);
+
+    private ProducerWorld Refusing(Connections connection) =>
+        _setup.KnowsConnections && _log.IsEmpty ? this with { _refusing = _refusing | connection } : this;
+
     private ProducerWorld AppendBatch(ProducerBatch batch, int number, bool isAwaited) => (this with
     {
         _log = _log.Add(batch),
         _known = _known.With(batch),
+        _refusing = 0,
         _uncommitted = isAwaited ? Including(_uncommitted, number) : _uncommitted,
         Reached = Reached
             | (number == 1 ? WrappedAround : 0)
@@ -253,6 +270,7 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
         _formerAcked = AllAcknowledged,
         _former = UnacknowledgedBelow(Math.Min(_next + 1, _setup.Records)),
         _next = 0,
+        _refusing = 0,
         _inFlight = [],
         _late = [],
         _uncommitted = [],
@@ -266,6 +284,10 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
         _failovers = _failovers - 1,
         _log = _log[.._copied],
         _known = KnownFrom(_log[.._copied]),
+        _refusing = 0,
+        // A new connection begins with the oldest open batch. Otherwise, see "overtaking" in spec/departures.md.
+        _former = _setup.KnowsConnections && _copied == 0 && _former is [.., var last]
+            ? [.. Enumerable.Range(0, last + 1)] : _former,
         _inFlight = UnacknowledgedBelow(_next),
         _late = [],
         _uncommitted = [],
@@ -285,6 +307,8 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
     private Breach? CompareWithModel(BatchName batch, ProducerVerdict actual)
     {
         var (invariant, expected) = (ProducerInvariants.VerdictsFollowFromTheLog, VerdictModel.Predict(_log, batch));
+        if (_setup.KnowsConnections && _log.IsEmpty && !expected.Appends)
+            expected = ProducerVerdict.Refuse(ReplicaError.NotLeader);
         if (!IsBroken(invariant, (expected, actual))) return null;
         return new(invariant.Rule, invariant.Claim, Explanations.WrongResponse(batch, expected, actual));
     }
@@ -296,4 +320,7 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
 
     /// <summary>What a new leader knows about producers.</summary>
     private Producers KnownFrom(IEnumerable<ProducerBatch> log) => _setup.Rules.Adopt(_setup.Rules.Of(log));
+
+    [Flags]
+    private enum Connections { Open = 1, Broken = 2, Former = 4 }
 }

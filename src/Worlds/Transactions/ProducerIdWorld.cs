@@ -19,7 +19,7 @@ internal sealed partial record ProducerIdWorld : IWorld<ProducerIdWorld>
         "a broker gives out the ids that it has reserved, and asks for the next block when it has none left");
 
     [NotInFingerprint("the same in every state of a run")]
-    private readonly ProducerIdAllocator _allocator;
+    private ProducerIdAllocator _allocator;
     private ImmutableArray<Broker> _brokers = [.. new Broker[Brokers]];
     private ImmutableSortedSet<long> _given = [];
     private long _lastReserved = -1;

@@ -24,6 +24,10 @@ public class ExploredModelTests
     public void The_model_notices_a_leader_that_commits_without_its_follower() => Assert.Equal("REPL-INV-25",
         BrokenIn(new LoadWorld((me, lag) => new CommitsAlone(me, lag), ticks: 4, isChecked: true)));
 
+    [Fact, Trait("Rule", "REPL-IDEM-8")]
+    public void A_broker_that_forgets_a_refusal_stores_batches_out_of_order() =>
+        Assert.Equal("REPL-INV-20", BrokenIn(new ProducerWorld(PartitionWorlds.ProducerAtBroker(new Forgetful()))));
+
     private static void AssertOnlyTheModelNotices(ProducerRules rules)
     {
         var setup = PartitionWorlds.Producer(rules, records: 2, breaks: 1, refusals: 0, restarts: 0);
@@ -57,5 +61,11 @@ public class ExploredModelTests
     private sealed class CommitsAlone(BrokerId me, long lagMs) : Replica(me, lagMs)
     {
         protected override long HighWatermarkOf(ReplicaState s) => s.Log.End;
+    }
+
+    private sealed class Forgetful : ProducerRules
+    {
+        public override ProducerVerdict CheckInOrder(Producers producers, ProducerBatch batch, bool followsRefusal) =>
+            base.CheckInOrder(producers, batch, followsRefusal: false);
     }
 }
