@@ -98,8 +98,8 @@ public sealed partial class FetchSession(int id, bool isFollower, long nowMs)
     /// <summary>The partitions in this fetch session, in the order in which the client added them.</summary>
     public List<FetchedPartition> Partitions { get; } = [];
 
-    /// <summary>The position in the list <c>Partitions</c> at which the next fetch response starts. The start rotates,
-    /// so that the same partitions don't fill every response.</summary>
+    /// <summary>The position in the list <c>Partitions</c> at which the next fetch response starts. Served partitions
+    /// go last, so that the same partitions don't fill every response.</summary>
     public int FirstIndex => Math.Max(0, Partitions.IndexOf(Partitions.MinBy(partition => partition.Place)!));
 
     internal SessionHead Head => new(NextEpoch, isFollower, UsesIds, LastUsedMs);

@@ -22,6 +22,8 @@ internal sealed class FolderWorkers
     /// <summary>Whether the event loop calls the disks itself, so that no directory gets parked.</summary>
     public bool IsBypassed => _isBypassed || _isClosed;
 
+    public bool IsAnyParked => _workers.Values.Any(worker => worker.IsParked);
+
     public FolderWorker? Of(LogFolder folder) => _workers.GetValueOrDefault(folder);
 
     public bool IsParked(LogFolder folder) => Of(folder) is { IsParked: true };

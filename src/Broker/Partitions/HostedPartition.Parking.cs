@@ -11,8 +11,8 @@ public sealed partial class HostedPartition
     /// <summary>The worker of the log's directory, or null if that is the broker's only one.</summary>
     internal FolderWorker? Worker { get; set; }
 
-    /// <summary>Whether the log belongs to the worker. The replica's state may then be ahead of the log, so no client
-    /// may learn its offsets.</summary>
+    /// <summary>Whether the log belongs to the worker. The replica's state may then be ahead of the log, so no fetch
+    /// may report its offsets.</summary>
     internal bool IsParked => Worker is { IsParked: true };
 
     /// <summary>No worker changes this, so it can be read while the partition is parked.</summary>

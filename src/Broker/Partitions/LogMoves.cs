@@ -151,7 +151,7 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
     {
         (_isBusy, _unflushed, _lastSize) = (true, 0, long.MaxValue);
         var (done, point) = future.Log.BeginFlush();
-        host.WhenDone(Task.WhenAny([done]), () =>
+        host.WhenDone(Task.WhenAny([done]), () => host.Workers.WhenReady(() =>
         {
             if (partition.Future == future && done.Exception?.InnerException is { } failure)
             {
@@ -160,7 +160,7 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
             }
             else future.Log.MarkFlushed(point);
             Step();
-        });
+        }));
     }
 
     private void ContinueAfter(int ms)

@@ -65,12 +65,15 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
             {
                 var result = Response.Topics[t].Partitions[p];
                 if (result.Error != ErrorCode.None) continue;
-                if (host.Find(new(topic.Name, result.Index)) is { } partition)
+                var partition = host.Find(new(topic.Name, result.Index));
+                if (partition is not null && !HasWithdrawn(partition))
                 {
                     Append(partition, topic.Partitions[p].Records, acks, result);
                     continue;
                 }
-                result.Error = host.Lookup.WhyMissing(new PartitionId(topic.Name, result.Index));
+                result.Error = partition is null
+                    ? host.Lookup.WhyMissing(new PartitionId(topic.Name, result.Index))
+                    : ErrorCode.NotLeaderOrFollower;
                 NoteRefusal(new(topic.Name, result.Index), topic.Partitions[p].Records, result);
             }
         }
@@ -114,6 +117,12 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
 
     /// <summary>Completes the request, so that the broker can send the response.</summary>
     public void Complete() => Answers.Give(this, () => _done.SetResult(Response), bytes: 0);
+
+    /// <summary>A broker that has left the cluster for one stalled disk has successors for the others too, so what it
+    /// took with <c>acks=1</c> would be lost.</summary>
+    [Rule("LIMIT-DISK-4")]
+    private bool HasWithdrawn(HostedPartition partition) =>
+        partition.Worker is not null && host.Cluster.SelfEpoch == BrokerEpoch.Unknown && host.Workers.IsAnyParked;
 
     private void Append(HostedPartition partition, Records records, Acks acks, ProducePartitionResult result)
     {

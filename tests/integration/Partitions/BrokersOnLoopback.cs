@@ -183,7 +183,9 @@ internal sealed class BrokersOnLoopback : IAsyncDisposable
 
         public BrokerId Self => new(_settings.BrokerId);
 
-        public BrokerEpoch SelfEpoch => new(1000 + _settings.BrokerId);
+        public bool HasLeft { get; set; }
+
+        public BrokerEpoch SelfEpoch => HasLeft ? BrokerEpoch.Unknown : new(1000 + _settings.BrokerId);
 
         public string FolderPath => _settings.LogDir;
 

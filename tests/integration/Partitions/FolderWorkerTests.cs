@@ -56,6 +56,22 @@ public sealed class FolderWorkerTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_broker_that_has_left_for_a_stalled_folder_takes_no_record_in_another()
+    {
+        Hang(Leader, "write", ".log");
+        var stalled = Produce(Sick);
+        await _hangs.Task.WaitAsync(Patience);
+        _all.Brokers[Leader].HasLeft = true;
+
+        using var connection = await _all.Connect(Leader);
+        var result = await ReplicationTests.Produce(connection, ReplicationTests.Batch(Healthy, 1, "lost"));
+
+        Assert.Equal(ErrorCode.NotLeaderOrFollower, result.Error);
+        _mended.SetResult();
+        await stalled;
+    }
+
+    [Fact]
     public async Task A_lone_leader_shows_nobody_a_record_that_it_is_still_writing()
     {
         (_all.TopicOverrides["min.insync.replicas"], _all.TopicOverrides["flush.messages"]) = ("1", "1000");
