@@ -51,8 +51,8 @@ public static class ExploreCommand
         var json = new Option<string?>("--json") { Description = "Write the results to this file." };
         var checkpoint = new Option<string?>("--checkpoint")
         {
-            Description = "Save the search in this file at Ctrl+C (exit code 130), or at --max-states, which counts all "
-                + "parts. If the file exists, continue it.",
+            Description = "Save the search in this file at Ctrl+C (exit code 130), or at --max-states, which counts "
+                + "all parts. If the file exists, continue it.",
         };
         var save = new SaveOption();
         var command = new Command("explore",

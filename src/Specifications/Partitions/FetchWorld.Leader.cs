@@ -1,6 +1,7 @@
 using Reference.Replication;
 using Reference.Replication.Fetching;
 using Reference.Replication.Replicas;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Partitions;
 
@@ -76,7 +77,9 @@ internal sealed partial class FetchWorld
     private void Step(int p, ReplicaInput input)
     {
         if (rules.WakesBefore(input)) Wake(p);
-        Set(p, _led[p] with { State = Leader.Take(_led[p].State, input).State });
+        var step = ReplicaNode.Of(_led[p].State).Take(Leader, input);
+        Set(p, _led[p] with { State = step.Node.State });
+        Report(step.Judge([])?.Broken);
     }
 
     private FetchReceived FetchOf(int p) => new(_client, new(1), LeaderEpoch.First, _led[p].From, _fetchedMs);

@@ -150,12 +150,7 @@ internal sealed partial record TransactionWorld
 
     private TransactionWorld OnMarkerAnswered(Message marker, short error)
     {
-        var result = (ReplicaError)error switch
-        {
-            ReplicaError.None => MarkerResult.Written,
-            ReplicaError.InvalidProducerEpoch => MarkerResult.Outdated,
-            _ => MarkerResult.Failed,
-        };
+        var result = TransactionCoordinator.ResultOf((ReplicaError)error);
         return Coordinate(
             new MarkerAnswered(marker.CoordinatorEpoch, NameOfId(marker.Client), new(Topic, marker.Partition), result));
     }

@@ -1,5 +1,6 @@
 using Reference.Replication.Groups;
 using Reference.Replication.Transactions;
+using Reference.Worlds.Nodes;
 using AnswerProduce = Reference.Replication.Replicas.AnswerProduce;
 using BatchKind = Reference.Replication.Replicas.BatchKind;
 
@@ -53,18 +54,15 @@ internal sealed partial record TransactionWorld
     /// <summary>The records about members are committed at once. All others go through the partition.</summary>
     private TransactionWorld Group(Message cause, GroupInput input)
     {
-        var step = _cores.Groups.Take(_group, input);
-        var world = this with { _group = step.State };
-        foreach (var effect in step.Effects)
-            world = effect switch
-            {
-                Append { Records: [GenerationRecord members] } e =>
-                    (world with { _membership = members }).Group(cause, new Appended(e.Number, 0)),
-                Append or AppendInTransaction or AppendMarker => world.Produce(cause),
-                Answer { Token: not MembershipToken } e =>
-                    world.Respond(e.Token, (short)e.Body.Error, ProducerIdentity.None),
-                _ => world,
-            };
+        var step = new CoordinatorNode(_cores.Groups, KeptAlarms.None) { State = _group }.Take(input);
+        var world = this with { _group = step.Next.State };
+        foreach (var write in step.Writes)
+            world = write.Records is [GenerationRecord members]
+                ? (world with { _membership = members }).Group(cause, new Appended(write.Number, 0))
+                : world.Produce(cause);
+        foreach (var answer in step.Answers)
+            if (answer.Token != MembershipToken)
+                world = world.Respond(answer.Token, (short)answer.Body.Error, ProducerIdentity.None);
         return world;
     }
 

@@ -100,7 +100,7 @@ public class HealingTests
     public void Remembered_recoveries_change_no_verdict()
     {
         var (check, verdicts) = (Healing.CheckWithMemory(), new HashSet<bool>());
-        var start = EnsembleWorlds.Zab(settings => new VoteByIdOnly(settings), invariants: ["ZAB-LIVE-1"]);
+        var start = EnsembleWorlds.Zab(settings => new DoubtsItsHistory(settings), invariants: ["ZAB-LIVE-1"]);
         var stale = start.Setup with { Disks = [EnsembleWorlds.Disk(1, 1), EnsembleWorlds.Disk(1, 1), Durable.New] };
 
         foreach (var world in new[] { start, ZabWorld.Start(stale) }.SelectMany(w => StatesOfARun(w, 1, 25, every: 1)))
@@ -150,5 +150,10 @@ public class HealingTests
             world = world.After(moves[draws.Below(moves.Count)])!;
             if (step % every == 0) yield return world;
         }
+    }
+
+    private sealed class DoubtsItsHistory(PeerSettings settings) : Peer(settings)
+    {
+        protected override bool IsAhead(NodeState s, AckEpoch m) => s.LastZxid != Zxid.Zero;
     }
 }

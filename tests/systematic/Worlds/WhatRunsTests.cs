@@ -27,8 +27,8 @@ public static class WhatRunsTests
         "Controllers.ProbeBrokers", "Controllers.ReportUnreached", "Membership.SendSync", "Membership.SendHeartbeat",
         "Transactions.GiveProducerId",
 
-        // No world uses these.
-        "Coordination.ConnectRequested.set_Certified", "Replicas.Replica.MaySkipFetches", "Replicas.Replica.IsNews",
+        // No world uses this.
+        "Coordination.ConnectRequested.set_Certified",
     ];
 
     private static readonly Type[] Types = [.. Protocols.SelectMany(name => Load(name).GetTypes())];
