@@ -11,8 +11,6 @@ internal sealed partial class GroupMove
         Rebalanced = "rebalanced", SlowButAlive = "silent for a session and polled in time",
         LeftOverdue = "left for want of polls", SessionEnded = "session ended";
 
-    private bool _hasAssigned;
-
     public ulong Reached { get; set; }
 
     public Broken? Broken { get; set; }
@@ -38,8 +36,7 @@ internal sealed partial class GroupMove
 
     public GroupMove CheckState()
     {
-        if (!_hasAssigned && Cache?[Coordinator].IsSound == true) return this;
-        foreach (var invariant in CoordinatorState.Invariants)
+        foreach (var invariant in Cache?[Coordinator].IsSound == true ? [] : CoordinatorState.Invariants)
             if (!invariant.Holds(Coordinator.State)) Fail(invariant, Verdicts.Of(invariant, Group!));
         if (Members.Count(member => !member.State.Owned.IsEmpty) < 2) return this;
         if (GroupVerdicts.OfOwners(Members.Length, Owner) is { } verdict) Fail(OneOwnerPerPartition, verdict);

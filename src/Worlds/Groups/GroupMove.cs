@@ -64,8 +64,7 @@ internal sealed partial class GroupMove(ImmutableArray<string> checkedIds, IRead
     {
         var (next, step, errands) = Cache?.Take(Members[m], input) ?? Members[m].Take(input);
         Narrator?.Add(Members[m], input, step);
-        _hasAssigned |= step.Effects.Any(effect => effect is Assign);
-        Put(next).Reach(Assigned, _hasAssigned);
+        Put(next).Reach(Assigned, step.Effects.Any(effect => effect is Assign));
         if (narrates)
             foreach (var notice in step.Effects.OfType<NotifyUser>()) Log($"{m + 1}: {notice.Text}");
         foreach (var errand in errands)

@@ -192,7 +192,7 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
     public ulong Fingerprint(ulong seed)
     {
         var f = new Fingerprint(seed);
-        if (_cache is not null && IsOver) return f.Value;
+        if (_cache is not null && IsOver && Broken is null) return f.Value;
         if (_cache is not null) AddLiveParts(ref f, _cache);
         else
         {

@@ -89,7 +89,7 @@ internal sealed class ControllerStep(Controller core, ControllerNode node, Input
     /// <summary>Asks the controller's invariants, and then the proved models.</summary>
     public Objection? Judge(ImmutableArray<string> checks, Func<string, Verdict>? explain = null)
     {
-        var hasDecided = !ReferenceEquals(Before.Writes, Taken.State.Writes);
+        var hasDecided = !ReferenceEquals(Before.Writes, Taken.State.Writes) || Taken.Effects.Any(e => e is Write);
         return Violation(checks, ControllerState.Invariants, hasDecided ? ControllerState.StepInvariants : [], explain)
             ?? ModelVerdicts.Of(checks, core, Before, Input, Taken);
     }

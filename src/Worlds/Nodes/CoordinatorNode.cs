@@ -40,7 +40,7 @@ internal sealed record CoordinatorNode(
             }
         }
         var ended = (input as Appended)?.Append ?? (input as AppendFailed)?.Append;
-        var open = ended is null ? Writes : Writes.RemoveAll(write => write.Number == ended);
+        var open = Writes.FirstOrDefault(write => write.Number == ended) is { } done ? Writes.Remove(done) : Writes;
         return new(this with { State = step.State, Writes = open.AddRange(writes), Alarms = alarms }, step, writes,
             answers);
     }

@@ -74,6 +74,8 @@ internal sealed class ReplicaStep(Replica core, ReplicaNode node, ReplicaInput i
                 Appended = Appended.Add(e);
                 Disk = Disk.Add(new(e.Batch.Epoch, arriving?[0].Value ?? (int)e.Token), e.Batch.LastOffset + 1);
                 break;
+            case AppendFetched e when arriving?.Count < e.End - e.From:
+                throw new InvalidOperationException("the replica appends more records than it has fetched");
             case AppendFetched e: Disk = Disk.AddAll(arriving?.Take((int)(e.End - e.From)) ?? [], e.End); break;
             case WriteEpoch e: Disk = Disk.Enter(new(e.Epoch, e.StartOffset)); break;
             case Truncate e: Cut(Disk.LoseFrom(e.End) with { Epochs = Disk.EpochsBelow(e.End) }); break;
@@ -85,6 +87,8 @@ internal sealed class ReplicaStep(Replica core, ReplicaNode node, ReplicaInput i
             case MoveLogStart e: Disk = Disk.DeleteBelow(e.Start); break;
             case CheckpointHighWatermark e: Disk = Disk with { Checkpoint = e.Offset }; break;
             case Flush: Node = Node with { WantsFlush = true }; break;
+            case ReadProducers when Taken.Effects.Length > 1:
+                throw new InvalidOperationException("the replica acts on a batch before it knows the log's producers");
             case ReadProducers e: AwaitsProducers = e.Waiting; break;
             case SetAlarm e: Node = Node with { Timers = Node.Timers.Remove(e.Alarm).Add(e.Alarm) }; break;
             case Fetch or AskEpochEnd: Node = Node with { Request = effect }; break;

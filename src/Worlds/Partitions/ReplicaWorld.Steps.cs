@@ -24,7 +24,8 @@ public sealed partial record ReplicaWorld
             State = node.State,
             Records = node.Disk.Records!,
             Alarms = node.Timers.Aggregate(broker.Alarms, (set, alarm) => set | 1 << (int)alarm),
-            FlushTo = node.WantsFlush ? node.State.Log.End : node.FlushingTo ?? -1,
+            FlushTo = step.Taken.Effects.OfType<Reference.Replication.Replicas.Flush>().LastOrDefault()?.End
+                ?? node.FlushingTo ?? -1,
             Awaiting = isAnswered || node.Request is null ? null : broker.Awaiting,
         }) with
         {

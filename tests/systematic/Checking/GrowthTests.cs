@@ -24,7 +24,7 @@ public class GrowthTests
     public void A_stopped_search_names_the_collection_that_grows() => Assert.Contains(
         "still growing: Votes in", Report(new Endless(voter => voter with { Votes = [.. voter.Votes ?? [], 1] })));
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void Heartbeats_pile_up_without_a_bound_on_their_delay() =>
         Assert.Contains("messages in flight", Report(new Heartbeat(TimeSpan.FromDays(1))));
 

@@ -8,7 +8,7 @@ namespace Reference.Systematic.Checking;
 /// <summary>Tests the model checker and the random simulation, using the protocol in examples/Paxos.</summary>
 public class ProtocolTests
 {
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void Paxos_chooses_at_most_one_value()
     {
         var explored = new Paxos().Explore(TextWriter.Null);

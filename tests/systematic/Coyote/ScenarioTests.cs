@@ -82,7 +82,7 @@ public class ClusterScenarioTests
         Assert.InRange(all.Reached["acknowledged writes"], 1, 2 * all.Schedules - 1);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void The_explorer_finds_an_early_acknowledgement_and_Coyote_replays_it()
     {
         var found = Shared.Value.Exhaust(new(Scenario.Small, "early-ack"), seed: 1);
@@ -103,7 +103,7 @@ public class ClusterScenarioTests
         AssertReplays(found);
     }
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public void A_saved_schedule_passes_once_its_bug_is_gone()
     {
         var saved = Search(new("hosts-disk", "early-ack"), "pct", MaxSchedules).Failure!;

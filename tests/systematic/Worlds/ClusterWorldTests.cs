@@ -17,7 +17,7 @@ public class ClusterWorldTests
         AssertReaches(result, "two that believe they are controller", "registered again");
     }
 
-    [Fact, Trait("Rule", "CTRL-MOVE-5"), Trait("Rule", "CTRL-MOVE-6")]
+    [Fact, Trait("Rule", "CTRL-MOVE-5"), Trait("Rule", "CTRL-MOVE-6"), Trait("Tier", "Full")]
     public void Moves_lose_nothing_under_many_faults()
     {
         var start = ClusterWorld.Start(Stormy().Moving([1, 2], [2, 3], requests: 3) with { ReassignsByZnode = true });

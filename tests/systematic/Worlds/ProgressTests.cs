@@ -9,6 +9,7 @@ public class ProgressTests
     [Theory, InlineData("heal-partition"), InlineData("heal-service")]
     [InlineData("heal-group"), InlineData("heal-group-static"), InlineData("heal-group-stalled")]
     [InlineData("heal-group-outage"), InlineData("heal-writes"), InlineData("heal-load"), InlineData("heal-cluster")]
+    [Trait("Tier", "Full")]
     public void Correct_rules_recover_from_random_faults(string world)
     {
         var result = Check(world).World.Make(Rules.Correct, [], null).Simulate(seed: 1, runs: 30, stepsPerRun: 100);

@@ -8,7 +8,7 @@ namespace Reference.Systematic.Worlds;
 /// <summary>Tests that sessions expire at the right time. The servers are simulated, and so are their clocks.</summary>
 public class TimedSessionTests
 {
-    [Fact, Trait("Rule", "COORD-TIME-1"), Trait("Rule", "COORD-TIME-2")]
+    [Fact, Trait("Rule", "COORD-TIME-1"), Trait("Rule", "COORD-TIME-2"), Trait("Tier", "Full")]
     public void Active_sessions_stay_and_dead_sessions_expire_in_time()
     {
         var result = SimulatedRuns.Run("timed-session", () => LivenessWorlds.TimedSession(),

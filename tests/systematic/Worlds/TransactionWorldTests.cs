@@ -13,7 +13,7 @@ public sealed class TransactionWorldTests
 {
     private static readonly Bounds OneThread = new(Workers: 1);
 
-    [Theory, InlineData("txn"), InlineData("txn39"), InlineData("txn-group")]
+    [Theory, InlineData("txn"), InlineData("txn39"), InlineData("txn-group"), Trait("Tier", "Full")]
     public void Random_runs_of_a_large_world_break_nothing(string name)
     {
         var result = WorldCatalog.Find(name)!.Unguarded(new(Rules.Correct, [])).Simulate(seed: 1, runs: 400);
