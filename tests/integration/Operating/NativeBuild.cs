@@ -66,9 +66,6 @@ public sealed class NativeBuild : IDisposable
                 "-n", "2", "dotnet", "publish", Installed.InRepository("src/Reference"),
                 "--disable-build-servers", "-o", folder, .. options,
             ])
-            // With its defaults, the native compiler spends a quarter of its time collecting garbage.
-            .WithEnvironmentVariables(variables => variables.Set("DOTNET_gcConcurrent", "0")
-                .Set("DOTNET_GCDynamicAdaptationMode", "0").Set("DOTNET_GCgen0size", "0x18000000"))
             .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync();
     }
 }
