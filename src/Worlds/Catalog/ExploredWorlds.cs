@@ -280,10 +280,11 @@ public static class ExploredWorlds
     private static ExploredWorld Of(string name, string about, ClusterSetup setup)
     {
         return Reducible(name, about, nodes: 1,
-            request => Explore(request, () => Start(false, request.Reduced)), Start);
+            r => Explorer.Run(new ClusterModel(Start(false, r.Reduced, r.Seed), r.Seed), r.Bounds),
+            (narrates, reduced) => Start(narrates, reduced, seed: 0));
 
-        ClusterWorld Start(bool narrates, bool reduced) =>
-            ClusterWorld.Start(setup.WithNarration(narrates) with { Reduced = reduced });
+        ClusterWorld Start(bool narrates, bool reduced, ulong seed) => ClusterWorld.Start(
+            setup with { Reduced = reduced, Partition = setup.Partition with { Narrates = narrates, Seed = seed } });
     }
 
     private static ExploredWorld Of(string name, string about, GroupSetup setup) => Reducible(name, about, nodes: 1,

@@ -58,7 +58,6 @@ public sealed partial record ClusterWorld
     /// first.</summary>
     private ClusterWorld FinishMove(ClusterWorld before)
     {
-        var replicas = _replicas;
         var (brokers, now) = (_brokers, _now);
         var store = ReferenceEquals(_stored, _store.Value.Store) ? _store : _caches.Stores.Of(new(_stored));
         for (var i = 0; i < now.Length; i++)
@@ -67,14 +66,8 @@ public sealed partial record ClusterWorld
             brokers = brokers.SetItem(i, _caches.Brokers.Of(now[i]));
             now = now.SetItem(i, brokers[i].Value);
         }
-        if (MustUpdateReplicas(before, store))
-            replicas = replicas.WithMetadata(StateOf(Stored), i =>
-            {
-                var own = Stored.Read(MetadataKey.Broker(Id(i))).Node;
-                return (own is not null && (!IsUp(i) || own.Czxid == Broker(i).Registration.Epoch.Value),
-                    IsUp(i) ? Broker(i).Registration.Epoch.Value : own?.Czxid ?? BrokerEpoch.Unknown.Value);
-            });
-        replicas = replicas.FinishMoveIfChanged(before._replicas);
+        var replicas = (MustUpdateReplicas(before, store) ? UpdatedReplicas() : _replicas).Finish(before._replicas);
+        var isSound = replicas.Ask(0, static (r, _) => r.Breach is null);
         var world = this with
         {
             _replicas = replicas,
@@ -85,17 +78,30 @@ public sealed partial record ClusterWorld
         };
         return world with
         {
-            _broken = _broken ?? (replicas.Breach is null ? world.CheckBrokers() ?? world.CheckMovesAtRest() : null),
+            _broken = _broken ?? (isSound ? world.CheckBrokers() ?? world.CheckMovesAtRest() : null),
             _reached = world.CountControllers() > 1 ? _reached | Goal(1) : _reached,
         };
+    }
+
+    private ReplicaHalf UpdatedReplicas()
+    {
+        var replicas = _replicas.Do(StateOf(Stored), static (r, stored) => r.WithState(stored));
+        for (var i = 0; i < _now.Length; i++)
+        {
+            var own = RegistrationOf(i);
+            var epoch = IsUp(i) ? Broker(i).Registration.Epoch.Value : own?.Czxid ?? BrokerEpoch.Unknown.Value;
+            replicas = replicas.Do((i, Holds: own?.Czxid == epoch, epoch),
+                static (r, at) => r.WithRegistration(at.i, at.Holds, at.epoch));
+        }
+        return replicas;
     }
 
     private bool MustUpdateReplicas(ClusterWorld before, Part<StoreView> store)
     {
         if (!ReferenceEquals(store, before._store)) return true;
         for (var i = 0; i < _now.Length; i++)
-            if (!ReferenceEquals(_now[i].Registration, before._now[i].Registration)
-                || _replicas.Broker(i).IsUp != before._replicas.Broker(i).IsUp) return true;
+            if (!ReferenceEquals(_now[i].Registration, before._now[i].Registration) || IsUp(i) != before.IsUp(i))
+                return true;
         return ReferenceEquals(before, this);
     }
 
@@ -114,12 +120,12 @@ public sealed partial record ClusterWorld
             if (!HasSession(i)) continue;
             broken = _caches.BrokerChecks.Of(_brokers[i].Number, _store.Number, i,
                 static at => at.World.CheckBroker(at.i), (World: this, i));
-            if (broken is not null || _replicas.Observed.Acknowledged.IsEmpty || !_replicas.Stored.Isr.Contains(Id(i)))
-                continue;
-            var own = Stored.Read(MetadataKey.Broker(Id(i))).Node;
+            var own = RegistrationOf(i);
             var isTrusted = own?.Value is BrokerRegistration { ReportsNoLoss: true } && own.Owner == Broker(i).Session;
-            broken = Check(ClusterInvariants.TrustedReplicasHaveAcknowledgedRecords,
-                (isTrusted, MissingIn(_replicas.Broker(i)) is null), _ => TrustedWithoutRecord(i));
+            if (broken is null && isTrusted
+                && _replicas.Ask(i, static (r, i) => r.Stored.Isr.Contains(Id(i)) && MissingIn(r, i) is not null))
+                broken = Check(ClusterInvariants.TrustedReplicasHaveAcknowledgedRecords,
+                    (isTrusted, HasAllRecords: false), _ => TrustedWithoutRecord(i));
         }
         return broken;
     }
@@ -146,9 +152,10 @@ public sealed partial record ClusterWorld
     }
 
     /// <summary>Returns the first acknowledged record that a broker lacks, or null.</summary>
-    private Promise? MissingIn(IsrBroker broker)
+    private static Promise? MissingIn(IsrWorld replicas, int i)
     {
-        foreach (var promise in _replicas.Observed.Acknowledged)
+        var broker = replicas.Broker(i);
+        foreach (var promise in replicas.Observed.Acknowledged)
             if (promise.Offset >= broker.Records.Count || broker.Records[(int)promise.Offset] != promise.Record)
                 return promise;
         return null;

@@ -13,7 +13,7 @@ public sealed partial record ClusterWorld : IPlayable<ClusterWorld>, IComparable
         var plain = new List<Move>();
         AddRoutineMoves(plain);
         // The invariants about records assume that the topic is never deleted and that at most one broker loses data.
-        var ofReplicas = _replicas.Offer()
+        var ofReplicas = Replicas.Offer()
             .Where(move => _setup.Deletions == 0 && (_diskLosses == 0 || !IsrWorld.IsPowerLoss(move)));
         return plain.Union(ofReplicas).Union(WithRaisedLimits().ListMoves());
     }
@@ -29,27 +29,27 @@ public sealed partial record ClusterWorld : IPlayable<ClusterWorld>, IComparable
         StepComparison.Describe(before, move, this, number);
 
     /// <inheritdoc/>
-    public Verdict? Explain() => (_broken ?? _replicas.Breach)?.Verdict;
+    public Verdict? Explain() => (_broken ?? Replicas.Breach)?.Verdict;
 
     internal IComparableWorld<ClusterWorld> Comparable => this;
 
     // The hash omits requests in flight, because the simulation drops a request once its receiver would refuse it.
-    ulong IComparableWorld<ClusterWorld>.StateHash => _now.Aggregate(_replicas.Comparable.StateHash ^ _store.Hash,
+    ulong IComparableWorld<ClusterWorld>.StateHash => _now.Aggregate(Replicas.Comparable.StateHash ^ _store.Hash,
         (hash, broker) => Kernel.Fingerprint.Of(broker, hash));
 
     ClusterWorld IComparableWorld<ClusterWorld>.WithoutBugs() =>
-        this with { _setup = _setup.WithoutBugs(), _replicas = _replicas.Comparable.WithoutBugs() };
+        this with { _setup = _setup.WithoutBugs(), _replicas = new(Replicas.Comparable.WithoutBugs()) };
 
     ClusterWorld? IComparableWorld<ClusterWorld>.Force(Move move)
     {
-        var replicas = move.Kind < Serve && !_replicas.ListMoves().Contains(move)
-            ? _replicas.WithRaisedLimits(move)
-            : _replicas;
-        var world = WithRaisedLimits() with { _broken = null, _replicas = replicas.WithoutBreach() };
+        var replicas = move.Kind < Serve && !Replicas.ListMoves().Contains(move)
+            ? Replicas.WithRaisedLimits(move)
+            : Replicas;
+        var world = WithRaisedLimits() with { _broken = null, _replicas = new(replicas.WithoutBreach()) };
         if (world.After(move) is not { } after) return null;
         return after with
         {
-            _replicas = after._replicas.RestoreLimits(_replicas, move),
+            _replicas = new(after.Replicas.RestoreLimits(Replicas, move)),
             _expiries = Math.Min(_expiries, after._expiries),
             _breaks = Math.Min(_breaks, after._breaks),
             _removals = Math.Min(_removals, after._removals),
@@ -66,6 +66,6 @@ public sealed partial record ClusterWorld : IPlayable<ClusterWorld>, IComparable
         _expiries = Math.Max(_setup.Deletions == 0 ? 1 : 0, _expiries),
         _breaks = Math.Max(1, _breaks),
         _removals = Math.Max(1, _removals),
-        _diskLosses = Math.Max(_setup.Partition.MinInSync > 1 && _replicas.ToleratesLoss ? 1 : 0, _diskLosses),
+        _diskLosses = Math.Max(_setup.Partition.MinInSync > 1 && Replicas.ToleratesLoss ? 1 : 0, _diskLosses),
     };
 }

@@ -60,7 +60,7 @@ public sealed partial record ClusterWorld
             broken ??= Check(MoveProperties.CandidatesAreReplicas, (state, replicas), _ => Outsider(state, replicas));
         if (old.All(replicas.Contains)) return this with { _broken = broken };
 
-        foreach (var promise in _replicas.Observed.Acknowledged)
+        foreach (var promise in _replicas.Ask(0, static (r, _) => r.Observed).Acknowledged)
         {
             var copies = (Holders(old, promise).Count(), Holders(replicas, promise).Count(),
                 Math.Min(_setup.Partition.MinInSync, replicas.Length));
@@ -72,7 +72,8 @@ public sealed partial record ClusterWorld
     }
 
     private IEnumerable<BrokerId> Holders(ImmutableArray<BrokerId> brokers, Promise promise) =>
-        brokers.Where(b => _replicas.Broker(b.Value - 1).HasOrLost(promise.Offset, promise.Record));
+        brokers.Where(b => _replicas.Ask((Index: b.Value - 1, promise.Offset, promise.Record),
+            static (r, at) => r.Broker(at.Index).HasOrLost(at.Offset, at.Record)));
 
     /// <summary>Checks that nothing is left undone when the latest controller has finished its work.</summary>
     private Breach? CheckMovesAtRest()
@@ -85,7 +86,8 @@ public sealed partial record ClusterWorld
         {
             var i = broker.Value - 1;
             if (!HasSession(i) || RegistrationOf(i)?.Owner != Broker(i).Session) continue;
-            var hasLog = _replicas.Broker(i) is { Records.IsEmpty: false } or { State.Phase: not ReplicaPhase.Offline };
+            var hasLog = _replicas.Ask(i, static (r, i) =>
+                r.Broker(i) is { Records.IsEmpty: false } or { State.Phase: not ReplicaPhase.Offline });
             broken ??= Check(MoveProperties.FormerReplicasAreEmptied, (replicas.Contains(broker), hasLog),
                 _ => ForgottenLog(broker, replicas));
         }

@@ -12,7 +12,7 @@ public sealed partial record ClusterWorld
         var (i, me, other) = (move.Owner, move.Owner + 1, move.Other + 1);
         return move.Kind switch
         {
-            < Serve => _replicas.Comparable.CauseOf(move),
+            < Serve => Replicas.Comparable.CauseOf(move),
             Serve => EnsembleRequest(me, Broker(i).Requests),
             NoticeExpiry => Diagram.At(me, "opens a new session"),
             Expire => Diagram.Expiry(me, isUp: true),
@@ -25,7 +25,7 @@ public sealed partial record ClusterWorld
                 ChoiceKind.Drop),
             Retry => Cause.At(me, $"controller {me}", "repeats its request", $" to broker {other}").AsRoutine(),
             Refuse => Diagram.At(me, $"fails to reach broker {other}"),
-            Store => Diagram.StoreRequest(me, _replicas.Broker(i).ToStore[0], losesResponse: false),
+            Store => Diagram.StoreRequest(me, Replicas.Broker(i).ToStore[0], losesResponse: false),
             Delete => ByOperator("delete the topic", ChoiceKind.Act),
             Create => ByOperator("create the topic", ChoiceKind.Act),
             RemoveController => ByOperator("remove the controller", ChoiceKind.OtherFault),
@@ -35,7 +35,7 @@ public sealed partial record ClusterWorld
             Cancel => ToController(me, "cancel the move"),
             _ when move.Detail == 0 => Diagram.At(me, "gets an empty disk", kind: ChoiceKind.EmptyDisk),
             _ => Diagram.At(me, "has a disk error",
-                $", and keeps only {_replicas.Broker(i).Records.Take(move.Detail).Names()}", ChoiceKind.OtherFault),
+                $", and keeps only {Replicas.Broker(i).Records.Take(move.Detail).Names()}", ChoiceKind.OtherFault),
         };
     }
 
@@ -44,7 +44,7 @@ public sealed partial record ClusterWorld
         .. StoreChanges(before).Select(text => new DiagramRow(Diagram.Ensemble, text)),
         .. Enumerable.Range(0, Diagram.Brokers).Where(IsUp).SelectMany(
             i => RegistrationChanges(i, before).Concat(ControllerChanges(i + 1, before.Broker(i), Broker(i)))),
-        .. _replicas.Comparable.ChangesSince(before._replicas),
+        .. Replicas.Comparable.ChangesSince(before.Replicas),
     ];
 
     private Cause EnsembleRequest(int me, Sequence<Effect> requests)

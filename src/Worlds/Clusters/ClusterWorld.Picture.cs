@@ -11,7 +11,7 @@ public sealed partial record ClusterWorld
 {
     private const int RequestsShown = 3;
 
-    private PartitionDiagram Diagram => _replicas.Diagram;
+    private PartitionDiagram Diagram => Replicas.Diagram;
 
     /// <summary>The broker that is registered as the controller in the ZooKeeper ensemble, or null if there is no
     /// controller.</summary>
@@ -25,7 +25,7 @@ public sealed partial record ClusterWorld
     /// <inheritdoc/>
     public Picture Draw()
     {
-        var (nodes, inFlight) = _replicas.Draw();
+        var (nodes, inFlight) = Replicas.Draw();
         var toEnsemble = _now.SelectMany((broker, i) => broker.Requests.Take(HasSession(i) ? RequestsShown : 0)
             .Select(request => new MessageInFlight(i + 1, Diagram.Ensemble, ClusterText.Label(request))));
         return new([.. nodes.Take(Diagram.Brokers).Select(DrawBroker), DrawEnsemble(nodes[^2]), nodes[^1]],
@@ -38,7 +38,7 @@ public sealed partial record ClusterWorld
     }
 
     /// <inheritdoc/>
-    public string Dump() => $"{_replicas.Dump()}\n"
+    public string Dump() => $"{Replicas.Dump()}\n"
         + string.Concat(_now.Select((b, i) => $"broker {i + 1}: {b.Registration}; {b.Controller}; obeyed {b.Seen}\n"))
         + string.Join('\n', Stored.Entries.Select(entry => $"{entry.Key} = {entry.Value}"));
 

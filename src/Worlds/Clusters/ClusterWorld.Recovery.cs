@@ -17,7 +17,7 @@ public sealed partial record ClusterWorld
 
     /// <summary>Each broker's view of the partition's state.</summary>
     private IEnumerable<PartitionState?> KnownStates =>
-        Enumerable.Range(0, _brokers.Length).Select(i => _replicas.Broker(i).State.Partition);
+        Enumerable.Range(0, _brokers.Length).Select(i => Replicas.Broker(i).State.Partition);
 
     /// <summary>Returns a version of this simulation that also tests whether the cluster recovers from faults. The test
     /// restarts all stopped brokers, and delays one broker's requests to ZooKeeper for a while. In the end, all brokers

@@ -106,7 +106,7 @@ public sealed partial record ClusterWorld
         var broker = Broker(r.To);
         if (broker.Registration.Epoch != r.Request.BrokerEpoch) return false;
         if (r.Request is UpdateMetadata) return broker.Seen.ControllerEpoch == r.Request.ControllerEpoch;
-        return r.Request is LeaderAndIsr && _replicas.Broker(r.To).State.Phase == ReplicaPhase.Offline
-            && broker.Seen.ControllerEpoch <= r.Request.ControllerEpoch;
+        return r.Request is LeaderAndIsr && broker.Seen.ControllerEpoch <= r.Request.ControllerEpoch
+            && _replicas.Ask(r.To, static (all, i) => all.Broker(i).State.Phase == ReplicaPhase.Offline);
     }
 }

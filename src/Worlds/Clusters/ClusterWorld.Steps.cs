@@ -20,18 +20,20 @@ public sealed partial record ClusterWorld
     /// broker was the controller, the controller stops too.</summary>
     private ClusterWorld? AfterReplicaMove(Move move)
     {
-        if (_replicas.After(move) is not { } after) return null;
-        var world = this with { _replicas = after, _trail = Narrates ? [.. after.Trail] : [] };
+        if (_replicas.Try(move, static (r, move) => r.After(move)) is not { } after) return null;
+        var world = this with { _replicas = after, _trail = Narrates ? [.. after.World.Trail] : [] };
         var i = move.Owner;
-        if (!_replicas.Broker(i).IsUp || after.Broker(i).IsUp) return world;
+        if (!IsUp(i) || after.Ask(i, static (r, i) => r.Broker(i).IsUp)) return world;
         // Requests from this broker may still arrive. A request to this broker is lost, and its controller learns this
         // if it waits for the response.
-        return world.With(i, ClusterBroker.Start(Broker(i).Registration.Cluster, after.Broker(i).KeptTail)) with
+        return world.With(i, ClusterBroker.Start(Broker(i).Registration.Cluster, world.KeptTail(i))) with
         {
             _requests = [.. _requests.Where(r => r.To != i || r.IsAwaited)
                 .Select(r => r.From == i ? r with { IsAwaited = false } : r).Where(r => r.To != i || r.IsAwaited)],
         };
     }
+
+    private bool KeptTail(int i) => _replicas.Ask(i, static (r, i) => r.Broker(i).KeptTail);
 
     /// <summary>Carries out a transaction in the simulated ensemble, and returns the ensemble's response.</summary>
     /// <remarks>Only a transaction that registers a broker advances the ensemble's zxid, because that zxid becomes the
@@ -100,34 +102,34 @@ public sealed partial record ClusterWorld
     /// <summary>Lets the simulated ZooKeeper ensemble carry out a replica's oldest pending request.</summary>
     private ClusterWorld ServeReplica(int i)
     {
-        switch (_replicas.Broker(i).ToStore[0])
+        switch (_replicas.Ask(i, static (r, i) => r.Broker(i).ToStore[0]))
         {
             case WriteIsr write:
                 var (world, answer) = Transact(0, [BrokerZnodes.IsrWrite(Partition, Id(i), write)]);
                 if (answer.Error != MetadataError.None)
-                    return world with
+                    return world.AnswerReplica(i, new IsrWriteFailed(write.LeaderEpoch)) with
                     {
-                        _replicas = world._replicas.QueueStoreAnswer(i, new IsrWriteFailed(write.LeaderEpoch)),
                         _trail = TrailWith($"store: {write} of {i + 1} is refused"),
                     };
                 var version = Stored.Read(MetadataKey.Partition(Partition)).Node!.Version + 1;
-                var written = new IsrWritten(write.LeaderEpoch, version);
-                world = world with { _replicas = world._replicas.QueueStoreAnswer(i, written) };
+                world = world.AnswerReplica(i, new IsrWritten(write.LeaderEpoch, version));
                 if (!_setup.NotifiesIsrChanges) return world;
                 // One note at a time saves states, but a move needs each of them.
                 if (_setup.Reassignments == 0 && !Stored.List(MetadataKey.IsrChanges).IsEmpty) return world;
                 var notice = BrokerZnodes.IsrNote(Partition, _setup.Reassignments == 0 ? 1 : version);
                 return world.Transact(0, [notice]).World;
             case ReadState read:
-                return this with
+                return AnswerReplica(i, new StateRead(read.LeaderEpoch, StateOf(Stored))) with
                 {
-                    _replicas = _replicas.QueueStoreAnswer(i, new StateRead(read.LeaderEpoch, StateOf(Stored))),
                     _trail = TrailWith($"store: {i + 1} reads {StateOf(Stored)}"),
                 };
             default:
-                throw new InvalidOperationException($"the ensemble can't handle {_replicas.Broker(i).ToStore[0]}");
+                throw new InvalidOperationException($"the ensemble can't handle {Replicas.Broker(i).ToStore[0]}");
         }
     }
+
+    private ClusterWorld AnswerReplica(int i, ReplicaInput answer) =>
+        this with { _replicas = _replicas.Do((i, answer), static (r, to) => r.QueueStoreAnswer(to.i, to.answer)) };
 
     private static PartitionState? StateOf(MetadataStore store) => store.StateOf(Partition);
 
@@ -150,22 +152,22 @@ public sealed partial record ClusterWorld
 
     private ClusterWorld RestartBroker(int i)
     {
-        var replica = _replicas.Broker(i);
+        var (keptTail, isIncomplete) = (KeptTail(i), _replicas.Ask(i, static (r, i) => r.Broker(i).State.IsIncomplete));
         var world = this with
         {
-            _replicas = _replicas.StartProcess(i),
-            _trail = TrailWith($"{i + 1} starts{(replica.KeptTail ? "" : ", and may have lost records")}"),
+            _replicas = _replicas.Do(i, static (r, i) => r.StartProcess(i)),
+            _trail = TrailWith($"{i + 1} starts{(keptTail ? "" : ", and may have lost records")}"),
         };
-        var started = ClusterBroker.Start(Broker(i).Registration.Cluster, replica.KeptTail,
-            replica.State.IsIncomplete ? new([Partition]) : null);
+        var started = ClusterBroker.Start(Broker(i).Registration.Cluster, keptTail,
+            isIncomplete ? new([Partition]) : null);
         return world.With(i, started).OpenSession(i);
     }
 
     /// <summary>The disk of a stopped broker loses all records except the first <c>kept</c> ones.</summary>
     private ClusterWorld LoseRecords(int i, int kept)
     {
-        var replicas = _replicas.LoseRecords(i, kept);
-        FormattableString line = $"the disk of {i + 1} keeps {kept} of {_replicas.Broker(i).Records.Count} records";
+        FormattableString line = $"the disk of {i + 1} keeps {kept} of {RecordsOf(i)} records";
+        var replicas = _replicas.Do((i, kept), static (r, loss) => r.LoseRecords(loss.i, loss.kept));
         return this with { _replicas = replicas, _trail = TrailWith(line), _reached = _reached | Goal(8) };
     }
 
@@ -248,7 +250,8 @@ public sealed partial record ClusterWorld
             world = world.With(i, broker with { Registration = node.State }) with
             {
                 _broken = world._broken ?? Breach.Of(step.Judge(CheckedIds, Id(i))),
-                _replicas = node.HasTailMark ? world._replicas.WithTailKept(i) : world._replicas,
+                _replicas = node.HasTailMark ? world._replicas.Do(i, static (r, i) => r.WithTailKept(i))
+                    : world._replicas,
                 _trail = registers ? world.TrailWith($"{i + 1} {new Registered(new(node.Epoch))}") : world._trail,
                 _reached = world._reached | (registers ? Goal(4) : 0),
             };
@@ -304,8 +307,8 @@ public sealed partial record ClusterWorld
     {
         if (form == ForgedFetch)
         {
-            var fetched = _replicas.SendForgedFetch(i, other);
-            return this with { _replicas = fetched, _trail = Narrates ? [.. fetched.Trail] : [] };
+            var fetched = _replicas.Do((i, other), static (r, pair) => r.SendForgedFetch(pair.i, pair.other));
+            return this with { _replicas = fetched, _trail = Narrates ? [.. fetched.World.Trail] : [] };
         }
         var (epoch, brokerEpoch) = form == ForgedControllerEpoch
             ? (int.MaxValue, Broker(i).Registration.Epoch)
@@ -355,10 +358,10 @@ public sealed partial record ClusterWorld
 
     private ErrorCode StepReplica(int i, ReplicaInput order, out ClusterWorld world)
     {
-        var (replicas, refused, isDeleted) = _replicas.HandleOrder(i, order);
-        world = this with { _replicas = replicas, _trail = Narrates ? [.. _trail, .. replicas.Trail] : [] };
-        if (isDeleted) world = world.CheckDeletion(i) with { _reached = world._reached | Goal(6) };
-        return (ErrorCode)refused;
+        var replicas = _replicas.Do((i, order), static (r, to) => r.HandleOrder(to.i, to.order), out var answer);
+        world = this with { _replicas = replicas, _trail = Narrates ? [.. _trail, .. replicas.World.Trail] : [] };
+        if (answer.IsDeleted) world = world.CheckDeletion(i) with { _reached = world._reached | Goal(6) };
+        return (ErrorCode)answer.Refused;
     }
 
     /// <summary>Removes controller requests from the simulated network if they can have no effect. A request stays if a

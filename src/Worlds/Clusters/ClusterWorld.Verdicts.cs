@@ -80,7 +80,7 @@ public sealed partial record ClusterWorld
 
     private Verdict TrustedWithoutRecord(int i)
     {
-        var promise = MissingIn(_replicas.Broker(i))!;
+        var promise = MissingIn(Replicas, i)!;
         return new("An acknowledged record can be lost.", PartitionVerdicts.Saved(Diagram, promise),
             new($"Yet broker {i + 1} is in the ISR without it.",
                 "The controller trusts this broker, and may choose it as leader.", i + 1, promise.Record.Name()));

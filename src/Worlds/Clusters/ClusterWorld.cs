@@ -46,7 +46,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
     private ClusterSetup _setup;
     [NotInFingerprint("it is only a cache")]
     private readonly ClusterCaches _caches;
-    private IsrWorld _replicas;
+    private ReplicaHalf _replicas;
     private ImmutableArray<Part<ClusterBroker>> _brokers; // updated from _now at the end of each move
     [NotInFingerprint("after a move, _brokers contains the same states")]
     private ImmutableArray<ClusterBroker> _now;
@@ -61,7 +61,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
 
     private ClusterWorld(ClusterSetup setup, ClusterCaches caches, IsrWorld replicas)
     {
-        (_setup, _caches, _replicas) = (setup, caches, replicas);
+        (_setup, _caches, _replicas) = (setup, caches, new(replicas));
         _store = caches.Stores.Of(new(MetadataStore.Empty));
         _stored = MetadataStore.Empty;
         _brokers = [.. Enumerable.Range(0, setup.Partition.Brokers)
@@ -102,15 +102,15 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
             _reassignments = setup.Reassignments,
             _reached = 0,
             _trail = [],
-            _replicas = world._replicas.AsInitialState(),
+            _replicas = new(world.Replicas.AsInitialState()),
         };
     }
 
     /// <inheritdoc/>
-    public Broken? Broken => (_broken ?? _replicas.Breach)?.Broken;
+    public Broken? Broken => (_broken ?? Replicas.Breach)?.Broken;
 
     /// <inheritdoc/>
-    public ulong Reached => _reached | _replicas.Reached;
+    public ulong Reached => _reached | Replicas.Reached;
 
     /// <inheritdoc/>
     public IReadOnlyList<string> Trail => _trail;
@@ -119,13 +119,24 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
     public MetadataStore Stored => _stored;
 
     /// <summary>The partition's replicas.</summary>
-    public IsrWorld Replicas => _replicas;
+    public IsrWorld Replicas => _replicas.World;
 
     /// <summary>Returns the session, the registration and the controller state of the broker with index
     /// <c>i</c>.</summary>
     public ClusterBroker Broker(int i) => _now[i];
 
-    private bool IsUp(int i) => _replicas.Broker(i).IsUp;
+    /// <summary>A broker opens a session in the move in which it starts.</summary>
+    private bool IsUp(int i) => Broker(i).Session != 0;
+
+    private int RecordsOf(int i) => _replicas.Ask(i, static (r, i) => r.Broker(i).Records.Count);
+
+    private bool Leads(int i) => _replicas.Ask(i, static (r, i) => r.Broker(i).State.Lead is not null);
+
+    private bool AsksStore(int i) => _replicas.Ask(i, static (r, i) => !r.Broker(i).ToStore.IsEmpty);
+
+    /// <summary>Returns this world with other replicas, and without the findings of the run so far.</summary>
+    internal ClusterWorld Beside(ReplicaHalf replicas) =>
+        this with { _replicas = replicas, _reached = 0, _broken = null };
 
     private bool HasSession(int i) => IsUp(i) && Stored.Sessions.Contains(Broker(i).Session);
 
@@ -134,13 +145,18 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
     {
-        _replicas.Moves(moves);
+        Replicas.Moves(moves);
+        AddControlMoves(moves);
+    }
+
+    internal void AddControlMoves(List<Move> moves)
+    {
         AddRoutineMoves(moves);
         for (var i = 0; i < _brokers.Length; i++)
         {
             if (HasSession(i) && _expiries > 0) moves.Add(new(Expire, i));
             if (!IsUp(i)) moves.Add(new(Restart, i));
-            for (var kept = 0; _diskLosses > 0 && !IsUp(i) && kept < _replicas.Broker(i).Records.Count; kept++)
+            for (var kept = 0; _diskLosses > 0 && !IsUp(i) && kept < RecordsOf(i); kept++)
                 moves.Add(new(DiskLoss, i, 0, kept));
             for (var b = 0; b < _brokers.Length; b++) if (CanBeRefused(i, b)) moves.Add(new(Refuse, i, b));
         }
@@ -167,7 +183,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
             if (!IsUp(i)) continue;
             moves.Add(new(Forge, i, i, ForgedControllerEpoch));
             moves.Add(new(Forge, i, i, ForgedBrokerEpoch));
-            for (var follower = 0; follower < _brokers.Length && _replicas.Broker(i).State.Lead is not null; follower++)
+            for (var follower = 0; follower < _brokers.Length && Leads(i); follower++)
                 if (follower != i) moves.Add(new(Forge, i, follower, ForgedFetch));
         }
     }
@@ -181,7 +197,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
         {
             if (HasSession(i) && !Broker(i).Requests.IsEmpty) moves.Add(new(Serve, i));
             if (IsUp(i) && !HasSession(i)) moves.Add(new(NoticeExpiry, i));
-            if (!_replicas.Broker(i).ToStore.IsEmpty) moves.Add(new(Store, i));
+            if (AsksStore(i)) moves.Add(new(Store, i));
             foreach (var (to, outbox) in Broker(i).Controller.Outboxes)
                 if (outbox.IsBackingOff && IsUp(to.Value - 1)) moves.Add(new(Retry, i, to.Value - 1));
         }
@@ -238,7 +254,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
             Refuse when CanBeRefused(i, move.Other) => world.StepController(i, new ConnectionRefused(
                 Id(move.Other),
                 Broker(i).Controller.Brokers.TryGetValue(Id(move.Other), out var b) ? b.Epoch : BrokerEpoch.Unknown)),
-            Store when !_replicas.Broker(i).ToStore.IsEmpty => world.ServeReplica(i),
+            Store when AsksStore(i) => world.ServeReplica(i),
             Delete when _deletions > 0 && Stored.Entries.ContainsKey(MetadataKey.Partition(Partition))
                 && !Stored.Entries.ContainsKey(MetadataKey.Deletion(Partition.Topic)) =>
                 (world with { _deletions = _deletions - 1 })
@@ -246,10 +262,9 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
             Create when !Stored.Entries.ContainsKey(MetadataKey.Topic(Partition.Topic)) => world.CreateTopic(),
             RemoveController when _removals > 0 && Stored.Entries.ContainsKey(MetadataKey.Controller) =>
                 (world with { _removals = _removals - 1 }).Transact(0, [new RemoveEntry(MetadataKey.Controller)]).World,
-            Forge when _forgeries > 0 && IsUp(i)
-                && (move.Detail != ForgedFetch || _replicas.Broker(i).State.Lead is not null) =>
+            Forge when _forgeries > 0 && IsUp(i) && (move.Detail != ForgedFetch || Leads(i)) =>
                 (world with { _forgeries = _forgeries - 1 }).SendForgery(i, move.Other, move.Detail),
-            DiskLoss when _diskLosses > 0 && !IsUp(i) && move.Detail < _replicas.Broker(i).Records.Count =>
+            DiskLoss when _diskLosses > 0 && !IsUp(i) && move.Detail < RecordsOf(i) =>
                 (world with { _diskLosses = _diskLosses - 1 }).LoseRecords(i, move.Detail),
             Reassign or ReassignByZnode or Cancel when CanReassign(move) => world.AskForMove(move),
             _ => null,
@@ -258,10 +273,19 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
     }
 
     /// <inheritdoc/>
-    public ulong Fingerprint(ulong seed)
+    public ulong Fingerprint(ulong seed) => Fingerprint(ControlHash(seed), Replicas.Fingerprint(seed), seed);
+
+    internal static ulong Fingerprint(ulong control, ulong replicas, ulong seed)
     {
         var f = new Fingerprint(seed);
-        f.Add(_replicas.Fingerprint(seed));
+        f.Add(control);
+        f.Add(replicas);
+        return f.Value;
+    }
+
+    internal ulong ControlHash(ulong seed)
+    {
+        var f = new Fingerprint(seed);
         f.Add(_store.Hash);
         foreach (var part in _brokers) f.Add(part.Hash);
         f.AddAll(_requests);

@@ -10,11 +10,11 @@ public sealed partial record IsrWorld
 {
     /// <summary>Passes a command of the controller to a replica. Returns the replica's error, and whether the replica
     /// deleted its log.</summary>
-    internal (IsrWorld World, ReplicaError Refused, bool IsDeleted) HandleOrder(int i, ReplicaInput order)
+    internal (IsrWorld World, (ReplicaError Refused, bool IsDeleted) Answer) HandleOrder(int i, ReplicaInput order)
     {
         var taken = StepOn(i, order);
         var world = (this with { Trail = [] }).Apply(i, taken, Setup.Narrates ? $"{i + 1}:" : "");
-        return (world, taken.Step.Error, taken.Step.IsDeleted);
+        return (world, (taken.Step.Error, taken.Step.IsDeleted));
     }
 
     /// <summary>A client sends a forged fetch request in the name of a follower. The broker epoch in this request is
@@ -73,20 +73,16 @@ public sealed partial record IsrWorld
     internal IsrWorld WithTailKept(int i) =>
         Broker(i).KeptTail ? this : With(i, Broker(i) with { KeptTail = true }, "");
 
-    /// <summary>Returns a copy of this simulation with the given partition state and broker registrations. The caller
-    /// reads both from the simulated ensemble.</summary>
-    internal IsrWorld WithMetadata(PartitionState? stored, Func<int, (bool IsRegistered, long Epoch)> registrations)
+    /// <summary>Takes over the partition's state from the simulated ensemble.</summary>
+    internal IsrWorld WithState(PartitionState? stored) =>
+        stored is null || stored == Stored ? this : WithStored(stored);
+
+    /// <summary>Takes over a broker's registration from the simulated ensemble.</summary>
+    internal IsrWorld WithRegistration(int i, bool isRegistered, long epoch)
     {
-        var world = stored is null || stored == Stored ? this : WithStored(stored);
-        for (var i = 0; i < _brokers.Length; i++)
-        {
-            var (isRegistered, epoch) = registrations(i);
-            var broker = world.Broker(i);
-            if (broker.IsRegistered == isRegistered && broker.BrokerEpoch == epoch) continue;
-            var next = _caches.Brokers.Of(broker with { IsRegistered = isRegistered, BrokerEpoch = epoch });
-            world = world with { _brokers = world._brokers.SetItem(i, next) };
-        }
-        return world;
+        if (Broker(i).IsRegistered == isRegistered && Broker(i).BrokerEpoch == epoch) return this;
+        var next = _caches.Brokers.Of(Broker(i) with { IsRegistered = isRegistered, BrokerEpoch = epoch });
+        return this with { _brokers = _brokers.SetItem(i, next) };
     }
 
     /// <summary>Checks the invariants after a simulated event, unless the event changed nothing. The parameter
@@ -95,7 +91,7 @@ public sealed partial record IsrWorld
 
     /// <summary>Returns a copy of this state from which a new simulated run can start. The copy has no record of the
     /// current run's coverage or latest events.</summary>
-    internal IsrWorld AsInitialState() => this with { Reached = 0, Trail = [] };
+    internal IsrWorld AsInitialState() => this with { Reached = 0, Trail = [], Breach = null };
 
     /// <summary>Creates a simulation whose partition doesn't exist yet. No broker has a replica, and no message is in
     /// flight.</summary>

@@ -32,7 +32,7 @@ public class MoveWorldTests
             .Moving(from: [1], to: [2]);
         setup = setup with { Partition = setup.Partition with { CheckedIds = checks } };
         setup = setup.WithNarration(false) with { Reduced = reduced };
-        return Explorer.Run(new WorldModel<ClusterWorld>(() => ClusterWorld.Start(setup), 1), new(200_000, Workers: 1));
+        return Explorer.Run(new ClusterModel(ClusterWorld.Start(setup), 1), new(200_000, Workers: 1));
     }
 
     public class NeverArrives(ControllerSettings settings) : Controller(settings)
