@@ -1,3 +1,4 @@
+using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Reference.Mutation.Making;
 using Reference.Systematic.Architecture;
@@ -19,4 +20,11 @@ public class SourcesTests
 
         Assert.All(imported, name => Assert.Contains($"/{name}.csproj", project, StringComparison.Ordinal));
     }
+
+    [Fact, Trait("Tier", "Full")]
+    public void The_unit_tests_of_each_protocol_compile_without_the_other_tests() => Assert.Empty(
+        from project in Core.All.Select(core => core.Project).Distinct()
+        from found in new Sources(RuleIndex.Root()).UnitTests([project]).GetDiagnostics()
+        where found.Severity == DiagnosticSeverity.Error
+        select found.ToString());
 }

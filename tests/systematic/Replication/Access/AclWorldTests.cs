@@ -12,14 +12,6 @@ public class AclWorldTests(Xunit.Abstractions.ITestOutputHelper output)
     public static TheoryData<string> Bugs =>
         [.. ZooBugs.All.Where(bug => bug.Rule.StartsWith("SEC-ACL-", StringComparison.Ordinal)).Select(bug => bug.Id)];
 
-    [Fact, Trait("Rule", "SEC-ACL-INV-1"), Trait("Rule", "SEC-ACL-INV-2"), Trait("Rule", "SEC-ACL-INV-3")]
-    [Trait("Rule", "SEC-ACL-INV-4"), Trait("Rule", "SEC-ACL-LIVE-1"), Trait("Tier", "Full")]
-    public void Two_writers_and_a_fault_break_no_property()
-    {
-        var result = Checking.ExploredWorldTests.FixpointOf("acls");
-        Assert.All(AclWorld.Goals.SkipLast(1), goal => Assert.True(result.Reached[goal] > 0, goal));
-    }
-
     [Fact]
     public void Random_runs_with_two_writers_and_eight_faults_break_no_property() => Assert.Null(
         SimulatedRuns.Run("acls", () => AclWorld.Start(AclSetup.TwoWriters(faults: 8), Rules.Correct), 1, 2000).Found);

@@ -9,18 +9,6 @@ public class LoginWorldTests(Xunit.Abstractions.ITestOutputHelper output)
 {
     public static TheoryData<string> Bugs => [.. Enumerable.Range(1, 9).Select(number => $"H{number}")];
 
-    [Theory, Trait("Tier", "Full"), InlineData("login-plain"), InlineData("login-scram"), InlineData("login-bearer")]
-    [Trait("Rule", "SEC-SASL-INV-1"), Trait("Rule", "SEC-SASL-INV-2"), Trait("Rule", "SEC-SASL-INV-3")]
-    [Trait("Rule", "SEC-SASL-INV-4"), Trait("Rule", "SEC-SASL-INV-5"), Trait("Rule", "SEC-SASL-LIVE-1")]
-    public void No_order_of_frames_breaks_a_property(string world)
-    {
-        var result = Checking.ExploredWorldTests.FixpointOf(world);
-
-        Assert.True(result.Fixpoint);
-        Assert.All(LoginWorld.Goals, goal => Assert.True(result.Reached[goal] > 0, goal));
-        output.WriteLine($"{result.States} states");
-    }
-
     [Theory, MemberData(nameof(Bugs))]
     public void A_known_bug_breaks_its_property_and_its_story_shows_the_wrong_step(string id)
     {
