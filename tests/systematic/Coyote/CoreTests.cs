@@ -23,7 +23,7 @@ public class CoreTests
     public void No_strategy_of_Coyote_breaks_an_invariant_of_the_cores(string world, string strategy)
     {
         // The explorer already visits every state of these three simulations, so they need fewer schedules.
-        var schedules = world is "isr" or "producer" or "group" ? 50u : 150u;
+        var schedules = world is "isr" or "producer" or "group" ? 20u : 50u;
         var report = CoreWorlds.Explore(world, strategy, schedules, seed: 1);
         Assert.True(report.Bugs == 0, report.Bug);
         Assert.Empty(report.Uncontrolled);

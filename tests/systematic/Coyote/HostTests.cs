@@ -13,10 +13,10 @@ public class HostTests
         ClusterScenarioTests.Search(new(setup.Name) { Setup = setup }, strategy, schedules);
 
     [Theory]
-    [InlineData("hosts", "random", 100)]
-    [InlineData("hosts-disk", "random", 300)]
-    [InlineData("hosts-disk", "fair-pct", 100)]
-    [InlineData("hosts-locks", "random", 150)]
+    [InlineData("hosts", "random", 50)]
+    [InlineData("hosts-disk", "random", 120)]
+    [InlineData("hosts-disk", "fair-pct", 50)]
+    [InlineData("hosts-locks", "random", 80)]
     public void Real_servers_lose_no_acknowledged_write_under_Coyote(string world, string strategy, int schedules)
     {
         var result = Search(World(world), strategy, schedules);

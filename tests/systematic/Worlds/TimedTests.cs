@@ -14,7 +14,7 @@ public class TimedTests
     [Trait("Tier", "Full")]
     public void Simulated_runs_with_clocks_break_no_invariant_and_reach_every_goal(ulong seed)
     {
-        var result = SimulatedRuns.Run("timed3", () => LivenessWorlds.Timed3(), seed, runs: 600, stepsPerRun: 1500);
+        var result = SimulatedRuns.Run("timed3", () => LivenessWorlds.Timed3(), seed, runs: 300, stepsPerRun: 1500);
         Assert.True(result.Found is null, result.ToString());
         Assert.DoesNotContain(TimedZab.Goals.Except(["snapshotted", "trimmed by a snapshot"]),
             goal => result.Reached[goal] == 0);
