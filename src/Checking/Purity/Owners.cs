@@ -13,7 +13,7 @@ internal static class Owners
     private static readonly string[] OurProjects =
     [
         "Kernel", "Zab", "Coordination", "Replication", "Checking", "Worlds", "Specifications", "Simulation", "Page",
-        "Mutation", "Models",
+        "Mutation", "Models", "Labs",
     ];
 
     private static readonly ConcurrentDictionary<Assembly, Owner> Known = new();

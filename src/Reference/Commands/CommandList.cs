@@ -8,7 +8,7 @@ namespace Reference.Commands;
 /// <summary>A command, with the line that <c>--help</c> shows for it.</summary>
 internal sealed record ListedCommand(string Name, string Summary, Func<Command> Make);
 
-/// <summary>The program's commands, grouped by who uses them. Each group's code has a folder of its own.</summary>
+/// <summary>The program's commands, grouped by who uses them.</summary>
 internal static class CommandList
 {
     public static readonly ImmutableArray<(string Title, ImmutableArray<ListedCommand> Commands)> Groups =
@@ -17,11 +17,12 @@ internal static class CommandList
         [
             new("demo", "Kill two leaders of a real cluster, and lose no record.", DemoCommand.Make),
             new("page", "Play with the protocols in a browser.", PageCommand.Make),
+            new("lab", "Write a part of a protocol, and have it judged.", LabCommand.Make),
             new("zoo", "Find historical bugs again, and draw them.", ZooCommand.Make),
             new("break", "Break one rule, and see what goes wrong.",
                 () => RuntimeFeature.IsDynamicCodeSupported ? BreakCommand.Make() : NeedsCompiler("break")),
         ]),
-        ("Run a cluster",
+        ("Run and use a cluster",
         [
             new("cluster", "Start three ensemble servers and three brokers on this machine.", ClusterCommand.Make),
             new("ensemble", "Run one ensemble server from a zoo.cfg.", ServerCommands.MakeEnsemble),
@@ -31,9 +32,6 @@ internal static class CommandList
             new("dump-log", "Print the contents of a partition's files.", DumpLogCommand.Make),
             new("protect", "Let only brokers change a cluster's znodes.", SecurityMigrationCommand.Make),
             new("import", "Copy an Apache ZooKeeper's data into a new ensemble.", ImportCommand.Make),
-        ]),
-        ("Use a cluster",
-        [
             new("topics", "Create, list, describe, alter and delete topics.", ClientCommands.MakeTopics),
             new("produce", "Send the lines of standard input to a topic.", ClientCommands.MakeProduce),
             new("consume", "Print the records of a topic.", ConsumeCommand.Make),

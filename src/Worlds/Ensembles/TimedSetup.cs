@@ -17,11 +17,13 @@ public sealed record TimedSetup(
 {
     private const int TickTime = 200;
 
-    private readonly int[] _ticks =
+    private ImmutableArray<int> _ticks =
         [.. Enum.GetValues<Alarm>().Select(alarm => TicksOf(alarm, new(TickTime, InitLimit, SyncLimit)))];
 
     /// <summary>Returns the number of ticks from the moment when an alarm is set until it fires.</summary>
     public int TicksOf(Alarm alarm) => _ticks[(int)alarm];
+
+    internal TimedSetup With(Alarm alarm, int ticks) => this with { _ticks = _ticks.SetItem((int)alarm, ticks) };
 
     /// <summary>The longest time between a message and the response to this message, in ticks.</summary>
     /// <remarks>This includes the tick by which two clocks may differ.</remarks>

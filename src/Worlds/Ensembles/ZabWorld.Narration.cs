@@ -161,11 +161,11 @@ public sealed partial record ZabWorld
 
     /// <summary>Returns the ids of the protocol rules that a server executes when it handles the given input.</summary>
     /// <remarks>The result omits the routine heartbeat and disk rules, unless the server executed no other rule. The
-    /// result is empty under Native AOT, which can't trace the rules, and in a browser, where tracing is too
-    /// slow.</remarks>
+    /// result is empty under Native AOT and for a sealed core, where rules can't be traced, and in a browser, where
+    /// tracing is too slow.</remarks>
     private static ImmutableArray<string> RulesUsed(Peer core, NodeState state, Input input)
     {
-        if (OperatingSystem.IsBrowser()) return [];
+        if (OperatingSystem.IsBrowser() || core.GetType().IsSealed) return [];
         var log = new RuleLog();
         if (RuntimeFeature.IsDynamicCodeSupported) RuleRecorder.Wrap(core, log).Take(state, input);
         var rules = log.Steps.IsEmpty ? [.. log.Counts.Keys] : log.Steps;

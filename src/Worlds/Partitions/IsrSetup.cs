@@ -37,7 +37,7 @@ public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Record
 
     /// <summary>Whether the simulated brokers run the controller's code to choose the partition's leaders. Otherwise,
     /// the simulation itself chooses the leaders.</summary>
-    /// <remarks>True when this simulation is part of a <see cref="ClusterWorld"/>.</remarks>
+    /// <remarks>True when this simulation is part of a <c>ClusterWorld</c>.</remarks>
     public bool HasControllers { get; init; }
 
     /// <summary>Whether the simulation describes each event in words. Explorations switch this off to save

@@ -5,7 +5,7 @@ namespace Reference.Worlds.Services;
 
 /// <summary>A simple model that replaces ZAB when only the coordination service is checked. All servers apply the
 /// transactions of one log, in the same order.</summary>
-/// <remarks>The real ZAB is checked in <see cref="ZabWorld"/>, with connections and disks. This model assumes that it
+/// <remarks>The real ZAB is checked in <c>ZabWorld</c>, with connections and disks. This model assumes that it
 /// works. The leader of the latest epoch proposes transactions, and commits a transaction when it delivers it. When an
 /// epoch ends, any number of its outstanding proposals may survive, and the others are lost. A connection carries
 /// commits and messages of the service in one order, as the connections of ZAB do.</remarks>

@@ -5,7 +5,7 @@ namespace Reference.Worlds.Services;
 
 /// <summary>Simulates servers and clients of the coordination service. The servers run the real code, but a simple
 /// model replaces ZAB.</summary>
-/// <remarks>The model of ZAB is <see cref="Broadcast"/>, and the real ZAB is checked in <see cref="ZabWorld"/>. An
+/// <remarks>The model of ZAB is <see cref="Broadcast"/>, and the real ZAB is checked in <c>ZabWorld</c>. An
 /// alarm fires only if it has something to do. All servers read the same clock, because only the leader computes
 /// deadlines. A run begins with an established leader, a znode <c>/a</c>, and a session for each client.</remarks>
 public sealed partial record ServiceWorld(

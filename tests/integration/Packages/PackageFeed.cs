@@ -18,6 +18,9 @@ public sealed class PackageFeed : IAsyncLifetime
     public string Version => Path.GetFileNameWithoutExtension(
         Directory.GetFiles(Packages, "Reference.Tool.*.nupkg").Single())["Reference.Tool.".Length..];
 
+    /// <summary>The path of the tool, which the first caller installs.</summary>
+    public Task<string> Tool => field ??= InstallTool();
+
     public string At(string name) => _folder.At(name);
 
     public async Task InitializeAsync()
@@ -45,6 +48,13 @@ public sealed class PackageFeed : IAsyncLifetime
                 // The machine's cache would keep this build of our packages, and give it to the next test.
                 .Set("NUGET_PACKAGES", At("cache")).Set("RestoreAdditionalProjectFallbackFolders", OthersPackages()))
             .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync(timeout.Token));
+    }
+
+    private async Task<string> InstallTool()
+    {
+        await Run("dotnet", "tool", "install", "Reference.Tool", "--prerelease", "--source", Packages,
+            "--tool-path", "tools");
+        return At("tools/reference");
     }
 
     /// <summary>Returns a folder with links to all packages of the machine's cache except ours, so that they needn't

@@ -29,9 +29,7 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
     [Fact]
     public async Task The_installed_tool_runs_its_commands_without_the_checkout()
     {
-        await feed.Run("dotnet", "tool", "install", "Reference.Tool", "--prerelease", "--source", feed.Packages,
-            "--tool-path", "tools");
-        var tool = feed.At("tools/reference");
+        var tool = await feed.Tool;
         Assert.StartsWith(feed.Version, await feed.Run(tool, "--version"));
         Assert.Contains("Usage: reference ", await feed.Run(tool, "--help"));
 
@@ -50,6 +48,36 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
         await cluster.UntilItPrints("^bootstrap: ");
         await layout.Run("produce --topic numbers", Operator.Lines(3));
         Assert.Equal(Operator.Lines(3), await layout.Run("consume --topic numbers --from-beginning --max-messages 3"));
+    }
+
+    [Fact]
+    public async Task A_lab_fails_as_it_is_handed_out_and_passes_when_it_is_solved()
+    {
+        var (tool, lab) = (await feed.Tool, feed.At("my lab"));
+        await feed.Run(tool, "lab", "vote", "--dir", lab);
+        File.Copy(Installed.InRepository("tests/systematic/Labs/Solutions.cs"), Path.Combine(lab, "Solutions.cs"));
+        var program = Path.Combine(lab, "Program.cs");
+        File.WriteAllText(program, File.ReadAllText(program).Replace("new MyVote()", """
+            Environment.GetEnvironmentVariable("VARIANT") is { Length: > 0 } variant
+                ? new Reference.Systematic.Labs.Voter(variant) : new MyVote()
+            """));
+        Assert.Equal(2, (await Installed.Run(tool, "", "lab", "vote", "--dir", lab)).ExitCode);
+        await feed.Run("env", "RestoreAdditionalProjectSources=", "dotnet", "build", lab, "-warnaserror");
+
+        await Expect(1, @"(?s)► IsBetter.*FAILED vote \(stuck\)", "");
+        await Expect(0, @"\AHint 2 of 4", "", "--hint", "2");
+        await Expect(2, @"\A\z", "", "--hint", "5");
+        await Expect(0, @"(?s)\A{.*""passed"": true", "ours", "--json");
+        await Expect(1, @"""verdict"": ""crashed""", "recursion", "--json");
+        await Expect(1, @"\(endless\): IsQuorum\(1, 2\)", "hangs");
+
+        async Task Expect(int code, string output, string variant, params string[] arguments)
+        {
+            var ran = await Installed.Run("env", "",
+                [$"VARIANT={variant}", "dotnet", Path.Combine(lab, "bin/Debug/net10.0/vote.dll"), .. arguments]);
+            Assert.Matches(output, ran.StandardOutput);
+            Assert.Equal(code, ran.ExitCode);
+        }
     }
 
     [Fact]

@@ -12,7 +12,7 @@ public partial class Structure
     private static readonly string[] Projects =
     [
         "Kernel", "Zab", "Coordination", "Replication", "Models", "Checking", "Checking.Tools", "Worlds",
-        "Specifications", "Page", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Testing", "Chaos",
+        "Specifications", "Labs", "Page", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Testing", "Chaos",
         "Deterministic", "Simulation", "Reference", "Coyote",
     ];
 
