@@ -41,6 +41,7 @@ internal sealed class CommitLab(PeerSettings settings, ICommit solution, Asker a
         [
             Explore("3 servers, 2 proposals", searches.Appointed(3, proposals: 2)),
             Explore("2 servers in a later epoch", searches.Appointed(2, proposals: 3) with { Disks = [old, old] }),
+            searches.WalkAppointed(5),
             searches.Walk(3, runs: 20),
             searches.Walk(4, runs: 12),
             searches.Walk(5, runs: 12),

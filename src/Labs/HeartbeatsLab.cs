@@ -34,17 +34,18 @@ internal sealed class HeartbeatsLab(PeerSettings settings, IHeartbeats solution,
         return
         [
             Timed(2, delay: 0, deadline: 10, pauses: 1),
-            Timed(2, delay: 1, deadline: 16, pauses: 0),
-            Timed(2, delay: 2, deadline: 24, pauses: 0, runs: 30),
-            Timed(2, delay: 2, deadline: 24, pauses: 1, runs: 60),
-            Timed(3, delay: 1, deadline: 16, pauses: 2, runs: 40),
-            Timed(5, delay: 0, deadline: 10, pauses: 3, runs: 20),
+            Timed(2, delay: 1, deadline: 16, pauses: 1),
+            Timed(3, delay: 1, deadline: 16, pauses: 2, runs: 20),
+            Timed(4, delay: 0, deadline: 10, pauses: 2, runs: 40),
+            Timed(5, delay: 0, deadline: 10, pauses: 2, runs: 40),
+            Timed(5, delay: 0, deadline: 10, pauses: 1, runs: 40, crashes: 2),
             searches.Walk(3, runs: 20),
         ];
 
-        Trial Timed(int servers, int delay, int deadline, int pauses, int runs = 0)
+        Trial Timed(int servers, int delay, int deadline, int pauses, int runs = 0, int crashes = 0)
         {
-            var about = $"{servers} servers, delay {delay}, deadline {deadline}, {Words.Count(pauses, "pause")}";
+            var about = $"{servers} servers, delay {delay}, deadline {deadline}, {Words.Count(pauses, "pause")}"
+                + (crashes > 0 ? $", {crashes} crashes" : "");
             var missed = (TimedZab world) => Missed(world, deadline);
             return runs == 0 ? Trial.Explore(about, servers, Start, missed, IsBeside)
                 : Trial.Walk(about, servers, Start, missed, runs, steps: 100 * servers, IsBeside);
@@ -57,7 +58,7 @@ internal sealed class HeartbeatsLab(PeerSettings settings, IHeartbeats solution,
                     "each period must lie between 1 and 1000");
                 var setup = new TimedSetup(deadline, deadline, delay, DiskTicks: 0, pauses, LongestPause: deadline + 2)
                     .With(Alarm.Heartbeat, ping).With(Alarm.QuorumCheck, check).With(Alarm.LeaderSilent, timeout);
-                return LivenessWorlds.Timed3(Core, servers, crashes: 0, breaks: 0, proposals: 0, setup, checks);
+                return LivenessWorlds.Timed3(Core, servers, crashes, breaks: 0, proposals: 0, setup, checks);
             }
         }
     };
@@ -86,18 +87,20 @@ internal sealed class HeartbeatsLab(PeerSettings settings, IHeartbeats solution,
         return new(s with { Leading = term }, [new SetAlarm(Alarm.QuorumCheck)]);
     }
 
-    /// <summary>A pause never ends, and a run does once nobody serves, since elections aren't the subject.</summary>
+    /// <summary>A fault never ends, and a run does once nobody serves, since elections aren't the subject.</summary>
     private static bool IsBeside(TimedZab world, Move move) =>
-        (TimedZab.Kinds[move.Kind], move.Detail) is ("!pause", 0) or ("goes on", _)
+        (TimedZab.Kinds[move.Kind], move.Detail) is ("!pause", 0) or ("goes on" or "restart", _)
         || !world.Ensemble.Servers.Where((_, i) => !world.Clocks[i].IsPaused)
-            .Any(server => server.State!.Phase == Phase.Broadcast);
+            .Any(server => server.State?.Phase == Phase.Broadcast);
 
     /// <summary>The world's own limits follow from the timers, so they can't tell whether those are right.</summary>
     private static Broken? Missed(TimedZab world, int deadline)
     {
-        foreach (var (i, s) in world.Ensemble.Servers.Select(server => server.State!).Index())
+        var isHealthy = world.Pauses == world.Setup.Pauses && world.Ensemble.Servers.All(one => one.State is not null);
+        foreach (var (i, s) in world.Ensemble.Servers.Select(server => server.State).Index())
         {
-            if (s.Phase != Phase.Broadcast && world.Pauses == world.Setup.Pauses)
+            if (s is null) continue;
+            if (s.Phase != Phase.Broadcast && isHealthy)
                 return new(Timeliness.HealthyLeadersAndFollowersStay.Rule, "without a fault, nobody gives up",
                     $"server {i + 1} begins an election");
             if (world.Clocks[i].NoQuorumFor > deadline)

@@ -54,7 +54,8 @@ internal sealed class SyncLab(PeerSettings settings, ISync solution, Asker asker
     private static readonly Durable[] Disks =
     [
         Disk(0, 0), Disk(1, 1, (1, 1)), Disk(1, 1, (1, 1), (1, 2), (1, 3)), Disk(2, 2, (1, 1), (2, 1)),
-        Disk(3, 3, (1, 1), (1, 2), (3, 1)), Disk(4, 4, (1, 1), (2, 1), (2, 2), (4, 1)), Disk(5, 5, (5, 1)),
+        Disk(2, 2, (1, 1), (2, 1), (2, 2), (2, 3)), Disk(3, 3, (1, 1), (1, 2), (3, 1)),
+        Disk(4, 4, (1, 1), (2, 1), (2, 2), (4, 1)), Disk(5, 5, (5, 1)),
     ];
 
     private Moment WritesEpoch => When(nameof(ISync.WritesEpoch), () => solution.WritesEpoch);
@@ -75,7 +76,9 @@ internal sealed class SyncLab(PeerSettings settings, ISync solution, Asker asker
             // This one is slow, and only shows the harm of steps that the model has refused.
             .. checks.IsEmpty ? [] : (Trial[])[Explore("3 servers, 2 epochs",
                 searches.Appointed(3, proposals: 0) with { Rounds = 2, Disks = [Disks[1], Disks[1], Disk(1, 1)] })],
+            searches.WalkAppointed(5),
             searches.Walk(3, runs: 20),
+            searches.Walk(4, runs: 12),
             searches.Walk(5, runs: 8),
             searches.Recover(),
         ];

@@ -15,10 +15,11 @@ public interface ITruncation : ISolution
     /// <summary>Returns what a follower does when it learns of a new leader.</summary>
     Cut OnNewLeader(IReadOnlyList<int> log, int highWatermark);
 
-    /// <summary>Returns whether a broker that leads in one epoch answers a follower that is in that epoch.</summary>
+    /// <summary>Returns whether a leader answers a follower, whose epoch may differ from its own.</summary>
     bool MayAnswer(int leaderEpoch, int followerEpoch);
 
-    /// <summary>Returns what a follower does when it hears where this epoch ends in the leader's log.</summary>
+    /// <summary>Returns what a follower does when it hears the leader's latest epoch that isn't later than
+    /// its own last one, and where that ends.</summary>
     Cut OnAnswer(IReadOnlyList<int> log, int epoch, int end);
 }
 

@@ -18,7 +18,7 @@ public interface IWatermark : ISolution
     /// <summary>Returns the offset below which consumers may read.</summary>
     long ReadableUpTo(LeaderLog log);
 
-    /// <summary>Returns whether a consumer is told the high watermark as the partition's end.</summary>
+    /// <summary>Returns whether a consumer is told that offset as the partition's end.</summary>
     bool MayReportEnd(LeaderLog log);
 
     /// <summary>Returns whether the leader proposes to add a follower to the ISR.</summary>
@@ -52,6 +52,7 @@ internal sealed class WatermarkLab(BrokerId me, IWatermark solution, Asker asker
         return
         [
             searches.Of(3, minInSync: 2, epochs: 2, records: 1, changes: 1),
+            searches.Of(3, minInSync: 3, epochs: 1, records: 1, changes: 1),
             searches.Of(2, minInSync: 1, epochs: 2, records: 2, changes: 1),
             searches.Of(3, minInSync: 2, epochs: 4, records: 3, changes: 3, runs: 60),
             // This one is slow, and only shows the harm of steps that the model has refused.

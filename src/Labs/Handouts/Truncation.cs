@@ -6,9 +6,9 @@ public sealed class MyTruncation : ITruncation
     // A follower learns of a new leader. Its log has the epoch of each record, and is never empty here.
     public Cut OnNewLeader(IReadOnlyList<int> log, int highWatermark) => new(Keep: log.Count, ThenAsk: false);
 
-    // Does a broker that leads in one epoch answer a follower that is in that epoch?
+    // Does a broker that leads in leaderEpoch answer a follower that is in followerEpoch?
     public bool MayAnswer(int leaderEpoch, int followerEpoch) => false;
 
-    // The follower has asked about log[^1], and hears that this epoch ends at this offset in the leader's log.
+    // The follower has asked about log[^1]. "epoch" is the leader's latest that isn't later, and ends at "end".
     public Cut OnAnswer(IReadOnlyList<int> log, int epoch, int end) => new(Keep: log.Count, ThenAsk: false);
 }

@@ -23,6 +23,11 @@ internal sealed class EnsembleSearches(Func<PeerSettings, Peer> core, ImmutableA
         () => EnsembleWorlds.Zab(core, servers, crashes: 2, breaks: 1, proposals: 4, snapshots: 1, checks),
         Stuck.InEpoch, runs, steps: 100 * servers);
 
+    /// <summary>Without elections, a run soon has a bare majority at work.</summary>
+    public Trial WalkAppointed(int servers) => Trial.Walk($"{servers} servers, 1 proposal", servers,
+        () => ZabWorld.Start(Appointed(servers, proposals: 1)), Stuck.InEpoch, runs: 40, steps: 100,
+        skips: (_, move) => ZabWorld.Kinds[move.Kind].StartsWith('!'));
+
     public Trial Recover() => Trial.Walk("3 servers recover once the faults stop", 3,
         () => LivenessWorlds.Heal(core, schedules: 1, invariants: checks), _ => null, runs: 4, steps: 30);
 }

@@ -19,17 +19,22 @@ internal static class Stuck
             : new(ends.Rule, ends.Claim, $"{up.Count} servers run, and all votes have arrived, but nobody leads");
     }
 
+    /// <summary>A team is a leader with the followers that wait for nothing. If it is a majority, it must not wait for
+    /// the others.</summary>
     public static Broken? InEpoch(ZabWorld world)
     {
-        if (!IsQuiet(world)) return null;
-        var up = world.Servers.Select(server => server.State).OfType<NodeState>().ToList();
-        foreach (var leader in up.Where(s => s is { Leading: not null, Phase: not Phase.Discovery }))
+        foreach (var (l, server) in world.Servers.Index())
         {
-            var team = up.FindAll(s => s.Leader == leader.Leader && s.Epoch == leader.Epoch);
+            if (server.State is not { Leading: not null, Phase: not Phase.Discovery } leader) continue;
+            if (!server.Pending.IsEmpty) continue;
+            var team = world.Servers
+                .Where((other, i) => i == l || (other.Pending.IsEmpty && IsQuiet(world, i, l) && IsQuiet(world, l, i)))
+                .Select(other => other.State).OfType<NodeState>()
+                .Where(s => s.Leader == leader.Leader && s.Epoch == leader.Epoch).ToList();
             if (team.Count <= world.Servers.Length / 2) continue;
             if (team.Find(s => s.Phase != Phase.Broadcast || s.Delivered != leader.LastZxid) is not { } late) continue;
             return new(Liveness.ProposalsAreCommitted.Rule, "a leader and its quorum serve, and apply all proposals",
-                $"{team.Count} servers work together, and all messages and writes have arrived, but "
+                $"{team.Count} servers work together, and all their messages and writes have arrived, but "
                 + (late.Leading is null ? "a follower " : "the leader ")
                 + (late.Phase == Phase.Broadcast ? $"hasn't applied {leader.LastZxid}" : "doesn't serve"));
         }
@@ -65,11 +70,13 @@ internal static class Stuck
             if (world.Servers[i].State is null) continue;
             if (!world.Servers[i].Pending.IsEmpty) return false;
             for (var j = 0; j < world.Servers.Length; j++)
-                if (j != i && (!world.Links.Queue(j, i).IsEmpty
-                    || (world.Servers[j].State is not null && world.Links.CanConnect(i, j)))) return false;
+                if (j != i && !IsQuiet(world, j, i)) return false;
         }
         return true;
     }
+
+    private static bool IsQuiet(ZabWorld world, int from, int to) => world.Links.Queue(from, to).IsEmpty
+        && (world.Servers[from].State is null || !world.Links.CanConnect(to, from));
 
     private static bool IsQuiet(IsrWorld world, Replication.BrokerSet brokers)
     {

@@ -30,14 +30,14 @@ public sealed class LabTests
 
     [Theory, Trait("Tier", "Full")]
     [InlineData("vote", "unsafe", "A1 A3 A4 A5 B10 two"), InlineData("vote", "stuck", "all ties")]
-    [InlineData("commit", "unsafe", "C1 C3 C4 C17 two connected"), InlineData("commit", "stuck", "all")]
-    [InlineData("sync", "unsafe", "A9 B1 B2 B3 B4 B5 B12 B13 C2"), InlineData("sync", "stuck", "late all")]
-    [InlineData("sync", "unproved", "last")]
-    [InlineData("watermark", "unsafe", "D5 D6 D7 D9 D10 D11 D12")]
+    [InlineData("commit", "unsafe", "C1 C3 C4 C17 two connected"), InlineData("commit", "stuck", "all slowest four")]
+    [InlineData("sync", "unsafe", "A9 B1 B2 B3 B4 B5 B12 B13 C2 half counter")]
+    [InlineData("sync", "stuck", "late all"), InlineData("sync", "unproved", "last")]
+    [InlineData("watermark", "unsafe", "D5 D6 D7 D9 D10 D11 D12 majority")]
     [InlineData("watermark", "stuck", "all unread closed")]
     [InlineData("truncation", "unsafe", "D1 D2 D3 once"), InlineData("truncation", "stuck", "forever")]
-    [InlineData("heartbeats", "unsafe", "C5 C6 two connected")]
-    [InlineData("heartbeats", "stuck", "hasty patient lazy all")]
+    [InlineData("heartbeats", "unsafe", "C5 C6 two connected half linked")]
+    [InlineData("heartbeats", "stuck", "hasty patient lazy all tight four")]
     public void A_mistake_is_drawn_without_our_solution(string lab, string verdict, string variants) =>
         Assert.All(variants.Split(' '), variant =>
         {

@@ -46,6 +46,8 @@ public sealed class Committer(string variant) : ICommit
             "two" => 1,
             "all" => leader.Servers - 1,
             "connected" => copies.Count / 2,
+            "slowest" => Math.Max(copies.Count - 1, leader.Servers / 2),
+            "four" when leader.Servers == 5 => 3,
             _ => leader.Servers / 2,
         };
         if (variant != "other") return copies.OrderDescending().ElementAtOrDefault(place);
@@ -76,6 +78,7 @@ public sealed class Synchronizer(string variant) : ISync
     public int Keep(IReadOnlyList<Zxid> log, Zxid commonPoint) => variant switch
     {
         "B3" => log.Count,
+        "counter" => Math.Min(log.Count, (int)commonPoint.Counter),
         "B4" => log.Count(zxid => zxid <= commonPoint) + 1,
         "B5" => log.Count(zxid => zxid < commonPoint),
         _ => log.Count(zxid => zxid <= commonPoint),
@@ -83,15 +86,20 @@ public sealed class Synchronizer(string variant) : ISync
 
     public bool Forwards(bool hasAcknowledged) => variant != "B13" || hasAcknowledged;
 
-    public bool MayServe(int promised, int acknowledged, int servers) =>
-        variant == "all" ? acknowledged == servers : 2 * (variant == "C2" ? promised : acknowledged) > servers;
+    public bool MayServe(int promised, int acknowledged, int servers) => variant switch
+    {
+        "all" => acknowledged == servers,
+        "half" => acknowledged >= 2 && 2 * acknowledged >= servers,
+        _ => 2 * (variant == "C2" ? promised : acknowledged) > servers,
+    };
 }
 
 public sealed class Marker(string variant) : IWatermark
 {
     public long HighWatermark(Copies copies) => variant switch
     {
-        not "D9" when copies.Isr.Count < copies.MinInSync => 0,
+        "majority" when 2 * copies.Isr.Count < copies.Ends.Count => 0,
+        not ("D9" or "majority") when copies.Isr.Count < copies.MinInSync => 0,
         "other" when !copies.Isr.SequenceEqual(copies.ProposedIsr) => 0,
         "D6" => copies.ProposedIsr.Min(broker => copies.Ends[broker]),
         "D7" => copies.Isr.Min(broker => copies.Ends[broker]),
@@ -143,6 +151,7 @@ public sealed class Pinger(string variant) : IHeartbeats
     {
         "other" => new(delay == 0 ? 1 : 2, (deadline - delay - 1) / 2, deadline - delay - 2),
         "hasty" => new(1, 4, 4),
+        "tight" when delay == 1 => new(1, 6, deadline),
         "patient" => new(1, 2 * delay + 4, deadline + 1),
         "lazy" => new(1, deadline - 2, 2 * delay + 4),
         _ => new(1, 2 * delay + 4, 2 * delay + 4),
@@ -156,6 +165,9 @@ public sealed class Pinger(string variant) : IHeartbeats
         "C5" => true,
         "all" => heard + 1 == servers,
         "two" => heard > 0,
+        "half" => heard > 0 && 2 * (heard + 1) >= servers,
+        "four" => heard >= Math.Max(1, servers - 2),
+        "linked" => 2 * (heard + 1) > connected + 1,
         "connected" => 2 * (connected + 1) > servers,
         _ => 2 * (heard + 1) > servers,
     };
