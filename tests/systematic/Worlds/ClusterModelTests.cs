@@ -1,6 +1,7 @@
 using Reference.Checking;
 using Reference.Worlds.Catalog;
 using Reference.Worlds.Clusters;
+using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Worlds;
 
@@ -29,6 +30,19 @@ public class ClusterModelTests
                 (pair, world) = (got.States[chosen], expected.States[chosen]);
             }
         }
+    }
+
+    [Theory, InlineData("D10"), InlineData("D12")]
+    public void A_replicas_bug_is_found_by_the_same_run(string id)
+    {
+        var rules = ZooBugs.All.Single(bug => bug.Id == id).Rules;
+        var start = ClusterWorld.Start(ClusterWorlds.Cluster(rules, expiries: 0).WithNarration(false));
+
+        var whole = Explorer.Run(new WorldModel<ClusterWorld>(() => start), new(Workers: 1)).Violation!;
+        var halves = Explorer.Run(new ClusterModel(start, 0), new(Workers: 1)).Violation!;
+
+        Assert.Equal(whole.Broken.Invariant, halves.Broken.Invariant);
+        Assert.Equal(whole.Moves.AsEnumerable(), halves.Moves);
     }
 
     [Fact]

@@ -36,6 +36,10 @@ public class PeerStallTests
     }
 
     [Fact, Trait("Rule", "ZAB-STALL-1")]
+    public void A_server_may_give_way_again_once_it_has_written_in_an_established_epoch() =>
+        Assert.False(Server(1).After(BusyFollower with { HasGivenWay = true }, new Persisted(1)).State.HasGivenWay);
+
+    [Fact, Trait("Rule", "ZAB-STALL-1")]
     public void A_slow_disk_changes_no_role_in_an_established_epoch()
     {
         Assert.Equal(Standing.Following, Server(1).After(BusyFollower, Overdue).State.Standing);

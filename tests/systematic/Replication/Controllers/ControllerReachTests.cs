@@ -115,7 +115,7 @@ public class ControllerReachTests
         _cluster.Kill(Two);
         _cluster.Kill(Three);
         foreach (var broker in (BrokerId[])[Two, Three, Two]) Refuse(broker);
-        Give(One, new AlarmFired(new StandAgain()));
+        Give(One, new AlarmFired(Assert.Single(_cluster.Nodes[One].Host.Alarms.OfType<StandAgain>())));
         foreach (var broker in (BrokerId[])[Two, Three]) Refuse(broker);
         Rounds(5);
         Assert.Equal((One, 2), (_cluster.Active.Id, _cluster.Active.State.Epoch));

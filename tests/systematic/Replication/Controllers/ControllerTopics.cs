@@ -43,6 +43,16 @@ public class ControllerTopicsTests
         Assert.Equal(ErrorCode.TopicAlreadyExists, cluster.Create(SmallCluster.Topic("t", 1, 1)).Error);
     }
 
+    [Fact, Trait("Rule", "CTRL-TOPIC-2")]
+    public void A_client_learns_that_a_tool_has_created_its_topic_first()
+    {
+        var cluster = Started();
+        var call = cluster.Call(c => new CreateTopics(c, [SmallCluster.Topic("t", 1, 1)], 1000, false));
+        Assert.True(cluster.Write(0, new CreateEntry(MetadataKey.Topic("t"), new TopicAssignment([[new(1)]]))));
+        cluster.Run();
+        Assert.Equal(ErrorCode.TopicAlreadyExists, ErrorOf(cluster, call));
+    }
+
     [Fact, Trait("Rule", "CTRL-TOPIC-7")]
     public void One_request_creates_no_more_partitions_than_one_topic_may_have()
     {
