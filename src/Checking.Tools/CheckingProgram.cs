@@ -4,8 +4,8 @@ using Reference.Checking.Tools.Sharding;
 
 namespace Reference.Checking.Tools;
 
-/// <summary>Gives your own program the commands <c>explore</c>, <c>walk</c>, <c>merge</c> and
-/// <c>replay</c>.</summary>
+/// <summary>Gives your own program the commands <c>explore</c>, <c>walk</c>, <c>merge</c>, <c>replay</c> and
+/// <c>show</c>.</summary>
 public static class CheckingProgram
 {
     private const int WrongUsage = 2;
@@ -41,6 +41,7 @@ public static class CheckingProgram
         {
             ExploreCommand.Make(worlds, example: worlds[0].Name), WalkCommand.Make(stages), replay.MakeCommand(),
             MergeCommand.Make(("walk", (all, json) => WalkCommand.Merged(all, json, stages))),
+            ShowCommand.Make(worlds),
         };
     }
 }

@@ -8,8 +8,8 @@ internal sealed class SaveOption : Option<string?>
     public SaveOption() : base("--save") =>
         Description = "If a run breaks an invariant, write the run to this file. The command replay reads the file.";
 
-    /// <summary>Saves a failed run if the user has passed <c>--save</c>. A run that ends in a livelock isn't saved,
-    /// because the command <c>replay</c> can't detect livelocks.</summary>
+    /// <summary>Saves a failed run if the user has passed <c>--save</c>. A run isn't saved if the command
+    /// <c>replay</c> couldn't detect its failure, such as a model's livelock.</summary>
     public void Save(ParseResult parsed, Stage stage, Finding run, string engine)
     {
         if (parsed.GetValue(this) is not { } file) return;

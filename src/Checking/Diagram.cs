@@ -35,7 +35,8 @@ public static class Diagram
     {
         yield return "";
         yield return $"BROKEN  {run.Invariant}: {run.Claim}";
-        for (var fact = 0; fact < run.Facts.Length; fact++) yield return $"  fact {fact + 1}: {run.Facts[fact]}";
+        for (var fact = 0; fact < run.Facts.Length; fact++)
+            foreach (var line in $"  fact {fact + 1}: {run.Facts[fact]}".Split('\n')) yield return line;
     }
 
     /// <summary>Returns the lines that show one event in a sequence diagram.</summary>
@@ -96,7 +97,7 @@ public static class Diagram
                 _ => $"    Note over {entry.Node}: {text}\n",
             });
         }
-        var note = string.Join("<br/>", endNote.Select(Escaped));
+        var note = string.Join("<br/>", endNote.SelectMany(fact => fact.Split('\n')).Select(Escaped));
         if (note.Length > 0) page.Append($"    Note over 1,{nodes}: {note}\n");
         return page.ToString();
     }

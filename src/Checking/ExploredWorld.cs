@@ -21,6 +21,9 @@ public sealed record ExploredWorld(string Name, string Says, Func<ExplorationReq
     /// property is null if the reductions can't be switched off.</summary>
     public Func<bool, Stage>? MakeUnreduced { get; init; }
 
+    /// <summary>Serves a user's protocol on a port until the process ends. Null for other simulations.</summary>
+    internal Action<int, Bounds, IEnumerable<Move>>? Show { get; init; }
+
     /// <summary>Prints the run that breaks an invariant. The parameter <c>reduced</c> says whether the search that
     /// found the run used state-space reductions.</summary>
     public void Tell(Violation violation, TextWriter to, bool reduced = true)

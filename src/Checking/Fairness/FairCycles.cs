@@ -30,10 +30,7 @@ public static class FairCycles
         var entry = trap.MinBy(s => s.Number)!;
         var (initial, prefix) = entry.PathFromStart();
         var cycle = CycleThrough(entry, trap);
-        var facts = cycle.Count == 0
-            ? "the run is at a dead end: only a fault could still happen"
-            : $"the run can repeat its last {Words.Count(cycle.Count, "step")} forever";
-        var broken = new Broken(property.Rule, property.Claim, facts);
+        var broken = new Broken(property.Rule, property.Claim, Describe(cycle.Count));
         var run = new Violation(initial, [.. prefix, .. cycle.Select(edge => edge.Move)], broken)
         {
             Kinds = model.Kinds,
@@ -41,6 +38,10 @@ public static class FairCycles
         };
         return explored with { Fixpoint = false, Stopped = null, Violation = run };
     }
+
+    internal static string Describe(int cycleLength) => cycleLength == 0
+        ? "the run is at a dead end: only a fault could still happen"
+        : $"the run can repeat its last {Words.Count(cycleLength, "step")} forever";
 
     /// <summary>Returns whether a run can loop through the given states forever and still be fair. A run is unfair if
     /// some event is always possible but never happens.</summary>

@@ -5,7 +5,7 @@ namespace Reference.Checking.Messaging;
 /// <summary>Finds what keeps a search from ending: messages that pile up, or a field that takes ever new values.
 /// Something counts as growing if it has grown in the last third of the search's depth.</summary>
 /// <remarks>Fields are read from the text of <c>ToString</c>, and only when a report is due.</remarks>
-internal sealed partial class Growth(INetwork start)
+internal sealed partial class Growth(NetworkState start)
 {
     /// <summary>So many values, or messages in flight, are normal in any protocol.</summary>
     private const int Few = 3;
@@ -14,14 +14,14 @@ internal sealed partial class Growth(INetwork start)
     private readonly Dictionary<string, Field> _fields = [];
     private readonly HashSet<ulong> _texts = [];
     private readonly List<int> _valuesByDepth = [];
-    private (INetwork Network, int InFlight, int Depth) _fullest = (start, 0, 0);
+    private (NetworkState Network, int InFlight, int Depth) _fullest = (start, 0, 0);
     private (int Count, int Number, string Of) _lookalikes;
     private int _valuesRead;
 
     /// <summary>The hashes of a field's values. <c>Number</c> names the state or message with the latest.</summary>
     private sealed record Field(HashSet<ulong> Values, string Latest, int Number);
 
-    public void Visit(INetwork network)
+    public void Visit(NetworkState network)
     {
         if (network.InFlight > _fullest.InFlight) _fullest = (network, network.InFlight, _valuesByDepth.Count);
     }
@@ -49,6 +49,8 @@ internal sealed partial class Growth(INetwork start)
             var commonest = _fullest.Network.Messages.CountBy(NameOf).MaxBy(kind => kind.Value);
             yield return $"messages in flight (up to {_fullest.InFlight}, of which {commonest.Value} are "
                 + $"{Short(commonest.Key)})";
+            if (start is { HasTime: false, Handlers: { LosesMessages: true, RepeatsMessages: false } })
+                yield return "with RepeatsMessages, equal messages would count as one";
         }
         var fields = _fields.Where(field => field.Value.Values.Count > Few && field.Value.Number >= firstRecent);
         foreach (var (name, field) in fields.OrderByDescending(field => field.Value.Values.Count).Take(FieldsShown))

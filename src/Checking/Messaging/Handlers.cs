@@ -3,27 +3,19 @@ using Reference.Checking.Purity;
 
 namespace Reference.Checking.Messaging;
 
-/// <summary>The methods of a protocol that take a step.</summary>
-internal enum Handler { Start, Receive, AfterCrash, Restart }
-
-internal sealed record Effect(int To, Known Message, bool IsForTimer, TimeSpan? Duration);
-
-internal sealed record Outcome(Known State, Effect[] Effects)
-{
-    public uint Uses { get; set; }
-}
-
 /// <summary>The only way from a simulation to the user's code. It remembers the outcome of each step, and refuses code
 /// that changes anything in place, or whose outcome depends on more than the values of its arguments.</summary>
 /// <remarks>A search visits equal states once, and shares a node's state among many of them. With such code it would
 /// skip runs, and still report a fixpoint.</remarks>
-internal sealed class Handlers<TState, TMessage> where TState : notnull where TMessage : notnull
+internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notnull where TMessage : notnull
 {
-    private const int MostForRandomRuns = 200_000;
+    private const int MostForRandomRuns = 200_000, MostProperties = 64;
     private const string ByTwin = "for equal values, so it depends on the order within a set or dictionary, or it "
         + "compares by reference. Sort the items, use records, and compare collections by SequenceEqual or SetEquals.";
 
     private readonly Protocol<TState, TMessage> _protocol;
+    private readonly Func<IReadOnlyList<TState>, bool>[] _sometimes, _eventually;
+    private readonly SequentialObject<TMessage>? _object;
     private readonly ulong _seed, _surroundings;
     private readonly UserCode _code = new();
     private readonly Dictionary<ulong, Known> _known = [];
@@ -39,10 +31,33 @@ internal sealed class Handlers<TState, TMessage> where TState : notnull where TM
         if (!UserCode.IsReadable)
             throw new RefusalException("a native program can't read its own states. Run it with dotnet.");
         (_protocol, _seed) = (protocol, seed);
+        var (sometimes, eventually) = (protocol.Sometimes, protocol.Eventually);
+        Sometimes = Named(nameof(Sometimes), [.. sometimes.Select(goal => new Broken("SOMETIMES", goal.Name, ""))]);
+        Eventually = Named(nameof(Eventually), [.. eventually.Select(goal => new Broken(goal.Rule, goal.Claim, ""))]);
+        _sometimes = [.. sometimes.Select(goal => (Func<IReadOnlyList<TState>, bool>)goal.Reached)];
+        _eventually = [.. eventually.Select(goal => (Func<IReadOnlyList<TState>, bool>)goal.Holds)];
+        _object = protocol.Linearizable;
+        FirstValue = _object is null ? null : Intern(_object.First, "value");
         _surroundings = HashOf(ReadSurroundings());
     }
 
     public Protocol<TState, TMessage> Protocol => _protocol;
+
+    public int Nodes => _protocol.Nodes;
+
+    public bool LosesMessages => _protocol.LosesMessages;
+
+    public bool RepeatsMessages => _protocol.RepeatsMessages;
+
+    public IReadOnlyList<int> SymmetricNodes => _protocol.SymmetricNodes;
+
+    public IEnumerable<Broken> Always => _protocol.Invariants.Select(each => new Broken(each.Rule, each.Claim, ""));
+
+    public IReadOnlyList<Broken> Sometimes { get; }
+
+    public IReadOnlyList<Broken> Eventually { get; }
+
+    public Known? FirstValue { get; }
 
     /// <summary>Whether each step is taken anew and unchecked. That is sound for one run that is never repeated.
     /// </summary>
@@ -70,16 +85,32 @@ internal sealed class Handlers<TState, TMessage> where TState : notnull where TM
         }
     }
 
-    /// <summary>Returns the first invariant that these states break.</summary>
-    public Invariant<IReadOnlyList<TState>>? Judge(Known[] nodes)
+    public Judgement Judge(Known[] nodes)
     {
         var states = Array.ConvertAll(nodes, node => (TState)node.Value);
-        if (!Array.Exists(nodes, node => node.IsMutable || node.HasIdentity)) return BrokenBy(states);
-
-        var hash = new Fingerprint(_seed);
-        foreach (var node in nodes) hash.Add(node.Hash);
-        lock (_lock) return _judged.Add(hash.Value) ? JudgeFirst(nodes, states) : BrokenBy(states);
+        if (!Array.Exists(nodes, node => node.IsMutable || node.HasIdentity)) return Evaluate(states);
+        lock (_lock) return _judged.Add(Known.HashOf(nodes)) ? JudgeFirst(nodes, states) : Evaluate(states);
     }
+
+    public Known Rename(Known value, bool isState, Func<int, int> rename)
+    {
+        var (method, name) = isState ? ("RenameState", "state") : ("RenameMessage", "message");
+        try
+        {
+            var renamed = Unchanged<object>(method, value.IsMutable ? [(name, value.Value)] : [], () => isState
+                ? _protocol.RenameState((TState)value.Value, rename)
+                : _protocol.RenameMessage((TMessage)value.Value, rename));
+            lock (_lock) return Intern(renamed, name);
+        }
+        catch (Exception e) when (Thrown.IsCoreFailure(e))
+        {
+            throw new RefusalException($"for {value}, {method} throws {UserCode.Describe(e)}");
+        }
+    }
+
+    private static Broken[] Named(string list, Broken[] properties) =>
+        properties.Length <= MostProperties && properties.Distinct().Count() == properties.Length ? properties
+        : throw new RefusalException($"{list} takes at most {MostProperties} properties, each with a name of its own.");
 
     private Outcome Learn(Call call)
     {
@@ -97,7 +128,7 @@ internal sealed class Handlers<TState, TMessage> where TState : notnull where TM
             var again = Run(call, state, message);
             if (again.State != first.State)
                 difference = $"state{Read(first.State.Value, "").PathTo(Read(again.State.Value, ""))}";
-            else if (!InOneOrder(again).SequenceEqual(InOneOrder(first))) difference = "set of messages or timers";
+            else if (!again.HasEffectsOf(first)) difference = "set of messages or timers";
         }
         catch (Exception e) when (Thrown.IsCoreFailure(e))
         {
@@ -105,10 +136,6 @@ internal sealed class Handlers<TState, TMessage> where TState : notnull where TM
         }
         if (difference is not null)
             throw new RefusalException($"{NameOf(call)} returns a different {difference} {reason}");
-
-        // Only among the effects for one timer does the order matter, and the sort keeps it.
-        static IEnumerable<Effect> InOneOrder(Outcome outcome) =>
-            outcome.Effects.OrderBy(effect => (effect.To, effect.Message.Hash));
     }
 
     private Outcome Run(Call call, object? state, object? message)
@@ -125,10 +152,27 @@ internal sealed class Handlers<TState, TMessage> where TState : notnull where TM
         return OutcomeOf(step);
     }
 
-    private Outcome OutcomeOf(Step<TState, Protocol<TState, TMessage>.Send> step) => new(Intern(step.State, "state"),
-        [.. step.Effects.Select(e => new Effect(e.To, Intern(e.Message, "message"), e.IsForTimer, e.Duration))]);
+    private Outcome OutcomeOf(Step<object, Protocol<TState, TMessage>.Send> step)
+    {
+        var outcome = new Outcome(Intern(step.State, "state"),
+            [.. step.Effects.Select(e => new Effect(e.Kind, e.To, Intern(e.Message, "message"), e.Duration))]);
+        return _object is not null || !Array.Exists(outcome.Effects, effect => effect.IsOperation) ? outcome
+            : throw new RefusalException("a node begins or ends an operation, but nothing says which results are "
+                + "right. Override Linearizable.");
+    }
 
-    private Step<TState, Protocol<TState, TMessage>.Send> Invoke(Call call, object? state, object? message) =>
+    private Step<object, Protocol<TState, TMessage>.Send> Invoke(Call call, object? state, object? message)
+    {
+        if (call.Handler == Handler.Linearizable)
+        {
+            var (value, result) = _object!.Apply(state!, (TMessage)message!);
+            return new(value, [new(0, result)]);
+        }
+        var step = InvokeNode(call, state, message);
+        return new(step.State, step.Effects);
+    }
+
+    private Step<TState, Protocol<TState, TMessage>.Send> InvokeNode(Call call, object? state, object? message) =>
         (call.Handler, _protocol as TimedProtocol<TState, TMessage>) switch
         {
             (Handler.Start, _) => _protocol.Start(call.Node),
@@ -137,26 +181,37 @@ internal sealed class Handlers<TState, TMessage> where TState : notnull where TM
             (_, var timed) => timed!.Restart(call.Node, (TState)state!),
         };
 
-    private Invariant<IReadOnlyList<TState>>? JudgeFirst(Known[] nodes, TState[] states)
+    private Judgement JudgeFirst(Known[] nodes, TState[] states)
     {
-        var broken = Watched(states);
+        var judgement = Watched(states);
         foreach (var (index, node) in nodes.Index())
             node.ForEachTwin(twin =>
             {
                 TState[] others = [.. states[..index], (TState)twin, .. states[(index + 1)..]];
-                if (Watched(others) is var other && other?.Rule != broken?.Rule)
-                    throw new RefusalException($"the invariant {(other ?? broken)!.Rule} varies {ByTwin}");
+                if (Watched(others) is var other && other != judgement)
+                    throw new RefusalException($"{judgement.DifferenceTo(other, this)} varies {ByTwin}");
             }, _due);
         DoWhatIsDue();
-        return broken;
+        return judgement;
 
-        Invariant<IReadOnlyList<TState>>? Watched(TState[] all) => Unchanged("an invariant",
+        Judgement Watched(TState[] all) => Unchanged("an invariant",
             [.. all.Index().Where(at => nodes[at.Index].IsMutable).Select(at => ($"nodes[{at.Index}]", at.Item))],
-            () => BrokenBy(all));
+            () => Evaluate(all));
     }
 
-    private Invariant<IReadOnlyList<TState>>? BrokenBy(TState[] states) =>
-        _protocol.Invariants.FirstOrDefault(invariant => !invariant.Holds(states));
+    private Judgement Evaluate(TState[] states)
+    {
+        foreach (var invariant in _protocol.Invariants)
+            if (!invariant.Holds(states)) return new(new(invariant.Rule, invariant.Claim, ""), 0, 0);
+        return new(null, Bits(_sometimes), Bits(_eventually));
+
+        ulong Bits(Func<IReadOnlyList<TState>, bool>[] conditions)
+        {
+            var bits = 0ul;
+            for (var at = 0; at < conditions.Length; at++) bits |= conditions[at](states) ? 1ul << at : 0;
+            return bits;
+        }
+    }
 
     private T Unchanged<T>(string caller, List<(string Name, object? Value)> arguments, Func<T> run)
     {

@@ -21,6 +21,13 @@ internal sealed class Known(object value, Shape shape)
 
     public bool HasIdentity { get; } = shape.HasIdentity;
 
+    public static ulong HashOf(ReadOnlySpan<Known?> values)
+    {
+        var hash = new Fingerprint(0);
+        foreach (var each in values) hash.Add(each?.Hash ?? 0);
+        return hash.Value;
+    }
+
     /// <summary>Takes note of an equal value, and adds the work that this causes to <paramref name="due"/>.</summary>
     public void Meet(object twin, Shape its, Queue<Action> due)
     {
@@ -38,5 +45,7 @@ internal sealed class Known(object value, Shape shape)
         foreach (var (twin, _) in _twins ?? []) due.Enqueue(() => use(twin));
     }
 
-    public override string ToString() => new ShapeReader(null, 0, isStrict: true).Read(value, "").ToString();
+    public Shape Read() => new ShapeReader(null, 0, isStrict: true).Read(value, "");
+
+    public override string ToString() => Read().ToString();
 }

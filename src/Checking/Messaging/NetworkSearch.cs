@@ -1,21 +1,81 @@
 using System.Globalization;
+using Reference.Checking.Purity;
 
 namespace Reference.Checking.Messaging;
 
-/// <summary>Explores a protocol's simulation, and tells the user why that takes long.</summary>
-internal static class NetworkSearch
+/// <summary>Checks all properties of a protocol, and tells the user why that takes long. One search visits all states,
+/// and then each "eventually" property gets a search of its own.</summary>
+/// <param name="start">Returns the first state of a new simulation, which is reduced if the argument says so.</param>
+internal sealed class NetworkSearch(
+    string name, Func<bool, NetworkState> start, ExplorationRequest request, TextWriter output)
 {
-    public static Exploration Run<TNetwork>(string name, TNetwork network, ExplorationRequest request,
-        TextWriter output, double secondsBetweenReports = 5) where TNetwork : class, IWorld<TNetwork>, INetwork
+    private readonly Dictionary<string, long> _reached = [];
+    private bool _hasEndedOperation;
+
+    public double SecondsBetweenReports { get; init; } = 5;
+
+    /// <summary>A shortest run for each "sometimes" property that the search has reached.</summary>
+    public Dictionary<Broken, ImmutableArray<Move>> Examples { get; } = [];
+
+    /// <summary>The other properties that are known to hold.</summary>
+    public HashSet<Broken> Proved { get; } = [];
+
+    public Exploration Run()
     {
-        var (start, growth, nextReport) = (new Guarded<TNetwork>(network), new Growth(network), secondsBetweenReports);
-        var model = new WorldModel<Guarded<TNetwork>>(() => start, request.Seed, state =>
-        {
-            growth.Visit(state.World);
-            return state.Broken;
-        });
-        var explored = Explorer.Run(model, request.Bounds.ForModelWithMemory() with { Watch = Watch });
-        if (explored.Stopped is not null) Print(growth.Describe());
+        var first = start(request.Reduced);
+        var explored = VisitAll(first);
+        for (var at = 0; at < first.Handlers.Eventually.Count && explored.Violation is null; at++)
+            if (Await(at) is { Fixpoint: false } open)
+                explored = explored with { Fixpoint = false, Stopped = open.Stopped, Violation = open.Violation };
+        if (explored.Violation is not { Broken.Invariant: Thrown.InvariantId } thrown) return explored;
+
+        var told = new NetworkRun(start(false), thrown.Moves).Broken ?? thrown.Broken;
+        return explored with { Violation = thrown with { Broken = told } };
+    }
+
+    private Exploration VisitAll(NetworkState first)
+    {
+        var (growth, handlers) = (new Growth(first), first.Handlers);
+        foreach (var goal in handlers.Sometimes) _reached[goal.Claim] = 0;
+        var model = new Model(this, first, growth, request.Seed);
+        var explored = Watched(name, growth, bounds => Explorer.Run(model, bounds));
+        explored = explored with { Reached = explored.Reached.AddRange(_reached) };
+        if (explored.Violation is { } found)
+            return explored with { Violation = found with { Moves = first.Simplified(found.Moves) } };
+
+        foreach (var goal in handlers.Sometimes)
+            Print($"{name}: sometimes {goal.Claim}: " + (Examples.TryGetValue(goal, out var run)
+                ? $"after {Words.Count(run.Length, "step")}" : "not reached"));
+        if (!explored.Fixpoint) return explored;
+        if (handlers.FirstValue is not null && !_hasEndedOperation)
+            throw new RefusalException("no operation ever ends, so Linearizable would hold whatever the nodes do. "
+                + "Let the clients return BeginOperation and EndOperation among their effects.");
+
+        Proved.UnionWith([.. handlers.Always, Linearizations.Property]);
+        if (handlers.FirstValue is not null) Print($"{name}: every run is linearizable");
+        if (handlers.Sometimes.Except(Examples.Keys).FirstOrDefault() is not { } missed) return explored;
+
+        var never = missed with { Facts = $"no run reaches this, in {Words.Count(explored.States, "state")}" };
+        return explored with { Fixpoint = false, Violation = new(0, [], never) };
+    }
+
+    private Exploration Await(int index)
+    {
+        var first = start(false);
+        var (growth, property) = (new Growth(first), first.Handlers.Eventually[index]);
+        var title = $"{name}: eventually {property.Claim}";
+        var explored = Watched(title, growth, new Waiting(first, index, request.Seed, growth.Visit).Explore);
+        if (explored.Stopped is { } why) return explored with { Stopped = $"{property.Invariant} is undecided, {why}" };
+        if (explored.Fixpoint && Proved.Add(property))
+            Print($"{title}: in every fair run ({Words.Count(explored.States, "state")})");
+        return explored;
+    }
+
+    private Exploration Watched(string title, Growth growth, Func<Bounds, Exploration> explore)
+    {
+        var nextReport = SecondsBetweenReports;
+        var explored = explore(request.Bounds.ForModelWithMemory() with { Watch = Watch });
+        if (explored.Stopped is not null) Print($"{title}: {growth.Describe()}");
         return explored;
 
         void Watch(Progress progress)
@@ -24,17 +84,56 @@ internal static class NetworkSearch
             request.Bounds.Watch?.Invoke(progress);
             if (progress.Seconds < nextReport || progress.Frontier == 0) return;
 
-            nextReport = progress.Seconds + secondsBetweenReports;
+            nextReport = progress.Seconds + SecondsBetweenReports;
             Print(string.Create(CultureInfo.InvariantCulture,
-                $"{progress.States:N0} states so far, depth {progress.Depth}, {progress.Seconds:F0} s; ")
+                $"{title}: {progress.States:N0} states so far, depth {progress.Depth}, {progress.Seconds:F0} s; ")
                 + growth.Describe());
         }
+    }
 
-        void Print(string text)
+    private void Print(string line)
+    {
+        // On a terminal, the command explore leaves the cursor at the end of its own line of progress.
+        if (output == Console.Error && !Console.IsErrorRedirected) output.Write("\r\e[K");
+        output.WriteLine(line);
+    }
+
+    private void NoteGoals(NetworkState state)
+    {
+        for (var at = 0; at < state.Handlers.Sometimes.Count; at++)
+            if (state.Judgement.Reaches(at) && state.Handlers.Sometimes[at] is var goal && _reached[goal.Claim]++ == 0)
+                Examples[goal] = state.Simplified(state.Path);
+    }
+
+    private NetworkState NoteOperations(NetworkState state)
+    {
+        _hasEndedOperation |= state.Operations.Any(each => each.Effect.Kind == EffectKind.EndOperation);
+        return state;
+    }
+
+    private sealed class Model(NetworkSearch search, NetworkState first, Growth growth, ulong seed)
+        : IModel<NetworkState>
+    {
+        public IReadOnlyList<string> Kinds => NetworkState.Kinds;
+
+        public IEnumerable<NetworkState> Initial => [search.NoteOperations(first)];
+
+        public ulong Fingerprint(in NetworkState state) => state.Fingerprint(seed);
+
+        public void Expand(in NetworkState state, Successors<NetworkState> to)
         {
-            // On a terminal, the command explore leaves the cursor at the end of its own line of progress.
-            if (output == Console.Error && !Console.IsErrorRedirected) output.Write("\r\e[K");
-            output.WriteLine($"{name}: {text}");
+            foreach (var move in state.Moves())
+            {
+                var next = search.NoteOperations(state.Try(move)!);
+                to.Add(move, next, next.Broken);
+            }
+        }
+
+        public Broken? Judge(in NetworkState state)
+        {
+            growth.Visit(state);
+            search.NoteGoals(state);
+            return state.Broken;
         }
     }
 }

@@ -37,7 +37,7 @@ internal sealed class Schedule
         var (last, moments) = (steps.Count - 1, steps.Count + _events.Count);
         // With every bound reversed, the earliest times are the latest ones, negated.
         var reversed = Earliest([.. _bounds.Select(b => (b.Later, b.Earlier, b.Least))], moments, origin: last);
-        foreach (var timer in steps[last].Left.Where(pending => pending.Kind == TimedMove.Timer))
+        foreach (var timer in steps[last].Left.Where(pending => pending.Kind == NetworkMove.Timer))
             _bounds.Add((last, _events[timer].Moment, -reversed[_events[timer].Moment]));
         _times = Earliest(_bounds, moments, origin: 0);
     }

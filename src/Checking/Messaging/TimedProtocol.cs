@@ -11,18 +11,13 @@ public abstract class TimedProtocol<TState, TMessage>(int nodes) : Protocol<TSta
     nodes >= 1 ? nodes : throw new ArgumentOutOfRangeException(nameof(nodes), nodes, "Use at least 1 node."))
     where TState : notnull where TMessage : notnull
 {
-    /// <summary>The longest time that a message takes. The default, null, lets a message take any time, or never
-    /// arrive.</summary>
+    /// <summary>The longest time that a message takes. The default, null, lets a message take any time.</summary>
     public TimeSpan? MaxDelay
     {
         get;
         init => field = value is not { } delay || IsInRange(delay) ? value : throw new ArgumentOutOfRangeException(
             nameof(MaxDelay), value, "Set MaxDelay to between 0 and 365 days, or to null for no bound.");
     }
-
-    /// <summary>Whether the network may lose any message. Otherwise a message arrives within <see cref="MaxDelay"/>,
-    /// and is lost only if its receiver is down.</summary>
-    public bool LosesMessages { get; init; }
 
     /// <summary>The fraction by which a timer may be early or late. With 0.1, a timer of 10 s fires after 9 to 11 s of
     /// real time. The default is 0.</summary>
@@ -55,27 +50,21 @@ public abstract class TimedProtocol<TState, TMessage>(int nodes) : Protocol<TSta
     /// <param name="message">What the node receives, and the name of the timer.</param>
     /// <param name="duration">The time until the timer fires, by the node's own clock.</param>
     protected static Send SetTimer(TMessage message, TimeSpan duration) => IsInRange(duration)
-        ? new(0, message) { IsForTimer = true, Duration = duration }
+        ? new(0, message) { Kind = EffectKind.Timer, Duration = duration }
         : throw new ArgumentOutOfRangeException(nameof(duration), duration,
             $"Set the timer {message} to between 0 and 365 days, or stop it with CancelTimer.");
 
     /// <summary>Returns the effect that stops the node's timer with an equal message, if one is running.</summary>
-    protected static Send CancelTimer(TMessage message) => new(0, message) { IsForTimer = true };
+    protected static Send CancelTimer(TMessage message) => new(0, message) { Kind = EffectKind.Timer };
 
     private protected override Stage MakeStage(string name)
     {
         var handlers = Handlers<TState, TMessage>.SharedAmongRuns(this);
-        return new TimedStage<TState, TMessage>(new(() => new(handlers())) { World = name, Nodes = Nodes })
-        {
-            World = name,
-            Nodes = Nodes,
-        };
+        return NetworkStage.Of(name, Nodes, () => new TimedNetwork<TState, TMessage>(handlers()));
     }
 
-    private protected override Exploration Search(string name, ExplorationRequest request, TextWriter progress) =>
-        NetworkSearch.Run(name,
-            new TimedNetwork<TState, TMessage>(new(this, request.Seed), request.Reduced ? new() : null), request,
-            progress);
+    private protected override NetworkState Simulate(Handlers<TState, TMessage> handlers, bool isReduced) =>
+        new TimedNetwork<TState, TMessage>(handlers, isReduced);
 
     private protected override bool HasReductions => true;
 

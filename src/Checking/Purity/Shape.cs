@@ -47,6 +47,16 @@ internal sealed class Shape
 
     public bool HasIdentity { get; }
 
+    /// <summary>The fields of a record or tuple, or else the whole value without a name.</summary>
+    public IEnumerable<(string Name, Shape Value)> Parts =>
+        _layout.Form == Form.Fields && _value!.GetType() is var type && (type.IsUsers() || Layout.IsTuple(type))
+            ? _members.Select((member, at) => (_layout.Members[at].Name, member))
+            : [("", this)];
+
+    /// <summary>The name of a user's record, and empty for other values.</summary>
+    public string Title =>
+        _layout.Form == Form.Fields && _value!.GetType() is var type && type.IsUsers() ? type.Name.Split('`')[0] : "";
+
     private string? AtomText => _value is null ? null : Convert.ToString(_value, CultureInfo.InvariantCulture);
 
     private bool PrintsItself => _layout.Form is Form.Atom or Form.Opaque

@@ -23,6 +23,10 @@ internal sealed class UserCode
 
     public IReadOnlyList<FieldInfo> Statics => _statics;
 
+    /// <summary>Returns an exception with its stack, but without the checker's own frames.</summary>
+    public static string Describe(Exception thrown) => string.Join('\n', $"{thrown}".ReplaceLineEndings("\n")
+        .Split('\n').Where(line => !line.StartsWith("   at Reference.Checking.", StringComparison.Ordinal)));
+
     public void Meet(object value)
     {
         if (value is not Delegate calls) Meet(value.GetType());

@@ -76,10 +76,19 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
     }
 
     [Fact]
-    public async Task A_protocol_gets_our_commands() => Assert.Contains("fixpoint",
-        await new Consumer(feed, "Commands", "Reference.Checking.Tools", ("Reference.Coyote", feed.Version))
-            .WithCopyOf("examples/Paxos/Paxos.cs").WithCopyOf("examples/PaxosTools/Program.cs")
-            .Run("explore", "paxos"));
+    public async Task A_protocol_gets_our_commands_and_its_page()
+    {
+        Assert.Contains("fixpoint",
+            await new Consumer(feed, "Commands", "Reference.Checking.Tools", ("Reference.Coyote", feed.Version))
+                .WithCopyOf("examples/Paxos/Paxos.cs").WithCopyOf("examples/PaxosTools/Program.cs")
+                .Run("explore", "paxos"));
+
+        await using var page =
+            new BackgroundProcess("dotnet", feed.At("Commands/bin/Debug/net10.0/Commands.dll"), "show", "stubborn");
+        var site = await page.UntilItPrints(@"http://\S+");
+        Assert.Contains("Prepare { Ballot = 1 }", await Operator.Http.GetStringAsync(site));
+        Assert.Contains(".lifelines", await Operator.Http.GetStringAsync(site + "play.css"));
+    }
 
     [Fact]
     public async Task A_replicated_counter_keeps_its_value_between_runs()

@@ -9,7 +9,7 @@ using StbImageSharp;
 namespace Reference.Integration.Page;
 
 [Collection(OwnProcesses.Name), Trait("Tier", "Full")]
-public sealed class Views(BrowserFixture browser) : IClassFixture<BrowserFixture>
+public sealed partial class Views(BrowserFixture browser) : IClassFixture<BrowserFixture>
 {
     private static readonly (string Address, string Text)[] All =
     [
@@ -42,9 +42,7 @@ public sealed class Views(BrowserFixture browser) : IClassFixture<BrowserFixture
         {
             await tab.Visit(address);
             await tab.Shows("main", text);
-            Assert.Equal(390, await tab.Page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
-            var faults = (await tab.Page.RunAxe()).Violations.Select(v => $"{v.Help}: {v.Nodes[0].Html}").ToList();
-            Assert.True(faults is [], $"{address}\n{string.Join('\n', faults)}");
+            await AssertAccessible(tab);
         }
     }
 
@@ -94,6 +92,13 @@ public sealed class Views(BrowserFixture browser) : IClassFixture<BrowserFixture
     {
         using var request = new HttpRequestMessage(new(method), browser.Url + path) { Headers = { Host = host } };
         Assert.Equal(status, (int)(await Operator.Http.SendAsync(request)).StatusCode);
+    }
+
+    private static async Task AssertAccessible(Tab tab)
+    {
+        Assert.Equal(390, await tab.Page.EvaluateAsync<int>("document.documentElement.scrollWidth"));
+        var faults = (await tab.Page.RunAxe()).Violations.Select(v => $"{v.Help}: {v.Nodes[0].Html}").ToList();
+        Assert.True(faults is [], $"{tab.Page.Url}\n{string.Join('\n', faults)}");
     }
 
     /// <summary>Returns whether two screenshots are nearly equal. A few pixels may differ, because versions of Chromium

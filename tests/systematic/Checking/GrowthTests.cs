@@ -35,7 +35,7 @@ public class GrowthTests
         var network = new Network<Voter, Ping>(new Endless(voter => voter with { Term = voter.Term + 1 }));
         var bounds = new Bounds(MaxDepth: 30) { Watch = progress => watched = progress.Depth };
 
-        NetworkSearch.Run("votes", network, new(0, true, bounds), output, secondsBetweenReports: 0);
+        new NetworkSearch("votes", _ => network, new(0, true, bounds), output) { SecondsBetweenReports = 0 }.Run();
 
         Assert.Matches(@"votes: 21 states so far, depth 20, \d+ s; still growing: Term", output.ToString());
         Assert.Equal(30, watched);

@@ -1,7 +1,6 @@
 using Examples;
 using Reference.Checking;
 using Reference.Checking.Messaging;
-using Reference.Systematic.Architecture;
 
 namespace Reference.Systematic.Checking;
 
@@ -16,20 +15,22 @@ public class ProtocolTests
     }
 
     [Fact]
-    public void The_bug_in_Paxos_is_drawn_as_the_manual_shows()
+    public void The_bug_in_Paxos_is_drawn_with_its_messages()
     {
         var drawing = new StringWriter();
         new StubbornPaxos().Explore(drawing);
 
-        var shown = File.ReadLines(Path.Combine(RuleIndex.Root(), "docs", "checking.md"))
-            .Where(line => line.Contains(" Accept") || line.StartsWith("BROKEN", StringComparison.Ordinal)).ToList();
-        Assert.NotEmpty(shown);
-        Assert.All(shown, line => Assert.Contains(line, drawing.ToString()));
+        Assert.Contains("├── Accept { Proposal = tea#1 } ──▶", $"{drawing}");
+        Assert.Matches("(?s)16 moves.*BROKEN  AGREEMENT", $"{drawing}");
     }
 
     [Fact]
-    public void An_exception_ends_an_exploration_with_a_shortest_run() =>
-        Assert.Equal(4, new Throwing().Explore(TextWriter.Null).Violation?.Moves.Length);
+    public void An_exception_ends_an_exploration_with_a_shortest_run_its_message_and_its_stack()
+    {
+        var drawing = new StringWriter();
+        Assert.Equal(4, new Throwing().Explore(drawing).Violation?.Moves.Length);
+        Assert.Matches(@"(?s)receives Promise .* in the state .*DivideByZero.*Throwing\.Receive\(", $"{drawing}");
+    }
 
     [Fact]
     public void An_exception_ends_a_simulated_run_with_its_seed_and_its_named_moves()

@@ -183,7 +183,7 @@ public class TimedProtocolTests
         Protocol<string, string>.Send AnyTimer() => Timer($"{draws.Below(3)}", draws.Below(8));
 
         static Pending? Happening(TimedNetwork<string, string> world, Move move) =>
-            move.Kind >= (int)TimedMove.Crash ? null : world.Pending[world.IndexOf(move)];
+            move.Kind >= (int)NetworkMove.Crash ? null : world.Pending[world.IndexOf(move)];
     }
 
     [Fact]
