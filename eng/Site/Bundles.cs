@@ -2,7 +2,7 @@ using System.Text.Json;
 
 namespace Reference.Site;
 
-/// <summary>Packs the web page's .NET assemblies into two files, which a browser loads faster than many small
+/// <summary>Packs the web page's .NET assemblies into three files, which a browser loads faster than many small
 /// files.</summary>
 /// <remarks>A bundle begins with one line of JSON that gives the name and the length of each assembly. The bytes of the
 /// assemblies follow in the same order.</remarks>
@@ -26,6 +26,10 @@ public static class Bundles
         }
     }
 
-    private static string BundleOf(FileInfo assembly) =>
-        assembly.Name.StartsWith("Reference.", StringComparison.Ordinal) ? "reference.bin" : "libraries.bin";
+    private static string BundleOf(FileInfo assembly) => assembly.Name.Split('.') switch
+    {
+        ["Reference", "Coordination" or "Replication", ..] => "worlds.bin", // Page.csproj marks these as lazy
+        ["Reference", ..] => "reference.bin",
+        _ => "libraries.bin",
+    };
 }

@@ -90,7 +90,9 @@ public static class WalkCommand
         var shrunk = walk.Stage.Shrink(found);
         Story.Print(walk.Stage, shrunk, Console.Out);
         save(shrunk);
-        if (found.Exception is { } thrown) Console.Out.WriteLine(thrown);
+
+        // A protocol's drawing has the stack already.
+        if (found.Exception is { } thrown && walk.Stage is not Messaging.NetworkStage) Console.Out.WriteLine(thrown);
         return 1;
     }
 

@@ -10,6 +10,7 @@ internal static class Navigation
     [
         ("Start", "README.md", "Overview"),
         ("Start", "glossary.md", "Glossary"),
+        ("Start", Specification.Labs, "Labs"),
         ("Rules", "zab.md", "ZAB"),
         ("Rules", "coordination.md", "Coordination"),
         ("Rules", "replication.md", "Replication"),
@@ -22,7 +23,7 @@ internal static class Navigation
         ("Rules", "kernel.md", "The kernel"),
         ("Rules", "departures.md", "Departures"),
         ("Checks", "invariants.md", "Invariants"),
-        ("Checks", "exploration.md", "Run the checks"),
+        ("Checks", "exploration.md", "How the checks work"),
         ("Checks", "zoo.md", "Known bugs and their harm"),
         ("Checks", "found.md", "Bugs in our own code"),
         ("Checks", "gaps.md", "Gaps"),

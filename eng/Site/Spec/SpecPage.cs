@@ -17,10 +17,15 @@ internal sealed class SpecPage(string file, string text)
     public string Title => field ??= Markup.PlainText(Document.OfType<HeadingBlock>().First());
 
     /// <summary>The name of the page's HTML file.</summary>
-    public string Link => File is "README.md" ? "index.html" : Path.ChangeExtension(File, "html");
+    public string Link => File switch
+    {
+        "README.md" => "index.html",
+        Specification.Labs => "labs.html",
+        _ => Path.ChangeExtension(File, "html"),
+    };
 
     /// <summary>The relative link from this page to the folder <c>spec/</c>.</summary>
-    public string Up => string.Concat(Enumerable.Repeat("../", File.Count('/')));
+    public string Up => string.Concat(Enumerable.Repeat("../", Link.Count('/')));
 
     public bool IsGenerated => File.StartsWith("generated/", StringComparison.Ordinal);
 

@@ -1,15 +1,19 @@
 namespace Reference.Site.Spec;
 
-/// <summary>All pages in the folder <c>spec/</c>. Names of files and links are relative to this folder.</summary>
+/// <summary>All pages in the folder <c>spec/</c>, and the labs, to which the course links. Names of files and links
+/// are relative to this folder.</summary>
 internal sealed class Specification
 {
+    public const string Labs = "../docs/labs.md";
+
     private readonly string _folder;
     private readonly Dictionary<string, string> _ruleLinks;
 
     public Specification(string repositoryRoot)
     {
         _folder = Path.Combine(repositoryRoot, "spec");
-        Pages = [.. Files("*.md").Select(file => new SpecPage(file, File.ReadAllText(PathOf(file))))];
+        Pages = [.. Files("*.md").Append(Labs).Where(file => File.Exists(PathOf(file)))
+            .Select(file => new SpecPage(file, File.ReadAllText(PathOf(file))))];
         _ruleLinks = Pages.SelectMany(page => page.Rules, (page, rule) => (rule.Id, $"{page.Link}#{rule.Id}"))
             .ToDictionary();
     }

@@ -56,6 +56,16 @@ public static partial class Browser
     [JSImport(Script + "loaded")]
     public static partial string Loaded(string file);
 
+    /// <summary>Loads the cores of the coordination service and of Kafka. No method that names one of their types may
+    /// run before that, because the runtime would remember that they are missing.</summary>
+    /// <exception cref="JSException">The download has failed.</exception>
+    [JSImport(Script + "loadWorlds")]
+    internal static partial Task LoadWorlds();
+
+    /// <summary>Replaces the view by a notice, or shows it again.</summary>
+    [JSImport(Script + "showLoading")]
+    internal static partial void ShowLoading(bool isLoading);
+
     /// <exception cref="JSException">The request has failed.</exception>
     [JSImport(Script + "fetch")]
     public static partial Task<string> Fetch(string url, string method);

@@ -83,12 +83,11 @@ public sealed partial class Player
     public void OpenStory(string text)
     {
         var values = Address.Parameters(text);
-        var story = Lessons.All.Add(Lessons.TransactionCommits)
-            .FirstOrDefault(lesson => lesson.Name == values.GetValueOrDefault("name"))
+        var story = Lessons.All.FirstOrDefault(lesson => lesson.Name == values.GetValueOrDefault("name"))
             ?? throw new InvalidDataException("there is no story with this name");
         var step = int.TryParse(values.GetValueOrDefault("step"), out var number) ? number : 0;
         var moves = step < story.AnswerStep ? story.Moves.Take(story.AnswerStep - 1) : story.Moves;
-        Show(new(Enter(story.World is { } world ? new(world) : Scenario.OfBug(story.Bug)).After(moves)));
+        Show(new(Enter(Scenario.OfBug(story.Bug)).After(moves)));
         (Story, At) = (story, step);
     }
 

@@ -1,6 +1,6 @@
 // Gives the C# code access to the browser's URL, the keyboard, the clipboard and the web worker.
 // Interop/Browser.cs describes the functions of the global object "page".
-import { loadBootResource } from './runtime.js';
+import { loadBootResource, loadWorlds } from './runtime.js';
 import { placeLabels, readClock, startClock } from './paper.js';
 import './tips.js';
 
@@ -49,6 +49,8 @@ function scrollToStep(step) {
 globalThis.page = {
   address: () => location.hash,
   loaded: file => files[file],
+  loadWorlds: () => loadWorlds(getDotnetRuntime(0)),
+  showLoading(isLoading) { root.dataset.state = isLoading ? 'loading' : 'ready'; },
   startClock,
   readClock,
   onKey(handle) { handleKey = handle; },
@@ -62,7 +64,6 @@ globalThis.page = {
       if (!(event.oldURL.includes('#play') && history.state?.canUndo)) scrollTo(0, 0);
       changed();
     });
-    root.dataset.state = 'ready';
     performance.mark('playable');
   },
 

@@ -39,10 +39,18 @@ function draw() {
     dot.hidden = part > reach;
   }
   placeLabels(paper);
+  if (clock.until < Infinity) hideUnfinishedLabels(paper);
+}
+
+// A story stops after each step, and the pen would then cut through the names of messages in flight.
+function hideUnfinishedLabels(paper) {
+  const pen = paper.querySelector('.pen').getBoundingClientRect().top, labels = paper.querySelectorAll('.way span');
+  const areCut = [...labels].map(label => label.getBoundingClientRect().bottom > pen + 2);
+  labels.forEach((label, i) => label.style.visibility = areCut[i] ? 'hidden' : '');
 }
 
 // Puts each new label where it covers least: along its arrow, or on either side of its line. A message to several
-// servers is named once. Labels of routine are left out where they would crowd the others.
+// servers is named once. A label without a free place is left out, but an important note displaces the others.
 export function placeLabels(paper) {
   const fresh = [...paper.querySelectorAll('.roll span:not([data-place])')];
   if (fresh.length === 0) return;
@@ -50,7 +58,7 @@ export function placeLabels(paper) {
   cards.style.minHeight = `${cards.offsetHeight}px`;
   const boxOf = element => element.getBoundingClientRect(), edge = boxOf(paper);
   const lines = [...paper.querySelectorAll('.lanes i')].map(boxOf).map(({ x }) => new DOMRect(x, -1e5, 3, 2e5));
-  const placed = [...paper.querySelectorAll('.roll span[data-place=shown]')]
+  let placed = [...paper.querySelectorAll('.roll span[data-place=shown]')]
     .map(label => ({ label, box: boxOf(label) }));
   const rank = ({ parentNode: mark }) => mark.matches('.Routine') ? 3 : mark.matches('.way') ? 1
     : mark.matches('.Note') && !isStory ? 2 : 0;
@@ -60,16 +68,19 @@ export function placeLabels(paper) {
       const inside = Math.max(edge.left - home.left, Math.min(x, edge.right - home.right));
       const box = new DOMRect(home.x + inside, home.y + y, home.width, home.height);
       const covered = placed.reduce((sum, other) => sum + overlap(box, other.box), 0);
-      return { box, covered, cost: 4 * covered + order + lines.reduce((sum, line) => sum + overlap(box, line), 0) };
+      const crossed = lines.reduce((sum, line) => sum + overlap(box, line), 0);
+      return { box, covered, cost: (covered > 0 ? 1000 + covered : 0) + order + crossed };
     });
     const { box, covered } = places.reduce((a, b) => b.cost < a.cost ? b : a);
-    const isNamed = placed.some(other => other.label.textContent === label.textContent && (rank(label) === 3
-      ? Math.abs(other.box.y - box.y) < 110 : other.label.parentNode.dataset.sent === label.parentNode.dataset.sent));
-    const isLeftOut = [false, isNamed || (covered > 150 && !isStory), covered > 0, isNamed || covered > 0][rank(label)];
+    const isNamed = placed.some(other => other.label.textContent === label.textContent
+      && Math.abs(other.box.y - box.y) < (rank(label) === 3 ? 110 : 50)
+      && (rank(label) === 3 || other.label.parentNode.dataset.sent === label.parentNode.dataset.sent));
+    const isLeftOut = rank(label) > 0 && (covered > 0 || (isNamed && rank(label) !== 2));
     label.dataset.place = isLeftOut ? 'none' : 'shown';
     if (isLeftOut) continue;
     label.style.transform = `translate(${box.x - home.x}px, ${box.y - home.y}px)`;
-    placed.push({ label, box });
+    for (const other of placed) if (overlap(box, other.box) > 0) other.label.dataset.place = 'none';
+    placed = [...placed.filter(other => other.label.dataset.place === 'shown'), { label, box }];
   }
 }
 
@@ -87,7 +98,7 @@ function shiftsOf(parent, box, mark, edge) {
   }
   const way = parent.matches('.back') ? -1 : 1, room = Math.max(0, 0.5 - (box.width / 2 + 14) / mark.width);
   const parts = parent.matches('.lost') ? [-0.25, -0.15] : [0, -0.12, 0.12, -0.25, 0.25, -0.36, 0.36];
-  return [0, -9, 9].flatMap(y => parts.map(part => Math.max(-room, Math.min(room, part)))
+  return [0, -8, 8, -15, 15].flatMap(y => parts.map(part => Math.max(-room, Math.min(room, part)))
     .map(part => [way * part * mark.width, part * mark.height + y]));
 }
 

@@ -1,9 +1,10 @@
 // Runs the jobs of Searching/Jobs.cs in a second .NET runtime, so that the web page stays responsive.
 import { dotnet } from './_framework/dotnet.js';
-import { loadBootResource } from './runtime.js';
+import { loadBootResource, loadWorlds } from './runtime.js';
 
-const ready = dotnet.withResourceLoader(loadBootResource).create()
-  .then(runtime => runtime.getAssemblyExports('Reference.Page'))
+const started = dotnet.withResourceLoader(loadBootResource).create();
+const ready = Promise.all([started, loadWorlds(started)])
+  .then(([runtime]) => runtime.getAssemblyExports('Reference.Page'))
   .then(exports => exports.Reference.Page.Searching.Jobs);
 let latest;
 

@@ -39,10 +39,10 @@ public sealed record Condition(string Id, string Text)
         [
             TwoLeadingServers,
             Shown("down", "a server is down", p => Count(p, NodeRole.Down) >= 1,
-                "A quorum has each committed transaction on disk, and nothing is committed without a quorum."),
-            Shown("first-on-one-disk", "transaction 1.1 is on one disk only", p => Copies(p, "1.1") == 1,
-                "A transaction is committed only when a quorum has it on disk. Until then, nobody relies on it."),
-            .. OnLogs("transaction", "servers", "A server acknowledges a transaction only when it is on disk."),
+                "A quorum has each committed write on disk, and nothing is committed without a quorum."),
+            Shown("first-on-one-disk", "write 1.1 is on one disk only", p => Copies(p, "1.1") == 1,
+                "A write is committed only when a quorum has it on disk. Until then, nobody relies on it."),
+            .. OnLogs("write", "servers", "A server acknowledges a write only when it is on disk."),
         ],
         Areas.Replicas or Areas.Controllers =>
         [

@@ -11,7 +11,7 @@ internal static class GoalTexts
     /// name.</summary>
     public static string Of(string goal, string area) => goal switch
     {
-        "committed" when area == Areas.Zab => "a transaction is committed",
+        "committed" when area == Areas.Zab => "a write is committed",
         "committed" when area == Areas.Groups => "a member commits an offset",
         "committed" => "a record is committed",
         "truncated" => "a follower removes entries from the end of its log",
@@ -20,7 +20,7 @@ internal static class GoalTexts
         "established" => "a quorum accepts the history of a new leader",
         "diffed" => "a follower catches up without a snapshot or a truncation",
         "snapshotted" => "a follower receives its leader's snapshot",
-        "trimmed by a snapshot" => "a server replaces old transactions by a snapshot",
+        "trimmed by a snapshot" => "a server replaces old writes by a snapshot",
         "leader stepped down" => "a leader steps down",
         "follower left" => "a follower leaves its leader",
         "lost unsynced writes" => "a server loses data that wasn't on disk yet",
@@ -35,11 +35,11 @@ internal static class GoalTexts
         "a session moved" => "a client moves to another server",
         "a dead session was expired" => "the session of a dead client expires",
         "eight time-outs passed" => "the time of eight session timeouts passes",
-        "a multi failed" => "a transaction with several operations fails",
-        "a multi succeeded" => "a transaction with several operations succeeds",
+        "a multi failed" => "a write with several operations fails",
+        "a multi succeeded" => "a write with several operations succeeds",
         "a deposed server closed its connections" => "a server stops serving, and closes its connections",
         "a server was left behind" => "a server misses a change of leader",
-        "transactions were replayed" => "a restarted server reads transactions from its log",
+        "transactions were replayed" => "a restarted server replays the writes in its log",
         "a sync was answered" => "a server answers a sync request",
         "consumed" => "a consumer reads a record",
         "shrunk" => "a leader removes a replica from the ISR",

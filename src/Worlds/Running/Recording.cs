@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.CompilerServices;
 using System.Text;
 using Reference.Checking;
 using Reference.Checking.Playing;
@@ -10,7 +11,7 @@ namespace Reference.Worlds.Running;
 public sealed class Recording
 {
     public const string Zab = "running-zab", Partition = "running-partition", Group = "running-group",
-        Sessions = "running-sessions";
+        Sessions = "running-sessions", Transactions = "running-transactions";
 
     /// <summary>How far the diagram reaches back, in milliseconds.</summary>
     public const int PastMs = 12_000;
@@ -28,14 +29,7 @@ public sealed class Recording
     public Recording(string world)
     {
         World = world;
-        _cluster = world switch
-        {
-            Zab => new ClockedEnsemble(),
-            Partition => new ClockedPartition(),
-            Group => new ClockedGroup(),
-            Sessions => new ClockedSessions(),
-            _ => throw new InvalidDataException($"there is no simulation with the name {world}"),
-        };
+        _cluster = world == Zab ? new ClockedEnsemble() : OtherCluster(world);
         Collect(_cluster.Marks);
     }
 
@@ -68,7 +62,7 @@ public sealed class Recording
 
     private ClockedCluster Next => _next ??= _cluster.Play(Deed.Wait.At())!;
 
-    public static bool Runs(string world) => world is Zab or Partition or Group or Sessions;
+    public static bool Runs(string world) => world is Zab or Partition or Group or Sessions or Transactions;
 
     /// <summary>Reads the moves of <see cref="Past"/> one by one, because there may be very many.</summary>
     /// <exception cref="InvalidDataException">The text isn't a list of moves.</exception>
@@ -127,6 +121,18 @@ public sealed class Recording
         foreach (var step in moment.Path().Skip(1)) resumed.Replay(step.Move);
         return resumed;
     }
+
+    /// <summary>The page runs ZAB before it has loaded the other cores, so only this method may name their hosts.
+    /// </summary>
+    [MethodImpl(MethodImplOptions.NoInlining)]
+    private static ClockedCluster OtherCluster(string world) => world switch
+    {
+        Partition => new ClockedPartition(),
+        Group => new ClockedGroup(),
+        Sessions => new ClockedSessions(),
+        Transactions => new ClockedTransactions(),
+        _ => throw new InvalidDataException($"there is no simulation with the name {world}"),
+    };
 
     private void Enter(Move move, ClockedCluster after)
     {

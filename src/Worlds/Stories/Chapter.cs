@@ -23,6 +23,9 @@ public sealed record Chapter(string Name, string Title, string World, string Fai
     /// <summary>Leads from the story to its failure.</summary>
     public required string Otherwise { get; init; }
 
+    /// <summary>The labs in which a reader writes the story's rules, each with what it is about.</summary>
+    public ImmutableArray<(string Name, string Subject)> Labs { get; init; } = [];
+
     /// <summary>The words that the story introduces.</summary>
     public IEnumerable<string> Words => Scenes.SelectMany(scene => scene.Text.Split('*').Where((_, i) => i % 2 == 1));
 

@@ -8,7 +8,10 @@ namespace Reference.Worlds.Stories;
 public static class Course
 {
     public static ImmutableArray<Chapter> All { get; } =
-        [WriteIsCommitted, LeaderIsElected, FollowerCatchesUp, SessionExpires, RecordIsRead, BrokerFails, GroupShares];
+    [
+        WriteIsCommitted, LeaderIsElected, FollowerCatchesUp, SessionExpires, RecordIsRead, BrokerFails, GroupShares,
+        TransactionCommits,
+    ];
 
     private static Cue FirstWrite => Until("Server 1 applies 1.1", Hush.At(), Write.At());
 
@@ -40,6 +43,7 @@ public static class Course
         Answer = "A quorum is more than half of the servers. Any two quorums share a server, so whichever quorum "
             + "carries on after a failure, one of its servers has every committed write.",
         Otherwise = "This works only if an ACK really means “on disk”.",
+        Labs = [("commit", "When to commit")],
     };
 
     private static Chapter LeaderIsElected => new("a-leader-is-elected", "A leader is elected", Recording.Zab,
@@ -62,13 +66,15 @@ public static class Course
             new("Server 2 makes sure that this quorum has all its data, and begins to lead. The epoch is the first "
                 + "part of each write's number, so its first write is 2.1.",
                 Until("Server 2 leads epoch 2"), Until("Server 1 applies 2.1", Write.At())),
-            new("The network heals. Server 3 could commit nothing alone, and nobody will follow epoch 1 any more. So "
-                + "it joins epoch 2 as a follower.", Until("Server 3 follows server 2", Heal.At())),
+            new("The network heals. Nobody could tell server 3 to stop, but its old epoch would now be refused. To "
+                + "shut out a replaced leader by its number is *fencing*. So server 3 joins epoch 2 as a follower.",
+                Until("Server 3 follows server 2", Heal.At())),
         ],
         Question = "What is an epoch, and what is it for?",
         Answer = "An epoch is the number of a leader's term, and each new leader takes a higher one. A quorum promises "
             + "to ignore older epochs, so a replaced leader can commit nothing, even if it thinks that it leads.",
         Otherwise = "An epoch has only one leader because a quorum is more than half.",
+        Labs = [("vote", "Whom to vote for"), ("heartbeats", "Heartbeats and their deadlines")],
     };
 
     private static Chapter FollowerCatchesUp => new("a-follower-catches-up", "A follower catches up", Recording.Zab,
@@ -89,11 +95,18 @@ public static class Course
                 Until("Server 1 saves up to 1.3")),
             new("UPTODATE tells server 1 what is committed. It applies these writes in order, so its data is the same "
                 + "as everybody's, and it may serve clients again.", Until("Server 1 follows server 3")),
+            new("Each server answers reads from its own copy. Now 1.4 is committed, but the link to server 1 is slow. "
+                + "A client that reads there still gets the old data. This is a *stale read*.",
+                Until("Server 2 applies 1.4", Write.At(), Delay.At(1) with { Other = 2 })),
+            new("Soon server 1 has 1.4 too. ZooKeeper allows stale reads because they need no quorum. A client always "
+                + "sees its own writes, and to see everybody's, it first calls sync, which lets its server catch up.",
+                Until("Server 1 applies 1.4")),
         ],
         Question = "Why does a server that was away end up with the same data?",
         Answer = "Before it serves anybody, it makes its history equal to the leader's. The same writes in the same "
-            + "order give the same data.",
+            + "order give the same data, though not at the same moment, so a read can be stale.",
         Otherwise = "The order matters, and so does every single write.",
+        Labs = [("sync", "Synchronization")],
     };
 
     private static Chapter SessionExpires => new("a-session-expires", "A session expires", Recording.Sessions,
@@ -140,15 +153,18 @@ public static class Course
             new("The bar in the log is the *high watermark*: the whole ISR has everything to its left. Readers, "
                 + "called consumers, get only that part. So the client can't read A yet.",
                 new Cue("“nothing new” reaches the client", 1, [Read.At()])),
-            new("At last, broker 3 has A too. The leader moves the high watermark past A, which commits it, and tells "
-                + "the client “saved”.", Until("“saved” reaches the client")),
-            new("The client reads again, and gets A. Whichever in-sync replica leads next, it will have this record.",
+            new("At last, broker 3 has A too. The high watermark passes A, which commits it, and the client hears "
+                + "“saved”. It has asked for this wait with the setting *acks=all*.",
+                Until("“saved” reaches the client")),
+            new("The client reads A, which any next leader will have. With acks=1 it would have heard “saved” when "
+                + "only broker 1 had A, and with acks=0 it awaits no answer. Both are faster, and can lose A.",
                 Until("“record A” reaches the client", Read.At())),
         ],
         Question = "What are the ISR and the high watermark?",
         Answer = "The ISR is the set of replicas that keep up with the leader, which waits for all of them. The high "
             + "watermark is how far they all have the log. Records before it are committed, and only they are read.",
         Otherwise = "A record beyond the high watermark can still vanish.",
+        Labs = [("watermark", "The high watermark")],
     };
 
     private static Chapter BrokerFails => new("a-broker-fails", "A broker fails, and the controller acts",
@@ -164,17 +180,25 @@ public static class Course
                 Until("The controller chooses broker 2", Kill.At(2))),
             new("Any in-sync replica will do, because each has every committed record. As in ZooKeeper, the new "
                 + "term gets a higher number, here called the *leader epoch*.", Until("Broker 2 leads epoch 1")),
-            new("The ISR is smaller now, so the leader waits only for broker 3, and writes go on. With fewer than two "
-                + "in sync, it would refuse them.", Until("“saved” reaches the client", Write.At())),
+            new("The ISR is smaller now, so the leader waits only for broker 3, and writes go on. The setting "
+                + "*min.insync.replicas* says how small it may get. Here that is 2.",
+                Until("“saved” reaches the client", Write.At())),
             new("Broker 1 returns as a follower. It asks the new leader where the old epoch ended, in case it has "
                 + "records to delete, and then fetches what it has missed.", Until("Broker 1 stores B", Restart.At(2))),
             new("Broker 1 has caught up, so the leader adds it to the ISR again. From now on, the high watermark waits "
                 + "for it, and it may lead.", Until("“ISR stored” reaches broker 2")),
+            new("Now broker 2 is cut off, and replaced. It still thinks that it leads, but it is fenced, and can "
+                + "commit nothing: nobody fetches in its old epoch, and ZooKeeper won't let it shrink the ISR.",
+                Until("Broker 1 leads epoch 2", CutOff.At(3))),
+            new("Broker 3 dies too, so “the whole ISR” is a single copy. That is below min.insync.replicas, so the "
+                + "leader refuses a write with acks=all. One with acks=1 would still be taken.",
+                Until("Broker 1 leads epoch 3", Kill.At(4)), Until("“not saved” reaches the client", Write.At())),
         ],
         Question = "Why does no committed record get lost when the leader dies?",
         Answer = "A record is committed only when the whole ISR has it, and the controller picks the new leader from "
             + "the ISR. A broker that is dead or slow leaves the ISR, and returns only when it has caught up.",
         Otherwise = "So whoever is in the ISR must really have the records.",
+        Labs = [("truncation", "Which records to delete")],
     };
 
     private static Chapter GroupShares => new("a-group-shares-partitions", "A group shares partitions",
@@ -201,5 +225,35 @@ public static class Course
         Answer = "Its session expires, and a rebalance gives them to the others in a new generation. They go on from "
             + "the offsets that it has saved.",
         Otherwise = "But a heartbeat shows only that a member runs, not that it works.",
+    };
+
+    private static Chapter TransactionCommits => new("a-transaction-commits", "A transaction commits",
+        Recording.Transactions, "the-hanging-transaction")
+    {
+        Scenes =
+        [
+            new("A client that writes is a producer. This one wants consumers to get two records, in two partitions, "
+                + "both or neither. Kafka calls that a *transaction*.", Until("OK reaches the producer", Hush.At())),
+            new("A broker, the *transaction coordinator*, keeps track. The producer tells it where it will write, and "
+                + "it saves that the transaction is open.", Until("The coordinator saves “open”", Write.At())),
+            new("The producer sends record A1. Partition 1 asks the coordinator whether the transaction is really "
+                + "open, and only then stores the record.", Until("Partition 1 stores A1")),
+            new("Partition 2 stores A2 likewise. But a consumer with the setting read_committed stops where an open "
+                + "transaction begins. That is the bar, the *last stable offset*.", Until("Partition 2 stores A2")),
+            new("The producer asks to commit, and the coordinator saves this. That one write decides for both "
+                + "partitions, because any later coordinator would read it and finish the work.",
+                Until("The coordinator commits")),
+            new("It tells each partition with a special record, a *marker*, drawn as ✓. The bars move on, and the "
+                + "consumer gets both records.", Until("The consumer reads A2")),
+            new("In the next transaction, the producer writes B1, and dies before it can write B2.",
+                Until("Partition 1 stores B1", Write.At()), new Cue("The producer is killed", 200, [Kill.At(1)])),
+            new("It starts again, and asks for a higher epoch, which fences its old self in case that still runs. The "
+                + "coordinator aborts what was open, with the marker ✗, so the consumer skips B1.",
+                Until("The consumer skips B1", Restart.At(1))),
+        ],
+        Question = "Why does a consumer get both records of a transaction, or neither?",
+        Answer = "One write of the coordinator decides, and markers carry that decision to each partition. Until its "
+            + "marker is there, a record stays beyond the last stable offset.",
+        Otherwise = "So each record needs a marker after it.",
     };
 }

@@ -40,6 +40,13 @@ public sealed record Lesson(string Name, string Title, string Summary, string Ru
 
     public IEnumerable<Move> Moves => Steps.SelectMany(step => MoveText.Read(step.Move));
 
+    /// <summary>Puts a sentence of the checker into the words of the stories. The specification of ZooKeeper calls each
+    /// write a transaction, but they keep that word for Kafka's.</summary>
+    public string InOwnWords(string text) => Rule.Split('-')[0] is "ZAB" or "COORD"
+        ? text.Replace("transaction", "write", StringComparison.Ordinal)
+            .Replace("Transaction", "Write", StringComparison.Ordinal)
+        : text;
+
     /// <summary>Returns the explanation of the given tutorial step. Step 0 is the initial state.</summary>
     public string TextAt(int step) => step == 0 ? Opening : Steps[step - 1].Text;
 

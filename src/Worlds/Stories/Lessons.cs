@@ -6,7 +6,7 @@ public static class Lessons
     public static ImmutableArray<Lesson> All =>
         [.. ZabLessons.All, .. KafkaLessons.All, .. GroupLessons.All, TransactionLessons.Hangs];
 
-    /// <summary>The story that follows the course. Nothing goes wrong in it, and it asks no question.</summary>
+    /// <summary>A transaction in a checked world. Nothing goes wrong in it, and it asks no question.</summary>
     public static Lesson TransactionCommits => TransactionLessons.Commits;
 
     /// <summary>The failure to which <see cref="TransactionCommits"/> leads.</summary>

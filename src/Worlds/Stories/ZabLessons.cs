@@ -1,6 +1,6 @@
 namespace Reference.Worlds.Stories;
 
-/// <summary>The tutorials about ZAB, the protocol by which the servers of an ensemble agree on transactions.</summary>
+/// <summary>The tutorials about ZAB, the protocol by which the servers of an ensemble agree on writes.</summary>
 public static class ZabLessons
 {
     public static ImmutableArray<Lesson> All { get; } =
@@ -32,11 +32,11 @@ public static class ZabLessons
     };
 
     private static Lesson OnlyInMemory => new("only-in-memory", "Only in memory",
-        "Two followers say “saved” before their data is on disk. One power loss then destroys a committed transaction.",
+        "Two followers say “saved” before their data is on disk. One power loss then destroys a committed write.",
         "ZAB-SYNC-9", "B2")
     {
-        Opening = "Three servers keep copies of the same data. A change to the data is called a transaction. "
-            + "When two servers have saved a transaction on disk, it is committed: it must never be lost.",
+        Opening = "Three servers keep copies of the same data. A change to the data is called a write. "
+            + "When two servers have saved a write on disk, it is committed: it must never be lost.",
         Steps =
         [
             new("11", "Server 1 is elected as leader. Before it can work, one other server must follow it."),
@@ -46,12 +46,12 @@ public static class ZabLessons
             new("0.2", "NEWLEADER means “save all that I sent you”, and ACK means “saved”. "
                 + "Server 3 sends ACK too early: epoch 1 is only in its memory."),
             new("1.2.0.1", "Server 3 writes epoch 1 to disk. This time, the early ACK did no harm."),
-            new("3", "A client asks for a change, which becomes transaction 1.1. "
+            new("3", "A client asks for a change, which becomes write 1.1. "
                 + "Server 1 sends it to server 3, but this message is slow."),
             new("1.0.0.1", "Server 1 writes 1.1 to disk. It needs a copy on a second disk before it may commit 1.1."),
             new("12.1", "Server 2 is late. Only now does it ask to follow server 1."),
             new("0.1.0.2", "Server 2 also promises to ignore earlier leaders. Server 1 sends it the data it missed."),
-            new("0.1", "Transaction 1.1 reaches server 2. So far, it is only in this server's memory."),
+            new("0.1", "Write 1.1 reaches server 2. So far, it is only in this server's memory."),
             new("0.1", "Server 2 also says “saved” too early. "
                 + "Server 1 counts two copies and commits 1.1, but only one copy is on a disk."),
             new("6.1.4", "Server 2 loses power. Its copy of 1.1 was only in memory, and is gone."),
@@ -65,39 +65,39 @@ public static class ZabLessons
             new("0.1.2", "Server 3 leads without 1.1, and all servers must now match its data. "
                 + "The client's change was committed, but it is lost."),
         ],
-        Question = "Only server 1 still has transaction 1.1. Which step lets server 3 lead without it?",
+        Question = "Only server 1 still has write 1.1. Which step lets server 3 lead without it?",
         Hint = "Server 3 waits for an ACK from server 2. Which message makes a follower send this ACK?",
-        Moral = "With the rule, a follower sends ACK only when its data is on disk. A committed transaction is then on "
+        Moral = "With the rule, a follower sends ACK only when its data is on disk. A committed write is then on "
             + "two of the three disks. So any two servers that elect a leader have at least one copy of it.",
     };
 
     private static Lesson TheMissingFirstStep => new("the-missing-first-step", "The missing first step",
-        "One server applies transaction 1.2, but never 1.1.", "ZAB-BCAST-7", "C1")
+        "One server applies write 1.2, but never 1.1.", "ZAB-BCAST-7", "C1")
     {
-        Opening = "Three servers keep copies of the same data. A change to the data is called a transaction. The "
-            + "copies stay equal if every server applies every transaction. But when these servers must apply several "
-            + "transactions at once, they apply only the last one.",
+        Opening = "Three servers keep copies of the same data. A change to the data is called a write. The "
+            + "copies stay equal if every server applies every write. But when these servers must apply several "
+            + "writes at once, they apply only the last one.",
         Steps =
         [
-            new("11", "Server 1 is elected as leader. It will decide the order of all transactions."),
+            new("11", "Server 1 is elected as leader. It will decide the order of all writes."),
             new("12.1", "Server 2 asks to follow server 1. Server 3 is late."),
             new("0.0.1.1", "Two of three servers are enough, so server 1 begins its term as leader: epoch 1."),
-            new("3", "A client asks for a change, such as “open an account”. This becomes transaction 1.1."),
+            new("3", "A client asks for a change, such as “open an account”. This becomes write 1.1."),
             new("0.0.1.1", "Two servers save 1.1 on disk, so it is final, or committed. Both apply it to their data."),
-            new("3", "The client asks for another change, such as “pay into the account”. This is transaction 1.2."),
-            new("0.0.1.1", "Servers 1 and 2 save and apply 1.2. With one transaction at a time, nothing goes wrong."),
-            new("12.2", "Now server 3 asks to follow server 1. It has missed both transactions."),
-            new("0.2.0.2", "Server 3 reports that it has no transactions. Server 1 sends it both."),
-            new("0.2", "Transaction 1.1 arrives. Server 3 may apply it only after it hears that 1.1 is committed."),
-            new("0.2", "Transaction 1.2 arrives, and must also wait."),
+            new("3", "The client asks for another change, such as “pay into the account”. This is write 1.2."),
+            new("0.0.1.1", "Servers 1 and 2 save and apply 1.2. With one write at a time, nothing goes wrong."),
+            new("12.2", "Now server 3 asks to follow server 1. It has missed both writes."),
+            new("0.2.0.2", "Server 3 reports that it has no writes. Server 1 sends it both."),
+            new("0.2", "Write 1.1 arrives. Server 3 may apply it only after it hears that 1.1 is committed."),
+            new("0.2", "Write 1.2 arrives, and must also wait."),
             new("0.2", "The message NEWLEADER asks server 3 to save all that it has received."),
-            new("1.2.0.3", "Server 3 saves both transactions. "
+            new("1.2.0.3", "Server 3 saves both writes. "
                 + "The leader responds with UPTODATE, which says that both are committed."),
             new("0.2", "Server 3 skips 1.1, and applies only 1.2. It pays into an account that it has never opened."),
         ],
         Question = "All three disks are equal. Which step still makes the data of one server different?",
-        Hint = "Look for a message that lets a server apply two transactions at once.",
-        Moral = "With the rule, a server applies every committed transaction, in order. "
+        Hint = "Look for a message that lets a server apply two writes at once.",
+        Moral = "With the rule, a server applies every committed write, in order. "
             + "It makes no difference whether the server hears of them one by one, or all at once.",
     };
 

@@ -115,7 +115,7 @@ public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixtu
         await tab.Page.ClickAsync(".choice:not(:has-text('server 2'))");
         await tab.Page.ClickAsync("text=Try again");
         await tab.Page.ClickAsync(".choice:has-text('NEWLEADER')");
-        await tab.Shows("h1", Lost);
+        await tab.Shows("h1", "A committed write is lost.");
     }
 
     [InstalledFact(Installed.Chromium)]

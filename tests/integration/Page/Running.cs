@@ -1,5 +1,6 @@
 using Microsoft.Playwright;
 using Reference.Integration.Clients;
+using Reference.Integration.Operating;
 using Reference.Worlds.Stories;
 
 namespace Reference.Integration.Page;
@@ -7,6 +8,35 @@ namespace Reference.Integration.Page;
 [Collection(OwnProcesses.Name), Trait("Tier", "Full")]
 public sealed class Running(BrowserFixture browser) : IClassFixture<BrowserFixture>
 {
+    private const string CollidingLabels = """
+        [...document.querySelectorAll('.roll span[data-place=shown]')]
+          .map(label => Object.assign(label.getBoundingClientRect(), { text: label.textContent }))
+          .filter((a, _, all) => all.some(b => a !== b
+            && a.left + 2 < b.right && b.left + 2 < a.right && a.top + 3 < b.bottom && b.top + 3 < a.bottom))
+          .map(box => box.text)
+        """;
+
+    [InstalledFact(Installed.Chromium)]
+    public async Task The_course_begins_within_the_budget_and_the_other_worlds_come_on_demand()
+    {
+        await using var tab = await browser.OpenAsync(isPhone: true);
+        await Assertions.Expect(tab.Page.Locator(".onward .pill")).ToBeInViewportAsync(new() { Ratio = 1 });
+        await tab.Page.TapAsync("[aria-label=Pause]");
+        await tab.Press("?", "ArrowLeft");
+        await tab.Visit($"#story?name={Course.All[0].Name}");
+        await tab.Shows("h1", Course.All[0].Title);
+        Assert.InRange(await tab.Page.EvaluateAsync<int>(
+            "performance.getEntries().reduce((sum, e) => sum + (e.encodedBodySize ?? 0), 0)"), 1, 3_000_000);
+
+        await tab.Page.RouteAsync("**/worlds.bin", to => to.FulfillAsync(new() { Body = "" }), new() { Times = 1 });
+        await tab.Visit("#bugs");
+        await tab.Shows("main [role=alert]", "couldn't be downloaded");
+        await tab.Visit("#find");
+        await tab.Page.TapAsync(".areas >> text=Consumer groups");
+        await tab.Shows("#world", "member");
+        Assert.InRange(await tab.Page.Locator("#world option").CountAsync(), 2, 20);
+    }
+
     [InstalledFact(Installed.Chromium)]
     public async Task The_start_page_shows_an_election_without_scripts()
     {
@@ -97,8 +127,14 @@ public sealed class Running(BrowserFixture browser) : IClassFixture<BrowserFixtu
             await tab.Shows(".tale", chapter.Question);
             await Assertions.Expect(tab.Page.Locator(".otherwise a"))
                 .ToHaveAttributeAsync("href", $"#story?name={chapter.Failure}");
+            Assert.Empty(await tab.Page.EvaluateAsync<string[]>(CollidingLabels));
+            foreach (var (lab, _) in chapter.Labs)
+            {
+                await tab.Shows($".labs a[href='spec/labs.html#{lab}'] + code", $"reference lab {lab} --dir");
+                Assert.Contains($"id=\"{lab}\"", await Operator.Http.GetStringAsync(browser.Url + "spec/labs.html"));
+            }
             await tab.Page.TapAsync(chapter == Course.All[^1] ? ".otherwise a" : "text=Next story");
         }
-        await tab.Shows("h1", "Alive, but not working");
+        await tab.Shows("h1", "The hanging transaction");
     }
 }

@@ -60,7 +60,8 @@ public sealed partial class Views
 
     [Fact]
     public void A_protocol_is_not_shown_on_a_port_that_is_taken() => Assert.Contains("choose another",
-        Assert.Throws<IOException>(() => new Throwing().Show(null, new Uri(browser.Url).Port, stop: new(true))).Message);
+        Assert.Throws<IOException>(() => new Throwing().Show(null, new Uri(browser.Url).Port, null, new(true)))
+            .Message);
 
     private static async Task Showing<TState, TMessage>(Protocol<TState, TMessage> protocol, Func<string, Task> visit)
         where TState : notnull where TMessage : notnull

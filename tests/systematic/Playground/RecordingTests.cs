@@ -12,7 +12,7 @@ public class RecordingTests
         [Deed.Write, Deed.Kill, Deed.Restart, Deed.Restart, Deed.CutOff, Deed.Heal, Deed.Drop, Deed.Delay];
 
     public static TheoryData<string> Worlds =>
-        [Recording.Zab, Recording.Partition, Recording.Group, Recording.Sessions];
+        [Recording.Zab, Recording.Partition, Recording.Group, Recording.Sessions, Recording.Transactions];
 
     public static TheoryData<string> Chapters => [.. Course.All.Select(chapter => chapter.Name)];
 
@@ -98,12 +98,27 @@ public class RecordingTests
     }
 
     [Theory, InlineData("quorum"), InlineData("epoch"), InlineData("ISR"), InlineData("high watermark")]
+    [InlineData("transaction")]
     public void The_course_introduces_a_word_before_it_uses_it_and_asks_for_it(string word)
     {
         var first = Course.All.SelectMany(chapter => chapter.Scenes).First(scene => scene.Text.Contains(word));
 
         Assert.Contains($"*{word}*", first.Text);
         Assert.Contains(word, Course.All.Single(chapter => chapter.Words.Contains(word)).Question);
+    }
+
+    [Fact]
+    public void The_course_shows_a_stale_server_a_fenced_leader_and_only_committed_records()
+    {
+        Assert.Equal([false, true, true], At("*stale read*").Select(node => node.Disk.Any(b => b.Text == "1.4")));
+        Assert.Equal(2, At("still thinks that it leads").Count(node => node.Role == NodeRole.Leader));
+        Assert.Single(At("below min.insync.replicas"), node => node.IsInIsr is true);
+        Assert.Empty(At("*last stable offset*")[^1].Memory);
+        Assert.Equal(["A1", "A2"], At("skips B1")[^1].Memory.Select(block => block.Text));
+
+        static NodePicture[] At(string words) => [.. Course.All.SelectMany(chapter => chapter.Scenes.Index()
+            .Where(scene => scene.Item.Text.Contains(words)).Select(scene => chapter.After(scene.Index)))
+            .Single().Draw().Nodes];
     }
 
     [Fact]
