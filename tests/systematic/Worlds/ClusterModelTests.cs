@@ -35,7 +35,7 @@ public class ClusterModelTests
     [Theory, InlineData("D10"), InlineData("D12")]
     public void A_replicas_bug_is_found_by_the_same_run(string id)
     {
-        var rules = ZooBugs.All.Single(bug => bug.Id == id).Rules;
+        var rules = ZooBugs.All.Single(bug => bug.Id == id).AddTo(Rules.Correct);
         var start = ClusterWorld.Start(ClusterWorlds.Cluster(rules, expiries: 0).WithNarration(false));
 
         var whole = Explorer.Run(new WorldModel<ClusterWorld>(() => start), new(Workers: 1)).Violation!;
