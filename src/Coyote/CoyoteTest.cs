@@ -1,9 +1,9 @@
 using System.Diagnostics;
-using System.Text.RegularExpressions;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.SystematicTesting;
-using Reference.Coyote.Races;
+using Reference.Coyote.Reports;
+using Reference.Coyote.Runs;
 
 namespace Reference.Coyote;
 
@@ -11,10 +11,6 @@ namespace Reference.Coyote;
 public static class CoyoteTest
 {
     private const string ReplayVariable = "COYOTE_REPLAY";
-
-    /// <summary>Coyote calls a run hung if it takes no step for this long. Its default of a second fails correct tests
-    /// on a busy machine.</summary>
-    private const uint HangTimeoutMs = 30_000;
 
     private static readonly string[] TestAttributes = ["Fact", "Theory", "Test", "TestCase", "TestMethod"];
 
@@ -25,7 +21,8 @@ public static class CoyoteTest
     /// <param name="runs">How many orders to try.</param>
     /// <param name="configure">Changes Coyote's settings, except the strategy, the seed and the number of runs.</param>
     /// <exception cref="InvalidOperationException">A run threw, deadlocked, didn't end, raced on a collection, or
-    /// called something that Coyote can't control. The message says how to replay it.</exception>
+    /// called something that Coyote can't control. The message shows the shortest interleaving found, and how to
+    /// replay it.</exception>
     public static void Run(Func<Task> test, int runs = 1000, Action<Configuration>? configure = null) =>
         Explore(test, runs, configure, configuration => TestingEngine.Create(configuration, test));
 
@@ -46,37 +43,15 @@ public static class CoyoteTest
         }
 
         var replay = Environment.GetEnvironmentVariable(ReplayVariable);
-        foreach (var series in string.IsNullOrEmpty(replay) ? Series.Of(runs) : [Series.Parse(replay)])
-        {
-            using var engine = create(Configure(series, configure));
-            var last = 0u;
-            engine.RegisterStartIterationCallBack(run => last = run);
-            engine.Run();
-            if (engine.TestReport.BugReports.FirstOrDefault() is { } bug) throw Failure(bug, series.NameOf(last));
-        }
-    }
+        var search = new Search(configure, create);
+        var failure = !string.IsNullOrEmpty(replay) ? search.Replay(Plan.Parse(replay))
+            : search.Sample((uint)runs) is { } first ? search.WithReport(search.Shrink(first)) : null;
+        if (failure is null) return;
 
-    private static Configuration Configure(Series series, Action<Configuration>? configure)
-    {
-        var configuration = Strict().WithMemoryAccessRaceCheckingEnabled(series.LooksForRaces);
-        configure?.Invoke(configuration);
-        Accesses.Enable(configuration, series.LooksForRaces);
-        return series.ApplyTo(configuration);
-    }
-
-    /// <summary>By default, Coyote lets a run pass that it couldn't control or that didn't end.</summary>
-    private static Configuration Strict() => Configuration.Create()
-        .WithPartiallyControlledConcurrencyAllowed(false).WithPartiallyControlledDataNondeterminismAllowed(false)
-        .WithSystematicFuzzingFallbackEnabled(false).WithFailureOnMaxStepsBoundEnabled()
-        .WithDeadlockTimeout(HangTimeoutMs).WithTelemetryEnabled(false).WithTraceAnalysisEnabled(false);
-
-    private static InvalidOperationException Failure(string bug, string run)
-    {
-        // Coyote suggests options of its command line, which our users don't run.
-        bug = Regex.Replace(bug, " As a workaround, .*", " Replace it in this test.").TrimEnd();
         var filter = RunningTest() is { } name ? $" --filter \"FullyQualifiedName~{name}\"" : "";
-        return new($"Coyote's run {run} failed. To replay it:\n"
-            + $"  dotnet test -e {ReplayVariable}={run}{filter}\n\n{bug}");
+        throw new InvalidOperationException($"Coyote's run {failure.Plan} failed. To replay it:\n"
+            + $"  dotnet test -e {ReplayVariable}={failure.Plan}{filter}\n\n"
+            + (failure.Run?.Report ?? Report.Tidy(failure.Bug)));
     }
 
     private static string? RunningTest() => new StackTrace().GetFrames().Select(frame => frame.GetMethod())

@@ -1,17 +1,16 @@
 using System.Diagnostics;
-using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Races;
 
 /// <summary>Lets one run switch tasks before an access to memory, so that an unlocked update can get lost.</summary>
 /// <remarks>Each switch is a step, and steps are slow and limited. So a <i>site</i>, which is one instruction, switches
 /// at its first accesses, and then ever more rarely.</remarks>
-internal sealed class Accesses(ICoyoteRuntime runtime, Accesses.Wanted wanted)
+internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
 {
-    private const string Runtime = "Microsoft.Coyote.Runtime.CoyoteRuntime, Microsoft.Coyote";
     private const int Sites = 4096, FirstAccesses = 32, MostSwitches = 10_000;
 
     /// <summary>In any run, a site switches at least this often. Otherwise a task could spin on a flag for ever.
@@ -19,12 +18,8 @@ internal sealed class Accesses(ICoyoteRuntime runtime, Accesses.Wanted wanted)
     private const int LongestSpin = 16_384;
 
     private static readonly ConditionalWeakTable<Configuration, Wanted> Configured = [];
-    private static readonly ConditionalWeakTable<ICoyoteRuntime, Accesses> Runs = [];
+    private static readonly ConditionalWeakTable<Run, Accesses> OfRun = [];
 
-    private static readonly FieldInfo OperationOfThread = Type.GetType(Runtime, throwOnError: true)!
-        .GetField("ExecutingOperation", BindingFlags.Static | BindingFlags.NonPublic)!;
-
-    // Coyote gives each operation a new thread, so a thread belongs to one run, or to none, for all its life.
     [ThreadStatic] private static Accesses? _ofThread;
     [ThreadStatic] private static bool _isThreadKnown;
     [ThreadStatic] private static int _initializers;
@@ -44,7 +39,7 @@ internal sealed class Accesses(ICoyoteRuntime runtime, Accesses.Wanted wanted)
 
     public static Accesses? OfThread => _isThreadKnown ? _ofThread : FindRun();
 
-    private bool HasTasks => OperationsOf(runtime) > 1;
+    private bool HasTasks => Internals.NextIdOf(owner.Runtime) > 1;
 
     /// <summary>In runs that look for races, our switches follow Coyote's two settings for them, and replace its own.
     /// </summary>
@@ -56,9 +51,12 @@ internal sealed class Accesses(ICoyoteRuntime runtime, Accesses.Wanted wanted)
     }
 
     /// <summary>Rewritten code calls this before it reads or writes memory that other tasks may see.</summary>
-    public static void Before(int site)
+    public static void Before(int site, string? intent = null)
     {
-        if (Current is { } run && run.Chooses(site, run.Checks.Memory) is not null) Operation.ScheduleNext();
+        if (Current is not { } run || run.Chooses(site, run.Checks.Memory) is null) return;
+        Notes.Intends(intent);
+        Operation.ScheduleNext();
+        Notes.Intends(null);
     }
 
     /// <summary>A static constructor holds a lock of the runtime, so nothing may interrupt it.</summary>
@@ -78,7 +76,8 @@ internal sealed class Accesses(ICoyoteRuntime runtime, Accesses.Wanted wanted)
         var count = ++_accesses[site & (Sites - 1)];
         var isDue = count % LongestSpin == 0;
         if (!isDue && (!isWanted || _switches >= MostSwitches)) return null;
-        if (IsInsideCoyote(null)) return null;
+        if (Internals.IsInsideCoyote) return null;
+        if (isDue) owner.Clock?.Pace.Spend(Pace.OfLongLoop);
         if (!isDue && count > FirstAccesses && Dice.NextInt64(count) >= FirstAccesses) return null;
 
         _switches++;
@@ -86,30 +85,19 @@ internal sealed class Accesses(ICoyoteRuntime runtime, Accesses.Wanted wanted)
         return RealLocks.MayBeHeldBy(stack) ? null : stack;
     }
 
-    private Random Dice => _dice ??= new(runtime.RandomInteger(int.MaxValue));
+    private Random Dice => _dice ??= new(owner.DrawDice());
 
     private static Accesses? FindRun()
     {
-        if (OperationOfThread.GetValue(null) is not null
-            && Configured.TryGetValue(ConfigurationOf(RuntimeProvider.Current), out var wanted))
-            _ofThread = Runs.GetValue(RuntimeProvider.Current, runtime => new(runtime, wanted));
+        if (Run.Current is { } run && Configured.TryGetValue(Internals.ConfigurationOf(run.Runtime), out var wanted))
+            _ofThread = OfRun.GetValue(run, _ => new(run, wanted));
         _isThreadKnown = true;
         return _ofThread;
     }
-
-    /// <summary>True while Coyote evaluates the condition on which a task waits.</summary>
-    [UnsafeAccessor(UnsafeAccessorKind.StaticMethod, Name = "get_IsExecutionSynchronized")]
-    public static extern bool IsInsideCoyote([UnsafeAccessorType(Runtime)] object? type);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "IsMemoryAccessRaceCheckingEnabled")]
     private static extern ref bool ChecksMemory(Configuration configuration);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "IsCollectionAccessRaceCheckingEnabled")]
     private static extern ref bool ChecksCollections(Configuration configuration);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "OperationIdCounter")]
-    private static extern ref long OperationsOf([UnsafeAccessorType(Runtime)] object runtime);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "Configuration")]
-    public static extern ref Configuration ConfigurationOf([UnsafeAccessorType(Runtime)] object runtime);
 }

@@ -6,6 +6,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.Runtime;
 using Microsoft.Coyote.Specifications;
+using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Races;
 
@@ -54,7 +55,7 @@ internal sealed class Overlaps
         // A Hashtable allows readers beside one writer.
         if (collection is Hashtable && !writes) return;
         foreach (var other in run.Overlaps._paused)
-            if (other.Collection == collection && (writes || other.Writes) && !Accesses.IsInsideCoyote(null))
+            if (other.Collection == collection && (writes || other.Writes) && !Internals.IsInsideCoyote)
                 Fail(other, new(collection, call, writes, new()));
         if (run.Chooses(site, isWanted: true) is not { } stack) return;
 
@@ -62,7 +63,9 @@ internal sealed class Overlaps
         ImmutableInterlocked.Update(ref run.Overlaps._paused, all => all.Add(visit));
         try
         {
+            Notes.Intends($"finishes {call}");
             Operation.ScheduleNext();
+            Notes.Intends(null);
         }
         finally
         {

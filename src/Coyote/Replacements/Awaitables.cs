@@ -50,7 +50,7 @@ internal static class Awaitables
 
     private static Theirs.ConfiguredValueTaskAwaitable Dispose(IAsyncDisposable source, bool keepsContext)
     {
-        var disposed = source.DisposeAsync();
+        var disposed = Timers.DisposeAsync(source);
         Control.CheckValueTask(disposed, "System.IAsyncDisposable.DisposeAsync");
         return CoyoteTasks.ValueTask.ConfigureAwait(ref disposed, keepsContext);
     }

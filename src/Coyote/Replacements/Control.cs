@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.Runtime;
-using Reference.Coyote.Races;
+using Reference.Coyote.Runs;
 using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
 
 namespace Reference.Coyote.Replacements;
@@ -11,18 +11,25 @@ namespace Reference.Coyote.Replacements;
 /// <summary>What the replacements need from Coyote's runtime.</summary>
 internal static class Control
 {
-    private const string Runtime = "Microsoft.Coyote.Runtime.CoyoteRuntime, Microsoft.Coyote";
-
     /// <summary>Whether Coyote schedules the caller. Only then can it pause one.</summary>
     public static bool IsOn => !Operation.PauseUntilAsync(static () => false).GetAwaiter().IsCompleted;
 
-    public static bool SwitchesAtLocks => SwitchesAtLocksIn(Accesses.ConfigurationOf(RuntimeProvider.Current));
+    public static bool SwitchesAtLocks => SwitchesAtLocksIn(Internals.ConfigurationOf(RuntimeProvider.Current));
 
-    /// <summary>Tells Coyote that only code under its control completes the task.</summary>
-    public static TTask Adopt<TTask>(TTask task) where TTask : Task
+    /// <summary>Completes tasks so that their continuations become operations of their own. One that finds its own
+    /// context would run at once.</summary>
+    public static void WithoutInlining(Action complete)
     {
-        Register(RuntimeProvider.Current, task);
-        return task;
+        var context = SynchronizationContext.Current;
+        SynchronizationContext.SetSynchronizationContext(null);
+        try
+        {
+            complete();
+        }
+        finally
+        {
+            SynchronizationContext.SetSynchronizationContext(context);
+        }
     }
 
     /// <summary>Calls back when the task completes, and never on the thread pool.</summary>
@@ -67,19 +74,24 @@ internal static class Control
             ExceptionProvider.ThrowUncontrolledInvocationException(call);
     }
 
-    /// <summary>Reports a call that is about to use a clock with the system's timers.</summary>
-    public static void CheckClock(TimeProvider? clock, string call)
+    /// <summary>Returns the run's clock in place of one with the system's timers. Without one, it reports the call.
+    /// </summary>
+    public static TimeProvider TimersOf(TimeProvider clock, string call)
     {
-        if (IsOn && clock?.GetType().GetMethod(nameof(clock.CreateTimer))!.DeclaringType == typeof(TimeProvider))
-            ReportConcurrency(call);
+        if (!IsOn || !Inherits(clock, nameof(clock.CreateTimer))) return clock;
+        if (Clock.Use() is { } own) return own;
+        ReportConcurrency(call);
+        return clock;
     }
+
+    public static bool Inherits(TimeProvider? clock, string method) =>
+        clock?.GetType().GetMethod(method)!.DeclaringType == typeof(TimeProvider);
+
+    public static void Trust(Task task) => Internals.Adopt(task);
 
     public static void ReportConcurrency(string call) => ExceptionProvider.ThrowUncontrolledInvocationException(call);
 
     public static void ReportData(string call) => ExceptionProvider.ThrowUncontrolledDataInvocationException(call);
-
-    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "RegisterKnownControlledTask")]
-    private static extern void Register([UnsafeAccessorType(Runtime)] object runtime, Task task);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "IsLockAccessRaceCheckingEnabled")]
     private static extern ref bool SwitchesAtLocksIn(Configuration configuration);

@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Replacements;
 
@@ -10,6 +11,8 @@ namespace Reference.Coyote.Replacements;
 /// which waits are over, and complete a task of our own for each.</remarks>
 internal sealed class ControlledChannel<T> : Channel<T>
 {
+    private const string Item = "an item from an empty channel", Room = "room in a full channel";
+
     private readonly List<Wait> _waits = [];
 
     public ControlledChannel(Channel<T> real) =>
@@ -32,14 +35,16 @@ internal sealed class ControlledChannel<T> : Channel<T>
         }
     }
 
-    private ValueTask<TResult> StepAsync<TResult>(Func<ValueTask<TResult>> call, CancellationToken cancellation) =>
+    private ValueTask<TResult> StepAsync<TResult>(
+        Func<ValueTask<TResult>> call, CancellationToken cancellation, string wanted = Item) =>
         Step(() =>
         {
             var waking = WakeOn(cancellation);
             var real = call();
             var result = new TaskCompletionSource<TResult>();
             Add(new(() => real.IsCompleted, () => result.SetFromTask(real.AsTask()), waking));
-            return new ValueTask<TResult>(Control.Adopt(result.Task));
+            Notes.Promises(result.Task, wanted);
+            return new ValueTask<TResult>(Internals.Adopt(result.Task));
         });
 
     private ValueTask StepAsync(Func<ValueTask> call, CancellationToken cancellation) => Step(() =>
@@ -48,7 +53,8 @@ internal sealed class ControlledChannel<T> : Channel<T>
         var real = call();
         var result = new TaskCompletionSource();
         Add(new(() => real.IsCompleted, () => result.SetFromTask(real.AsTask()), waking));
-        return new ValueTask(Control.Adopt(result.Task));
+        Notes.Promises(result.Task, Room);
+        return new ValueTask(Internals.Adopt(result.Task));
     });
 
     /// <summary>A token calls back in reverse order. So this must precede the real call, to see what that does.
@@ -62,20 +68,10 @@ internal sealed class ControlledChannel<T> : Channel<T>
         else lock (_waits) _waits.Add(wait);
     }
 
-    private void Wake()
+    private void Wake() => Control.WithoutInlining(() =>
     {
-        // A continuation that finds its own context runs at once, which those of a real channel don't.
-        var context = SynchronizationContext.Current;
-        SynchronizationContext.SetSynchronizationContext(null);
-        try
-        {
-            while (TakeOne() is { } wait) wait.End();
-        }
-        finally
-        {
-            SynchronizationContext.SetSynchronizationContext(context);
-        }
-    }
+        while (TakeOne() is { } wait) wait.End();
+    });
 
     private Wait? TakeOne()
     {
@@ -104,7 +100,7 @@ internal sealed class ControlledChannel<T> : Channel<T>
 
         public override int Count => channel.Step(() => real.Count);
 
-        public override Task Completion => Control.Adopt(real.Completion);
+        public override Task Completion => Internals.Adopt(real.Completion);
 
         public override bool TryRead([MaybeNullWhen(false)] out T item)
         {
@@ -142,6 +138,6 @@ internal sealed class ControlledChannel<T> : Channel<T>
             channel.StepAsync(() => real.WriteAsync(item, cancellation), cancellation);
 
         public override ValueTask<bool> WaitToWriteAsync(CancellationToken cancellation) =>
-            channel.StepAsync(() => real.WaitToWriteAsync(cancellation), cancellation);
+            channel.StepAsync(() => real.WaitToWriteAsync(cancellation), cancellation, Room);
     }
 }

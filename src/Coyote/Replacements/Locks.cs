@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Replacements;
 
@@ -22,10 +23,7 @@ internal static class Locks
         ? HoldingOf(self).TryEnter(millisecondsTimeout)
         : self.TryEnter(millisecondsTimeout);
 
-    public static bool TryEnter(this Lock self, TimeSpan timeout) =>
-        (long)timeout.TotalMilliseconds is >= -1 and <= int.MaxValue and var milliseconds
-            ? TryEnter(self, (int)milliseconds)
-            : self.TryEnter(timeout);
+    public static bool TryEnter(this Lock self, TimeSpan timeout) => TryEnter(self, Deadline.Ms(timeout));
 
     public static void Exit(this Lock self)
     {
@@ -72,8 +70,14 @@ internal static class Locks
 
         public bool TryEnter(int timeoutMs)
         {
+            Notes.Intends("takes the lock");
             if (Control.SwitchesAtLocks) Operation.ScheduleNext();
-            if (timeoutMs > 0 && !IsAvailable) SchedulingPoint.Yield();
+            if (timeoutMs > 0 && !IsAvailable)
+            {
+                Notes.Wants(this);
+                if (Deadline.Applies(timeoutMs)) Deadline.Await(IsAvailableTo(Thread.CurrentThread), timeoutMs);
+                else SchedulingPoint.Yield();
+            }
             if (timeoutMs != Timeout.Infinite && !IsAvailable) return false;
             Take();
             return true;
@@ -82,22 +86,23 @@ internal static class Locks
         /// <summary>Waits for the lock, and switches tasks only if it must.</summary>
         public void Take()
         {
-            Operation.PauseUntil(IsAvailableTo(Thread.CurrentThread));
-
-            // Coyote ends every pause when the run is over.
-            if (!IsAvailable) throw new ThreadInterruptedException();
+            Notes.Wants(this);
+            Internals.PauseUntil(IsAvailableTo(Thread.CurrentThread));
             _holder = Thread.CurrentThread;
             _depth++;
+            Notes.Takes(this);
         }
 
         public void Release()
         {
+            Notes.Releases(this);
             if (--_depth == 0) _holder = null;
         }
 
         public void Exit()
         {
             if (!IsMine) throw new SynchronizationLockException("The calling thread does not hold the lock.");
+            Notes.Intends("releases the lock");
 
             // Without a switch while the lock is held, no TryEnter would ever fail.
             if (Control.SwitchesAtLocks) Operation.ScheduleNext();

@@ -1,4 +1,4 @@
-using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Runs;
 using static Reference.Coyote.Replacements.Control;
 using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
 using Options = System.Threading.Tasks.ParallelOptions;
@@ -12,7 +12,7 @@ namespace Reference.Coyote.Replacements;
 [Replaces(typeof(Parallel))]
 internal static class Loops
 {
-    private const int MostTasks = 4;
+    internal const int MostTasks = 4;
 
     public static Result For(int from, int to, Action<int> body) =>
         For(from, to, new Options(), body);
@@ -119,10 +119,8 @@ internal static class Loops
 
         var parts = Enumerable.Range(0, count)
             .Select(part => CoyoteTask.Run(() => loop(StartOf(part), StartOf(part + 1), alone))).ToArray();
-        Operation.PauseUntil(() => Array.TrueForAll(parts, part => part.IsCompleted));
-
-        // Coyote ends every pause when the run is over.
-        if (!Array.TrueForAll(parts, part => part.IsCompleted)) throw new ThreadInterruptedException();
+        Notes.Wants("a parallel loop");
+        Internals.PauseUntil(() => Array.TrueForAll(parts, part => part.IsCompleted));
         var thrown = parts.Select(part => part.Exception?.InnerException).OfType<AggregateException>().ToList();
         if (thrown.Count > 0) throw new AggregateException(thrown.SelectMany(all => all.InnerExceptions));
         var results = Array.ConvertAll(parts, part => part.GetAwaiter().GetResult());

@@ -1,22 +1,82 @@
+using static Reference.Coyote.Replacements.Deadline;
 using CoyoteMonitor = Microsoft.Coyote.Rewriting.Types.Threading.Monitor;
 
 namespace Reference.Coyote.Replacements;
 
-/// <summary>Takes under Coyote's control the monitors that .NET would take by itself, such as that of a synchronized
-/// method.</summary>
+/// <summary>The <c>lock</c> of an object, also where .NET would take it by itself, as in a synchronized method.
+/// </summary>
+[Replaces(typeof(Monitor))]
 internal static class Monitors
 {
-    public static IDisposable Hold(object gate)
+    public static void Enter(object gate)
+    {
+        if (ControlledMonitor.Of(gate) is { } monitor) monitor.TryEnter(Timeout.Infinite);
+        else CoyoteMonitor.Enter(gate);
+    }
+
+    public static void Enter(object gate, ref bool isTaken)
+    {
+        if (ControlledMonitor.Of(gate) is { } monitor) isTaken = monitor.TryEnter(Timeout.Infinite);
+        else CoyoteMonitor.Enter(gate, ref isTaken);
+    }
+
+    public static bool TryEnter(object gate) => TryEnter(gate, 0);
+
+    public static bool TryEnter(object gate, TimeSpan timeout) => TryEnter(gate, Ms(timeout));
+
+    public static bool TryEnter(object gate, int timeout)
+    {
+        if (ControlledMonitor.Of(gate) is { } monitor) return monitor.TryEnter(timeout);
+
+        // Coyote's version waits for the lock, so it never returns false.
+        Control.ReportConcurrency("System.Threading.Monitor.TryEnter");
+        return CoyoteMonitor.TryEnter(gate, TimeSpan.FromMilliseconds(timeout));
+    }
+
+    public static void TryEnter(object gate, ref bool isTaken) => isTaken = TryEnter(gate);
+
+    public static void TryEnter(object gate, int timeout, ref bool isTaken) => isTaken = TryEnter(gate, timeout);
+
+    public static void TryEnter(object gate, TimeSpan timeout, ref bool isTaken) => isTaken = TryEnter(gate, timeout);
+
+    public static void Exit(object gate)
+    {
+        if (ControlledMonitor.Of(gate) is { } monitor) monitor.Exit();
+        else CoyoteMonitor.Exit(gate);
+    }
+
+    public static bool IsEntered(object gate) => ControlledMonitor.Of(gate)?.IsMine ?? CoyoteMonitor.IsEntered(gate);
+
+    public static bool Wait(object gate) => Wait(gate, Timeout.Infinite);
+
+    public static bool Wait(object gate, TimeSpan timeout) => Wait(gate, Ms(timeout));
+
+    public static bool Wait(object gate, TimeSpan timeout, bool _) => Wait(gate, timeout);
+
+    public static bool Wait(object gate, int timeout, bool _) => Wait(gate, timeout);
+
+    public static bool Wait(object gate, int timeout) =>
+        ControlledMonitor.Of(gate)?.Wait(timeout) ?? CoyoteMonitor.Wait(gate, timeout);
+
+    public static void Pulse(object gate)
+    {
+        if (ControlledMonitor.Of(gate) is { } monitor) monitor.Pulse(1);
+        else CoyoteMonitor.Pulse(gate);
+    }
+
+    public static void PulseAll(object gate)
+    {
+        if (ControlledMonitor.Of(gate) is { } monitor) monitor.Pulse(int.MaxValue);
+        else CoyoteMonitor.PulseAll(gate);
+    }
+
+    internal static IDisposable Hold(object gate)
     {
         Enter(gate);
         return new Held(gate);
     }
 
-    public static void Enter(object gate) => CoyoteMonitor.Enter(gate);
-
-    public static void Exit(object gate) => CoyoteMonitor.Exit(gate);
-
-    public static object OfType(RuntimeTypeHandle type) => Type.GetTypeFromHandle(type)!;
+    internal static object OfType(RuntimeTypeHandle type) => Type.GetTypeFromHandle(type)!;
 
     private sealed class Held(object gate) : IDisposable
     {

@@ -1,39 +1,87 @@
-using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Runs;
+using static Reference.Coyote.Replacements.Deadline;
 using CoyoteSemaphore = Microsoft.Coyote.Rewriting.Types.Threading.SemaphoreSlim;
 using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
 
 namespace Reference.Coyote.Replacements;
 
-/// <summary>Coyote's semaphore ignores the token, so it reports a cancelled wait as a deadlock.</summary>
+/// <summary>Coyote's semaphore ignores timeouts and tokens, and doesn't know its holders.</summary>
 [Replaces(typeof(SemaphoreSlim))]
 internal static class Semaphores
 {
-    public static void Wait(this SemaphoreSlim self, CancellationToken cancellation)
+    public static void Wait(this SemaphoreSlim self) => Wait(self, -1, default);
+
+    public static void Wait(this SemaphoreSlim self, CancellationToken cancellation) => Wait(self, -1, cancellation);
+
+    public static bool Wait(this SemaphoreSlim self, int timeout) => Wait(self, timeout, default);
+
+    public static bool Wait(this SemaphoreSlim self, TimeSpan timeout) => Wait(self, Ms(timeout), default);
+
+    public static bool Wait(this SemaphoreSlim self, TimeSpan timeout, CancellationToken cancellation) =>
+        Wait(self, Ms(timeout), cancellation);
+
+    public static bool Wait(this SemaphoreSlim self, int timeout, CancellationToken cancellation)
     {
-        if (!Control.IsOn || !cancellation.CanBeCanceled)
-        {
-            CoyoteSemaphore.Wait(self, cancellation);
-            return;
-        }
-        while (true)
-        {
-            cancellation.ThrowIfCancellationRequested();
-            if (CoyoteSemaphore.Wait(self, 0)) return;
-            Operation.PauseUntil(MayEnd);
-
-            // Coyote ends every pause when the run is over.
-            if (!MayEnd()) throw new ThreadInterruptedException();
-        }
-
-        bool MayEnd() => cancellation.IsCancellationRequested || CoyoteSemaphore.get_CurrentCount(self) > 0;
+        Notes.Wants(self);
+        var isTaken = MayEndEarly(timeout, cancellation)
+            ? Take(self, new(timeout), cancellation)
+            : CoyoteSemaphore.Wait(self, timeout, cancellation);
+        if (isTaken) Notes.Takes(self);
+        return isTaken;
     }
 
-    public static Task WaitAsync(this SemaphoreSlim self, CancellationToken cancellation)
+    public static Task WaitAsync(this SemaphoreSlim self) => WaitAsync(self, -1, default);
+
+    public static Task WaitAsync(this SemaphoreSlim self, CancellationToken cancellation) =>
+        WaitAsync(self, -1, cancellation);
+
+    public static Task<bool> WaitAsync(this SemaphoreSlim self, int timeout) => WaitAsync(self, timeout, default);
+
+    public static Task<bool> WaitAsync(this SemaphoreSlim self, TimeSpan timeout) =>
+        WaitAsync(self, Ms(timeout), default);
+
+    public static Task<bool> WaitAsync(this SemaphoreSlim self, TimeSpan timeout, CancellationToken cancellation) =>
+        WaitAsync(self, Ms(timeout), cancellation);
+
+    public static Task<bool> WaitAsync(this SemaphoreSlim self, int timeout, CancellationToken cancellation)
     {
-        if (!Control.IsOn || !cancellation.CanBeCanceled) return CoyoteSemaphore.WaitAsync(self, cancellation);
-        if (cancellation.IsCancellationRequested) return Task.FromCanceled(cancellation);
-        return CoyoteSemaphore.Wait(self, 0)
-            ? Task.CompletedTask
-            : CoyoteTask.Run(() => Wait(self, cancellation), cancellation);
+        var taking = MayEndEarly(timeout, cancellation)
+            ? TakeAsync(self, timeout, cancellation)
+            : CoyoteSemaphore.WaitAsync(self, timeout, cancellation);
+        Notes.Promises(taking, self);
+        Notes.Takes(self, taking);
+        return taking;
+    }
+
+    public static int Release(this SemaphoreSlim self) => Release(self, 1);
+
+    public static int Release(this SemaphoreSlim self, int count)
+    {
+        var before = CoyoteSemaphore.Release(self, count);
+        Notes.Releases(self, count);
+        return before;
+    }
+
+    private static bool MayEndEarly(int timeout, CancellationToken cancellation) =>
+        timeout == Timeout.Infinite ? cancellation.CanBeCanceled && Control.IsOn : timeout > 0 && Applies(timeout);
+
+    private static Task<bool> TakeAsync(SemaphoreSlim semaphore, int timeout, CancellationToken cancellation)
+    {
+        if (cancellation.IsCancellationRequested) return Task.FromCanceled<bool>(cancellation);
+        if (CoyoteSemaphore.Wait(semaphore, 0)) return Task.FromResult(true);
+        var deadline = new Deadline(timeout);
+        return CoyoteTask.Run(() => Take(semaphore, deadline, cancellation), cancellation);
+    }
+
+    private static bool Take(SemaphoreSlim semaphore, Deadline deadline, CancellationToken cancellation)
+    {
+        using var _ = deadline;
+        do
+        {
+            cancellation.ThrowIfCancellationRequested();
+            if (CoyoteSemaphore.Wait(semaphore, 0)) return true;
+        }
+        while (deadline.Await(() => CoyoteSemaphore.get_CurrentCount(semaphore) > 0, cancellation));
+        return false;
     }
 }

@@ -1,25 +1,102 @@
+using System.Runtime.CompilerServices;
+using Reference.Coyote.Runs;
+
 namespace Reference.Coyote.Replacements;
 
-/// <summary>The system's <see cref="TimeProvider"/> is beyond Coyote's control, but a test's own may not be.</summary>
-[Replaces(typeof(TimeProvider))]
+/// <summary><see cref="Timer"/> is sealed, so the test gets a real one that is never set, and which stands for a
+/// virtual one.</summary>
+[Replaces(typeof(Timer))]
 internal static class Timers
 {
-    public static ITimer CreateTimer(
-        this TimeProvider self, TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+    private static readonly ConditionalWeakTable<object, VirtualTimer> Virtual = [];
+
+    public static Timer New(TimerCallback callback)
     {
-        Control.CheckClock(self, "System.TimeProvider.CreateTimer");
-        return self.CreateTimer(callback, state, dueTime, period);
+        ArgumentNullException.ThrowIfNull(callback);
+        Timer? timer = null;
+        return timer = New(_ => callback(timer), null, Timeout.Infinite, Timeout.Infinite);
     }
 
-    public static DateTimeOffset GetUtcNow(this TimeProvider self)
+    public static Timer New(TimerCallback callback, object? state, int dueTime, int period) =>
+        New(callback, state, Span(dueTime), Span(period));
+
+    public static Timer New(TimerCallback callback, object? state, uint dueTime, uint period) =>
+        New(callback, state, Span(dueTime), Span(period));
+
+    public static Timer New(TimerCallback callback, object? state, long dueTime, long period) =>
+        New(callback, state, Span(dueTime), Span(period));
+
+    public static Timer New(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
-        if (self == TimeProvider.System) Control.ReportData("System.TimeProvider.GetUtcNow");
-        return self.GetUtcNow();
+        if (Control.TimersOf(TimeProvider.System, "System.Threading.Timer..ctor") is not Clock clock)
+            return new(callback, state, dueTime, period);
+
+        var handle = new Timer(callback);
+        Virtual.Add(handle, new(clock, () => callback(state)) { Handle = handle });
+        Change(handle, dueTime, period);
+        return handle;
     }
 
-    public static long GetTimestamp(this TimeProvider self)
+    public static bool Change(this Timer self, int dueTime, int period) => Change(self, Span(dueTime), Span(period));
+
+    public static bool Change(this Timer self, uint dueTime, uint period) => Change(self, Span(dueTime), Span(period));
+
+    public static bool Change(this Timer self, long dueTime, long period) => Change(self, Span(dueTime), Span(period));
+
+    public static bool Change(this Timer self, TimeSpan dueTime, TimeSpan period) =>
+        Change((ITimer)self, dueTime, period);
+
+    public static bool Change(this ITimer self, TimeSpan dueTime, TimeSpan period)
     {
-        if (self == TimeProvider.System) Control.ReportData("System.TimeProvider.GetTimestamp");
-        return self.GetTimestamp();
+        if (Virtual.TryGetValue(self, out var timer)) return timer.Change(dueTime, period);
+        if (self is Timer) Control.ReportConcurrency("System.Threading.Timer.Change");
+        return self.Change(dueTime, period);
+    }
+
+    /// <summary>Coyote would report the original call.</summary>
+    public static void Dispose(this Timer self) => self.Dispose();
+
+    public static ValueTask DisposeAsync(this Timer self) => DisposeAsync((IAsyncDisposable)self);
+
+    public static ValueTask DisposeAsync(this IAsyncDisposable self) =>
+        (self is Timer && Virtual.TryGetValue(self, out var timer) ? timer : self).DisposeAsync();
+
+    private static TimeSpan Span(long milliseconds) => TimeSpan.FromMilliseconds(milliseconds);
+
+    private static TimeSpan Span(uint milliseconds) => Span(milliseconds == uint.MaxValue ? -1L : milliseconds);
+}
+
+[Replaces(typeof(PeriodicTimer))]
+internal static class PeriodicTimers
+{
+    private static readonly ConditionalWeakTable<PeriodicTimer, TimeProvider> Controlled = [];
+
+    public static PeriodicTimer New(TimeSpan period) => New(period, TimeProvider.System);
+
+    public static PeriodicTimer New(TimeSpan period, TimeProvider clock)
+    {
+        if (Clock.Use() is null) return new(period, clock);
+        var timer = new PeriodicTimer(period, Control.TimersOf(clock, "System.Threading.PeriodicTimer..ctor"));
+        Controlled.Add(timer, clock);
+
+        // Its finalizer would resume a task of a run that is over.
+        GC.SuppressFinalize(timer);
+        return timer;
+    }
+
+    public static ValueTask<bool> WaitForNextTickAsync(this PeriodicTimer self, CancellationToken cancellation)
+    {
+        if (Clock.Current is null || !Controlled.TryGetValue(self, out _))
+        {
+            Control.ReportConcurrency("System.Threading.PeriodicTimer.WaitForNextTickAsync");
+            return self.WaitForNextTickAsync(cancellation);
+        }
+        var tick = self.WaitForNextTickAsync(cancellation).AsTask();
+        if (tick.IsCompleted) return new(tick);
+
+        var copy = new TaskCompletionSource<bool>();
+        Control.WhenDone(tick, () => Control.WithoutInlining(() => copy.SetFromTask(tick)));
+        Notes.Promises(copy.Task, "the next tick");
+        return new(Internals.Adopt(copy.Task));
     }
 }

@@ -32,7 +32,8 @@ internal sealed class AccessPass(MethodBody body, ReplacementTable replacements)
 
     private void Announce(Instruction instruction)
     {
-        if (IsAccess(instruction)) body.Prepend(instruction, Site(), CallTo(typeof(Accesses), nameof(Accesses.Before)));
+        if (IsAccess(instruction))
+            body.Prepend(instruction, Site(), IntentOf(instruction), CallTo(typeof(Accesses), nameof(Accesses.Before)));
         else if (instruction.Operand is not MethodReference call) return;
         else if (instruction.OpCode.FlowControl == FlowControl.Call) AnnounceCollections(instruction, call);
         else if (CollectionCalls.UsesTarget(call) && instruction.Next.OpCode == OpCodes.Newobj)
@@ -41,6 +42,15 @@ internal sealed class AccessPass(MethodBody body, ReplacementTable replacements)
                 CallTo(typeof(Overlaps), nameof(Overlaps.Watch)),
                 Create(OpCodes.Castclass, ((MethodReference)instruction.Next.Operand).DeclaringType)]);
         }
+    }
+
+    /// <summary>The compiler names the field of a property or parameter <c>&lt;Name&gt;…</c>.</summary>
+    private static Instruction IntentOf(Instruction access)
+    {
+        var verb = access.OpCode.Name.StartsWith("st", StringComparison.Ordinal) ? "writes" : "reads";
+        return access.Operand is FieldReference field && !field.Name.Contains('$')
+            ? Create(OpCodes.Ldstr, $"{verb} {field.Name.TrimStart('<').Split('>')[0]}")
+            : access.Operand is MethodReference ? Create(OpCodes.Ldnull) : Create(OpCodes.Ldstr, verb);
     }
 
     private static bool IsAccess(Instruction instruction) => instruction.OpCode.Code switch

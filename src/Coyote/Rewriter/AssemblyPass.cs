@@ -24,6 +24,7 @@ internal static class AssemblyPass
 
         foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(method => method.HasBody))
         {
+            new LinePass(method.Body, replacements).Run();
             new AccessPass(method.Body, replacements).Run();
             new MethodPass(method.Body, replacements).Run();
         }

@@ -19,39 +19,64 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
         {
             if (instruction.Operand is not MethodReference call || call.DeclaringType.Scope == _module) continue;
             var isCall = instruction.OpCode.FlowControl == FlowControl.Call;
-            if (MayReplace(instruction, call) && replacements.For(call, _module) is { } replacement)
-                Change(instruction, isCall ? OpCodes.Call : OpCodes.Ldftn, replacement);
-            else if (isCall && UncontrolledCalls.TakesClockLast(call)) CheckClock(instruction, call);
+            if (ReplacementOf(instruction, call) is { } replacement) Replace(instruction, call, replacement);
             else if (isCall && UncontrolledCalls.ReporterOf(call) is { } reporter) Report(instruction, call, reporter);
+            else if (isCall && AwaitsOnlyItsArgument(call)) Adopt(instruction, call);
             else if (isCall && IsValueTask(call.ReturnType)) CheckResult(instruction, call);
         }
         if (_changed) body.OptimizeMacros();
     }
 
-    /// <summary>A replacement calls a virtual method virtually, so it must not stand in for <c>base.Method()</c>.
-    /// </summary>
-    private static bool MayReplace(Instruction instruction, MethodReference call) => instruction.OpCode.Code switch
+    private MethodReference? ReplacementOf(Instruction instruction, MethodReference call)
     {
-        Code.Callvirt => true,
-        Code.Call or Code.Ldftn => call.DeclaringType.FullName != typeof(TimeProvider).FullName,
-        _ => false,
-    };
+        // The target is then an address, as when "using" disposes of a struct.
+        if (instruction.Previous is { OpCode.Code: Code.Constrained, Operand: TypeReference target })
+        {
+            return target.FullName == typeof(CancellationTokenRegistration).FullName
+                ? replacements.For(new(call.Name, call.ReturnType, target), _module)
+                : null;
+        }
+        return instruction.OpCode.Code switch
+        {
+            Code.Callvirt or Code.Newobj => replacements.For(call, _module),
+            Code.Ldftn when call is { HasThis: true, DeclaringType.IsValueType: true } => null,
+            Code.Call or Code.Ldftn when call.Name != ".ctor" =>
+                replacements.For(call, _module, "Base") ?? replacements.For(call, _module),
+            _ => null,
+        };
+    }
+
+    private void Replace(Instruction instruction, MethodReference call, MethodReference replacement)
+    {
+        if (instruction.Previous?.OpCode == OpCodes.Constrained) Change(instruction.Previous, OpCodes.Nop, null);
+        Change(instruction, instruction.OpCode == OpCodes.Ldftn ? OpCodes.Ldftn : OpCodes.Call, replacement);
+        if (instruction.OpCode == OpCodes.Call && IsValueTask(call.ReturnType)) CheckResult(instruction, call);
+    }
 
     private static bool IsValueTask(TypeReference type) => type is not ByReferenceType and not ArrayType
         && type.GetElementType() is { Namespace: "System.Threading.Tasks", Name: "ValueTask" or "ValueTask`1" };
+
+    /// <summary>These assertions resume in their caller's context, so they are under control as they are.</summary>
+    private static bool AwaitsOnlyItsArgument(MethodReference call) => (call.DeclaringType.FullName, call.Name)
+        is ("Xunit.Assert", "ThrowsAsync" or "ThrowsAnyAsync") or ("Xunit.Record", "ExceptionAsync")
+        && call.ReturnType.Name == "Task`1";
+
+    /// <summary>Coyote would report the returned task before we could adopt it, unless the call is indirect.</summary>
+    private void Adopt(Instruction instruction, MethodReference call)
+    {
+        var site = new CallSite(_module.TypeSystem.Object);
+        foreach (var _ in call.Parameters) site.Parameters.Add(new(_module.TypeSystem.Object));
+        Change(instruction, OpCodes.Ldftn, call);
+        body.Append(instruction, Instruction.Create(OpCodes.Calli, site),
+            Instruction.Create(OpCodes.Castclass, call.ReturnType.WithArgumentsOf(call)),
+            Instruction.Create(OpCodes.Dup), CallTo(nameof(Control.Trust)));
+    }
 
     private void Report(Instruction instruction, MethodReference call, string reporter)
     {
         var original = Instruction.Create(instruction.OpCode, call);
         Change(instruction, OpCodes.Ldstr, UncontrolledCalls.NameOf(call));
         body.Append(instruction, CallTo(reporter), original);
-    }
-
-    private void CheckClock(Instruction instruction, MethodReference call)
-    {
-        BeginChange();
-        body.Prepend(instruction, Instruction.Create(OpCodes.Dup),
-            Instruction.Create(OpCodes.Ldstr, UncontrolledCalls.NameOf(call)), CallTo(nameof(Control.CheckClock)));
     }
 
     /// <summary>Coyote adds a check of its own, which is valid code only if the result goes into a variable.</summary>
@@ -73,7 +98,7 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
     private Instruction CallTo(string name) =>
         Instruction.Create(OpCodes.Call, _module.ImportReference(replacements.MethodOf(typeof(Control), name)));
 
-    private void Change(Instruction instruction, OpCode code, object operand)
+    private void Change(Instruction instruction, OpCode code, object? operand)
     {
         BeginChange();
         (instruction.OpCode, instruction.Operand) = (code, operand);

@@ -27,10 +27,11 @@ internal sealed class ReplacementTable : IDisposable
     }
 
     public MethodDefinition MethodOf(Type type, string name) =>
-        _module.GetType(type.FullName).Methods.Single(method => method.Name == name);
+        _module.GetType(type.FullName).Methods.Where(method => method.Name == name)
+            .MinBy(method => method.Parameters.Count)!;
 
     /// <summary>Returns the replacement as <paramref name="caller"/> must name it, or null if there is none.</summary>
-    public MethodReference? For(MethodReference call, ModuleDefinition caller)
+    public MethodReference? For(MethodReference call, ModuleDefinition caller, string prefix = "")
     {
         if (!call.DeclaringType.FullName.StartsWith("System.", StringComparison.Ordinal)) return null;
         TypeReference[] arguments =
@@ -38,7 +39,8 @@ internal sealed class ReplacementTable : IDisposable
             .. (call.DeclaringType as GenericInstanceType)?.GenericArguments ?? [],
             .. (call as GenericInstanceMethod)?.GenericArguments ?? [],
         ];
-        var signature = Signature(call.DeclaringType, call.Name, arguments.Length,
+        var name = call.Name == ".ctor" ? "New" : prefix + call.Name;
+        var signature = Signature(call.DeclaringType, name, arguments.Length,
             call.Parameters.Select(parameter => parameter.ParameterType),
             (call.DeclaringType as GenericInstanceType)?.GenericArguments.Count ?? 0);
         if (!_bySignature.TryGetValue(signature, out var replacement)) return null;

@@ -14,22 +14,13 @@ internal static class UncontrolledCalls
     /// <summary>Returns the name as Coyote prints it: with the namespace, and without type arguments.</summary>
     public static string NameOf(MethodReference call) => $"{TypeOf(call)}.{call.Name}";
 
-    /// <summary>Whether the call is under control if the clock that it gets is a fake.</summary>
-    public static bool TakesClockLast(MethodReference call) =>
-        TypeOf(call) == "System.Threading.CancellationTokenSource"
-        && call.Parameters is [_, { ParameterType.Name: nameof(TimeProvider) }];
-
     private static bool IsConcurrency(MethodReference call) => (TypeOf(call), call.Name) switch
     {
+        // Only the constructor of a subclass has no replacement.
         ("System.Threading.CancellationTokenSource", ".ctor") => call.HasParameters,
-        ("System.Threading.CancellationTokenSource", "CancelAfter") => true,
-        ("System.Threading.PeriodicTimer", "WaitForNextTickAsync") => true,
         ("System.Threading.Barrier", "SignalAndWait") => true,
         ("System.Threading.CountdownEvent", "Wait") => true,
-        // Coyote's version waits for the lock, so it never returns false.
-        ("System.Threading.Monitor", "TryEnter") => true,
         ("System.Threading.Tasks.Task", "Start") => !call.HasParameters,
-        ("System.Threading.Tasks.Parallel", "ForAsync" or "ForEachAsync") => true,
         // Coyote's versions use one task, so they never race. Only the forms with a partitioner have no replacement.
         ("System.Threading.Tasks.Parallel", "ForEach") => true,
         ("System.Collections.Concurrent.BlockingCollection", ".ctor") => true,
@@ -40,9 +31,6 @@ internal static class UncontrolledCalls
 
     private static bool IsData(MethodReference call) => (TypeOf(call), call.Name) switch
     {
-        ("System.DateTimeOffset", "get_Now" or "get_UtcNow") => true,
-        ("System.Environment", "get_TickCount" or "get_TickCount64") => true,
-        ("System.Diagnostics.Stopwatch", "Start" or "StartNew" or "Restart" or "GetTimestamp") => true,
         ("System.Guid", "CreateVersion7") => true,
         ("System.Random", "get_Shared") => true,
         ("System.Random", ".ctor") => !call.HasParameters,

@@ -19,12 +19,6 @@ public class FakeClocks
         Assert.IsType<TimeoutException>(timeout.Exception?.InnerException);
     });
 
-    [Fact]
-    public void A_fake_clock_with_real_timers_fails_by_name() =>
-        Fails("Task.Delay", () => Task.Delay(Hour, new Unchanged()));
-
-    private sealed class Unchanged : TimeProvider;
-
     private sealed class Clock : TimeProvider
     {
         private readonly List<Action> _due = [];

@@ -5,21 +5,16 @@ public class Uncontrolled
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
     [Fact]
-    public void Timers_fail_by_name()
+    public void Real_timers_fail_by_name()
     {
-        Fails("PeriodicTimer.WaitForNextTickAsync", async () => await new PeriodicTimer(Hour).WaitForNextTickAsync());
-        Fails("CancellationTokenSource..ctor", () => Task.FromResult(new CancellationTokenSource(Hour)));
-        Fails("Task.Delay", () => Task.Delay(Hour, TimeProvider.System));
-        Fails("Task.WaitAsync", () => new TaskCompletionSource().Task.WaitAsync(Hour));
-        Fails("CreateTimer", () => Task.FromResult(TimeProvider.System.CreateTimer(_ => { }, null, Hour, Hour)));
+        using var madeOutside = new PeriodicTimer(Hour);
+        Fails("PeriodicTimer.WaitForNextTickAsync", async () => await madeOutside.WaitForNextTickAsync());
+        Fails("System.Timers.Timer", () => Task.FromResult(new System.Timers.Timer(Hour)));
     }
 
     [Fact]
-    public void The_thread_pool_fails_by_name()
-    {
-        Fails("Parallel.ForAsync", () => Parallel.ForAsync(0, 2, (_, _) => default));
+    public void The_thread_pool_fails_by_name() =>
         Fails("QueueUserWorkItem", () => Task.FromResult(ThreadPool.QueueUserWorkItem(_ => { })));
-    }
 
     [Fact]
     public void A_wait_in_code_that_is_not_rewritten_fails_by_name()
@@ -29,10 +24,9 @@ public class Uncontrolled
     }
 
     [Fact]
-    public void Clocks_and_random_numbers_fail_by_name_unless_they_are_allowed()
+    public void Random_numbers_fail_by_name_unless_they_are_allowed()
     {
         Fails("Guid.CreateVersion7", () => Task.FromResult(Guid.CreateVersion7()));
-        Fails("DateTimeOffset.get_UtcNow", () => Task.FromResult(DateTimeOffset.UtcNow));
         CoyoteTest.Run(() => Assert.NotEqual(Guid.Empty, Guid.CreateVersion7()), runs: 2,
             configure: coyote => coyote.WithPartiallyControlledDataNondeterminismAllowed());
     }

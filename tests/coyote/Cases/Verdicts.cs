@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace Cases;
 
 internal static class Verdicts
@@ -11,6 +13,14 @@ internal static class Verdicts
 
     public static void Fails(string reason, Func<Task> test) =>
         Assert.Contains(reason, Assert.Throws<InvalidOperationException>(() => CoyoteTest.Run(test)).Message);
+
+    /// <summary>The test fails with a report that has these patterns, in this order.</summary>
+    public static string Explains(Func<Task> test, params string[] patterns)
+    {
+        var report = Assert.Throws<InvalidOperationException>(() => CoyoteTest.Run(test)).Message;
+        Assert.True(Regex.IsMatch(report, string.Join(@"[\s\S]*", patterns)), report);
+        return report;
+    }
 
     public static Task Twice(Action action) => Task.WhenAll(Task.Run(action), Task.Run(action));
 }

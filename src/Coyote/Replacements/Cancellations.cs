@@ -1,0 +1,122 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Reference.Coyote.Runs;
+using static Reference.Coyote.Runs.Internals;
+using Source = System.Threading.CancellationTokenSource;
+
+namespace Reference.Coyote.Replacements;
+
+[Replaces(typeof(Source))]
+internal static class Cancellations
+{
+    private const string Name = "System.Threading.CancellationTokenSource";
+    private const BindingFlags Private = BindingFlags.Instance | BindingFlags.NonPublic;
+
+    private static readonly FieldInfo TimerField = typeof(Source).GetField("_timer", Private)!;
+
+    public static Source New(int delay) => New(TimeSpan.FromMilliseconds(delay));
+
+    public static Source New(TimeSpan delay) => New(delay, TimeProvider.System);
+
+    public static Source New(TimeSpan delay, TimeProvider clock) =>
+        new(delay, Control.TimersOf(clock, $"{Name}..ctor"));
+
+    public static void CancelAfter(this Source self, int delay) => CancelAfter(self, TimeSpan.FromMilliseconds(delay));
+
+    /// <summary>The original makes a real timer only if the source has none.</summary>
+    public static void CancelAfter(this Source self, TimeSpan delay)
+    {
+        var timer = TimerField.GetValue(self);
+        if (timer is null && Clock.Use() is { } clock)
+            TimerField.SetValue(self, new VirtualTimer(clock, () => NotifyCancellation(self, false)));
+        else if (timer is null || timer.GetType().Assembly == typeof(Source).Assembly)
+            Control.ReportConcurrency($"{Name}.CancelAfter");
+        self.CancelAfter(delay);
+    }
+
+    /// <summary>The original refuses if the timer isn't the system's.</summary>
+    public static bool TryReset(this Source self)
+    {
+        if (TimerField.GetValue(self) is VirtualTimer { HasExpired: false } timer)
+        {
+            timer.Dispose();
+            TimerField.SetValue(self, null);
+        }
+        return self.TryReset();
+    }
+
+    /// <summary>The original runs the callbacks on the thread pool.</summary>
+    public static Task CancelAsync(this Source self)
+    {
+        if (!Control.IsOn) return self.CancelAsync();
+        try
+        {
+            self.Cancel();
+            return Task.CompletedTask;
+        }
+        catch (Exception error) when (error is AggregateException or ObjectDisposedException)
+        {
+            return Task.FromException(error);
+        }
+    }
+
+    public static bool get_IsCancellationRequested(this Source self)
+    {
+        Clock.Current?.Poll();
+        return self.IsCancellationRequested;
+    }
+
+    public static bool get_IsCancellationRequested(this ref CancellationToken self)
+    {
+        Clock.Current?.Poll();
+        return self.IsCancellationRequested;
+    }
+
+    public static void ThrowIfCancellationRequested(this ref CancellationToken self)
+    {
+        Clock.Current?.Poll();
+        self.ThrowIfCancellationRequested();
+    }
+
+    /// <summary>The original waits for a callback that another task is running, unseen by Coyote.</summary>
+    public static void Dispose(this ref CancellationTokenRegistration self)
+    {
+        if (Run.Current is not null && self.Token.IsCancellationRequested && !self.Unregister())
+        {
+            var (id, all) = (Member(self, "_id")!, Member(Member(self, "_node")!, "Registrations")!);
+            Notes.Wants("a callback of the token");
+            if (!Environment.CurrentManagedThreadId.Equals(Member(all, "ThreadIDExecutingCallbacks")))
+                PauseUntil(() => !id.Equals(Member(all, "ExecutingCallbackId")));
+        }
+        self.Dispose();
+    }
+
+    public static ValueTask DisposeAsync(this ref CancellationTokenRegistration self)
+    {
+        if (Run.Current is null) return self.DisposeAsync();
+        Dispose(ref self);
+        return default;
+    }
+
+    public static void Dispose(this Source self) => Dispose((IDisposable)self);
+
+    public static void Dispose(this IDisposable self)
+    {
+        if (self is Source or CancellationTokenRegistration && Run.Current is not null)
+            foreach (ref var registration in RegistrationsIn(self).AsSpan()) Dispose(ref registration);
+        self.Dispose();
+    }
+
+    /// <summary>A linked source has a registration with each of its tokens.</summary>
+    private static CancellationTokenRegistration[] RegistrationsIn(object? value) => value switch
+    {
+        CancellationTokenRegistration one => [one],
+        CancellationTokenRegistration[] many => many,
+        Source when value.GetType().DeclaringType == typeof(Source) =>
+            [.. value.GetType().GetFields(Private).SelectMany(field => RegistrationsIn(field.GetValue(value)))],
+        _ => [],
+    };
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern void NotifyCancellation(Source source, bool throwOnFirstException);
+}

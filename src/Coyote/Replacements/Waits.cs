@@ -1,0 +1,124 @@
+using System.Reflection;
+using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Reports;
+using Reference.Coyote.Runs;
+using static Reference.Coyote.Replacements.Deadline;
+using Theirs = Microsoft.Coyote.Rewriting.Types.Threading;
+
+namespace Reference.Coyote.Replacements;
+
+/// <summary>The calls that block on tasks. Coyote's versions ignore timeouts and tokens.</summary>
+[Replaces(typeof(Task))]
+internal static class TaskWaits
+{
+    public static bool Wait(this Task self, int timeout) => Wait(self, timeout, default);
+
+    public static bool Wait(this Task self, TimeSpan timeout) => Wait(self, Ms(timeout), default);
+
+    public static void Wait(this Task self, CancellationToken cancellation) => Wait(self, -1, cancellation);
+
+    public static bool Wait(this Task self, TimeSpan timeout, CancellationToken cancellation) =>
+        Wait(self, Ms(timeout), cancellation);
+
+    public static bool Wait(this Task self, int timeout, CancellationToken cancellation) =>
+        !TimesOut([self], needsAll: true, timeout, cancellation) && Theirs.Tasks.Task.Wait(self, timeout, cancellation);
+
+    public static void WaitAll(ReadOnlySpan<Task> tasks) => WaitAll(tasks.ToArray());
+
+    public static void WaitAll(Task[] tasks) => WaitAll(tasks, -1, default);
+
+    public static void WaitAll(IEnumerable<Task> tasks, CancellationToken cancellation) =>
+        WaitAll(tasks?.ToArray()!, cancellation);
+
+    public static void WaitAll(Task[] tasks, CancellationToken cancellation)
+    {
+        Notes.Wants(new Combination(tasks, NeedsAll: true));
+        if (Tasks.AreValid(tasks))
+            Operation.PauseUntil(() => cancellation.IsCancellationRequested || tasks.All(task => task.IsCompleted));
+        Task.WaitAll(tasks, cancellation);
+    }
+
+    public static bool WaitAll(Task[] tasks, int timeout) => WaitAll(tasks, timeout, default);
+
+    public static bool WaitAll(Task[] tasks, TimeSpan timeout) => WaitAll(tasks, Ms(timeout), default);
+
+    public static bool WaitAll(Task[] tasks, int timeout, CancellationToken cancellation) =>
+        !TimesOut(tasks, needsAll: true, timeout, cancellation)
+        && Theirs.Tasks.Task.WaitAll(tasks, timeout, cancellation);
+
+    public static int WaitAny(Task[] tasks) => WaitAny(tasks, -1, default);
+
+    public static int WaitAny(Task[] tasks, CancellationToken cancellation) => WaitAny(tasks, -1, cancellation);
+
+    public static int WaitAny(Task[] tasks, int timeout) => WaitAny(tasks, timeout, default);
+
+    public static int WaitAny(Task[] tasks, TimeSpan timeout) => WaitAny(tasks, Ms(timeout), default);
+
+    public static int WaitAny(Task[] tasks, int timeout, CancellationToken cancellation) =>
+        TimesOut(tasks, needsAll: false, timeout, cancellation)
+            ? -1
+            : Theirs.Tasks.Task.WaitAny(tasks, timeout, cancellation);
+
+    private static bool TimesOut(Task[] tasks, bool needsAll, int timeout, CancellationToken cancellation)
+    {
+        if (!Tasks.AreValid(tasks)) return false;
+        Notes.Caller?.LeaveCallee();
+        Notes.Wants(new Combination(tasks, needsAll));
+        return Applies(timeout, cancellation) && !Await(
+            () => tasks.Count(task => task.IsCompleted) >= (needsAll ? tasks.Length : 1), timeout, cancellation);
+    }
+}
+
+[Replaces(typeof(Thread))]
+internal static class ThreadWaits
+{
+    public static void Sleep(TimeSpan timeout) => Sleep(Ms(timeout));
+
+    public static void Sleep(int timeout)
+    {
+        Notes.Wants("Thread.Sleep");
+        if (Clock.Use() is null) Theirs.Thread.Sleep(timeout);
+        else Await(() => false, timeout);
+    }
+
+    public static bool Join(this Thread self, TimeSpan timeout) => Join(self, Ms(timeout));
+
+    public static bool Join(this Thread self, int timeout) =>
+        Applies(timeout) && Internals.OperationOn(RuntimeProvider.Current, self) is { } operation
+            ? Await(() => Internals.HasEnded(operation), timeout)
+            : Theirs.Thread.Join(self, timeout);
+}
+
+[Replaces(typeof(SpinWait))]
+internal static class SpinWaits
+{
+    public static bool SpinUntil(Func<bool> condition, TimeSpan timeout) => SpinUntil(condition, Ms(timeout));
+
+    public static bool SpinUntil(Func<bool> condition, int timeout) =>
+        Applies(timeout) ? Await(condition, timeout) : Theirs.SpinWait.SpinUntil(condition, timeout);
+}
+
+[Replaces(typeof(WaitHandle))]
+internal static class EventWaits
+{
+    private static readonly MethodInfo TryFind = typeof(Theirs.WaitHandle)
+        .GetNestedType("Resource", BindingFlags.NonPublic)!
+        .GetMethod(nameof(TryFind), BindingFlags.Static | BindingFlags.NonPublic)!;
+
+    public static bool WaitOne(this WaitHandle self, TimeSpan timeout) => WaitOne(self, Ms(timeout));
+
+    public static bool WaitOne(this WaitHandle self, int timeout)
+    {
+        if (timeout == 0 || !Applies(timeout)) return Theirs.WaitHandle.WaitOne(self, timeout);
+
+        // Coyote has a model of each event that the run has created. That of a token is real.
+        object?[] found = [self, null];
+        var isSet = false;
+        if (TryFind.Invoke(null, found) is false) return Await(() => isSet = isSet || self.WaitOne(0), timeout);
+
+        using var deadline = new Deadline(timeout);
+        while (!Theirs.WaitHandle.WaitOne(self, 0))
+            if (!deadline.Await(() => Internals.Member(found[1]!, "IsSignaled") is true)) return false;
+        return true;
+    }
+}

@@ -1,0 +1,167 @@
+using System.Runtime.CompilerServices;
+
+namespace Reference.Coyote.Reports;
+
+/// <summary>Why the clock has moved.</summary>
+internal enum Passing { None, Rest, Stall, Spin }
+
+/// <summary>A line that an activity has run. Without an activity, the timer that this line has set expires.</summary>
+internal readonly record struct Row(Activity? Who, Place Place, string? Remark = null);
+
+/// <summary>What the tasks of one run have done, hold and wait for.</summary>
+/// <param name="mostLines">Recording is slow beside a plain loop, so the story gives up after this many lines
+/// without a step.</param>
+internal sealed class Story(long mostLines)
+{
+    public const string GoesOn = "goes on";
+
+    private const string Loops = "and so on, in a loop";
+    private const int MostRows = 4096, LongestLoop = 8;
+
+    private readonly Dictionary<object, Activity> _onOperation = [];
+    private readonly HashSet<Activity> _suspended = [];
+    private Activity? _running;
+    private (Activity Who, bool CanGoOn)? _atStep;
+    private int _activities;
+    private long _lines;
+
+    /// <summary>In a long run, only the first and the last.</summary>
+    public List<Row> Rows { get; } = [];
+
+    public List<Hold> Holds { get; } = [];
+
+    public ConditionalWeakTable<Task, object> Causes { get; } = [];
+
+    /// <summary>The first activity of each operation.</summary>
+    public Dictionary<ulong, Activity> Bodies { get; } = [];
+
+    /// <summary>The innermost activity of each task that was unfinished at the end.</summary>
+    public List<Activity> Unfinished { get; } = [];
+
+    public bool HasStalled { get; private set; }
+
+    public bool HasEnded { get; private set; }
+
+    public Activity Begin(object operation, ulong id, bool isTimer)
+    {
+        var kind = _activities == 0 ? Activity.Test : isTimer ? Activity.Timer : Activity.Task;
+        var activity = new Activity(_activities++, kind, null) { Operation = operation };
+        Bodies.TryAdd(id, activity);
+        return activity;
+    }
+
+    public Activity Call(Activity caller)
+    {
+        caller.LeaveCallee();
+        return new(_activities++, Activity.Task, caller) { Operation = caller.Operation, Place = caller.Place };
+    }
+
+    /// <summary>Takes note of who runs.</summary>
+    public void Turn(Activity activity)
+    {
+        if (_atStep?.Who.Operation != activity.Operation) Overtake();
+        _atStep = null;
+        if (activity != _running) _onOperation[activity.Operation] = _running = activity;
+        if (activity.IsOvertaken) Add(new(activity, activity.Place, GoesOn));
+        activity.IsOvertaken = false;
+    }
+
+    public void Reach(Activity activity, Place place)
+    {
+        HasEnded |= ++_lines > mostLines;
+        activity.LeaveCallee();
+        (activity.Place, activity.Wanted, activity.Intent) = (place, null, null);
+        if (Rows is [.., var last] && last.Who == activity && last.Place == place) return;
+        Add(new(activity, place));
+        FoldLoop();
+    }
+
+    public void Suspend(Activity activity)
+    {
+        activity.Suspend();
+        _suspended.Add(activity);
+    }
+
+    public void Resume(Activity activity, object operation)
+    {
+        activity.Resume(operation);
+        _suspended.Remove(activity);
+        activity.IsOvertaken = true;
+        Turn(activity);
+    }
+
+    /// <summary>Coyote is about to choose. Whether it has switched shows with the next note.</summary>
+    public void Step(object operation, bool canGoOn, bool hasEnded)
+    {
+        if (HasEnded) return;
+        _lines = 0;
+        if (ActiveOn(operation) is { } activity)
+        {
+            Turn(activity);
+            if (!hasEnded) _atStep = (activity, canGoOn);
+        }
+        if (hasEnded) _onOperation.Remove(operation);
+    }
+
+    public void Expire(Place place, TimeSpan time, Passing reason)
+    {
+        Overtake();
+        HasStalled |= reason == Passing.Stall;
+        var when = time.TotalSeconds < 1 ? $"{time.TotalMilliseconds} ms"
+            : time.TotalMinutes < 2 ? FormattableString.Invariant($"{time.TotalSeconds} s") : $"{time}";
+        var how = reason switch { Passing.Stall => ", in a stall", Passing.Spin => ", while tasks spin", _ => "" };
+        Add(new(null, place, $"expires at {when}{how}"));
+    }
+
+    /// <summary>Anyone may release a semaphore, which then counts for its oldest holder.</summary>
+    public void Release(object gate, Activity by, int count)
+    {
+        var held = Holds.FindAll(hold => hold.Gate == gate && hold.IsTaken);
+        foreach (var hold in held.OrderBy(hold => hold.Holder.Owner != by.Owner).Take(count)) Holds.Remove(hold);
+    }
+
+    public void End(Func<object, bool> hasEnded)
+    {
+        if (_atStep is { CanGoOn: false }) Overtake();
+        HasEnded = true;
+        var blocked = _onOperation.Where(on => !hasEnded(on.Key) && on.Value.Operation == on.Key);
+        Unfinished.AddRange(_suspended.Concat(blocked.Select(on => on.Value)).GroupBy(activity => activity.Owner)
+            .OrderBy(task => task.Key.Number).Select(task => task.MaxBy(activity => activity.Number)!));
+    }
+
+    private Activity? ActiveOn(object operation) =>
+        _onOperation.GetValueOrDefault(operation) is { IsSuspended: false, Callee: null, Place.File: not null } activity
+            && activity.Operation == operation ? activity : null;
+
+    private void Overtake()
+    {
+        if (_atStep is not var (who, canGoOn)) return;
+        (_atStep, who.IsOvertaken) = (null, true);
+        var remark = !canGoOn ? "waits" : who.Intent is null ? "interrupted" : $"interrupted before it {who.Intent}";
+        if (Rows is [.., var last] && last.Who == who && last.Place == who.Place) Rows.RemoveAt(Rows.Count - 1);
+        Add(new(who, who.Place, remark));
+    }
+
+    /// <summary>Drops the last rows if they only repeat those before them.</summary>
+    private void FoldLoop()
+    {
+        for (var length = 2; length <= Math.Min(LongestLoop, Rows.Count / 2); length++)
+        {
+            var same = 0;
+            while (same < length && Repeats(Rows[^(same + 1)], Rows[^(same + 1 + length)])) same++;
+            if (same < length) continue;
+            Rows.RemoveRange(Rows.Count - length, length);
+            Rows[^1] = Rows[^1] with { Remark = Loops };
+            return;
+        }
+
+        static bool Repeats(Row row, Row earlier) => row.Place.Line == earlier.Place.Line && row.Remark is null
+            && earlier.Remark is null or Loops && row.Who?.Owner == earlier.Who?.Owner && row.Place == earlier.Place;
+    }
+
+    private void Add(Row row)
+    {
+        if (Rows.Count == MostRows) Rows.RemoveRange(MostRows / 4, MostRows / 2);
+        if (row.Place.File is not null) Rows.Add(row);
+    }
+}

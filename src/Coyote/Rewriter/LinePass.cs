@@ -1,0 +1,101 @@
+using Mono.Cecil;
+using Mono.Cecil.Cil;
+using Mono.Cecil.Rocks;
+using Reference.Coyote.Reports;
+using Reference.Coyote.Runs;
+using static Mono.Cecil.Cil.Instruction;
+
+namespace Reference.Coyote.Rewriter;
+
+/// <summary>Makes one method tell <see cref="Notes"/> its source lines, and the tasks that it starts and awaits.
+/// </summary>
+internal sealed class LinePass(MethodBody body, ReplacementTable replacements)
+{
+    private readonly MethodDefinition _method = body.Method;
+
+    private bool IsAutomaticProperty => (_method.IsGetter || _method.IsSetter)
+        && _method.CustomAttributes.Any(attribute => attribute.AttributeType.Name == "CompilerGeneratedAttribute");
+
+    private bool IsAsyncBody => _method.Name == "MoveNext"
+        && _method.DeclaringType.Interfaces.Any(it => it.InterfaceType.Name == "IAsyncStateMachine");
+
+    public void Run()
+    {
+        if (_method is { IsConstructor: true, IsStatic: true } || IsAutomaticProperty) return;
+        var points = _method.DebugInformation.GetSequencePointMapping();
+        body.SimplifyMacros();
+        var locks = LockStatements.In(body, points);
+        Place line = default;
+        foreach (var instruction in body.Instructions.ToArray())
+        {
+            var begins = points.TryGetValue(instruction, out var point) && !point.IsHidden && !IsBrace(point);
+            if (point is not null) line = begins ? new(point.Document.Url, point.StartLine) : default;
+            if (locks.TryGetValue(instruction, out var statement)) (begins, line) = (true, statement);
+            if (instruction is { OpCode.FlowControl: FlowControl.Call, Operand: MethodReference call }
+                && instruction.Previous?.OpCode != OpCodes.Tail)
+            {
+                body.Append(instruction, After(call));
+                if (line != default && MayRunLines(call)) body.Append(instruction, At(line, nameof(Notes.Back)));
+                if (Before(call) is [_, ..] before) body.Prepend(instruction, before);
+            }
+
+            // Constructors would fill the report with initializers, so they appear only where they are interrupted.
+            if (begins && !_method.IsConstructor) body.Prepend(instruction, At(line, nameof(Notes.Line)));
+            else if (begins) body.Prepend(instruction, At(line, nameof(Notes.Back)));
+        }
+        if (IsAsyncBody) body.Instructions.Insert(0, Note(nameof(Notes.Enters)));
+        body.OptimizeMacros();
+    }
+
+    private static bool IsBrace(SequencePoint point) =>
+        point.StartLine == point.EndLine && point.EndColumn - point.StartColumn == 1;
+
+    private static bool MayRunLines(MethodReference call) => call.Name is "Invoke" or "MoveNext"
+        || call.DeclaringType.Namespace == "System.Linq"
+        || !call.DeclaringType.FullName.StartsWith("System.", StringComparison.Ordinal);
+
+    private Instruction[] Before(MethodReference call) => (OwnerOf(call), call.Name) switch
+    {
+        ("builder", "Start" or "MoveNext") => [Note(nameof(Notes.CallsAsync))],
+        ("builder", "AwaitOnCompleted" or "AwaitUnsafeOnCompleted") => [Note(nameof(Notes.Suspends))],
+        ("builder", "SetResult" or "SetException") => [Note(nameof(Notes.Leaves))],
+        ("Task", "Run") or ("TaskFactory", "StartNew") => [Note(nameof(Notes.Spawns))],
+        ("Task", "GetAwaiter" or "get_Result" or "Wait") when !call.HasParameters => WantsTarget(),
+        ("Task", "ConfigureAwait") when body.AddVariable(call.Parameters[0].ParameterType) is var option =>
+            [Create(OpCodes.Stloc, option), .. WantsTarget(), Create(OpCodes.Ldloc, option)],
+        ("Thread", "Join") => [Create(OpCodes.Ldstr, "a thread"), Note(nameof(Notes.Wants))],
+        ("WaitHandle", "WaitOne" or "WaitAll" or "WaitAny") =>
+            [Create(OpCodes.Ldstr, "an event"), Note(nameof(Notes.Wants))],
+        _ => [],
+    };
+
+    private Instruction[] After(MethodReference call) => (OwnerOf(call), call.Name) switch
+    {
+        _ when call.ReturnType.Name is not ("Task" or "Task`1") => [],
+        ("builder", "get_Task") => [Create(OpCodes.Dup), Note(nameof(Notes.CalledAsync))],
+        ("Task", "Run") or ("TaskFactory", "StartNew") => [Create(OpCodes.Dup), Note(nameof(Notes.Spawned))],
+        ("TaskCompletionSource", _) => Promises("a TaskCompletionSource"),
+        ("ChannelReader", _) => Promises("the end of a channel"),
+        ("Task" or "Parallel", _) => Promises(CollectionCalls.NameOf(call)),
+        _ => [],
+    };
+
+    private static string? OwnerOf(MethodReference call) => call.DeclaringType.Namespace switch
+    {
+        "System.Runtime.CompilerServices" when call.DeclaringType.Name.Contains("MethodBuilder") => "builder",
+        "System.Threading" or "System.Threading.Tasks" or "System.Threading.Channels" =>
+            call.DeclaringType.Name.Split('`')[0],
+        _ => null,
+    };
+
+    private Instruction[] WantsTarget() => [Create(OpCodes.Dup), Note(nameof(Notes.Wants))];
+
+    private Instruction[] Promises(string cause) =>
+        [Create(OpCodes.Dup), Create(OpCodes.Ldstr, cause), Note(nameof(Notes.Promises))];
+
+    private Instruction[] At(Place line, string note) =>
+        [Create(OpCodes.Ldstr, line.File), Create(OpCodes.Ldc_I4, line.Line), Note(note)];
+
+    private Instruction Note(string name) =>
+        Create(OpCodes.Call, _method.Module.ImportReference(replacements.MethodOf(typeof(Notes), name)));
+}

@@ -1,0 +1,142 @@
+using System.Collections;
+using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Reports;
+using static Reference.Coyote.Runs.Internals;
+
+namespace Reference.Coyote.Runs;
+
+/// <summary>The virtual time of one run. An operation of its own moves it from timer to timer, whenever all others wait
+/// or the <see cref="Runs.Pace"/> allows it.</summary>
+internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, DateTimeOffset start) : TimeProvider
+{
+    public static readonly DateTimeOffset FixedStart = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    private const int PollsPerStep = 64, MostOperations = 64;
+
+    /// <summary>Code often takes a timestamp of zero for "never".</summary>
+    private static readonly TimeSpan UptimeAtStart = TimeSpan.FromDays(1);
+
+    private readonly List<VirtualTimer> _timers = [];
+    private readonly IDictionary _operations = OperationsOf(runtime);
+    private int _polls;
+
+    public static Clock? Current => Run.Current?.Clock;
+
+    public Pace Pace => pace;
+
+    public TimeSpan Now { get; private set; }
+
+    public TimeSpan Uptime => UptimeAtStart + Read();
+
+    public ulong? OperationId { get; private set; }
+
+    /// <summary>Whether the run would have been another without the clock.</summary>
+    public bool IsUsed { get; private set; }
+
+    private bool AllWait => !_operations.Values.Cast<object>().Any(it => IdOf(it) != OperationId && CanGoOn(it));
+
+    /// <summary>Returns the caller's clock for a call whose behaviour depends on there being one.</summary>
+    public static Clock? Use()
+    {
+        Current?.IsUsed = true;
+        return Current;
+    }
+
+    public override DateTimeOffset GetUtcNow() => start + Read();
+
+    public override long GetTimestamp() => (long)((Int128)Uptime.Ticks * TimestampFrequency / TimeSpan.TicksPerSecond);
+
+    public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
+    {
+        ArgumentNullException.ThrowIfNull(callback);
+        var timer = new VirtualTimer(this, () => callback(state));
+        timer.Change(dueTime, period);
+        return timer;
+    }
+
+    /// <summary>Lets the clock move in a loop that only asks whether the time is up.</summary>
+    public void Poll()
+    {
+        if (_timers.Count == 0 || ++_polls % PollsPerStep != 0 || IsInsideCoyote) return;
+        pace.Spend(Pace.OfOperation);
+        Operation.ScheduleNext();
+    }
+
+    public void Add(VirtualTimer timer)
+    {
+        // A timer in a static field outlives its run.
+        if (Current != this) return;
+        timer.Place = Notes.Caller?.Place ?? default;
+        _timers.Add(timer);
+        Start();
+    }
+
+    public void Remove(VirtualTimer timer)
+    {
+        if (Current == this) _timers.Remove(timer);
+    }
+
+    private TimeSpan Read()
+    {
+        pace.Read();
+        if (pace.Stride is null || IsInsideCoyote || Current != this) return Now;
+        Start();
+        Operation.ScheduleNext();
+        return Now;
+    }
+
+    private void Start()
+    {
+        if (OperationId is not null) return;
+        OperationId = (ulong)NextIdOf(runtime);
+        Spawn(() =>
+        {
+            while (true)
+            {
+                PauseUntil(() => NextMove() is not null);
+                if (NextMove() is var (time, reason)) Move(time, reason);
+                Operation.ScheduleNext();
+            }
+        });
+    }
+
+    private (TimeSpan Time, Passing Reason)? NextMove()
+    {
+        _timers.RemoveAll(timer => timer.IsDisposed);
+        var next = _timers.MinBy(timer => (timer.Due, timer.SetAt != Now));
+        if (next?.Due == Now) return (Now, Passing.None);
+        if (next is not null && AllWait) return (next.Due, Passing.Rest);
+        if (Now + pace.Stride is { } time && !(next?.Due < time)) return (time, Passing.Spin);
+        if (next is null) return null;
+        if (pace.IsOutOfPatience) return (next.Due, Passing.Spin);
+        return pace.MayStallUntil(next.Due, isNew: next.SetAt == Now) ? (next.Due, Passing.Stall) : null;
+    }
+
+    private void Move(TimeSpan time, Passing reason)
+    {
+        Now = time;
+        if (reason == Passing.Rest) pace.Rested(time);
+        if (reason == Passing.Spin) pace.Spun(time);
+        ForgetEndedOperations();
+        foreach (var timer in _timers.FindAll(timer => timer.Due == time))
+        {
+            story.Expire(timer.Place, time, reason);
+            if (timer.Expire() is { } callback) Spawn(callback);
+        }
+    }
+
+    /// <summary>Coyote looks at all operations in each step, so each tick would make a run slower.</summary>
+    private void ForgetEndedOperations()
+    {
+        if (_operations.Count < MostOperations) return;
+        foreach (var operation in _operations.Values.Cast<object>().ToList())
+            if (operation.GetType() == OperationType && HasEnded(operation)) _operations.Remove(IdOf(operation));
+    }
+
+    private void Spawn(Action action)
+    {
+        SchedulingPoint.Suppress();
+        Schedule(runtime, action);
+        SchedulingPoint.Resume();
+    }
+}

@@ -1,0 +1,89 @@
+using System.Collections;
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Microsoft.Coyote;
+using Microsoft.Coyote.Runtime;
+
+namespace Reference.Coyote.Runs;
+
+/// <summary>What Coyote keeps to itself about a run and its <i>operations</i>. An operation is one thread: the body of
+/// a task, or what follows an <c>await</c>.</summary>
+internal static class Internals
+{
+    private const string Runtime = "Microsoft.Coyote.Runtime.CoyoteRuntime, Microsoft.Coyote";
+    private const string Op = "Microsoft.Coyote.Runtime.ControlledOperation, Microsoft.Coyote";
+    private const BindingFlags Any =
+        BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
+    private const int PausedOnDelay = 3, Completed = 7;
+
+    public static readonly Type OperationType = Type.GetType(Op, throwOnError: true)!;
+
+    private static readonly FieldInfo Status = OperationType.GetField("Status", Any)!;
+    private static readonly FieldInfo Executing = Type.GetType(Runtime)!.GetField("ExecutingOperation", Any)!;
+
+    public static object? OperationOfThread => Executing.GetValue(null);
+
+    /// <summary>True while Coyote evaluates the condition on which a task waits.</summary>
+    public static bool IsInsideCoyote => IsSynchronized(null);
+
+    public static object? Member(object owner, string name) => owner.GetType().GetField(name, Any) is { } field
+        ? field.GetValue(owner)
+        : owner.GetType().GetProperty(name, Any)!.GetValue(owner);
+
+    public static IDictionary OperationsOf(ICoyoteRuntime runtime) => (IDictionary)Member(runtime, "OperationMap")!;
+
+    public static bool HasEnded(object operation) => (int)Status.GetValue(operation)! == Completed;
+
+    public static bool CanGoOn(object operation) =>
+        TryEnable(operation) || (IsPaused(operation) && (int)Status.GetValue(operation)! == PausedOnDelay);
+
+    /// <summary>Blocks the caller. Coyote ends every pause when the run is over, and then this throws.</summary>
+    public static void PauseUntil(Func<bool> condition)
+    {
+        Operation.PauseUntil(condition);
+        if (!IsRunning(RuntimeProvider.Current)) throw new ThreadInterruptedException();
+    }
+
+    /// <summary>Tells Coyote that only code under its control completes the task.</summary>
+    public static TTask Adopt<TTask>(TTask task) where TTask : Task
+    {
+        RegisterKnownControlledTask(RuntimeProvider.Current, task);
+        return task;
+    }
+
+    public static bool IsRunning(ICoyoteRuntime runtime) => (bool)Member(runtime, "IsRunning")!;
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Id")]
+    public static extern ulong IdOf([UnsafeAccessorType(Op)] object operation);
+
+    /// <summary>A hash of who started the operation. Unlike its id, this mostly stays if the order changes.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_SequenceId")]
+    public static extern ulong DescentOf([UnsafeAccessorType(Op)] object operation);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "GetOperationExecutingOnThread")]
+    [return: UnsafeAccessorType(Op)]
+    public static extern object? OperationOn([UnsafeAccessorType(Runtime)] object runtime, Thread thread);
+
+    /// <summary>Starts an operation. An exception in it fails the run.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    public static extern void Schedule(
+        [UnsafeAccessorType(Runtime)] object runtime, Action action, Action? before = null, Action? after = null);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "OperationIdCounter")]
+    public static extern ref long NextIdOf([UnsafeAccessorType(Runtime)] object runtime);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "Configuration")]
+    public static extern ref Configuration ConfigurationOf([UnsafeAccessorType(Runtime)] object runtime);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern void RegisterKnownControlledTask([UnsafeAccessorType(Runtime)] object runtime, Task task);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method)]
+    private static extern bool TryEnable([UnsafeAccessorType(Op)] object operation);
+
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_IsPaused")]
+    public static extern bool IsPaused([UnsafeAccessorType(Op)] object operation);
+
+    [UnsafeAccessor(UnsafeAccessorKind.StaticMethod, Name = "get_IsExecutionSynchronized")]
+    private static extern bool IsSynchronized([UnsafeAccessorType(Runtime)] object? type);
+}

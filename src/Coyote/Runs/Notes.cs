@@ -1,0 +1,98 @@
+using Reference.Coyote.Reports;
+
+namespace Reference.Coyote.Runs;
+
+/// <summary>Rewritten code and the replacements tell the run's <see cref="Story"/> here what they do. No note is a
+/// step, so none changes the order.</summary>
+internal static class Notes
+{
+    [ThreadStatic] public static bool IsTimerThread;
+
+    /// <summary>This follows an async method across its awaits, and .NET restores the caller's on return.</summary>
+    private static readonly AsyncLocal<Activity?> Flowing = new();
+
+    [ThreadStatic] private static Activity? _callerOfAsync;
+    [ThreadStatic] private static object? _operation;
+
+    public static Activity? Caller
+    {
+        get
+        {
+            if (Story is not { } story) return null;
+            if (Flowing.Value is not { IsSuspended: false } activity || activity.Operation != Operation)
+                Flowing.Value = activity = story.Begin(Operation, Internals.IdOf(Operation), IsTimerThread);
+            story.Turn(activity);
+            return activity;
+        }
+    }
+
+    private static Story? Story =>
+        Run.Current is { Story: { HasEnded: false } story } && !Internals.IsInsideCoyote ? story : null;
+
+    private static object Operation => _operation ??= Internals.OperationOfThread!;
+
+    public static void Line(string file, int line)
+    {
+        if (Caller is { } caller) Story?.Reach(caller, new(file, line));
+    }
+
+    /// <summary>A call has returned to this line.</summary>
+    public static void Back(string file, int line) => Caller?.Place = new(file, line);
+
+    /// <summary>Says what the caller is about to do, in case it is interrupted first.</summary>
+    public static void Intends(string? action) => Caller?.Intent = action;
+
+    public static void CallsAsync() => _callerOfAsync = Caller;
+
+    /// <summary>An async method starts or resumes.</summary>
+    public static void Enters()
+    {
+        if (Story is not { } story) return;
+        if (_callerOfAsync is { } caller) (Flowing.Value, _callerOfAsync) = (story.Call(caller), null);
+        else if (Flowing.Value is { IsSuspended: true } activity) story.Resume(activity, Operation);
+    }
+
+    public static void Suspends()
+    {
+        if (Caller is { } caller) Story?.Suspend(caller);
+    }
+
+    public static void Leaves() => Caller?.Place = default;
+
+    public static void Spawns() => Caller?.Spawned = (ulong)Internals.NextIdOf(Run.Current!.Runtime);
+
+    public static void Spawned(Task task) => Promises(task, Caller?.Spawned);
+
+    public static void CalledAsync(Task task) => Promises(task, Caller?.Callee);
+
+    /// <summary>Says what completes a task, unless that is known: see <see cref="Activity.Wanted"/>.</summary>
+    public static void Promises(Task? task, object? cause)
+    {
+        if (task is not { IsCompleted: false } || cause is null || Caller is not { } caller) return;
+        Story?.Causes.TryAdd(task, cause);
+        caller.Wanted = task;
+    }
+
+    public static TTask Combines<TTask>(TTask task, IEnumerable<Task> parts, bool needsAll = true) where TTask : Task
+    {
+        Caller?.LeaveCallee();
+        Promises(task, new Combination(parts, needsAll));
+        return task;
+    }
+
+    public static void Wants(object? wanted) => Caller?.Wanted = wanted;
+
+    /// <param name="gate">A lock or a semaphore.</param>
+    /// <param name="taking">The asynchronous wait that must succeed first.</param>
+    public static void Takes(object gate, Task? taking = null)
+    {
+        if (Caller is not { } caller) return;
+        Story?.Holds.Add(new(gate, caller, caller.Place, taking));
+        (caller.Intent, caller.Wanted) = (null, taking);
+    }
+
+    public static void Releases(object gate, int count = 1)
+    {
+        if (Caller is { } caller) Story?.Release(gate, caller, count);
+    }
+}

@@ -1,0 +1,74 @@
+using System.Text.RegularExpressions;
+using Microsoft.Coyote;
+
+namespace Reference.Coyote.Runs;
+
+/// <summary>All that decides a run. Its text is the value of <c>COYOTE_REPLAY</c>.</summary>
+/// <remarks>Both strategies remember nothing of earlier runs. <c>random</c> picks any task at each step.
+/// <c>probabilistic</c> mostly stays with one, and so lets it get far ahead.</remarks>
+internal sealed partial record Plan(string Strategy, uint Seed)
+{
+    private const string Random = "random", Probabilistic = "probabilistic";
+
+    /// <summary>Runs with a higher seed also switch tasks at accesses to memory and collections. The others switch only
+    /// where code synchronizes, so they have fewer orders, and are likelier to hit a rare one among them.</summary>
+    private const uint LastCoarseSeed = 1_000_000;
+
+    /// <summary>Without our clock, delays and timeouts are Coyote's own, which saved names rely on.</summary>
+    public bool HasClock { get; init; } = true;
+
+    /// <summary>Whether an earlier run has shown that the test spins while it waits for the time.</summary>
+    public bool Spins { get; init; }
+
+    /// <summary>The seed that decides where long loops switch, unless the strategy draws it.</summary>
+    public int? Dice { get; init; }
+
+    /// <summary>If set, these take the place of the strategy.</summary>
+    public IReadOnlyList<Detour>? Detours { get; init; }
+
+    public bool LooksForRaces => Seed > LastCoarseSeed;
+
+    /// <summary>If every run stalled, hardly any would finish its work within a short timeout.</summary>
+    public bool Stalls => Seed % 2 == 1;
+
+    /// <summary>Divides the runs into series with consecutive seeds.</summary>
+    public static IEnumerable<(Plan First, uint Runs)> SeriesOf(uint runs) => new (Plan, uint Runs)[]
+    {
+        (new(Random, LastCoarseSeed + 1), (runs + 3) / 4),
+        (new(Random, 1), (runs + 1) / 4),
+        (new(Probabilistic, LastCoarseSeed + 1), (runs + 2) / 4),
+        (new(Probabilistic, 1), runs / 4),
+    }.Where(series => series.Runs > 0);
+
+    public static Plan Parse(string name)
+    {
+        var parts = Name().Match(name).Groups;
+        var dice = 0;
+        if (!uint.TryParse(parts["seed"].Value, out var seed)
+            || (parts["dice"].Success && !int.TryParse(parts["dice"].Value, out dice)))
+        {
+            throw new InvalidOperationException($"COYOTE_REPLAY is '{name}', which names no run. "
+                + $"Copy it from the failure, as in {Random}:12 or {Probabilistic}:7.");
+        }
+        var detours = parts["step"].Captures.Zip(parts["to"].Captures,
+            (step, to) => new Detour(int.Parse(step.Value), ulong.Parse(to.Value)));
+        return new(parts["strategy"].Value, seed)
+        {
+            HasClock = parts["time"].Success,
+            Spins = parts["time"].Value == "spin",
+            Dice = parts["dice"].Success ? dice : null,
+            Detours = parts["short"].Success ? [.. detours] : null,
+        };
+    }
+
+    public override string ToString() => $"{Strategy}:{Seed}" + (!HasClock ? "" : Spins ? ":spin" : ":clock")
+        + (Detours is null ? "" : $":short{Dice}{string.Concat(Detours.Select(it => $"-{it.Step}.{it.To}"))}");
+
+    public Configuration ApplyTo(Configuration configuration, uint runs) =>
+        (Strategy == Random ? configuration.WithRandomStrategy() : configuration.WithProbabilisticStrategy())
+        .WithRandomGeneratorSeed(Seed).WithTestingIterations(runs).WithTestIterationsRunToCompletion(false);
+
+    [GeneratedRegex("^(?<strategy>random|probabilistic):(?<seed>[0-9]+)(:(?<time>clock|spin))?"
+        + @"(?<short>:short(?<dice>[0-9]+)?(-(?<step>[0-9]{1,9})\.(?<to>[0-9]{1,9}))*)?$")]
+    private static partial Regex Name();
+}

@@ -1,0 +1,101 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Coyote;
+using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Reports;
+using static Reference.Coyote.Runs.Internals;
+
+namespace Reference.Coyote.Runs;
+
+/// <summary>One run of a test. Only one of its threads runs at a time, so its parts need no locks.</summary>
+internal sealed class Run
+{
+    private static readonly ConditionalWeakTable<Configuration, Func<ICoyoteRuntime, Run>> Starters = [];
+    private static readonly ConditionalWeakTable<ICoyoteRuntime, Run> Started = [];
+
+    // Coyote gives each operation a new thread, so a thread belongs to one run, or to none, for all its life.
+    [ThreadStatic] private static Run? _ofThread;
+    [ThreadStatic] private static bool _isThreadKnown;
+
+    private readonly Plan _plan;
+    private int? _dice;
+
+    public Run(ICoyoteRuntime runtime, Plan plan, TimeSpan longestStall, Story story)
+    {
+        (Runtime, _plan, Route, Story) = (runtime, plan, new(plan.Detours), story);
+
+        // Beside threads that Coyote doesn't control, nobody knows when all tasks wait.
+        if (plan.HasClock && !IsSet("IsPartiallyControlledConcurrencyAllowed"))
+        {
+            Clock = new(runtime, Story, new(plan.Stalls ? longestStall : default, plan.Spins),
+                IsSet("IsPartiallyControlledDataNondeterminismAllowed") ? DateTimeOffset.UtcNow : Clock.FixedStart);
+        }
+        runtime.OnFailure += failure => Fail(failure.Message);
+
+        bool IsSet(string setting) => Member(ConfigurationOf(runtime), setting) is true;
+    }
+
+    public static Run? Current => _isThreadKnown ? _ofThread : Find();
+
+    public ICoyoteRuntime Runtime { get; }
+
+    public Route Route { get; }
+
+    public Story Story { get; }
+
+    public Clock? Clock { get; }
+
+    /// <summary>Null unless the run has failed, and its story is complete.</summary>
+    public string? Report { get; private set; }
+
+    /// <summary>The plan that repeats this run.</summary>
+    public Plan Plan => _plan with
+    {
+        HasClock = Clock is { IsUsed: true },
+        Dice = _plan.Detours is null ? null : _dice,
+        Detours = _plan.Detours is null ? null : Route.Detours,
+    };
+
+    public static void StartWith(Configuration configuration, Func<ICoyoteRuntime, Run> start) =>
+        Starters.Add(configuration, start);
+
+    public Plan With(IReadOnlyList<Detour> detours) => _plan with { Dice = _dice, Detours = detours };
+
+    public int DrawDice()
+    {
+        var drawn = Runtime.RandomInteger(int.MaxValue);
+        return _dice ??= _plan.Dice ?? drawn;
+    }
+
+    /// <inheritdoc cref="Route.Choose"/>
+    public object? Step(IEnumerable<object> enabled, object current)
+    {
+        Story.Step(current, canGoOn: enabled.Contains(current), HasEnded(current));
+        Clock?.Pace.Spend(HasEnded(current) ? Pace.OfOperation : Pace.OfStep);
+        return Route.Choose(enabled, current, Clock?.OperationId);
+    }
+
+    /// <summary>Writes the report at once, because Coyote then unwinds the tasks, which frees their locks.</summary>
+    private void Fail(string bug)
+    {
+        if (OperationOfThread is { } operation)
+        {
+            Route.Arrive(operation);
+            Story.Step(operation, canGoOn: !IsPaused(operation), HasEnded(operation));
+        }
+        if (Story.HasEnded) return;
+        Story.End(HasEnded);
+        Report = new Report(Story).Of(bug);
+    }
+
+    private static Run? Find()
+    {
+        _isThreadKnown = true;
+        if (OperationOfThread is null) return null;
+        var runtime = RuntimeProvider.Current;
+        if (!Started.TryGetValue(runtime, out _ofThread) && IsRunning(runtime)
+            && $"{Member(runtime, "SchedulingPolicy")}" == "Interleaving"
+            && Starters.TryGetValue(ConfigurationOf(runtime), out var start))
+            Started.Add(runtime, _ofThread = start(runtime));
+        return _ofThread;
+    }
+}

@@ -1,0 +1,99 @@
+using System.Text.RegularExpressions;
+using Microsoft.Coyote;
+using Microsoft.Coyote.Logging;
+using Microsoft.Coyote.SystematicTesting;
+using Reference.Coyote.Races;
+using Reference.Coyote.Runs;
+
+namespace Reference.Coyote;
+
+/// <summary>A failed run, with Coyote's words for its bug.</summary>
+internal sealed record Failure(Plan Plan, string Bug, Run? Run)
+{
+    /// <summary>What stays of a bug in another order: its first line without numbers, and where it was thrown.
+    /// </summary>
+    public string Kind => Bug.StartsWith("Deadlock", StringComparison.Ordinal) ? "Deadlock"
+        : Regex.Replace(Bug.Split('\n')[0], @"\d+", "") + Regex.Match(Bug, @":line \d+").Value;
+
+    public bool IsUncontrolled => Regex.IsMatch(Bug, "^Potential deadlock|is not intercepted and controlled");
+}
+
+/// <summary>Looks for a run of one test that fails, and then for a simpler one.</summary>
+internal sealed class Search(Action<Configuration>? configure, Func<Configuration, TestingEngine> create)
+{
+    /// <summary>Coyote calls a run hung if it takes no step for this long. Its default of a second fails correct tests
+    /// on a busy machine.</summary>
+    private const uint HangTimeoutMs = 30_000;
+
+    private const int ShrinkingRuns = 200, ShrinkingSteps = 50_000, SpareSteps = 200, LinesWhileSearching = 2000;
+
+    private static readonly int[] Shifts = [1, -1, 2, -2, 3, 4];
+
+    private Run? _last;
+
+    public Failure? Sample(uint runs) => Plan.SeriesOf(runs)
+        .Select(series => Try(series.First, series.Runs)).FirstOrDefault(failure => failure is not null);
+
+    /// <summary>Goes on to runs with fewer detours, as long as the same bug remains.</summary>
+    public Failure Shrink(Failure failure)
+    {
+        if (failure is not { Run: { } best, IsUncontrolled: false }) return failure;
+        if (failure.Bug.StartsWith("Scheduling steps bound", StringComparison.Ordinal)) return failure;
+
+        var candidates = Simpler(best.Route.Detours).GetEnumerator();
+        for (int runs = 0, steps = 0; runs < ShrinkingRuns && steps < ShrinkingSteps && candidates.MoveNext(); runs++)
+        {
+            var other = Try(best.With(candidates.Current), mostSteps: (uint)(2 * best.Route.Steps + SpareSteps));
+            steps += _last?.Route.Steps ?? 0;
+            if (other is { IsUncontrolled: true }) break;
+            if (other?.Kind == failure.Kind && other.Run is { } run
+                && run.Route.Detours.Count < best.Route.Detours.Count)
+                (failure, best, candidates) = (other, run, Simpler(run.Route.Detours).GetEnumerator());
+        }
+        return failure;
+    }
+
+    public Failure? Replay(Plan plan) => Try(plan, mostLines: long.MaxValue);
+
+    /// <summary>Repeats a run that was too long to be recorded during the search.</summary>
+    public Failure WithReport(Failure failure) =>
+        failure is { Run.Report: null, IsUncontrolled: false } && Replay(failure.Plan) is { } again
+            && again.Kind == failure.Kind ? again : failure;
+
+    /// <summary>Leaves out ever smaller groups of detours, and then lets one take the place of two.</summary>
+    private static IEnumerable<Detour[]> Simpler(List<Detour> detours)
+    {
+        for (var size = detours.Count; size > 0; size = size == 3 ? 2 : size / 2)
+            for (var end = detours.Count; end >= size; end -= size > 2 ? size : 1)
+                yield return [.. detours[..(end - size)], .. detours[end..]];
+        for (var at = 0; at + 1 < detours.Count; at++)
+            foreach (var steps in Shifts)
+                yield return [.. detours[..at], detours[at].Shifted(steps), .. detours[(at + 2)..]];
+    }
+
+    private Failure? Try(Plan first, uint runs = 1, uint? mostSteps = null, long mostLines = LinesWhileSearching)
+    {
+        var configuration = Strict().WithMemoryAccessRaceCheckingEnabled(first.LooksForRaces);
+        configure?.Invoke(configuration);
+        if (mostSteps is { } most) configuration.WithMaxSchedulingSteps(most, most);
+        Accesses.Enable(configuration, first.LooksForRaces);
+
+        var (plan, stall) = (first, ClockSettings.LongestStallOf(configuration));
+        Run.StartWith(configuration, runtime => _last = new(runtime, plan, stall, new(mostLines)));
+        using var engine = create(first.ApplyTo(configuration, runs));
+        Steering.Install(engine);
+        if (configuration.VerbosityLevel <= VerbosityLevel.Error
+            && Internals.Member(configuration, "IsConsoleLoggingEnabled") is false)
+            engine.SetLogger(new TextWriterLogger(TextWriter.Null, VerbosityLevel.None));
+        engine.RegisterStartIterationCallBack(index => (plan, _last) =
+            (first with { Seed = first.Seed + index, Spins = first.Spins || _last?.Clock?.Pace.Spins == true }, null));
+        engine.Run();
+        return engine.TestReport.BugReports.FirstOrDefault() is { } bug ? new(_last?.Plan ?? plan, bug, _last) : null;
+    }
+
+    /// <summary>By default, Coyote lets a run pass that it couldn't control or that didn't end.</summary>
+    private static Configuration Strict() => Configuration.Create()
+        .WithPartiallyControlledConcurrencyAllowed(false).WithPartiallyControlledDataNondeterminismAllowed(false)
+        .WithSystematicFuzzingFallbackEnabled(false).WithFailureOnMaxStepsBoundEnabled()
+        .WithDeadlockTimeout(HangTimeoutMs).WithTelemetryEnabled(false).WithTraceAnalysisEnabled(false);
+}

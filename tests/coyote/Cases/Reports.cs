@@ -1,0 +1,59 @@
+using Bank;
+
+namespace Cases;
+
+public class Reports
+{
+    private static readonly object First = new(), Second = new();
+
+    [Fact]
+    public void Of_a_long_run_with_many_switches_only_the_one_that_matters_remains()
+    {
+        var report = Explains(async () =>
+        {
+            var account = new Account();
+            for (var line = 0; line < 5000; line++) Assert.Equal(0, account.Balance);
+            await Twice(() =>
+            {
+                for (var deposit = 0; deposit < 20; deposit++) account.DepositInTwoSteps();
+            });
+            Assert.Equal(40, account.Balance);
+        }, @"Account.cs:\d+ +lock \(_lock\) Balance = seen \+ 1;");
+        Assert.Single(report.Split('\n'), line => line.Contains("<- interrupted"));
+    }
+
+    [Fact]
+    public void A_deadlock_names_the_holders_and_leaves_static_monitors_free()
+    {
+        Explains(() => Task.WhenAll(Nested(First, Second), Nested(Second, First)),
+            @"the test waits for task \d and task \d", @"task 1 holds lock 1 .*lock \(outer\)",
+            @"task 1 waits for lock 2, held by task 2 .*lock \(inner\)", "task 2 waits for lock 1, held by task 1");
+        CoyoteTest.Run(() => Task.WhenAll(Nested(First, Second), Nested(First, Second)), runs: 8);
+
+        static Task Nested(object outer, object inner) => Task.Run(() =>
+        {
+            lock (outer)
+                lock (inner) Monitor.Pulse(inner);
+        });
+    }
+
+    [Fact]
+    public void Async_methods_that_run_side_by_side_are_tasks_of_their_own() => Explains(async () =>
+    {
+        var (gate, channel) = (new SemaphoreSlim(1), Channel.CreateBounded<int>(1));
+        await Task.WhenAll(Consume(), Produce());
+
+        async Task Consume()
+        {
+            await gate.WaitAsync();
+            await foreach (var item in channel.Reader.ReadAllAsync()) gate.Release();
+        }
+
+        async Task Produce()
+        {
+            await gate.WaitAsync().ConfigureAwait(false);
+            await channel.Writer.WriteAsync(1);
+        }
+    }, "the test waits for task 1 and task 2", "task 1 holds semaphore 1",
+        "task 1 waits for an item from an empty channel", "task 2 waits for semaphore 1, held by task 1");
+}
