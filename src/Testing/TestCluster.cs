@@ -22,6 +22,8 @@ public sealed partial class TestCluster : IAsyncDisposable
     private string? _secretsFolder;
     private ClusterSecrets? _secrets;
 
+    static TestCluster() => PrecompiledCode.Load(preparesCluster: true);
+
     private TestCluster(TestClusterOptions options) => _sessions = new(_cluster = new(options));
 
     /// <summary>The addresses of all brokers, for a client's <c>bootstrap.servers</c>.</summary>

@@ -29,6 +29,10 @@ internal static class AssemblyPass
             new MethodPass(method.Body, replacements).Run();
         }
         AllowAccessToReplacements(module);
+
+        // Precompiled code no longer fits, and Cecil can write the assembly only without it.
+        if (module.Attributes.HasFlag(ModuleAttributes.ILLibrary))
+            (module.Attributes, module.Architecture) = (ModuleAttributes.ILOnly, TargetArchitecture.I386);
         module.Write(path, new WriterParameters { WriteSymbols = hasSymbols });
     }
 
