@@ -24,10 +24,15 @@ internal static class AssemblyPass
 
         foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(method => method.HasBody))
         {
+            new LinePass(method.Body, replacements).Run();
             new AccessPass(method.Body, replacements).Run();
             new MethodPass(method.Body, replacements).Run();
         }
         AllowAccessToReplacements(module);
+
+        // Precompiled code no longer fits, and Cecil can write the assembly only without it.
+        if (module.Attributes.HasFlag(ModuleAttributes.ILLibrary))
+            (module.Attributes, module.Architecture) = (ModuleAttributes.ILOnly, TargetArchitecture.I386);
         module.Write(path, new WriterParameters { WriteSymbols = hasSymbols });
     }
 
