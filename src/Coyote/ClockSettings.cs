@@ -8,8 +8,8 @@ public static class ClockSettings
 {
     private static readonly ConditionalWeakTable<Configuration, StrongBox<TimeSpan>> Stalls = [];
 
-    /// <summary>Sets how much time may pass while a task could run, which is 100 ms by default. Timers of up to this
-    /// length race with work that takes no time. With zero, only timers that are due together race.</summary>
+    /// <summary>Sets how much time may pass while a task could run. All timers and timeouts of up to this length then
+    /// race with work that takes no time. With zero, only timers that are due together race.</summary>
     public static Configuration WithLongestStall(this Configuration configuration, TimeSpan stall)
     {
         ArgumentNullException.ThrowIfNull(configuration);
@@ -18,6 +18,6 @@ public static class ClockSettings
         return configuration;
     }
 
-    internal static TimeSpan LongestStallOf(Configuration configuration) =>
-        Stalls.TryGetValue(configuration, out var stall) ? stall.Value : TimeSpan.FromMilliseconds(100);
+    internal static TimeSpan? LongestStallOf(Configuration configuration) =>
+        Stalls.TryGetValue(configuration, out var stall) ? stall.Value : null;
 }

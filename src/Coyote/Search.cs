@@ -30,9 +30,13 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     private static readonly int[] Shifts = [1, -1, 2, -2, 3, 4];
 
     private Run? _last;
+    private bool _isTimed;
+
+    static Search() => AppDomain.CurrentDomain.FirstChanceException += (_, thrown) => Notes.Throws(thrown.Exception);
 
     public Failure? Sample(uint runs) => Plan.SeriesOf(runs)
-        .Select(series => Try(series.First, series.Runs)).FirstOrDefault(failure => failure is not null);
+        .Select(series => Try(series.First, series.Runs, isSample: true))
+        .FirstOrDefault(failure => failure is not null);
 
     /// <summary>Goes on to runs with fewer detours, as long as the same bug remains.</summary>
     public Failure Shrink(Failure failure)
@@ -71,7 +75,8 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
                 yield return [.. detours[..at], detours[at].Shifted(steps), .. detours[(at + 2)..]];
     }
 
-    private Failure? Try(Plan first, uint runs = 1, uint? mostSteps = null, long mostLines = LinesWhileSearching)
+    private Failure? Try(
+        Plan first, uint runs = 1, bool isSample = false, uint? mostSteps = null, long mostLines = LinesWhileSearching)
     {
         var configuration = Strict().WithMemoryAccessRaceCheckingEnabled(first.LooksForRaces);
         configure?.Invoke(configuration);
@@ -86,9 +91,16 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
             && Internals.Member(configuration, "IsConsoleLoggingEnabled") is false)
             engine.SetLogger(new TextWriterLogger(TextWriter.Null, VerbosityLevel.None));
         engine.RegisterStartIterationCallBack(index => (plan, _last) =
-            (first with { Seed = first.Seed + index, Spins = first.Spins || _last?.Clock?.Pace.Spins == true }, null));
+            (isSample ? Informed(first with { Seed = first.Seed + index }) : first, null));
         engine.Run();
         return engine.TestReport.BugReports.FirstOrDefault() is { } bug ? new(_last?.Plan ?? plan, bug, _last) : null;
+    }
+
+    /// <summary>Adds what the runs so far have shown about the test.</summary>
+    private Plan Informed(Plan plan)
+    {
+        _isTimed |= _last?.Clock?.Stalls.IsTimed == true;
+        return plan with { IsSlow = plan.MayBeSlow && !_isTimed, Spins = _last?.Clock?.Pace.Spins ?? [] };
     }
 
     /// <summary>By default, Coyote lets a run pass that it couldn't control or that didn't end.</summary>

@@ -63,6 +63,8 @@ internal static class AsyncLoops
         public Task Start()
         {
             if (options.CancellationToken.IsCancellationRequested) return Task.FromCanceled(options.CancellationToken);
+            if (options.TaskScheduler is { } own && own != TaskScheduler.Default && own != TaskScheduler.Current)
+                Control.ReportConcurrency("System.Threading.Tasks.ParallelOptions.TaskScheduler");
             _link = options.CancellationToken.UnsafeRegister(_ => _stop.Cancel(), null);
             StartWorker(items.GetAsyncEnumerator(_stop.Token));
             return Internals.Adopt(_done.Task);

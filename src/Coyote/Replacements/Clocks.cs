@@ -71,13 +71,18 @@ internal static class TickCounts
         Clocks.For(nameof(Environment)) is Clock clock ? (long)clock.Uptime.TotalMilliseconds : Environment.TickCount64;
 }
 
-/// <summary>A stopwatch that a run starts keeps virtual timestamps in its own fields.</summary>
+/// <summary>A stopwatch that a run starts really stands still, and the clock sets it. So code that isn't
+/// rewritten, such as its <c>ToString</c>, sees the virtual time too.</summary>
 [Replaces(typeof(Stopwatch))]
 internal static class Stopwatches
 {
     private const string Name = "Diagnostics.Stopwatch";
 
     private static readonly ConditionalWeakTable<Stopwatch, Clock> Running = [];
+
+    /// <summary>When each watch showed zero. One that an earlier run has left running counts from this run's start.
+    /// </summary>
+    private static readonly ConditionalWeakTable<Clock, Dictionary<Stopwatch, long>> Origins = [];
 
     public static long GetTimestamp() => Clocks.For(Name).GetTimestamp();
 
@@ -92,37 +97,52 @@ internal static class Stopwatches
 
     public static void Restart(this Stopwatch self)
     {
-        self.Reset();
+        Reset(self);
         Start(self);
+    }
+
+    public static void Reset(this Stopwatch self)
+    {
+        Stop(self);
+        self.Reset();
     }
 
     public static void Start(this Stopwatch self)
     {
-        if (self.IsRunning) return;
-        Running.Remove(self);
-        self.Start();
-        if (Clocks.For(Name) is not Clock clock) return;
-        Running.Add(self, clock);
-        StartOf(self) = clock.GetTimestamp();
+        if (get_IsRunning(self)) return;
+        if (Clocks.For(Name) is not Clock clock) self.Start();
+        else if (Running.TryAdd(self, clock)) OriginsOn(clock)[self] = clock.StampOf(clock.Read()) - self.ElapsedTicks;
     }
 
     public static void Stop(this Stopwatch self)
     {
-        var elapsed = get_ElapsedTicks(self);
         self.Stop();
-        ElapsedOf(self) = elapsed;
+        ElapsedOf(self) = get_ElapsedTicks(self);
+        if (Running.Remove(self) && Clock.Current is { } clock) OriginsOn(clock).Remove(self);
     }
 
-    public static long get_ElapsedTicks(this Stopwatch self) => self.IsRunning && Running.TryGetValue(self, out var on)
-        ? ElapsedOf(self) + (Clock.Use() ?? on).GetTimestamp() - StartOf(self)
-        : self.ElapsedTicks;
+    public static bool get_IsRunning(this Stopwatch self) => self.IsRunning || Running.TryGetValue(self, out _);
+
+    public static long get_ElapsedTicks(this Stopwatch self)
+    {
+        if (!Running.TryGetValue(self, out _) || Clock.Use() is not { } clock) return self.ElapsedTicks;
+        var origin = OriginsOn(clock).GetValueOrDefault(self);
+        return clock.StampOf(clock.Read()) - origin;
+    }
 
     public static TimeSpan get_Elapsed(this Stopwatch self) => Stopwatch.GetElapsedTime(0, get_ElapsedTicks(self));
 
     public static long get_ElapsedMilliseconds(this Stopwatch self) => (long)get_Elapsed(self).TotalMilliseconds;
 
-    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_startTimeStamp")]
-    private static extern ref long StartOf(Stopwatch watch);
+    private static Dictionary<Stopwatch, long> OriginsOn(Clock clock) => Origins.GetValue(clock, static clock =>
+    {
+        Dictionary<Stopwatch, long> origins = [];
+        clock.Moved += () =>
+        {
+            foreach (var (watch, origin) in origins) ElapsedOf(watch) = clock.StampOf(clock.Now) - origin;
+        };
+        return origins;
+    });
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_elapsed")]
     private static extern ref long ElapsedOf(Stopwatch watch);

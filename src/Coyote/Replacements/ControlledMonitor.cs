@@ -11,10 +11,11 @@ internal sealed class ControlledMonitor
 {
     private static readonly ConditionalWeakTable<Run, ConditionalWeakTable<object, ControlledMonitor>> OfRun = [];
 
-    private readonly List<Thread> _entering = [], _waiting = [];
-    private readonly Queue<int> _pulses = [];
+    private readonly List<Thread> _entering = [];
+    private readonly List<(Thread Thread, int Ticket)> _waiting = [];
+    private readonly Queue<(int Count, int LastTicket)> _pulses = [];
     private Thread? _holder;
-    private int _depth;
+    private int _depth, _tickets;
 
     public bool IsMine => _holder == Thread.CurrentThread;
 
@@ -50,13 +51,13 @@ internal sealed class ControlledMonitor
     {
         RequireHolder();
         using var deadline = new Deadline(timeoutMs);
-        var (me, depth) = (Thread.CurrentThread, _depth);
-        _waiting.Add(me);
+        var (me, depth, ticket) = (Thread.CurrentThread, _depth, ++_tickets);
+        _waiting.Add((me, ticket));
         Release();
         Notes.Wants("Monitor.Pulse");
         deadline.Await(() => _holder == me);
 
-        var hasTimedOut = _waiting.Remove(me);
+        var hasTimedOut = _waiting.Remove((me, ticket));
         if (hasTimedOut) _entering.Add(me);
         HandOver();
         Notes.Wants(this);
@@ -73,25 +74,28 @@ internal sealed class ControlledMonitor
         RequireHolder();
         if (!Control.SwitchesAtLocks)
         {
-            Wake(count);
+            Wake(count, _tickets);
             return;
         }
-        _pulses.Enqueue(count);
+        _pulses.Enqueue((count, _tickets));
         if (_pulses.Count > 1) return;
         CoyoteTask.Run(() =>
         {
             while (_pulses.TryDequeue(out var next))
             {
                 Operation.ScheduleNext();
-                Wake(next);
+                Wake(next.Count, next.LastTicket);
             }
         });
     }
 
-    private void Wake(int count)
+    /// <summary>A pulse is only for those who waited when it was sent. But Coyote's also wakes later ones, which the
+    /// saved names without a clock rely on.</summary>
+    private void Wake(int count, int lastTicket)
     {
-        _entering.AddRange(_waiting.Take(count));
-        _waiting.RemoveRange(0, Math.Min(count, _waiting.Count));
+        var woken = _waiting.Take(count).TakeWhile(it => it.Ticket <= lastTicket || Clock.Use() is null).ToList();
+        _entering.AddRange(woken.Select(it => it.Thread));
+        _waiting.RemoveRange(0, woken.Count);
         HandOver();
     }
 

@@ -8,12 +8,12 @@ internal sealed class Deadline : IDisposable
     private readonly bool _isZero;
     private readonly VirtualTimer? _timer;
 
-    public Deadline(int millisecondsTimeout)
+    public Deadline(int millisecondsTimeout, Purpose purpose = Purpose.Timeout)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(millisecondsTimeout, Timeout.Infinite);
         _isZero = millisecondsTimeout == 0;
         if (millisecondsTimeout <= 0 || Clock.Use() is not { } clock) return;
-        _timer = new(clock, null);
+        _timer = new(clock, null, purpose);
         _timer.Change(TimeSpan.FromMilliseconds(millisecondsTimeout), Timeout.InfiniteTimeSpan);
     }
 
@@ -28,9 +28,10 @@ internal sealed class Deadline : IDisposable
         : throw new ArgumentOutOfRangeException(nameof(timeout));
 
     /// <summary>Blocks until the condition holds, and returns false if the time is up first.</summary>
-    public static bool Await(Func<bool> condition, int milliseconds, CancellationToken cancellation = default)
+    public static bool Await(Func<bool> condition, int milliseconds, Purpose purpose = Purpose.Timeout,
+        CancellationToken cancellation = default)
     {
-        using var deadline = new Deadline(milliseconds);
+        using var deadline = new Deadline(milliseconds, purpose);
         return deadline.Await(condition, cancellation);
     }
 

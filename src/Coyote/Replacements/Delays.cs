@@ -22,7 +22,8 @@ internal static class Delays
     public static Task Delay(TimeSpan delay, CancellationToken cancellation) =>
         IsOn && (delay == Never || cancellation.IsCancellationRequested)
             ? Adopt(new TaskCompletionSource().Task.WaitAsync(cancellation))
-            : Clock.Use() is { } clock ? Delay(delay, clock, cancellation) : CoyoteTask.Delay(delay, cancellation);
+            : Clock.Use() is { } clock ? Start(delay, clock, Purpose.Delay, cancellation)
+            : CoyoteTask.Delay(delay, cancellation);
 
     public static Task Delay(TimeSpan delay, TimeProvider clock) => Delay(delay, clock, default);
 
@@ -32,11 +33,18 @@ internal static class Delays
         if (!IsOn) return Task.Delay(delay, clock, cancellation);
         clock = TimersOf(clock, "System.Threading.Tasks.Task.Delay");
         if (cancellation.IsCancellationRequested) return Task.FromCanceled(cancellation);
-        if (clock is not Clock) return Adopt(Task.Delay(delay, clock).WaitAsync(cancellation));
+        return clock is Clock own
+            ? Start(delay, own, Purpose.Timer, cancellation)
+            : Adopt(Task.Delay(delay, clock).WaitAsync(cancellation));
+    }
+
+    private static Task Start(TimeSpan delay, Clock clock, Purpose purpose, CancellationToken cancellation)
+    {
         if (VirtualTimer.Checked(delay, nameof(delay)) == TimeSpan.Zero) return Task.CompletedTask;
 
         var done = new TaskCompletionSource();
-        var timer = clock.CreateTimer(_ => done.TrySetResult(), null, delay, Never);
+        var timer = new VirtualTimer(clock, () => done.TrySetResult(), purpose);
+        timer.Change(delay, Never);
         cancellation.UnsafeRegister(_ =>
         {
             timer.Dispose();

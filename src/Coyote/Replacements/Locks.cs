@@ -75,7 +75,8 @@ internal static class Locks
             if (timeoutMs > 0 && !IsAvailable)
             {
                 Notes.Wants(this);
-                if (Deadline.Applies(timeoutMs)) Deadline.Await(IsAvailableTo(Thread.CurrentThread), timeoutMs);
+                if (Deadline.Applies(timeoutMs))
+                    Deadline.Await(IsAvailableTo(Thread.CurrentThread), timeoutMs, Purpose.Delay);
                 else SchedulingPoint.Yield();
             }
             if (timeoutMs != Timeout.Infinite && !IsAvailable) return false;

@@ -1,4 +1,3 @@
-using System.Reflection;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Reports;
 using Reference.Coyote.Runs;
@@ -65,7 +64,8 @@ internal static class TaskWaits
         Notes.Caller?.LeaveCallee();
         Notes.Wants(new Combination(tasks, needsAll));
         return Applies(timeout, cancellation) && !Await(
-            () => tasks.Count(task => task.IsCompleted) >= (needsAll ? tasks.Length : 1), timeout, cancellation);
+            () => tasks.Count(task => task.IsCompleted) >= (needsAll ? tasks.Length : 1),
+            timeout, cancellation: cancellation);
     }
 }
 
@@ -78,7 +78,7 @@ internal static class ThreadWaits
     {
         Notes.Wants("Thread.Sleep");
         if (Clock.Use() is null) Theirs.Thread.Sleep(timeout);
-        else Await(() => false, timeout);
+        else Await(() => false, timeout, Purpose.Delay);
     }
 
     public static bool Join(this Thread self, TimeSpan timeout) => Join(self, Ms(timeout));
@@ -96,29 +96,4 @@ internal static class SpinWaits
 
     public static bool SpinUntil(Func<bool> condition, int timeout) =>
         Applies(timeout) ? Await(condition, timeout) : Theirs.SpinWait.SpinUntil(condition, timeout);
-}
-
-[Replaces(typeof(WaitHandle))]
-internal static class EventWaits
-{
-    private static readonly MethodInfo TryFind = typeof(Theirs.WaitHandle)
-        .GetNestedType("Resource", BindingFlags.NonPublic)!
-        .GetMethod(nameof(TryFind), BindingFlags.Static | BindingFlags.NonPublic)!;
-
-    public static bool WaitOne(this WaitHandle self, TimeSpan timeout) => WaitOne(self, Ms(timeout));
-
-    public static bool WaitOne(this WaitHandle self, int timeout)
-    {
-        if (timeout == 0 || !Applies(timeout)) return Theirs.WaitHandle.WaitOne(self, timeout);
-
-        // Coyote has a model of each event that the run has created. That of a token is real.
-        object?[] found = [self, null];
-        var isSet = false;
-        if (TryFind.Invoke(null, found) is false) return Await(() => isSet = isSet || self.WaitOne(0), timeout);
-
-        using var deadline = new Deadline(timeout);
-        while (!Theirs.WaitHandle.WaitOne(self, 0))
-            if (!deadline.Await(() => Internals.Member(found[1]!, "IsSignaled") is true)) return false;
-        return true;
-    }
 }

@@ -8,6 +8,22 @@ internal sealed class Report(Story story)
     private const int MostPerTurn = 12, MostRows = 60, LongestSource = 80;
     private const string Gap = "...";
 
+    private static readonly (string Pattern, string Replacement)[] Tidyings =
+    [
+        // Coyote's advice on a command line that our users don't run, and its frames.
+        (" As a workaround, .*", " Replace it in this test."),
+        (@"\n(--- End of stack trace| +at ((Microsoft|Reference)\.Coyote|Xunit\.|System\.Threading\S*Exec)).*", ""),
+
+        // An async method appears a second time, without a line.
+        (@"(\n +at [^\r\n(]+\([^)]*\))(.*)(\1\r?(?=\n|$))+", "$1$2"),
+
+        // The compiler's names for async methods, closures, local functions and lambdas.
+        (@"\.<(?!>)(\S+?)>d(__\d+)?(`\d+)?\.MoveNext\(", ".$1("),
+        (@"\.<>c(__\w+)?(`\d+)?(?=\.<)", ""),
+        (@"<([\w.<>$]+)>g__(\w+)\|[\d_]+", "$1.$2"),
+        (@"<([\w.<>$]+)>b__[\d_]+", "$1.lambda"),
+    ];
+
     private readonly Dictionary<object, string> _names = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<string, int> _counts = [];
     private readonly Dictionary<string, string[]> _files = [];
@@ -24,15 +40,12 @@ internal sealed class Report(Story story)
                 ? $"{bug} The test doesn't end: a loop is endless, or timers tick beside a deadlock.\n{Waits()}"
                 : Tidy(bug);
         return $"{verdict}\n\nThe shortest interleaving found:\n{interleaving}" + (!story.HasStalled ? ""
-            : "\n\nIn a stall, time passes although a task could run, as on a busy machine. To rule that out, pass\n"
+            : "\n\nA task was stalled: time passed although it could run, as on a busy machine. To forbid that, pass\n"
                 + "configure: c => c.WithLongestStall(TimeSpan.Zero).");
     }
 
-    /// <summary>Drops the frames of Coyote, and its advice on a command line that our users don't run.</summary>
-    public static string Tidy(string bug) => Regex.Replace(
-        Regex.Replace(bug, " As a workaround, .*", " Replace it in this test."),
-        @"\n(--- End of stack trace| +at ((Microsoft|Reference)\.Coyote|Xunit\.|System\.Threading\S*Exec)).*",
-        "").TrimEnd();
+    public static string Tidy(string bug) =>
+        Tidyings.Aggregate(bug, (text, it) => Regex.Replace(text, it.Pattern, it.Replacement)).TrimEnd();
 
     private List<string[]> Interleaving()
     {

@@ -20,6 +20,7 @@ internal sealed class Story(long mostLines)
 
     private readonly Dictionary<object, Activity> _onOperation = [];
     private readonly HashSet<Activity> _suspended = [];
+    private readonly HashSet<Exception> _thrown = [];
     private Activity? _running;
     private (Activity Who, bool CanGoOn)? _atStep;
     private int _activities;
@@ -74,6 +75,14 @@ internal sealed class Story(long mostLines)
         if (Rows is [.., var last] && last.Who == activity && last.Place == place) return;
         Add(new(activity, place));
         FoldLoop();
+    }
+
+    /// <summary>Marks where an exception begins, but not the awaits that pass it on.</summary>
+    public void Throw(Activity activity, Exception error)
+    {
+        if (!_thrown.Add(error)) return;
+        Turn(activity);
+        Mark(activity, $"throws {error.GetType().Name}");
     }
 
     public void Suspend(Activity activity)
@@ -137,8 +146,14 @@ internal sealed class Story(long mostLines)
     {
         if (_atStep is not var (who, canGoOn)) return;
         (_atStep, who.IsOvertaken) = (null, true);
-        var remark = !canGoOn ? "waits" : who.Intent is null ? "interrupted" : $"interrupted before it {who.Intent}";
-        if (Rows is [.., var last] && last.Who == who && last.Place == who.Place) Rows.RemoveAt(Rows.Count - 1);
+        Mark(who, !canGoOn ? "waits" : who.Intent is null ? "interrupted" : $"interrupted before it {who.Intent}");
+    }
+
+    private void Mark(Activity who, string remark)
+    {
+        if (Rows is [.., var last] && last.Who == who && last.Place == who.Place
+            && last.Remark?.StartsWith("throws", StringComparison.Ordinal) != true)
+            Rows.RemoveAt(Rows.Count - 1);
         Add(new(who, who.Place, remark));
     }
 

@@ -38,7 +38,7 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
         }
         return instruction.OpCode.Code switch
         {
-            Code.Callvirt or Code.Newobj => replacements.For(call, _module),
+            Code.Callvirt or Code.Ldvirtftn or Code.Newobj => replacements.For(call, _module),
             Code.Ldftn when call is { HasThis: true, DeclaringType.IsValueType: true } => null,
             Code.Call or Code.Ldftn when call.Name != ".ctor" =>
                 replacements.For(call, _module, "Base") ?? replacements.For(call, _module),
@@ -48,6 +48,13 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
 
     private void Replace(Instruction instruction, MethodReference call, MethodReference replacement)
     {
+        if (instruction.OpCode == OpCodes.Ldvirtftn)
+        {
+            // The delegate keeps its own copy of the target, and passes it as the first argument.
+            Change(instruction, OpCodes.Pop, null);
+            body.Append(instruction, Instruction.Create(OpCodes.Ldftn, replacement));
+            return;
+        }
         if (instruction.Previous?.OpCode == OpCodes.Constrained) Change(instruction.Previous, OpCodes.Nop, null);
         Change(instruction, instruction.OpCode == OpCodes.Ldftn ? OpCodes.Ldftn : OpCodes.Call, replacement);
         if (instruction.OpCode == OpCodes.Call && IsValueTask(call.ReturnType)) CheckResult(instruction, call);

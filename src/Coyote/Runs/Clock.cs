@@ -6,23 +6,28 @@ using static Reference.Coyote.Runs.Internals;
 namespace Reference.Coyote.Runs;
 
 /// <summary>The virtual time of one run. An operation of its own moves it from timer to timer, whenever all others wait
-/// or the <see cref="Runs.Pace"/> allows it.</summary>
-internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, DateTimeOffset start) : TimeProvider
+/// or its <see cref="Runs.Pace"/> or <see cref="Runs.Stalls"/> allow it.</summary>
+internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Stalls stalls, DateTimeOffset start)
+    : TimeProvider
 {
     public static readonly DateTimeOffset FixedStart = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
 
-    private const int PollsPerStep = 64, MostOperations = 64;
+    private const int PollsBeforeStep = 64, PollsPerStep = 4096, MostOperations = 64;
 
     /// <summary>Code often takes a timestamp of zero for "never".</summary>
     private static readonly TimeSpan UptimeAtStart = TimeSpan.FromDays(1);
 
     private readonly List<VirtualTimer> _timers = [];
     private readonly IDictionary _operations = OperationsOf(runtime);
-    private int _polls;
+    private uint _polls;
+
+    public event Action? Moved;
 
     public static Clock? Current => Run.Current?.Clock;
 
     public Pace Pace => pace;
+
+    public Stalls Stalls => stalls;
 
     public TimeSpan Now { get; private set; }
 
@@ -44,7 +49,9 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Date
 
     public override DateTimeOffset GetUtcNow() => start + Read();
 
-    public override long GetTimestamp() => (long)((Int128)Uptime.Ticks * TimestampFrequency / TimeSpan.TicksPerSecond);
+    public override long GetTimestamp() => StampOf(Uptime);
+
+    public long StampOf(TimeSpan time) => (long)((Int128)time.Ticks * TimestampFrequency / TimeSpan.TicksPerSecond);
 
     public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
     {
@@ -57,8 +64,8 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Date
     /// <summary>Lets the clock move in a loop that only asks whether the time is up.</summary>
     public void Poll()
     {
-        if (_timers.Count == 0 || ++_polls % PollsPerStep != 0 || IsInsideCoyote) return;
-        pace.Spend(Pace.OfOperation);
+        if (_timers.Count == 0 || ++_polls % PollsPerStep != PollsBeforeStep || IsInsideCoyote) return;
+        pace.Spend(Pace.OfLongLoop);
         Operation.ScheduleNext();
     }
 
@@ -67,6 +74,7 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Date
         // A timer in a static field outlives its run.
         if (Current != this) return;
         timer.Place = Notes.Caller?.Place ?? default;
+        stalls.IsTimed |= timer.Purpose == Purpose.Timer;
         _timers.Add(timer);
         Start();
     }
@@ -76,8 +84,9 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Date
         if (Current == this) _timers.Remove(timer);
     }
 
-    private TimeSpan Read()
+    public TimeSpan Read()
     {
+        stalls.IsTimed = true;
         pace.Read();
         if (pace.Stride is null || IsInsideCoyote || Current != this) return Now;
         Start();
@@ -103,23 +112,27 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Date
     private (TimeSpan Time, Passing Reason)? NextMove()
     {
         _timers.RemoveAll(timer => timer.IsDisposed);
-        var next = _timers.MinBy(timer => (timer.Due, timer.SetAt != Now));
+        var next = _timers.MinBy(timer => (timer.Due, timer.SetAt != Now, timer.Length));
         if (next?.Due == Now) return (Now, Passing.None);
         if (next is not null && AllWait) return (next.Due, Passing.Rest);
-        if (Now + pace.Stride is { } time && !(next?.Due < time)) return (time, Passing.Spin);
+        if (Now + pace.Stride is { } time && !(next?.Due <= time)) return (time, Passing.Spin);
         if (next is null) return null;
-        if (pace.IsOutOfPatience) return (next.Due, Passing.Spin);
-        return pace.MayStallUntil(next.Due, isNew: next.SetAt == Now) ? (next.Due, Passing.Stall) : null;
+        if (pace.IsOutOfPatience(next.Length)) return (next.Due, Passing.Spin);
+        return stalls.Allow(next, _timers, Now) ? (next.Due, Passing.Stall) : null;
     }
 
     private void Move(TimeSpan time, Passing reason)
     {
         Now = time;
-        if (reason == Passing.Rest) pace.Rested(time);
-        if (reason == Passing.Spin) pace.Spun(time);
+        Moved?.Invoke();
+        var due = _timers.FindAll(timer => timer.Due == time);
+        if (reason is Passing.Rest or Passing.Spin) stalls.BusySince = time;
+        if (reason == Passing.Rest) pace.Rested();
+        if (reason == Passing.Spin) pace.Spun(due.Count == 0 ? TimeSpan.Zero : due.Min(timer => timer.Length));
         ForgetEndedOperations();
-        foreach (var timer in _timers.FindAll(timer => timer.Due == time))
+        foreach (var timer in due)
         {
+            stalls.Expired(timer);
             story.Expire(timer.Place, time, reason);
             if (timer.Expire() is { } callback) Spawn(callback);
         }

@@ -57,6 +57,16 @@ internal static class Notes
         if (Caller is { } caller) Story?.Suspend(caller);
     }
 
+    /// <summary>Any thread of the process calls this, also one that has yet to join its run.</summary>
+    public static void Throws(Exception error)
+    {
+        if (_operation is null || error is ThreadInterruptedException) return;
+
+        // Coyote's own models throw from inside it, where there is no caller.
+        if (Run.Current?.Story is { HasEnded: false } story && (Caller ?? Flowing.Value) is { } thrower)
+            story.Throw(thrower, error);
+    }
+
     public static void Leaves() => Caller?.Place = default;
 
     public static void Spawns() => Caller?.Spawned = (ulong)Internals.NextIdOf(Run.Current!.Runtime);

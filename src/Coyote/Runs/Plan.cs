@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text.RegularExpressions;
 using Microsoft.Coyote;
 
@@ -17,8 +18,12 @@ internal sealed partial record Plan(string Strategy, uint Seed)
     /// <summary>Without our clock, delays and timeouts are Coyote's own, which saved names rely on.</summary>
     public bool HasClock { get; init; } = true;
 
-    /// <summary>Whether an earlier run has shown that the test spins while it waits for the time.</summary>
-    public bool Spins { get; init; }
+    /// <summary>The lengths of the timers for which the test is known to spin. Zero stands for the clock itself.
+    /// </summary>
+    public ImmutableSortedSet<TimeSpan> Spins { get; init; } = [];
+
+    /// <summary>Whether the run has the long <see cref="Runs.Stalls"/> too.</summary>
+    public bool IsSlow { get; init; }
 
     /// <summary>The seed that decides where long loops switch, unless the strategy draws it.</summary>
     public int? Dice { get; init; }
@@ -30,6 +35,8 @@ internal sealed partial record Plan(string Strategy, uint Seed)
 
     /// <summary>If every run stalled, hardly any would finish its work within a short timeout.</summary>
     public bool Stalls => Seed % 2 == 1;
+
+    public bool MayBeSlow => Seed % 4 == 3;
 
     /// <summary>Divides the runs into series with consecutive seeds.</summary>
     public static IEnumerable<(Plan First, uint Runs)> SeriesOf(uint runs) => new (Plan, uint Runs)[]
@@ -55,20 +62,23 @@ internal sealed partial record Plan(string Strategy, uint Seed)
         return new(parts["strategy"].Value, seed)
         {
             HasClock = parts["time"].Success,
-            Spins = parts["time"].Value == "spin",
+            IsSlow = parts["time"].Value == "slow",
+            Spins = [.. parts["spin"].Captures.Select(length => TimeSpan.FromMilliseconds(long.Parse(length.Value)))],
             Dice = parts["dice"].Success ? dice : null,
             Detours = parts["short"].Success ? [.. detours] : null,
         };
     }
 
-    public override string ToString() => $"{Strategy}:{Seed}" + (!HasClock ? "" : Spins ? ":spin" : ":clock")
+    public override string ToString() => $"{Strategy}:{Seed}" + (!HasClock ? "" : IsSlow ? ":slow" : ":clock")
+        + string.Concat(Spins.Select(length => $":spin{(long)length.TotalMilliseconds}"))
         + (Detours is null ? "" : $":short{Dice}{string.Concat(Detours.Select(it => $"-{it.Step}.{it.To}"))}");
 
     public Configuration ApplyTo(Configuration configuration, uint runs) =>
         (Strategy == Random ? configuration.WithRandomStrategy() : configuration.WithProbabilisticStrategy())
         .WithRandomGeneratorSeed(Seed).WithTestingIterations(runs).WithTestIterationsRunToCompletion(false);
 
-    [GeneratedRegex("^(?<strategy>random|probabilistic):(?<seed>[0-9]+)(:(?<time>clock|spin))?"
+    [GeneratedRegex("^(?<strategy>random|probabilistic):(?<seed>[0-9]+)(:(?<time>clock|slow))?"
+        + "(:spin(?<spin>[0-9]{1,10}))*"
         + @"(?<short>:short(?<dice>[0-9]+)?(-(?<step>[0-9]{1,9})\.(?<to>[0-9]{1,9}))*)?$")]
     private static partial Regex Name();
 }

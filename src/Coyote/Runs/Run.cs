@@ -19,14 +19,14 @@ internal sealed class Run
     private readonly Plan _plan;
     private int? _dice;
 
-    public Run(ICoyoteRuntime runtime, Plan plan, TimeSpan longestStall, Story story)
+    public Run(ICoyoteRuntime runtime, Plan plan, TimeSpan? longestStall, Story story)
     {
         (Runtime, _plan, Route, Story) = (runtime, plan, new(plan.Detours), story);
 
         // Beside threads that Coyote doesn't control, nobody knows when all tasks wait.
         if (plan.HasClock && !IsSet("IsPartiallyControlledConcurrencyAllowed"))
         {
-            Clock = new(runtime, Story, new(plan.Stalls ? longestStall : default, plan.Spins),
+            Clock = new(runtime, Story, new(plan.Spins), new(plan.Stalls ? longestStall : TimeSpan.Zero, plan.IsSlow),
                 IsSet("IsPartiallyControlledDataNondeterminismAllowed") ? DateTimeOffset.UtcNow : Clock.FixedStart);
         }
         runtime.OnFailure += failure => Fail(failure.Message);

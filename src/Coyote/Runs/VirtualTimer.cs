@@ -2,9 +2,21 @@ using Reference.Coyote.Reports;
 
 namespace Reference.Coyote.Runs;
 
+/// <summary>What a timer is for, which decides on its <see cref="Stalls"/>.</summary>
+internal enum Purpose
+{
+    Timer,
+
+    /// <summary><c>Task.Delay</c> without a provider, <c>Thread.Sleep</c> or <c>Lock.TryEnter</c>.</summary>
+    Delay,
+
+    /// <summary>The end of any other blocking call, or of a wait for a semaphore.</summary>
+    Timeout,
+}
+
 /// <summary>A timer of the <see cref="Clock"/>. As with a real one, callbacks can overlap, and one that is under way
 /// still runs after <see cref="Dispose"/>. Without a callback, it is the timeout of a blocking call.</summary>
-internal sealed class VirtualTimer(Clock clock, Action? callback) : ITimer
+internal sealed class VirtualTimer(Clock clock, Action? callback, Purpose purpose = Purpose.Timer) : ITimer
 {
     private const long LongestMs = uint.MaxValue - 1;
 
@@ -14,6 +26,13 @@ internal sealed class VirtualTimer(Clock clock, Action? callback) : ITimer
     private int _running;
     private TaskCompletionSource? _drained;
 
+    public Purpose Purpose => purpose;
+
+    /// <summary>The operation that has made the timer.</summary>
+    public object? Setter { get; } = Internals.OperationOfThread;
+
+    public TimeSpan Length { get; private set; }
+
     public TimeSpan SetAt { get; private set; }
 
     public TimeSpan Due { get; private set; }
@@ -21,6 +40,10 @@ internal sealed class VirtualTimer(Clock clock, Action? callback) : ITimer
     public Place Place { get; set; }
 
     public bool HasExpired { get; private set; }
+
+    public bool HasCalledBack { get; private set; }
+
+    public bool IsCallingBack => _running > 0;
 
     /// <summary>The real timer that the test holds in place of this one. It is never set.</summary>
     public Timer? Handle { get; init; }
@@ -32,7 +55,7 @@ internal sealed class VirtualTimer(Clock clock, Action? callback) : ITimer
         (dueTime, period) = (Checked(dueTime, nameof(dueTime)), Checked(period, nameof(period)));
         if (IsDisposed) return false;
         clock.Remove(this);
-        (SetAt, Due, _period) = (clock.Now, clock.Now + dueTime, period);
+        (SetAt, Due, Length, _period) = (clock.Now, clock.Now + dueTime, dueTime, period);
         if (dueTime != Timeout.InfiniteTimeSpan) clock.Add(this);
         return true;
     }
@@ -41,14 +64,14 @@ internal sealed class VirtualTimer(Clock clock, Action? callback) : ITimer
     public Action? Expire()
     {
         HasExpired = true;
-        if (_period > TimeSpan.Zero) Due += _period;
+        if (_period > TimeSpan.Zero) (Due, Length) = (Due + _period, _period);
         else clock.Remove(this);
         if (callback is null) return null;
 
         _running++;
         return () =>
         {
-            Notes.IsTimerThread = true;
+            Notes.IsTimerThread = HasCalledBack = true;
             if (_context is null) callback();
             else ExecutionContext.Run(_context, _ => callback(), null);
             if (--_running == 0) _drained?.TrySetResult();

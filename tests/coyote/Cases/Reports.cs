@@ -23,6 +23,20 @@ public class Reports
     }
 
     [Fact]
+    public void An_exception_has_plain_names_and_a_marked_row()
+    {
+        var report = Explains(async () => await Use(new(1, 1)),
+            @"_marked_row\.Use\(", @"full.Release\(\); +<- throws SemaphoreFullException");
+        Assert.DoesNotMatch(@"MoveNext|__|<>|<- throws[\s\S]*<- throws", report);
+
+        static async Task Use(SemaphoreSlim full)
+        {
+            await Task.Yield();
+            full.Release();
+        }
+    }
+
+    [Fact]
     public void A_deadlock_names_the_holders_and_leaves_static_monitors_free()
     {
         Explains(() => Task.WhenAll(Nested(First, Second), Nested(Second, First)),

@@ -17,6 +17,13 @@ public class Uncontrolled
         Fails("QueueUserWorkItem", () => Task.FromResult(ThreadPool.QueueUserWorkItem(_ => { })));
 
     [Fact]
+    public void A_scheduler_for_an_asynchronous_loop_fails_by_name()
+    {
+        var options = new ParallelOptions { TaskScheduler = new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler };
+        Fails("ParallelOptions.TaskScheduler", () => Parallel.ForEachAsync([1], options, (_, _) => default));
+    }
+
+    [Fact]
     public void A_wait_in_code_that_is_not_rewritten_fails_by_name()
     {
         var madeOutside = Channel.CreateBounded<int>(1);

@@ -110,6 +110,63 @@ public class VirtualTime
     });
 
     [Fact]
+    public void Work_after_a_spin_meets_its_timeout() => Holds(() => Task.Run(async () =>
+    {
+        using var source = new CancellationTokenSource(200);
+        while (!source.IsCancellationRequested) continue;
+        for (var turn = 0; turn < 30; turn++) await Task.Yield();
+    }).WaitAsync(Hour));
+
+    [Fact]
+    public void A_long_loop_that_polls_is_no_spin() => CoyoteTest.Run(() =>
+    {
+        var (token, watch) = (new CancellationTokenSource(Hour).Token, Stopwatch.StartNew());
+        for (var turn = 0; turn < 200_000 && watch.ElapsedTicks == 0; turn++) token.ThrowIfCancellationRequested();
+        Assert.Equal(0, watch.ElapsedTicks);
+    }, runs: 1);
+
+    [Fact]
+    public Task A_method_group_reads_the_same_clock_as_a_call() => Passes(() =>
+    {
+        Func<DateTimeOffset> now = TimeProvider.System.GetUtcNow;
+        Assert.InRange(now() - DateTimeOffset.UtcNow, -Hour, Hour);
+        return Task.CompletedTask;
+    });
+
+    [Fact]
+    public void A_stopwatch_prints_the_virtual_time_and_can_outlive_its_run()
+    {
+        Stopwatch? shared = null;
+        Holds(async () =>
+        {
+            if (shared is null) await Task.Delay(5 * Hour);
+            shared ??= Stopwatch.StartNew();
+            var own = Stopwatch.StartNew();
+            await Task.Delay(Hour);
+            Assert.Equal(("01:00:00", true, Hour), ($"{own}", own.IsRunning, shared.Elapsed));
+        });
+    }
+
+    [Fact]
+    public void A_pulse_wakes_nobody_who_waits_later() => Holds(() => Task.Run(() =>
+    {
+        var gate = new object();
+        lock (gate) Monitor.Pulse(gate);
+        lock (gate) Assert.False(Monitor.Wait(gate, Hour));
+    }));
+
+    [Fact]
+    public void A_wait_for_events_ends_with_a_signal_a_token_or_its_timeout() => Holds(() => Task.Run(() =>
+    {
+        AutoResetEvent first = new(false), second = new(true);
+        Assert.False(first.WaitOne(1000, false) || WaitHandle.WaitAll([first, second], Hour));
+        Assert.Equal(1, WaitHandle.WaitAny([first, second], Hour));
+        Assert.Equal(WaitHandle.WaitTimeout, WaitHandle.WaitAny([first, second], Hour));
+        Assert.True(new CancellationTokenSource(Hour).Token.WaitHandle.WaitOne());
+        Assert.Equal(1, WaitHandle.WaitAny([first, new CancellationTokenSource(Hour).Token.WaitHandle]));
+    }));
+
+    [Fact]
     public void A_timer_that_ticks_on_neither_prolongs_a_run_nor_hides_a_deadlock()
     {
         Holds(() => Beside(Task.Delay(3 * Hour)));

@@ -1,0 +1,100 @@
+using System.Reflection;
+using System.Runtime.CompilerServices;
+using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Runs;
+using static Reference.Coyote.Replacements.Deadline;
+using Theirs = Microsoft.Coyote.Rewriting.Types.Threading.WaitHandle;
+
+namespace Reference.Coyote.Replacements;
+
+/// <summary>Coyote has a model of each event that the run has created, but knows neither timeouts nor the events of
+/// tokens. .NET ignores the last parameter, <c>exitContext</c>.</summary>
+[Replaces(typeof(WaitHandle))]
+internal static class EventWaits
+{
+    private static readonly ConditionalWeakTable<WaitHandle, StrongBox<CancellationToken>> Tokens = [];
+
+    private static readonly MethodInfo TryFind = typeof(Theirs).GetNestedType("Resource", BindingFlags.NonPublic)!
+        .GetMethod(nameof(TryFind), BindingFlags.Static | BindingFlags.NonPublic)!;
+
+    public static WaitHandle get_WaitHandle(this ref CancellationToken self)
+    {
+        Tokens.TryAdd(self.WaitHandle, new(self));
+        return self.WaitHandle;
+    }
+
+    public static bool WaitOne(this WaitHandle self) => WaitOne(self, Timeout.Infinite);
+
+    public static bool WaitOne(this WaitHandle self, TimeSpan timeout) => WaitOne(self, Ms(timeout));
+
+    public static bool WaitOne(this WaitHandle self, TimeSpan timeout, bool _) => WaitOne(self, timeout);
+
+    public static bool WaitOne(this WaitHandle self, int timeout, bool _) => WaitOne(self, timeout);
+
+    public static bool WaitOne(this WaitHandle self, int timeout)
+    {
+        if (!NeedsOwnWait([self], timeout)) return Theirs.WaitOne(self, timeout);
+        var isTaken = false;
+        return IsKnown(self)
+            ? Take([self], 1, timeout) == 0
+            : Await(() => isTaken = isTaken || self.WaitOne(0), timeout);
+    }
+
+    public static int WaitAny(WaitHandle[] handles) => WaitAny(handles, Timeout.Infinite);
+
+    public static int WaitAny(WaitHandle[] handles, TimeSpan timeout) => WaitAny(handles, Ms(timeout));
+
+    public static int WaitAny(WaitHandle[] handles, TimeSpan timeout, bool _) => WaitAny(handles, timeout);
+
+    public static int WaitAny(WaitHandle[] handles, int timeout, bool _) => WaitAny(handles, timeout);
+
+    public static int WaitAny(WaitHandle[] handles, int timeout) =>
+        NeedsOwnWait(handles, timeout) ? Take(handles, 1, timeout) : Theirs.WaitAny(handles, timeout);
+
+    public static bool WaitAll(WaitHandle[] handles) => WaitAll(handles, Timeout.Infinite);
+
+    public static bool WaitAll(WaitHandle[] handles, TimeSpan timeout) => WaitAll(handles, Ms(timeout));
+
+    public static bool WaitAll(WaitHandle[] handles, TimeSpan timeout, bool _) => WaitAll(handles, timeout);
+
+    public static bool WaitAll(WaitHandle[] handles, int timeout, bool _) => WaitAll(handles, timeout);
+
+    public static bool WaitAll(WaitHandle[] handles, int timeout) =>
+        NeedsOwnWait(handles, timeout) ? Take(handles, handles.Length, timeout) == 0 : Theirs.WaitAll(handles, timeout);
+
+    private static bool NeedsOwnWait(WaitHandle[] handles, int timeout) =>
+        handles is [_, ..] && handles.All(handle => handle is not null)
+        && (timeout > 0 || handles.Any(IsOfToken)) && Clock.Use() is not null;
+
+    /// <summary>Takes so many signals at once, and returns the index of the first.</summary>
+    private static int Take(WaitHandle[] handles, int count, int timeout, [CallerMemberName] string call = "")
+    {
+        if (!handles.All(IsKnown)) Control.ReportConcurrency($"System.Threading.WaitHandle.{call}");
+        using var deadline = new Deadline(timeout);
+        while (!AreSet())
+            if (!deadline.Await(AreSet)) return WaitHandle.WaitTimeout;
+
+        var first = Array.FindIndex(handles, IsSet);
+        SchedulingPoint.Suppress();
+        foreach (var handle in handles.AsSpan(first, count))
+            if (!IsOfToken(handle)) Theirs.WaitOne(handle, 0);
+        SchedulingPoint.Resume();
+        return first;
+
+        bool AreSet() => handles.Count(IsSet) >= count;
+    }
+
+    private static bool IsOfToken(WaitHandle handle) => Tokens.TryGetValue(handle, out _);
+
+    private static bool IsKnown(WaitHandle handle) => IsOfToken(handle) || ModelOf(handle) is not null;
+
+    private static bool IsSet(WaitHandle handle) => Tokens.TryGetValue(handle, out var token)
+        ? token.Value.IsCancellationRequested
+        : ModelOf(handle) is { } model && Internals.Member(model, "IsSignaled") is true;
+
+    private static object? ModelOf(WaitHandle handle)
+    {
+        object?[] found = [handle, null];
+        return TryFind.Invoke(null, found) is true ? found[1] : null;
+    }
+}
