@@ -74,11 +74,12 @@ public sealed class DiskException : IOException
     {
         UnauthorizedAccessException => e.InnerException?.HResult ?? (int)Errno.NoPermission,
         ArgumentOutOfRangeException => (int)Errno.TooLarge,     // .NET reports a file that is too large in this way
+        { HResult: (int)Errno.MacQuota } when OperatingSystem.IsMacOS() => (int)Errno.Quota,
         _ => e.HResult,
     };
 
-    /// <summary>Operating system error codes for failed file operations. All are Linux codes, except for the Windows
-    /// code for a full disk.</summary>
+    /// <summary>Operating system error codes for failed file operations. Most are the same on Linux and macOS.
+    /// </summary>
     private enum Errno
     {
         NotPermitted = 1,
@@ -91,6 +92,7 @@ public sealed class DiskException : IOException
         TooLarge = 27,
         NoSpace = 28,
         ReadOnly = 30,
+        MacQuota = 69,
         Quota = 122,
         WindowsDiskFull = unchecked((int)0x80070070),
     }

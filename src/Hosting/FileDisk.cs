@@ -10,6 +10,7 @@ namespace Reference.Hosting;
 public sealed class FileDisk : IDisk, IDisposable
 {
     private const int WouldBlock = 11, WouldBlockOfMac = 35, SharingViolationOfWindows = unchecked((int)0x80070020);
+    private const int AccessDeniedOfWindows = unchecked((int)0x80070005), LongestPauseMs = 2048;
 
     private readonly Flusher _flusher = new();
 
@@ -59,10 +60,10 @@ public sealed class FileDisk : IDisk, IDisposable
     });
 
     /// <inheritdoc/>
-    public void Rename(string from, string to) => RunOnPath(to, full => File.Move(Full(from), full, overwrite: true));
+    public void Rename(string from, string to) => Move(to, full => File.Move(Full(from), full, overwrite: true));
 
     /// <inheritdoc/>
-    public void RenameFolder(string from, string to) => RunOnPath(to, full => Directory.Move(Full(from), full));
+    public void RenameFolder(string from, string to) => Move(to, full => Directory.Move(Full(from), full));
 
     /// <inheritdoc/>
     public void Delete(string path) => RunOnPath(path, full =>
@@ -85,7 +86,9 @@ public sealed class FileDisk : IDisk, IDisposable
         SafeFileHandle handle;
         try
         {
-            handle = File.OpenHandle(full, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
+            // Windows enforces the lock, so it must let others read who holds it.
+            var share = OperatingSystem.IsWindows() ? FileShare.Read : FileShare.None;
+            handle = File.OpenHandle(full, FileMode.OpenOrCreate, FileAccess.ReadWrite, share);
         }
         catch (IOException e) when (e.HResult is WouldBlock or WouldBlockOfMac or SharingViolationOfWindows)
         {
@@ -126,6 +129,25 @@ public sealed class FileDisk : IDisk, IDisposable
             throw DiskException.OfFolder(full, e);
         }
     }
+
+    /// <summary>Windows neither replaces an open file, nor renames a folder that holds one. A flush in the background
+    /// or a virus scanner can keep a file open that we have closed, so this waits for them.</summary>
+    private void Move(string to, Action<string> move) => RunOnPath(to, full =>
+    {
+        for (var pauseMs = 1; ; pauseMs *= 2)
+        {
+            try
+            {
+                move(full);
+                return;
+            }
+            catch (Exception e) when (OperatingSystem.IsWindows() && pauseMs <= LongestPauseMs
+                && e.HResult is AccessDeniedOfWindows or SharingViolationOfWindows)
+            {
+                Thread.Sleep(pauseMs);
+            }
+        }
+    });
 
     private void RunOnPath(string path, Action<string> act) => RunOnPath(path, full =>
     {

@@ -7,24 +7,29 @@ namespace Reference.Hosting;
 public static partial class Posix
 {
     private const int ReadOnly = 0;
-    private const int CloseOnExec = 0x80000;
+    private const int CloseOnExec = 0x80000, CloseOnExecOfMac = 0x1000000;
     private const int KeepSize = 1;
+    private const FileShare WithAll = FileShare.ReadWrite | FileShare.Delete;
 
     /// <summary>Makes a file's data durable, so that it survives a power failure. Metadata such as the time of the last
     /// change can be lost.</summary>
     public static void FlushData(SafeFileHandle file)
     {
-        if (!OperatingSystem.IsLinux()) RandomAccess.FlushToDisk(file);
+        if (OperatingSystem.IsWindows()) RandomAccess.FlushToDisk(file);
+        else if (!OperatingSystem.IsLinux()) FlushAll(file, "fsync");
         else if (FDataSync(file) != 0) throw Failed("fdatasync");
     }
 
-    /// <summary>Makes the names of the files in a folder durable, so that they survive a power failure. Does nothing on
-    /// Windows, where this isn't necessary.</summary>
+    /// <summary>Makes the names of the files in a folder durable, so that they survive a power failure.</summary>
     public static void FlushFolder(string folder)
     {
-        if (OperatingSystem.IsWindows()) return;
+        if (OperatingSystem.IsWindows())
+        {
+            FlushFolderOfWindows(folder);
+            return;
+        }
         using var handle = OpenIgnoringLock(folder) ?? throw Failed($"open {folder}");
-        if (FSync(handle) != 0) throw Failed($"fsync {folder}");
+        FlushAll(handle, $"fsync {folder}");
     }
 
     /// <inheritdoc cref="IFile.Reserve"/>
@@ -37,8 +42,19 @@ public static partial class Posix
     /// file or folder can't be opened.</summary>
     public static SafeFileHandle? OpenIgnoringLock(string path)
     {
-        if (OperatingSystem.IsWindows()) return null;
-        var descriptor = Open(path, ReadOnly | (OperatingSystem.IsLinux() ? CloseOnExec : 0));
+        if (OperatingSystem.IsWindows())
+        {
+            try
+            {
+                return File.OpenHandle(path, FileMode.Open, FileAccess.Read, WithAll);
+            }
+            catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+            {
+                return null;
+            }
+        }
+        var closeOnExec = OperatingSystem.IsLinux() ? CloseOnExec : OperatingSystem.IsMacOS() ? CloseOnExecOfMac : 0;
+        var descriptor = Open(path, ReadOnly | closeOnExec);
         return descriptor < 0 ? null : new SafeFileHandle(descriptor, ownsHandle: true);
     }
 
@@ -91,6 +107,37 @@ public static partial class Posix
                 + "the right to read and write it");
     }
 
+    /// <summary>On macOS, fsync leaves the data in the drive's cache. So it is used only where a file system lacks
+    /// F_FULLFSYNC.</summary>
+    private static void FlushAll(SafeFileHandle file, string call)
+    {
+        const int FullSync = 51, Interrupted = 4, Invalid = 22, NoSuchControl = 25, NotSupported = 45;
+        while (OperatingSystem.IsMacOS())
+        {
+            if (FileControl(file, FullSync) == 0) return;
+            if (Marshal.GetLastPInvokeError() is Invalid or NoSuchControl or NotSupported) break;
+            if (Marshal.GetLastPInvokeError() != Interrupted) throw Failed(call);
+        }
+        if (FSync(file) != 0) throw Failed(call);
+    }
+
+    /// <summary>NTFS writes its journal later, so without this, a power failure could undo a rename.</summary>
+    private static void FlushFolderOfWindows(string folder)
+    {
+        const FileOptions AllowFolder = (FileOptions)0x02000000;
+        const int InvalidFunction = 1, AccessDenied = 5, NotSupported = 50, InvalidParameter = 87;
+        try
+        {
+            using var handle = File.OpenHandle(folder, FileMode.Open, FileAccess.Write, WithAll, AllowFolder);
+            RandomAccess.FlushToDisk(handle);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException
+            && (ushort)e.HResult is InvalidFunction or AccessDenied or NotSupported or InvalidParameter)
+        {
+            // Some file systems, such as network shares, can't flush a folder.
+        }
+    }
+
     private static IOException Failed(string call) =>
         new($"{call} failed: {Marshal.GetLastPInvokeErrorMessage()}", Marshal.GetLastPInvokeError());
 
@@ -102,6 +149,10 @@ public static partial class Posix
 
     [LibraryImport("libc", EntryPoint = "ioctl", SetLastError = true)]
     private static partial int Control(int file, nuint request, [In, Out] byte[] argument);
+
+    // A third argument would be variadic, which Apple's Arm processors pass in another way than .NET does.
+    [LibraryImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    private static partial int FileControl(SafeFileHandle file, int command);
 
     [LibraryImport("libc", EntryPoint = "kill", SetLastError = true)]
     private static partial int Kill(int process, int signal);

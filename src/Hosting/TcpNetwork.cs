@@ -156,8 +156,8 @@ public sealed class TcpNetwork : INetwork
             }
         }
 
-        private static bool IsClientGone(SocketException e) =>
-            e.SocketErrorCode is SocketError.ConnectionAborted or SocketError.ConnectionReset;
+        private static bool IsClientGone(SocketException e) => e.SocketErrorCode
+            is SocketError.ConnectionAborted or SocketError.ConnectionReset or SocketError.NotConnected;
 
         private static string ReasonOf(SocketException e) => e.SocketErrorCode == SocketError.TooManyOpenSockets
             ? $"new connections wait: all {Descriptors.Limit} file descriptors are in use. {Descriptors.Remedy}"

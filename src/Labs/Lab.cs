@@ -23,7 +23,9 @@ public static class Lab
     /// <returns>The exit code: 0 if the solution passes, 1 if it fails, and 2 for wrong arguments.</returns>
     public static int Run(ISolution solution, string[] arguments)
     {
-        if (OperatingSystem.IsWindows()) Console.OutputEncoding = new UTF8Encoding(false);
+        if (Console.IsOutputRedirected)
+            Console.SetOut(new StreamWriter(Console.OpenStandardOutput()) { AutoFlush = true });
+        else Console.OutputEncoding = Encoding.UTF8; // the code pages of Windows lack the drawing's arrows
         var handout = Handout.Find(LabOf(solution).Name)!;
         var (code, text) = arguments switch
         {

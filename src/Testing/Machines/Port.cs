@@ -19,9 +19,11 @@ internal sealed class Port : IDisposable
         if (!OperatingSystem.IsLinux()) Dispose();
     }
 
-    /// <summary>Reserves the port again after the server has ended.</summary>
+    /// <summary>Reserves the port again after the server has ended. On macOS it stays free, because a reserved port
+    /// there ignores connections instead of refusing them.</summary>
     public void TakeBack()
     {
+        if (OperatingSystem.IsMacOS()) return;
         try
         {
             _reservation ??= Bind(Endpoint);

@@ -109,16 +109,23 @@ public sealed class DemoStory(LocalCluster cluster, IReadOnlyList<string> lines,
     {
         var leader = (await admin.MetadataAsync([Topic])).Topics[0].Partitions.Single(p => p.Index == 0).LeaderId;
         var broker = cluster.Brokers.Single(b => b.Id == leader);
-        var server = await ClusterProbe.EnsembleLeader(cluster, cancellation)
-            ?? throw new UserError("the ensemble has no leader that could be killed");
+        var server = await AwaitEnsembleLeader();
         _killedAt = _clock.Elapsed.TotalMilliseconds;
         broker.Kill();
         server.Kill();
         Volatile.Write(ref _firstAfterKill, next);
         Print($"kill -9 {broker.Pid}: {broker.Name}, leader of {Topic}-0", "red");
         Print($"kill -9 {server.Pid}: {server.Name}, leader of the ensemble", "red");
-        while (await ClusterProbe.EnsembleLeader(cluster, cancellation) is null) await Task.Delay(1, cancellation);
+        await AwaitEnsembleLeader();
         _electionMs = _clock.Elapsed.TotalMilliseconds - _killedAt;
+    }
+
+    /// <summary>On a busy machine, even a healthy leader can miss a question's timeout.</summary>
+    private async Task<ClusterProcess> AwaitEnsembleLeader()
+    {
+        for (var waited = Stopwatch.StartNew(); waited.Elapsed.TotalMinutes < 5; await Task.Delay(1, cancellation))
+            if (await ClusterProbe.EnsembleLeader(cluster, cancellation) is { } leader) return leader;
+        throw new UserError($"the ensemble has had no leader for 5 minutes: look at the logs in {cluster.Folder}");
     }
 
     private double _electionMs;

@@ -99,22 +99,25 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
         var logStream = new FileStream(LogFile, FileMode.Append, FileAccess.Write, FileShare.ReadWrite);
         var log = new StreamWriter(logStream) { AutoFlush = true };
         var process = new Process { StartInfo = start };
-        process.OutputDataReceived += Write;
-        process.ErrorDataReceived += Write;
         process.Start();
-        process.BeginOutputReadLine();
-        process.BeginErrorReadLine();
+        Task[] copies = [Copy(process.StandardOutput), Copy(process.StandardError)];
         _process = process;
         Pid = process.Id;
         File.WriteAllText(Path.Combine(Folder, "pid"), Pid.ToString(CultureInfo.InvariantCulture) + "\n");
         Ended = Watch();
 
-        void Write(object sender, DataReceivedEventArgs line)
+        // On Windows, reading a pipe blocks a thread, and a cluster's twelve pipes would starve the pool.
+        Task Copy(StreamReader pipe) => Task.Factory.StartNew(() =>
         {
-            if (line.Data is null) return;
+            using (pipe)
+                while (pipe.ReadLine() is { } line) Write(line);
+        }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+
+        void Write(string line)
+        {
             try
             {
-                lock (log) log.WriteLine(line.Data);
+                lock (log) log.WriteLine(line);
             }
             catch (IOException)
             {
@@ -125,8 +128,10 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
         async Task<int> Watch()
         {
             await process.WaitForExitAsync();
+            var code = process.ExitCode;
+            await Task.WhenAll(copies);
             lock (log) log.Dispose();
-            return process.ExitCode;
+            return code;
         }
     }
 
