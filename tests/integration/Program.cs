@@ -1,4 +1,5 @@
 using Reference.Integration.Clients.Groups;
+using Reference.Integration.Platforms;
 using Reference.Integration.Transactions;
 
 return args switch
@@ -7,6 +8,7 @@ return args switch
     [Processors.Confluent, var bootstrap, var name, var instance] => Processors.RunConfluent(bootstrap, name, instance),
     [Processors.Streamiz, var bootstrap, var name, var instance] =>
         await Processors.RunStreamizAsync(bootstrap, name, instance),
+    [OwnRunner.Command, .. var classes] => OwnRunner.Run(typeof(OwnRunner).Assembly, classes),
     _ => throw new ArgumentException(
         $"{ConfluentMember.Command} BOOTSTRAP GROUP TOPIC; the tests themselves are run by dotnet test"),
 };

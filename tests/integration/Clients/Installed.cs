@@ -42,6 +42,10 @@ internal static class Installed
     public const string Prometheus = "/usr/bin/prometheus";
     public const string Chromium = "chromium";
     public const string InterFont = "/usr/share/fonts/opentype/inter";
+    public const string Linux = "Linux";
+    public const string Wine = "/usr/bin/wine";
+    public const string Qemu = "/usr/bin/qemu-aarch64-static", ArmLibraries = "/usr/aarch64-linux-gnu";
+    public const string Actionlint = "artifacts/actionlint/bin/actionlint";
     public const string Compose = "/usr/bin/docker-compose";
     public const string KubernetesSchemas = "tests/integration/Operating/Schemas";
 
@@ -51,8 +55,13 @@ internal static class Installed
     /// missing.</summary>
     public static string? SkipReason(string client) => client switch
     {
-        Kcat or Python or Gcc or Cmake or Prometheus or Compose =>
+        Kcat or Python or Gcc or Cmake or Prometheus or Compose or Wine =>
             File.Exists(client) ? null : $"the package {Path.GetFileName(client)} isn't installed",
+        Linux => OperatingSystem.IsLinux() ? null : "only Linux has what this tests",
+        Qemu => File.Exists(Qemu) && File.Exists($"{ArmLibraries}/lib/libstdc++.so.6")
+            ? null
+            : "the packages qemu-user-static and libstdc++6-arm64-cross aren't installed",
+        Actionlint => File.Exists(InRepository(client)) ? null : "actionlint isn't installed (.ci/run does that)",
         StaticOpenSsl => File.Exists(client) ? null : "the package libssl-dev isn't installed",
         KubernetesSchemas => File.Exists(Node) && Directory.Exists(InRepository($"{client}/node_modules"))
             ? null

@@ -151,6 +151,6 @@ public sealed class BrokerFileTests : IDisposable
         Assert.Equal(stored.Keys.Skip(1), warnings.Select(warning => warning.Split(' ')[2]));
     }
 
-    private BrokerSettings With(string lines) => BrokerSettings.From(Properties.Parse("server.properties",
+    private BrokerSettings With(string lines) => BrokerSettings.From(TestSettings.Parse("server.properties",
         ["zookeeper.connect=localhost:2181", "listeners=PLAINTEXT://127.0.0.1:1", $"log.dir={_folder.Path}", lines]));
 }

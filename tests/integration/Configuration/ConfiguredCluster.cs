@@ -91,7 +91,7 @@ public abstract class ConfiguredCluster : IAsyncLifetime
     /// <summary>Starts a broker, but doesn't wait until a controller has reached it.</summary>
     private protected async Task Register(int id, params string[] lines)
     {
-        var settings = BrokerSettings.From(Properties.Parse("server.properties", [.. FileOf(id), .. lines]));
+        var settings = BrokerSettings.From(TestSettings.Parse("server.properties", [.. FileOf(id), .. lines]));
         var disk = new FileDisk(settings.LogDir);
         var broker = new KafkaBroker(settings, Network, disk, Clock, Loggers, Observers)
         {

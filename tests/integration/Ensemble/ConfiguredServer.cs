@@ -49,7 +49,7 @@ internal sealed class ConfiguredServer : IAsyncDisposable
     public IPEndPoint Address => Server.ClientAddress;
 
     public static EnsembleSettings SettingsOf(string dataDir, params string[] lines) =>
-        EnsembleSettings.From(Properties.Parse("zoo.cfg",
+        EnsembleSettings.From(TestSettings.Parse("zoo.cfg",
             [$"dataDir={dataDir}", "clientPort=0", "tickTime=200", "syncLimit=50", "initLimit=50", .. lines]));
 
     /// <summary>Creates a data folder with the file <c>myid</c>, and returns its path.</summary>

@@ -108,7 +108,7 @@ public sealed class EnsembleSettingsTests : IDisposable
     [InlineData("syncLimit=1073742")]
     public void A_setting_that_would_overflow_a_timeout_is_refused(string line)
     {
-        var properties = Properties.Parse("zoo.cfg", ["dataDir=data", "clientPort=2181", line]);
+        var properties = TestSettings.Parse("zoo.cfg", ["dataDir=data", "clientPort=2181", line]);
 
         var error = Assert.Throws<UserError>(() => EnsembleSettings.From(properties, id: 1));
 
@@ -120,6 +120,6 @@ public sealed class EnsembleSettingsTests : IDisposable
     private EnsembleSettings Read(string? myId, string lines)
     {
         if (myId is not null) ConfiguredServer.WithId(_folder.Path, myId);
-        return EnsembleSettings.From(Properties.Parse("zoo.cfg", [$"dataDir={_folder.Path}", .. lines.Split(' ')]));
+        return EnsembleSettings.From(TestSettings.Parse("zoo.cfg", [$"dataDir={_folder.Path}", .. lines.Split(' ')]));
     }
 }

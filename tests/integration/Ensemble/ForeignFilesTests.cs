@@ -83,7 +83,7 @@ public sealed class ForeignFilesTests : IDisposable
         Put($"data/{name}", "the key is under the mat");
         File.Delete(_folder.At("data/myid"));
         var before = Everything();
-        var settings = EnsembleSettings.From(Properties.Parse("zoo.cfg", [$"dataDir={Data}", "clientPort=0"]), id: 1);
+        var settings = EnsembleSettings.From(TestSettings.Parse("zoo.cfg", [$"dataDir={Data}", "clientPort=0"]), id: 1);
 
         var refusal = Assert.Throws<UserError>(() => new ConfiguredServer(settings));
 

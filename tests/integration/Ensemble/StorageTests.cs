@@ -259,7 +259,8 @@ public sealed class StorageTests
         await server.WriteAsync([.. NewEpoch, Entry(1, 1), Entry(1, 2)]);
         await server.WriteAsync(Entry(1, 3), Entry(1, 4));
         var durable = LogLength(folder);
-        var end = await File.ReadAllBytesAsync(folder.At("version-2/logEnd"));
+        using var earlier = folder.Copy();
+        var end = await File.ReadAllBytesAsync(earlier.At("version-2/logEnd"));
         await server.WriteAsync(Entry(1, 5));
         var whole = LogLength(folder);
         using var crashed = folder.Copy();

@@ -71,7 +71,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     public static string[] EnsembleConfig(string data, int port) =>
     [
         "tickTime=200",
-        $"dataDir={data}",
+        TestSettings.Escaped($"dataDir={data}"),
         string.Create(CultureInfo.InvariantCulture, $"clientPort={port}"),
         "clientPortAddress=127.0.0.1",
         "4lw.commands.whitelist=*",
@@ -81,7 +81,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     [
         string.Create(CultureInfo.InvariantCulture, $"broker.id={id}"),
         string.Create(CultureInfo.InvariantCulture, $"listeners=PLAINTEXT://127.0.0.1:{port}"),
-        $"log.dirs={data}",
+        TestSettings.Escaped($"log.dirs={data}"),
         $"zookeeper.connect={zooKeeper}",
     ];
 

@@ -3,7 +3,7 @@ namespace Reference.Integration.Faults;
 [Collection(OwnProcesses.Name)]
 public sealed class ShortPausesTests
 {
-    [Fact]
+    [Clients.InstalledFact(Clients.Installed.Linux)]
     public async Task An_ensemble_server_gets_the_concurrent_collector_and_keeps_its_process_id()
     {
         await using var all = await OneBroker.StartEnsembleAsync([]);

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Security.Cryptography;
 using Reference.Hosting;
 
 namespace Reference.Integration.Hosting;
@@ -46,7 +45,7 @@ public abstract class OwnWaitingTests(TcpNetwork network, string thread) : IAsyn
 
     public async Task InitializeAsync() => (_own, _other) = await ConnectAsync();
 
-    [Fact]
+    [Clients.InstalledFact(Clients.Installed.Linux)]
     public async Task The_reader_continues_on_the_thread_that_has_waited()
     {
         var reading = ReadAsync();
@@ -62,7 +61,8 @@ public abstract class OwnWaitingTests(TcpNetwork network, string thread) : IAsyn
     [Fact]
     public async Task A_write_that_exceeds_the_buffers_arrives_whole()
     {
-        var (sent, received) = (RandomNumberGenerator.GetBytes(32 << 20), new byte[32 << 20]);
+        var (sent, received) = (new byte[32 << 20], new byte[32 << 20]);
+        Random.Shared.NextBytes(sent);
         var writing = _own.WriteAsync(sent, default);
 
         for (var at = 0; at < received.Length;) at += await _other.ReadAsync(received.AsMemory(at), default);

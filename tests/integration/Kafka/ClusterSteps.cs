@@ -29,7 +29,7 @@ internal static class ClusterSteps
             "listeners=PLAINTEXT://127.0.0.1:0", "zookeeper.session.timeout.ms=20000",
             "offsets.topic.num.partitions=4", "offsets.topic.replication.factor=1", .. lines,
         ];
-        return BrokerSettings.From(Properties.Parse("server.properties", file));
+        return BrokerSettings.From(TestSettings.Parse("server.properties", file));
     };
 
     public static Task<ClientSession> OperatorOf(TestEnsemble ensemble) =>

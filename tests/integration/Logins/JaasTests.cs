@@ -62,7 +62,7 @@ public sealed class JaasTests
         File.WriteAllText(folder.At("one"), "A { One required; };");
         File.WriteAllText(folder.At("other"), "A { Other required; };");
         var options = new JavaOptions($"-server -D{JaasFile.Key}{sign}{folder.At("one")}");
-        var settings = Properties.Parse("", [$"{JaasFile.Key}={folder.At("other")}"]);
+        var settings = TestSettings.Parse("", [$"{JaasFile.Key}={folder.At("other")}"]);
 
         Assert.Equal("One", JaasFile.Find(null, options)!.Section("A")[0].ShortName);
         Assert.Equal("Other", JaasFile.Find(settings, options)!.Section("A")[0].ShortName);

@@ -81,7 +81,7 @@ public sealed class LoginSettingsTests
         using var port = await StartAsync();
         File.WriteAllText(folder.At("token"), port.Provider.Token("alice") + "\n");
         var text = lines.Replace("FILE", folder.At("token")).Replace("URL", port.Provider.UrlOf("t"));
-        var login = SaslLogin.Read(Properties.Parse("", [text]).Find);
+        var login = SaslLogin.Read(TestSettings.Parse("", [text]).Find);
 
         using var first = await port.ConnectAsync(login);
         using var second = await port.ConnectAsync(login);

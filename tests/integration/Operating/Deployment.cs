@@ -66,7 +66,7 @@ public sealed class Deployment
         }
     }
 
-    private static Properties SettingsIn(string file, string secrets = "") => Properties.Parse(file,
+    private static Properties SettingsIn(string file, string secrets = "") => TestSettings.Parse(file,
         File.ReadLines(Installed.InRepository($"deploy/{file}")).TakeWhile(line => line != "---")
             .Where(line => line.Contains('=')).Select(line => line.Replace("/secrets", secrets)));
 }

@@ -22,7 +22,7 @@ internal static class Operator
     public static string AssertSuccess(BufferedCommandResult ran)
     {
         Assert.True(ran.ExitCode == 0, ran.StandardOutput + ran.StandardError);
-        return ran.StandardOutput;
+        return ran.StandardOutput.Replace(Environment.NewLine, "\n");
     }
 
     public static string Lines(int count) => string.Concat(Enumerable.Range(0, count).Select(n => $"{n}\n"));

@@ -10,6 +10,10 @@ public sealed class PackageFeed : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();
 
+    /// <summary>Where NuGet keeps this machine's packages.</summary>
+    public static string Cache => Environment.GetEnvironmentVariable("NUGET_PACKAGES")
+        ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget/packages");
+
     public string Packages => At("feed");
 
     /// <summary>What <c>dotnet pack</c> has printed.</summary>
@@ -64,9 +68,7 @@ public sealed class PackageFeed : IAsyncLifetime
         var links = At("others");
         if (Directory.Exists(links)) return links;
         Directory.CreateDirectory(links);
-        var cache = Environment.GetEnvironmentVariable("NUGET_PACKAGES")
-            ?? Path.Combine(Environment.GetFolderPath(Environment.SpecialFolder.UserProfile), ".nuget/packages");
-        foreach (var package in new DirectoryInfo(cache).GetDirectories())
+        foreach (var package in new DirectoryInfo(Cache).GetDirectories())
             if (!package.Name.StartsWith("reference.", StringComparison.Ordinal))
                 Directory.CreateSymbolicLink(Path.Combine(links, package.Name), package.FullName);
         return links;

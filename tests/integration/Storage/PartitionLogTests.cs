@@ -246,7 +246,7 @@ public class PartitionLogTests : LogOnDisk
             if (at - size is < 8 or (>= 12 and < 16)) continue;
             var flipped = (byte[])whole.Clone();
             flipped[at] ^= 0x10;
-            File.WriteAllBytes(path, flipped);
+            using (var file = Disk.Open("t-0/00000000000000000000.log", create: false)) file.Write(0, flipped);
             var error = Assert.Throws<CorruptFileException>(() => Open(new(), stoppedCleanly: false));
             Assert.Equal((path, size), (error.File, error.Offset));
         }

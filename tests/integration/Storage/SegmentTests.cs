@@ -40,7 +40,8 @@ public sealed class SegmentTests : LogOnDisk
         Assert.Equal(2 * 12, IndexesIn("t-0")[1].Length);
     }
 
-    [Needs("/usr/bin/du", "du"), Trait("Rule", "LOG-ROLL-3"), InlineData(1000, 2), InlineData(19, 1)]
+    [Clients.InstalledTheory(Clients.Installed.Linux)]
+    [Trait("Rule", "LOG-ROLL-3"), InlineData(1000, 2), InlineData(19, 1)]
     public void A_large_segment_reserves_space_until_it_is_closed(int segmentMegabytes, int spareMegabytes)
     {
         using var log = Open(new() { SegmentBytes = segmentMegabytes * Megabyte });

@@ -113,5 +113,5 @@ public sealed class SecuringARunningCluster(ITestOutputHelper output) : IDisposa
         ]), server.Id);
     }
 
-    private static Properties FileOf(string[] lines) => Properties.Parse("docs/security.md", lines);
+    private static Properties FileOf(string[] lines) => TestSettings.Parse("docs/security.md", lines);
 }

@@ -183,7 +183,7 @@ public sealed class Stores : IDisposable
     [Theory, InlineData("RULE:a/b"), InlineData("RULE:(/b/"), InlineData("default"), InlineData("DEFAULT,RULE:a/b/X")]
     public void Malformed_rules_are_refused(string rules) => Assert.Null(PrincipalRules.Parse(rules));
 
-    private static TlsSettings Read(params string[] lines) => TlsSettings.Read(Properties.Parse("f", lines), "");
+    private static TlsSettings Read(params string[] lines) => TlsSettings.Read(TestSettings.Parse("f", lines), "");
 
     private static byte[] KeysAs(string format)
     {

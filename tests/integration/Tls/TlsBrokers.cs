@@ -201,7 +201,7 @@ public sealed class TlsBrokers : ConfiguredCluster
     [InlineData("admin.forceHttps=true", "needs ssl.keystore.location")]
     [InlineData("admin.needClientAuth=true", "needs admin.forceHttps=true")]
     public void A_protection_that_would_not_apply_stops_the_start(string lines, string cause) => Assert.Contains(cause,
-        Assert.Throws<UserError>(() => BrokerSettings.From(Properties.Parse("f", [.. FileOf(1), lines]))).Message);
+        Assert.Throws<UserError>(() => BrokerSettings.From(TestSettings.Parse("f", [.. FileOf(1), lines]))).Message);
 
     [InstalledFact(Installed.Kcat)]
     public async Task Kcat_produces_and_consumes_with_a_client_certificate()

@@ -168,7 +168,7 @@ public sealed class Trials : ConfiguredCluster
     [InlineData("link", "SHA-1", false), InlineData("link", "another subject", false)]
     public void A_renewal_must_fit_each_role_of_its_store(string port, string fault, bool isTaken)
     {
-        var ensemble = Properties.Parse("zoo.cfg",
+        var ensemble = TestSettings.Parse("zoo.cfg",
         [
             $"dataDir={Folder.At("data")}", "secureClientPort=1", "sslQuorum=true", "admin.forceHttps=true",
             "server.1=127.0.0.1:2:3", "server.2=127.0.0.2:2:3",
@@ -180,7 +180,7 @@ public sealed class Trials : ConfiguredCluster
             "peers" => EnsembleSettings.From(ensemble, 1).Security.PeerTls!,
             "clients" => EnsembleSettings.From(ensemble, 1).Security.ClientTls!,
             "admin" => AdminTls.OfEnsemble(ensemble)!.Tls,
-            _ => BrokerSettings.From(Properties.Parse("server.properties",
+            _ => BrokerSettings.From(TestSettings.Parse("server.properties",
             [
                 .. FileOf(1), "zookeeper.ssl.client.enable=true", $"zookeeper.ssl.keystore.location={Keys}",
                 "zookeeper.set.acl=true",

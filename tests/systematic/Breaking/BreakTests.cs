@@ -90,7 +90,7 @@ public class BreakTests
             "fact 2: Yet a majority has also promised it to",
         ];
         foreach (var part in parts) Assert.Contains(part, text.ToString());
-        Assert.DoesNotContain(text.ToString().Split('\n'), line => line.Length > 120);
+        Assert.DoesNotContain(text.ToString().Split(text.NewLine), line => line.Length > 120);
         Assert.StartsWith("sequenceDiagram\n    participant 1\n", Diagram.Mermaid(LostPromise.Value));
     }
 

@@ -26,7 +26,7 @@ public sealed class ReplayCommandTests : IDisposable
         Assert.Matches(@"no longer breaks .* differs at step \d+", output);
         var impossible = broken with { Moves = broken.Moves.Insert(0, "deliver 0 1 0"), Mutant = null };
         impossible.Save(Path.Combine(_folder, "impossible.json"));
-        Assert.EndsWith("differs at step 1\n", Run("replay impossible.json").Output);
+        Assert.EndsWith("differs at step 1", Run("replay impossible.json").Output.TrimEnd());
         Assert.Equal(ExitCodes.Failure, Run("replay fixed.json D1.json").ExitCode);
         Assert.Equal(ExitCodes.WrongUsage, Run("replay fixed.json missing.json").ExitCode);
     }

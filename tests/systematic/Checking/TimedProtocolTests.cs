@@ -63,7 +63,7 @@ public class TimedProtocolTests
         var drawing = new StringWriter();
         new Heartbeat(TimeSpan.FromSeconds(1.5)) { MaxDelay = TimeSpan.FromSeconds(0.25), ClockDrift = 0.1 }
             .Explore(drawing);
-        Assert.Contains(page.Split("```text\n")[1].Split("```")[0], drawing.ToString());
+        Assert.Contains(page.Split("```text\n")[1].Split("```")[0], drawing.ToString().ReplaceLineEndings("\n"));
         Assert.True(new Heartbeat(Seconds(1.501)) { MaxDelay = Seconds(0.25), ClockDrift = 0.1 }
             .Explore(TextWriter.Null).Fixpoint);
     }

@@ -51,7 +51,7 @@ public partial class ManualTests
         var parsed = Root.Make(CommandList.All).Parse([.. command, "--help"]);
         Assert.Empty(parsed.Errors);
         Assert.Equal(0, parsed.Invoke(new InvocationConfiguration { Output = output }));
-        return output.ToString().Split('\n');
+        return output.ToString().Split(output.NewLine);
     }
 
     private static bool Leads(string page, string file, string heading)

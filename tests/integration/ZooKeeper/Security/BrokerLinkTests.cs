@@ -204,7 +204,7 @@ public sealed class BrokerLinkTests : IDisposable
         return owner;
     }
 
-    private static BrokerSettings Read(params string[] lines) => BrokerSettings.From(Properties.Parse(
+    private static BrokerSettings Read(params string[] lines) => BrokerSettings.From(TestSettings.Parse(
         "server.properties", ["zookeeper.connect=localhost", $"listeners=PLAINTEXT://{Host}:1", .. lines]));
 
     private async Task<BufferedCommandResult> MigrateAsync(ConfiguredServer server, string acl) =>

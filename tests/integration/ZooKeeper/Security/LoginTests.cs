@@ -220,7 +220,7 @@ public sealed class LoginTests : IDisposable
     [Fact]
     public void Java_options_count_as_keys_that_the_file_lacks()
     {
-        var file = Properties.Parse("zoo.cfg", [$"dataDir={_files.Data}", "clientPort=0", "superUser=ann"]);
+        var file = TestSettings.Parse("zoo.cfg", [$"dataDir={_files.Data}", "clientPort=0", "superUser=ann"]);
 
         JavaSettings.AddToEnsemble(file, new Dictionary<string, string>
         {

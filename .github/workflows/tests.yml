@@ -1,0 +1,33 @@
+# Runs the quick tier on each system. The full tier needs Debian's packages: see .ci/run.
+name: Tests
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: tests-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  quick:
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [ubuntu-latest, ubuntu-24.04-arm, windows-latest, macos-latest]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          dotnet-version: 10.0.x
+      - name: Add the loopback addresses that other systems have anyway
+        if: runner.os == 'macOS'
+        run: for n in {2..20}; do sudo ifconfig lo0 alias "127.0.0.$n"; done
+      - run: dotnet build Reference.sln -c Release
+      - run: dotnet test Reference.sln -c Release --no-build
