@@ -35,7 +35,8 @@ public sealed partial class TestCluster
         var shown = Properties.Shown(topic);
         var result = await _cluster.Run($"the controller to create the topic {shown}", () => CreateAsync(creatable))
             .ConfigureAwait(false);
-        if (result.Error != ErrorCode.None)
+        // The controller goes on after the request's timeout, and the cluster's own may be longer.
+        if (result.Error is not (ErrorCode.None or ErrorCode.RequestTimedOut))
             throw new ArgumentException($"The topic {shown} can't be created: "
                 + $"{Properties.Shown(result.ErrorMessage ?? $"{result.Error}")} The cluster:{_cluster.Describe()}");
         await _cluster.Until($"leaders of the topic {shown}",
