@@ -32,7 +32,7 @@ public sealed class ForeignFilesTests : IDisposable
         var refusal = ConfiguredServer.Refusal(Data, $"dataLogDir={_folder.At("log")}");
 
         Assert.Contains("Apache ZooKeeper", refusal, StringComparison.Ordinal);
-        Assert.Contains(_folder.At(name), refusal, StringComparison.Ordinal);
+        AssertNames(name, refusal);
         Assert.DoesNotMatch("delet|remov|corrupt", refusal);
         Assert.Equal(before, Everything());
     }
@@ -54,7 +54,7 @@ public sealed class ForeignFilesTests : IDisposable
 
         var refusal = ConfiguredServer.Refusal(Data);
 
-        Assert.Contains(_folder.At($"data/version-2/{name}"), refusal, StringComparison.Ordinal);
+        AssertNames($"data/version-2/{name}", refusal);
         Assert.Contains("newer", refusal, StringComparison.Ordinal);
         Assert.Equal(before, Everything());
     }
@@ -87,7 +87,7 @@ public sealed class ForeignFilesTests : IDisposable
 
         var refusal = Assert.Throws<UserError>(() => new ConfiguredServer(settings));
 
-        Assert.Contains(_folder.At($"data/{name}"), refusal.Message, StringComparison.Ordinal);
+        AssertNames($"data/{name}", refusal.Message);
         Assert.Equal(before, Everything());
     }
 
@@ -103,6 +103,9 @@ public sealed class ForeignFilesTests : IDisposable
             seen.UnionWith(Directory.GetFiles(_folder.At("data/version-2"), "snapshot.?????????"));
         }
     }
+
+    private void AssertNames(string file, string message) =>
+        Assert.Contains(_folder.At(file).Replace('\\', '/'), message.Replace('\\', '/'), StringComparison.Ordinal);
 
     private void Put(string name, string content)
     {
