@@ -24,7 +24,7 @@ public sealed class BrokerRemedies : ConfiguredCluster
     {
         await FillAndStop();
         string[] files =
-            [.. OffsetCheckpoint.All.Append("t-0/leader-epoch-checkpoint").Select(n => Folder.At($"1/{n}"))];
+            [.. OffsetCheckpoint.All.Append("t-0/leader-epoch-checkpoint").Select(n => Path.Join(Folder.At("1"), n))];
         var epochs = File.ReadAllText(files[^1]);
         foreach (var file in files) File.WriteAllText(file, "damaged");
 
@@ -63,7 +63,9 @@ public sealed class BrokerRemedies : ConfiguredCluster
 
         var offset = int.Parse(message.Split("corrupt at offset ")[1].Split(':')[0]);
         _records = _records[..offset];
-        File.WriteAllBytes(Folder.At(Segment), _records);
+        // A refused start leaves the file open until the process ends, which Windows notices.
+        using (var file = File.Open(Folder.At(Segment), FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+            file.SetLength(offset);
 
         Assert.NotEmpty(_records);
         await AssertServedAfterUncleanElection();

@@ -73,7 +73,7 @@ public sealed class LogsAfterFaults : LogOnDisk
             Assert.True(folder.Logs[T].IsIncomplete);
             folder.Abandon();
         }
-        Assert.Contains(Logged, line => line.Contains(file, StringComparison.Ordinal));
+        Assert.Contains(Logged, line => line.Replace('\\', '/').Contains(file.Replace('\\', '/')));
     }
 
     [Theory, Trait("Rule", "LOG-LEDGER-3"), InlineData(true), InlineData(false)]

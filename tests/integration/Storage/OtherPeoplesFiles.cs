@@ -162,7 +162,8 @@ public sealed class OtherPeoplesFiles : LogOnDisk
         await WriteLogAsync();
         Put("s-0.0123456789abcdef0123456789abcdef-delete/00000000000000000000.log");
         Put(path, text);
-        Assert.Matches($"^{FullPath(path)} has format version \\d+, which is newer", AssertRefusedUntouched());
+        var file = System.Text.RegularExpressions.Regex.Escape(FullPath(path));
+        Assert.Matches($"^{file} has format version \\d+, which is newer", AssertRefusedUntouched());
     }
 
     [Theory, Trait("Rule", "LOG-DIR-6"), InlineData(1), InlineData(2)]
