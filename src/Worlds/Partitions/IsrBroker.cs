@@ -51,6 +51,15 @@ public sealed partial record IsrBroker(
     public bool HasOrLost(long offset, HistoryRecord record) =>
         At(Records, offset) == record || At(Lost, offset - LostFrom) == record;
 
+    /// <summary>Cuts the log, and still remembers what it lost right behind that, since a fetch that has vouched for
+    /// those records can outlive several crashes.</summary>
+    internal IsrBroker Keeping(int kept) => kept == Records.Count ? this : this with
+    {
+        Records = Records.RemoveLast(Records.Count - kept),
+        Lost = [.. Records.Skip(kept), .. LostFrom == Records.Count ? Lost : []],
+        LostFrom = kept,
+    };
+
     private static HistoryRecord? At(Sequence<HistoryRecord> records, long at) =>
         at >= 0 && at < records.Count ? records[(int)at] : null;
 }

@@ -58,12 +58,9 @@ public sealed partial record IsrWorld
             CheckpointedHighWatermark = Math.Min(kept, broker.State.HighWatermark),
         };
         var state = Setup.Replicas[i].Recover(log, broker.State.Settings, broker.KeptTail, isIncomplete: true);
-        return With(i, broker with
+        return With(i, broker.Keeping(kept) with
         {
             State = state with { Log = state.Log with { CheckpointedHighWatermark = 0 } },
-            Records = broker.Records.RemoveLast(broker.Records.Count - kept),
-            Lost = [.. broker.Records.Skip(kept)],
-            LostFrom = kept,
         }, "");
     }
 

@@ -364,12 +364,9 @@ public sealed partial record IsrWorld
             .Recover(log with { End = end, CheckpointedHighWatermark = checkpoint }, broker.State.Settings,
                 cleanly: !losesPower && broker.KeptTail, broker.State.IsIncomplete);
         state = state with { Log = state.Log with { CheckpointedHighWatermark = 0 } };
-        var down = broker with
+        var down = broker.Keeping((int)end) with
         {
             State = state,
-            Records = broker.Records.RemoveLast((int)(log.End - end)),
-            Lost = [.. broker.Records.Skip((int)end)],
-            LostFrom = end < log.End ? end : 0,
             IsUp = false,
             KeptTail = !losesPower && broker.KeptTail,
             Orders = [],

@@ -1,5 +1,6 @@
 using Reference.Checking;
 using Reference.Worlds.Clusters;
+using Reference.Worlds.Partitions;
 
 namespace Reference.Systematic.Worlds;
 
@@ -35,6 +36,20 @@ public class ClusterWorldTests
         var start = ClusterWorld.Start(setup with { Deletions = 2 });
 
         AssertReaches(SimulatedRuns.Run("cluster", () => start, seed: 1, runs: 40, stepsPerRun: 500), "deleted");
+    }
+
+    [Fact, Trait("Rule", "REPL-INV-15")]
+    public void A_fetch_from_before_a_loss_still_counts_as_true_after_another_crash()
+    {
+        var setup = ClusterWorlds.Cluster(brokers: 2, controllers: 1, crashes: 2, expiries: 0, onlyKills: true);
+        var world = ClusterWorld.Start(setup with { DiskLosses = 1 });
+
+        foreach (var kind in "produce,fetch,!crash,!disk forgets,start again,!crash,late fetch".Split(','))
+            world = world.After(world.ListMoves().First(move =>
+                ClusterWorld.Kinds[move.Kind] == kind && move.Owner == (kind == "produce" ? 0 : 1)))!;
+
+        Assert.Single(world.Replicas.Observed.Acknowledged);
+        Assert.Null(world.Broken);
     }
 
     private static ClusterSetup Stormy(ImmutableArray<string> invariants = default, int records = 3) =>
