@@ -49,7 +49,7 @@ public sealed partial record ClusterWorld : IPlayable<ClusterWorld>, IComparable
         if (world.After(move) is not { } after) return null;
         return after with
         {
-            _replicas = new(after.Replicas.RestoreLimits(Replicas, move)),
+            _replicas = new(after.Replicas.RestoreLimits(Replicas)),
             _expiries = Math.Min(_expiries, after._expiries),
             _breaks = Math.Min(_breaks, after._breaks),
             _removals = Math.Min(_removals, after._removals),

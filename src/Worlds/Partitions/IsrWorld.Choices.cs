@@ -56,7 +56,7 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
 
     IsrWorld? IComparableWorld<IsrWorld>.Force(Move move) =>
         (this.ListMoves().Contains(move) ? this : WithRaisedLimits(move))
-            .WithoutBreach().After(move)?.RestoreLimits(this, move);
+            .WithoutBreach().After(move)?.RestoreLimits(this);
 
     IsrWorld IComparableWorld<IsrWorld>.WithoutBugs()
     {
@@ -93,7 +93,7 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
     /// <summary>A simulated run allows only a certain number of faults and elections. When a user chooses the next
     /// event by hand, the simulation raises these limits temporarily. This method lowers the limits again after the
     /// event. It takes the old limits from the previous state (<c>before</c>).</summary>
-    internal IsrWorld RestoreLimits(IsrWorld before, Move move) => WithEarlierLoss(before, move) with
+    internal IsrWorld RestoreLimits(IsrWorld before) => this with
     {
         Setup = before.Setup with { Records = Setup.Records },
         ShrinksLeft = Math.Min(ShrinksLeft, before.ShrinksLeft),
@@ -101,16 +101,6 @@ public sealed partial record IsrWorld : IPlayable<IsrWorld>, IComparableWorld<Is
         LostAnswersLeft = Math.Min(LostAnswersLeft, before.LostAnswersLeft),
         Breach = Breach ?? (before.Breach is null ? null : CheckAll()),
     };
-
-    /// <summary>Each simulated broker has a list of the records that it lost in its last power failure. The invariant
-    /// checks need this list, but killing the broker's process empties the list as a side effect. So after a user kills
-    /// a broker, this method restores the list from the previous state (<c>before</c>).</summary>
-    private IsrWorld WithEarlierLoss(IsrWorld before, Move move)
-    {
-        if (move.Kind != Crash || IsPowerLoss(move) || CrashesLeft < before.CrashesLeft) return this;
-        var was = before.Broker(move.Owner);
-        return With(move.Owner, Broker(move.Owner) with { Lost = was.Lost, LostFrom = was.LostFrom }, "");
-    }
 
     private Breach? CheckAll()
     {
