@@ -99,7 +99,7 @@ public static class Course
                 + "A client that reads there still gets the old data. This is a *stale read*.",
                 Until("Server 2 applies 1.4", Write.At(), Delay.At(1) with { Other = 2 })),
             new("Soon server 1 has 1.4 too. ZooKeeper allows stale reads because they need no quorum. A client always "
-                + "sees its own writes, and to see everybody's, it first calls sync, which lets its server catch up.",
+                + "sees its own writes. For fresher data it first calls sync, which lets its server catch up.",
                 Until("Server 1 applies 1.4")),
         ],
         Question = "Why does a server that was away end up with the same data?",
@@ -156,7 +156,7 @@ public static class Course
             new("At last, broker 3 has A too. The high watermark passes A, which commits it, and the client hears "
                 + "“saved”. It has asked for this wait with the setting *acks=all*.",
                 Until("“saved” reaches the client")),
-            new("The client reads A, which any next leader will have. With acks=1 it would have heard “saved” when "
+            new("The client reads A, which all in-sync replicas have. With acks=1 it would have heard “saved” when "
                 + "only broker 1 had A, and with acks=0 it awaits no answer. Both are faster, and can lose A.",
                 Until("“record A” reaches the client", Read.At())),
         ],
