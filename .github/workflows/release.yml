@@ -26,7 +26,8 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           dotnet-version: 10.0.x
-      - run: dotnet pack Reference.sln -c Release
+      - run: dotnet pack Reference.sln -c Release -p:PrecompileFor=linux-x64+linux-arm64+win-x64+osx-arm64
+      - run: unzip -l artifacts/packages/Reference.Testing.*.nupkg '*/osx-arm64/*/Reference.Precompiled.*'
       - uses: actions/upload-artifact@v4
         with:
           name: packages

@@ -33,9 +33,9 @@ internal sealed class Rehearsal : EventListener
             MarkEnd();
             await rehearsal._heardAll.Task.WaitAsync(Patience);
         }
-        catch (Exception error)
+        catch (Exception error) when (Environment.GetEnvironmentVariable("ContinuousIntegrationBuild") != "true")
         {
-            // A sandbox may forbid sockets. The packages are still right.
+            // A sandbox may forbid sockets. The packages are still right, but not good enough for a release.
             Console.WriteLine($"Less code is precompiled, because a cluster didn't run: {error.Message}");
         }
         var methods = rehearsal._compiled.ToArray().Distinct()

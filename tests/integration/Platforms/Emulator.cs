@@ -81,12 +81,17 @@ internal sealed class Emulator(string system) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (Directory.Exists(_folder.At("wine")))
-            await Cli.Wrap("wineserver").WithArguments("--kill").WithEnvironmentVariables(Variables)
-                .WithValidation(CommandResultValidation.None).ExecuteAsync();
+        await EndWineAsync();
 
         // Disposing the folder would search it for logs, and Wine's drive Z: is a link to the whole machine.
         Directory.Delete(_folder.Path, recursive: true);
+    }
+
+    private async Task EndWineAsync()
+    {
+        if (Directory.Exists(_folder.At("wine")))
+            await Cli.Wrap("wineserver").WithArguments("--kill").WithEnvironmentVariables(Variables)
+                .WithValidation(CommandResultValidation.None).ExecuteAsync();
     }
 
     private async Task<string> RunAsync(string program, string[] arguments, int attempts = 3)
@@ -102,7 +107,11 @@ internal sealed class Emulator(string system) : IAsyncDisposable
             .WithWorkingDirectory(Installed.InRepository("")) | (target, target)).ExecuteAsync(limit.Token).Task;
         await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         var output = string.Join('\n', lines);
-        if (output.Contains(FaultOfWine) && attempts > 1) return await RunAsync(program, arguments, attempts - 1);
+        if (output.Contains(FaultOfWine) && attempts > 1)
+        {
+            await EndWineAsync();
+            return await RunAsync(program, arguments, attempts - 1);
+        }
         Assert.True(running.IsCompletedSuccessfully, $"{running.Status}: {output}");
         return output;
     }

@@ -56,7 +56,7 @@ public class TrialTests
         Assert.Throws<InvalidDataException>(() => Control(_ => Passes() with { Visits = [visits--] }));
     }
 
-    [Theory]
+    [Theory, Trait("Tier", "Full")]
     [InlineData("while :; do :; done", "no result")]
     [InlineData("echo Stack overflow. >&2; exit 1", "crashed: Stack overflow.")]
     public void A_process_that_hangs_or_crashes_is_reported_and_replaced(string fault, string details)
