@@ -14,7 +14,7 @@ public sealed partial record LateFetch(BrokerId To, FollowerFetch Fetch) : IFing
 /// <param name="State">The state of the broker's replica. While the broker is down, this is the state after its next
 /// start.</param>
 /// <param name="Records">The records in the broker's log.</param>
-/// <param name="Lost">The records that the last loss of power removed.</param>
+/// <param name="Lost">The records that the broker last lost, with those that it had lost behind them.</param>
 /// <param name="LostFrom">The offset of the first record in <paramref name="Lost"/>.</param>
 /// <param name="IsUp">Whether the broker is running.</param>
 /// <param name="IsRegistered">Whether the broker is registered in the ensemble.</param>
@@ -47,7 +47,7 @@ public sealed partial record IsrBroker(
     public FollowerFetch Fetch => new(State.Partition!.LeaderEpoch, State.Log.End, new(BrokerEpoch));
 
     /// <summary>Returns true if the broker's log has the given record at the given offset. Also returns true if the
-    /// broker's last power failure erased the record from that offset.</summary>
+    /// record stood at that offset among the lost ones.</summary>
     public bool HasOrLost(long offset, HistoryRecord record) =>
         At(Records, offset) == record || At(Lost, offset - LostFrom) == record;
 
