@@ -13,6 +13,12 @@ public sealed partial record Durable(int AcceptedEpoch, int CurrentEpoch, Histor
     /// its disk.</summary>
     public bool HasVote { get; init; } = true;
 
+    /// <summary>The ensemble's first voters, or null if they are those of the server's settings.</summary>
+    public ImmutableSortedSet<NodeId>? Founders { get; init; }
+
+    /// <summary>Whether the server knows that its ensemble isn't new.</summary>
+    public bool HasPast => AcceptedEpoch > 0 || Founders is not null;
+
     /// <summary>The empty disk of a server in a new ensemble. The server is allowed to vote, because it can't have lost
     /// any data.</summary>
     public static readonly Durable New = new(0, 0, History.Empty);
@@ -31,9 +37,17 @@ public sealed partial record Durable(int AcceptedEpoch, int CurrentEpoch, Histor
         EnterEpoch w => this with { CurrentEpoch = w.Epoch },
         Append w => w.Zxid <= History.Base ? this : this with { History = History.Add(w.Zxid, w.Txn) },
         Truncate w => this with { History = History.TruncatedTo(w.Zxid) },
-        InstallSnapshot w => this with { History = new(w.Zxid, []) },
+        InstallSnapshot w => this with { History = History.Of(w.Zxid, w.Content.Members) },
+        AdoptFounders w => this with { Founders = w.Founders },
         GainVote => this with { HasVote = true },
         _ => throw new ArgumentOutOfRangeException(nameof(write), write, "unknown kind of write"),
+    };
+
+    /// <summary>Returns this disk with a new snapshot. That can be ahead of its log, but not of what is
+    /// <paramref name="written"/>.</summary>
+    internal Durable WithSnapshot(Zxid zxid, Durable written) => this with
+    {
+        History = zxid > History.Last ? History.Of(zxid, written.History.MembersAt(zxid)) : History.TrimmedTo(zxid),
     };
 
     /// <inheritdoc/>

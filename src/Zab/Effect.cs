@@ -18,6 +18,9 @@ public sealed partial record Send(NodeId To, Message Message) : Effect
 /// overtake earlier messages to that follower.</summary>
 public sealed partial record SendSnapshot(NodeId To) : Effect
 {
+    /// <summary>The <see cref="Payload.Members"/> of the snapshot.</summary>
+    public Configuration? Members { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => $"→{To} SNAP";
 }
@@ -65,6 +68,9 @@ public sealed partial record Restore(Zxid Zxid, Payload Content) : Effect
 /// disk, the server gets the input <see cref="SnapshotTaken"/>.</summary>
 public sealed partial record TakeSnapshot(Zxid Zxid) : Effect
 {
+    /// <summary>The members to store with the snapshot, for <see cref="History.Of"/> after a restart.</summary>
+    public Configuration? Members { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => $"TakeSnapshot {Zxid}";
 }

@@ -130,7 +130,8 @@ public sealed partial record EnsembleHistory
     {
         var intact = Disks.Where(d => d.Value.HasVote && holds(d.Value));
         var lost = LostDisks.Where(l => holds(l.Value));
-        return Kernel.Quorum.Holds(intact.Concat(lost).Select(d => d.Key), Members);
+        var server = Latest!.Value.Step.State;
+        return IsQuorum(server.Durable.History.MembersAt(server.Committed), intact.Concat(lost).Select(d => d.Key));
     }
 
     /// <summary>Returns whether a quorum could vote for the given candidate. A server never votes for a candidate whose
@@ -138,7 +139,7 @@ public sealed partial record EnsembleHistory
     private bool CanElect(Durable candidate)
     {
         var voters = Disks.Where(d => d.Value.HasVote && RecencyOf(d.Value).CompareTo(RecencyOf(candidate)) <= 0);
-        return Kernel.Quorum.Holds(voters.Select(d => d.Key), Members);
+        return IsQuorum(candidate.History.Members, voters.Select(d => d.Key));
     }
 
     private bool HasInitialHistory(NodeId node, NodeState state)
@@ -162,7 +163,7 @@ public sealed partial record EnsembleHistory
             : before.Ballots;
         var voters = ballots.Where(b => b.Value.Round == leader.Round && b.Value.Vote.Candidate == node)
             .Select(b => b.Key).ToImmutableArray();
-        if (!Kernel.Quorum.Holds(voters.Add(node), Members)) return false;
+        if (!IsQuorum(leader.Durable.History.Members, voters.Add(node))) return false;
         var recency = (leader.Durable.CurrentEpoch, leader.LastZxid);
         return voters.All(v =>
             !OwnVotes.TryGetValue((v, leader.Round), out var ownVote)

@@ -14,7 +14,8 @@ public readonly record struct Delivery(int Position, Entry Entry, bool IsFirst);
 /// read from the disk.</remarks>
 public sealed partial record EnsembleHistory : IFingerprinted
 {
-    [NotInFingerprint("the members are the same in every state of a run")]
+    /// <summary>The first voters. Later ones are in the histories.</summary>
+    [NotInFingerprint("they are the same in every state of a run")]
     public required ImmutableSortedSet<NodeId> Members { get; init; }
 
     /// <summary>For each server, the data that is certainly on its disk. A crash can't remove this data.</summary>
@@ -77,10 +78,11 @@ public sealed partial record EnsembleHistory : IFingerprinted
     public EnsembleHistory After(NodeId node, NodeState before, Input input, Step step)
     {
         var next = this with { Latest = (node, before, input, step), Deliveries = [] };
-        if (input is Started) next = next.AfterRestart(node, before.Durable);
+        var written = before.Durable;
+        if (input is Started) next = next.AfterRestart(node, written);
         if (input is Persisted persisted) next = next.AfterSync(node, before.Outstanding.Writes, persisted.Count);
         if (input is SnapshotTaken taken)
-            next = next with { Disks = next.Disks.SetItem(node, Trimmed(next.Disks[node], taken.Zxid)) };
+            next = next with { Disks = next.Disks.SetItem(node, next.Disks[node].WithSnapshot(taken.Zxid, written)) };
         if (step.State.Round != before.Round) next = next.WithOwnVote(node, step.State);
         if (input is Started || (before.Leading is not null && step.State.Leading is null))
             next = next.AfterTermEnd(node);
@@ -98,7 +100,8 @@ public sealed partial record EnsembleHistory : IFingerprinted
             : this with { OwnVotes = OwnVotes.SetItem((node, state.Round), own) };
     }
 
-    private static Durable Trimmed(Durable disk, Zxid zxid) => disk with { History = disk.History.TrimmedTo(zxid) };
+    private bool IsQuorum(Configuration? changed, IEnumerable<NodeId> servers) =>
+        changed?.HasQuorum(servers) ?? Quorum.Holds(servers, Members);
 
     private EnsembleHistory AfterRestart(NodeId node, Durable disk)
     {
@@ -132,7 +135,7 @@ public sealed partial record EnsembleHistory : IFingerprinted
     {
         if (PromisedLeaders.TryGetValue(epoch, out var holders) && holders.Contains(leader)) return this;
         var promises = Promises.GetValueOrDefault((epoch, leader), []).Add(who);
-        if (!Kernel.Quorum.Holds(promises, Members))
+        if (!IsQuorum(Disks[leader].History.Members, promises))
             return this with { Promises = Promises.SetItem((epoch, leader), promises) };
         return this with
         {

@@ -18,15 +18,40 @@ public sealed partial record History(Zxid Base, Sequence<Entry> Entries) : IFing
     /// snapshot.</summary>
     public Zxid Last => Entries.Count == 0 ? Base : Entries[Entries.Count - 1].Zxid;
 
+    /// <summary>The configuration of the snapshot, if it has one, and then those of the transactions.</summary>
+    public Sequence<Configuration> Configurations { get; init; } = [];
+
+    /// <summary>The last configuration, or null if the members have never changed.</summary>
+    public Configuration? Members => Configurations.IsEmpty ? null : Configurations[^1];
+
+    /// <summary>Returns the history that consists of a snapshot.</summary>
+    public static History Of(Zxid snapshot, Configuration? members) =>
+        new(snapshot, []) { Configurations = members is null ? [] : [members] };
+
+    /// <summary>Returns the last configuration up to a zxid that isn't before <see cref="Base"/>.</summary>
+    public Configuration? MembersAt(Zxid zxid) => ConfigurationsUpTo(zxid) is > 0 and var count
+        ? Configurations[count - 1]
+        : null;
+
     /// <summary>Returns a copy of this history that has the new transaction at its end.</summary>
-    public History Add(Zxid zxid, Payload txn) => new(Base, Entries.Add(new(zxid, txn)));
+    public History Add(Zxid zxid, Payload txn) => this with
+    {
+        Entries = Entries.Add(new(zxid, txn)),
+        Configurations = txn.Members is { } members ? Configurations.Add(members) : Configurations,
+    };
 
     /// <summary>Removes all transactions after this zxid, and returns the new history.</summary>
-    public History TruncatedTo(Zxid zxid) => new(Base, Entries.RemoveLast(Entries.Count - IndexAfter(zxid)));
+    public History TruncatedTo(Zxid zxid) => new(Base, Entries.RemoveLast(Entries.Count - IndexAfter(zxid)))
+    {
+        Configurations = Configurations.RemoveLast(Configurations.Count - ConfigurationsUpTo(zxid)),
+    };
 
     /// <summary>Removes the transactions up to this zxid, because a snapshot now contains them. Returns the new
     /// history.</summary>
-    public History TrimmedTo(Zxid zxid) => zxid <= Base ? this : new(zxid, Entries.RemoveFirst(IndexAfter(zxid)));
+    public History TrimmedTo(Zxid zxid) => zxid <= Base ? this : new(zxid, Entries.RemoveFirst(IndexAfter(zxid)))
+    {
+        Configurations = Configurations.RemoveFirst(Math.Max(0, ConfigurationsUpTo(zxid) - 1)),
+    };
 
     /// <summary>Returns whether this zxid belongs to a transaction in <c>Entries</c>, or is the last zxid of the
     /// snapshot.</summary>
@@ -79,9 +104,16 @@ public sealed partial record History(Zxid Base, Sequence<Entry> Entries) : IFing
         return index == 0 ? Base : Entries[index - 1].Zxid;
     }
 
+    private int ConfigurationsUpTo(Zxid zxid)
+    {
+        var count = Configurations.Count;
+        while (count > 0 && Configurations[count - 1].At > zxid) count--;
+        return count;
+    }
+
     /// <inheritdoc/>
     public bool Equals(History? other) =>
-        other is not null && Base == other.Base
+        other is not null && Base == other.Base && MembersAt(Base) == other.MembersAt(Base)
         && Entries.Count == other.Entries.Count && Entries.SequenceEqual(other.Entries);
 
     /// <inheritdoc/>

@@ -13,6 +13,9 @@ public sealed partial record Notification(Vote Vote, int Round, Standing Standin
     /// yet.</summary>
     public bool HasAcceptedEpoch { get; init; }
 
+    /// <summary>The members by which the sender decides, or null if it can't take part in a change.</summary>
+    public Configuration? Members { get; init; }
+
     /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
         $"NOTIFICATION {Standing} round {Round} vote {Vote}{(HasAcceptedEpoch ? "" : ", new")}");
@@ -115,7 +118,7 @@ public sealed partial record UpToDate(Zxid Committed) : Message
 public sealed partial record Propose(Zxid Zxid, Payload Txn) : Message
 {
     /// <inheritdoc/>
-    public override string ToString() => $"PROPOSE {Zxid}";
+    public override string ToString() => $"PROPOSE {Zxid} {Txn.Members}".TrimEnd();
 }
 
 /// <summary>A follower reports that all transactions up to this zxid are on its disk.</summary>

@@ -10,9 +10,13 @@ public sealed partial class Payload : IEquatable<Payload>, IFingerprinted
 
     public ReadOnlyMemory<byte> Bytes { get; }
 
+    /// <summary>The members that a transaction puts in force, or that are in force at the end of a snapshot. Null for
+    /// any other transaction, and for a snapshot from before the first change.</summary>
+    public Configuration? Members { get; init; }
+
     /// <inheritdoc/>
-    public bool Equals(Payload? other) =>
-        other is not null && (ReferenceEquals(this, other) || Bytes.Span.SequenceEqual(other.Bytes.Span));
+    public bool Equals(Payload? other) => ReferenceEquals(this, other)
+        || (other is not null && Bytes.Span.SequenceEqual(other.Bytes.Span) && Members == other.Members);
 
     /// <inheritdoc/>
     public override bool Equals(object? obj) => Equals(obj as Payload);

@@ -84,12 +84,12 @@ public partial class Peer
     protected virtual Zxid CommitPoint(NodeState s)
     {
         var point = s.Committed;
-        if (s.Leading!.Position > point && HasQuorum(Holders(s, s.Leading.Position))) point = s.Leading.Position;
+        if (s.Leading!.Position > point && IsQuorum(s, Holders(s, s.Leading.Position))) point = s.Leading.Position;
         foreach (var learner in s.Leading.Learners)
         {
             if (learner.Position > point
                 && learner.Stage >= LearnerStage.Synchronized
-                && HasQuorum(Holders(s, learner.Position)))
+                && IsQuorum(s, Holders(s, learner.Position)))
                 point = learner.Position;
         }
 
@@ -118,7 +118,13 @@ public partial class Peer
         if (!MayCommit(s)) return new(s, []);
         var point = CommitPoint(s);
         if (point <= s.Committed) return new(s, []);
+        return s.Durable.History.Members is { } members && members.At > s.Committed
+            ? AdvanceChange(s, members, point)
+            : CommitUpTo(s, point);
+    }
 
+    private Step CommitUpTo(NodeState s, Zxid point)
+    {
         var commit = new Commit(point);
         var sends = ImmutableArray.CreateBuilder<Effect>(s.Leading!.Learners.Length);
         foreach (var learner in s.Leading.Learners)

@@ -43,7 +43,7 @@ public partial class Peer
     {
         var term = s.Leading!;
         if (term.Epoch != 0) return ProposeEpoch(s);
-        if (!HasQuorum([Self, .. Voters(term).Select(l => l.Id)])) return new(s, []);
+        if (!IsQuorum(s, [Self, .. Voters(term).Select(l => l.Id)])) return new(s, []);
         var epoch = EpochAfter(term.MaxAccepted);
         var chosen = s with { Leading = term with { Epoch = epoch }, Ballots = s.Ballots.Clear() };
         return Write(chosen, new AcceptEpoch(epoch));
@@ -58,7 +58,7 @@ public partial class Peer
     /// on the leader's disk yet.</summary>
     [Rule("ZAB-DISC-4")]
     protected virtual Step ProposeEpoch(NodeState s) =>
-        s.Leading!.Promises.Contains(Self) ? SendNewEpoch(s, id => !IsObserver(id)) : new(s, []);
+        s.Leading!.Promises.Contains(Self) ? SendNewEpoch(s, id => !IsOutsider(s, id)) : new(s, []);
 
     /// <summary>Sends NEWEPOCH to every follower that has sent CEPOCH and still waits for a response.</summary>
     protected static Step SendNewEpoch(NodeState s) => SendNewEpoch(s, _ => true);
@@ -158,7 +158,7 @@ public partial class Peer
     {
         var answered = Voters(s.Leading!).Where(l => l.Stage == LearnerStage.Promised).Select(l => l.Id);
         var awaited = Voters(s.Leading!).Where(l => l.Stage != LearnerStage.Promised).Select(l => l.Id);
-        return HasQuorum([Self, .. answered]) && !HasQuorum([.. s.Leading!.Promises, .. awaited]);
+        return IsQuorum(s, [Self, .. answered]) && !IsQuorum(s, [.. s.Leading!.Promises, .. awaited]);
     }
 
     /// <summary>A server returns to the election if the leader and its followers don't agree on an epoch in

@@ -69,7 +69,9 @@ public partial class Peer
     {
         foreach (var (server, ballot) in s.Ballots)
         {
-            if (ballot.Standing == Standing.Leading && HasQuorum(FollowersOf(s, server))) return ballot;
+            if (ballot.Standing != Standing.Leading) continue;
+            var followers = FollowersOf(s, server);
+            if (ballot.Members is { } theirs ? IsQuorumOf(theirs, followers) : IsQuorum(s, followers)) return ballot;
         }
 
         return null;
@@ -102,6 +104,7 @@ public partial class Peer
         if (OverratesThisServer(s, m)) return StartRound(updated, m.Round + 1);
         if (HasCandidateLostData(updated)) return StartRound(updated, s.Round + 1);
         if (m.Standing != Standing.Looking || !HasVote(s) || s.IsStalled) return Decide(updated);
+        if (Abstains(s)) return OnAskedToVote(updated, m);
         if (m.Round > s.Round) return Adopt(updated, m.Round, BetterOf(updated, OwnVote(s), m.Vote));
         if (m.Round == s.Round && BetterOf(updated, s.Vote, m.Vote) != s.Vote) return Adopt(updated, m.Round, m.Vote);
         if (m.Round < s.Round || IsBetter(s.Vote, m.Vote))
@@ -135,7 +138,7 @@ public partial class Peer
     /// servers that still vote for it.</summary>
     [Rule("ZAB-ELECT-9")]
     protected virtual bool IsSupported(NodeState s) =>
-        HasQuorum(Supporters(s).Union(Voters(s.Leading!).Select(l => l.Id)));
+        IsQuorum(s, Supporters(s).Union(Voters(s.Leading!).Select(l => l.Id)));
 
     /// <summary>Returns the received votes that agree with this server's own vote.</summary>
     private ImmutableSortedDictionary<NodeId, Notification> SupportingBallots(
@@ -172,8 +175,8 @@ public partial class Peer
         if (s.Vote.Candidate != Self) return HasBegunToLead(s, s.Vote.Candidate) ? Follow(s) : new(s, []);
 
         var supporters = Supporters(s);
-        if (!HasQuorum(supporters)) return new(s, []);
-        if (s.Connected.All(peer => supporters.Contains(peer) || IsJoining(s, peer) || IsObserver(peer)))
+        if (!IsQuorum(s, supporters)) return new(s, []);
+        if (s.Connected.All(peer => supporters.Contains(peer) || IsJoining(s, peer) || IsOutsider(s, peer)))
             return Lead(s);
         return s.Settling ? new(s, []) : new(s with { Settling = true }, [new SetAlarm(Alarm.ElectionSettles)]);
     }
@@ -191,7 +194,7 @@ public partial class Peer
         if (s.Phase != Phase.Election) return Ignore(s, "this server has a leader");
         if (!HasVote(s) || s.IsStalled) return Ignore(s, "this server has no vote");
         var settled = s with { Settling = false };
-        return s.Vote.Candidate == Self && HasQuorum(Supporters(s)) ? Lead(settled) : Decide(settled);
+        return s.Vote.Candidate == Self && IsQuorum(s, Supporters(s)) ? Lead(settled) : Decide(settled);
     }
 
     /// <summary>During an election, a server regularly repeats its vote, in case an earlier message was lost.</summary>
@@ -249,15 +252,20 @@ public partial class Peer
         return SendCEpoch(following).Then([.. NotifyAll(others), new SetAlarm(Alarm.Discovery)]);
     }
 
-    private static Notification BallotOf(NodeState s) =>
-        new(s.Vote, s.Round, s.Standing) { HasAcceptedEpoch = s.Durable.AcceptedEpoch > 0 };
+    private Notification BallotOf(NodeState s) => new(s.Vote, s.Round, Abstains(s) ? Standing.Joining : s.Standing)
+    {
+        HasAcceptedEpoch = s.Durable.HasPast,
+        Members = settings.AllowsChanges ? MembersOf(s) : null,
+    };
+
+    private bool Abstains(NodeState s) => s.Phase == Phase.Election && s.Vote.Candidate == Self && !MayLead(s);
 
     private static bool HasNoLeader(Notification m) => m.Standing is Standing.Looking or Standing.Joining;
 
     private static bool IsJoining(NodeState s, NodeId peer) =>
         s.Ballots.TryGetValue(peer, out var ballot) && ballot.Standing == Standing.Joining;
 
-    private static ImmutableArray<Effect> NotifyAll(NodeState s)
+    private ImmutableArray<Effect> NotifyAll(NodeState s)
     {
         var notification = BallotOf(s);
         return [.. s.Connected.Select(peer => new Send(peer, notification))];

@@ -31,7 +31,7 @@ public partial class Peer
             var learners = s.Leading.Learners.RemoveAll(l => l.Id == peer);
             return new(without with { Leading = s.Leading with { Learners = learners } }, []);
         }
-        if (s.Phase != Phase.Election || IsObserver(peer)) return new(without, []);
+        if (s.Phase != Phase.Election || NeverVotes(peer)) return new(without, []);
         return s.Vote.Candidate == peer ? StartRound(without, s.Round + 1) : Decide(without);
     }
 
@@ -67,12 +67,14 @@ public partial class Peer
     protected virtual Step OnPong(NodeState s, NodeId from) =>
         LearnerOf(s, from) is null ? Ignore(s, "the sender doesn't follow this server") : new(s, []);
 
-    /// <summary>An established leader sends a ping to each of its followers.</summary>
-    [Rule("ZAB-BEAT-2")]
-    protected virtual Step OnHeartbeat(NodeState s) =>
-        s.IsEstablished
-            ? new(s, [.. s.Leading!.Learners.Select(l => new Send(l.Id, new Ping())), new SetAlarm(Alarm.Heartbeat)])
-            : Ignore(s, "this server isn't an established leader");
+    /// <summary>An established leader sends a ping to each of its followers, or resigns if it was removed.</summary>
+    [Rule("ZAB-BEAT-2"), Rule("ZAB-RECONF-6")]
+    protected virtual Step OnHeartbeat(NodeState s)
+    {
+        if (!s.IsEstablished) return Ignore(s, "this server isn't an established leader");
+        if (!MayLead(s)) return Leave(s, "the leader is no longer a voter");
+        return new(s, [.. s.Leading!.Learners.Select(l => new Send(l.Id, new Ping())), new SetAlarm(Alarm.Heartbeat)]);
+    }
 
     /// <summary>Runs periodically on an established leader. The leader steps down if it hasn't heard from a quorum
     /// since the previous call.</summary>
@@ -80,7 +82,7 @@ public partial class Peer
     protected virtual Step OnQuorumCheck(NodeState s)
     {
         if (!s.IsEstablished) return Ignore(s, "this server isn't an established leader");
-        if (!HasQuorum([Self, .. Voters(s.Leading!).Where(l => l.WasHeardFrom).Select(l => l.Id)]))
+        if (!IsQuorum(s, [Self, .. Voters(s.Leading!).Where(l => l.WasHeardFrom).Select(l => l.Id)]))
             return Leave(s, "the leader hasn't heard from a quorum in time");
         var unheard = s.Leading!.Learners.Select(l => l with { WasHeardFrom = false });
         return new(s with { Leading = s.Leading with { Learners = [.. unheard] } }, [new SetAlarm(Alarm.QuorumCheck)]);

@@ -14,7 +14,7 @@ public partial class Peer
 
         var stalled = s with { IsStalled = true };
         if (s.Phase == Phase.Election) return StartRound(stalled, s.Round);
-        return s is { Leading: not null, IsEstablished: false, HasGivenWay: false } && IsDispensable
+        return s is { Leading: not null, IsEstablished: false, HasGivenWay: false } && IsDispensable(s)
             ? Leave(stalled with { HasGivenWay = true }, "the new leader's disk hasn't finished a write in time")
             : new(stalled, []);
     }
@@ -22,7 +22,7 @@ public partial class Peer
     /// <summary>A server whose write is overdue a second time stops leading or following. It still counts towards its
     /// leader's quorum, and so could keep a leader in office that can commit nothing.</summary>
     [Rule("ZAB-STALL-2")]
-    protected virtual Step OnWriteHangs(NodeState s) => s.Phase != Phase.Election && IsDispensable
+    protected virtual Step OnWriteHangs(NodeState s) => s.Phase != Phase.Election && IsDispensable(s)
         ? Leave(s, "this server's disk has finished no write for initLimit")
         : Ignore(s, "this server has no role that another could take");
 
@@ -34,5 +34,5 @@ public partial class Peer
         return s is { IsStalled: true, Phase: Phase.Election } ? StartRound(working, s.Round + 1) : new(working, []);
     }
 
-    private bool IsDispensable => HasQuorum(Members.Remove(Self));
+    private bool IsDispensable(NodeState s) => IsQuorum(s, MembersOf(s).Voters.Union(MembersOf(s).Former).Remove(Self));
 }

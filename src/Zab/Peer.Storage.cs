@@ -106,12 +106,15 @@ public partial class Peer
     [Rule("ZAB-DISK-4")]
     protected virtual Step OnSnapshotWanted(NodeState s) =>
         s.Delivered > s.Durable.History.Base
-            ? new(s, [new TakeSnapshot(SnapshotPoint(s))])
+            ? new(s, [new TakeSnapshot(SnapshotPoint(s)) { Members = SnapshotMembers(s, SnapshotPoint(s)) }])
             : Ignore(s, "the last snapshot already contains everything");
 
     /// <summary>Returns the zxid of the last transaction that a new snapshot contains.</summary>
     [Rule("ZAB-DISK-4")]
     protected virtual Zxid SnapshotPoint(NodeState s) => s.Delivered;
+
+    [Rule("ZAB-RECONF-1")]
+    protected virtual Configuration? SnapshotMembers(NodeState s, Zxid zxid) => s.Durable.History.MembersAt(zxid);
 
     /// <summary>Frees memory after a snapshot has reached the disk. The server drops the transactions that the snapshot
     /// covers, but keeps the last few for slow followers.</summary>

@@ -9,7 +9,7 @@ public partial class Peer
     [Rule("ZAB-DISC-8"), Rule("ZAB-SYNC-1")]
     protected virtual Step BeginSynchronization(NodeState s)
     {
-        if (!HasQuorum(s.Leading!.Promises)) return new(s, []);
+        if (!IsQuorum(s, s.Leading!.Promises)) return new(s, []);
         var settled = s with
         {
             Phase = Phases.After(s.Phase, Trigger.EpochPromised),
@@ -32,7 +32,8 @@ public partial class Peer
         var history = s.Durable.History;
         var common = CommonPoint(history, learner.EpochEnds);
         var effects = ImmutableArray.CreateBuilder<Effect>();
-        if (common is not { } point) effects.Add(new SendSnapshot(learner.Id));
+        if (common is not { } point)
+            effects.Add(new SendSnapshot(learner.Id) { Members = SnapshotMembers(s, s.Delivered) });
         else effects.Add(new Send(learner.Id, point == learner.Last ? new Diff(point) : new Trunc(point)));
         foreach (var entry in EntriesAfter(history, common ?? s.Delivered))
             effects.Add(new Send(learner.Id, new Propose(entry.Zxid, entry.Txn)));
@@ -165,7 +166,7 @@ public partial class Peer
     [Rule("ZAB-SYNC-11")]
     protected virtual Step Establish(NodeState s)
     {
-        if (s.Phase != Phase.Synchronization || !HasQuorum(s.Leading!.Acks)) return new(s, []);
+        if (s.Phase != Phase.Synchronization || !IsQuorum(s, s.Leading!.Acks)) return new(s, []);
         var established = s with
         {
             Phase = Phases.After(s.Phase, Trigger.QuorumSynchronized),
@@ -175,7 +176,8 @@ public partial class Peer
             .Then(SendUpToDate)
             .Then(new Activate(s.Leading.Epoch, Self), new SetAlarm(Alarm.Heartbeat), new SetAlarm(Alarm.QuorumCheck))
             .Then(ProveQuorum)
-            .Then(AdmitObservers);
+            .Then(AdmitObservers)
+            .Then(CompleteChange);
     }
 
     /// <summary>An established leader sends UPTODATE to every follower that has acknowledged NEWLEADER. The message

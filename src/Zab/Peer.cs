@@ -4,16 +4,16 @@ namespace Reference.Zab;
 
 /// <summary>The rules of ZAB for one server. The method <see cref="Take"/> gets the server's state and an input, and
 /// returns the server's next state.</summary>
-/// <remarks>Election, discovery, synchronization and broadcast have a file each. Five more files handle heartbeats,
-/// finished writes, disks that stall or lost data, and observers. Each rule is a small method, so a test can replace
-/// exactly one rule by a wrong form.</remarks>
+/// <remarks>Election, discovery, synchronization and broadcast have a file each. Six more files handle heartbeats,
+/// finished writes, disks that stall or lost data, observers, and changes of the members. Each rule is a small method,
+/// so a test can replace exactly one rule by a wrong form.</remarks>
 public partial class Peer(PeerSettings settings)
 {
     public PeerSettings Settings => settings;
 
     protected NodeId Self { get; } = settings.Self;
 
-    /// <summary>The servers that vote, including this one unless it is an observer.</summary>
+    /// <summary>The voters according to the settings. <see cref="MembersOf"/> also knows of changes.</summary>
     protected ImmutableSortedSet<NodeId> Members { get; } = settings.Members;
 
     /// <summary>Returns the state of a server that starts with this data on its disk. The server's first input must be
@@ -36,13 +36,14 @@ public partial class Peer(PeerSettings settings)
         Received r => OnReceived(s, r.From, r.Message),
         Persisted p when s.IsStalled || s.HasGivenWay => OnPersisted(s, p.Count).Then(OnDiskWorks),
         Persisted p => OnPersisted(s, p.Count),
+        Proposed { Txn.Members: { } wanted } p => OnChangeProposed(s, p.Txn, wanted),
         Proposed p => OnProposed(s, p.Txn),
         AlarmFired a => OnAlarm(s, a.Alarm),
         Connected c => OnConnected(s, c.Peer),
         Disconnected d => OnDisconnected(s, d.Peer),
         SnapshotWanted => OnSnapshotWanted(s),
         SnapshotTaken t => OnSnapshotTaken(s, t.Zxid),
-        Started => StartRound(IsObserver(Self) ? s with { HasVote = false } : s, s.Round + 1),
+        Started => StartRound(NeverVotes(Self) ? s with { HasVote = false } : s, s.Round + 1),
         WriteOverdue => OnWriteOverdue(s),
         CommitRecalled c => OnCommitRecalled(s, c.Zxid),
         _ => throw new ArgumentOutOfRangeException(nameof(input), input, "no rule handles this input"),
@@ -55,9 +56,10 @@ public partial class Peer(PeerSettings settings)
         Commit m => OnCommit(s, from, m),
         Ping => OnPing(s, from),
         Pong => OnPong(s, from),
+        Notification m when settings.AllowsChanges => OnMembersHeard(s, from, m),
         Notification m when IsObserver(from) => OnObserverAsks(s, from, m),
         Notification m => OnNotification(s, from, m),
-        CEpoch m when IsObserver(from) => OnObserverJoins(s, from, m),
+        CEpoch m when IsOutsider(s, from) => OnObserverJoins(s, from, m),
         CEpoch m => OnCEpoch(s, from, m),
         NewEpoch m => OnNewEpoch(s, from, m),
         AckEpoch m => OnAckEpoch(s, from, m),

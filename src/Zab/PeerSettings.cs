@@ -3,7 +3,7 @@ namespace Reference.Zab;
 /// <summary>The settings of one server of an ensemble.</summary>
 /// <param name="Self">The id of this server.</param>
 /// <param name="Members">The servers that vote, including this one unless it is an observer. Every server must have
-/// the same list.</param>
+/// the same list, unless it joins an ensemble that <see cref="AllowsChanges"/>.</param>
 public sealed record PeerSettings(NodeId Self, ImmutableSortedSet<NodeId> Members)
 {
     /// <summary>The maximum value of the transaction counter in a zxid. When a leader has used up all counter values,
@@ -21,4 +21,14 @@ public sealed record PeerSettings(NodeId Self, ImmutableSortedSet<NodeId> Member
     /// <summary>The servers that deliver every transaction, but never vote or count in a quorum. None of them is among
     /// the <see cref="Members"/>.</summary>
     public ImmutableSortedSet<NodeId> Observers { get; init; } = [];
+
+    /// <summary>Whether transactions can change the members. Once one has, this must stay true.</summary>
+    public bool AllowsChanges { get; init; }
+
+    /// <summary>The <see cref="Configuration.Addresses"/> before the first change.</summary>
+    public ImmutableSortedDictionary<NodeId, string> Addresses { get; init; } =
+        ImmutableSortedDictionary<NodeId, string>.Empty;
+
+    /// <summary>The <see cref="Configuration.Version"/> before the first change.</summary>
+    public Zxid Version { get; init; }
 }

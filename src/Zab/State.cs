@@ -68,6 +68,9 @@ public sealed partial record NodeState : IFingerprinted
     /// established epoch since.</summary>
     public bool HasGivenWay { get; init; }
 
+    /// <summary>The servers whose last notification showed that they can't take part in a change of members.</summary>
+    public ImmutableSortedSet<NodeId> FixedPeers { get; init; } = [];
+
     /// <summary>The zxid of the last transaction in this server's history.</summary>
     public Zxid LastZxid => Durable.History.Last;
 

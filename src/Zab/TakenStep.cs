@@ -5,10 +5,13 @@ namespace Reference.Zab;
 /// <param name="Before">The server's state before the step.</param>
 /// <param name="Input">The input that caused the step.</param>
 /// <param name="Step">The server's new state, and the effects of the step.</param>
-/// <param name="Members">The servers of the ensemble that vote.</param>
+/// <param name="Members">The ensemble's first voters.</param>
 public readonly record struct TakenStep(NodeId Node, NodeState Before, Input Input, Step<NodeState, Effect> Step,
     ImmutableSortedSet<NodeId> Members)
 {
+    /// <inheritdoc cref="PeerSettings.AllowsChanges"/>
+    public bool AllowsChanges { get; init; }
+
     /// <summary>A server follows a leader only if the leader itself has reported that it leads. Reports from other
     /// servers aren't enough, because they can be about a leader that has died.</summary>
     [Rule("ZAB-INV-16")]
@@ -39,7 +42,8 @@ public readonly record struct TakenStep(NodeId Node, NodeState Before, Input Inp
         t => t.Before is not { IsEstablished: true, Leading: { } term }
             || t.Input is not AlarmFired { Alarm: Alarm.QuorumCheck }
             || t.Step.State.Leading is null
-            || Kernel.Quorum.Holds([t.Node, .. term.Learners.Where(l => l.WasHeardFrom).Select(l => l.Id)], t.Members));
+            || (t.Before.Durable.History.Members ?? new(t.Members))
+                .HasQuorum([t.Node, .. term.Learners.Where(l => l.WasHeardFrom).Select(l => l.Id)]));
 
     /// <summary>A follower uses a timer to detect that its leader is dead. This invariant checks that only messages
     /// from the leader reset that timer. If other events reset it too, the timer might never fire.</summary>
@@ -62,11 +66,11 @@ public readonly record struct TakenStep(NodeId Node, NodeState Before, Input Inp
     public static readonly Invariant<TakenStep> ObserversDecideNothing = new("ZAB-INV-29",
         "an observer never leads, promises or acknowledges a proposal, and none of its messages changes a voter's "
             + "phase, vote, epoch or commits",
-        t => t.Members.Contains(t.Node)
+        t => t.AllowsChanges || (t.Members.Contains(t.Node)
             ? t.Input is not Received r || t.Members.Contains(r.From)
                 || DecisionsOf(t.Before) == DecisionsOf(t.Step.State)
             : t.Step.State.Leading is null
-                && !t.Step.Effects.Any(x => x is Send { Message: Ack or AckEpoch { Promised: true } }));
+                && !t.Step.Effects.Any(x => x is Send { Message: Ack or AckEpoch { Promised: true } })));
 
     /// <summary>The invariants that examine not only a server's state, but also the input that the server has just
     /// handled and the actions that it took in response.</summary>

@@ -30,11 +30,19 @@ public sealed partial record GainVote : Write
     public override string ToString() => "GAINVOTE";
 }
 
+/// <summary>A disk write that binds a new server to the ensemble with these first voters, whatever its settings
+/// say.</summary>
+public sealed partial record AdoptFounders(ImmutableSortedSet<NodeId> Founders) : Write
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"ADOPTFOUNDERS {string.Join(',', Founders)}";
+}
+
 /// <summary>Adds one transaction to the end of the history.</summary>
 public sealed partial record Append(Zxid Zxid, Payload Txn) : Write
 {
     /// <inheritdoc/>
-    public override string ToString() => $"APPEND {Zxid}";
+    public override string ToString() => $"APPEND {Zxid} {Txn.Members}".TrimEnd();
 }
 
 /// <summary>Removes all transactions after this zxid from the history. The removed transactions must not come back

@@ -61,6 +61,11 @@ namespace Reference.Wire.Traces;
     nameof(ConnectRequested.SessionBits))]
 [AddedInFormat(6, typeof(Revalidated), nameof(Revalidated.HasWritesInFlight))]
 [AddedInFormat(7, typeof(ControllerSettings), nameof(ControllerSettings.ProbeRoundMs))]
+[AddedInFormat(8, typeof(Zab.PeerSettings), nameof(Zab.PeerSettings.AllowsChanges),
+    nameof(Zab.PeerSettings.Addresses), nameof(Zab.PeerSettings.Version))]
+[AddedInFormat(8, typeof(Zab.Durable), nameof(Zab.Durable.Founders))]
+[AddedInFormat(8, typeof(Zab.History), nameof(Zab.History.Configurations))]
+[AddedInFormat(8, typeof(Zab.Notification), nameof(Zab.Notification.Members))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];
@@ -109,6 +114,22 @@ public sealed partial class TraceCodec
     private static void Write(ref MessagePackWriter w, ReadOnlyMemory<byte> v) => w.Write(v.Span);
 
     private static void Read(ref MessagePackReader r, out ReadOnlyMemory<byte> v) => v = Bytes(ref r);
+
+    private void Write(ref MessagePackWriter w, Zab.Payload v)
+    {
+        w.Write(true);      // every object begins with whether it is there
+        w.Write(v);
+        Write(ref w, v.Members);
+    }
+
+    private void Read(ref MessagePackReader r, out Zab.Payload v)
+    {
+        r.ReadBoolean();
+        v = r.ReadPayload();
+        if (Format < 8) return;
+        Read(ref r, out Zab.Configuration members);
+        v = new(v.Bytes) { Members = members };
+    }
 
     private static void Write(ref MessagePackWriter w, Blob v) => w.Write(v);
 

@@ -96,7 +96,7 @@ internal sealed class TraceVeil(bool hidesAll, byte[] key)
         var bytes = payload.Bytes.Span;
         var isSecret = hidesAll || bytes.IndexOf("/config/users/"u8) >= 0 || bytes.IndexOf("/config/brokers/"u8) >= 0
             || bytes.IndexOf("/config/brokers.secret"u8) >= 0 || bytes.IndexOf("digest"u8) >= 0;
-        return isSecret && !bytes.IsEmpty ? new(StandInFor(bytes)) : payload;
+        return isSecret && !bytes.IsEmpty ? new(StandInFor(bytes)) { Members = payload.Members } : payload;
     }
 
     /// <summary>The service reads the znodes of quotas, so those keep their data.</summary>

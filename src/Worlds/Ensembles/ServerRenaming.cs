@@ -17,8 +17,9 @@ internal sealed class ServerRenaming(int[] places)
             orders = from o in orders from j in servers.Except(o) where Kind(j) == Kind(i) select (int[])[.. o, j];
         return [.. orders.Select(order => new ServerRenaming(order))];
 
-        (bool, bool, Durable?) Kind(int i) => (i < setup.Members.Count, i == 0 && setup.FirstLeaderIsFixed,
-            setup.Disks.IsDefaultOrEmpty ? null : setup.Disks[i]);
+        (bool, bool, Durable?, string) Kind(int i) => (i < setup.Members.Count, i == 0 && setup.FirstLeaderIsFixed,
+            setup.Disks.IsDefaultOrEmpty ? null : setup.Disks[i],
+            string.Concat(setup.Changes.Select(voters => voters.Contains(new(i + 1)))));
     }
 
     /// <summary>Returns a server's new index, and −1 for nobody.</summary>

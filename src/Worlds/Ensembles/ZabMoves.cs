@@ -167,7 +167,7 @@ public static class ZabMoves
             }
             AddWrites(server, i, moves);
             AddAlarms(ref f, server, i, moves);
-            if (budgets.Proposals > 0 && state.IsEstablished) moves.Add(new(Propose, i));
+            if (budgets.Proposals > 0 && state.IsEstablished) AddProposals(setup, state, i, moves);
             if (server.Snapshot is not null) moves.Add(new(SnapDone, i));
             else if (budgets.Snapshots > 0 && state.Delivered > state.Durable.History.Base) moves.Add(new(Snap, i));
             if (budgets.Crashes > 0) AddCrashes(setup, server, i, moves);
@@ -188,6 +188,13 @@ public static class ZabMoves
         var (some0, some1) = (!setup.Reduced || !link.To0.IsEmpty, !setup.Reduced || !link.To1.IsEmpty);
         for (var keep = 0; keep < 4; keep++)
             if ((some0 || (keep & 1) != 0) && (some1 || (keep & 2) != 0)) moves.Add(new(Break, i, j, keep));
+    }
+
+    private static void AddProposals(ZabSetup setup, NodeState leader, int i, List<Move> moves)
+    {
+        moves.Add(new(Propose, i));
+        for (var change = 0; change < setup.Changes.Length; change++)
+            if (setup.Wanted(i, leader, change) is not null) moves.Add(new(Propose, i, 0, change + 1));
     }
 
     private static void AddWrites(ZabServer server, int i, List<Move> moves)
@@ -243,7 +250,8 @@ public static class ZabMoves
         where TFrame : struct, IZabFrame
     {
         var budgets = f.Budgets;
-        var isLeftOut = (f.Setup.FirstLeaderIsFixed && budgets.Round == 0 && i > 0) || i >= f.Setup.Members.Count;
+        var isLeftOut = (f.Setup.FirstLeaderIsFixed && budgets.Round == 0 && i > 0)
+            || (i >= f.Setup.Members.Count && server.State!.Durable.History.Members is null);
         if (budgets.Round < f.Setup.Rounds && !isLeftOut) moves.Add(new(Appoint, i));
         for (var leader = 0; leader < f.Setup.Servers; leader++)
             if (MayFollow(ref f, server, i, leader)) moves.Add(new(Follow, i, leader));
@@ -284,9 +292,11 @@ public static class ZabMoves
             case Connect when f.Server(other).State is not null && f.Link(i, other).CanConnect:
                 f.OnLink(i, other, LinkMove.Connect, 0);
                 break;
-            case Propose when budgets.Proposals > 0 && server.State!.IsEstablished:
+            case Propose when budgets.Proposals > 0 && server.State!.IsEstablished
+                && (move.Detail == 0 || f.Setup.Wanted(i, server.State, move.Detail - 1) is not null):
                 f.Budgets = budgets with { Proposals = budgets.Proposals - 1 };
-                f.Do(i, LocalMove.Propose, f.Setup.Proposals - budgets.Proposals + 1);
+                if (move.Detail > 0) f.Do(i, LocalMove.Change, move.Detail - 1);
+                else f.Do(i, LocalMove.Propose, f.Setup.Proposals - budgets.Proposals + 1);
                 break;
             case Fire or TimeOut when f.Setup.Scope == ZabScope.Detailed
                 ? (server.Alarms >> move.Detail & 1) != 0

@@ -45,6 +45,10 @@ public enum LocalMove
 
     /// <summary>The server notices that its disk has finished no write for too long.</summary>
     Overdue,
+
+    /// <summary>The server proposes other voters.</summary>
+    /// <remarks><c>number</c> says which of those that the world offers.</remarks>
+    Change,
 }
 
 /// <summary>A message that a server sends to another server. If the message is null, the server closes the connection
@@ -96,6 +100,9 @@ public sealed partial record ZabServer(
                 return (this with { Alarms = Alarms & ~(1 << number) }).Take(setup, i, new AlarmFired((Alarm)number));
             case LocalMove.Propose:
                 return Take(setup, i, new Proposed(PayloadOf(number)));
+            case LocalMove.Change:
+                var change = new Payload(PayloadOf(0).Bytes) { Members = setup.Wanted(i, State!, number) };
+                return Take(setup, i, new Proposed(change));
             case LocalMove.Start:
                 return (this with { State = Peer.Recover(Disk), Applied = DiskSnapshot }).Take(setup, i, new Started());
             case LocalMove.Overdue:
@@ -116,7 +123,10 @@ public sealed partial record ZabServer(
                 return new(With(Durable.Empty), null, [], Pending.Count);
             case LocalMove.Appoint when number != i && !State!.HasVote:
                 var informed = this with { State = WithKnownLeader(setup, i, number) };
-                var announcement = new Notification(new(new(number + 1), 0, Zxid.Zero), State.Round, Standing.Leading);
+                var announcement = new Notification(new(new(number + 1), 0, Zxid.Zero), State.Round, Standing.Leading)
+                {
+                    Members = setup.AllowsChanges ? new([new(number + 1)]) { Founders = setup.Members } : null,
+                };
                 return informed.Take(setup, i, new Received(new(number + 1), announcement));
             case LocalMove.Appoint:
                 return (this with { State = WithVotesFor(number) })

@@ -95,6 +95,12 @@ public sealed record ZabSetup(
     /// <summary>How many of the servers are observers. They have the highest ids.</summary>
     internal int Observers { get; init; }
 
+    /// <summary>The sets of voters among which a leader can choose, each time at the cost of a proposal. The
+    /// <see cref="Observers"/> are then the servers that can join.</summary>
+    internal ImmutableArray<ImmutableSortedSet<NodeId>> Changes { get; init; } = [];
+
+    internal bool AllowsChanges => !Changes.IsEmpty;
+
     /// <summary>Whether a server may follow an old leader that hasn't stepped down yet. If false, servers follow only
     /// the newest leader. Applies only to simulations that skip elections and pick the leaders themselves.</summary>
     public bool AnyLeader { get; init; }
@@ -116,12 +122,25 @@ public sealed record ZabSetup(
 
     /// <summary>The state machine of each server.</summary>
     public ImmutableArray<Peer> Peers => _peers ??= [.. Enumerable.Range(1, Servers).Select(id =>
-        Rules(new(new(id), Members)
+        Rules(new(new(id), ListsItself(id) ? Members.Add(new(id)) : Members)
         {
+            AllowsChanges = AllowsChanges,
             LastCounter = LastCounter,
             MaxUnansweredVotes = MaxUnansweredVotes,
-            Observers = [.. Enumerable.Range(Members.Count + 1, Observers).Select(i => new NodeId(i))],
+            Observers = [.. Enumerable.Range(Members.Count + 1, ListsItself(id) ? 0 : Observers)
+                .Select(i => new NodeId(i))],
         }))];
+
+    /// <summary>Returns what leader i proposes for one of the <see cref="Changes"/>, or null if it wouldn't.</summary>
+    internal Configuration? Wanted(int i, NodeState leader, int change)
+    {
+        var present = Peers[i].MembersOf(leader);
+        var wanted = new Configuration(Changes[change]) { Version = present.Version };
+        return present.Voters.SetEquals(wanted.Voters) || Peers[i].ObjectionTo(leader, wanted) is { } ? null : wanted;
+    }
+
+    /// <summary>The settings of the last joiner call it a voter. Only notifications can correct that.</summary>
+    private bool ListsItself(int id) => AllowsChanges && Scope != ZabScope.Oracle && id == Servers;
 
     /// <summary>Returns why the proved model refuses a step of server i, if it is among the checks. The page leaves it
     /// out, which keeps its download small.</summary>

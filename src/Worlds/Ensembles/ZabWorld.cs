@@ -127,7 +127,10 @@ public sealed partial record ZabWorld(
         foreach (var invariant in NodeState.StepInvariants)
             if (setup.Checks(invariant.Rule) && !invariant.Holds((before, after)))
                 return new(invariant.Rule, invariant.Claim, $"server {i + 1}: {before} became {after}");
-        var taken = new TakenStep(new(i + 1), before, input, step, setup.Members);
+        var taken = new TakenStep(new(i + 1), before, input, step, setup.Members)
+        {
+            AllowsChanges = setup.AllowsChanges,
+        };
         foreach (var invariant in TakenStep.Invariants)
             if (setup.Checks(invariant.Rule) && !invariant.Holds(taken))
                 return new(invariant.Rule, invariant.Claim, $"server {i + 1}: {before} became {after} on {input}");
@@ -231,6 +234,7 @@ public sealed partial record ZabWorld(
             {
                 LocalMove.Persist => $"{i + 1} disk: {string.Join(", ", server.Pending.Take(number))}",
                 LocalMove.Propose => $"{i + 1} proposes transaction {number}",
+                LocalMove.Change => $"{i + 1} proposes the voters {step.Next.State!.Durable.History.Members}",
                 LocalMove.Alarm => $"{i + 1} alarm {(Alarm)number}",
                 LocalMove.Overdue => $"{i + 1} disk: overdue",
                 LocalMove.Start => $"{i + 1} starts with {server.Disk}",

@@ -22,7 +22,7 @@ internal readonly record struct PeerNode(Durable Disk, Sequence<Write> Pending, 
         switch (effect)
         {
             case Send e: send(e.To, e.Message); return this;
-            case SendSnapshot e: send(e.To, new Snap(Data.Last, Data.Serialize())); return this;
+            case SendSnapshot e: send(e.To, new Snap(Data.Last, Data.Serialize(e.Members))); return this;
             case Disconnect e: send(e.Peer, null); return this;
             case SetAlarm e: setAlarm(e.Alarm); return this;
             case Persist e: return this with { Pending = Pending.Add(e.Write) };
@@ -49,7 +49,7 @@ internal readonly record struct PeerNode(Durable Disk, Sequence<Write> Pending, 
     /// <summary>Finishes the snapshot, and deletes the log up to the given transaction.</summary>
     public PeerNode AfterSnapshot(Zxid upTo) => this with
     {
-        Disk = Disk with { History = Disk.History.TrimmedTo(upTo) },
+        Disk = Disk.WithSnapshot(upTo, AfterWrites(Pending.Count).Disk),
         Saved = Saving ?? Saved,
         Saving = null,
     };
@@ -62,16 +62,16 @@ internal readonly record struct PeerNode(Durable Disk, Sequence<Write> Pending, 
 
         public static Service Of(Sequence<Entry> all) => new(all.IsEmpty ? Zxid.Zero : all[^1].Zxid, all);
 
-        public Payload Serialize()
+        public Payload Serialize(Configuration? members = null)
         {
-            if (Entries is not { } all) return Payload.Empty;
+            var all = Entries ?? [];
             var bytes = new byte[all.Count * EntryBytes];
             for (var e = 0; e < all.Count; e++)
             {
                 BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(e * EntryBytes), all[e].Zxid.Value);
                 all[e].Txn.Bytes.Span.CopyTo(bytes.AsSpan(e * EntryBytes + sizeof(long)));
             }
-            return new(bytes);
+            return new(bytes) { Members = members };
         }
 
         public Service Load(Zxid last, Payload snapshot)

@@ -1,0 +1,134 @@
+namespace Reference.Zab;
+
+/// <summary>The rules for changing the members. A change takes two transactions: from the first on, a quorum needs a
+/// majority of both the old and the new voters, and from the second on only one of the new.</summary>
+public partial class Peer
+{
+    private readonly Configuration _configured = new(settings.Members)
+    {
+        Observers = settings.Observers,
+        Addresses = settings.Addresses,
+        Version = settings.Version,
+    };
+
+    /// <summary>Returns the members by which a server decides.</summary>
+    public Configuration MembersOf(NodeState s) => ChangedMembers(s)
+        ?? (s.Durable.Founders is { } first ? _configured with { Voters = first, Founders = first } : _configured);
+
+    /// <summary>The last configuration in a history is in force, whether or not it is committed.</summary>
+    [Rule("ZAB-RECONF-1")]
+    protected virtual Configuration? ChangedMembers(NodeState s) => s.Durable.History.Members;
+
+    [Rule("ZAB-RECONF-2")]
+    protected virtual bool IsQuorumOf(Configuration members, IEnumerable<NodeId> servers) => members.HasQuorum(servers);
+
+    private bool IsQuorum(NodeState s, IEnumerable<NodeId> servers) =>
+        settings.AllowsChanges ? IsQuorumOf(MembersOf(s), servers) : HasQuorum(servers);
+
+    /// <summary>Returns why an established leader would refuse these members, or null.</summary>
+    /// <param name="s">The leader's state.</param>
+    /// <param name="wanted">The new members, with the version of those that they are to replace.</param>
+    [Rule("ZAB-RECONF-3")]
+    public Objection? ObjectionTo(NodeState s, Configuration wanted)
+    {
+        var present = MembersOf(s);
+        var ready = Voters(s.Leading!).Where(l => l.Stage == LearnerStage.Serving).Select(l => l.Id);
+        if (!settings.AllowsChanges || !s.FixedPeers.IsEmpty) return Objection.FixedMember;
+        if (IsChanging(s)) return Objection.InProgress;
+        if (wanted.Version != present.Version) return Objection.OtherVersion;
+        return Quorum.Holds(ready.Append(Self), wanted.Voters) ? null : Objection.NoQuorum;
+    }
+
+    [Rule("ZAB-RECONF-3")]
+    protected virtual bool IsChanging(NodeState s) => s.Durable.History.Members?.At > s.Committed;
+
+    /// <summary>A leader begins a change, with the transaction that tells its service of it.</summary>
+    [Rule("ZAB-RECONF-4")]
+    protected virtual Step OnChangeProposed(NodeState s, Payload txn, Configuration wanted)
+    {
+        if (!s.IsEstablished) return Ignore(s, "this server isn't an established leader");
+        if (ObjectionTo(s, wanted) is { } objection) return Ignore(s, $"the members can't change: {objection}");
+
+        var present = MembersOf(s);
+        var leaving = present.Addresses.Where(a => present.Counts(a.Key) && !wanted.Addresses.ContainsKey(a.Key));
+        return ProposeMembers(s, txn, wanted with
+        {
+            IsJoint = true,
+            Former = present.Voters,
+            Founders = present.Founders,
+            Addresses = wanted.Addresses.AddRange(leaving),
+            Version = NextVersion(s),
+        });
+    }
+
+    /// <summary>A leader lets the old voters go, once a quorum has the first transaction of a change.</summary>
+    [Rule("ZAB-RECONF-4")]
+    protected virtual Step CompleteChange(NodeState s) => s.Durable.History.Members is { IsJoint: true } joint
+        ? ProposeMembers(s, Payload.Empty, joint with { IsJoint = false })
+        : new(s, []);
+
+    /// <summary>During a change, a leader commits nothing until a quorum has both transactions.</summary>
+    [Rule("ZAB-RECONF-5")]
+    protected virtual Step AdvanceChange(NodeState s, Configuration members, Zxid stored)
+    {
+        if (stored < members.At) return new(s, []);
+        if (members.IsJoint) return CompleteChange(s);
+
+        var committed = CommitUpTo(s, stored);
+        return MayLead(committed.State) ? committed : committed.Then(new SetAlarm(Alarm.Heartbeat));
+    }
+
+    /// <summary>A voter that is being removed may be the only one with the whole change. So it can lead, without
+    /// counting itself, until it knows that the change is committed.</summary>
+    [Rule("ZAB-RECONF-6")]
+    protected virtual bool MayLead(NodeState s) => !settings.AllowsChanges || (MembersOf(s) is var members
+        && (members.Counts(Self) || (members.Former.Contains(Self) && s.Committed < members.At)));
+
+    /// <summary>A server that is no voter by its own history votes for a candidate that counts it.</summary>
+    [Rule("ZAB-RECONF-7")]
+    protected virtual Step OnAskedToVote(NodeState s, Notification m) =>
+        m.Members?.Counts(Self) == true && BetterOf(s, s.Vote, m.Vote) != s.Vote
+            ? Adopt(s, m.Round, m.Vote)
+            : Decide(s);
+
+    /// <summary>Before it weighs a vote, a server makes sure that the sender is of the same ensemble. One that has no
+    /// past joins the sender's.</summary>
+    [Rule("ZAB-RECONF-8")]
+    protected virtual Step OnMembersHeard(NodeState s, NodeId from, Notification m)
+    {
+        if (m.Members is null != s.FixedPeers.Contains(from))
+        {
+            var noted = s with { FixedPeers = s.FixedPeers.SymmetricExcept([from]) };
+            return OnMembersHeard(noted, from, m) with { Ignored = null };
+        }
+        if (m.Members is null || m.Members.Founders.SetEquals(MembersOf(s).Founders))
+            return s.Phase != Phase.Election && IsOutsider(s, from) && !IsLeader(s, from)
+                ? OnObserverAsks(s, from, m)
+                : OnNotification(s, from, m);
+        if (!m.HasAcceptedEpoch) return OnObserverAsks(s, from, m);
+        if (s.Durable.HasPast || s.Phase != Phase.Election) return Ignore(s, "the sender is of another ensemble");
+
+        return Write(s with { Ballots = s.Ballots.Clear().Add(from, m) }, new AdoptFounders(m.Members.Founders))
+            .Then(n => StartRound(n, n.Round));
+    }
+
+    /// <summary>Returns the servers to which this one needs links, with their addresses. While it looks for a leader,
+    /// it also tries those of any configuration that is as late as its own.</summary>
+    [Rule("ZAB-RECONF-9")]
+    public ImmutableSortedDictionary<NodeId, string> ContactsOf(NodeState s)
+    {
+        var own = MembersOf(s);
+        var heard = s.Ballots.Values.Select(ballot => ballot.Members).OfType<Configuration>();
+        var contacts = own.Addresses.Clear();
+        foreach (var members in heard.Where(other => other.At >= own.At).Append(own).OrderBy(known => known.At))
+            contacts = contacts.SetItems(members.Addresses.Where(a =>
+                members.Counts(a.Key) || members.At == Zxid.Zero || members.Observers.Contains(a.Key)));
+        return contacts.Remove(Self);
+    }
+
+    /// <summary>Returns the version that a change gets if this leader proposes it next.</summary>
+    internal Zxid NextVersion(NodeState s) => s.IsEstablished ? NextZxid(s).GetValueOrDefault() : default;
+
+    private Step ProposeMembers(NodeState s, Payload txn, Configuration members) =>
+        OnProposed(s, new(txn.Bytes) { Members = members with { At = NextVersion(s) } });
+}
