@@ -54,6 +54,9 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
     /// <summary>Whether to add transactions, a read_committed consumer, reassignments and elections.</summary>
     internal bool TransactsAndMoves { get; init; }
 
+    /// <summary>Changes the members of the ensemble, if they are to change.</summary>
+    internal MemberMover? Members { get; init; }
+
     /// <summary>Whether no client changes the leaders of the partitions in <see cref="Progresses"/>. Each change gives
     /// a sick follower a new time to catch up, so CTRL-TIME-1 counts from the last one.</summary>
     internal bool SparesLeaders { get; set; }
@@ -103,6 +106,8 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
             _reading.Add((name, Guard(name, member.RunAsync, _stopReading.Token)));
         }
         if (TransactsAndMoves) StartTransactionsAndMoves();
+        if (Members is not null)
+            StartWriter("the client that changes members", stop => Members.RunAsync(access, checker, stop));
     }
 
     /// <summary>Waits until the cluster has acknowledged at least one new write of each producer and each ZooKeeper

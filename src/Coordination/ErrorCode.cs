@@ -13,6 +13,10 @@ public enum ErrorCode
     Unimplemented = -6,
     /// <summary>The request contains an invalid path, or an invalid mode for a new znode.</summary>
     BadArguments = -8,
+    /// <summary>No quorum of the new voters is connected and up to date.</summary>
+    NewConfigNoQuorum = -13,
+    /// <summary>The last change of members isn't committed yet.</summary>
+    ReconfigInProgress = -14,
     /// <summary>The znode or its parent doesn't exist.</summary>
     NoNode = -101,
     /// <summary>An ACL doesn't allow the client's request.</summary>
@@ -37,6 +41,8 @@ public enum ErrorCode
     NotReadOnly = -119,
     /// <summary>The client has no watch of this type on this path.</summary>
     NoWatcher = -121,
+    /// <summary>The server isn't set up for changes of members.</summary>
+    ReconfigDisabled = -123,
     /// <summary>The server serves only clients that have logged in.</summary>
     AuthRequired = -124,
     /// <summary>The write would exceed a quota.</summary>

@@ -5,6 +5,9 @@ namespace Reference.Coordination;
 /// <summary>Functions that split, join and check the paths of znodes.</summary>
 public static class Paths
 {
+    /// <summary>The znode that shows the members of the ensemble.</summary>
+    public const string Config = "/zookeeper/config";
+
     /// <summary>Returns the path of a znode's parent. The parent of <c>/a</c> is <c>/</c>.</summary>
     public static string Parent(string path)
     {
@@ -50,5 +53,5 @@ public static class Paths
     /// <summary>Returns whether a path is the root or one of ZooKeeper's own znodes. Clients can't delete these
     /// znodes.</summary>
     public static bool IsReserved(string path) =>
-        path is "/" or "/zookeeper" or "/zookeeper/config" or "/zookeeper/quota";
+        path is "/" or "/zookeeper" or Config or "/zookeeper/quota";
 }

@@ -99,6 +99,18 @@ public sealed partial record SyncRequest(string Path) : WriteRequest
     public override string ToString() => $"sync {Path}";
 }
 
+/// <summary>Changes the members of the ensemble. In each list, commas separate the items.</summary>
+/// <param name="Joining">The <c>server.N</c> lines to add or to replace.</param>
+/// <param name="Leaving">The ids to remove.</param>
+/// <param name="Members">The lines of all new members, if the other two lists are empty.</param>
+/// <param name="FromVersion">The version that the members must have, or −1 for any.</param>
+public sealed partial record ReconfigRequest(string Joining, string Leaving, string Members, long FromVersion)
+    : WriteRequest
+{
+    /// <inheritdoc/>
+    public override string ToString() => "reconfig";
+}
+
 /// <summary>Begins a new session. A server sends this request to the leader when a client connects without a
 /// session.</summary>
 public sealed partial record OpenSessionRequest(int TimeoutMs, Blob Password) : WriteRequest

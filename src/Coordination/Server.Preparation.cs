@@ -61,6 +61,7 @@ public partial class Server
             SetAclRequest r => PrepareSetAcl(state.Tree, callers, r),
             CheckRequest r => PrepareCheck(state.Tree, callers, r),
             DeleteContainerRequest r => PrepareDeleteContainer(state.Tree, callers, r),
+            ReconfigRequest r => PrepareReconfig(state.Tree, callers, r),
             SyncRequest => PrepareSync(),
             OpenSessionRequest r => PrepareOpenSession(state, caller, r),
             CloseSessionRequest => new CloseSession(),
@@ -140,6 +141,8 @@ public partial class Server
     protected virtual Operation PrepareSetData(Tree tree, ImmutableArray<Identity> callers, SetDataRequest r)
     {
         if (FindPermitted(tree, callers, r.Path, Permissions.Write, out var refused) is not { } node) return refused!;
+        if (r.Path == Paths.Config && (settings.AllowsReconfig || IsReconfigured(tree)))
+            return Refused(ErrorCode.BadArguments);
         if (ExceedsQuota(tree, r.Path, 0, r.Data.Length - node.Data.Length)) return Refused(ErrorCode.QuotaExceeded);
         return IsExpected(r.Version, node.Version)
             ? new SetData(r.Path, r.Data, node.Version + 1)

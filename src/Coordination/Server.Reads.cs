@@ -160,7 +160,7 @@ public partial class Server
     [Rule("COORD-CONFIG-1"), Rule("COORD-QUOTA-1")]
     private Blob OwnData(ServerState s, string path)
     {
-        if (path == "/zookeeper/config" && settings.Config.Length > 0)
+        if (path == Paths.Config && settings.Config.Length > 0 && !IsReconfigured(s.Committed.Tree))
             return Blob.Wrap(Encoding.UTF8.GetBytes(settings.Config));
         if (Quota.SubtreeOf(path, Quota.Stats) is not { } root) return Blob.None;
         return s.Committed.Tree.Quotas.GetValueOrDefault(root)?.UsageText ?? Blob.None;

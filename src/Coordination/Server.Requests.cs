@@ -102,6 +102,7 @@ public partial class Server
                 one is CheckRequest ? DoneResult.Instance : ResultOf(one, o.Operations[i], [stats[i]]))]),
             (CreateRequest r, Create o) => new CreatedResult(o.Path, r.WantsStat ? stats[0] : null),
             (SetDataRequest or SetAclRequest or CheckRequest, _) => new StatResult(stats[0]),
+            (ReconfigRequest, SetData o) => new DataResult(o.Data, stats[0]),
             (SyncRequest r, _) => new SyncResult(r.Path),
             _ => DoneResult.Instance,
         };

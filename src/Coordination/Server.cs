@@ -33,6 +33,7 @@ public partial class Server(Settings settings)
         Restored i => OnRestored(s, i),
         Delivered i => OnDelivered(s, i),
         ConnectRequested i => OnConnectRequested(s, i),
+        Requested { Request: ReconfigRequest } i when !settings.AllowsReconfig => RefuseReconfig(s, i),
         Requested i => OnRequested(s, i),
         ConnectionClosed i => OnConnectionClosed(s, i),
         Received i => OnReceived(s, i.From, i.Message, i.At),
@@ -142,6 +143,8 @@ public partial class Server(Settings settings)
 
         // ZAB may also deliver an empty transaction of its own, which the leader's service hasn't proposed.
         var isOwn = !l.Outstanding.IsEmpty && l.Outstanding[0].Transaction.Header == i.Transaction.Header;
+        if (isOwn && l.Outstanding[0].Transaction.Operation is Reconfigure) return ApplyOutcome(s, l, i);
+
         var outstanding = isOwn ? l.Outstanding.RemoveFirst(1) : l.Outstanding;
         var applied = isOwn && l.Outstanding[0].Applied.State.LastZxid == i.Zxid
             ? l.Outstanding[0].Applied

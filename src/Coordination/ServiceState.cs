@@ -104,7 +104,7 @@ public sealed partial class ServiceState : IFingerprinted
         CreateSession o => ResultWithoutZnode(WithSession(header.Session, new(o.TimeoutMs, o.Password), zxid)),
         CloseSession when Sessions.TryGetValue(header.Session, out var session) =>
             EndSession(header.Session, session, zxid),
-        CloseSession or Fail or Barrier => ResultWithoutZnode(WithZxid(zxid)),
+        CloseSession or Fail or Barrier or Reconfigure => ResultWithoutZnode(WithZxid(zxid)),
         _ => throw new InvalidOperationException($"a transaction can't contain the operation {operation}"),
     };
 

@@ -41,8 +41,11 @@ public sealed record Settings(ServerId Me)
     /// <summary>Whether this server, as leader, refuses writes that exceed a hard quota.</summary>
     public bool EnforcesQuotas { get; init; }
 
-    /// <summary>The ensemble's members, as clients read them in <c>/zookeeper/config</c>.</summary>
+    /// <summary>The ensemble's members, as clients read them in <c>/zookeeper/config</c> until they change.</summary>
     public string Config { get; init; } = "";
+
+    /// <summary>Whether clients may ask for other members.</summary>
+    public bool AllowsReconfig { get; init; }
 
     /// <summary>After how many milliseconds without a leader the server becomes read-only. With 0, it never
     /// does.</summary>

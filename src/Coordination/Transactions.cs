@@ -138,3 +138,15 @@ public sealed partial record Barrier : Operation
     /// <inheritdoc/>
     public override string ToString() => "BARRIER";
 }
+
+/// <summary>A permitted request for other members. It is never delivered: the host asks ZAB, and proposes the outcome
+/// under the same header, which is a <see cref="SetData"/> of <c>/zookeeper/config</c> or a <see cref="Fail"/>.
+/// </summary>
+public sealed partial record Reconfigure(ReconfigRequest Request) : Operation
+{
+    /// <summary>The version of that znode after any change.</summary>
+    public const int ZnodeVersion = -1;
+
+    /// <inheritdoc/>
+    public override string ToString() => "RECONFIGURE";
+}

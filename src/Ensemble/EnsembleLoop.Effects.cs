@@ -80,6 +80,12 @@ public sealed partial class EnsembleLoop : IReplicatedService
     {
         switch (effect)
         {
+            case Service.Propose { Transaction.Operation: Service.Reconfigure asked } e:
+                // A request is a step of its own, so no earlier proposal waits, and ZAB takes this one in this state.
+                var change = MemberChange.Of(asked.Request, Broadcast.Rules, Broadcast.State, _settings);
+                if (change.Wanted is null) _logger.LogWarning("refused a reconfig: {Why}", change.Why);
+                Propose(e.Transaction with { Operation = change.Outcome }, change.Wanted);
+                break;
             case Service.Propose e:
                 Propose(e.Transaction);
                 break;
@@ -97,15 +103,15 @@ public sealed partial class EnsembleLoop : IReplicatedService
     }
 
     /// <summary>Queues a new transaction, which ZAB then replicates to the other servers.</summary>
-    private void Propose(Service.Transaction transaction)
+    private void Propose(Service.Transaction transaction, MemberConfig? members = null)
     {
         _encoding.ResetWrittenCount();
         var writer = new MessagePackWriter(_encoding);
         TransactionCodec.Write(ref writer, transaction);
         writer.Flush();
         var payload = _payloads.Copy(_encoding.WrittenMemory);
-        Broadcast.Propose(payload);
-        _ownProposals.Enqueue((payload, transaction, _clock.NowUs));
+        Broadcast.Propose(members is null ? payload : new(payload.Bytes) { Members = members });
+        if (members is null) _ownProposals.Enqueue((payload, transaction, _clock.NowUs));
     }
 
     /// <summary>Returns the transaction in a payload. If this server proposed the transaction and still has it in

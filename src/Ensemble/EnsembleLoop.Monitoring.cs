@@ -23,7 +23,7 @@ public sealed partial class EnsembleLoop : IMonitored
     {
         { Service.Role: Coordination.Role.Inactive } => "this server has no leader, or is still synchronizing",
         { Service.Role: Coordination.Role.ReadOnly } => "this server has no leader, and serves only reads",
-        { Broadcast.HasVote: false } when !_settings.IsObserver => "this server has lost its data, and can't vote yet",
+        { Broadcast: { HasVote: false } s } when !IsObserver(s) => "this server has lost its data, and can't vote yet",
         _ => null,
     };
 
@@ -41,7 +41,7 @@ public sealed partial class EnsembleLoop : IMonitored
     {
         var published = Volatile.Read(ref _published);
         var state = StateJson.Of(_settings.MyId, published.Broadcast, published.Service);
-        state["broadcast"]!["isObserver"] = _settings.IsObserver;
+        state["broadcast"]!["isObserver"] = IsObserver(published.Broadcast);
         return Task.FromResult(state);
     }
 
@@ -49,6 +49,7 @@ public sealed partial class EnsembleLoop : IMonitored
     public IEnumerable<Metric> Metrics()
     {
         var (status, published) = (Status, Volatile.Read(ref _published));
+        var members = Broadcast.Rules.MembersOf(published.Broadcast);
         return
         [
             new("server_role", "1 for the role that this server has, and 0 for the other roles.",
@@ -58,7 +59,7 @@ public sealed partial class EnsembleLoop : IMonitored
                 published.Broadcast.Durable.CurrentEpoch),
             new("election_time_count", "How many times this server has begun to serve after an election.",
                 Volatile.Read(ref _epochsEntered)),
-            new("quorum_size", "The number of servers in the ensemble that vote.", _settings.Servers.Count),
+            new("quorum_size", "The number of servers in the ensemble that vote.", members.Voters.Count),
             new("uptime", "How long this server has been running, in milliseconds.", _clock.NowMs - _startedMs),
             new("log_size_bytes", "The size of the current log file.", status.DiskBytes.Log),
             new("outstanding_proposals", "The number of this leader's transactions that aren't committed yet.",
@@ -66,7 +67,7 @@ public sealed partial class EnsembleLoop : IMonitored
             .. _commits.Summarize(_clock.NowUs).ToMetrics("quorum_ack_latency", "commits of proposals", Median),
             .. Broadcast.Storage.Syncs.Summarize(_clock.NowUs).ToMetrics("fsynctime", "syncs of the log", Median),
             .. Broadcast.StallMetrics,
-            .. status.Mode == ServerMode.Leader ? OfLeader(status, published) : [],
+            .. status.Mode == ServerMode.Leader ? OfLeader(status, published.Broadcast, members) : [],
             .. OfService(status),
             .. OfQuotas(status.Service.Tree.Quotas),
             .. _clients.Metrics(),
@@ -74,12 +75,14 @@ public sealed partial class EnsembleLoop : IMonitored
         ];
     }
 
-    private Metric[] OfLeader(ServerStatus status, Published published) =>
+    private static Metric[] OfLeader(ServerStatus status, Zab.NodeState leader, Zab.MemberConfig members) =>
     [
         new("learners", "The number of servers that follow this leader.", status.Followers.All),
         new("synced_followers", "The number of followers that are up to date.", status.Followers.Synced),
         new("synced_observers", "The number of observers that are up to date.",
-            CountServing(published.Broadcast.Leading?.Learners ?? [], areObservers: true)),
+            CountServing(leader, members.Observers.Contains)),
+        new("synced_non_voting_followers", "The number of servers that are up to date, but no members.",
+            CountServing(leader, id => !members.Counts(id) && !members.Observers.Contains(id))),
     ];
 
     private static Metric[] OfService(ServerStatus status) =>

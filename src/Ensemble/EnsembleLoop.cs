@@ -47,6 +47,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
             AllowsTtl = settings.ExtendedTypesEnabled,
             EnforcesQuotas = settings.EnforceQuota,
             Config = settings.Config,
+            AllowsReconfig = settings.ReconfigEnabled,
             ReadOnlyAfterMs = settings.ReadOnlyModeEnabled ? Math.Max(MinReadOnlyAfterMs, settings.TickTime) : 0,
         };
         var service = recovered.Snapshot is { } snapshot ? SnapshotCodec.Read(snapshot)
@@ -77,14 +78,17 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
             {
                 Service.Role.Inactive => ServerMode.Looking,
                 Service.Role.ReadOnly => ServerMode.ReadOnly,
-                _ when _settings.IsStandalone => ServerMode.Standalone,
-                _ when _settings.IsObserver => ServerMode.Observer,
+                _ when _settings.IsStandalone && !Broadcast.Rules.Settings.AllowsChanges => ServerMode.Standalone,
                 Service.Role.Leading => ServerMode.Leader,
+                _ when IsObserver(broadcast) => ServerMode.Observer,
                 _ => ServerMode.Follower,
             };
             var learners = broadcast.Leading?.Learners ?? [];
             return new(mode, service.Committed, service.Watches.ByConnection, (snapshotBytes, logBytes),
-                (learners.Length, CountServing(learners, areObservers: false)));
+                (learners.Length, CountServing(broadcast, Broadcast.Rules.MembersOf(broadcast).Counts)))
+            {
+                Members = broadcast.Durable.History.MembersAt(broadcast.Committed),
+            };
         }
     }
 
@@ -127,8 +131,10 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
     /// <inheritdoc/>
     public void Dispose() => Broadcast.Dispose();
 
-    private int CountServing(ImmutableArray<Learner> learners, bool areObservers) => learners.Count(l =>
-        l.Stage == LearnerStage.Serving && _settings.Observers.ContainsKey(l.Id.Value) == areObservers);
+    private static int CountServing(NodeState leader, Func<NodeId, bool> isMeant) =>
+        leader.Leading?.Learners.Count(l => l.Stage == LearnerStage.Serving && isMeant(l.Id)) ?? 0;
+
+    private bool IsObserver(NodeState s) => Broadcast.Rules.MembersOf(s).Observers.Contains(new(_settings.MyId));
 
     private Service.Moment Now() => new(_clock.NowMs, _clock.WallMs);
 

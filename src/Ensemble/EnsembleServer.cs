@@ -19,6 +19,7 @@ public sealed class EnsembleServer : IDisposable
     private readonly BroadcastHost _host;
     private readonly ClientPort _clients;
     private readonly EnsembleLoop _loop;
+    private readonly OwnLine? _ownLine;
     private readonly TraceWriter? _trace;
 
     private EnsembleServer(ServerFolders folders, EnsembleSettings settings, INetwork network, IClock clock,
@@ -47,6 +48,10 @@ public sealed class EnsembleServer : IDisposable
             throw;
         }
         _loop.Attach(_loop.Broadcast.Storage, _clients);
+        if (_loop.Broadcast.Rules.Settings.AllowsChanges)
+            _loop.Broadcast.MembersSettled =
+                (_ownLine = new(settings, _clients, network, loggers.CreateLogger("ensemble"))).Obey;
+        else if (settings.ReconfigEnabled) log.LogWarning("reconfigEnabled has no effect: {Why}", settings.WhyFixed);
         if (_clients.PlainAddress is { } plain) log.LogInformation("listening for clients on {Address}", plain);
         if (SecureClientAddress is { } tls) log.LogInformation("listening for clients with TLS on {Address}", tls);
         foreach (var warning in
@@ -94,7 +99,7 @@ public sealed class EnsembleServer : IDisposable
 
     /// <summary>Runs the server until <see cref="Stop"/> is called. If an error forces the server to stop, this method
     /// throws the error's exception.</summary>
-    public Task RunAsync() => _host.RunAsync(_clients.RunAsync, _clients.Dispose);
+    public Task RunAsync() => _host.RunAsync(_ownLine is null ? _clients.RunAsync : ServeAsync, _clients.Dispose);
 
     /// <summary>Stops the server cleanly. The server completes its writes and closes its connections.</summary>
     public void Stop() => _loop.Stop();
@@ -107,6 +112,12 @@ public sealed class EnsembleServer : IDisposable
         _host.Dispose();
         _trace?.Dispose();
         _folders.Dispose();
+    }
+
+    private async Task ServeAsync()
+    {
+        await _clients.RunAsync().ConfigureAwait(false);
+        await _ownLine!.Done.ConfigureAwait(false);
     }
 }
 

@@ -15,6 +15,7 @@ public sealed partial class Properties
     private readonly string _source;
     private readonly SortedDictionary<string, Entry> _entries = new(StringComparer.Ordinal);
     private readonly SortedSet<string> _known = new(StringComparer.Ordinal);
+    private bool _isFile;
 
     private Properties(string source) => _source = source;
 
@@ -34,6 +35,12 @@ public sealed partial class Properties
 
     internal IEnumerable<string> Keys => _entries.Keys;
 
+    /// <summary>Returns the full path of the file that was read, if all these keys stand in it.</summary>
+    internal string? FileWith(IEnumerable<string> keys) =>
+        _isFile && keys.All(key => _entries[key].Line > 0 && _entries[key].Source == _source)
+            ? Path.GetFullPath(_source)
+            : null;
+
     /// <summary>Reads a file. Like Java, it takes the bytes for ISO-8859-1, unless they are valid UTF-8 or begin with a
     /// byte order mark.</summary>
     public static Properties ReadFile(string path)
@@ -43,7 +50,7 @@ public sealed partial class Properties
         var (unicode, latin) = (reader.ReadToEnd(), Encoding.Latin1.GetString(bytes));
         var isUtf8 = reader.CurrentEncoding is UTF8Encoding;
         var isLatin = isUtf8 && !Utf8.IsValid(bytes);
-        var properties = new Properties(path);
+        var properties = new Properties(path) { _isFile = true };
         properties.Add(isLatin ? latin.Replace("\u00ef\u00bb\u00bf", "", StringComparison.Ordinal) : unicode);
         if (isUtf8) properties.AddOtherReadings(isLatin ? unicode : latin);
         return properties;

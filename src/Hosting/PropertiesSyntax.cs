@@ -13,7 +13,11 @@ internal static class PropertiesSyntax
     /// <param name="Key">The key, or null if the line has a malformed <c>\u</c> escape.</param>
     /// <param name="Value">The value, or null if the key stands alone, without a separator.</param>
     /// <param name="Written">The value with its escapes, as it stands in the file.</param>
-    public sealed record Assignment(int Line, string? Key, string? Value, string Written);
+    public sealed record Assignment(int Line, string? Key, string? Value, string Written)
+    {
+        /// <summary>The number of the line in which the value ends.</summary>
+        public int LastLine { get; init; }
+    }
 
     public static IEnumerable<Assignment> Read(string text)
     {
@@ -28,7 +32,7 @@ internal static class PropertiesSyntax
             var continues = (line.Length - line.TrimEnd('\\').Length) % 2 == 1;
             joined.Append(continues ? line[..^1] : line);
             if (joined.Length == 0 || (continues && i + 1 < lines.Length)) continue;
-            yield return Split(first, joined.ToString());
+            yield return Split(first, joined.ToString()) with { LastLine = i + 1 };
             joined.Clear();
         }
     }

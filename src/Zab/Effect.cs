@@ -19,7 +19,7 @@ public sealed partial record Send(NodeId To, Message Message) : Effect
 public sealed partial record SendSnapshot(NodeId To) : Effect
 {
     /// <summary>The <see cref="Payload.Members"/> of the snapshot.</summary>
-    public Configuration? Members { get; init; }
+    public MemberConfig? Members { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() => $"→{To} SNAP";
@@ -69,7 +69,7 @@ public sealed partial record Restore(Zxid Zxid, Payload Content) : Effect
 public sealed partial record TakeSnapshot(Zxid Zxid) : Effect
 {
     /// <summary>The members to store with the snapshot, for <see cref="History.Of"/> after a restart.</summary>
-    public Configuration? Members { get; init; }
+    public MemberConfig? Members { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() => $"TakeSnapshot {Zxid}";

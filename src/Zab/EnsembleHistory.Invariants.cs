@@ -79,12 +79,19 @@ public sealed partial record EnsembleHistory
         "a new leader has the votes of a quorum in its round, and no voter's history was ahead of the leader's",
         e => e.NewlyElected is not { } leader || e.WasElected(leader));
 
+    [Rule("ZAB-INV-31")]
+    public static readonly Invariant<EnsembleHistory> SnapshotsKeepTheMembers = new("ZAB-INV-31",
+        "a server that loads a snapshot knows the members that were committed up to it",
+        e => e.Latest is not { Input: Started or Received { Message: Snap }, Step.State.Durable.History: var history }
+            || history.MembersAt(history.Base) == e.MembersAt(history.Base));
+
     /// <summary>All invariants that compare several servers.</summary>
     public static readonly ImmutableArray<Invariant<EnsembleHistory>> Invariants =
     [
         AllDeliverTheSameLog, DeliveredWasCommitted, LeadersHaveEveryCommittedTransaction,
         ServersWithoutCommittedDataCannotWin, OneLeaderPerEpoch, OnePromisedLeaderPerEpoch,
         EstablishedOnAQuorumOfDisks, FollowersAcknowledgeTheWholeInitialHistory, NoVoterIsAheadOfItsLeader,
+        SnapshotsKeepTheMembers,
     ];
 
     /// <summary>Events that must each happen in at least one simulated run. If no run elected a leader, for example,
@@ -104,6 +111,9 @@ public sealed partial record EnsembleHistory
         new("leader stepped down", e => e.Latest is { Before.Leading: not null, Step.State.Leading: null }),
         new("follower left", e => e.Latest is { Before.Following: not null, Step.State.Following: null }),
     ];
+
+    internal MemberConfig? MembersAt(Zxid zxid) =>
+        Log.Where(entry => entry.Zxid <= zxid).Select(entry => entry.Txn.Members).LastOrDefault(one => one is not null);
 
     private NodeState? NewlyEstablished =>
         Latest is { } l && !l.Before.IsEstablished && l.Step.State.IsEstablished ? l.Step.State : null;
@@ -136,7 +146,7 @@ public sealed partial record EnsembleHistory
 
     /// <summary>Returns whether a quorum could vote for the given candidate. A server never votes for a candidate whose
     /// history is older than its own.</summary>
-    private bool CanElect(Durable candidate)
+    internal bool CanElect(Durable candidate)
     {
         var voters = Disks.Where(d => d.Value.HasVote && RecencyOf(d.Value).CompareTo(RecencyOf(candidate)) <= 0);
         return IsQuorum(candidate.History.Members, voters.Select(d => d.Key));

@@ -100,7 +100,7 @@ public sealed partial record EnsembleHistory : IFingerprinted
             : this with { OwnVotes = OwnVotes.SetItem((node, state.Round), own) };
     }
 
-    private bool IsQuorum(Configuration? changed, IEnumerable<NodeId> servers) =>
+    private bool IsQuorum(MemberConfig? changed, IEnumerable<NodeId> servers) =>
         changed?.HasQuorum(servers) ?? Quorum.Holds(servers, Members);
 
     private EnsembleHistory AfterRestart(NodeId node, Durable disk)

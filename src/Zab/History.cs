@@ -19,17 +19,17 @@ public sealed partial record History(Zxid Base, Sequence<Entry> Entries) : IFing
     public Zxid Last => Entries.Count == 0 ? Base : Entries[Entries.Count - 1].Zxid;
 
     /// <summary>The configuration of the snapshot, if it has one, and then those of the transactions.</summary>
-    public Sequence<Configuration> Configurations { get; init; } = [];
+    public Sequence<MemberConfig> Configurations { get; init; } = [];
 
     /// <summary>The last configuration, or null if the members have never changed.</summary>
-    public Configuration? Members => Configurations.IsEmpty ? null : Configurations[^1];
+    public MemberConfig? Members => Configurations.IsEmpty ? null : Configurations[^1];
 
     /// <summary>Returns the history that consists of a snapshot.</summary>
-    public static History Of(Zxid snapshot, Configuration? members) =>
+    public static History Of(Zxid snapshot, MemberConfig? members) =>
         new(snapshot, []) { Configurations = members is null ? [] : [members] };
 
     /// <summary>Returns the last configuration up to a zxid that isn't before <see cref="Base"/>.</summary>
-    public Configuration? MembersAt(Zxid zxid) => ConfigurationsUpTo(zxid) is > 0 and var count
+    public MemberConfig? MembersAt(Zxid zxid) => ConfigurationsUpTo(zxid) is > 0 and var count
         ? Configurations[count - 1]
         : null;
 

@@ -14,7 +14,7 @@ public sealed partial record Notification(Vote Vote, int Round, Standing Standin
     public bool HasAcceptedEpoch { get; init; }
 
     /// <summary>The members by which the sender decides, or null if it can't take part in a change.</summary>
-    public Configuration? Members { get; init; }
+    public MemberConfig? Members { get; init; }
 
     /// <inheritdoc/>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,

@@ -12,7 +12,7 @@ public sealed partial class Payload : IEquatable<Payload>, IFingerprinted
 
     /// <summary>The members that a transaction puts in force, or that are in force at the end of a snapshot. Null for
     /// any other transaction, and for a snapshot from before the first change.</summary>
-    public Configuration? Members { get; init; }
+    public MemberConfig? Members { get; init; }
 
     /// <inheritdoc/>
     public bool Equals(Payload? other) => ReferenceEquals(this, other)

@@ -58,7 +58,7 @@ public partial class Peer
     /// on the leader's disk yet.</summary>
     [Rule("ZAB-DISC-4")]
     protected virtual Step ProposeEpoch(NodeState s) =>
-        s.Leading!.Promises.Contains(Self) ? SendNewEpoch(s, id => !IsOutsider(s, id)) : new(s, []);
+        s.Leading!.Promises.Contains(Self) ? SendNewEpoch(s, id => s.IsEstablished || !IsOutsider(s, id)) : new(s, []);
 
     /// <summary>Sends NEWEPOCH to every follower that has sent CEPOCH and still waits for a response.</summary>
     protected static Step SendNewEpoch(NodeState s) => SendNewEpoch(s, _ => true);

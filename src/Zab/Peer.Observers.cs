@@ -31,13 +31,12 @@ public partial class Peer
             : Ignore(s, "an observer has no vote");
 
     /// <summary>A leader takes on an observer, whose accepted epoch neither raises the leader's nor deposes
-    /// it. Only one with a vote can have promised an epoch that failed, and needs a later one to join.</summary>
+    /// it.</summary>
     [Rule("ZAB-OBS-3")]
     protected virtual Step OnObserverJoins(NodeState s, NodeId from, CEpoch m)
     {
         if (s.Leading is not { } term) return Ignore(s, "this server doesn't lead");
         if (LearnerOf(s, from) is not null) return Ignore(s, "the sender has already sent CEPOCH on this link");
-        if (HasLaterEpoch(term, m) && m.HasVote && !NeverVotes(from)) return OnCEpoch(s, from, m);
         if (HasLaterEpoch(term, m)) return Ignore(s, "the observer has followed a later leader");
 
         var observer = new Learner(from, LearnerStage.Joined, Zxid.Zero, WasHeardFrom: true, Zxid.Zero, []);

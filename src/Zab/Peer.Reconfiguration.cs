@@ -4,7 +4,7 @@ namespace Reference.Zab;
 /// majority of both the old and the new voters, and from the second on only one of the new.</summary>
 public partial class Peer
 {
-    private readonly Configuration _configured = new(settings.Members)
+    private readonly MemberConfig _configured = new(settings.Members)
     {
         Observers = settings.Observers,
         Addresses = settings.Addresses,
@@ -12,15 +12,15 @@ public partial class Peer
     };
 
     /// <summary>Returns the members by which a server decides.</summary>
-    public Configuration MembersOf(NodeState s) => ChangedMembers(s)
+    public MemberConfig MembersOf(NodeState s) => ChangedMembers(s)
         ?? (s.Durable.Founders is { } first ? _configured with { Voters = first, Founders = first } : _configured);
 
     /// <summary>The last configuration in a history is in force, whether or not it is committed.</summary>
     [Rule("ZAB-RECONF-1")]
-    protected virtual Configuration? ChangedMembers(NodeState s) => s.Durable.History.Members;
+    protected virtual MemberConfig? ChangedMembers(NodeState s) => s.Durable.History.Members;
 
     [Rule("ZAB-RECONF-2")]
-    protected virtual bool IsQuorumOf(Configuration members, IEnumerable<NodeId> servers) => members.HasQuorum(servers);
+    protected virtual bool IsQuorumOf(MemberConfig members, IEnumerable<NodeId> servers) => members.HasQuorum(servers);
 
     private bool IsQuorum(NodeState s, IEnumerable<NodeId> servers) =>
         settings.AllowsChanges ? IsQuorumOf(MembersOf(s), servers) : HasQuorum(servers);
@@ -29,7 +29,7 @@ public partial class Peer
     /// <param name="s">The leader's state.</param>
     /// <param name="wanted">The new members, with the version of those that they are to replace.</param>
     [Rule("ZAB-RECONF-3")]
-    public Objection? ObjectionTo(NodeState s, Configuration wanted)
+    public Objection? ObjectionTo(NodeState s, MemberConfig wanted)
     {
         var present = MembersOf(s);
         var ready = Voters(s.Leading!).Where(l => l.Stage == LearnerStage.Serving).Select(l => l.Id);
@@ -44,7 +44,7 @@ public partial class Peer
 
     /// <summary>A leader begins a change, with the transaction that tells its service of it.</summary>
     [Rule("ZAB-RECONF-4")]
-    protected virtual Step OnChangeProposed(NodeState s, Payload txn, Configuration wanted)
+    protected virtual Step OnChangeProposed(NodeState s, Payload txn, MemberConfig wanted)
     {
         if (!s.IsEstablished) return Ignore(s, "this server isn't an established leader");
         if (ObjectionTo(s, wanted) is { } objection) return Ignore(s, $"the members can't change: {objection}");
@@ -69,7 +69,7 @@ public partial class Peer
 
     /// <summary>During a change, a leader commits nothing until a quorum has both transactions.</summary>
     [Rule("ZAB-RECONF-5")]
-    protected virtual Step AdvanceChange(NodeState s, Configuration members, Zxid stored)
+    protected virtual Step AdvanceChange(NodeState s, MemberConfig members, Zxid stored)
     {
         if (stored < members.At) return new(s, []);
         if (members.IsJoint) return CompleteChange(s);
@@ -112,23 +112,26 @@ public partial class Peer
             .Then(n => StartRound(n, n.Round));
     }
 
-    /// <summary>Returns the servers to which this one needs links, with their addresses. While it looks for a leader,
-    /// it also tries those of any configuration that is as late as its own.</summary>
+    /// <summary>Returns the addresses of this server and of those to which it needs links.</summary>
     [Rule("ZAB-RECONF-9")]
     public ImmutableSortedDictionary<NodeId, string> ContactsOf(NodeState s)
     {
-        var own = MembersOf(s);
-        var heard = s.Ballots.Values.Select(ballot => ballot.Members).OfType<Configuration>();
-        var contacts = own.Addresses.Clear();
-        foreach (var members in heard.Where(other => other.At >= own.At).Append(own).OrderBy(known => known.At))
+        var (own, listed) = (MembersOf(s), settings.Addresses);
+        var heard = s.Ballots.Values.Where(b => b.HasAcceptedEpoch && b.Members?.At >= own.At).Select(b => b.Members!);
+        // Founders that have left may since have founded another ensemble, which would look like this one.
+        var contacts = s.Phase == Phase.Election ? listed.RemoveRange(own.Founders) : listed.Clear();
+        foreach (var members in heard.Append(own).OrderBy(known => known.At))
+        {
             contacts = contacts.SetItems(members.Addresses.Where(a =>
-                members.Counts(a.Key) || members.At == Zxid.Zero || members.Observers.Contains(a.Key)));
-        return contacts.Remove(Self);
+                members.Counts(a.Key) || members.Observers.Contains(a.Key)));
+            if (members.Version == settings.Version) contacts = contacts.SetItems(listed);
+        }
+        return contacts;
     }
 
     /// <summary>Returns the version that a change gets if this leader proposes it next.</summary>
     internal Zxid NextVersion(NodeState s) => s.IsEstablished ? NextZxid(s).GetValueOrDefault() : default;
 
-    private Step ProposeMembers(NodeState s, Payload txn, Configuration members) =>
+    private Step ProposeMembers(NodeState s, Payload txn, MemberConfig members) =>
         OnProposed(s, new(txn.Bytes) { Members = members with { At = NextVersion(s) } });
 }

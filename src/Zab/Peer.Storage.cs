@@ -114,7 +114,7 @@ public partial class Peer
     protected virtual Zxid SnapshotPoint(NodeState s) => s.Delivered;
 
     [Rule("ZAB-RECONF-1")]
-    protected virtual Configuration? SnapshotMembers(NodeState s, Zxid zxid) => s.Durable.History.MembersAt(zxid);
+    protected virtual MemberConfig? SnapshotMembers(NodeState s, Zxid zxid) => s.Durable.History.MembersAt(zxid);
 
     /// <summary>Frees memory after a snapshot has reached the disk. The server drops the transactions that the snapshot
     /// covers, but keeps the last few for slow followers.</summary>

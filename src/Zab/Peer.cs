@@ -59,7 +59,7 @@ public partial class Peer(PeerSettings settings)
         Notification m when settings.AllowsChanges => OnMembersHeard(s, from, m),
         Notification m when IsObserver(from) => OnObserverAsks(s, from, m),
         Notification m => OnNotification(s, from, m),
-        CEpoch m when IsOutsider(s, from) => OnObserverJoins(s, from, m),
+        CEpoch m when NeverVotes(from) => OnObserverJoins(s, from, m),
         CEpoch m => OnCEpoch(s, from, m),
         NewEpoch m => OnNewEpoch(s, from, m),
         AckEpoch m => OnAckEpoch(s, from, m),

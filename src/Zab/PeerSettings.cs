@@ -25,10 +25,10 @@ public sealed record PeerSettings(NodeId Self, ImmutableSortedSet<NodeId> Member
     /// <summary>Whether transactions can change the members. Once one has, this must stay true.</summary>
     public bool AllowsChanges { get; init; }
 
-    /// <summary>The <see cref="Configuration.Addresses"/> before the first change.</summary>
+    /// <summary>The <see cref="MemberConfig.Addresses"/> before the first change.</summary>
     public ImmutableSortedDictionary<NodeId, string> Addresses { get; init; } =
         ImmutableSortedDictionary<NodeId, string>.Empty;
 
-    /// <summary>The <see cref="Configuration.Version"/> before the first change.</summary>
+    /// <summary>The <see cref="MemberConfig.Version"/> before the first change.</summary>
     public Zxid Version { get; init; }
 }

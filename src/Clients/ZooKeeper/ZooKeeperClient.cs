@@ -137,11 +137,21 @@ public sealed partial class ZooKeeperClient : IAsyncDisposable
     /// deleted.</summary>
     /// <exception cref="ZooKeeperException">NoNode, or another error.</exception>
     public Task<ZnodeData> GetDataAsync(string path, Action<WatchedEvent>? watcher = null) =>
-        Ask(Opcode.GetData, path, ReadRecordOf(path, watcher), (ref JuteReader r) =>
-        {
-            var found = r.Read<DataAndStat>();
-            return new ZnodeData(found.Data, found.Stat.ToStat());
-        }, WatchOnSuccess(ClientWatches.Kind.Data, path, watcher));
+        Ask(Opcode.GetData, path, ReadRecordOf(path, watcher), DataOf,
+            WatchOnSuccess(ClientWatches.Kind.Data, path, watcher));
+
+    /// <summary>Changes the ensemble's members, and returns the new <c>/zookeeper/config</c>.</summary>
+    /// <param name="joining">The <c>server.N</c> lines to add or to replace.</param>
+    /// <param name="leaving">The ids to remove.</param>
+    /// <param name="members">The lines of all new members, if the other two are empty.</param>
+    /// <param name="fromVersion">The version that the members must have, or −1 for any.</param>
+    public Task<ZnodeData> ReconfigAsync(string[] joining, string[] leaving, string[] members, long fromVersion = -1)
+    {
+        var record = new ReconfigRecord { Joining = Text(joining), Leaving = Text(leaving), Members = Text(members) };
+        return Ask(Opcode.Reconfig, null, record with { FromVersion = fromVersion }, DataOf);
+
+        static string? Text(string[] items) => items is [] ? null : string.Join(',', items);
+    }
 
     /// <summary>Replaces a znode's data if the znode has the expected version. Version −1 stands for any
     /// version.</summary>
@@ -230,6 +240,12 @@ public sealed partial class ZooKeeperClient : IAsyncDisposable
             {
                 if (error == ZooKeeperError.Ok) _auths = _auths.Add((scheme, credentials));
             });
+
+    private static ZnodeData DataOf(ref JuteReader r)
+    {
+        var found = r.Read<DataAndStat>();
+        return new(found.Data, found.Stat.ToStat());
+    }
 
     private static ImmutableArray<T> Shuffle<T>(ImmutableArray<T> items, Func<int, int> nextRandom)
     {

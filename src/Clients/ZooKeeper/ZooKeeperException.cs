@@ -22,6 +22,12 @@ public enum ZooKeeperError
     /// <summary>The path, the mode or another argument is invalid.</summary>
     BadArguments = -8,
 
+    /// <summary>No quorum of the new voters is connected and up to date.</summary>
+    NewConfigNoQuorum = -13,
+
+    /// <summary>The last change of members isn't committed yet.</summary>
+    ReconfigInProgress = -14,
+
     /// <summary>The znode doesn't exist.</summary>
     NoNode = -101,
 
@@ -57,6 +63,9 @@ public enum ZooKeeperError
 
     /// <summary>The client wants to remove a watch that doesn't exist.</summary>
     NoWatcher = -121,
+
+    /// <summary>The server isn't set up for changes of members.</summary>
+    ReconfigDisabled = -123,
 
     /// <summary>The server serves only clients that have logged in. The client has ended.</summary>
     AuthRequired = -124,

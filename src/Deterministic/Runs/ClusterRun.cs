@@ -16,7 +16,7 @@ internal sealed class ClusterRun
 {
     private const short AllReplicas = -1;
     private const int MaxStepsPerMinute = 3_000_000, MinutesToFinish = 15, Probes = 9, MaxLatencyMs = 20;
-    private const int RetryMs = 100, SlowLinksMs = 5000;
+    private const int RetryMs = 100, SlowLinksMs = 5000, MembersMs = 3000;
     private const double SlownessTolerance = 1.1;
     private static readonly TimeSpan HealTimeout = TimeSpan.FromSeconds(90), LongestStall = TimeSpan.FromSeconds(20);
 
@@ -38,8 +38,15 @@ internal sealed class ClusterRun
         Network = new(Scheduler) { Sent = OnSent, SlowWriteOneIn = plan.Mix is null ? 0 : 16 };
         Partitions = new(Checker.Report) { Changing = (broker, id) => Cues.Give(Plan.PerKind + broker, $"{id}") };
         Servers = [.. Plan.MachinesOf(plan.Mix).Select(machine => new Server(this, machine))];
-        var ensemble = Servers.Except(Brokers).ToLookup(server => server.IsObserver, server => server.Id);
-        Ensemble = new(ensemble[false], ensemble[true], Checker.Report) { Committed = Partitions.Committed };
+        var ensemble = Servers.Except(Brokers).ToLookup(s => s.IsObserver || s.IsJoiner, s => s.Id);
+        // With fewer than three voters, a lost disk would stop the ensemble for good.
+        if (plan.Mix is { ChangesMembers: true })
+            Members = new([.. Servers.Except(Brokers).Select(s => s.PeerAddress)], Plan.PerKind, MembersMs, plan.Seed);
+        Ensemble = new(ensemble[false], ensemble[true], Checker.Report)
+        {
+            Committed = Partitions.Committed,
+            AllowsChanges = Members is not null,
+        };
         _clientClock = new(Scheduler);
         _access = new(Network.Of(Plan.Clients), _clientClock,
             [.. Servers.Except(Brokers).Where(s => !s.IsGuarded).Select(s => (s.Name, s.Address))],
@@ -55,6 +62,8 @@ internal sealed class ClusterRun
     public ImmutableArray<Server> Servers { get; }
 
     public EnsembleWatch Ensemble { get; }
+
+    public MemberMover? Members { get; }
 
     public PartitionWatch Partitions { get; }
 
@@ -116,6 +125,7 @@ internal sealed class ClusterRun
             TransactsAndMoves = Plan.Mix is { Focus: not Focus.Ensemble },
             SparesLeaders = Plan.Mix is { Focus: Focus.HalfDead },
             Misbehaves = true,
+            Members = Members,
         };
         await work.StartAsync();
         await work.AwaitProgress(HealTimeout, default);

@@ -48,6 +48,9 @@ internal sealed class Injector(ClusterRun run)
         _beginningsMs.Add(run.Scheduler.NowUs / 1000 + fault.AtMs % Plan.MinuteMs);
         await Sleep(fault.AtMs % Plan.MinuteMs);
         await turn;
+        // A change of members is over in milliseconds, so a fault hits one only by waiting for it.
+        if (run.Members is not null && fault.Cue == nameof(Zab.Proposed))
+            fault = fault with { Cue = nameof(Zab.MemberConfig) };
         if (fault.Cue is not null && await run.Cues.AwaitAsync(fault.Cue, CueMs) is > 0 and var machine)
             fault = fault with { Machine = machine };
         var server = run.Servers.First(server => server.Machine == fault.Machine);

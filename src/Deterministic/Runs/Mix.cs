@@ -20,7 +20,7 @@ internal enum Focus
 
 /// <summary>What the ensemble has beside its three voters.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<Fourth>))]
-internal enum Fourth { None, Observer, Voter }
+internal enum Fourth { None, Observer, Voter, Joiner }
 
 /// <summary>How one run differs from others. A run that leaves out some faults and clients gets deeper with the rest
 /// (swarm testing: Groce et al., ISSTA 2012).</summary>
@@ -47,6 +47,9 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
 
     public Fourth Fourth { get; init; }
 
+    /// <summary>Whether an operator keeps changing which of the four servers are members.</summary>
+    public bool ChangesMembers { get; init; }
+
     /// <summary>Whether an ensemble server without a leader goes on serving reads.</summary>
     public bool HasReadOnlyMode { get; init; }
 
@@ -70,12 +73,14 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
         if (hasRacks) visitors |= (int)Visiting.Impostor;
         // A visitor may change the settings on which the stated times rest.
         if (focus == Focus.HalfDead) visitors = 0;
+        var changesMembers = run % 10 is 5 or 6 or 8 && focus != Focus.HalfDead;
         return new(focus, visitors & (int)(isOnEnsemble ? Visiting.OfEnsemble : Visiting.All),
             random.Any(1, 2) * (isOnEnsemble ? 100 : 500), SnapCount: random.Any(10, 50, 300),
             EnsembleSlownessMs: random.Any(0, 3, 10, 20))
         {
             IsSecured = run % 3 == 0,
-            Fourth = Fourths[run % Fourths.Length],
+            Fourth = changesMembers && run % 10 == 5 ? Fourth.Joiner : Fourths[run % Fourths.Length],
+            ChangesMembers = changesMembers,
             HasReadOnlyMode = hasReadOnlyMode,
             HasRacks = hasRacks,
             LastCounter = isOnEnsemble ? (uint)random.Next(MinCounters, 2 * MinCounters) : uint.MaxValue,

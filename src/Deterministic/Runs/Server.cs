@@ -57,6 +57,11 @@ internal sealed class Server
 
     public bool IsObserver => Machine == Plan.FourthServer && _run.Plan.Mix!.Fourth == Fourth.Observer;
 
+    /// <summary>Whether only this server's own settings list it.</summary>
+    public bool IsJoiner => Machine == Plan.FourthServer && _run.Plan.Mix!.Fourth == Fourth.Joiner;
+
+    public string PeerAddress => $"{Endpoint.Host}:{PeerPort}";
+
     public bool IsServing => _machine.IsServing;
 
     public string Name => Plan.NameOf(Machine);
@@ -130,6 +135,8 @@ internal sealed class Server
             Observers = Peers(areObservers: true),
             ReadOnlyModeEnabled = _run.Plan.Mix is { HasReadOnlyMode: true },
             SnapCount = _run.Plan.Mix?.SnapCount ?? 300,
+            ReconfigEnabled = _run.Members is not null,
+            SuperDigest = _run.Members?.SuperDigest,
         };
         if (IsHurried) settings = settings with { TickTime = 300, MinSessionTimeout = 600 };
         if (IsSecured) settings = Security.AddTo(settings, IsGuarded);
@@ -140,7 +147,8 @@ internal sealed class Server
     }
 
     private ImmutableSortedDictionary<int, (string, int)> Peers(bool areObservers) =>
-        _run.Servers.Where(server => !server.IsBroker && server.IsObserver == areObservers)
+        _run.Servers
+            .Where(server => !server.IsBroker && server.IsObserver == areObservers && (IsJoiner || !server.IsJoiner))
             .ToImmutableSortedDictionary(server => server.Id, server => (server.Endpoint.Host, PeerPort));
 
     private Task RunBroker()

@@ -19,6 +19,8 @@ internal sealed class EnsembleWatch(IEnumerable<int> voters, IEnumerable<int> ob
     private Service.ServiceHistory _service = Service.ServiceHistory.New;
     private long _lastZxid;
 
+    public bool AllowsChanges { get; init; }
+
     /// <summary>Receives the state of the first server that has applied a transaction.</summary>
     public Action<Service.ServerState> Committed { get; init; } = _ => { };
 
@@ -35,7 +37,8 @@ internal sealed class EnsembleWatch(IEnumerable<int> voters, IEnumerable<int> ob
     {
         var node = new NodeId(server);
         _broadcast = _broadcast.After(node, before, input, step);
-        Check(TakenStep.Invariants, new(node, before, input, step, _broadcast.Members), name, input);
+        var taken = new TakenStep(node, before, input, step, _broadcast.Members) { AllowsChanges = AllowsChanges };
+        Check(TakenStep.Invariants, taken, name, input);
         if (input is Received { Message: Ping or Pong }) return;
         Check(EnsembleHistory.Invariants, _broadcast, name, input);
         // Some of these read the whole log. In between, the server's own checks of each step keep them true.
@@ -66,6 +69,8 @@ internal sealed class EnsembleWatch(IEnumerable<int> voters, IEnumerable<int> ob
         {
             watch.Add(server, _name, before, input, step);
             took((input is Received received ? received.Message : (object)input).GetType().Name);
+            if (!ReferenceEquals(before.Durable.History.Members, step.State.Durable.History.Members))
+                took(nameof(MemberConfig));
         }
 
         public void Stepped(Service.ServerState before, Service.Input input, in ServiceStep step) =>

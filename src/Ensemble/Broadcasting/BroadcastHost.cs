@@ -24,10 +24,12 @@ internal sealed class BroadcastHost : IDisposable
             new(disk, recovered, settings.SnapRetainCount, loop.OnPersisted, clock, loggers.CreateLogger("storage"));
         if (settings.ReadOnlyModeEnabled) loop.CommitNote = new(disk);
         _peers = OpenPort(settings.AddressOf(settings.MyId).Port,
-            () => new PeerPort(settings, network, clock, loop, loop.OnOpened, loggers.CreateLogger("peers"))
+            () => new PeerPort(settings, network, clock, loop, loop.OnOpened, loggers.CreateLogger("peers"),
+                loop.Rules.Settings.AllowsChanges)
             {
                 PingLoop = loop.PingAsync,
             });
+        loop.LinksChanged = _peers.Follow;
     }
 
     public PeerPort Peers => _peers;

@@ -64,7 +64,7 @@ internal sealed partial class BroadcastLoop
         {
             case SendSnapshot e:
                 if (_links.TryGetValue(e.To, out var learner))
-                    learner.SendSnapshot(_service.Applied, _service.Snapshot());
+                    learner.SendSnapshot(_service.Applied, _service.Snapshot(), e.Members);
                 break;
             case Disconnect e:
                 _logger.LogInformation("closing the link to server {Peer}: {Why}", e.Peer, e.Why);
@@ -77,7 +77,7 @@ internal sealed partial class BroadcastLoop
                 _service.Restore(e.Zxid, e.Content.Bytes);
                 break;
             case TakeSnapshot e:
-                LastSnapshot = TakeSnapshotAsync(e.Zxid, _service.Snapshot());
+                LastSnapshot = TakeSnapshotAsync(e.Zxid, _service.Snapshot(), e.Members);
                 break;
             case Activate e:
                 (_nextWarningMs, _isActive) = (null, true);
@@ -102,14 +102,14 @@ internal sealed partial class BroadcastLoop
         Take(new SnapshotWanted());
     }
 
-    private async Task TakeSnapshotAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts)
+    private async Task TakeSnapshotAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts, MemberConfig? members)
     {
         _isTakingSnapshot = true;
         _snapshots.Begun();
         _logger.LogInformation("writing a snapshot: {Service}", _service.Summary);
         try
         {
-            var bytes = await Storage.TakeSnapshotAsync(zxid, parts).ConfigureAwait(false);
+            var bytes = await Storage.TakeSnapshotAsync(zxid, parts, members).ConfigureAwait(false);
             _loop.Inbox.Post(new(null, new SnapshotWritten(zxid, bytes)));
         }
         catch (Exception e)

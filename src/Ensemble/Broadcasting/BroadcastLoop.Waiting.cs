@@ -21,9 +21,10 @@ internal sealed partial class BroadcastLoop
         _nextWarningMs ??= now + (long)FirstWarningTicks * _settings.TickTime;
         if (now < _nextWarningMs) return;
         _nextWarningMs = now + (long)NextWarningTicks * _settings.TickTime;
+        var members = Rules.MembersOf(State);
+        var counted = members.Voters.Union(members.Former).Where(members.Counts);
         _logger.LogWarning("there is no leader: {Servers}. {Advice}",
-            string.Join("; ", _settings.Servers.Keys.Select(id => DescribeServer(_broadcast.State, new(id)))),
-            AdviceFor(_broadcast.State));
+            string.Join("; ", counted.Select(id => DescribeServer(State, id))), AdviceFor(State, members));
     }
 
     private string DescribeServer(NodeState s, NodeId id)
@@ -41,15 +42,18 @@ internal sealed partial class BroadcastLoop
         : hasAcceptedEpoch ? "lost data and has no vote yet"
         : "has an empty data folder and no vote yet";
 
-    private string AdviceFor(NodeState s)
+    private string AdviceFor(NodeState s, MemberConfig members)
     {
-        var voters = s.Ballots.Values.Count(b => b.Standing != Standing.Joining) + (s.HasVote ? 1 : 0);
-        var majority = (_settings.Servers.Count / 2 + 1).ToString(CultureInfo.InvariantCulture);
-        if (_settings.IsObserver)
+        var self = Rules.Settings.Self;
+        var voters = s.Ballots.Where(b => b.Value.Standing != Standing.Joining).Select(b => b.Key);
+        var majority = (members.Voters.Count / 2 + 1).ToString(CultureInfo.InvariantCulture);
+        if (members.IsJoint) return $"The change {members} needs a majority of both the old and the new voters";
+        if (members.Observers.Contains(self))
             return $"This server is an observer. It needs a leader and a link to {majority} voters, which must list it";
         if (s.IsStalled) return "The others elect one without this server if they are a majority";
-        if (voters > _settings.Servers.Count / 2) return "The servers with a vote are electing one";
-        if (s.Durable.AcceptedEpoch == 0 && s.Ballots.Values.All(b => !b.HasAcceptedEpoch))
+        if (members.HasQuorum(s.HasVote ? voters.Append(self) : voters))
+            return "The servers with a vote are electing one";
+        if (!s.Durable.HasPast && s.Ballots.Values.All(b => !b.HasAcceptedEpoch))
             return $"Start all servers. If this ensemble is new and one of them can't run yet, create an empty file "
                 + $"'{StorageNames.Initialize}' in the data folders of {majority} others and restart these servers";
         return $"It takes {majority} servers with a vote: start those that don't respond. If their data is gone for "

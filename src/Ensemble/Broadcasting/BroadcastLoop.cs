@@ -43,8 +43,16 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
             Observers = [.. settings.Observers.Keys.Select(id => new NodeId(id))],
         };
         var durable = recovered.Durable;
-        _broadcast =
-            new(Peer.Recover(durable), new Peer(peerSettings).Take, ObserversOf(peerSettings, durable, observer));
+        if (settings.AllowsChanges || durable.Founders is not null)
+            peerSettings = peerSettings with
+            {
+                AllowsChanges = true,
+                Version = settings.Version,
+                Addresses = peerSettings.Members.Union(peerSettings.Observers)
+                    .ToImmutableSortedDictionary(id => id, id => settings.LineOf(id.Value).Value),
+            };
+        Rules = new(peerSettings);
+        _broadcast = new(Peer.Recover(durable), Rules.Take, ObserversOf(peerSettings, durable, observer));
         _snapshots = new(settings, recovered.SnapshotBytes);
     }
 
@@ -202,6 +210,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
     {
         // A snapshot needs no note, and the proof of ZAB allows none before that snapshot is on disk.
         if (State.Delivered > State.Durable.History.Base) CommitNote?.Advance(State.Delivered);
+        if (Rules.Settings.AllowsChanges) ShowMembers();
         _service.Publish();
         foreach (var link in _links.Values) link.Flush();
         Storage.Start();

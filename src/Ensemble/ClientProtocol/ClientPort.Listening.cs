@@ -32,6 +32,15 @@ public sealed partial class ClientPort
         ? AcceptAsync(_plain ?? _secure!)
         : Tasks.AllOrFirstFailureAsync([AcceptAsync(_plain), AcceptAsync(_secure)]);
 
+    /// <summary>Moves the plain port. Open connections stay.</summary>
+    internal void MoveTo(INetwork network, IPEndPoint address)
+    {
+        if (address.Equals(PlainAddress)) return;
+        Interlocked.Exchange(ref _plain, network.ListenForClients(address))!.Dispose();
+        if (_disposed) StopListening();
+        _log.LogInformation("listening for clients on {Address}", PlainAddress);
+    }
+
     private void Listen(INetwork network)
     {
         var security = _settings.Ensemble.Security;
@@ -73,6 +82,7 @@ public sealed partial class ClientPort
                 ? ServeWithTlsAsync(accepted, needsTls)
                 : ServeAsync(accepted);
         }
+        if (listener != _secure && listener != _plain) await AcceptAsync(_plain!).ConfigureAwait(false);
     }
 
     private async Task ServeWithTlsAsync(IConnection accepted, bool needsTls)

@@ -163,9 +163,10 @@ public sealed class FourLetterWords
         if (status.Mode == ServerMode.Standalone) return;
         Line(text, $"initLimit={_settings.InitLimit}");
         Line(text, $"syncLimit={_settings.SyncLimit}");
-        Line(text, $"peerType={(_settings.IsObserver ? 1 : 0)}");
+        var isObserver = status.Members?.Observers.Contains(new(_settings.MyId)) ?? _settings.IsObserver;
+        Line(text, $"peerType={(isObserver ? 1 : 0)}");
         Line(text, $"membership: ");
-        Line(text, $"{_settings.Config}");
+        Line(text, $"{(status.Members is { } changed ? ServerLine.TextOf(changed) : _settings.Config)}");
     }
 
     private void Cons(StringBuilder text, ServerStatus status, ClientConnection caller)

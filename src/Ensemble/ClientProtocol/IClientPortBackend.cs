@@ -69,4 +69,7 @@ public sealed record ServerStatus(
     (int All, int Synced) Followers = default)
 {
     public bool IsServing => Mode != ServerMode.Looking;
+
+    /// <summary>The committed members, or null if they have never changed.</summary>
+    internal Zab.MemberConfig? Members { get; init; }
 }

@@ -42,6 +42,7 @@ public static class RequestReading
                 return SetWatches(new SetWatches2Record { OneShot = reader.Read<SetWatchesRecord>() });
             case Opcode.SetWatches2: return SetWatches(reader.Read<SetWatches2Record>());
             case Opcode.Auth: return Auth(reader.Read<AuthPacket>());
+            case Opcode.Reconfig: return Reconfig(reader.Read<ReconfigRecord>());
             case Opcode.WhoAmI: return WhoAmI;
             case Opcode.CloseSession: return CloseSession;
             case Opcode.DeleteContainer: return new DeleteContainerRequest(Encoding.UTF8.GetString(reader.Rest()));
@@ -54,6 +55,9 @@ public static class RequestReading
     private static readonly CloseSessionRequest CloseSession = new();
 
     private static RefusedRequest BadArguments(Opcode opcode) => new((int)opcode, ErrorCode.BadArguments);
+
+    private static ReconfigRequest Reconfig(in ReconfigRecord r) =>
+        new(r.Joining ?? "", r.Leaving ?? "", r.Members ?? "", r.FromVersion);
 
     private static Request PathRequest(in PathRecord r, Opcode opcode) => (r.Path, opcode) switch
     {

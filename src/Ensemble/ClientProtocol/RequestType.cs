@@ -37,7 +37,8 @@ public sealed record RequestType(int Index, string Name, string ShortName, bool 
         Ping = Add("ping", "PING"),
         Auth = Add("auth", "AUTH"),
         SetWatches = Add("setWatches", "SETW"),
-        Session = Add("session", "SESS");
+        Session = Add("session", "SESS"),
+        Reconfig = Add("reconfig", "RECO", isWrite: true);
 
     public static IReadOnlyList<RequestType> All => Types;
 
@@ -65,6 +66,7 @@ public sealed record RequestType(int Index, string Name, string ShortName, bool 
         GetAllChildrenNumberRequest => GetAllChildrenNumber,
         WhoAmIRequest => WhoAmI,
         CloseSessionRequest => CloseSession,
+        ReconfigRequest => Reconfig,
         not null => Unknown,
         null when xid == SpecialXid.Ping => Ping,
         null when xid == SpecialXid.Auth => Auth,

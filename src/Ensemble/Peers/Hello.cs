@@ -9,11 +9,12 @@ namespace Reference.Ensemble.Peers;
 /// and the list of all members of the ensemble.</summary>
 /// <remarks>The frame contains MessagePack values in this order: a fixed text, the lowest version of the protocol
 /// that the sender speaks, the sender, the receiver, the incarnation, an array of the members' ids, and the highest
-/// version. A sender with only one version may omit the last. A reader ignores whatever follows.</remarks>
+/// version. A sender with only one version may omit the last. A <see cref="Lineage"/> may follow, and a reader ignores
+/// anything else.</remarks>
 /// <param name="From">The server that sends the frame.</param>
 /// <param name="To">The server that the sender wants to reach.</param>
 /// <param name="Incarnation">A number that changes when the sender restarts.</param>
-/// <param name="Members">The voters of the ensemble, according to the sender's configuration.</param>
+/// <param name="Members">The ensemble's first voters, as far as the sender knows.</param>
 public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSortedSet<NodeId> Members)
 {
     private const string Magic = "reference-peer", MachineMagic = "reference-machine";
@@ -35,6 +36,9 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
     /// <summary>Whether the sender replicates a user's state machine. Its fixed text then differs.</summary>
     internal bool HostsMachine { get; init; }
 
+    /// <summary>Null if the members of the sender are fixed.</summary>
+    internal Lineage? Lineage { get; init; }
+
     private string ServerList => HostsMachine ? "lists of servers" : "server.N lines";
 
     /// <summary>The highest version that both the sender and this server speak. The link uses it.</summary>
@@ -51,6 +55,7 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
         writer.WriteArrayHeader(Members.Count);
         foreach (var member in Members) writer.Write(member.Value);
         writer.Write(Versions.Highest);
+        Lineage?.Write(ref writer);
         writer.Flush();
     }
 
@@ -76,6 +81,7 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
             {
                 Versions = (lowest, highest),
                 HostsMachine = magic == MachineMagic,
+                Lineage = Lineage.Read(ref reader),
             };
         }
         catch (Exception e) when (e is MessagePackSerializationException or EndOfStreamException or OverflowException)
@@ -95,7 +101,8 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
     {
         if (!Members.SetEquals(members))
             return $"the other server has the members {string.Join(", ", Members)}, but this server has the members "
-                + $"{string.Join(", ", members)}: make their {ServerList} alike";
+                + $"{string.Join(", ", members)}: make their {ServerList} alike"
+                + (Lineage is null ? "" : ". To change the members, all servers need reconfigEnabled=true");
         if (From == self) return $"the other server also has the id {self}: give each server an id of its own";
         if (!members.Contains(From) && !isObserver)
             return $"the other server has the id {From}, which isn't a member of this ensemble";

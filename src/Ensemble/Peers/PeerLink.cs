@@ -31,7 +31,7 @@ public interface ILinkEvents
 /// service in the order in which they were sent. A snapshot is sent in several frames.</summary>
 /// <remarks>Only the server's event loop sends messages, so they leave in the order in which the protocol created them.
 /// The first byte of each frame is its kind. Kind 1 is a message of ZAB, and kind 2 is a message of the service.
-/// Kind 3 is a part of a snapshot. Kind 4 ends a snapshot, and contains the snapshot's zxid. Kind 5 is an empty
+/// Kind 3 is a part of a snapshot. Kind 4 ends a snapshot, and contains its zxid and any members. Kind 5 is an empty
 /// sign of life.</remarks>
 public sealed class PeerLink(
     NodeId peer, IConnection connection, FrameReader reader, ILinkEvents events, ILogger logger)
@@ -69,6 +69,9 @@ public sealed class PeerLink(
     /// propose, as a <see cref="Payload"/>.</summary>
     internal bool HostsMachine { get; init; }
 
+    /// <summary>Whether both servers can take part in a change of members.</summary>
+    internal bool AllowsChanges { get; init; }
+
     private FrameWriter Writer => _writer ??= new(connection, e => Close(e.Message));
 
     /// <summary>Queues a message for the server at the other end of this link. The method <see cref="Flush"/> sends the
@@ -76,6 +79,8 @@ public sealed class PeerLink(
     public void Send(object message)
     {
         events.AssertInside();
+        if (message is Propose { Txn.Members: { } members } && !CanCarry(members)) return;
+        if (!AllowsChanges) message = WithoutChanges(message);
         lock (_gate)
         {
             if (_behindSnapshot is not null) _behindSnapshot.Add(message);
@@ -85,15 +90,18 @@ public sealed class PeerLink(
 
     /// <summary>Sends a snapshot in the background. Messages that are sent meanwhile wait until the snapshot is
     /// complete.</summary>
-    public void SendSnapshot(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts)
+    public void SendSnapshot(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts) => SendSnapshot(zxid, parts, null);
+
+    internal void SendSnapshot(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts, MemberConfig? members)
     {
         events.AssertInside();
+        if (!CanCarry(members)) return;
         lock (_gate)
         {
             if (_behindSnapshot is null) _behindSnapshot = [];
             else throw new InvalidOperationException("the link is still sending another snapshot");
         }
-        _ = StreamOrCloseAsync(zxid, parts);
+        _ = StreamOrCloseAsync(zxid, parts, members);
     }
 
     /// <summary>Sends the queued messages.</summary>
@@ -175,6 +183,25 @@ public sealed class PeerLink(
         }
     }
 
+    /// <summary>Closes a link that was opened before a change, if the other server can't follow that.</summary>
+    [Rule("ZAB-RECONF-10")]
+    private bool CanCarry(MemberConfig? members)
+    {
+        if (members is null || AllowsChanges) return true;
+        Close("the members have changed, and the other server can't follow that");
+        return false;
+    }
+
+    /// <summary>Returns a message that older releases can read. In place of a <c>reconfig</c>, they get a request that
+    /// they refuse as unimplemented, in its turn among the client's writes.</summary>
+    private static object WithoutChanges(object message) => message switch
+    {
+        Notification { Members: not null } m => m with { Members = null },
+        Coordination.Forward { Request: Coordination.ReconfigRequest } m =>
+            m with { Request = new Coordination.MultiRequest([new Coordination.SyncRequest("/")]) },
+        _ => message,
+    };
+
     private void SendBeatIfIdle()
     {
         lock (_gate)
@@ -210,7 +237,8 @@ public sealed class PeerLink(
                 _snapshotBytes += frame.Length - 1;
                 break;
             case SnapshotEnd:
-                events.Received(this, new Snap(content.ReadZxid(), new(TakeSnapshot())));
+                var (zxid, members) = (content.ReadZxid(), content.End ? null : MemberConfigCodec.Read(ref content));
+                events.Received(this, new Snap(zxid, new(TakeSnapshot()) { Members = members }));
                 break;
             case Beat:
                 break;
@@ -247,11 +275,11 @@ public sealed class PeerLink(
         Close(e.Message);
     }
 
-    private async Task StreamOrCloseAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts)
+    private async Task StreamOrCloseAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts, MemberConfig? members)
     {
         try
         {
-            await StreamAsync(zxid, parts).ConfigureAwait(false);
+            await StreamAsync(zxid, parts, members).ConfigureAwait(false);
         }
         catch (Exception e)
         {
@@ -259,7 +287,7 @@ public sealed class PeerLink(
         }
     }
 
-    private async Task StreamAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts)
+    private async Task StreamAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts, MemberConfig? members)
     {
         foreach (var part in parts)
         {
@@ -282,6 +310,7 @@ public sealed class PeerLink(
             Writer.WriteRaw([SnapshotEnd]);
             var content = new MessagePackWriter(Writer);
             content.Write(zxid);
+            if (members is not null) MemberConfigCodec.Write(ref content, members);
             content.Flush();
             Writer.End();
             foreach (var message in _behindSnapshot!) Encode(message);

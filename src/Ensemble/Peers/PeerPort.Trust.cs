@@ -35,9 +35,28 @@ public sealed partial class PeerPort
     private string? MismatchOf(Hello hello, IConnection connection)
     {
         if (connection is not TlsConnection secured || !_settings.Security.PeerTls!.ChecksHostName) return null;
-        var host = _settings.AddressOf(hello.From.Value).Host;
+        var host = _view is null ? _settings.AddressOf(hello.From.Value).Host
+            : _view.Contacts.TryGetValue(hello.From, out var known) ? known.Host
+            : HostOfJoiner(hello.Lineage?.Host ?? "", connection.Remote.Address);
         return secured.PeerIs(host) ? null : $"it claims to be server.{_settings.ConfiguredIdOf(hello.From.Value)}, "
             + $"but its certificate {secured.CertificateSubject} doesn't name the host {host}";
+    }
+
+    /// <summary>No line names a joiner yet, so its certificate must name the machine that it connects from.</summary>
+    private static string HostOfJoiner(string claimed, IPAddress remote)
+    {
+        if (remote.IsIPv4MappedToIPv6) remote = remote.MapToIPv4();
+        try
+        {
+            return Addresses.IsHost(claimed) && Addresses.Resolve(claimed) is var address
+                && (address.Equals(remote) || (IPAddress.IsLoopback(address) && IPAddress.IsLoopback(remote)))
+                ? claimed
+                : $"{remote}";
+        }
+        catch (UserError)
+        {
+            return $"{remote}";
+        }
     }
 
     /// <summary>Reads the first message. Returns null if the other side leaves without one.</summary>

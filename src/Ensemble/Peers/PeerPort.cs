@@ -42,13 +42,22 @@ public sealed partial class PeerPort : IDisposable
     /// <exception cref="UserError">This machine doesn't have the server's address.</exception>
     public PeerPort(EnsembleSettings settings, INetwork network, IClock clock, ILinkEvents events,
         Action<PeerLink> opened, ILogger logger)
+        : this(settings, network, clock, events, opened, logger, allowsChanges: false)
+    {
+    }
+
+    /// <summary>With <paramref name="allowsChanges"/>, the port does nothing before <see cref="Follow"/>.</summary>
+    internal PeerPort(EnsembleSettings settings, INetwork network, IClock clock, ILinkEvents events,
+        Action<PeerLink> opened, ILogger logger, bool allowsChanges)
     {
         (_settings, _network, _clock, _events, _opened, _logger) = (settings, network, clock, events, opened, logger);
         _self = new(settings.MyId);
         _members = [.. settings.Servers.Keys.Select(id => new NodeId(id))];
         _incarnation = clock.WallMs;
         if (settings.Security.PeerTls is { } tls) _tls = new(tls, clock, logger);
-        if (_members.Count + settings.Observers.Count > 1 && !settings.IsObserver) _listener = Listen();
+        if (allowsChanges) _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+        if (allowsChanges || (_members.Count + settings.Observers.Count > 1 && !settings.IsObserver))
+            _listeners[OwnAddress] = _listener = Listen(OwnAddress);
     }
 
     /// <summary>Returns a task that ends when the server's event loop has handled all earlier inputs.</summary>
@@ -57,23 +66,28 @@ public sealed partial class PeerPort : IDisposable
     /// <summary>Connects to other servers and accepts connections from them, until this object is disposed.</summary>
     public async Task RunAsync()
     {
-        var tasks = _members.Where(m => m < _self || _settings.IsObserver).Select(DialAsync).ToList();
-        if (_listener is not null) tasks.Add(AcceptAsync(_listener));
-        await Tasks.AllOrFirstFailureAsync(tasks).ConfigureAwait(false);
+        if (_closed is not null) await _closed.Task.ConfigureAwait(false);
+        else
+        {
+            _running.AddRange(_members.Where(m => m < _self || _settings.IsObserver).Select(DialAsync));
+            if (_listener is not null) _running.Add(AcceptAsync(_listener));
+        }
+        await Tasks.AllOrFirstFailureAsync(_running).ConfigureAwait(false);
     }
 
     /// <summary>Closes all connections to other servers, and opens no new connections.</summary>
     public void Dispose()
     {
         _ended.Cancel();
-        _listener?.Dispose();
+        if (_closed is null) _listener?.Dispose();
+        else StopFollowing();
     }
 
-    private IListener Listen()
+    private IListener Listen((string Host, int Port) own)
     {
         var orAll = "To listen on all addresses instead, set "
             + (_settings.HostsMachine ? "ListenOnAllAddresses" : "quorumListenOnAllIPs=true");
-        var (host, port) = _settings.Servers[_self.Value];
+        var (host, port) = own;
         try
         {
             var address = Addresses.Resolve(_settings.QuorumListenOnAllIPs ? "" : host);
@@ -112,15 +126,20 @@ public sealed partial class PeerPort : IDisposable
 
     private async Task DialAsync(NodeId peer)
     {
-        var (host, port) = _settings.Servers[peer.Value];
-        var (address, pause) = (Addresses.Join(host, port), FirstPauseMs);
-        while (!_ended.IsCancellationRequested)
+        var pause = FirstPauseMs;
+        while (!_ended.IsCancellationRequested && AddressToDial(peer) is var (host, port))
         {
-            var wasOpened = false;
+            if (IsLinked(peer))
+            {
+                await PauseAsync(MaxPauseMs).ConfigureAwait(false);
+                continue;
+            }
+            var (address, wasOpened) = (Addresses.Join(host, port), false);
             try
             {
                 using var connection = await ConnectAsync(host, port).ConfigureAwait(false);
                 using var end = AbortWhenPortCloses(connection);
+                using var claim = ClaimLink(peer, givesWay: true);
                 var link = await StartHandshakeAsync(peer, connection).ConfigureAwait(false);
                 if (link.Version < Hello.WithBeats) connection.KeepAlive(ProbeSeconds);
                 wasOpened = true;
@@ -165,8 +184,11 @@ public sealed partial class PeerPort : IDisposable
         using var deadline = new Deadline(_clock, _settings.SyncLimit * _settings.TickTime, connection.Abort);
         await SendHelloAsync(connection, peer).ConfigureAwait(false);
         var reader = NewReader(connection);
-        var hello = await ReadHelloAsync(reader).ConfigureAwait(false)
-            ?? throw new MalformedFrameException("the other server refused the link: its log says why. If that is the "
+        var hello = await ReadHelloAsync(reader).ConfigureAwait(false);
+        if (hello is null && _view is not null && peer > _self)
+            throw new IOException("the other server may prefer its own connection");
+        if (hello is null)
+            throw new MalformedFrameException("the other server refused the link: its log says why. If that is the "
                 + $"version of the protocol, the server is too old. {Hello.FullRestart}");
         if (RefusalOf(hello) is { } why) throw new MalformedFrameException(why);
         if (hello.From != peer) throw new MalformedFrameException($"this address belongs to server {hello.From}");
@@ -177,11 +199,12 @@ public sealed partial class PeerPort : IDisposable
     {
         using var _ = connection;
         using var end = AbortWhenPortCloses(connection);
+        Claim? claim = null;
         try
         {
             AddStranger(connection);
             using var secured = await SecureAsync(connection).ConfigureAwait(false);
-            if (await AcceptHandshakeAsync(secured).ConfigureAwait(false) is not { } link) return;
+            if (await AcceptHandshakeAsync(secured, Admit).ConfigureAwait(false) is not { } link) return;
             RemoveStranger(connection);
             await RunAsync(link).ConfigureAwait(false);
         }
@@ -205,7 +228,10 @@ public sealed partial class PeerPort : IDisposable
         finally
         {
             RemoveStranger(connection);
+            claim?.Dispose();
         }
+
+        void Admit(NodeId peer) => claim = ClaimLink(peer, givesWay: peer < _self);
     }
 
     /// <summary>Makes sure that <c>connection</c> is closed when this server stops listening to other servers.
@@ -214,33 +240,41 @@ public sealed partial class PeerPort : IDisposable
     private AbortRegistration AbortWhenPortCloses(IConnection connection) =>
         new(_ended.Token.Register(connection.Abort));
 
-    private async Task<PeerLink?> AcceptHandshakeAsync(IConnection connection)
+    private async Task<PeerLink?> AcceptHandshakeAsync(IConnection connection, Action<NodeId> admit)
     {
         using var deadline = new Deadline(_clock, _settings.SyncLimit * _settings.TickTime, connection.Abort);
         var reader = NewReader(connection);
         var hello = await ReadHelloAsync(reader).ConfigureAwait(false) ?? throw new IOException("it sent nothing");
-        if (RefusalOf(hello) is { } why) throw new MalformedFrameException(why);
+        if (RefusalOf(hello) is { } why)
+        {
+            // From the answer, a server that wants to join can tell its operator why it may not.
+            if (hello.Lineage is not null) await SendHelloAsync(connection, hello.From).ConfigureAwait(false);
+            throw new MalformedFrameException(why);
+        }
         if (MismatchOf(hello, connection) is { } mismatch)
         {
             Refuse(RefusalKind.Tls, connection.Remote, mismatch);
             return null;
         }
-        if (hello.From < _self && _members.Contains(hello.From))
+        if (hello.From < _self && _members.Contains(hello.From) && _view is null)
             throw new MalformedFrameException($"server {hello.From} tries to connect to server {_self}, but only the "
                 + $"server with the higher id may connect");
+        admit(hello.From);
         await SendHelloAsync(connection, hello.From).ConfigureAwait(false);
         return LinkTo(hello, connection, reader);
     }
 
-    private string? RefusalOf(Hello hello) => hello.HostsMachine == _settings.HostsMachine
-        ? hello.Refusal(_self, _members, isObserver: _settings.Observers.ContainsKey(hello.From.Value))
-        : "one of the two servers serves znodes, and the other a state machine of its own: correct the addresses";
+    private string? RefusalOf(Hello hello) => hello.HostsMachine != _settings.HostsMachine
+        ? "one of the two servers serves znodes, and the other a state machine of its own: correct the addresses"
+        : _view is { } view ? RefusalOf(hello, view)
+        : hello.Refusal(_self, _members, isObserver: _settings.Observers.ContainsKey(hello.From.Value));
 
     private PeerLink LinkTo(Hello hello, IConnection connection, FrameReader reader) =>
         new(hello.From, connection, reader, _events, _logger)
         {
             Version = hello.CommonVersion,
             HostsMachine = hello.HostsMachine,
+            AllowsChanges = _view is not null && hello.Lineage is not null,
         };
 
     private async Task SendHelloAsync(IConnection connection, NodeId to)
@@ -248,7 +282,9 @@ public sealed partial class PeerPort : IDisposable
         IOException? broken = null;
         var writer = new FrameWriter(connection, e => broken = e);
         writer.Begin();
-        new Hello(_self, to, _incarnation, _members) { HostsMachine = _settings.HostsMachine }.Write(writer);
+        var view = _view;
+        var hello = new Hello(_self, to, _incarnation, view?.Members.Founders ?? _members) { Lineage = view?.Lineage };
+        (hello with { HostsMachine = _settings.HostsMachine }).Write(writer);
         writer.End();
         writer.Flush();
         await writer.DrainedAsync().ConfigureAwait(false);

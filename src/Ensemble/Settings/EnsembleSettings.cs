@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Net;
 using Reference.Hosting;
 using Reference.Zab;
@@ -131,6 +132,20 @@ public sealed record EnsembleSettings
     /// <inheritdoc cref="Coordination.Settings.UnusedContainerMs"/>
     public long ContainerMaxNeverUsedIntervalMs { get; init; }
 
+    /// <summary>Whether other servers may join, and clients may change the members.</summary>
+    public bool ReconfigEnabled { get; init; }
+
+    /// <summary>Why the members can't change in spite of <see cref="ReconfigEnabled"/>, or null.</summary>
+    internal string? WhyFixed =>
+        IsStandalone || AddressOf(MyId).Port == 0
+            ? "this server is standalone: give it standaloneEnabled=false and a server.N line"
+            : ConfiguredIds.Any(id => id.Key != id.Value) ? $"a server's id is above {int.MaxValue}" : null;
+
+    internal bool AllowsChanges => ReconfigEnabled && WhyFixed is null;
+
+    /// <summary>The file that names the members, or null if anything else does.</summary>
+    internal string? File { get; init; }
+
     /// <summary>Whether the operator has given this server its id. A standalone server needs none.</summary>
     internal bool HasOwnId { get; init; } = true;
 
@@ -146,6 +161,9 @@ public sealed record EnsembleSettings
 
     /// <summary>The <c>version</c> of a dynamic configuration file, in hexadecimal.</summary>
     internal string ConfigVersion { get; init; } = "0";
+
+    internal Zxid Version =>
+        new(long.TryParse(ConfigVersion, NumberStyles.HexNumber, CultureInfo.InvariantCulture, out var id) ? id : 0);
 
     internal bool IsObserver => Observers.ContainsKey(MyId);
 
@@ -172,6 +190,6 @@ public sealed record EnsembleSettings
     internal (string Host, int Port) AddressOf(int server) =>
         Observers.TryGetValue(server, out var address) ? address : Servers[server];
 
-    private ServerLine LineOf(int server) => Lines.FirstOrDefault(line => line.Id == ConfiguredIdOf(server))
+    internal ServerLine LineOf(int server) => Lines.FirstOrDefault(line => line.Id == ConfiguredIdOf(server))
         ?? new("", server, AddressOf(server).Host, AddressOf(server).Port, Observers.ContainsKey(server), null);
 }

@@ -8,7 +8,7 @@ namespace Reference.Ensemble.Settings;
 /// <param name="HasOwnId">Whether the id comes from <c>myid</c> or <c>--id</c>.</param>
 internal sealed record Membership(IReadOnlyList<ServerLine> Lines, long MyId, bool HasOwnId)
 {
-    private const string DynamicKey = "dynamicConfigFile";
+    private const string DynamicKey = DynamicFile.Key;
     private const long StandaloneId = 1;
 
     public ServerLine? Own => Lines.FirstOrDefault(line => line.Id == MyId);

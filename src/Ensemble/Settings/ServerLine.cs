@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Reference.Hosting;
+using Reference.Zab;
 
 namespace Reference.Ensemble.Settings;
 
@@ -21,10 +22,50 @@ internal sealed partial record ServerLine(
     /// <summary>The second port, which only clients see.</summary>
     private int? ElectionPort { get; init; }
 
+    public NodeId Node => new((int)Id);
+
+    /// <summary>What follows the key. A client port without a host gets none, which would open it to all.</summary>
+    public string Value => string.Create(CultureInfo.InvariantCulture,
+        $"{Addresses.Join(Host, Port)}:{ElectionPort ?? Port}:{(IsObserver ? "observer" : "participant")}")
+        + (Client is var (host, port) ? $";{(host is null ? port : Addresses.Join(host, port))}" : "");
+
+    /// <summary>The addresses at which the server listens, as far as the line tells them from another's.</summary>
+    public IEnumerable<string> Endpoints => Client is (_, > 0 and var port)
+        ? [Addresses.Join(Host, Port), Addresses.Join(Host, port)]
+        : [Addresses.Join(Host, Port)];
+
     /// <summary>Spells the line in full, as ZooKeeper's clients expect it in <c>/zookeeper/config</c>.</summary>
     public override string ToString() => string.Create(CultureInfo.InvariantCulture,
-        $"{Prefix}{Id}={Addresses.Join(Host, Port)}:{ElectionPort ?? Port}:{(IsObserver ? "observer" : "participant")}")
-        + (Client is var (host, port) ? $";{Addresses.Join(host ?? "0.0.0.0", port)}" : "");
+        $"{Prefix}{Id}={(Client is (null, var port) ? this with { Client = ("0.0.0.0", port) } : this).Value}");
+
+    /// <summary>Reads a line of a <c>reconfig</c> request, where the key may be the id alone.</summary>
+    /// <exception cref="UserError">The line has another form.</exception>
+    public static ServerLine Of(string text) =>
+        text.Split('=', 2, StringSplitOptions.TrimEntries) is [var key, var value]
+        ? Parse(Properties.Parse("the request", []), key.Replace(Prefix, "", StringComparison.Ordinal), value)
+        : throw new UserError($"'{Properties.Shown(text)}' isn't of the form server.N=host:port:port;clientPort");
+
+    /// <summary>Reads one of a configuration's addresses, or returns null if another server has garbled it.</summary>
+    public static ServerLine? Stored(KeyValuePair<NodeId, string> address)
+    {
+        try
+        {
+            return Of($"{address.Key}={address.Value}");
+        }
+        catch (UserError)
+        {
+            return null;
+        }
+    }
+
+    public static IEnumerable<ServerLine> AllOf(MemberConfig members) => members.Addresses
+        .Where(a => members.Voters.Contains(a.Key) || members.Observers.Contains(a.Key))
+        .Select(Stored).OfType<ServerLine>()
+        .Select(line => line with { IsObserver = !members.Voters.Contains(line.Node) });
+
+    /// <summary>Returns the data of <c>/zookeeper/config</c>.</summary>
+    public static string TextOf(MemberConfig members) =>
+        string.Concat(AllOf(members).Select(line => $"{line}\n")) + $"version={members.Version.Value:x}";
 
     /// <summary>Returns the valid lines of a file in the order of their ids, and reports the others.</summary>
     public static List<ServerLine> ReadAll(Properties p)

@@ -18,6 +18,7 @@ internal static class ZooCfg
         var tick = p.Int("tickTime", DefaultTickMs, 1, int.MaxValue / 20);  // A session may last 20 ticks.
         p.Required("dataDir", "the folder where this server keeps its log and snapshots");
         var (dataDir, logDir) = (p.Folder("dataDir"), p.Folder("dataLogDir"));
+        var file = p.FileWith(p.Keys.Where(DynamicFile.NamesMembers));
         var members = Membership.Read(p, dataDir, id);
         var (numbers, clientAddress) = (members.Numbers(), ClientAddress(p, members));
         var servers = AddressesOf(areObservers: false);
@@ -37,7 +38,10 @@ internal static class ZooCfg
             Servers = servers.IsEmpty ? servers.Add(numbers[members.MyId], ($"{clientAddress.Address}", 0)) : servers,
             Observers = AddressesOf(areObservers: true),
             Lines = members.Lines,
-            ConfigVersion = p.Find("version") is { } version && version.All(char.IsAsciiHexDigit) ? version : "0",
+            ConfigVersion = (p.Find("version") ?? DynamicFile.VersionIn(p.Find(DynamicFile.Key))) is [_, ..] version
+                && version.All(char.IsAsciiHexDigit) ? version : "0",
+            File = file,
+            ReconfigEnabled = p.Bool("reconfigEnabled", false),
             ClientAddress = clientAddress,
             QuorumListenOnAllIPs = p.Bool("quorumListenOnAllIPs", false),
             StandaloneEnabled = p.Bool("standaloneEnabled", true),

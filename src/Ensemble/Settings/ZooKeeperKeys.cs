@@ -21,10 +21,11 @@ internal static class ZooKeeperKeys
             + "serves for elections too. The role is `participant` or `observer`."),
         Obeyed("peerType", null, "This server's role. If its `server.N` line differs, that decides, with a warning."),
         Obeyed("version", "0", "The version of the members that `/zookeeper/config` shows."),
-        Obeyed("dynamicConfigFile", null, "A file with the `server.N` lines. It is read at the start only."),
+        Obeyed("dynamicConfigFile", null, "A file with the `server.N` lines. A change of members writes a new one."),
+        Obeyed("reconfigEnabled", "false", "Lets servers join, and clients [change the members](members.md)."),
         Obeyed("quorumListenOnAllIPs", "false", "Opens the port for other servers on all addresses, and not only on "
             + "that of the server's own line."),
-        Obeyed("standaloneEnabled", "true", "Whether a single server reports the mode `standalone`, or `leader`."),
+        Obeyed("standaloneEnabled", "true", "Whether a single server is `standalone`, or a `leader` that can grow."),
         Obeyed("tickTime", $"{ZooCfg.DefaultTickMs}", "The length of a tick, in milliseconds."),
         Obeyed("initLimit", "10", "The ticks that a follower has to find its leader and to synchronize."),
         Obeyed("syncLimit", "5", "The ticks of silence after which a leader and a follower give each other up."),
@@ -89,7 +90,6 @@ internal static class ZooKeeperKeys
             request_throttler.shutdownTimeout request_stale_connection_check request_stale_latency_check
             throttled_op_wait_time clientPortListenBacklog
             """),
-        .. Because("the members change only with a restart", "reconfigEnabled"),
         .. Because("a quorum is always a majority", "oraclePath"),
         .. Because("an observer joins the leader itself, and keeps a log, like any follower",
             "observerMasterPort observerMaster.sizeLimit observer.* syncEnabled"),

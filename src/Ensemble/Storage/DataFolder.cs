@@ -57,9 +57,12 @@ public static class DataFolder
     /// <param name="disk">The locked folder.</param>
     /// <param name="myId">The id, or null for a standalone server that nobody has given one.</param>
     /// <param name="members">The ids of all servers.</param>
-    internal static void Claim(IDisk disk, long? myId, long[] members)
+    /// <param name="mayHaveChanged">Whether the ensemble can have changed its members since.</param>
+    internal static void Claim(IDisk disk, long? myId, long[] members, bool mayHaveChanged = false)
     {
         if (myId is { } id) Check(disk, StorageNames.MyId, Text(id), "server", "dataDir");
+        if (mayHaveChanged) FoundersFile.KeepIfOutdated(disk, members.Select(member => (int)member));
+        if (FoundersFile.Read(disk) is not null) return;
 
         // A standalone server without an id can use the data of any server that was alone.
         if (myId is null && Read(disk, StorageNames.Members) is [_, ..] found && !found.Contains(',')) return;

@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging;
 using Reference.Hosting;
 using Reference.Hosting.Monitoring;
+using Reference.Wire.Peers;
 using Reference.Zab;
 
 namespace Reference.Ensemble.Storage;
@@ -23,6 +24,7 @@ public sealed class EnsembleStorage : IDisposable
     private Zxid _last;
     private int _acceptedEpoch;
     private bool _hasVote;
+    private volatile bool _hasFounders;
     private long _logSize;
 
     /// <param name="disk">The data folder of the server.</param>
@@ -37,6 +39,7 @@ public sealed class EnsembleStorage : IDisposable
         (_disk, _log, _retain, _persisted, _logger) = (disk, recovered.Log, retain, persisted, logger);
         (_last, _acceptedEpoch, _hasVote) =
             (recovered.Durable.History.Last, recovered.Durable.AcceptedEpoch, recovered.Durable.HasVote);
+        _hasFounders = recovered.Durable.Founders is not null;
         PublishSize();
     }
 
@@ -46,6 +49,9 @@ public sealed class EnsembleStorage : IDisposable
 
     /// <summary>How long the disk needs to store each batch of transactions.</summary>
     public Durations Syncs { get; } = new();
+
+    /// <summary>Whether the folder has a <see cref="FoundersFile"/>.</summary>
+    internal bool HasFounders => _hasFounders;
 
     /// <summary>Queues a write. The next call to <see cref="Start"/> begins the write.</summary>
     public void Add(Write write) => _inbox.Add(write);
@@ -77,7 +83,8 @@ public sealed class EnsembleStorage : IDisposable
                 else if (batch[i] is { } write)
                 {
                     _log.SaveEnd();     // An epoch may rely on a snapshot that was installed just before.
-                    await PersistAsync(write).ConfigureAwait(false);
+                    if (write is AdoptFounders adopted) SaveFounders(adopted.Founders);
+                    else await PersistAsync(write).ConfigureAwait(false);
                     PublishSize();
                     _persisted(1);
                 }
@@ -98,11 +105,15 @@ public sealed class EnsembleStorage : IDisposable
     /// <summary>Writes a snapshot of the server's state to disk, while other writes continue. Afterwards, the storage
     /// deletes old log files and snapshots, and begins a new log file.</summary>
     /// <returns>The length of the snapshot in bytes.</returns>
-    public async Task<long> TakeSnapshotAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts)
+    public Task<long> TakeSnapshotAsync(Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts) =>
+        TakeSnapshotAsync(zxid, parts, null);
+
+    internal async Task<long> TakeSnapshotAsync(
+        Zxid zxid, IEnumerable<ReadOnlyMemory<byte>> parts, MemberConfig? members)
     {
         await Task.Yield();     // off the event loop, which must not wait for the disk
         long bytes = 0, synced = 0;
-        using (var file = SnapshotFile.Begin(_disk, zxid))
+        using (var file = SnapshotFile.Begin(_disk, zxid, members))
         {
             foreach (var part in parts)
             {
@@ -140,6 +151,11 @@ public sealed class EnsembleStorage : IDisposable
         {
             switch (batch[i])
             {
+                case Append { Txn: { Members: { } members } txn } w:
+                    SaveFounders(members.Founders);
+                    _log.Add(LogRecordKind.AppendMembers, _last = w.Zxid,
+                        MemberConfigCodec.Pack(members, txn.Bytes.Span));
+                    break;
                 case Append w: _log.Add(LogRecordKind.Append, _last = w.Zxid, w.Txn.Bytes.Span); break;
                 case Truncate w: _log.Add(LogRecordKind.Truncate, _last = w.Zxid, []); break;
                 default: return i - from;
@@ -172,12 +188,19 @@ public sealed class EnsembleStorage : IDisposable
     /// temporary file is renamed. If the server crashes before the rename, the old data stays valid.</summary>
     private async Task InstallAsync(InstallSnapshot write)
     {
-        using var file = SnapshotFile.BeginInstall(_disk, write.Zxid);
+        if (write.Content.Members is { } members) SaveFounders(members.Founders);
+        using var file = SnapshotFile.BeginInstall(_disk, write.Zxid, write.Content.Members);
         foreach (var part in SplitSnapshot.PartsOf(write.Content.Bytes)) file.Write(part.Span);
         await file.CompleteAsync().ConfigureAwait(false);
         _log.Add(LogRecordKind.InstallSnapshot, _last = write.Zxid, []);
         await _log.SyncAsync().ConfigureAwait(false);
         file.Publish();
+    }
+
+    private void SaveFounders(ImmutableSortedSet<NodeId> founders)
+    {
+        if (!_hasFounders) FoundersFile.Write(_disk, founders);
+        _hasFounders = true;
     }
 
     private void Roll()

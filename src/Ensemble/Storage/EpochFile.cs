@@ -46,6 +46,6 @@ public static class EpochFile
         return Encoding.ASCII.GetBytes($"{line}\n{ChecksumOf(line)}\n");
     }
 
-    private static string ChecksumOf(string line) =>
+    internal static string ChecksumOf(string line) =>
         Crc32C.Of(Encoding.ASCII.GetBytes(line)).ToString("x8", CultureInfo.InvariantCulture);
 }

@@ -23,6 +23,9 @@ public enum LogRecordKind
 
     /// <summary>A log record that changes no data. Its presence proves that all earlier records are on disk.</summary>
     Seal = 4,
+
+    /// <summary>Like <see cref="Append"/>, with the new members of the ensemble before the transaction.</summary>
+    AppendMembers = 5,
 }
 
 public readonly record struct LogRecord(LogRecordKind Kind, Zxid Zxid, ReadOnlyMemory<byte> Payload);
@@ -88,7 +91,7 @@ public static class LogFormat
         var length = BinaryPrimitives.ReadUInt32BigEndian(span);
         groupStart = BinaryPrimitives.ReadInt64BigEndian(span[8..]);
         var kind = BinaryPrimitives.ReadInt32BigEndian(span[24..]);
-        if (length > span.Length - RecordHeader || kind is < 1 or > 4 || groupStart < FileHeader || groupStart > offset)
+        if (length > span.Length - RecordHeader || kind is < 1 or > 5 || groupStart < FileHeader || groupStart > offset)
             return false;
         size = SizeOf((int)length);
         if (size > span.Length || BinaryPrimitives.ReadUInt32BigEndian(span[4..]) != ChecksumOf(span[..size]))

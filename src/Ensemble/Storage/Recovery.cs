@@ -61,7 +61,12 @@ public static class Recovery
         if (accepted is { Epoch: > 0, HasVote: true } && Zxids(disk, "log.").Count == 0)
             throw new MissingDataException("there is no log");
         var (history, last) = ReadLog(disk, baseZxid, snapshots, log);
-        var durable = DurableOf(disk, accepted, current?.Epoch, history);
+        var changes = history.Entries.Select(entry => entry.Txn.Members)
+            .Prepend(snapshots.Count == 0 ? null : SnapshotFile.MembersOf(disk, baseZxid));
+        history = history with { Configurations = [.. changes.OfType<MemberConfig>()] };
+        if (history.Members is { } changed && FoundersFile.Read(disk) is null)
+            FoundersFile.Write(disk, changed.Founders);     // A snapshot can be ahead of the log.
+        var durable = DurableOf(disk, accepted, current?.Epoch, history) with { Founders = FoundersFile.Read(disk) };
         disk.FlushFolder(StorageNames.Folder);
 
         var isAlone = ForeignFiles.TextOf(disk, StorageNames.Members) is [_, ..] members && !members.Contains(',');
@@ -164,10 +169,12 @@ public static class Recovery
     {
         switch (record.Kind)
         {
-            case LogRecordKind.Append when record.Zxid > baseZxid:
+            case LogRecordKind.Append or LogRecordKind.AppendMembers when record.Zxid > baseZxid:
                 if (entries.Count > 0 && entries[^1].Zxid >= record.Zxid)
                     throw LogContent.Corrupt(disk, name, after, $"{record.Zxid} comes after {entries[^1].Zxid}");
-                entries.Add(new(record.Zxid, payloads.Copy(record.Payload)));
+                entries.Add(new(record.Zxid, record.Kind == LogRecordKind.Append
+                    ? payloads.Copy(record.Payload)
+                    : MemberConfigCodec.Unpack(record.Payload)));
                 break;
             case LogRecordKind.Truncate:
                 while (entries.Count > 0 && entries[^1].Zxid > record.Zxid) entries.RemoveAt(entries.Count - 1);
@@ -228,7 +235,7 @@ public static class Recovery
     internal static IEnumerable<string> PathsIn(IDisk disk) =>
         disk.List(StorageNames.Folder).Select(name => $"{StorageNames.Folder}/{name}");
 
-    private static int EpochIn(IDisk disk, string path)
+    internal static int EpochIn(IDisk disk, string path)
     {
         try
         {

@@ -33,7 +33,7 @@ internal sealed class ServerFolders : IDisposable
             long[] members = [.. settings.Servers.Keys.Select(settings.ConfiguredIdOf)];
             var id = settings.ConfiguredIdOf(settings.MyId);
             if (settings.HostsMachine) DataFolder.ClaimForMachine(data, id, members);
-            else DataFolder.Claim(data, settings.HasOwnId ? id : null, members);
+            else DataFolder.Claim(data, settings.HasOwnId ? id : null, members, settings.AllowsChanges);
             if (_logs != data && members.Length + settings.Observers.Count > 1) DataFolder.ClaimLogs(_logs, id);
             LogFolder.Settle(data, _logs, log);
         }

@@ -28,6 +28,7 @@ internal static class CommandList
             new("ensemble", "Run one ensemble server from a zoo.cfg.", ServerCommands.MakeEnsemble),
             new("broker", "Run one broker from a server.properties.", ServerCommands.MakeBroker),
             new("status", "Show servers, leaders and lag.", StatusCommand.Make),
+            new("members", "Show or change the servers of an ensemble.", MembersCommand.Make),
             new("plan", "Measure how many partitions a throughput needs.", PlanCommand.Make),
             new("dump-log", "Print the contents of a partition's files.", DumpLogCommand.Make),
             new("protect", "Let only brokers change a cluster's znodes.", SecurityMigrationCommand.Make),

@@ -141,6 +141,21 @@ public struct SetDataRecord : IRecord
     }
 }
 
+/// <summary>The body of <c>reconfig</c>.</summary>
+internal struct ReconfigRecord : IRecord
+{
+    public string? Joining, Leaving, Members;
+    public long FromVersion;
+
+    public void VisitFields<TJute>(ref TJute jute) where TJute : IJute, allows ref struct
+    {
+        jute.String(ref Joining);
+        jute.String(ref Leaving);
+        jute.String(ref Members);
+        jute.Long(ref FromVersion);
+    }
+}
+
 /// <summary>The body of <c>setACL</c>.</summary>
 public struct SetAclRecord : IRecord
 {

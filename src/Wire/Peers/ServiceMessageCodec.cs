@@ -143,6 +143,13 @@ public static class ServiceMessageCodec
             case CloseSessionRequest:
                 writer.Write(10);
                 break;
+            case ReconfigRequest r:
+                writer.Write(11);
+                writer.Write(r.Joining);
+                writer.Write(r.Leaving);
+                writer.Write(r.Members);
+                writer.Write(r.FromVersion);
+                break;
             default:
                 throw new InvalidOperationException($"the request {request} can't be encoded");
         }
@@ -164,6 +171,7 @@ public static class ServiceMessageCodec
             8 => new SyncRequest(reader.ReadText()),
             9 => new OpenSessionRequest(reader.ReadInt32(), reader.ReadBlob()),
             10 => new CloseSessionRequest(),
+            11 => new ReconfigRequest(reader.ReadText(), reader.ReadText(), reader.ReadText(), reader.ReadInt64()),
             _ => throw Fields.Unknown("request", kind),
         };
     }

@@ -10,7 +10,7 @@ public static class ZabCodec
     {
         switch (message)
         {
-            case Propose m:
+            case Propose { Txn.Members: null } m:
                 writer.Write(11);
                 writer.Write(m.Zxid);
                 writer.Write(m.Txn);
@@ -45,9 +45,10 @@ public static class ZabCodec
         var kind = reader.ReadInt32();
         return kind switch
         {
-            1 => new Notification(ReadVote(ref reader), reader.ReadInt32(), (Standing)reader.ReadInt32())
+            1 or 16 => new Notification(ReadVote(ref reader), reader.ReadInt32(), (Standing)reader.ReadInt32())
             {
                 HasAcceptedEpoch = reader.ReadBoolean(),
+                Members = kind == 16 ? MemberConfigCodec.Read(ref reader) : null,
             },
             2 => new CEpoch(reader.ReadInt32()) { HasVote = reader.ReadBoolean() },
             3 => new NewEpoch(reader.ReadInt32()),
@@ -63,6 +64,8 @@ public static class ZabCodec
             13 => new Commit(reader.ReadZxid()),
             14 => new Ping(),
             15 => new Pong(),
+            17 => new Propose(reader.ReadZxid(), MemberConfigCodec.Unpack(reader.ReadPayload().Bytes)),
+            18 => new Snap(reader.ReadZxid(), MemberConfigCodec.Unpack(reader.ReadPayload().Bytes)),
             _ => throw Fields.Unknown("ZAB message", kind),
         };
     }
@@ -72,11 +75,22 @@ public static class ZabCodec
         switch (message)
         {
             case Notification m:
-                writer.Write(1);
+                writer.Write(m.Members is null ? 1 : 16);
                 Write(ref writer, m.Vote);
                 writer.Write(m.Round);
                 writer.Write((int)m.Standing);
                 writer.Write(m.HasAcceptedEpoch);
+                if (m.Members is not null) MemberConfigCodec.Write(ref writer, m.Members);
+                break;
+            case Propose { Txn.Members: { } members } m:
+                writer.Write(17);
+                writer.Write(m.Zxid);
+                writer.Write(MemberConfigCodec.Pack(members, m.Txn.Bytes.Span));
+                break;
+            case Snap { Content.Members: { } members } m:
+                writer.Write(18);
+                writer.Write(m.Zxid);
+                writer.Write(MemberConfigCodec.Pack(members, m.Content.Bytes.Span));
                 break;
             case CEpoch m:
                 writer.Write(2);

@@ -66,6 +66,7 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(8, typeof(Zab.Durable), nameof(Zab.Durable.Founders))]
 [AddedInFormat(8, typeof(Zab.History), nameof(Zab.History.Configurations))]
 [AddedInFormat(8, typeof(Zab.Notification), nameof(Zab.Notification.Members))]
+[AddedInFormat(8, typeof(Settings), nameof(Settings.AllowsReconfig))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];
@@ -127,7 +128,7 @@ public sealed partial class TraceCodec
         r.ReadBoolean();
         v = r.ReadPayload();
         if (Format < 8) return;
-        Read(ref r, out Zab.Configuration members);
+        Read(ref r, out Zab.MemberConfig members);
         v = new(v.Bytes) { Members = members };
     }
 

@@ -11,8 +11,10 @@ internal static class LimitsText
 {
     public static string Of(ZabSetup s) => $"{Kind(s.Scope)}: {s.Servers} servers" + AtMost(
         (s.Scope == ZabScope.Detailed ? 0 : s.Rounds, s.Scope == ZabScope.Oracle ? "epoch" : "election round"),
-        (s.Proposals, "write"), (s.Snapshots, "snapshot"), (s.Crashes, "power failure"),
-        (ZabMoves.IsReducedOracle(s) ? 0 : s.Breaks, "broken connection"), (s.LostDisks, "emptied disk"));
+        (s.Proposals, s.AllowsChanges ? "request" : "write"), (s.Snapshots, "snapshot"), (s.Crashes, "power failure"),
+        (ZabMoves.IsReducedOracle(s) ? 0 : s.Breaks, "broken connection"), (s.LostDisks, "emptied disk"))
+        + (s.AllowsChanges
+            ? $"; the voters {Set(s.Members)} can become {string.Join(" or ", s.Changes.Select(Set))}" : "");
 
     public static string Of(IsrSetup s) => $"a partition whose leaders the simulation chooses: {Replicas(s)}" + AtMost(
         (s.Epochs, "leader epoch"), (s.Records, "record"), Crashes(s), (s.Shrinks, "ISR reduction"),
@@ -29,6 +31,8 @@ internal static class LimitsText
         $"a consumer group: {s.Members} members, {Count(s.Partitions, "partition")}" + AtMost(
             (s.Generations, "generation"), (s.Commits, "commit"), (s.Crashes, "killed member"),
             (s.Failovers, "new coordinator"), (s.Stalls, "slow member"));
+
+    private static string Set(IEnumerable<Zab.NodeId> servers) => $"{{{string.Join(',', servers)}}}";
 
     private static string Kind(ZabScope scope) => scope switch
     {

@@ -65,6 +65,8 @@ public static class WorldCatalog
             () => "a leader under constant load, and a follower that fetches everything: at most 16 clock ticks",
             2, v => new LoadWorld((me, lag) => v.Rules.New<Replica>(me, lag), 16, isChecked: true),
             typeof(Replica)) with { Proof = Proof.AllStates },
+        MembershipWorlds.Walk,
+        MembershipWorlds.Heal,
         HalfDeadWorlds.Stall,
         HalfDeadWorlds.Reach,
         .. ServiceWorlds.All.Keys.Select(Service),

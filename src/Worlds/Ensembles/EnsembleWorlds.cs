@@ -74,6 +74,17 @@ public static class EnsembleWorlds
         Disks = [.. Enumerable.Repeat(Durable.New, setup.Servers - 1), Durable.Empty],
     };
 
+    /// <summary>Returns the same settings, in which only the first servers are founders, and a leader may change to any
+    /// of these voters. Except with <see cref="ZabScope.Full"/>, all follow one leader when a run begins.</summary>
+    internal static ZabSetup Changing(this ZabSetup setup, int founders, params int[][] voters) => setup with
+    {
+        Observers = setup.Servers - founders,
+        FirstLeaderIsFixed = true,
+        Changes = [.. voters.Select(ids => ids.Select(id => new NodeId(id)).ToImmutableSortedSet())],
+        Disks = [.. Enumerable.Range(0, setup.Servers)
+            .Select(i => i < founders || setup.Scope == ZabScope.Oracle ? Durable.New : Durable.Empty)],
+    };
+
     /// <summary>Creates the contents of a simulated server's disk. The disk stores the given epoch, and the given
     /// number of transactions from this epoch.</summary>
     public static Durable Disk(int epoch, int transactions)

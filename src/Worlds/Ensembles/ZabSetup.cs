@@ -117,30 +117,31 @@ public sealed record ZabSetup(
     internal bool RestartsAtOnce => Scope is ZabScope.Oracle or ZabScope.Full && Reduced;
 
     /// <summary>The ids of the servers that vote.</summary>
-    public ImmutableSortedSet<NodeId> Members =>
-        _members ??= [.. Enumerable.Range(1, Servers - Observers).Select(i => new NodeId(i))];
+    public ImmutableSortedSet<NodeId> Members => _members ??= IdsUpTo(Servers - Observers);
 
     /// <summary>The state machine of each server.</summary>
     public ImmutableArray<Peer> Peers => _peers ??= [.. Enumerable.Range(1, Servers).Select(id =>
-        Rules(new(new(id), ListsItself(id) ? Members.Add(new(id)) : Members)
+        Rules(new(new(id), ListsAll(id) ? IdsUpTo(Servers) : Members)
         {
             AllowsChanges = AllowsChanges,
             LastCounter = LastCounter,
             MaxUnansweredVotes = MaxUnansweredVotes,
-            Observers = [.. Enumerable.Range(Members.Count + 1, ListsItself(id) ? 0 : Observers)
-                .Select(i => new NodeId(i))],
+            Observers = ListsAll(id) ? [] : IdsUpTo(Servers).Except(Members),
         }))];
 
     /// <summary>Returns what leader i proposes for one of the <see cref="Changes"/>, or null if it wouldn't.</summary>
-    internal Configuration? Wanted(int i, NodeState leader, int change)
+    internal MemberConfig? Wanted(int i, NodeState leader, int change)
     {
         var present = Peers[i].MembersOf(leader);
-        var wanted = new Configuration(Changes[change]) { Version = present.Version };
+        var wanted = new MemberConfig(Changes[change]) { Version = present.Version };
         return present.Voters.SetEquals(wanted.Voters) || Peers[i].ObjectionTo(leader, wanted) is { } ? null : wanted;
     }
 
-    /// <summary>The settings of the last joiner call it a voter. Only notifications can correct that.</summary>
-    private bool ListsItself(int id) => AllowsChanges && Scope != ZabScope.Oracle && id == Servers;
+    /// <summary>A joiner's settings call all servers voters. Only notifications can correct that.</summary>
+    private bool ListsAll(int id) => AllowsChanges && Scope != ZabScope.Oracle && id > Members.Count;
+
+    private static ImmutableSortedSet<NodeId> IdsUpTo(int last) =>
+        [.. Enumerable.Range(1, last).Select(i => new NodeId(i))];
 
     /// <summary>Returns why the proved model refuses a step of server i, if it is among the checks. The page leaves it
     /// out, which keeps its download small.</summary>

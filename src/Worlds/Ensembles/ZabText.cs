@@ -19,6 +19,7 @@ internal static class ZabText
         Snap m => $"SNAP {m.Zxid}",
         NewLeader => "NEWLEADER",
         AckNewLeader => "ACK",
+        Propose m => $"PROPOSE {m.Zxid}",
         UpToDate => "UPTODATE",
         _ => $"{message}",
     };
@@ -30,6 +31,7 @@ internal static class ZabText
         Append w => $"{w.Zxid}",
         Truncate => "a deletion",
         InstallSnapshot w => Snapshot(w.Zxid),
+        AdoptFounders => "the first voters",
         _ => "its right to vote",
     };
 

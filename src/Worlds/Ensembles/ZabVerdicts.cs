@@ -18,7 +18,9 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
 
     private NodeState After => seen.Latest!.Value.Step.State;
 
-    private string Majority => $"A majority is {seen.Members.Count / 2 + 1} of the {seen.Members.Count} servers.";
+    private string Majority => After.Durable.History.Members is { } changed
+        ? $"It takes a majority of {(changed.IsJoint ? "both sides of " : "")}the voters {changed}."
+        : $"A majority is {seen.Members.Count / 2 + 1} of the {seen.Members.Count} servers.";
 
     public Verdict Of(string invariant) => invariant switch
     {
@@ -42,6 +44,7 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
         "ZAB-INV-18" => LeadsAlone(),
         "ZAB-INV-19" => TimeoutRestarted(),
         "ZAB-INV-20" => ProposesInWrongEpoch(),
+        "ZAB-INV-31" => WrongMembers(),
         "ZAB-INV-29" => ObserverCounts(),
         _ => throw new ArgumentOutOfRangeException(nameof(invariant), invariant, "this invariant has no explanation"),
     };
@@ -88,18 +91,28 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
     {
         var last = seen.Log[^1];
         var voters = seen.Disks.Where(d => d.Value.HasVote).ToList();
-        var (winner, disk) = voters.Where(d => !Has(d.Value, last.Zxid)).OrderBy(d => RankOf(d.Value)).Last();
-        var helpers = voters.Where(d => d.Key != winner && RankOf(d.Value).CompareTo(RankOf(disk)) <= 0)
-            .Select(d => d.Key).OrderBy(id => Has(seen.Disks[id], last.Zxid)).Take(seen.Members.Count / 2).ToList();
+        var (winner, disk) = voters.Where(d => !Has(d.Value, last.Zxid) && seen.CanElect(d.Value))
+            .OrderBy(d => (MembersOf(d.Value).Counts(d.Key), RankOf(d.Value))).Last();
+        var willing = voters.Where(d => d.Key != winner && RankOf(d.Value).CompareTo(RankOf(disk)) <= 0)
+            .Select(d => d.Key).Where(MembersOf(disk).Counts).OrderBy(id => Has(seen.Disks[id], last.Zxid)).ToList();
+        var helpers = willing.TakeWhile((_, i) => !MembersOf(disk).HasQuorum([winner, .. willing[..i]])).ToList();
         string[] reasons =
         [
             HasInMemory(winner, last.Zxid) ? $"It has {last} only in memory." : $"Its disk doesn't have {last}.",
             .. helpers.Select(helper => WhyItVotes(helper, disk, last.Zxid)),
-            $"{Words.Capital(Servers(helpers.Append(winner).Order()))} are enough to elect a leader.",
+            $"{Words.Capital(Servers(helpers.Append(winner).Order()))} {(helpers is [] ? "is" : "are")} enough to "
+                + "elect a leader.",
         ];
         return new("A committed transaction can be lost.", Committed(last),
             new($"Yet server {winner} can lead without it.", string.Join(' ', reasons), winner.Value, $"{last}"));
     }
+
+    private MemberConfig MembersOf(Durable disk) => disk.History.Members ?? new(seen.Members);
+
+    private Verdict WrongMembers() => new("A server counts the wrong voters.",
+        new($"Up to {After.Delivered}, the voters have become {seen.MembersAt(After.Delivered) ?? new(seen.Members)}."),
+        AtNode($"Yet server {Node} has that snapshot, and counts {MembersOf(After.Durable)}.",
+            "With those, it can form a second quorum."));
 
     /// <summary>Returns a sentence for the report of an invariant violation. The sentence explains why <c>voter</c>
     /// could help to elect a candidate that lacks the committed transaction <c>zxid</c>.</summary>

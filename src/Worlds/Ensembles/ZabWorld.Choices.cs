@@ -54,7 +54,8 @@ public sealed partial record ZabWorld
     };
 
     private bool CanBeElected(int i) =>
-        Servers[i].State is { HasVote: true } state && Quorum.Holds(state.Connected.Add(new(i + 1)), Setup.Members);
+        Servers[i].State is { HasVote: true } state
+        && Setup.Peers[i].MembersOf(state).HasQuorum(state.Connected.Add(new(i + 1)));
 
     private IEnumerable<Move> Shortcuts()
     {
@@ -127,6 +128,8 @@ public sealed partial record ZabWorld
         ZabMoves.Deliver when move.Detail == UntilPromised => "answers its new leader",
         ZabMoves.Persist => $"writes {ZabText.Of(Servers[move.Owner].Pending.Take(move.Detail))} to disk",
         ZabMoves.Connect => $"connects to server {move.Other + 1}",
+        ZabMoves.Propose when move.Detail > 0 =>
+            $"is asked to change the voters to {string.Join(", ", Setup.Changes[move.Detail - 1])}",
         ZabMoves.Propose => "gets a client's request",
         ZabMoves.Fire or ZabMoves.TimeOut when IsStale(move) => "ignores an old timer",
         ZabMoves.TimeOut when move.Detail == (int)Alarm.QuorumCheck && Setup.Scope != ZabScope.Detailed =>

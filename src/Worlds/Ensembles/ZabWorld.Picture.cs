@@ -52,13 +52,14 @@ public sealed partial record ZabWorld
             .Concat(applied.Select(entry => new Block(BlockKind.Other, ZabText.Applied(entry.Zxid))));
     }
 
-    private static IEnumerable<Block> OnDisk(ZabServer server)
+    private IEnumerable<Block> OnDisk(ZabServer server)
     {
         var disk = server.Disk;
         yield return new(BlockKind.Epoch, ZabText.Epoch(disk.CurrentEpoch));
         if (disk.AcceptedEpoch != disk.CurrentEpoch)
             yield return new(BlockKind.Epoch, ZabText.Promise(disk.AcceptedEpoch));
         foreach (var block in Blocks(server.Synced ?? disk.History)) yield return block;
+        if (Setup.AllowsChanges) yield return new(BlockKind.Other, $"{disk.History.Members ?? new(Setup.Members)}");
         if (!disk.HasVote) yield return new(BlockKind.Other, "can't vote");
     }
 

@@ -62,10 +62,33 @@ public sealed partial record ZabWorld(
             TimeOuts = setup.TimeOuts,
             LostDisks = setup.LostDisks,
         };
-        if (setup.Scope == ZabScope.Detailed) return world;
+        if (setup.Scope == ZabScope.Detailed) return setup.AllowsChanges ? world.Healed() : world;
         for (var i = 0; i < setup.Servers; i++)
             if (!setup.LateServers.Contains(i)) world = world.After(new(ZabMoves.Restart, i))!;
+        if (setup is { AllowsChanges: true, Scope: ZabScope.Oracle }) world = world.UnderFirstLeader();
         return world with { Reached = 0, Trail = [] };
+    }
+
+    /// <summary>Few runs would get as far as a change of members if they had to find a leader first.</summary>
+    private ZabWorld Healed() => Healing.Heal(this).World with
+    {
+        Crashes = Crashes,
+        Breaks = Breaks,
+        Proposals = Proposals,
+        Snapshots = Snapshots,
+        Trail = [],
+    };
+
+    private ZabWorld UnderFirstLeader()
+    {
+        var world = After(new(ZabMoves.Appoint, 0))!;
+        for (List<Move> moves = []; ; moves.Clear())
+        {
+            (world = world with { Turn = -1 }).Moves(moves);
+            moves.RemoveAll(move => move.Kind is not (ZabMoves.Follow or ZabMoves.Deliver or ZabMoves.Persist));
+            if (moves is []) return world;
+            world = world.After(moves[0])!;
+        }
     }
 
     /// <inheritdoc/>

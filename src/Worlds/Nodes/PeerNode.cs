@@ -62,7 +62,7 @@ internal readonly record struct PeerNode(Durable Disk, Sequence<Write> Pending, 
 
         public static Service Of(Sequence<Entry> all) => new(all.IsEmpty ? Zxid.Zero : all[^1].Zxid, all);
 
-        public Payload Serialize(Configuration? members = null)
+        public Payload Serialize(MemberConfig? members = null)
         {
             var all = Entries ?? [];
             var bytes = new byte[all.Count * EntryBytes];

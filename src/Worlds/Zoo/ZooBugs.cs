@@ -9,7 +9,7 @@ public static partial class ZooBugs
     /// doesn't load the code of the other protocols.</summary>
     private static readonly Lazy<ZooBug[]>[] ByProtocol =
     [
-        new(Zab), new(Service), new(Replication), new(Controllers), new(Groups), new(Transactions),
+        new(Zab), new(Members), new(Service), new(Replication), new(Controllers), new(Groups), new(Transactions),
         new(Sasl), new(Acls), new(Gates),
     ];
 

@@ -65,12 +65,17 @@ public static class ChaosCommand
             Description = "Put each server into a network namespace, and also cut, refuse and delay its connections. "
                 + "A pause beyond the stated time then fails the run. Needs Linux, iproute2 and nftables.",
         };
+        var reconfig = new Option<bool>("--reconfig")
+        {
+            Description = "Keep changing which ensemble servers are voters. With fewer than three, one fault can pause "
+                + "the service.",
+        };
         var command = new Command("chaos", "Run a cluster, and kill and pause its processes at random while clients "
             + "write. Then check that nothing acknowledged is lost, and replay the traces of all processes. "
             + "Example: chaos --minutes 15 --seed 1. Exit code 0: the cluster kept all its promises. 1: the cluster "
             + "broke a promise, or the replay failed.")
         {
-            minutes, seed, rate, acks, lose, dir, logDirs, secure, partitions, znodes, network,
+            minutes, seed, rate, acks, lose, dir, logDirs, secure, partitions, znodes, network, reconfig,
         };
         minutes.CustomParser = argument => NumberRange.Read(argument, minutes.Name, MinMinutes, MaxMinutes);
         seed.CustomParser = argument => NumberRange.Read(argument, seed.Name, 0, int.MaxValue);
@@ -89,6 +94,7 @@ public static class ChaosCommand
             {
                 Partitions = parsed.GetValue(partitions),
                 Znodes = parsed.GetValue(znodes),
+                ChangesMembers = parsed.GetValue(reconfig),
             };
             return RunAsync(options, parsed.GetValue(dir), parsed.GetValue(logDirs), parsed.GetValue(secure),
                 parsed.GetValue(network));
@@ -105,6 +111,8 @@ public static class ChaosCommand
             throw new UserError($"--dir {dir}: the folder isn't empty: give a new folder");
         if (isCrooked && secure)
             throw new UserError("--secure makes certificates only for loopback, so it doesn't go with --network");
+        if (isCrooked && options.ChangesMembers)
+            throw new UserError("the times that --network demands need three voters, so it doesn't go with --reconfig");
         if (isCrooked) Namespaces.EnterHub();
         using var network = isCrooked ? new Namespaces(2 * LocalCluster.Size) : null;
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-chaos-").FullName;

@@ -22,6 +22,9 @@ public sealed record ChaosOptions(int Seed, TimeSpan Duration, int PerSecond, sh
 
     /// <summary>How many znodes the ensemble has besides those of the brokers and the clients.</summary>
     public int Znodes { get; init; }
+
+    /// <summary>Whether a client keeps changing the members of the ensemble.</summary>
+    public bool ChangesMembers { get; init; }
 }
 
 /// <summary>Runs the command <c>chaos</c>. Clients write while processes are killed and paused. After the cluster has
@@ -46,6 +49,7 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
     public async Task<bool> RunAsync()
     {
         var injector = new FaultInjector(cluster, _checker, what => Print(what, "yellow"));
+        var members = options.ChangesMembers ? AllowChanges() : null;
         try
         {
             Print("starting three ensemble servers and three brokers, each in its own process");
@@ -59,6 +63,7 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             await using (var work = new Workload(access, options.Acks, new(options.PerSecond), options.Seed, _checker)
             {
                 TransactsAndMoves = options.Acks == -1,
+                Members = members,
             })
             {
                 await work.StartAsync();
@@ -67,6 +72,7 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
                 await Attack(injector, work);
                 hasHealed = await Heal(injector, work);
                 if (hasHealed) await ReadBack(work);
+                if (members is not null) Print($"{members.Acknowledged} changes of members were acknowledged");
             }
             injector.End();
             Print(hasHealed
@@ -104,6 +110,19 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             Print($"the traces can't be replayed: {e.Message}", "red");
             return false;
         }
+    }
+
+    private MemberMover AllowChanges()
+    {
+        var mover = new MemberMover([.. cluster.Ensemble.Select(cluster.PeerAddressOf)], minVoters: 1, maxPauseMs: 3000,
+            options.Seed)
+        {
+            Credentials = $"super:{SecureRandom.Next()}",
+        };
+        cluster.Override("reconfigEnabled=true");
+        cluster.Override("standaloneEnabled=false");
+        cluster.Override($"DigestAuthenticationProvider.superDigest={mover.SuperDigest}");
+        return mover;
     }
 
     private async Task FillAsync()

@@ -32,7 +32,7 @@ public sealed partial class LocalCluster
     private static SettingTable KeysOf(ClusterProcess process) =>
         process.Kind == ServerKind.Broker ? BrokerKeys.Table : ZooKeeperKeys.Table;
 
-    private void Override(string assignment)
+    internal void Override(string assignment)
     {
         if (assignment.Split('=', 2, StringSplitOptions.TrimEntries) is not [{ Length: > 0 } key, _])
             throw new UserError("--override must be followed by one argument of the form key=value");
@@ -71,8 +71,13 @@ public sealed partial class LocalCluster
         "maxClientCnxns=0", "maxSessionTimeout=40000", PropertiesSyntax.Line("dataDir", server.DataFolders[0]),
         $"{ClientPortKey}={server.Port}", $"{ClientPortKey}Address={server.Host}", "4lw.commands.whitelist=*",
         .. Secrets?.EnsembleLines ?? [],
-        .. Ensemble.Select(member => $"server.{member.Id}={member.Host}:{PeerPortOf(member)}"),
+        .. IsReconfigured(server) ? [] : Ensemble.Select(member => $"server.{member.Id}={PeerAddressOf(member)}"),
     ];
+
+    internal string PeerAddressOf(ClusterProcess server) => $"{server.Host}:{PeerPortOf(server)}";
+
+    private static bool IsReconfigured(ClusterProcess server) =>
+        File.Exists(server.Configuration) && Properties.ReadFile(server.Configuration).Find(DynamicFile.Key) is { };
 
     private string[] BrokerLines(ClusterProcess broker) =>
     [

@@ -85,7 +85,7 @@ internal static class SecurityMigrationCommand
         }
     }
 
-    private static EnsembleAccess ReadAccess(string? path, bool needsIdentity)
+    internal static EnsembleAccess ReadAccess(string? path, bool needsIdentity)
     {
         var file = path is null ? Properties.Parse("KAFKA_OPTS", []) : Properties.ReadFile(path);
         JavaSettings.AddToBroker(file, Environment.GetEnvironmentVariable);

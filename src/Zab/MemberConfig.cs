@@ -2,7 +2,7 @@ namespace Reference.Zab;
 
 /// <summary>The members of an ensemble, from one transaction of a history up to the next that names any.</summary>
 /// <param name="Voters">The servers of which a quorum needs a majority.</param>
-public sealed partial record Configuration(ImmutableSortedSet<NodeId> Voters) : IFingerprinted
+public sealed partial record MemberConfig(ImmutableSortedSet<NodeId> Voters) : IFingerprinted
 {
     public ImmutableSortedSet<NodeId> Observers { get; init; } = [];
 
@@ -33,7 +33,7 @@ public sealed partial record Configuration(ImmutableSortedSet<NodeId> Voters) : 
         Quorum.Holds(servers, Voters) && (!IsJoint || Quorum.Holds(servers, Former));
 
     /// <inheritdoc/>
-    public bool Equals(Configuration? other) => other is not null && Fingerprint.Of(this) == Fingerprint.Of(other);
+    public bool Equals(MemberConfig? other) => other is not null && Fingerprint.Of(this) == Fingerprint.Of(other);
 
     /// <inheritdoc/>
     public override int GetHashCode() => At.GetHashCode();

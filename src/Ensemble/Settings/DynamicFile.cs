@@ -1,0 +1,63 @@
+using System.Text;
+using Reference.Hosting;
+using Reference.Zab;
+
+namespace Reference.Ensemble.Settings;
+
+/// <summary>Keeps a server's configuration files in step with its members, as ZooKeeper does. The history remains the
+/// authority, but a server that loses its data has only these files to find its ensemble.</summary>
+internal static class DynamicFile
+{
+    public const string Key = "dynamicConfigFile";
+
+    private const string Infix = ".dynamic.";
+
+    /// <summary>Returns the version at the end of a dynamic file's name, or null.</summary>
+    public static string? VersionIn(string? path) => path?.Split(Infix) is [_, .., var version] ? version : null;
+
+    /// <summary>Writes the members into a new file, and makes <paramref name="zooCfg"/> name it in place of all that
+    /// could contradict it. The first original stays beside it, as <c>.bak</c>.</summary>
+    [Rule("COORD-CONFIG-4")]
+    public static void Write(string zooCfg, MemberConfig members, ServerLine own)
+    {
+        var name = $"{zooCfg}{Infix}{members.Version.Value:x}";
+        Replace(name, ServerLine.AllOf(members).Select(line => PropertiesSyntax.Line(line.Key, line.Value)));
+
+        // Latin-1 keeps the bytes of other lines as they are, unless a byte order mark names another encoding.
+        using var reader = new StreamReader(new MemoryStream(File.ReadAllBytes(zooCfg)), Encoding.Latin1);
+        var text = reader.ReadToEnd();
+        var outdated = PropertiesSyntax.Read(text).Where(assignment => IsOutdated(assignment.Key, own)).ToList();
+        var kept = text.TrimEnd('\r', '\n').Split(["\r\n", "\r", "\n"], StringSplitOptions.None)
+            .Where((_, i) => !outdated.Exists(assignment => assignment.Line <= i + 1 && i < assignment.LastLine));
+        if (!File.Exists(zooCfg + ".bak")) File.Copy(zooCfg, zooCfg + ".bak");
+        Replace(File.ResolveLinkTarget(zooCfg, returnFinalTarget: true)?.FullName ?? zooCfg,
+            [PropertiesSyntax.Line(Key, name), .. kept], reader.CurrentEncoding);
+
+        void Replace(string path, IEnumerable<string> lines, Encoding? encoding = null)
+        {
+            var temporary = $"{path}.{own.Id}.tmp";     // Several servers may share one zoo.cfg.
+            File.Delete(temporary);
+            File.Copy(zooCfg, temporary);               // for its permissions, since it may hold passwords
+            using (var file = new FileStream(temporary, FileMode.Truncate))
+            using (var writer = new StreamWriter(file, encoding ?? Encoding.Latin1) { AutoFlush = true })
+            {
+                foreach (var line in lines) writer.WriteLine(line);
+                file.Flush(flushToDisk: true);
+            }
+            File.Move(temporary, path, overwrite: true);
+            using var folder = new FileDisk(Path.GetDirectoryName(path)!);
+            folder.FlushFolder("");
+        }
+    }
+
+    /// <summary>Returns whether a key says who the members are.</summary>
+    public static bool NamesMembers(string key) =>
+        key == Key || key.StartsWith(ServerLine.Prefix, StringComparison.Ordinal);
+
+    private static bool IsOutdated(string? key, ServerLine own) => key switch
+    {
+        "clientPort" => own.Client is not null,
+        "clientPortAddress" => own.Client?.Host is not null,
+        _ => key is "version" or "peerType" || NamesMembers(key ?? ""),
+    };
+}
