@@ -24,9 +24,17 @@ internal static class MembershipWorlds
         }
     }
 
-    /// <summary>Server 1 is the only voter, and a leader may add the two others or hand over to them.</summary>
-    public static WorldEntry Growing(int crashes, int proposals, int rounds, int snapshots = 0) =>
-        Entries.Ensemble($"reconfig-{crashes}.{proposals}.{snapshots}-{rounds}",
-            EnsembleWorlds.Oracle(null, 3, rounds, crashes, breaks: 0, proposals, snapshots)
-                .Changing(founders: 1, [1, 2, 3], [2, 3]));
+    public static WorldEntry Growing => Oracle("1-to-3", rounds: 2, crashes: 1, 1, founders: 1, [[1, 2, 3]]);
+
+    public static WorldEntry Shrinking => Oracle("3-to-1", rounds: 2, crashes: 0, 1, founders: 3, [[1]]);
+
+    public static WorldEntry Twice => Oracle("twice", rounds: 1, crashes: 0, 2, founders: 1, [[2], [3]]);
+
+    public static WorldEntry WithSnapshot =>
+        Oracle("snapshot", rounds: 1, crashes: 0, 1, founders: 1, [[1, 2, 3]], snapshots: 1);
+
+    private static WorldEntry Oracle(
+        string name, int rounds, int crashes, int proposals, int founders, int[][] voters, int snapshots = 0) =>
+        Entries.Ensemble($"reconfig-{name}",
+            EnsembleWorlds.Oracle(null, 3, rounds, crashes, 0, proposals, snapshots).Changing(founders, voters));
 }

@@ -80,6 +80,8 @@ public static class EnsembleWorlds
     {
         Observers = setup.Servers - founders,
         FirstLeaderIsFixed = true,
+        AnyLeader = founders == 1,
+        Epochs = setup.Scope == ZabScope.Oracle ? setup.Rounds : setup.Epochs,
         Changes = [.. voters.Select(ids => ids.Select(id => new NodeId(id)).ToImmutableSortedSet())],
         Disks = [.. Enumerable.Range(0, setup.Servers)
             .Select(i => i < founders || setup.Scope == ZabScope.Oracle ? Durable.New : Durable.Empty)],

@@ -81,14 +81,17 @@ public sealed partial record ZabWorld(
 
     private ZabWorld UnderFirstLeader()
     {
-        var world = After(new(ZabMoves.Appoint, 0))!;
+        // A single voter elects itself, now and after each timeout, so the others may join it once more.
+        var isAlone = Setup.Members.Count == 1;
+        var world = isAlone ? this with { Round = 1, Leader = 0 } : After(new(ZabMoves.Appoint, 0))!;
         for (List<Move> moves = []; ; moves.Clear())
         {
             (world = world with { Turn = -1 }).Moves(moves);
             moves.RemoveAll(move => move.Kind is not (ZabMoves.Follow or ZabMoves.Deliver or ZabMoves.Persist));
-            if (moves is []) return world;
+            if (moves is []) break;
             world = world.After(moves[0])!;
         }
+        return isAlone ? world with { Servers = [.. world.Servers.Select(s => s with { Joined = false })] } : world;
     }
 
     /// <inheritdoc/>

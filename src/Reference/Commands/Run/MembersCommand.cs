@@ -52,7 +52,7 @@ internal static class MembersCommand
             if (!isIncremental && members is [] && from >= 0)
                 throw new UserError("--from-version needs --add, --remove or --members");
 
-            var settings = SecurityMigrationCommand.ReadAccess(parsed.GetValue(file), protects: false).ApplyTo(
+            var settings = SecurityMigrationCommand.ReadAccess(parsed.GetValue(file), false).ApplyTo(
                 new() { Connect = parsed.GetValue(connect)!.Split('/')[0], SessionTimeoutMs = TimeoutMs },
                 SystemClock.Instance, NullLogger.Instance);
             await using var client =
