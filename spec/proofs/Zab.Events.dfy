@@ -48,6 +48,8 @@ module ZabEvents {
       if AtMost(s.committed, Last(s)) {
         ChosenLeads(f, s.committed, h.disk.accepted, Last(s));
         Matching(f.tree, z, s.committed, Last(s));
+      } else {
+        Matching(f.tree, z, Last(s), s.committed);
       }
     }
     PrefixIsChosen(f, z, s.committed, h.disk.accepted);

@@ -394,11 +394,9 @@ module Zab {
     s.synced.current == s.written.accepted && (AtMost(z, s.synced.history.last) || AtMost(z, s.delivered))
   }
 
-  // A commit beyond the history vouches only for the transactions of its own epoch (ZAB-DISK-10).
+  // A commit beyond the history vouches for it only if the history has reached the commit's epoch (ZAB-DISK-10).
   predicate IsCommitted(s: Server, z: Zxid) {
-    && AtMost(z, s.committed)
-    && (|| z == s.delivered
-        || (Has(s.written.history, z) && (AtMost(s.committed, Last(s)) || z.epoch == s.committed.epoch)))
+    AtMost(z, s.committed) && (z == s.delivered || (Has(s.written.history, z) && s.committed.epoch <= Last(s).epoch))
   }
 
   predicate PartAt(own: History, other: History, z: Zxid) {

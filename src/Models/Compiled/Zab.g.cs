@@ -3,7 +3,7 @@
 using System;
 using System.Collections;
 using System.Numerics;
-// Zab.dfy has the SHA-256 FF48E9778E1C530FD82FD79C6F7D3F748F71AA9DF5377B586F66CABE18C8B9A9
+// Zab.dfy has the SHA-256 9052BB09B67F8E98015A0DFB201235F75739ED29309C85F2A543BA046A94B31B
 namespace Reference.Models.Compiled.Zab {
 
   internal partial class __default {
@@ -692,7 +692,7 @@ namespace Reference.Models.Compiled.Zab {
     }
     public static bool IsCommitted(Reference.Models.Compiled.Zab._IServer s, Reference.Models.Compiled.Zab._IZxid z)
     {
-      return (Reference.Models.Compiled.Zab.__default.AtMost(z, (s).dtor_committed)) && ((object.Equals(z, (s).dtor_delivered)) || ((Reference.Models.Compiled.Zab.__default.Has(((s).dtor_written).dtor_history, z)) && ((Reference.Models.Compiled.Zab.__default.AtMost((s).dtor_committed, Reference.Models.Compiled.Zab.__default.Last(s))) || (((z).dtor_epoch) == (((s).dtor_committed).dtor_epoch)))));
+      return (Reference.Models.Compiled.Zab.__default.AtMost(z, (s).dtor_committed)) && ((object.Equals(z, (s).dtor_delivered)) || ((Reference.Models.Compiled.Zab.__default.Has(((s).dtor_written).dtor_history, z)) && ((((s).dtor_committed).dtor_epoch) <= ((Reference.Models.Compiled.Zab.__default.Last(s)).dtor_epoch))));
     }
     public static bool PartAt(Reference.Models.Compiled.Zab._IHistory own, Reference.Models.Compiled.Zab._IHistory other, Reference.Models.Compiled.Zab._IZxid z)
     {

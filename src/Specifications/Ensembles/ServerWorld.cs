@@ -132,7 +132,7 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
         var server = _server = _server.After(input);
         Note(server.ToString, server.Self.Value);
         Pin(input, server.Last.Step.Effects);
-        Report(server.Broken);
+        Report(server.Broken ?? (input is CommitRecalled ? server.Refused() : null));
         foreach (var goal in ServerGoals.All) Reach(goal.Name, goal.Reached(server.Last));
     }
 }

@@ -69,6 +69,17 @@ public class ZabJudgeTests
         Assert.Contains("step 1, Started: the guard EarnsVote", thrown.Message);
     }
 
+    [Theory, InlineData(2, null), InlineData(3, "DeliversCommitted")]
+    public void A_commit_beyond_the_log_vouches_for_all_of_it_if_it_has_reached_that_epoch(int epoch, string? guard)
+    {
+        var log = History.Empty.Add(Zxid.Of(1, 1), Payload.Empty).Add(Zxid.Of(2, 1), Payload.Empty);
+        var state = Peer.Recover(new(3, 2, log));
+        var step = new Peer(First).Take(state, new CommitRecalled(Zxid.Of(2, 2)));
+
+        Assert.Equal(log.Last, step.State.Delivered);
+        Assert.Equal(guard, new ZabJudge(First).Refuses(state, new CommitRecalled(Zxid.Of(epoch, 2)), step)?.Guard);
+    }
+
     private sealed class HidesItsEpoch(PeerSettings settings) : Peer(settings)
     {
         protected override AckEpoch AckEpochOf(NodeState s, bool promised) =>
