@@ -4,6 +4,7 @@ include "Zab.Quorums.dfy"
 module ZabDisks {
   import opened Zab
   import opened ZabTree
+  import opened ZabMembers
   import opened ZabQuorums
 
   function WithNode(f: Facts, n: nat, node: Node): Facts {
@@ -11,16 +12,22 @@ module ZabDisks {
   }
 
   lemma QuorumsStay(f: Facts, g: Facts)
-    requires f.voters == g.voters && f.acks <= g.acks && f.promises <= g.promises
+    requires Adds(f, g)
     ensures forall e: nat {:trigger Established(g, e)} :: Established(f, e) ==> Established(g, e)
     ensures forall c {:trigger HasWon(g, c)} :: HasWon(f, c) ==> HasWon(g, c)
+    ensures forall z, e: nat {:trigger IsSettled(g, z, e)} :: IsSettled(f, z, e) ==> IsSettled(g, z, e)
   {
-    reveal Established, HasWon;
+    reveal Established, HasWon, IsSettled;
     forall e: nat | Established(f, e) ensures Established(g, e) {
-      var q :| AllAcked(f, q, e, Zero);
-      assert AllAcked(g, q, e, Zero);
+      var d :| Decides(f, d) && d.epoch == e;
+      assert Decides(g, d);
     }
     forall c | HasWon(f, c) ensures HasWon(g, c) { var q :| AllPromised(f, q, c); assert AllPromised(g, q, c); }
+    forall z, e: nat | IsSettled(f, z, e) && Latest(f.tree, z) != Zero ensures IsSettled(g, z, e) {
+      var d :| Chooses(f, d, Latest(f.tree, z), e) && Leads(f.tree, d.zxid, z);
+      GrowthPreserves(f.tree, g.tree);
+      assert Chooses(g, d, Latest(f.tree, z), e);
+    }
   }
 
   lemma KeptWithin(t: Tree, z: Zxid, e: nat, u: int, from: nat, to: nat)
@@ -145,7 +152,7 @@ module ZabDisks {
       } else if topic == OfCampaign(c) && c in f.doomed && n in f.doomed[c].quorum {
         var d := f.doomed[c];
         RecencyCovers(f, c, Acked(n, d.epoch, d.zxid));
-        CommitsAreKept(f, d.quorum, d.epoch, d.zxid, c.epoch - 1);
+        CommitsAreKept(f, d, c.epoch - 1);
         assert false;
       }
     }
@@ -161,23 +168,8 @@ module ZabDisks {
     }
   }
 
-  lemma Growing(f: Facts, e: nat, branch: Branch) returns (g: Facts)
-    requires Holds(f) && (e in f.tree ==> branch.campaign == f.tree[e].campaign && branch.length >= f.tree[e].length)
-    requires IsBranch(f.tree[e := branch], e) && (branch.length > 0 ==> Established(f, e))
-    requires HasWon(f, branch.campaign) && Promised(branch.campaign.leader, branch.campaign) in f.promises
-    ensures g == f.(tree := f.tree[e := branch]) && Holds(g) && Extends(f.tree, g.tree)
-  {
-    g := f.(tree := f.tree[e := branch]);
-    forall k: nat ensures IsBranch(g.tree, k) { assert IsBranch(f.tree, k); }
-    QuorumsStay(f, g);
-    forall topic ensures HoldsFor(g, topic) {
-      Know(f, topic);
-      if !topic.OfEpoch? { GrowthKeeps(f, g.tree, topic); }
-    }
-  }
-
   lemma GrowthKeeps(f: Facts, u: Tree, topic: Topic)
-    requires Holds(f) && Extends(f.tree, u) && !topic.OfEpoch?
+    requires Holds(f) && Extends(f.tree, u) && !topic.OfEpoch? && !topic.OfChange?
     ensures HoldsFor(f.(tree := u), topic)
   {
     GrowthPreserves(f.tree, u);
@@ -195,23 +187,42 @@ module ZabDisks {
 
   lemma Beginning(f: Facts, q: set<nat>, c: Campaign) returns (g: Facts)
     requires Holds(f) && AllPromised(f, q, c) && Promised(c.leader, c) in f.promises && c.epoch !in f.tree
-    ensures g == f.(tree := f.tree[c.epoch := Branch(c, 0)]) && Holds(g) && Extends(f.tree, g.tree)
+    ensures g == f.(tree := Sprouted(f.tree, c)) && Holds(g) && Extends(f.tree, g.tree)
   {
-    NotDoomed(f, q, c);
-    Know(f, OfCampaign(c));
-    assert IsBranch(f.tree, f.sources[c]);
-    reveal HasWon;
-    g := Growing(f, c.epoch, Branch(c, 0));
+    hide NodeHolds, AckHolds, PromiseHolds, CampaignHolds;
+    CampaignIsLater(f, c);
+    var u := Sprouting(f.tree, c);
+    g := f.(tree := u);
+    assert HasWon(f, c) by { reveal HasWon; }
+    QuorumsStay(f, g);
+    forall topic ensures HoldsFor(g, topic) {
+      if topic.OfEpoch? || topic.OfChange? { Know(f, topic); } else { GrowthKeeps(f, u, topic); }
+    }
   }
 
-  lemma Proposing(f: Facts, e: nat) returns (g: Facts)
-    requires Holds(f) && e in f.tree && e > 0 && Established(f, e)
-    ensures g == f.(tree := f.tree[e := f.tree[e].(length := f.tree[e].length + 1)])
-    ensures Holds(g) && Extends(f.tree, g.tree)
+  lemma Settling(f: Facts, e: nat)
+    requires Holds(f) && e in f.tree && Chosen(f, Latest(f.tree, Tip(f.tree, e)), e)
+    ensures IsSettled(f, Tip(f.tree, e), e)
   {
-    Know(f, OfEpoch(e));
+    var change := Latest(f.tree, Tip(f.tree, e));
     assert IsBranch(f.tree, e);
-    g := Growing(f, e, f.tree[e].(length := f.tree[e].length + 1));
+    if change != Zero { var d := DecisionOf(f, change, e); CommitsSurvive(f, d, e); }
+    reveal IsSettled;
+  }
+
+  lemma Proposing(f: Facts, e: nat, change: Option<Members>) returns (g: Facts)
+    requires Holds(f) && e in f.tree && e > 0 && Established(f, e)
+    requires change.Some? ==> MayFollow(f.tree, e, change.value) && IsSettled(f, Tip(f.tree, e), e)
+    ensures g == f.(tree := Appended(f.tree, e, change))
+    ensures Holds(g) && Extends(f.tree, g.tree) && Carries(g.tree, Tip(g.tree, e), change)
+  {
+    hide NodeHolds, AckHolds, PromiseHolds, CampaignHolds;
+    var u := Appending(f.tree, e, change);
+    g := f.(tree := u);
+    QuorumsStay(f, g);
+    forall topic ensures HoldsFor(g, topic) {
+      if topic.OfEpoch? || topic.OfChange? { Know(f, topic); reveal Carries; } else { GrowthKeeps(f, u, topic); }
+    }
   }
 
   lemma Losing(f: Facts, n: nat) returns (g: Facts, stale: set<Zxid>)
@@ -235,25 +246,39 @@ module ZabDisks {
   }
 
   // A server that has a fresh commit again has all that it acknowledged before it lost its disk.
-  lemma FreshCommitRestoresAcks(f: Facts, q: set<nat>, k: nat, z: Zxid, a: Acked)
-    requires Holds(f) && AllAcked(f, q, k, z) && a in f.acks
+  lemma FreshCommitRestoresAcks(f: Facts, d: Decision, k: nat, z: Zxid, a: Acked)
+    requires Holds(f) && Chooses(f, d, z, k) && a in f.acks
     requires a.from < |f.nodes| && !f.nodes[a.from].votes && z !in f.nodes[a.from].stale
     ensures a.epoch <= k && AtMost(a.zxid, z)
   {
     Know(f, OfAck(a));
     assert Acked(a.from, a.epoch, z) !in f.acks by { Know(f, OfAck(Acked(a.from, a.epoch, z))); }
-    if k < a.epoch { CommitsSurvive(f, q, k, z, a.epoch); }
-    if AtMost(z, a.zxid) { assert Chosen(f, z, k) by { reveal Chosen; } ChosenLeads(f, z, k, a.zxid); }
+    if k < a.epoch { CommitsSurvive(f, d, a.epoch); Matching(f.tree, z, d.zxid, Initial(f.tree, a.epoch)); }
+    if AtMost(z, a.zxid) { Choose(f, d, z, k); ChosenLeads(f, z, k, a.zxid); }
   }
 
-  // A campaign that lacks a commit has no promise from that commit's quorum, so a forgotten promise can't help it.
-  lemma FreshCommitDooms(f: Facts, q: set<nat>, k: nat, z: Zxid, c: Campaign, n: nat)
-    requires Holds(f) && AllAcked(f, q, k, z) && n in q && k < c.epoch && c !in f.doomed && !Leads(f.tree, z, c.last)
-    ensures Promised(n, c) !in f.promises
+  // A campaign that lacks a commit needs a promise that it will never get, so a forgotten promise can't help it.
+  lemma FreshCommitDooms(f: Facts, d: Decision, k: nat, z: Zxid) returns (g: Facts)
+    requires Holds(f) && Chooses(f, d, z, k)
+    ensures g == f.(doomed := g.doomed) && Holds(g)
+    ensures forall c {:trigger c in g.doomed} | c in f.sources && k < c.epoch ::
+              c in g.doomed || Leads(f.tree, z, c.last)
   {
-    Know(f, OfPromise(Promised(n, c)));
-    CommitsAreKept(f, q, k, z, c.epoch - 1);
-    assert !Covers(f.tree, c, Acked(n, k, z));
+    var lacking := set c | c in f.sources && c !in f.doomed && k < c.epoch && !Leads(f.tree, z, c.last);
+    forall c | c in lacking ensures exists first :: Obstructs(f, first, c) {
+      if Leads(f.tree, d.zxid, c.last) { Matching(f.tree, z, d.zxid, c.last); }
+      var first := Obstacle(f, d, c);
+    }
+    var doomed := map c | c in lacking :: var first :| Obstructs(f, first, c); first;
+    g := f.(doomed := f.doomed + doomed);
+    QuorumsStay(f, g);
+    forall topic ensures HoldsFor(g, topic) {
+      Know(f, topic);
+      if topic.OfCampaign? && topic.c in lacking {
+        var c := topic.c;
+        forall n | n in doomed[c].quorum ensures Promised(n, c) !in f.promises { DecidersRefuse(f, doomed[c], c, n); }
+      }
+    }
   }
 
   lemma Regaining(f: Facts, n: nat) returns (g: Facts)
@@ -264,24 +289,24 @@ module ZabDisks {
     var node := f.nodes[n];
     reveal HasRecovered;
     var z :| Chosen(f, z, node.copy.current) && z != Zero && z !in node.stale && AtMost(z, node.copy.last);
-    var q, k := ChoosersOf(f, z, node.copy.current);
+    var k := node.copy.current;
+    var d := DecisionOf(f, z, k);
     assert k <= node.floor by { Know(f, OfNode(n)); }
-    var doomed := map c | c in f.sources && c !in f.doomed && k < c.epoch && !Leads(f.tree, z, c.last) :: Doom(k, z, q);
-    g := WithNode(f, n, node.(votes := true)).(doomed := f.doomed + doomed);
-    QuorumsStay(f, g);
+    var safe := FreshCommitDooms(f, d, k, z);
+    g := WithNode(safe, n, node.(votes := true));
+    QuorumsStay(safe, g);
     forall topic ensures HoldsFor(g, topic) {
-      Know(f, topic);
-      if topic.OfAck? && topic.a in f.acks && topic.a.from == n {
-        FreshCommitRestoresAcks(f, q, k, z, topic.a);
-      } else if topic.OfCampaign? && topic.c in doomed {
-        forall m | m in q ensures Promised(m, topic.c) !in f.promises { FreshCommitDooms(f, q, k, z, topic.c, m); }
-      }
+      Know(safe, topic);
+      if topic.OfAck? && topic.a in f.acks && topic.a.from == n { FreshCommitRestoresAcks(f, d, k, z, topic.a); }
     }
   }
 
   // What a server has learnt stays true.
   ghost predicate Lasts(f: Facts, g: Facts) {
     && Preserves(f.tree, g.tree)
+    && (forall r, z {:trigger Lists(g.tree, r, z)} :: Lists(f.tree, r, z) ==> Lists(g.tree, r, z))
+    && (forall m, z {:trigger Names(g.tree, m, z)} :: Names(f.tree, m, z) ==> Names(g.tree, m, z))
+    && (forall z, c {:trigger Carries(g.tree, z, c)} :: Carries(f.tree, z, c) ==> Carries(g.tree, z, c))
     && (forall e: nat {:trigger Established(g, e)} :: Established(f, e) ==> Established(g, e))
     && (forall z, e: nat {:trigger Chosen(g, z, e)} :: Chosen(f, z, e) ==> Chosen(g, z, e))
     && (forall n: nat, e: nat, z {:trigger Vouches(g, n, e, z)} :: Vouches(f, n, e, z) ==> Vouches(g, n, e, z))
@@ -291,7 +316,7 @@ module ZabDisks {
 
   ghost predicate Adds(f: Facts, g: Facts) {
     && Extends(f.tree, g.tree) && f.promises <= g.promises && f.sources.Keys <= g.sources.Keys
-    && f.voters == g.voters && |f.nodes| == |g.nodes| && f.acks <= g.acks
+    && AllInherit(f.tree) && |f.nodes| == |g.nodes| && f.acks <= g.acks
   }
 
   lemma FactsLast(f: Facts, g: Facts)
@@ -299,8 +324,10 @@ module ZabDisks {
     ensures Lasts(f, g)
   {
     forall z, e: nat | Chosen(f, z, e) ensures Chosen(g, z, e) {
-      if z != Zero { var q, k := ChoosersOf(f, z, e); assert AllAcked(g, q, k, z); reveal Chosen; }
+      if z != Zero { var d := DecisionOf(f, z, e); LeadsStays(f.tree, g.tree, z, d.zxid); Choose(g, d, z, e); }
     }
+    forall r, z | Lists(f.tree, r, z) ensures Lists(g.tree, r, z) { ListsStays(f.tree, g.tree, r, z); }
+    reveal Names, Carries;
     forall n: nat, e: nat, z | Vouches(f, n, e, z) ensures Vouches(g, n, e, z) { reveal Vouches; }
     forall stale, e: nat, z | HasRecovered(f, stale, e, z) ensures HasRecovered(g, stale, e, z) { reveal HasRecovered; }
     QuorumsStay(f, g);

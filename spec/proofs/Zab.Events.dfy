@@ -5,6 +5,7 @@ module ZabEvents {
   import opened Zab
   import opened ZabSystem
   import opened ZabTree
+  import opened ZabMembers
   import opened ZabQuorums
   import opened ZabDisks
   import opened ZabKnowledge
@@ -21,6 +22,7 @@ module ZabEvents {
     && Advances(g, g2, n) && Stale(g2, n) == Stale(g, n) && IsRight(g2, h2)
     && (e.Send? && e.peer in h.ports ==>
           IsTrue(g2, Stale(g, e.peer), LineTo(h, e.peer), h.ports[e.peer].said, e.message))
+    && (Proposes(h.server, e) ==> Carries(g2.f.tree, e.write.zxid, e.write.change))
     && (forall z {:trigger Exists(g2.f.tree, z)} ::
           Exists(g2.f.tree, z) && !Exists(g.f.tree, z) <==> Proposes(h.server, e) && z == e.write.zxid)
   }
@@ -114,6 +116,7 @@ module ZabEvents {
     var h2 := Then(h, Persisted(w));
     FirstWrite(g.f, stale, h, w, IsClear(h2));
     WriteDescribes(g.f.tree, h.disk, w);
+    WriteLists(g.f.tree, h.disk, w);
     WriteDescribes(g.f.tree, h.server.synced, w);
     forall z | Chosen(g.f, z, h.disk.accepted) ensures Chosen(g.f, z, h2.disk.accepted) {
       ChosenIsOn(g.f, z, h.disk.accepted, h2.disk.accepted);
@@ -187,37 +190,39 @@ module ZabEvents {
   }
 
   lemma HoldersChoose(g: Ghost, h: Host, z: Zxid)
-    requires Holds(g.f) && IsRight(g, h) && HasBegun(h.server) && Has(h.server.written.history, z)
-    requires IsQuorum(h.server.voters, Holders(h.server, z))
+    requires Holds(g.f) && IsRight(g, h) && HasBegun(h.server) && Leads(g.f.tree, z, Last(h.server))
+    requires HasQuorum(h.server, Holders(h.server, z)) && AtMost(LastChange(h.server), z)
     requires Stores(h.server, z) ==> Vouches(g.f, h.server.self, h.server.written.accepted, z)
     ensures Chosen(g.f, z, h.server.written.accepted) && Established(g.f, h.server.written.accepted)
   {
     var s := h.server;
-    var q := QuorumOf(s.voters, Holders(s, z));
+    var q := QuorumOf(s.written.roster.members, Holders(s, z));
     forall p | p in q ensures Vouches(g.f, p, s.written.accepted, z) {
       if p != s.self { assert Each(p); VouchesForLess(g.f, p, s.written.accepted, z, LearnerOf(s, p).stores.value); }
     }
-    HasLeads(g.f.tree, s.written.history, z);
+    CutLists(g.f.tree, s.written.roster, Last(s), z);
     QuorumChooses(g.f, q, s.written.accepted, z);
   }
 
-  // Needs CommitsAsLeader, CommitsByQuorum.
+  // Needs CommitsAsLeader, CommitsByQuorum, CommitsLastChange.
   lemma OnDecide(g: Ghost, h: Host, e: Event) returns (g2: Ghost)
     requires May(g, h, e) && e.Decide?
     ensures Keeps(g, h, e, g2, Then(h, e))
   {
     g2 := Vouch(g, h, e.zxid);
+    HasLeads(g.f.tree, h.server.written.history, e.zxid);
     HoldersChoose(g2, h, e.zxid);
   }
 
   // Needs RemembersWrites, AwaitsDisk, RemembersPromise, RemembersDeliveries.
-  // Needs RemembersLinks, FollowsWhatCame, CountsWhatCame.
+  // Needs RemembersLinks, FollowsWhatCame, CountsWhatCame, RemembersMembers.
   lemma OnBecome(g: Ghost, h: Host, e: Event)
     requires May(g, h, e) && e.Become?
     ensures Keeps(g, h, e, g, Then(h, e))
   {
     var s, t := h.server, e.state;
     EndDescribes(g.f.tree, t.written.history, s.written.history);
+    TopLists(g.f.tree, t.written.roster, s.written.roster, Last(s));
     Relax(g.f, Stale(g, s.self), h, t.written, t.mayPromise);
     if IsCommitted(s, t.committed) { CommittedIsChosen(g.f, h, t.committed); }
     forall p: nat {:trigger Each(p)} | Each(p) && p < |s.links| ensures KnowsPeer(g, Then(h, e), p) {
@@ -248,6 +253,16 @@ module ZabEvents {
     ensures Keeps(g, h, e, g, HostAfter(h, e, 0, loaded))
   { }
 
+  lemma SnapshotNames(f: Facts, h: Host, m: Members)
+    requires Holds(f) && KnowsCommits(f, h) && Lists(f.tree, h.server.written.roster, Last(h.server))
+    requires Exists(f.tree, Last(h.server)) && AreInForce(h.server, m, h.server.delivered)
+    ensures Names(f.tree, m, h.server.delivered)
+  {
+    var s := h.server;
+    ChosenLeads(f, s.delivered, s.written.accepted, Last(s));
+    CutLists(f.tree, s.written.roster, Last(s), s.delivered);
+  }
+
   // Needs SnapshotsDelivered.
   lemma OnTakeSnapshot(g: Ghost, h: Host, e: Event)
     requires May(g, h, e) && e.TakeSnapshot?
@@ -259,7 +274,7 @@ module ZabEvents {
   // ---- Writes
 
   lemma Issuing(f: Facts, stale: set<Zxid>, h: Host, w: Write)
-    requires IsTree(f.tree) && IsShaped(h.server) && KnowsDisk(f, stale, h)
+    requires Holds(f) && IsShaped(h.server) && KnowsDisk(f, stale, h)
     requires IsJust(f, stale, IsClear(h), h.server.written, w) && (Copies(w) ==> !h.server.role.Looking?)
     ensures KnowsDisk(f, stale, Then(h, Persist(w)))
     ensures ChangesHistory(w) ==> Last(Issue(h.server, w)) == w.zxid
@@ -267,6 +282,7 @@ module ZabEvents {
     var s := h.server;
     ChainGrows(f, stale, IsClear(h), h.disk, h.pending, s.written, w, s.mayPromise, Issue(s, w).mayPromise);
     WriteDescribes(f.tree, s.written, w);
+    WriteLists(f.tree, s.written, w);
   }
 
   // Needs AcceptsUpwards.
@@ -280,12 +296,13 @@ module ZabEvents {
 
   lemma PromisersBegin(g: Ghost, h: Host) returns (f: Facts)
     requires Holds(g.f) && IsRight(g, h) && h.server.role.Leader? && !HasBegun(h.server)
-    requires IsQuorum(h.server.voters, Promisers(h.server))
-    ensures var c := CampaignOf(h.server); c.epoch !in g.f.tree && f == g.f.(tree := g.f.tree[c.epoch := Branch(c, 0)])
+    requires HasQuorum(h.server, Promisers(h.server))
+    ensures var c := CampaignOf(h.server); c.epoch !in g.f.tree && f == g.f.(tree := Sprouted(g.f.tree, c))
     ensures Advances(g, g.(f := f), h.server.self)
   {
     var c := CampaignOf(h.server);
-    var q := QuorumOf(h.server.voters, Promisers(h.server));
+    CutLists(g.f.tree, h.server.written.roster, c.last, c.last);
+    var q := QuorumOf(h.server.written.roster.members, Promisers(h.server));
     forall p | p in q ensures Promised(p, c) in g.f.promises { assert Each(p); }
     if c.epoch in g.f.tree { OneLeaderPerEpoch(g.f, q, c); }
     f := Beginning(g.f, q, c);
@@ -340,16 +357,41 @@ module ZabEvents {
     Issuing(g.f, Stale(g, s.self), h, e.write);
   }
 
+  // Needs ChangesFromVoters, ChangesOneAtATime.
+  lemma ChangeIsDue(g: Ghost, h: Host, w: Write)
+    requires May(g, h, Persist(w)) && w.Append? && w.change.Some? && h.server.role.Leader?
+    requires var s := h.server; Stores(s, LastChange(s)) ==> Vouches(g.f, s.self, s.written.accepted, LastChange(s))
+    ensures var e := h.server.written.accepted;
+            MayFollow(g.f.tree, e, w.change.value) && IsSettled(g.f, Last(h.server), e)
+  {
+    hide KnowsPeer;
+    var s, t, e, z := h.server, g.f.tree, h.server.written.accepted, LastChange(h.server);
+    assert IsBranch(t, e);
+    CutLists(t, s.written.roster, Last(s), Last(s));
+    SinceLatest(t, z, Last(s));
+    if AtMost(z, s.delivered) {
+      ChosenLeads(g.f, s.delivered, e, Last(s));
+      Matching(t, z, s.delivered, Last(s));
+      PrefixIsChosen(g.f, z, s.delivered, e);
+    } else {
+      HoldersChoose(g, h, z);
+    }
+    Settling(g.f, e);
+  }
+
   // Needs ProposesEstablished, ProposesNext, ProposesAfterDelivering.
   lemma OnPropose(g: Ghost, h: Host, e: Event) returns (g2: Ghost)
     requires May(g, h, e) && e.Persist? && ChangesHistory(e.write) && h.server.role.Leader?
     ensures Keeps(g, h, e, g2, Then(h, e))
   {
+    hide HasQuorum, Holders;
     var n := h.server.self;
     assert IsBranch(g.f.tree, h.server.written.accepted);
-    var f := Proposing(g.f, h.server.written.accepted);
-    g2 := g.(f := f);
-    KnowledgeLasts(g, g2, n, Stale(g, n), h);
+    var vouched := Vouch(g, h, LastChange(h.server));
+    if e.write.change.Some? { ChangeIsDue(vouched, h, e.write); }
+    var f := Proposing(vouched.f, h.server.written.accepted, e.write.change);
+    g2 := vouched.(f := f);
+    KnowledgeLasts(vouched, g2, n, Stale(g, n), h);
     Issuing(f, Stale(g, n), h, e.write);
   }
 
@@ -397,12 +439,13 @@ module ZabEvents {
     reveal IsTrue;
   }
 
-  // Needs SynchronizesAfterPromises, TruncatesAtCommonPoint, SnapshotLosesNothing.
+  // Needs SynchronizesAfterPromises, TruncatesAtCommonPoint, SnapshotLosesNothing, SendsMembers.
   lemma OnSendSync(g: Ghost, h: Host, e: Event)
     requires Says(g, h, e) && (e.message.Trunc? || e.message.Snap?)
     ensures Keeps(g, h, e, g, Then(h, e))
   {
     var s, z, theirs := h.server, e.message.zxid, LearnerOf(h.server, e.peer).stage.history;
+    if e.message.Snap? { SnapshotNames(g.f, h, e.message.members); } else { HasLeads(g.f.tree, theirs, z); }
     assert On(g.f.tree, z, s.written.accepted) && Spares(g.f.tree, theirs.last, s.written.accepted, z) by {
       if e.message.Trunc? { CommonPointSpares(g.f.tree, s.written.accepted, s.written.history, theirs, z); }
       else { ChosenIsOn(g.f, z, s.written.accepted, s.written.accepted); reveal Spares; }
@@ -410,12 +453,13 @@ module ZabEvents {
     reveal IsTrue;
   }
 
-  // Needs SendsWithoutGap.
+  // Needs SendsWithoutGap, SendsChange.
   lemma OnSendPropose(g: Ghost, h: Host, e: Event)
     requires Says(g, h, e) && e.message.Propose?
     ensures Keeps(g, h, e, g, Then(h, e))
   {
     SuccessorIsNext(g.f.tree, h.server.written.history, LearnerOf(h.server, e.peer).stage.zxid, e.message.zxid);
+    CutLists(g.f.tree, h.server.written.roster, Last(h.server), e.message.zxid);
     reveal IsTrue;
   }
 
@@ -460,8 +504,8 @@ module ZabEvents {
     case NeverAccepted | HasVote => OnSendGreeting(g, h, e);
     case NewEpoch(_) => g2 := OnSendNewEpoch(g, h, e);
     case AckEpoch(_, _, _) => g2 := OnSendAckEpoch(g, h, e);
-    case Trunc(_) | Snap(_) => OnSendSync(g, h, e);
-    case Propose(_) => OnSendPropose(g, h, e);
+    case Trunc(_) | Snap(_, _) => OnSendSync(g, h, e);
+    case Propose(_, _) => OnSendPropose(g, h, e);
     case NewLeader(_) => OnSendNewLeader(g, h, e);
     case AckNewLeader(_) | Ack(_) => g2 := OnSendAck(g, h, e);
     case Commit(_) => OnSendCommit(g, h, e);
@@ -504,7 +548,7 @@ module ZabEvents {
     case Persist(_) => g2 := OnPersist(g, h, e);
     case Deliver(_) => OnDeliver(g, h, e);
     case Restore(_) => OnRestore(g, h, e, loaded);
-    case TakeSnapshot(_) => OnTakeSnapshot(g, h, e);
+    case TakeSnapshot(_, _) => OnTakeSnapshot(g, h, e);
     case Stand => g2 := OnStand(g, h, e);
     case Decide(_) => g2 := OnDecide(g, h, e);
     case Become(_) => OnBecome(g, h, e);

@@ -7,6 +7,7 @@ module ZabKnowledge {
   import opened Zab
   import opened ZabSystem
   import opened ZabTree
+  import opened ZabMembers
   import opened ZabQuorums
   import opened ZabDisks
 
@@ -59,9 +60,10 @@ module ZabKnowledge {
       && (m.NewEpoch? ==> m.epoch == e)
       && (m.Trunc? || m.Snap? ==>
             && Back(line) in g.spent && g.spent[Back(line)].Report?
-            && On(t, m.zxid, e) && Spares(t, g.spent[Back(line)].last, e, m.zxid))
+            && On(t, m.zxid, e) && Spares(t, g.spent[Back(line)].last, e, m.zxid)
+            && if m.Snap? then Names(t, m.members, m.zxid) else Leads(t, m.zxid, g.spent[Back(line)].last))
       && (m.Snap? || m.Commit? ==> Chosen(g.f, m.zxid, e))
-      && (m.Propose? ==> On(t, m.zxid, e) && IsNext(t, Cursor(earlier), m.zxid))
+      && (m.Propose? ==> On(t, m.zxid, e) && IsNext(t, Cursor(earlier), m.zxid) && Carries(t, m.zxid, m.change))
       && (m.NewLeader? ==> e in t && AtMost(Initial(t, e), m.zxid) && IsFreshAfter(t, stale, e, m.zxid))
   }
 
@@ -73,8 +75,8 @@ module ZabKnowledge {
     if w.AcceptEpoch? then w.epoch >= d.accepted
     else if w.EnterEpoch? then w.epoch == d.accepted && On(t, last, w.epoch) && AtMost(Initial(t, w.epoch), last)
     else if w.GainVote? then isClear || (d.accepted > 0 && HasRecovered(f, stale, d.current, last))
-    else && On(t, w.zxid, d.accepted)
-         && (if w.Append? then IsNext(t, last, w.zxid) && AtMost(last, w.zxid) else Spares(t, last, d.accepted, w.zxid))
+    else && On(t, w.zxid, d.accepted) && KeepsRoster(t, last, w)
+         && (if w.Append? then AtMost(last, w.zxid) else Spares(t, last, d.accepted, w.zxid))
          && (w.InstallSnapshot? ==> Chosen(f, w.zxid, d.accepted))
   }
 
@@ -128,7 +130,7 @@ module ZabKnowledge {
 
   // ---- Beliefs
 
-  predicate IsClear(h: Host) { h.server.self < h.server.voters && h.keeper.None? }
+  predicate IsClear(h: Host) { !h.forgot }
 
   function CampaignOf(s: Server): Campaign { Campaign(s.self, s.written.accepted, s.written.current, Last(s)) }
 
@@ -141,6 +143,7 @@ module ZabKnowledge {
     var s := h.server;
     && Chain(f, stale, IsClear(h), h.disk, h.pending, s.written, s.mayPromise)
     && Describes(f.tree, h.disk.history) && Describes(f.tree, s.written.history)
+    && Lists(f.tree, h.disk.roster, h.disk.history.last) && Lists(f.tree, s.written.roster, Last(s))
     && SameEpochs(s.synced, h.disk) && AtMost(s.synced.history.last, h.disk.history.last)
     && (s.synced.votes ==> h.disk.votes) && (s.mayPromise ==> s.role.Looking?)
   }
@@ -199,12 +202,13 @@ module ZabKnowledge {
   // The part about the facts that only this server changes.
   ghost predicate Mirrors(g: Ghost, h: Host) {
     var s, t, e := h.server, g.f.tree, h.server.written.accepted;
-    && s.self < |g.f.nodes| == |s.links| && s.voters == g.f.voters
+    && s.self < |g.f.nodes| == |s.links|
     && var node := g.f.nodes[s.self];
     && node.copy.current == h.disk.current && node.copy.last == h.disk.history.last && node.votes == h.disk.votes
     && node.floor <= h.disk.accepted && (s.mayPromise ==> node.floor < e)
     && (node.counted && IsClear(h) ==> h.disk.votes && h.disk.accepted > 0)
-    && (h.keeper.Some? ==> h.keeper.value != s.self && h.keeper.value < s.voters && h.keeper.value < |s.links|)
+    && (h.keeper.Some? ==> h.keeper.value != s.self && h.keeper.value in s.listed && h.keeper.value < |s.links|)
+    && (h.forgot && s.self in s.listed ==> h.keeper.Some?)
     && (HasBegun(s) ==> e in t && t[e].campaign.leader == s.self && Tip(t, e) == Last(s))
     && (s.role.Leader? && !HasBegun(s) && e in t ==> t[e].campaign != CampaignOf(s))
     && (forall line {:trigger line in g.spent} | line in g.spent && line.from == s.self :: line.link in h.taken)

@@ -5,13 +5,14 @@ module ZabRuns {
   import opened Zab
   import opened ZabSystem
   import opened ZabTree
+  import opened ZabMembers
   import opened ZabQuorums
   import opened ZabDisks
   import opened ZabKnowledge
   import opened ZabEvents
 
   ghost predicate HostsAreRight(g: Ghost, w: World) {
-    && Holds(g.f) && |g.f.nodes| == |w.hosts| && g.f.voters == w.voters
+    && Holds(g.f) && |g.f.nodes| == |w.hosts| && MembersOf(g.f.tree, Zero) == w.founders
     && forall n: nat {:trigger w.hosts[n]} | n < |w.hosts| ::
          && w.hosts[n].server.self == n && IsRight(g, w.hosts[n])
          && w.hosts[n].taken <= w.links && w.hosts[n].service in w.past.services
@@ -48,14 +49,14 @@ module ZabRuns {
 
   ghost predicate ProposalIsRight(t: Tree, p: Proposal) {
     && p.zxid != Zero && Exists(t, p.zxid) && t[p.zxid.epoch].campaign.leader == p.leader
-    && AtMost(Initial(t, p.zxid.epoch), LastOf(p.service))
+    && AtMost(Initial(t, p.zxid.epoch), LastOf(p.service)) && p.change == ChangeAt(MembersOf(t, p.zxid), p.zxid)
   }
 
   ghost predicate PastIsRight(f: Facts, past: Past) {
     && [] in past.services
     && (forall service {:trigger service in past.services} | service in past.services :: IsCommittedPath(f, service))
     && (forall s {:trigger s in past.snapshots} | s in past.snapshots ::
-          s.service in past.services && LastOf(s.service) == s.zxid)
+          s.service in past.services && LastOf(s.service) == s.zxid && Names(f.tree, s.members, s.zxid))
     && (forall p {:trigger p in past.proposals} | p in past.proposals ::
           ProposalIsRight(f.tree, p) && p.service in past.services)
     && (forall z {:trigger WasProposed(past, z)} | z != Zero && Exists(f.tree, z) :: WasProposed(past, z))
@@ -130,14 +131,16 @@ module ZabRuns {
   // What the past and the other servers see of an event.
   ghost predicate Shows(f: Facts, f2: Facts, h: Host, e: Event) {
     && (e.Deliver? ==> IsCommittedPath(f2, h.service + [e.zxid]))
-    && (e.TakeSnapshot? ==> LastOf(h.service) == e.zxid)
-    && (e.Send? && e.message.Snap? ==> LastOf(h.service) == e.message.zxid)
+    && (e.TakeSnapshot? ==> LastOf(h.service) == e.zxid && Names(f.tree, e.members, e.zxid))
+    && (e.Send? && e.message.Snap? ==>
+          LastOf(h.service) == e.message.zxid && Names(f.tree, e.message.members, e.message.zxid))
     && (e.Send? && e.message.NeverAccepted? ==> h.disk.accepted == 0)
     && (e.Persisted? ==> h.disk.accepted <= Apply(h.disk, e.write).accepted)
-    && (Proposes(h.server, e) ==> ProposalIsRight(f2.tree, Proposal(e.write.zxid, h.server.self, h.service)))
+    && (Proposes(h.server, e) ==>
+          ProposalIsRight(f2.tree, Proposal(e.write.zxid, e.write.change, h.server.self, h.service)))
   }
 
-  // Needs AdmitsEpochs.
+  // Needs AdmitsEpochs, SnapshotsMembers.
   lemma EventShows(g: Ghost, h: Host, e: Event, g2: Ghost, link: nat, loaded: seq<Zxid>)
     requires May(g, h, e) && Keeps(g, h, e, g2, HostAfter(h, e, link, loaded))
     requires e.Persisted? ==> h.pending != [] && h.pending[0] == e.write
@@ -145,6 +148,9 @@ module ZabRuns {
   {
     hide KnowsPeer, Advances;
     if e.Persisted? { FirstWrite(g.f, Stale(g, h.server.self), h, e.write, true); }
+    else if e.TakeSnapshot? { SnapshotNames(g.f, h, e.members); }
+    else if e.Send? && e.message.Snap? { SnapshotNames(g.f, h, e.message.members); }
+    reveal Carries;
   }
 
   lemma SelfStays(s: Server, e: Event)
@@ -157,13 +163,15 @@ module ZabRuns {
     ensures PastIsRight(g2.f, PastAfter(past, h, e))
   {
     hide IsRight, IsCommittedPath, Holds;
+    reveal Names;
     var next := PastAfter(past, h, e);
     forall service | service in past.services ensures IsCommittedPath(g2.f, service) {
       ServicesLast(g.f, g2.f, service);
     }
     forall z | z != Zero && Exists(g2.f.tree, z) ensures WasProposed(next, z) {
-      var p := Proposal(z, h.server.self, h.service);
+      var p: Proposal;
       if Exists(g.f.tree, z) { assert WasProposed(past, z); p :| p in past.proposals && p.zxid == z; }
+      else { p := Proposal(z, e.write.change, h.server.self, h.service); }
       assert p in next.proposals;
     }
     assert NumbersRise(next.proposals) by {
@@ -210,6 +218,7 @@ module ZabRuns {
     var h2 := HostAfter(h, m.event, m.link, m.loaded);
     g2 := StepKeepsHost(g, w, m);
     SelfStays(h.server, m.event);
+    assert MembersOf(g2.f.tree, Zero) == w.founders by { reveal Extends; }
     PastAfterEvent(g, h, m.event, g2, h2, w.past);
     forall n: nat | n < |w.hosts| && n != m.n ensures IsRight(g2, w.hosts[n]) {
       OthersStayRight(g, g2, m.n, w.hosts[n]);
@@ -227,16 +236,18 @@ module ZabRuns {
   lemma CrashKeepsHost(g: Ghost, w: World, m: Move) returns (g2: Ghost)
     requires HostsAreRight(g, w) && IsPossible(w, m) && m.Crash?
     requires IsPath(g.f.tree, m.snapshot.service) && LastOf(m.snapshot.service) == m.snapshot.zxid
+    requires Names(g.f.tree, m.snapshot.members, m.snapshot.zxid)
     ensures Advances(g, g2, m.n) && g2.f.tree == g.f.tree && Stale(g2, m.n) == Stale(g, m.n)
     ensures IsRight(g2, After(w, m).hosts[m.n])
   {
     hide Judge, HostAfter;
     var h, f, z, copy := w.hosts[m.n], g.f, m.snapshot.zxid, g.f.nodes[m.n].copy;
     if !AtMost(z, copy.last) {
-      var q, k := ChoosersOf(f, z, h.disk.accepted);
-      var source := if k < copy.source then copy.source else k;
+      var d := DecisionOf(f, z, h.disk.accepted);
+      var source := if d.epoch < copy.source then copy.source else d.epoch;
       Know(f, OfNode(m.n));
-      CommitsSurvive(f, q, k, z, source);
+      ChosenIsOn(f, z, d.epoch, source);
+      SnapshotLists(f.tree, m.snapshot.members, z);
       f := Copying(f, m.n, copy.current, source, z);
     }
     g2 := g.(f := f);
@@ -252,7 +263,8 @@ module ZabRuns {
     assert Mirrors(g, w.hosts[m.n]);
     var f, stale := Losing(g.f, m.n);
     g2 := g.(f := f);
-    EmptyChain(f, stale, IsClear(After(w, m).hosts[m.n]), EmptyDisk(false));
+    EmptyChain(f, stale, IsClear(After(w, m).hosts[m.n]), EmptyDisk(w.founders, false));
+    SnapshotLists(f.tree, w.founders, Zero) by { reveal Names; }
   }
 
   lemma RestartKeeps(g: Ghost, w: World, m: Move) returns (g2: Ghost)
@@ -271,14 +283,17 @@ module ZabRuns {
     }
   }
 
-  lemma FirstIsRight(voters: nat, votes: seq<bool>) returns (g: Ghost)
+  lemma FirstIsRight(voters: seq<nat>, votes: seq<bool>) returns (g: Ghost)
     ensures Invariant(g, First(voters, votes))
   {
     var w := First(voters, votes);
     var nodes := seq(|votes|, n requires 0 <= n < |votes| => Node(Copy(0, 0, Zero), 0, votes[n], false, {}));
-    g := Ghost(Facts(voters, map[0 := Branch(Campaign(0, 0, 0, Zero), 0)], nodes, {}, map[], {}, map[]), map[]);
+    var tree := map[0 := Branch(Campaign(0, 0, 0, Zero), 0, map[0 := w.founders])];
+    g := Ghost(Facts(tree, nodes, {}, map[], {}, map[]), map[]);
+    reveal MembersOf, AllInherit, Names;
+    SnapshotLists(tree, w.founders, Zero);
     forall n: nat | n < |votes| ensures IsRight(g, w.hosts[n]) {
-      EmptyChain(g.f, {}, IsClear(w.hosts[n]), EmptyDisk(votes[n]));
+      EmptyChain(g.f, {}, IsClear(w.hosts[n]), EmptyDisk(w.founders, votes[n]));
     }
     assert Chosen(g.f, LastOf([]), 0);
   }
@@ -290,7 +305,7 @@ module ZabRuns {
   {
     hide Invariant, After, IsPossible, First;
     if moves == 0 {
-      var voters: nat, votes :| w == First(voters, votes);
+      var voters: seq<nat>, votes :| w == First(voters, votes);
       g := FirstIsRight(voters, votes);
     } else {
       var before, m :| IsReached(before, moves - 1) && IsPossible(before, m) && w == After(before, m);

@@ -17,30 +17,34 @@ module ZabSystem {
     noted: set<Zxid>,          // the snapshots and notes of commits that may be on its disk, even ahead of the log
     ports: map<nat, Port>,     // its latest link to each peer
     taken: set<nat>,           // the links that it can't get any more
-    keeper: Option<nat>)     // see MayLoseDisk
+    forgot: bool,              // it has lost a disk with an accepted epoch, and has no vote since
+    keeper: Option<nat>)       // see MayStart
 
-  datatype Snapshot = Snapshot(zxid: Zxid, service: seq<Zxid>)
+  datatype Snapshot = Snapshot(zxid: Zxid, members: Members, service: seq<Zxid>)
 
   // A new transaction, and what the leader's service consisted of at that moment.
-  datatype Proposal = Proposal(zxid: Zxid, leader: nat, service: seq<Zxid>)
+  datatype Proposal = Proposal(zxid: Zxid, change: Option<Members>, leader: nat, service: seq<Zxid>)
 
   // All that has ever happened. The theorems are about this.
   datatype Past = Past(proposals: seq<Proposal>, services: set<seq<Zxid>>, snapshots: set<Snapshot>)
 
-  datatype World = World(voters: nat, hosts: seq<Host>, links: set<nat>, sent: map<Line, seq<Message>>, past: Past)
+  datatype World = World(
+    founders: Members, hosts: seq<Host>, links: set<nat>, sent: map<Line, seq<Message>>, past: Past)
 
   datatype Move =
     | Step(n: nat, event: Event, link: nat, loaded: seq<Zxid>)    // `link` is for Connected, `loaded` for Restore
-    | Crash(n: nat, snapshot: Snapshot)
-    | LoseDisk(n: nat, keeper: Option<nat>)
+    | Crash(n: nat, snapshot: Snapshot, listed: seq<nat>, keeper: Option<nat>)
+    | LoseDisk(n: nat, listed: seq<nat>, keeper: Option<nat>)
 
-  function EmptyDisk(votes: bool): Disk { Disk(0, 0, Oldest(Zero), votes) }
+  function EmptyDisk(founders: Members, votes: bool): Disk { Disk(0, 0, Oldest(Zero), Roster(founders, Hidden), votes) }
 
-  // Each server of a new ensemble has an empty disk, with or without a vote.
-  function First(voters: nat, votes: seq<bool>): World {
+  // Each server that will ever take part has an empty disk, with or without a vote. All know the same founders.
+  function First(voters: seq<nat>, votes: seq<bool>): World {
+    var founders := Members(Zero, voters, voters);
     var hosts := seq(|votes|, n requires 0 <= n < |votes| =>
-      Host(Start(n, voters, |votes|, EmptyDisk(votes[n]), Zero), EmptyDisk(votes[n]), [], [], {Zero}, map[], {}, None));
-    World(voters, hosts, {}, map[], Past([], {[]}, {Snapshot(Zero, [])}))
+      var disk := EmptyDisk(founders, votes[n]);
+      Host(Start(n, voters, |votes|, disk, Zero), disk, [], [], {Zero}, map[], {}, false, None));
+    World(founders, hosts, {}, map[], Past([], {[]}, {Snapshot(Zero, founders, [])}))
   }
 
   function Sent(w: World, line: Line): seq<Message> { if line in w.sent then w.sent[line] else [] }
@@ -49,8 +53,8 @@ module ZabSystem {
     && m.n < |w.hosts|
     && var h := w.hosts[m.n];
     match m
-    case Crash(_, snapshot) => snapshot in w.past.snapshots && snapshot.zxid in h.noted
-    case LoseDisk(n, keeper) => MayLoseDisk(w, n, keeper)
+    case Crash(_, snapshot, _, _) => MayStart(w, m) && snapshot in w.past.snapshots && snapshot.zxid in h.noted
+    case LoseDisk(n, _, _) => MayStart(w, m) && forall i | 0 <= i < |w.hosts| :: w.hosts[i].keeper != Some(n)
     case Step(n, e, link, loaded) =>
       && Fits(h.server, e) && Judge(h.server, e) == Allowed
       // A link joins two processes. Each end gets it at its own time, and only once.
@@ -62,18 +66,20 @@ module ZabSystem {
       // Writes reach the disk in order, each whole or not at all.
       && (e.Persisted? ==> h.pending != [] && h.pending[0] == e.write)
       && (e.Recalled? ==> e.zxid in h.noted)
-      && (e.Restore? ==> Snapshot(e.zxid, loaded) in w.past.snapshots)
+      && (e.Restore? ==> exists members :: Snapshot(e.zxid, members, loaded) in w.past.snapshots)
   }
 
-  // The only limit on faults. A voter that forgets an epoch has a keeper: another voter that has accepted an epoch,
-  // and keeps its disk until the first has its vote back. Without one, nobody could tell the ensemble from a new one.
-  ghost predicate MayLoseDisk(w: World, n: nat, keeper: Option<nat>)
-    requires n < |w.hosts|
+  predicate Forgets(h: Host, m: Move) { h.forgot || (m.LoseDisk? && h.disk.accepted > 0) }
+
+  // The only limit on faults. At each start, a server's settings may list any voters. If it has forgotten an epoch and
+  // is among them, then so is its keeper: another server that has accepted an epoch, and keeps its disk
+  // until the first has its vote back or starts again. Without one, it couldn't tell the ensemble from a new one.
+  ghost predicate MayStart(w: World, m: Move)
+    requires m.n < |w.hosts| && !m.Step?
   {
-    && (forall other | 0 <= other < |w.hosts| :: w.hosts[other].keeper != Some(n))
-    && match keeper
-       case Some(k) => k != n && k < w.voters && k < |w.hosts| && w.hosts[k].disk.accepted > 0
-       case None => n >= w.voters || (w.hosts[n].disk.accepted == 0 && w.hosts[n].keeper.None?)
+    match m.keeper
+    case Some(k) => k != m.n && k in m.listed && k < |w.hosts| && w.hosts[k].disk.accepted > 0
+    case None => m.n !in m.listed || !Forgets(w.hosts[m.n], m)
   }
 
   ghost function After(w: World, m: Move): World
@@ -81,10 +87,11 @@ module ZabSystem {
   {
     var h := w.hosts[m.n];
     match m
-    case Crash(n, snapshot) =>
+    case Crash(_, snapshot, _, _) =>
       var isAhead := !AtMost(snapshot.zxid, h.disk.history.last);
-      Restart(w, n, if isAhead then h.disk.(history := Oldest(snapshot.zxid)) else h.disk, snapshot, h.noted, h.keeper)
-    case LoseDisk(n, keeper) => Restart(w, n, EmptyDisk(false), Snapshot(Zero, []), {Zero}, keeper)
+      var install := InstallSnapshot(snapshot.zxid, snapshot.members);
+      Restart(w, m, if isAhead then Apply(h.disk, install) else h.disk, snapshot, h.noted)
+    case LoseDisk(_, _, _) => Restart(w, m, EmptyDisk(w.founders, false), Snapshot(Zero, w.founders, []), {Zero})
     case Step(n, e, link, loaded) =>
       w.(hosts := w.hosts[n := HostAfter(h, e, link, loaded)],
          links := w.links + {link},
@@ -95,11 +102,11 @@ module ZabSystem {
   }
 
   // A new process has none of the old one's unfinished writes, and none of the links that are older than it is.
-  function Restart(w: World, n: nat, disk: Disk, snapshot: Snapshot, noted: set<Zxid>, keeper: Option<nat>): World
-    requires n < |w.hosts|
+  function Restart(w: World, m: Move, disk: Disk, snapshot: Snapshot, noted: set<Zxid>): World
+    requires m.n < |w.hosts| && !m.Step?
   {
-    var server := Start(n, w.voters, |w.hosts|, disk, snapshot.zxid);
-    w.(hosts := w.hosts[n := Host(server, disk, [], snapshot.service, noted, map[], w.links, keeper)])
+    var server, forgot := Start(m.n, m.listed, |w.hosts|, disk, snapshot.zxid), Forgets(w.hosts[m.n], m);
+    w.(hosts := w.hosts[m.n := Host(server, disk, [], snapshot.service, noted, map[], w.links, forgot, m.keeper)])
   }
 
   function HostAfter(before: Host, e: Event, link: nat, loaded: seq<Zxid>): Host
@@ -115,7 +122,7 @@ module ZabSystem {
     else if e.Persisted? && h.pending != [] then
       h.(disk := Apply(h.disk, e.write), pending := h.pending[1..],
          noted := if e.write.InstallSnapshot? then h.noted + {e.write.zxid} else h.noted,
-         keeper := if e.write.GainVote? then None else h.keeper)
+         forgot := h.forgot && !e.write.GainVote?, keeper := if e.write.GainVote? then None else h.keeper)
     else if e.Deliver? then h.(service := h.service + [e.zxid], noted := h.noted + {e.zxid})
     else if e.Restore? then h.(service := loaded)
     else if e.TakeSnapshot? then h.(noted := h.noted + {e.zxid})
@@ -124,10 +131,11 @@ module ZabSystem {
 
   function PastAfter(past: Past, h: Host, e: Event): Past {
     if e.Persist? && e.write.Append? && h.server.role.Leader? then
-      past.(proposals := past.proposals + [Proposal(e.write.zxid, h.server.self, h.service)])
+      past.(proposals := past.proposals + [Proposal(e.write.zxid, e.write.change, h.server.self, h.service)])
     else if e.Deliver? then past.(services := past.services + {h.service + [e.zxid]})
-    else if e.TakeSnapshot? then past.(snapshots := past.snapshots + {Snapshot(e.zxid, h.service)})
-    else if e.Send? && e.message.Snap? then past.(snapshots := past.snapshots + {Snapshot(e.message.zxid, h.service)})
+    else if e.TakeSnapshot? then past.(snapshots := past.snapshots + {Snapshot(e.zxid, e.members, h.service)})
+    else if e.Send? && e.message.Snap? then
+      past.(snapshots := past.snapshots + {Snapshot(e.message.zxid, e.message.members, h.service)})
     else past
   }
 
@@ -135,7 +143,7 @@ module ZabSystem {
   ghost predicate IsReached(w: World, moves: nat)
     decreases moves
   {
-    if moves == 0 then exists voters: nat, votes: seq<bool> :: w == First(voters, votes)
+    if moves == 0 then exists voters: seq<nat>, votes: seq<bool> :: w == First(voters, votes)
     else exists before, m {:trigger After(before, m)} ::
            IsReached(before, moves - 1) && IsPossible(before, m) && w == After(before, m)
   }

@@ -1,11 +1,12 @@
 // What is proved of ZAB, for every world that Zab.System.dfy can reach: with any number of voters, observers, epochs,
-// transactions, crashes and lost disks.
+// transactions, changes of members, crashes and lost disks.
 include "Zab.Runs.dfy"
 
 module ZabTheorems {
   import opened Zab
   import opened ZabSystem
   import opened ZabTree
+  import opened ZabMembers
   import opened ZabQuorums
   import opened ZabKnowledge
   import opened ZabRuns
@@ -29,20 +30,30 @@ module ZabTheorems {
     if z.epoch >= h.last.epoch then AtMost(z, h.last) else h.Oldest? || Includes(h.earlier, z)
   }
 
-  // What any server has ever delivered is on a disk of each quorum whose servers have their votes.
-  lemma DeliveredIsNeverLost(w: World, moves: nat, service: seq<Zxid>, z: Zxid, quorum: nat -> bool) returns (n: nat)
-    requires IsReached(w, moves) && service in w.past.services && z in service
-    requires IsQuorum(w.voters, quorum) && forall n: nat | quorum(n) :: n < |w.hosts| && w.hosts[n].disk.votes
+  // Whether m are the founders or members that were ever proposed, and a service has got no later change.
+  ghost predicate AreUnreplaced(w: World, m: Members, service: seq<Zxid>) {
+    && (m == w.founders || exists p :: p in w.past.proposals && p.change == Some(m))
+    && forall p | p in w.past.proposals && p.change.Some? && p.zxid in service :: AtMost(p.zxid, m.at)
+  }
+
+  // What any server has ever delivered is on a disk of each quorum whose servers have their votes. That holds for the
+  // members of that time, and for all later ones, committed or not.
+  lemma DeliveredIsNeverLost(w: World, moves: nat, service: seq<Zxid>, z: Zxid, m: Members, quorum: nat -> bool)
+    returns (n: nat)
+    requires IsReached(w, moves) && service in w.past.services && z in service && AreUnreplaced(w, m, service)
+    requires IsQuorum(m, quorum) && forall n: nat | quorum(n) :: n < |w.hosts| && w.hosts[n].disk.votes
     ensures quorum(n) && Includes(w.hosts[n].disk.history, z)
   {
-    hide IsReached, KnowsRole, KnowsPeer, KnowsCommits;
+    hide IsReached, KnowsRole, KnowsPeer, KnowsCommits, AreUnreplaced, IsQuorum;
     var g := InvariantHolds(w, moves);
     var e := DeliveredIsChosen(g.f, service, z);
-    var choosers, k := ChoosersOf(g.f, z, e);
-    var q := QuorumOf(w.voters, quorum);
-    n := Meet(w.voters, q, choosers);
-    Know(g.f, OfAck(Acked(n, k, z)));
-    CommitsAreKept(g.f, choosers, k, z, g.f.nodes[n].copy.source);
+    var d := DecisionOf(g.f, z, e);
+    UnreplacedComeLater(g.f, w, m, service, z);
+    d := HandedOn(g.f, d, z, m.at);
+    var q := QuorumOf(m, quorum);
+    n := Meet(MembersOf(g.f.tree, d.zxid), d.quorum, m, q);
+    Know(g.f, OfAck(Acked(n, d.epoch, d.zxid)));
+    CommitsAreKept(g.f, d, g.f.nodes[n].copy.source);
     ChosenLeads(g.f, z, e, w.hosts[n].disk.history.last);
     LeadsIsIncluded(g.f.tree, w.hosts[n].disk.history, z);
   }
@@ -98,6 +109,25 @@ module ZabTheorems {
     e :| Chosen(f, LastOf(service), e);
     PathHas(f.tree, service, z);
     PrefixIsChosen(f, z, LastOf(service), e);
+  }
+
+  lemma UnreplacedComeLater(f: Facts, w: World, m: Members, service: seq<Zxid>, z: Zxid)
+    requires Holds(f) && PastIsRight(f, w.past) && MembersOf(f.tree, Zero) == w.founders
+    requires service in w.past.services && z in service && AreUnreplaced(w, m, service)
+    ensures MembersOf(f.tree, m.at) == m && Leads(f.tree, Latest(f.tree, z), m.at)
+  {
+    var t, change := f.tree, Latest(f.tree, z);
+    SinceLatest(t, Zero, Zero);
+    Rooted(t, m.at);
+    if change != Zero {
+      PathHas(t, service, z);
+      SinceLatest(t, z, z);
+      Matching(t, change, z, LastOf(service));
+      PathHas(t, service, change);
+      assert WasProposed(w.past, change);
+      var e := DeliveredIsChosen(f, service, change);
+      ChosenLeads(f, change, e, m.at);
+    }
   }
 
   lemma {:induction false} LeadsIsIncluded(t: Tree, h: History, z: Zxid)

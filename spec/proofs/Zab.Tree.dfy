@@ -8,7 +8,8 @@ module ZabTree {
   // An attempt to begin an epoch, with the current epoch and the last zxid of its leader.
   datatype Campaign = Campaign(leader: nat, epoch: nat, current: nat, last: Zxid)
 
-  datatype Branch = Branch(campaign: Campaign, length: nat)
+  // `members` has those that are in force from each counter of the epoch on.
+  datatype Branch = Branch(campaign: Campaign, length: nat, members: map<nat, Members>)
 
   type Tree = map<nat, Branch>
 
@@ -42,8 +43,14 @@ module ZabTree {
   // Whether z is in the history of the leader of e.
   predicate On(t: Tree, z: Zxid, e: nat) { e in t && Leads(t, z, Tip(t, e)) }
 
-  predicate IsNext(t: Tree, p: Zxid, z: Zxid) {
-    z != Zero && Exists(t, z) && p == if z.counter == 1 then Initial(t, z.epoch) else Zxid(z.epoch, z.counter - 1)
+  function Before(t: Tree, z: Zxid): Zxid {
+    if z.counter == 0 then z else if z.counter == 1 then Initial(t, z.epoch) else Zxid(z.epoch, z.counter - 1)
+  }
+
+  predicate IsNext(t: Tree, p: Zxid, z: Zxid) { z != Zero && Exists(t, z) && p == Before(t, z) }
+
+  opaque function MembersOf(t: Tree, z: Zxid): Members {
+    if z.epoch in t && z.counter in t[z.epoch].members then t[z.epoch].members[z.counter] else Members(Zero, [], [])
   }
 
   opaque predicate Describes(t: Tree, h: History)
@@ -269,6 +276,7 @@ module ZabTree {
 
   ghost predicate Extends(t: Tree, u: Tree) {
     && IsTree(t) && IsTree(u)
+    && (forall z {:trigger MembersOf(u, z)} | Exists(t, z) :: MembersOf(u, z) == MembersOf(t, z))
     && forall e {:trigger e in t} | e in t :: e in u && u[e].campaign == t[e].campaign && u[e].length >= t[e].length
   }
 

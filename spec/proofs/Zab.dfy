@@ -36,29 +36,45 @@ module Zab {
     part.last == h.last && (part.Later? ==> h.Later? && IsEndOf(part.earlier, h.earlier))
   }
 
-  datatype Disk = Disk(accepted: nat, current: nat, history: History, votes: bool)
+  // The members from the transaction `at` on, or the founders at Zero. A quorum has a majority of both lists, which
+  // differ only during a change.
+  datatype Members = Members(at: Zxid, former: seq<nat>, voters: seq<nat>)
+
+  // The members that a history has had, the last first. A snapshot hides those before its own.
+  datatype Roster = Hidden | Roster(members: Members, earlier: Roster)
+
+  function UpTo(r: Roster, z: Zxid): Roster { if r.Hidden? || AtMost(r.members.at, z) then r else UpTo(r.earlier, z) }
+
+  predicate IsTopOf(part: Roster, r: Roster) {
+    part.Roster? ==> r.Roster? && part.members == r.members && IsTopOf(part.earlier, r.earlier)
+  }
+
+  function ChangeAt(m: Members, z: Zxid): Option<Members> { if m.at == z then Some(m) else None }
+
+  datatype Disk = Disk(accepted: nat, current: nat, history: History, roster: Roster, votes: bool)
 
   datatype Write =
     | AcceptEpoch(epoch: nat) | EnterEpoch(epoch: nat) | GainVote
-    | Append(zxid: Zxid) | Truncate(zxid: Zxid) | InstallSnapshot(zxid: Zxid)
+    | Append(zxid: Zxid, change: Option<Members>) | Truncate(zxid: Zxid) | InstallSnapshot(zxid: Zxid, members: Members)
 
   function Apply(d: Disk, w: Write): Disk {
     match w
     case AcceptEpoch(e) => d.(accepted := e)
     case EnterEpoch(e) => d.(current := e)
     case GainVote => d.(votes := true)
-    case Append(z) =>
-      d.(history := if z.epoch == d.history.last.epoch then d.history.(last := z) else Later(z, d.history))
-    case Truncate(z) => d.(history := CutAt(d.history, z))
-    case InstallSnapshot(z) => d.(history := Oldest(z))
+    case Append(z, change) =>
+      d.(history := if z.epoch == d.history.last.epoch then d.history.(last := z) else Later(z, d.history),
+         roster := if change.Some? then Roster(change.value, d.roster) else d.roster)
+    case Truncate(z) => d.(history := CutAt(d.history, z), roster := UpTo(d.roster, z))
+    case InstallSnapshot(z, members) => d.(history := Oldest(z), roster := Roster(members, Hidden))
   }
 
   // DIFF is a Trunc that removes nothing, and UPTODATE is a Commit. NeverAccepted is a NOTIFICATION of a server without
   // an epoch, and HasVote the CEPOCH of a voter. No other message matters.
   datatype Message =
     | NeverAccepted | HasVote | NewEpoch(epoch: nat) | AckEpoch(promised: bool, current: nat, history: History)
-    | Trunc(zxid: Zxid) | Snap(zxid: Zxid) | NewLeader(zxid: Zxid) | AckNewLeader(zxid: Zxid)
-    | Propose(zxid: Zxid) | Ack(zxid: Zxid) | Commit(zxid: Zxid)
+    | Trunc(zxid: Zxid) | Snap(zxid: Zxid, members: Members) | NewLeader(zxid: Zxid) | AckNewLeader(zxid: Zxid)
+    | Propose(zxid: Zxid, change: Option<Members>) | Ack(zxid: Zxid) | Commit(zxid: Zxid)
 
   // Few messages name their epoch, so a link serves only one. It is spent by NewEpoch or AckEpoch, or when it closes.
   datatype Use = Fresh | Invited(epoch: nat) | Spent
@@ -78,9 +94,11 @@ module Zab {
     | Follower(leader: nat, copying: bool, due: Option<Write>, snapshot: Option<Zxid>, target: Option<Zxid>)
     | Leader(phase: Phase, learners: seq<Learner>)
 
-  // Servers are numbered from 0, and those from `voters` on are observers.
+  // Servers are numbered from 0. Any of them may lead, promise and acknowledge, but counts only where the leader's
+  // members name it.
   datatype Server = Server(
-    self: nat, voters: nat,
+    self: nat,
+    listed: seq<nat>,    // the voters according to its settings, whom it asks whether the ensemble is new
     written: Disk,       // the disk once all issued writes have finished
     synced: Disk,        // what is on the disk at least
     mayPromise: bool,    // it has raised its accepted epoch, and has done nothing in that epoch yet
@@ -91,7 +109,7 @@ module Zab {
     | Connected(peer: nat) | Received(peer: nat, message: Message) | Persisted(write: Write) | Recalled(zxid: Zxid)
     // Effects
     | Send(peer: nat, message: Message) | Persist(write: Write)
-    | Deliver(zxid: Zxid) | Restore(zxid: Zxid) | TakeSnapshot(zxid: Zxid)
+    | Deliver(zxid: Zxid) | Restore(zxid: Zxid) | TakeSnapshot(zxid: Zxid, members: Members)
     // Decisions that show only in the state: a leader promises its epoch to itself, or commits; any server forgets.
     | Stand | Decide(zxid: Zxid) | Become(state: Server)
 
@@ -101,11 +119,11 @@ module Zab {
     && IsShaped(s)
     && (e.Connected? || e.Received? || e.Send? ==> e.peer < |s.links|)
     && (e.Become? ==>
-          IsShaped(e.state) && e.state.self == s.self && e.state.voters == s.voters && |e.state.links| == |s.links|)
+          IsShaped(e.state) && e.state.self == s.self && e.state.listed == s.listed && |e.state.links| == |s.links|)
   }
 
-  function Start(self: nat, voters: nat, servers: nat, disk: Disk, snapshot: Zxid): Server {
-    Server(self, voters, disk, disk, false, Zero, snapshot, seq(servers, _ => Link(Spent, false, false)), Looking)
+  function Start(self: nat, listed: seq<nat>, servers: nat, disk: Disk, snapshot: Zxid): Server {
+    Server(self, listed, disk, disk, false, Zero, snapshot, seq(servers, _ => Link(Spent, false, false)), Looking)
   }
 
   // ---- What a server may do
@@ -122,6 +140,8 @@ module Zab {
     | AcksOwnLeader | AcksOnDisk | AcksAsVoter | AnnouncesCommitted
     | RemembersWrites | AwaitsDisk | RemembersPromise | RemembersDeliveries | RemembersLinks | FollowsWhatCame
     | CountsWhatCame
+    | CommitsLastChange | ChangesFromVoters | ChangesOneAtATime
+    | SnapshotsMembers | SendsMembers | SendsChange | RemembersMembers
 
   function Judge(s: Server, e: Event): Guard
     requires Fits(s, e)
@@ -143,7 +163,9 @@ module Zab {
       // ZAB-BCAST-6: only a leader with the promises of a quorum commits, and only its own history.
       if !(HasBegun(s) && Has(s.written.history, z)) then CommitsAsLeader else
       // ZAB-BCAST-5: a leader commits only what a quorum has on disk together with its epoch.
-      if !(IsQuorum(s.voters, Holders(s, z))) then CommitsByQuorum else
+      if !(HasQuorum(s, Holders(s, z))) then CommitsByQuorum else
+      // ZAB-RECONF-5: a leader's commit includes the last change of members in its history.
+      if !(AtMost(LastChange(s), z)) then CommitsLastChange else
       Allowed
     case Deliver(z) =>
       // ZAB-BCAST-7: a server delivers the transactions of its history in order, and each once.
@@ -155,9 +177,11 @@ module Zab {
       // ZAB-SYNC-7: a follower loads only its leader's snapshot, and writes it too.
       if !(s.role.Follower? && s.role.snapshot == Some(z) && AtMost(z, Last(s))) then RestoresWhatItGot else
       Allowed
-    case TakeSnapshot(z) =>
+    case TakeSnapshot(z, members) =>
       // ZAB-DISK-4: a snapshot is named after the last commit that the server has delivered.
       if !(z == s.delivered && AtMost(z, s.committed)) then SnapshotsDelivered else
+      // ZAB-RECONF-1: a snapshot has the members that are in force at its zxid.
+      if !(AreInForce(s, members, z)) then SnapshotsMembers else
       Allowed
   }
 
@@ -170,7 +194,7 @@ module Zab {
       // ZAB-SYNC-8: a server enters only the epoch that it has accepted.
       if !(w.epoch == s.written.accepted) then EntersAccepted else
       // ZAB-DISC-8: an epoch begins with the promises of a quorum whose histories are no more recent than the leader's.
-      if !(s.role.Leader? ==> HasBegun(s) || IsQuorum(s.voters, Promisers(s))) then BeginsByQuorum else
+      if !(s.role.Leader? ==> HasBegun(s) || HasQuorum(s, Promisers(s))) then BeginsByQuorum else
       // ZAB-SYNC-8: a follower enters an epoch only after the leader's whole history.
       if !(s.role.Leader? || (s.role.Follower? && s.role.target.Some?)) then EntersAfterHistory else
       Allowed
@@ -183,13 +207,20 @@ module Zab {
       if !(s.role.Follower? && s.role.due == Some(w)) then CopiesLeader else
       Allowed
     else
-      var epoch := s.written.accepted;
+      var epoch, roster := s.written.accepted, s.written.roster;
       // ZAB-BCAST-1: only an established leader proposes.
       if !(s.role.phase.Broadcast?) then ProposesEstablished else
       // ZAB-BCAST-2: a leader only appends, with the next number of its epoch.
-      if !(w == Append(Zxid(epoch, if Last(s).epoch == epoch then Last(s).counter + 1 else 1))) then ProposesNext else
+      if !(w.Append? && w.zxid == Zxid(epoch, if Last(s).epoch == epoch then Last(s).counter + 1 else 1))
+      then ProposesNext else
       // ZAB-SYNC-11: a leader delivers its initial history before it proposes.
       if !(Last(s).epoch == epoch || s.delivered == Last(s)) then ProposesAfterDelivering else
+      if !w.Append? || w.change.None? then Allowed else
+      // ZAB-RECONF-4: the quorums of new members include a majority of the voters before them.
+      if !(w.change.value.at == w.zxid && roster.Roster? && w.change.value.former == roster.members.voters)
+      then ChangesFromVoters else
+      // ZAB-RECONF-3: a leader changes the members only when their last change is delivered, or on a quorum's disks.
+      if !(AtMost(LastChange(s), s.delivered) || HasQuorum(s, Holders(s, LastChange(s)))) then ChangesOneAtATime else
       Allowed
   }
 
@@ -224,7 +255,7 @@ module Zab {
       // ZAB-VOTE-1: a server that may have lost data promises nothing.
       if !(promised ==> s.synced.votes) then PromisesAsVoter else
       Allowed
-    case Trunc(_) | Snap(_) =>
+    case Trunc(_) | Snap(_, _) =>
       // ZAB-SYNC-1: a leader sends its history only after a quorum has promised.
       if !(HasBegun(s)) then SynchronizesAfterPromises else
       // ZAB-SYNC-2: DIFF and TRUNC name the last transaction that leader and follower share.
@@ -233,10 +264,15 @@ module Zab {
       // ZAB-SYNC-6: SNAP holds what the leader has delivered, and reaches at least as far as the follower's history.
       if !(m.Snap? ==> stage.Answered? && m.zxid == s.delivered && AtMost(stage.history.last, m.zxid))
       then SnapshotLosesNothing else
+      // ZAB-RECONF-1: SNAP has the members that are in force at its zxid.
+      if !(m.Snap? ==> AreInForce(s, m.members, m.zxid)) then SendsMembers else
       Allowed
-    case Propose(z) =>
+    case Propose(z, change) =>
+      var roster := UpTo(s.written.roster, z);
       // ZAB-SYNC-3: a leader sends its history to each follower without a gap.
       if !(stage.SentUpTo? && Successor(s.written.history, stage.zxid) == Some(z)) then SendsWithoutGap else
+      // ZAB-RECONF-1: PROPOSE changes the members just as that transaction does in the leader's history.
+      if !(roster.Roster? && change == ChangeAt(roster.members, z)) then SendsChange else
       Allowed
     case NewLeader(z) =>
       // ZAB-SYNC-1: NEWLEADER names the end of the leader's history.
@@ -263,6 +299,8 @@ module Zab {
     // ZAB-DISK-2: a server's memory has what its writes will leave on the disk.
     if !(SameEpochs(t.written, s.written) && IsEndOf(t.written.history, s.written.history)
          && t.written.votes == s.written.votes) then RemembersWrites else
+    // ZAB-RECONF-1: a server's members are those of its history.
+    if !(IsTopOf(t.written.roster, s.written.roster)) then RemembersMembers else
     // ZAB-DISK-1: a server counts on a write only when that has finished.
     if !(SameEpochs(t.synced, s.synced) && AtMost(t.synced.history.last, s.synced.history.last)
          && (t.synced.votes ==> s.synced.votes)) then AwaitsDisk else
@@ -299,7 +337,7 @@ module Zab {
     case Send(p, m) => Say(s, p, m)
     case Persist(w) => Issue(s, w)
     case Deliver(_) | Restore(_) => s.(delivered := e.zxid)
-    case TakeSnapshot(_) => s
+    case TakeSnapshot(_, _) => s
     case Stand =>
       s.(mayPromise := false, role := Leader(Discovery, seq(|s.links|, p => Learner(Absent, p == s.self, None))))
     case Decide(z) =>
@@ -343,8 +381,8 @@ module Zab {
     else if m.Trunc? && !r.copying then
       s.(role := r.(copying := true, due := if m.zxid == Last(s) then None else Some(Truncate(m.zxid))))
     else if m.Snap? && !r.copying then
-      s.(role := r.(copying := true, due := Some(InstallSnapshot(m.zxid)), snapshot := Some(m.zxid)))
-    else if m.Propose? && r.copying && r.due.None? then s.(role := r.(due := Some(Append(m.zxid))))
+      s.(role := r.(copying := true, due := Some(InstallSnapshot(m.zxid, m.members)), snapshot := Some(m.zxid)))
+    else if m.Propose? && r.copying && r.due.None? then s.(role := r.(due := Some(Append(m.zxid, m.change))))
     else if m == NewLeader(Last(s)) && r.copying && r.due.None? then s.(role := r.(target := Some(m.zxid)))
     else if m.Trunc? || m.Snap? || m.Propose? then s.(role := Looking)
     else s
@@ -375,10 +413,25 @@ module Zab {
     current < thanCurrent || (current == thanCurrent && AtMost(last, thanLast))
   }
 
-  predicate IsQuorum(voters: nat, counts: nat -> bool) { 2 * Count(voters, counts) > voters }
+  function LastChange(s: Server): Zxid { if s.written.roster.Roster? then s.written.roster.members.at else Zero }
 
-  function Count(below: nat, counts: nat -> bool): nat {
-    if below == 0 then 0 else Count(below - 1, counts) + (if counts(below - 1) then 1 else 0)
+  predicate AreInForce(s: Server, m: Members, z: Zxid) { IsTopOf(Roster(m, Hidden), UpTo(s.written.roster, z)) }
+
+  // The last members of a history decide, whether or not they are committed (ZAB-RECONF-1).
+  predicate HasQuorum(s: Server, counts: nat -> bool) {
+    s.written.roster.Roster? && IsQuorum(s.written.roster.members, counts)
+  }
+
+  predicate IsQuorum(m: Members, counts: nat -> bool) {
+    IsMajority(m.voters, counts) && (m.former == m.voters || IsMajority(m.former, counts))
+  }
+
+  predicate IsMajority(voters: seq<nat>, counts: nat -> bool) { 2 * Count(voters, |voters|, counts) > |voters| }
+
+  function Count(voters: seq<nat>, below: nat, counts: nat -> bool): nat
+    requires below <= |voters|
+  {
+    if below == 0 then 0 else Count(voters, below - 1, counts) + (if counts(voters[below - 1]) then 1 else 0)
   }
 
   function Promisers(s: Server): nat -> bool { (p: nat) => LearnerOf(s, p).promised }
@@ -409,7 +462,7 @@ module Zab {
   }
 
   predicate AllOthersAreNew(s: Server) {
-    s.self < s.voters && forall p | 0 <= p < |s.links| :: p < s.voters && p != s.self ==> s.links[p].neverAccepted
+    s.self in s.listed && forall p | 0 <= p < |s.links| :: p in s.listed && p != s.self ==> s.links[p].neverAccepted
   }
 
   predicate SameEpochs(a: Disk, b: Disk) { a.accepted == b.accepted && a.current == b.current }

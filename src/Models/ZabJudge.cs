@@ -12,7 +12,7 @@ internal sealed class ZabJudge(PeerSettings settings)
 {
     public const string Invariant = "ZAB-INV-30", Claim = "the proved model of ZAB allows each step of a server";
 
-    private readonly ZabView _view = new(settings);
+    private readonly ZabView _view = new(settings, [.. settings.Members, .. settings.Observers]);
 
     public Refusal? Refuses(NodeState before, Input input, Step<NodeState, Effect> step) =>
         Refuses(before, input, step, synced: null);
@@ -21,20 +21,24 @@ internal sealed class ZabJudge(PeerSettings settings)
     /// <paramref name="synced"/>.</summary>
     public Refusal? Refuses(NodeState before, Input input, Step<NodeState, Effect> step, History? synced)
     {
+        var (after, disk) = (step.State, step.State.Durable);
+        var view = settings.AllowsChanges ? _view.Including(before).Including(after) : _view;
+        // To the model, a server has always had the founders that it adopts before its first epoch.
+        if (before.Durable.AcceptedEpoch == 0 && before.Durable.Founders != disk.Founders)
+            before = before with { Durable = before.Durable with { Founders = disk.Founders } };
         var server = input is Started
-            ? _view.AtStart(before.Durable with { History = synced ?? before.Durable.History })
-            : _view.Of(before);
-        var after = step.State;
+            ? view.AtStart(before.Durable with { History = synced ?? before.Durable.History })
+            : view.Of(before);
         Refusal? refusal = null;
 
-        Take(EventOf(input), input);
+        Take(EventOf(input, view, disk), input);
         for (var i = 0; input is Persisted persisted && i < persisted.Count; i++)
-            Take(new M.Event_Persisted(WriteOf(before.Outstanding.Writes[i])), input);
-        if (_view.HasStood(after) && !_view.HasStood(before)) Take(new M.Event_Stand(), "the leader's own promise");
+            if (WriteOf(before.Outstanding.Writes[i], view, disk) is { } done) Take(new M.Event_Persisted(done), input);
+        if (view.HasStood(after) && !view.HasStood(before)) Take(new M.Event_Stand(), "the leader's own promise");
         if (after.IsEstablished && !(before.IsEstablished && before.Committed == after.Committed))
             Take(new M.Event_Decide(ZxidOf(after.Committed)), "the commit");
-        foreach (var effect in step.Effects) Take(EventOf(effect, server.dtor_delivered), effect);
-        Take(new M.Event_Become(_view.Of(after)), "the new state");
+        foreach (var effect in step.Effects) Take(EventOf(effect, server.dtor_delivered, view, disk), effect);
+        Take(new M.Event_Become(view.Of(after)), "the new state");
         return refusal;
 
         void Take(M._IEvent? happening, object what)
@@ -46,33 +50,33 @@ internal sealed class ZabJudge(PeerSettings settings)
         }
     }
 
-    private M._IEvent? EventOf(Input input) => input switch
+    private static M._IEvent? EventOf(Input input, ZabView view, Durable disk) => input switch
     {
-        Connected c when _view.NumberOf(c.Peer) is { } peer => new M.Event_Connected(peer),
-        Received r when (_view.NumberOf(r.From), MessageOf(r.Message)) is ({ } peer, { } message) =>
+        Connected c when view.NumberOf(c.Peer) is { } peer => new M.Event_Connected(peer),
+        Received r when (view.NumberOf(r.From), MessageOf(r.Message, view, disk)) is ({ } peer, { } message) =>
             new M.Event_Received(peer, message),
         CommitRecalled c => new M.Event_Recalled(ZxidOf(c.Zxid)),
         _ => null,
     };
 
-    private M._IEvent? EventOf(Effect effect, M._IZxid delivered) => effect switch
+    private static M._IEvent? EventOf(Effect effect, M._IZxid delivered, ZabView view, Durable disk) => effect switch
     {
-        Send e => Sending(e.To, MessageOf(e.Message)),
-        SendSnapshot e => Sending(e.To, new M.Message_Snap(delivered)),
-        Persist e => new M.Event_Persist(WriteOf(e.Write)),
+        Send e => Sending(view.NumberOf(e.To), MessageOf(e.Message, view, disk)),
+        SendSnapshot e => Sending(view.NumberOf(e.To), new M.Message_Snap(delivered, view.MembersOf(e.Members, disk))),
+        Persist e => WriteOf(e.Write, view, disk) is { } write ? new M.Event_Persist(write) : null,
         Deliver e => new M.Event_Deliver(ZxidOf(e.Zxid)),
         Restore e => new M.Event_Restore(ZxidOf(e.Zxid)),
-        TakeSnapshot e => new M.Event_TakeSnapshot(ZxidOf(e.Zxid)),
+        TakeSnapshot e => new M.Event_TakeSnapshot(ZxidOf(e.Zxid), view.MembersOf(e.Members, disk)),
         Disconnect or SetAlarm or Activate or Depose => null,
         _ => throw Unknown(effect),
     };
 
-    private M.Event_Send? Sending(NodeId to, M._IMessage? message) =>
-        message is not null && _view.NumberOf(to) is { } peer ? new(peer, message) : null;
+    private static M.Event_Send? Sending(int? to, M._IMessage? message) =>
+        message is not null && to is { } peer ? new(peer, message) : null;
 
-    private static M._IMessage? MessageOf(Message message) => message switch
+    private static M._IMessage? MessageOf(Message message, ZabView view, Durable disk) => message switch
     {
-        Propose m => new M.Message_Propose(ZxidOf(m.Zxid)),
+        Propose m => new M.Message_Propose(ZxidOf(m.Zxid), view.ChangeIn(m.Txn)),
         Ack m => new M.Message_Ack(ZxidOf(m.Zxid)),
         Commit m => new M.Message_Commit(ZxidOf(m.Zxid)),
         Notification { HasAcceptedEpoch: false } => new M.Message_NeverAccepted(),
@@ -82,21 +86,22 @@ internal sealed class ZabJudge(PeerSettings settings)
         AckEpoch m => new M.Message_AckEpoch(m.Promised, m.CurrentEpoch, HistoryOf(m.EpochEnds)),
         Diff m => new M.Message_Trunc(ZxidOf(m.From)),
         Trunc m => new M.Message_Trunc(ZxidOf(m.To)),
-        Snap m => new M.Message_Snap(ZxidOf(m.Zxid)),
+        Snap m => new M.Message_Snap(ZxidOf(m.Zxid), view.MembersOf(m.Content.Members, disk)),
         NewLeader m => new M.Message_NewLeader(ZxidOf(m.LastZxid)),
         AckNewLeader m => new M.Message_AckNewLeader(ZxidOf(m.LastZxid)),
         UpToDate m => new M.Message_Commit(ZxidOf(m.Committed)),
         _ => throw Unknown(message),
     };
 
-    private static M._IWrite WriteOf(Write write) => write switch
+    private static M._IWrite? WriteOf(Write write, ZabView view, Durable disk) => write switch
     {
-        Append w => new M.Write_Append(ZxidOf(w.Zxid)),
+        Append w => new M.Write_Append(ZxidOf(w.Zxid), view.ChangeIn(w.Txn)),
         AcceptEpoch w => new M.Write_AcceptEpoch(w.Epoch),
         EnterEpoch w => new M.Write_EnterEpoch(w.Epoch),
         Truncate w => new M.Write_Truncate(ZxidOf(w.Zxid)),
-        InstallSnapshot w => new M.Write_InstallSnapshot(ZxidOf(w.Zxid)),
+        InstallSnapshot w => new M.Write_InstallSnapshot(ZxidOf(w.Zxid), view.MembersOf(w.Content.Members, disk)),
         GainVote => new M.Write_GainVote(),
+        AdoptFounders => null,
         _ => throw Unknown(write),
     };
 

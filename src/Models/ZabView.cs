@@ -1,3 +1,4 @@
+using System.Numerics;
 using Reference.Zab;
 using M = Reference.Models.Compiled.Zab;
 
@@ -5,14 +6,38 @@ namespace Reference.Models;
 
 /// <summary>Shows the state of one server as a state of spec/proofs/Zab.dfy. The model compares it with its own after
 /// each step, so a mistake in <see cref="Of"/> can raise a false alarm, but can't hide a wrong step.</summary>
-internal sealed class ZabView(PeerSettings settings)
+internal sealed class ZabView
 {
     private static readonly M._IUse Fresh = new M.Use_Fresh(), Spent = new M.Use_Spent();
     private static readonly M._IOption<M._IZxid> NoZxid = new M.Option_None<M._IZxid>();
+    private static readonly M._IOption<M._IMembers> NoChange = new M.Option_None<M._IMembers>();
+    private static readonly M._IRoster Hidden = new M.Roster_Hidden();
 
-    private readonly NodeId[] _servers = [.. settings.Members, .. settings.Observers];
+    private readonly PeerSettings _settings;
+    private readonly NodeId[] _servers;
+    private readonly Dafny.ISequence<BigInteger> _listed;
+    private readonly M.Roster_Roster _founders;
 
-    private int Self => Array.IndexOf(_servers, settings.Self);
+    /// <summary>The model knows each server by its place in <paramref name="servers"/>.</summary>
+    public ZabView(PeerSettings settings, NodeId[] servers)
+    {
+        (_settings, _servers) = (settings, servers);
+        _listed = NumbersOf(settings.Members);
+        _founders = new(new M.Members(ZxidOf(Zxid.Zero), _listed, _listed), Hidden);
+    }
+
+    private int Self => Array.IndexOf(_servers, _settings.Self);
+
+    /// <summary>Returns a view that also numbers each server to which this state has a link, or that it
+    /// counts.</summary>
+    public ZabView Including(NodeState s)
+    {
+        var view = Including(_settings.Self);
+        foreach (var peer in s.Connected) view = view.Including(peer);
+        foreach (var peer in s.Leading?.Promises ?? []) view = view.Including(peer);
+        foreach (var peer in s.Leading?.Acks ?? []) view = view.Including(peer);
+        return view;
+    }
 
     public static M._IZxid ZxidOf(Zxid zxid) => new M.Zxid(zxid.Epoch, zxid.Counter);
 
@@ -25,22 +50,47 @@ internal sealed class ZabView(PeerSettings settings)
 
     public int? NumberOf(NodeId id) => Array.IndexOf(_servers, id) is >= 0 and var number ? number : null;
 
-    public bool HasStood(NodeState s) => s.Leading?.Promises.Contains(settings.Self) == true;
+    public bool HasStood(NodeState s) => s.Leading?.Promises.Contains(_settings.Self) == true;
 
     public M._IServer AtStart(Durable disk) =>
-        M.__default.Start(Self, settings.Members.Count, _servers.Length, DiskOf(disk), ZxidOf(disk.History.Base));
+        M.__default.Start(Self, _listed, _servers.Length, DiskOf(disk), ZxidOf(disk.History.Base));
 
-    public M._IServer Of(NodeState s) => new M.Server(Self, settings.Members.Count,
+    public M._IServer Of(NodeState s) => new M.Server(Self, _listed,
         written: DiskOf(s.Durable),
         synced: new M.Disk(s.SyncedAcceptedEpoch, s.SyncedCurrentEpoch, new M.History_Oldest(ZxidOf(LastSynced(s))),
-            s.HasVote),
+            Hidden, s.HasVote),
         mayPromise: s.Following?.Stage == FollowerStage.Promising || (s.Leading?.Epoch > 0 && !HasStood(s)),
         // The model doesn't count a leader's snapshot as a commit, since it can arrive before the epoch is on disk.
         committed: ZxidOf(s.Committed > s.Durable.History.Base ? s.Committed : Zxid.Zero),
         ZxidOf(s.Delivered), ForEachServer(s, LinkTo), RoleOf(s));
 
-    private static M.Disk DiskOf(Durable d) =>
-        new(d.AcceptedEpoch, d.CurrentEpoch, HistoryUpTo(d.History, d.History.Last), d.HasVote);
+    public M._IOption<M._IMembers> ChangeIn(Payload txn) =>
+        txn.Members is { } members ? new M.Option_Some<M._IMembers>(MembersOf(members)) : NoChange;
+
+    /// <summary>A snapshot without members stands for the founders that the disk knows.</summary>
+    public M._IMembers MembersOf(Configuration? snapshot, Durable disk) =>
+        snapshot is null ? FoundersOf(disk).dtor_members : MembersOf(snapshot);
+
+    private ZabView Including(NodeId id) => NumberOf(id) is null ? new(_settings, [.. _servers, id]) : this;
+
+    private M.Members MembersOf(Configuration c) =>
+        new(ZxidOf(c.At), NumbersOf(c.IsJoint ? c.Former : c.Voters), NumbersOf(c.Voters));
+
+    /// <summary>A voter that has no part in the step gets a number beyond the links.</summary>
+    private Dafny.ISequence<BigInteger> NumbersOf(ImmutableSortedSet<NodeId> voters) =>
+        Dafny.Sequence<BigInteger>.FromArray(
+            [.. voters.Select(id => NumberOf(id) ?? _servers.Length + (uint)id.Value)]);
+
+    private M.Roster_Roster FoundersOf(Durable d) =>
+        d.Founders is null ? _founders : new(MembersOf(new(d.Founders)), Hidden);
+
+    private M.Disk DiskOf(Durable d)
+    {
+        var changes = d.History.Configurations;
+        var roster = d.History.MembersAt(d.History.Base) is null ? FoundersOf(d) : Hidden;
+        for (var i = 0; i < changes.Count; i++) roster = new M.Roster_Roster(MembersOf(changes[i]), roster);
+        return new(d.AcceptedEpoch, d.CurrentEpoch, HistoryUpTo(d.History, d.History.Last), roster, d.HasVote);
+    }
 
     /// <summary>Unlike <see cref="History.EpochEnds"/>, this ends even if a wrong core has muddled the zxids.</summary>
     private static M._IHistory HistoryUpTo(History history, Zxid end) =>
@@ -102,7 +152,7 @@ internal sealed class ZabView(PeerSettings settings)
             _ => new M.Stage_SentUpTo(ZxidOf(s.LastZxid)),
         };
         var stores = learner is { HasVote: true, Stage: >= LearnerStage.Synchronized } ? Some(learner.Position)
-            : peer != settings.Self && term.Acks.Contains(peer) ? Some(term.Initial) : NoZxid;
+            : peer != _settings.Self && term.Acks.Contains(peer) ? Some(term.Initial) : NoZxid;
         return new M.Learner(stage, term.Promises.Contains(peer), stores);
     }
 

@@ -3,7 +3,7 @@
 using System;
 using System.Collections;
 using System.Numerics;
-// Zab.dfy has the SHA-256 9052BB09B67F8E98015A0DFB201235F75739ED29309C85F2A543BA046A94B31B
+// Zab.dfy has the SHA-256 EA8B00E3F6B6635DDE3D0CC7686CE59E7C73225A89E2C00AD35FFFFBCA085DA6
 namespace Reference.Models.Compiled.Zab {
 
   internal partial class __default {
@@ -73,6 +73,31 @@ namespace Reference.Models.Compiled.Zab {
     {
       return (object.Equals((part).dtor_last, (h).dtor_last)) && (!((part).is_Later) || (((h).is_Later) && (Reference.Models.Compiled.Zab.__default.IsEndOf((part).dtor_earlier, (h).dtor_earlier))));
     }
+    public static Reference.Models.Compiled.Zab._IRoster UpTo(Reference.Models.Compiled.Zab._IRoster r, Reference.Models.Compiled.Zab._IZxid z)
+    {
+    TAIL_CALL_START: ;
+      if (((r).is_Hidden) || (Reference.Models.Compiled.Zab.__default.AtMost(((r).dtor_members).dtor_at, z))) {
+        return r;
+      } else {
+        Reference.Models.Compiled.Zab._IRoster _in0 = (r).dtor_earlier;
+        Reference.Models.Compiled.Zab._IZxid _in1 = z;
+        r = _in0;
+        z = _in1;
+        goto TAIL_CALL_START;
+      }
+    }
+    public static bool IsTopOf(Reference.Models.Compiled.Zab._IRoster part, Reference.Models.Compiled.Zab._IRoster r)
+    {
+      return !((part).is_Roster) || ((((r).is_Roster) && (object.Equals((part).dtor_members, (r).dtor_members))) && (Reference.Models.Compiled.Zab.__default.IsTopOf((part).dtor_earlier, (r).dtor_earlier)));
+    }
+    public static Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IMembers> ChangeAt(Reference.Models.Compiled.Zab._IMembers m, Reference.Models.Compiled.Zab._IZxid z)
+    {
+      if (object.Equals((m).dtor_at, z)) {
+        return Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IMembers>.create_Some(m);
+      } else {
+        return Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IMembers>.create_None();
+      }
+    }
     public static Reference.Models.Compiled.Zab._IDisk Apply(Reference.Models.Compiled.Zab._IDisk d, Reference.Models.Compiled.Zab._IWrite w)
     {
       Reference.Models.Compiled.Zab._IWrite _source0 = w;
@@ -81,7 +106,7 @@ namespace Reference.Models.Compiled.Zab {
           BigInteger _0_e = _source0.dtor_epoch;
           Reference.Models.Compiled.Zab._IDisk _1_dt__update__tmp_h0 = d;
           BigInteger _2_dt__update_haccepted_h0 = _0_e;
-          return Reference.Models.Compiled.Zab.Disk.create(_2_dt__update_haccepted_h0, (_1_dt__update__tmp_h0).dtor_current, (_1_dt__update__tmp_h0).dtor_history, (_1_dt__update__tmp_h0).dtor_votes);
+          return Reference.Models.Compiled.Zab.Disk.create(_2_dt__update_haccepted_h0, (_1_dt__update__tmp_h0).dtor_current, (_1_dt__update__tmp_h0).dtor_history, (_1_dt__update__tmp_h0).dtor_roster, (_1_dt__update__tmp_h0).dtor_votes);
         }
       }
       {
@@ -89,37 +114,42 @@ namespace Reference.Models.Compiled.Zab {
           BigInteger _3_e = _source0.dtor_epoch;
           Reference.Models.Compiled.Zab._IDisk _4_dt__update__tmp_h1 = d;
           BigInteger _5_dt__update_hcurrent_h0 = _3_e;
-          return Reference.Models.Compiled.Zab.Disk.create((_4_dt__update__tmp_h1).dtor_accepted, _5_dt__update_hcurrent_h0, (_4_dt__update__tmp_h1).dtor_history, (_4_dt__update__tmp_h1).dtor_votes);
+          return Reference.Models.Compiled.Zab.Disk.create((_4_dt__update__tmp_h1).dtor_accepted, _5_dt__update_hcurrent_h0, (_4_dt__update__tmp_h1).dtor_history, (_4_dt__update__tmp_h1).dtor_roster, (_4_dt__update__tmp_h1).dtor_votes);
         }
       }
       {
         if (_source0.is_GainVote) {
           Reference.Models.Compiled.Zab._IDisk _6_dt__update__tmp_h2 = d;
           bool _7_dt__update_hvotes_h0 = true;
-          return Reference.Models.Compiled.Zab.Disk.create((_6_dt__update__tmp_h2).dtor_accepted, (_6_dt__update__tmp_h2).dtor_current, (_6_dt__update__tmp_h2).dtor_history, _7_dt__update_hvotes_h0);
+          return Reference.Models.Compiled.Zab.Disk.create((_6_dt__update__tmp_h2).dtor_accepted, (_6_dt__update__tmp_h2).dtor_current, (_6_dt__update__tmp_h2).dtor_history, (_6_dt__update__tmp_h2).dtor_roster, _7_dt__update_hvotes_h0);
         }
       }
       {
         if (_source0.is_Append) {
           Reference.Models.Compiled.Zab._IZxid _8_z = _source0.dtor_zxid;
-          Reference.Models.Compiled.Zab._IDisk _9_dt__update__tmp_h3 = d;
-          Reference.Models.Compiled.Zab._IHistory _10_dt__update_hhistory_h0 = ((((_8_z).dtor_epoch) == ((((d).dtor_history).dtor_last).dtor_epoch)) ? (Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IHistory, Reference.Models.Compiled.Zab._IHistory>((d).dtor_history, _pat_let11_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IHistory, Reference.Models.Compiled.Zab._IHistory>(_pat_let11_0, _11_dt__update__tmp_h4 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IZxid, Reference.Models.Compiled.Zab._IHistory>(_8_z, _pat_let12_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IZxid, Reference.Models.Compiled.Zab._IHistory>(_pat_let12_0, _12_dt__update_hlast_h0 => (((_11_dt__update__tmp_h4).is_Oldest) ? (Reference.Models.Compiled.Zab.History.create_Oldest(_12_dt__update_hlast_h0)) : (Reference.Models.Compiled.Zab.History.create_Later(_12_dt__update_hlast_h0, (_11_dt__update__tmp_h4).dtor_earlier)))))))) : (Reference.Models.Compiled.Zab.History.create_Later(_8_z, (d).dtor_history)));
-          return Reference.Models.Compiled.Zab.Disk.create((_9_dt__update__tmp_h3).dtor_accepted, (_9_dt__update__tmp_h3).dtor_current, _10_dt__update_hhistory_h0, (_9_dt__update__tmp_h3).dtor_votes);
+          Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IMembers> _9_change = _source0.dtor_change;
+          Reference.Models.Compiled.Zab._IDisk _10_dt__update__tmp_h3 = d;
+          Reference.Models.Compiled.Zab._IRoster _11_dt__update_hroster_h0 = (((_9_change).is_Some) ? (Reference.Models.Compiled.Zab.Roster.create_Roster((_9_change).dtor_value, (d).dtor_roster)) : ((d).dtor_roster));
+          Reference.Models.Compiled.Zab._IHistory _12_dt__update_hhistory_h0 = ((((_8_z).dtor_epoch) == ((((d).dtor_history).dtor_last).dtor_epoch)) ? (Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IHistory, Reference.Models.Compiled.Zab._IHistory>((d).dtor_history, _pat_let11_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IHistory, Reference.Models.Compiled.Zab._IHistory>(_pat_let11_0, _13_dt__update__tmp_h4 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IZxid, Reference.Models.Compiled.Zab._IHistory>(_8_z, _pat_let12_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IZxid, Reference.Models.Compiled.Zab._IHistory>(_pat_let12_0, _14_dt__update_hlast_h0 => (((_13_dt__update__tmp_h4).is_Oldest) ? (Reference.Models.Compiled.Zab.History.create_Oldest(_14_dt__update_hlast_h0)) : (Reference.Models.Compiled.Zab.History.create_Later(_14_dt__update_hlast_h0, (_13_dt__update__tmp_h4).dtor_earlier)))))))) : (Reference.Models.Compiled.Zab.History.create_Later(_8_z, (d).dtor_history)));
+          return Reference.Models.Compiled.Zab.Disk.create((_10_dt__update__tmp_h3).dtor_accepted, (_10_dt__update__tmp_h3).dtor_current, _12_dt__update_hhistory_h0, _11_dt__update_hroster_h0, (_10_dt__update__tmp_h3).dtor_votes);
         }
       }
       {
         if (_source0.is_Truncate) {
-          Reference.Models.Compiled.Zab._IZxid _13_z = _source0.dtor_zxid;
-          Reference.Models.Compiled.Zab._IDisk _14_dt__update__tmp_h5 = d;
-          Reference.Models.Compiled.Zab._IHistory _15_dt__update_hhistory_h1 = Reference.Models.Compiled.Zab.__default.CutAt((d).dtor_history, _13_z);
-          return Reference.Models.Compiled.Zab.Disk.create((_14_dt__update__tmp_h5).dtor_accepted, (_14_dt__update__tmp_h5).dtor_current, _15_dt__update_hhistory_h1, (_14_dt__update__tmp_h5).dtor_votes);
+          Reference.Models.Compiled.Zab._IZxid _15_z = _source0.dtor_zxid;
+          Reference.Models.Compiled.Zab._IDisk _16_dt__update__tmp_h5 = d;
+          Reference.Models.Compiled.Zab._IRoster _17_dt__update_hroster_h1 = Reference.Models.Compiled.Zab.__default.UpTo((d).dtor_roster, _15_z);
+          Reference.Models.Compiled.Zab._IHistory _18_dt__update_hhistory_h1 = Reference.Models.Compiled.Zab.__default.CutAt((d).dtor_history, _15_z);
+          return Reference.Models.Compiled.Zab.Disk.create((_16_dt__update__tmp_h5).dtor_accepted, (_16_dt__update__tmp_h5).dtor_current, _18_dt__update_hhistory_h1, _17_dt__update_hroster_h1, (_16_dt__update__tmp_h5).dtor_votes);
         }
       }
       {
-        Reference.Models.Compiled.Zab._IZxid _16_z = _source0.dtor_zxid;
-        Reference.Models.Compiled.Zab._IDisk _17_dt__update__tmp_h6 = d;
-        Reference.Models.Compiled.Zab._IHistory _18_dt__update_hhistory_h2 = Reference.Models.Compiled.Zab.History.create_Oldest(_16_z);
-        return Reference.Models.Compiled.Zab.Disk.create((_17_dt__update__tmp_h6).dtor_accepted, (_17_dt__update__tmp_h6).dtor_current, _18_dt__update_hhistory_h2, (_17_dt__update__tmp_h6).dtor_votes);
+        Reference.Models.Compiled.Zab._IZxid _19_z = _source0.dtor_zxid;
+        Reference.Models.Compiled.Zab._IMembers _20_members = _source0.dtor_members;
+        Reference.Models.Compiled.Zab._IDisk _21_dt__update__tmp_h6 = d;
+        Reference.Models.Compiled.Zab._IRoster _22_dt__update_hroster_h2 = Reference.Models.Compiled.Zab.Roster.create_Roster(_20_members, Reference.Models.Compiled.Zab.Roster.create_Hidden());
+        Reference.Models.Compiled.Zab._IHistory _23_dt__update_hhistory_h2 = Reference.Models.Compiled.Zab.History.create_Oldest(_19_z);
+        return Reference.Models.Compiled.Zab.Disk.create((_21_dt__update__tmp_h6).dtor_accepted, (_21_dt__update__tmp_h6).dtor_current, _23_dt__update_hhistory_h2, _22_dt__update_hroster_h2, (_21_dt__update__tmp_h6).dtor_votes);
       }
     }
     public static bool IsShaped(Reference.Models.Compiled.Zab._IServer s) {
@@ -127,11 +157,11 @@ namespace Reference.Models.Compiled.Zab {
     }
     public static bool Fits(Reference.Models.Compiled.Zab._IServer s, Reference.Models.Compiled.Zab._IEvent e)
     {
-      return ((Reference.Models.Compiled.Zab.__default.IsShaped(s)) && (!((((e).is_Connected) || ((e).is_Received)) || ((e).is_Send)) || (((e).dtor_peer) < (new BigInteger(((s).dtor_links).Count))))) && (!((e).is_Become) || ((((Reference.Models.Compiled.Zab.__default.IsShaped((e).dtor_state)) && ((((e).dtor_state).dtor_self) == ((s).dtor_self))) && ((((e).dtor_state).dtor_voters) == ((s).dtor_voters))) && ((new BigInteger((((e).dtor_state).dtor_links).Count)) == (new BigInteger(((s).dtor_links).Count)))));
+      return ((Reference.Models.Compiled.Zab.__default.IsShaped(s)) && (!((((e).is_Connected) || ((e).is_Received)) || ((e).is_Send)) || (((e).dtor_peer) < (new BigInteger(((s).dtor_links).Count))))) && (!((e).is_Become) || ((((Reference.Models.Compiled.Zab.__default.IsShaped((e).dtor_state)) && ((((e).dtor_state).dtor_self) == ((s).dtor_self))) && ((((e).dtor_state).dtor_listed).Equals((s).dtor_listed))) && ((new BigInteger((((e).dtor_state).dtor_links).Count)) == (new BigInteger(((s).dtor_links).Count)))));
     }
-    public static Reference.Models.Compiled.Zab._IServer Start(BigInteger self, BigInteger voters, BigInteger servers, Reference.Models.Compiled.Zab._IDisk disk, Reference.Models.Compiled.Zab._IZxid snapshot)
+    public static Reference.Models.Compiled.Zab._IServer Start(BigInteger self, Dafny.ISequence<BigInteger> listed, BigInteger servers, Reference.Models.Compiled.Zab._IDisk disk, Reference.Models.Compiled.Zab._IZxid snapshot)
     {
-      return Reference.Models.Compiled.Zab.Server.create(self, voters, disk, disk, false, Reference.Models.Compiled.Zab.__default.Zero, snapshot, ((System.Func<Dafny.ISequence<Reference.Models.Compiled.Zab._ILink>>) (() => {
+      return Reference.Models.Compiled.Zab.Server.create(self, listed, disk, disk, false, Reference.Models.Compiled.Zab.__default.Zero, snapshot, ((System.Func<Dafny.ISequence<Reference.Models.Compiled.Zab._ILink>>) (() => {
   BigInteger dim0 = servers;
   var arr0 = new Reference.Models.Compiled.Zab._ILink[Dafny.Helpers.ToIntChecked(dim0, "array size exceeds memory limit")];
   for (int i0 = 0; i0 < dim0; i0++) {
@@ -199,8 +229,10 @@ namespace Reference.Models.Compiled.Zab {
           Reference.Models.Compiled.Zab._IZxid _4_z = _source0.dtor_zxid;
           if (!((Reference.Models.Compiled.Zab.__default.HasBegun(s)) && (Reference.Models.Compiled.Zab.__default.Has(((s).dtor_written).dtor_history, _4_z)))) {
             return Reference.Models.Compiled.Zab.Guard.create_CommitsAsLeader();
-          } else if (!(Reference.Models.Compiled.Zab.__default.IsQuorum((s).dtor_voters, Reference.Models.Compiled.Zab.__default.Holders(s, _4_z)))) {
+          } else if (!(Reference.Models.Compiled.Zab.__default.HasQuorum(s, Reference.Models.Compiled.Zab.__default.Holders(s, _4_z)))) {
             return Reference.Models.Compiled.Zab.Guard.create_CommitsByQuorum();
+          } else if (!(Reference.Models.Compiled.Zab.__default.AtMost(Reference.Models.Compiled.Zab.__default.LastChange(s), _4_z))) {
+            return Reference.Models.Compiled.Zab.Guard.create_CommitsLastChange();
           } else {
             return Reference.Models.Compiled.Zab.Guard.create_Allowed();
           }
@@ -230,8 +262,11 @@ namespace Reference.Models.Compiled.Zab {
       }
       {
         Reference.Models.Compiled.Zab._IZxid _7_z = _source0.dtor_zxid;
+        Reference.Models.Compiled.Zab._IMembers _8_members = _source0.dtor_members;
         if (!((object.Equals(_7_z, (s).dtor_delivered)) && (Reference.Models.Compiled.Zab.__default.AtMost(_7_z, (s).dtor_committed)))) {
           return Reference.Models.Compiled.Zab.Guard.create_SnapshotsDelivered();
+        } else if (!(Reference.Models.Compiled.Zab.__default.AreInForce(s, _8_members, _7_z))) {
+          return Reference.Models.Compiled.Zab.Guard.create_SnapshotsMembers();
         } else {
           return Reference.Models.Compiled.Zab.Guard.create_Allowed();
         }
@@ -248,7 +283,7 @@ namespace Reference.Models.Compiled.Zab {
       } else if ((w).is_EnterEpoch) {
         if (!(((w).dtor_epoch) == (((s).dtor_written).dtor_accepted))) {
           return Reference.Models.Compiled.Zab.Guard.create_EntersAccepted();
-        } else if (!(!(((s).dtor_role).is_Leader) || ((Reference.Models.Compiled.Zab.__default.HasBegun(s)) || (Reference.Models.Compiled.Zab.__default.IsQuorum((s).dtor_voters, Reference.Models.Compiled.Zab.__default.Promisers(s)))))) {
+        } else if (!(!(((s).dtor_role).is_Leader) || ((Reference.Models.Compiled.Zab.__default.HasBegun(s)) || (Reference.Models.Compiled.Zab.__default.HasQuorum(s, Reference.Models.Compiled.Zab.__default.Promisers(s)))))) {
           return Reference.Models.Compiled.Zab.Guard.create_BeginsByQuorum();
         } else if (!((((s).dtor_role).is_Leader) || ((((s).dtor_role).is_Follower) && ((((s).dtor_role).dtor_target).is_Some)))) {
           return Reference.Models.Compiled.Zab.Guard.create_EntersAfterHistory();
@@ -269,12 +304,19 @@ namespace Reference.Models.Compiled.Zab {
         }
       } else {
         BigInteger _0_epoch = ((s).dtor_written).dtor_accepted;
+        Reference.Models.Compiled.Zab._IRoster _1_roster = ((s).dtor_written).dtor_roster;
         if (!((((s).dtor_role).dtor_phase).is_Broadcast)) {
           return Reference.Models.Compiled.Zab.Guard.create_ProposesEstablished();
-        } else if (!(object.Equals(w, Reference.Models.Compiled.Zab.Write.create_Append(Reference.Models.Compiled.Zab.Zxid.create(_0_epoch, ((((Reference.Models.Compiled.Zab.__default.Last(s)).dtor_epoch) == (_0_epoch)) ? (((Reference.Models.Compiled.Zab.__default.Last(s)).dtor_counter) + (BigInteger.One)) : (BigInteger.One))))))) {
+        } else if (!(((w).is_Append) && (object.Equals((w).dtor_zxid, Reference.Models.Compiled.Zab.Zxid.create(_0_epoch, ((((Reference.Models.Compiled.Zab.__default.Last(s)).dtor_epoch) == (_0_epoch)) ? (((Reference.Models.Compiled.Zab.__default.Last(s)).dtor_counter) + (BigInteger.One)) : (BigInteger.One))))))) {
           return Reference.Models.Compiled.Zab.Guard.create_ProposesNext();
         } else if (!((((Reference.Models.Compiled.Zab.__default.Last(s)).dtor_epoch) == (_0_epoch)) || (object.Equals((s).dtor_delivered, Reference.Models.Compiled.Zab.__default.Last(s))))) {
           return Reference.Models.Compiled.Zab.Guard.create_ProposesAfterDelivering();
+        } else if ((!((w).is_Append)) || (((w).dtor_change).is_None)) {
+          return Reference.Models.Compiled.Zab.Guard.create_Allowed();
+        } else if (!(((object.Equals((((w).dtor_change).dtor_value).dtor_at, (w).dtor_zxid)) && ((_1_roster).is_Roster)) && (((((w).dtor_change).dtor_value).dtor_former).Equals(((_1_roster).dtor_members).dtor_voters)))) {
+          return Reference.Models.Compiled.Zab.Guard.create_ChangesFromVoters();
+        } else if (!((Reference.Models.Compiled.Zab.__default.AtMost(Reference.Models.Compiled.Zab.__default.LastChange(s), (s).dtor_delivered)) || (Reference.Models.Compiled.Zab.__default.HasQuorum(s, Reference.Models.Compiled.Zab.__default.Holders(s, Reference.Models.Compiled.Zab.__default.LastChange(s)))))) {
+          return Reference.Models.Compiled.Zab.Guard.create_ChangesOneAtATime();
         } else {
           return Reference.Models.Compiled.Zab.Guard.create_Allowed();
         }
@@ -349,6 +391,8 @@ namespace Reference.Models.Compiled.Zab {
             return Reference.Models.Compiled.Zab.Guard.create_TruncatesAtCommonPoint();
           } else if (!(!((m).is_Snap) || ((((_0_stage).is_Answered) && (object.Equals((m).dtor_zxid, (s).dtor_delivered))) && (Reference.Models.Compiled.Zab.__default.AtMost(((_0_stage).dtor_history).dtor_last, (m).dtor_zxid))))) {
             return Reference.Models.Compiled.Zab.Guard.create_SnapshotLosesNothing();
+          } else if (!(!((m).is_Snap) || (Reference.Models.Compiled.Zab.__default.AreInForce(s, (m).dtor_members, (m).dtor_zxid)))) {
+            return Reference.Models.Compiled.Zab.Guard.create_SendsMembers();
           } else {
             return Reference.Models.Compiled.Zab.Guard.create_Allowed();
           }
@@ -357,8 +401,12 @@ namespace Reference.Models.Compiled.Zab {
       {
         if (_source0.is_Propose) {
           Reference.Models.Compiled.Zab._IZxid _5_z = _source0.dtor_zxid;
+          Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IMembers> _6_change = _source0.dtor_change;
+          Reference.Models.Compiled.Zab._IRoster _7_roster = Reference.Models.Compiled.Zab.__default.UpTo(((s).dtor_written).dtor_roster, _5_z);
           if (!(((_0_stage).is_SentUpTo) && (object.Equals(Reference.Models.Compiled.Zab.__default.Successor(((s).dtor_written).dtor_history, (_0_stage).dtor_zxid), Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_Some(_5_z))))) {
             return Reference.Models.Compiled.Zab.Guard.create_SendsWithoutGap();
+          } else if (!(((_7_roster).is_Roster) && (object.Equals(_6_change, Reference.Models.Compiled.Zab.__default.ChangeAt((_7_roster).dtor_members, _5_z))))) {
+            return Reference.Models.Compiled.Zab.Guard.create_SendsChange();
           } else {
             return Reference.Models.Compiled.Zab.Guard.create_Allowed();
           }
@@ -366,8 +414,8 @@ namespace Reference.Models.Compiled.Zab {
       }
       {
         if (_source0.is_NewLeader) {
-          Reference.Models.Compiled.Zab._IZxid _6_z = _source0.dtor_zxid;
-          if (!(((_0_stage).is_SentUpTo) && (object.Equals(_6_z, Reference.Models.Compiled.Zab.__default.Last(s))))) {
+          Reference.Models.Compiled.Zab._IZxid _8_z = _source0.dtor_zxid;
+          if (!(((_0_stage).is_SentUpTo) && (object.Equals(_8_z, Reference.Models.Compiled.Zab.__default.Last(s))))) {
             return Reference.Models.Compiled.Zab.Guard.create_NamesWholeHistory();
           } else {
             return Reference.Models.Compiled.Zab.Guard.create_Allowed();
@@ -395,8 +443,8 @@ namespace Reference.Models.Compiled.Zab {
         }
       }
       {
-        Reference.Models.Compiled.Zab._IZxid _7_z = _source0.dtor_zxid;
-        if (!((!((_0_stage).is_Absent)) && ((object.Equals(_7_z, (s).dtor_delivered)) || (Reference.Models.Compiled.Zab.__default.IsCommitted(s, _7_z))))) {
+        Reference.Models.Compiled.Zab._IZxid _9_z = _source0.dtor_zxid;
+        if (!((!((_0_stage).is_Absent)) && ((object.Equals(_9_z, (s).dtor_delivered)) || (Reference.Models.Compiled.Zab.__default.IsCommitted(s, _9_z))))) {
           return Reference.Models.Compiled.Zab.Guard.create_AnnouncesCommitted();
         } else {
           return Reference.Models.Compiled.Zab.Guard.create_Allowed();
@@ -407,6 +455,8 @@ namespace Reference.Models.Compiled.Zab {
     {
       if (!(((Reference.Models.Compiled.Zab.__default.SameEpochs((t).dtor_written, (s).dtor_written)) && (Reference.Models.Compiled.Zab.__default.IsEndOf(((t).dtor_written).dtor_history, ((s).dtor_written).dtor_history))) && ((((t).dtor_written).dtor_votes) == (((s).dtor_written).dtor_votes)))) {
         return Reference.Models.Compiled.Zab.Guard.create_RemembersWrites();
+      } else if (!(Reference.Models.Compiled.Zab.__default.IsTopOf(((t).dtor_written).dtor_roster, ((s).dtor_written).dtor_roster))) {
+        return Reference.Models.Compiled.Zab.Guard.create_RemembersMembers();
       } else if (!(((Reference.Models.Compiled.Zab.__default.SameEpochs((t).dtor_synced, (s).dtor_synced)) && (Reference.Models.Compiled.Zab.__default.AtMost((((t).dtor_synced).dtor_history).dtor_last, (((s).dtor_synced).dtor_history).dtor_last))) && (!(((t).dtor_synced).dtor_votes) || (((s).dtor_synced).dtor_votes)))) {
         return Reference.Models.Compiled.Zab.Guard.create_AwaitsDisk();
       } else if (!(!((t).dtor_mayPromise) || ((s).dtor_mayPromise))) {
@@ -435,10 +485,10 @@ namespace Reference.Models.Compiled.Zab {
       {
         if (_source0.is_Connected) {
           BigInteger _0_p = _source0.dtor_peer;
-          Reference.Models.Compiled.Zab._IServer _1_left = ((Reference.Models.Compiled.Zab.__default.Follows(s, _0_p)) ? (Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(s, _pat_let15_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(_pat_let15_0, _2_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IServer>(Reference.Models.Compiled.Zab.Role.create_Looking(), _pat_let16_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IServer>(_pat_let16_0, _3_dt__update_hrole_h0 => Reference.Models.Compiled.Zab.Server.create((_2_dt__update__tmp_h0).dtor_self, (_2_dt__update__tmp_h0).dtor_voters, (_2_dt__update__tmp_h0).dtor_written, (_2_dt__update__tmp_h0).dtor_synced, (_2_dt__update__tmp_h0).dtor_mayPromise, (_2_dt__update__tmp_h0).dtor_committed, (_2_dt__update__tmp_h0).dtor_delivered, (_2_dt__update__tmp_h0).dtor_links, _3_dt__update_hrole_h0)))))) : (Reference.Models.Compiled.Zab.__default.WithStage(s, _0_p, Reference.Models.Compiled.Zab.Stage.create_Absent())));
+          Reference.Models.Compiled.Zab._IServer _1_left = ((Reference.Models.Compiled.Zab.__default.Follows(s, _0_p)) ? (Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(s, _pat_let15_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(_pat_let15_0, _2_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IServer>(Reference.Models.Compiled.Zab.Role.create_Looking(), _pat_let16_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IServer>(_pat_let16_0, _3_dt__update_hrole_h0 => Reference.Models.Compiled.Zab.Server.create((_2_dt__update__tmp_h0).dtor_self, (_2_dt__update__tmp_h0).dtor_listed, (_2_dt__update__tmp_h0).dtor_written, (_2_dt__update__tmp_h0).dtor_synced, (_2_dt__update__tmp_h0).dtor_mayPromise, (_2_dt__update__tmp_h0).dtor_committed, (_2_dt__update__tmp_h0).dtor_delivered, (_2_dt__update__tmp_h0).dtor_links, _3_dt__update_hrole_h0)))))) : (Reference.Models.Compiled.Zab.__default.WithStage(s, _0_p, Reference.Models.Compiled.Zab.Stage.create_Absent())));
           Reference.Models.Compiled.Zab._IServer _4_dt__update__tmp_h1 = _1_left;
           Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> _5_dt__update_hlinks_h0 = Dafny.Sequence<Reference.Models.Compiled.Zab._ILink>.Update((s).dtor_links, _0_p, Reference.Models.Compiled.Zab.Link.create(Reference.Models.Compiled.Zab.Use.create_Fresh(), false, false));
-          return Reference.Models.Compiled.Zab.Server.create((_4_dt__update__tmp_h1).dtor_self, (_4_dt__update__tmp_h1).dtor_voters, (_4_dt__update__tmp_h1).dtor_written, (_4_dt__update__tmp_h1).dtor_synced, (_4_dt__update__tmp_h1).dtor_mayPromise, (_4_dt__update__tmp_h1).dtor_committed, (_4_dt__update__tmp_h1).dtor_delivered, _5_dt__update_hlinks_h0, (_4_dt__update__tmp_h1).dtor_role);
+          return Reference.Models.Compiled.Zab.Server.create((_4_dt__update__tmp_h1).dtor_self, (_4_dt__update__tmp_h1).dtor_listed, (_4_dt__update__tmp_h1).dtor_written, (_4_dt__update__tmp_h1).dtor_synced, (_4_dt__update__tmp_h1).dtor_mayPromise, (_4_dt__update__tmp_h1).dtor_committed, (_4_dt__update__tmp_h1).dtor_delivered, _5_dt__update_hlinks_h0, (_4_dt__update__tmp_h1).dtor_role);
         }
       }
       {
@@ -453,7 +503,7 @@ namespace Reference.Models.Compiled.Zab {
           Reference.Models.Compiled.Zab._IWrite _8_w = _source0.dtor_write;
           Reference.Models.Compiled.Zab._IServer _9_dt__update__tmp_h2 = s;
           Reference.Models.Compiled.Zab._IDisk _10_dt__update_hsynced_h0 = Reference.Models.Compiled.Zab.__default.Apply((s).dtor_synced, _8_w);
-          return Reference.Models.Compiled.Zab.Server.create((_9_dt__update__tmp_h2).dtor_self, (_9_dt__update__tmp_h2).dtor_voters, (_9_dt__update__tmp_h2).dtor_written, _10_dt__update_hsynced_h0, (_9_dt__update__tmp_h2).dtor_mayPromise, (_9_dt__update__tmp_h2).dtor_committed, (_9_dt__update__tmp_h2).dtor_delivered, (_9_dt__update__tmp_h2).dtor_links, (_9_dt__update__tmp_h2).dtor_role);
+          return Reference.Models.Compiled.Zab.Server.create((_9_dt__update__tmp_h2).dtor_self, (_9_dt__update__tmp_h2).dtor_listed, (_9_dt__update__tmp_h2).dtor_written, _10_dt__update_hsynced_h0, (_9_dt__update__tmp_h2).dtor_mayPromise, (_9_dt__update__tmp_h2).dtor_committed, (_9_dt__update__tmp_h2).dtor_delivered, (_9_dt__update__tmp_h2).dtor_links, (_9_dt__update__tmp_h2).dtor_role);
         }
       }
       {
@@ -461,7 +511,7 @@ namespace Reference.Models.Compiled.Zab {
           Reference.Models.Compiled.Zab._IZxid _11_z = _source0.dtor_zxid;
           Reference.Models.Compiled.Zab._IServer _12_dt__update__tmp_h3 = s;
           Reference.Models.Compiled.Zab._IZxid _13_dt__update_hcommitted_h0 = Reference.Models.Compiled.Zab.__default.Max((s).dtor_committed, _11_z);
-          return Reference.Models.Compiled.Zab.Server.create((_12_dt__update__tmp_h3).dtor_self, (_12_dt__update__tmp_h3).dtor_voters, (_12_dt__update__tmp_h3).dtor_written, (_12_dt__update__tmp_h3).dtor_synced, (_12_dt__update__tmp_h3).dtor_mayPromise, _13_dt__update_hcommitted_h0, (_12_dt__update__tmp_h3).dtor_delivered, (_12_dt__update__tmp_h3).dtor_links, (_12_dt__update__tmp_h3).dtor_role);
+          return Reference.Models.Compiled.Zab.Server.create((_12_dt__update__tmp_h3).dtor_self, (_12_dt__update__tmp_h3).dtor_listed, (_12_dt__update__tmp_h3).dtor_written, (_12_dt__update__tmp_h3).dtor_synced, (_12_dt__update__tmp_h3).dtor_mayPromise, _13_dt__update_hcommitted_h0, (_12_dt__update__tmp_h3).dtor_delivered, (_12_dt__update__tmp_h3).dtor_links, (_12_dt__update__tmp_h3).dtor_role);
         }
       }
       {
@@ -488,7 +538,7 @@ namespace Reference.Models.Compiled.Zab {
         if (disjunctiveMatch0) {
           Reference.Models.Compiled.Zab._IServer _17_dt__update__tmp_h4 = s;
           Reference.Models.Compiled.Zab._IZxid _18_dt__update_hdelivered_h0 = (e).dtor_zxid;
-          return Reference.Models.Compiled.Zab.Server.create((_17_dt__update__tmp_h4).dtor_self, (_17_dt__update__tmp_h4).dtor_voters, (_17_dt__update__tmp_h4).dtor_written, (_17_dt__update__tmp_h4).dtor_synced, (_17_dt__update__tmp_h4).dtor_mayPromise, (_17_dt__update__tmp_h4).dtor_committed, _18_dt__update_hdelivered_h0, (_17_dt__update__tmp_h4).dtor_links, (_17_dt__update__tmp_h4).dtor_role);
+          return Reference.Models.Compiled.Zab.Server.create((_17_dt__update__tmp_h4).dtor_self, (_17_dt__update__tmp_h4).dtor_listed, (_17_dt__update__tmp_h4).dtor_written, (_17_dt__update__tmp_h4).dtor_synced, (_17_dt__update__tmp_h4).dtor_mayPromise, (_17_dt__update__tmp_h4).dtor_committed, _18_dt__update_hdelivered_h0, (_17_dt__update__tmp_h4).dtor_links, (_17_dt__update__tmp_h4).dtor_role);
         }
       }
       {
@@ -509,7 +559,7 @@ namespace Reference.Models.Compiled.Zab {
   return Dafny.Sequence<Reference.Models.Compiled.Zab._ILearner>.FromArray(arr1);
 }))());
           bool _22_dt__update_hmayPromise_h0 = false;
-          return Reference.Models.Compiled.Zab.Server.create((_19_dt__update__tmp_h5).dtor_self, (_19_dt__update__tmp_h5).dtor_voters, (_19_dt__update__tmp_h5).dtor_written, (_19_dt__update__tmp_h5).dtor_synced, _22_dt__update_hmayPromise_h0, (_19_dt__update__tmp_h5).dtor_committed, (_19_dt__update__tmp_h5).dtor_delivered, (_19_dt__update__tmp_h5).dtor_links, _20_dt__update_hrole_h1);
+          return Reference.Models.Compiled.Zab.Server.create((_19_dt__update__tmp_h5).dtor_self, (_19_dt__update__tmp_h5).dtor_listed, (_19_dt__update__tmp_h5).dtor_written, (_19_dt__update__tmp_h5).dtor_synced, _22_dt__update_hmayPromise_h0, (_19_dt__update__tmp_h5).dtor_committed, (_19_dt__update__tmp_h5).dtor_delivered, (_19_dt__update__tmp_h5).dtor_links, _20_dt__update_hrole_h1);
         }
       }
       {
@@ -518,7 +568,7 @@ namespace Reference.Models.Compiled.Zab {
           Reference.Models.Compiled.Zab._IServer _24_dt__update__tmp_h6 = s;
           Reference.Models.Compiled.Zab._IRole _25_dt__update_hrole_h2 = ((((s).dtor_role).is_Leader) ? (Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let17_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let17_0, _26_dt__update__tmp_h7 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IPhase, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Phase.create_Broadcast(), _pat_let18_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IPhase, Reference.Models.Compiled.Zab._IRole>(_pat_let18_0, _27_dt__update_hphase_h0 => Reference.Models.Compiled.Zab.Role.create_Leader(_27_dt__update_hphase_h0, (_26_dt__update__tmp_h7).dtor_learners)))))) : ((s).dtor_role));
           Reference.Models.Compiled.Zab._IZxid _28_dt__update_hcommitted_h1 = Reference.Models.Compiled.Zab.__default.Max((s).dtor_committed, _23_z);
-          return Reference.Models.Compiled.Zab.Server.create((_24_dt__update__tmp_h6).dtor_self, (_24_dt__update__tmp_h6).dtor_voters, (_24_dt__update__tmp_h6).dtor_written, (_24_dt__update__tmp_h6).dtor_synced, (_24_dt__update__tmp_h6).dtor_mayPromise, _28_dt__update_hcommitted_h1, (_24_dt__update__tmp_h6).dtor_delivered, (_24_dt__update__tmp_h6).dtor_links, _25_dt__update_hrole_h2);
+          return Reference.Models.Compiled.Zab.Server.create((_24_dt__update__tmp_h6).dtor_self, (_24_dt__update__tmp_h6).dtor_listed, (_24_dt__update__tmp_h6).dtor_written, (_24_dt__update__tmp_h6).dtor_synced, (_24_dt__update__tmp_h6).dtor_mayPromise, _28_dt__update_hcommitted_h1, (_24_dt__update__tmp_h6).dtor_delivered, (_24_dt__update__tmp_h6).dtor_links, _25_dt__update_hrole_h2);
         }
       }
       {
@@ -530,20 +580,20 @@ namespace Reference.Models.Compiled.Zab {
     {
       var _pat_let_tv0 = s;
       var _pat_let_tv1 = w;
-      Reference.Models.Compiled.Zab._IServer _0_t = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(s, _pat_let19_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(_pat_let19_0, _1_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IDisk, Reference.Models.Compiled.Zab._IServer>(Reference.Models.Compiled.Zab.__default.Apply((_pat_let_tv0).dtor_written, _pat_let_tv1), _pat_let20_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IDisk, Reference.Models.Compiled.Zab._IServer>(_pat_let20_0, _2_dt__update_hwritten_h0 => Reference.Models.Compiled.Zab.Server.create((_1_dt__update__tmp_h0).dtor_self, (_1_dt__update__tmp_h0).dtor_voters, _2_dt__update_hwritten_h0, (_1_dt__update__tmp_h0).dtor_synced, (_1_dt__update__tmp_h0).dtor_mayPromise, (_1_dt__update__tmp_h0).dtor_committed, (_1_dt__update__tmp_h0).dtor_delivered, (_1_dt__update__tmp_h0).dtor_links, (_1_dt__update__tmp_h0).dtor_role)))));
+      Reference.Models.Compiled.Zab._IServer _0_t = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(s, _pat_let19_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IServer, Reference.Models.Compiled.Zab._IServer>(_pat_let19_0, _1_dt__update__tmp_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IDisk, Reference.Models.Compiled.Zab._IServer>(Reference.Models.Compiled.Zab.__default.Apply((_pat_let_tv0).dtor_written, _pat_let_tv1), _pat_let20_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IDisk, Reference.Models.Compiled.Zab._IServer>(_pat_let20_0, _2_dt__update_hwritten_h0 => Reference.Models.Compiled.Zab.Server.create((_1_dt__update__tmp_h0).dtor_self, (_1_dt__update__tmp_h0).dtor_listed, _2_dt__update_hwritten_h0, (_1_dt__update__tmp_h0).dtor_synced, (_1_dt__update__tmp_h0).dtor_mayPromise, (_1_dt__update__tmp_h0).dtor_committed, (_1_dt__update__tmp_h0).dtor_delivered, (_1_dt__update__tmp_h0).dtor_links, (_1_dt__update__tmp_h0).dtor_role)))));
       if (((w).is_AcceptEpoch) && (((w).dtor_epoch) > (((s).dtor_written).dtor_accepted))) {
         Reference.Models.Compiled.Zab._IServer _3_dt__update__tmp_h1 = _0_t;
         Reference.Models.Compiled.Zab._IRole _4_dt__update_hrole_h0 = Reference.Models.Compiled.Zab.Role.create_Looking();
         bool _5_dt__update_hmayPromise_h0 = true;
-        return Reference.Models.Compiled.Zab.Server.create((_3_dt__update__tmp_h1).dtor_self, (_3_dt__update__tmp_h1).dtor_voters, (_3_dt__update__tmp_h1).dtor_written, (_3_dt__update__tmp_h1).dtor_synced, _5_dt__update_hmayPromise_h0, (_3_dt__update__tmp_h1).dtor_committed, (_3_dt__update__tmp_h1).dtor_delivered, (_3_dt__update__tmp_h1).dtor_links, _4_dt__update_hrole_h0);
+        return Reference.Models.Compiled.Zab.Server.create((_3_dt__update__tmp_h1).dtor_self, (_3_dt__update__tmp_h1).dtor_listed, (_3_dt__update__tmp_h1).dtor_written, (_3_dt__update__tmp_h1).dtor_synced, _5_dt__update_hmayPromise_h0, (_3_dt__update__tmp_h1).dtor_committed, (_3_dt__update__tmp_h1).dtor_delivered, (_3_dt__update__tmp_h1).dtor_links, _4_dt__update_hrole_h0);
       } else if ((((w).is_EnterEpoch) && (((s).dtor_role).is_Leader)) && (!(Reference.Models.Compiled.Zab.__default.HasBegun(s)))) {
         Reference.Models.Compiled.Zab._IServer _6_dt__update__tmp_h2 = _0_t;
         Reference.Models.Compiled.Zab._IRole _7_dt__update_hrole_h1 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let21_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let21_0, _8_dt__update__tmp_h3 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IPhase, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Phase.create_Synchronization(), _pat_let22_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IPhase, Reference.Models.Compiled.Zab._IRole>(_pat_let22_0, _9_dt__update_hphase_h0 => Reference.Models.Compiled.Zab.Role.create_Leader(_9_dt__update_hphase_h0, (_8_dt__update__tmp_h3).dtor_learners)))));
-        return Reference.Models.Compiled.Zab.Server.create((_6_dt__update__tmp_h2).dtor_self, (_6_dt__update__tmp_h2).dtor_voters, (_6_dt__update__tmp_h2).dtor_written, (_6_dt__update__tmp_h2).dtor_synced, (_6_dt__update__tmp_h2).dtor_mayPromise, (_6_dt__update__tmp_h2).dtor_committed, (_6_dt__update__tmp_h2).dtor_delivered, (_6_dt__update__tmp_h2).dtor_links, _7_dt__update_hrole_h1);
+        return Reference.Models.Compiled.Zab.Server.create((_6_dt__update__tmp_h2).dtor_self, (_6_dt__update__tmp_h2).dtor_listed, (_6_dt__update__tmp_h2).dtor_written, (_6_dt__update__tmp_h2).dtor_synced, (_6_dt__update__tmp_h2).dtor_mayPromise, (_6_dt__update__tmp_h2).dtor_committed, (_6_dt__update__tmp_h2).dtor_delivered, (_6_dt__update__tmp_h2).dtor_links, _7_dt__update_hrole_h1);
       } else if ((((s).dtor_role).is_Follower) && (object.Equals(((s).dtor_role).dtor_due, Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(w)))) {
         Reference.Models.Compiled.Zab._IServer _10_dt__update__tmp_h4 = _0_t;
         Reference.Models.Compiled.Zab._IRole _11_dt__update_hrole_h2 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let23_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let23_0, _12_dt__update__tmp_h5 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_None(), _pat_let24_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let24_0, _13_dt__update_hdue_h0 => Reference.Models.Compiled.Zab.Role.create_Follower((_12_dt__update__tmp_h5).dtor_leader, (_12_dt__update__tmp_h5).dtor_copying, _13_dt__update_hdue_h0, (_12_dt__update__tmp_h5).dtor_snapshot, (_12_dt__update__tmp_h5).dtor_target)))));
-        return Reference.Models.Compiled.Zab.Server.create((_10_dt__update__tmp_h4).dtor_self, (_10_dt__update__tmp_h4).dtor_voters, (_10_dt__update__tmp_h4).dtor_written, (_10_dt__update__tmp_h4).dtor_synced, (_10_dt__update__tmp_h4).dtor_mayPromise, (_10_dt__update__tmp_h4).dtor_committed, (_10_dt__update__tmp_h4).dtor_delivered, (_10_dt__update__tmp_h4).dtor_links, _11_dt__update_hrole_h2);
+        return Reference.Models.Compiled.Zab.Server.create((_10_dt__update__tmp_h4).dtor_self, (_10_dt__update__tmp_h4).dtor_listed, (_10_dt__update__tmp_h4).dtor_written, (_10_dt__update__tmp_h4).dtor_synced, (_10_dt__update__tmp_h4).dtor_mayPromise, (_10_dt__update__tmp_h4).dtor_committed, (_10_dt__update__tmp_h4).dtor_delivered, (_10_dt__update__tmp_h4).dtor_links, _11_dt__update_hrole_h2);
       } else {
         return _0_t;
       }
@@ -556,7 +606,7 @@ namespace Reference.Models.Compiled.Zab {
         Reference.Models.Compiled.Zab._IServer _0_dt__update__tmp_h0 = Reference.Models.Compiled.Zab.__default.WithUse(s, p, Reference.Models.Compiled.Zab.Use.create_Spent());
         Reference.Models.Compiled.Zab._IRole _1_dt__update_hrole_h0 = Reference.Models.Compiled.Zab.Role.create_Follower(p, false, Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_None(), Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_None(), Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_None());
         bool _2_dt__update_hmayPromise_h0 = false;
-        return Reference.Models.Compiled.Zab.Server.create((_0_dt__update__tmp_h0).dtor_self, (_0_dt__update__tmp_h0).dtor_voters, (_0_dt__update__tmp_h0).dtor_written, (_0_dt__update__tmp_h0).dtor_synced, _2_dt__update_hmayPromise_h0, (_0_dt__update__tmp_h0).dtor_committed, (_0_dt__update__tmp_h0).dtor_delivered, (_0_dt__update__tmp_h0).dtor_links, _1_dt__update_hrole_h0);
+        return Reference.Models.Compiled.Zab.Server.create((_0_dt__update__tmp_h0).dtor_self, (_0_dt__update__tmp_h0).dtor_listed, (_0_dt__update__tmp_h0).dtor_written, (_0_dt__update__tmp_h0).dtor_synced, _2_dt__update_hmayPromise_h0, (_0_dt__update__tmp_h0).dtor_committed, (_0_dt__update__tmp_h0).dtor_delivered, (_0_dt__update__tmp_h0).dtor_links, _1_dt__update_hrole_h0);
       } else if ((((m).is_Trunc) || ((m).is_Snap)) || ((m).is_Propose)) {
         return Reference.Models.Compiled.Zab.__default.WithStage(s, p, Reference.Models.Compiled.Zab.Stage.create_SentUpTo((m).dtor_zxid));
       } else {
@@ -568,11 +618,11 @@ namespace Reference.Models.Compiled.Zab {
       if ((m).is_NeverAccepted) {
         Reference.Models.Compiled.Zab._IServer _0_dt__update__tmp_h0 = s;
         Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> _1_dt__update_hlinks_h0 = Dafny.Sequence<Reference.Models.Compiled.Zab._ILink>.Update((s).dtor_links, p, Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(((s).dtor_links).Select(p), _pat_let25_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(_pat_let25_0, _2_dt__update__tmp_h1 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._ILink>(true, _pat_let26_0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._ILink>(_pat_let26_0, _3_dt__update_hneverAccepted_h0 => Reference.Models.Compiled.Zab.Link.create((_2_dt__update__tmp_h1).dtor_use, _3_dt__update_hneverAccepted_h0, (_2_dt__update__tmp_h1).dtor_hasVote))))));
-        return Reference.Models.Compiled.Zab.Server.create((_0_dt__update__tmp_h0).dtor_self, (_0_dt__update__tmp_h0).dtor_voters, (_0_dt__update__tmp_h0).dtor_written, (_0_dt__update__tmp_h0).dtor_synced, (_0_dt__update__tmp_h0).dtor_mayPromise, (_0_dt__update__tmp_h0).dtor_committed, (_0_dt__update__tmp_h0).dtor_delivered, _1_dt__update_hlinks_h0, (_0_dt__update__tmp_h0).dtor_role);
+        return Reference.Models.Compiled.Zab.Server.create((_0_dt__update__tmp_h0).dtor_self, (_0_dt__update__tmp_h0).dtor_listed, (_0_dt__update__tmp_h0).dtor_written, (_0_dt__update__tmp_h0).dtor_synced, (_0_dt__update__tmp_h0).dtor_mayPromise, (_0_dt__update__tmp_h0).dtor_committed, (_0_dt__update__tmp_h0).dtor_delivered, _1_dt__update_hlinks_h0, (_0_dt__update__tmp_h0).dtor_role);
       } else if ((m).is_HasVote) {
         Reference.Models.Compiled.Zab._IServer _4_dt__update__tmp_h2 = s;
         Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> _5_dt__update_hlinks_h1 = Dafny.Sequence<Reference.Models.Compiled.Zab._ILink>.Update((s).dtor_links, p, Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(((s).dtor_links).Select(p), _pat_let27_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(_pat_let27_0, _6_dt__update__tmp_h3 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._ILink>(true, _pat_let28_0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._ILink>(_pat_let28_0, _7_dt__update_hhasVote_h0 => Reference.Models.Compiled.Zab.Link.create((_6_dt__update__tmp_h3).dtor_use, (_6_dt__update__tmp_h3).dtor_neverAccepted, _7_dt__update_hhasVote_h0))))));
-        return Reference.Models.Compiled.Zab.Server.create((_4_dt__update__tmp_h2).dtor_self, (_4_dt__update__tmp_h2).dtor_voters, (_4_dt__update__tmp_h2).dtor_written, (_4_dt__update__tmp_h2).dtor_synced, (_4_dt__update__tmp_h2).dtor_mayPromise, (_4_dt__update__tmp_h2).dtor_committed, (_4_dt__update__tmp_h2).dtor_delivered, _5_dt__update_hlinks_h1, (_4_dt__update__tmp_h2).dtor_role);
+        return Reference.Models.Compiled.Zab.Server.create((_4_dt__update__tmp_h2).dtor_self, (_4_dt__update__tmp_h2).dtor_listed, (_4_dt__update__tmp_h2).dtor_written, (_4_dt__update__tmp_h2).dtor_synced, (_4_dt__update__tmp_h2).dtor_mayPromise, (_4_dt__update__tmp_h2).dtor_committed, (_4_dt__update__tmp_h2).dtor_delivered, _5_dt__update_hlinks_h1, (_4_dt__update__tmp_h2).dtor_role);
       } else if (((m).is_NewEpoch) && (((((s).dtor_links).Select(p)).dtor_use).is_Fresh)) {
         return Reference.Models.Compiled.Zab.__default.WithUse(s, p, Reference.Models.Compiled.Zab.Use.create_Invited((m).dtor_epoch));
       } else if (Reference.Models.Compiled.Zab.__default.Follows(s, p)) {
@@ -592,31 +642,33 @@ namespace Reference.Models.Compiled.Zab {
       var _pat_let_tv4 = m;
       var _pat_let_tv5 = m;
       var _pat_let_tv6 = m;
+      var _pat_let_tv7 = m;
+      var _pat_let_tv8 = m;
       Reference.Models.Compiled.Zab._IRole _0_r = (s).dtor_role;
       if (((m).is_Commit) && ((((s).dtor_synced).dtor_accepted) == (((s).dtor_written).dtor_accepted))) {
         Reference.Models.Compiled.Zab._IServer _1_dt__update__tmp_h0 = s;
         Reference.Models.Compiled.Zab._IZxid _2_dt__update_hcommitted_h0 = Reference.Models.Compiled.Zab.__default.Max((s).dtor_committed, (m).dtor_zxid);
-        return Reference.Models.Compiled.Zab.Server.create((_1_dt__update__tmp_h0).dtor_self, (_1_dt__update__tmp_h0).dtor_voters, (_1_dt__update__tmp_h0).dtor_written, (_1_dt__update__tmp_h0).dtor_synced, (_1_dt__update__tmp_h0).dtor_mayPromise, _2_dt__update_hcommitted_h0, (_1_dt__update__tmp_h0).dtor_delivered, (_1_dt__update__tmp_h0).dtor_links, (_1_dt__update__tmp_h0).dtor_role);
+        return Reference.Models.Compiled.Zab.Server.create((_1_dt__update__tmp_h0).dtor_self, (_1_dt__update__tmp_h0).dtor_listed, (_1_dt__update__tmp_h0).dtor_written, (_1_dt__update__tmp_h0).dtor_synced, (_1_dt__update__tmp_h0).dtor_mayPromise, _2_dt__update_hcommitted_h0, (_1_dt__update__tmp_h0).dtor_delivered, (_1_dt__update__tmp_h0).dtor_links, (_1_dt__update__tmp_h0).dtor_role);
       } else if (((m).is_Trunc) && (!((_0_r).dtor_copying))) {
         Reference.Models.Compiled.Zab._IServer _3_dt__update__tmp_h1 = s;
         Reference.Models.Compiled.Zab._IRole _4_dt__update_hrole_h0 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_0_r, _pat_let29_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let29_0, _5_dt__update__tmp_h2 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(((object.Equals((_pat_let_tv1).dtor_zxid, Reference.Models.Compiled.Zab.__default.Last(_pat_let_tv2))) ? (Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_None()) : (Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(Reference.Models.Compiled.Zab.Write.create_Truncate((_pat_let_tv0).dtor_zxid)))), _pat_let30_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let30_0, _6_dt__update_hdue_h0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._IRole>(true, _pat_let31_0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._IRole>(_pat_let31_0, _7_dt__update_hcopying_h0 => Reference.Models.Compiled.Zab.Role.create_Follower((_5_dt__update__tmp_h2).dtor_leader, _7_dt__update_hcopying_h0, _6_dt__update_hdue_h0, (_5_dt__update__tmp_h2).dtor_snapshot, (_5_dt__update__tmp_h2).dtor_target)))))));
-        return Reference.Models.Compiled.Zab.Server.create((_3_dt__update__tmp_h1).dtor_self, (_3_dt__update__tmp_h1).dtor_voters, (_3_dt__update__tmp_h1).dtor_written, (_3_dt__update__tmp_h1).dtor_synced, (_3_dt__update__tmp_h1).dtor_mayPromise, (_3_dt__update__tmp_h1).dtor_committed, (_3_dt__update__tmp_h1).dtor_delivered, (_3_dt__update__tmp_h1).dtor_links, _4_dt__update_hrole_h0);
+        return Reference.Models.Compiled.Zab.Server.create((_3_dt__update__tmp_h1).dtor_self, (_3_dt__update__tmp_h1).dtor_listed, (_3_dt__update__tmp_h1).dtor_written, (_3_dt__update__tmp_h1).dtor_synced, (_3_dt__update__tmp_h1).dtor_mayPromise, (_3_dt__update__tmp_h1).dtor_committed, (_3_dt__update__tmp_h1).dtor_delivered, (_3_dt__update__tmp_h1).dtor_links, _4_dt__update_hrole_h0);
       } else if (((m).is_Snap) && (!((_0_r).dtor_copying))) {
         Reference.Models.Compiled.Zab._IServer _8_dt__update__tmp_h3 = s;
-        Reference.Models.Compiled.Zab._IRole _9_dt__update_hrole_h1 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_0_r, _pat_let32_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let32_0, _10_dt__update__tmp_h4 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_Some((_pat_let_tv3).dtor_zxid), _pat_let33_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(_pat_let33_0, _11_dt__update_hsnapshot_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(Reference.Models.Compiled.Zab.Write.create_InstallSnapshot((_pat_let_tv4).dtor_zxid)), _pat_let34_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let34_0, _12_dt__update_hdue_h1 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._IRole>(true, _pat_let35_0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._IRole>(_pat_let35_0, _13_dt__update_hcopying_h1 => Reference.Models.Compiled.Zab.Role.create_Follower((_10_dt__update__tmp_h4).dtor_leader, _13_dt__update_hcopying_h1, _12_dt__update_hdue_h1, _11_dt__update_hsnapshot_h0, (_10_dt__update__tmp_h4).dtor_target)))))))));
-        return Reference.Models.Compiled.Zab.Server.create((_8_dt__update__tmp_h3).dtor_self, (_8_dt__update__tmp_h3).dtor_voters, (_8_dt__update__tmp_h3).dtor_written, (_8_dt__update__tmp_h3).dtor_synced, (_8_dt__update__tmp_h3).dtor_mayPromise, (_8_dt__update__tmp_h3).dtor_committed, (_8_dt__update__tmp_h3).dtor_delivered, (_8_dt__update__tmp_h3).dtor_links, _9_dt__update_hrole_h1);
+        Reference.Models.Compiled.Zab._IRole _9_dt__update_hrole_h1 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_0_r, _pat_let32_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let32_0, _10_dt__update__tmp_h4 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_Some((_pat_let_tv3).dtor_zxid), _pat_let33_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(_pat_let33_0, _11_dt__update_hsnapshot_h0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(Reference.Models.Compiled.Zab.Write.create_InstallSnapshot((_pat_let_tv4).dtor_zxid, (_pat_let_tv5).dtor_members)), _pat_let34_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let34_0, _12_dt__update_hdue_h1 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._IRole>(true, _pat_let35_0 => Dafny.Helpers.Let<bool, Reference.Models.Compiled.Zab._IRole>(_pat_let35_0, _13_dt__update_hcopying_h1 => Reference.Models.Compiled.Zab.Role.create_Follower((_10_dt__update__tmp_h4).dtor_leader, _13_dt__update_hcopying_h1, _12_dt__update_hdue_h1, _11_dt__update_hsnapshot_h0, (_10_dt__update__tmp_h4).dtor_target)))))))));
+        return Reference.Models.Compiled.Zab.Server.create((_8_dt__update__tmp_h3).dtor_self, (_8_dt__update__tmp_h3).dtor_listed, (_8_dt__update__tmp_h3).dtor_written, (_8_dt__update__tmp_h3).dtor_synced, (_8_dt__update__tmp_h3).dtor_mayPromise, (_8_dt__update__tmp_h3).dtor_committed, (_8_dt__update__tmp_h3).dtor_delivered, (_8_dt__update__tmp_h3).dtor_links, _9_dt__update_hrole_h1);
       } else if ((((m).is_Propose) && ((_0_r).dtor_copying)) && (((_0_r).dtor_due).is_None)) {
         Reference.Models.Compiled.Zab._IServer _14_dt__update__tmp_h5 = s;
-        Reference.Models.Compiled.Zab._IRole _15_dt__update_hrole_h2 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_0_r, _pat_let36_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let36_0, _16_dt__update__tmp_h6 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(Reference.Models.Compiled.Zab.Write.create_Append((_pat_let_tv5).dtor_zxid)), _pat_let37_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let37_0, _17_dt__update_hdue_h2 => Reference.Models.Compiled.Zab.Role.create_Follower((_16_dt__update__tmp_h6).dtor_leader, (_16_dt__update__tmp_h6).dtor_copying, _17_dt__update_hdue_h2, (_16_dt__update__tmp_h6).dtor_snapshot, (_16_dt__update__tmp_h6).dtor_target)))));
-        return Reference.Models.Compiled.Zab.Server.create((_14_dt__update__tmp_h5).dtor_self, (_14_dt__update__tmp_h5).dtor_voters, (_14_dt__update__tmp_h5).dtor_written, (_14_dt__update__tmp_h5).dtor_synced, (_14_dt__update__tmp_h5).dtor_mayPromise, (_14_dt__update__tmp_h5).dtor_committed, (_14_dt__update__tmp_h5).dtor_delivered, (_14_dt__update__tmp_h5).dtor_links, _15_dt__update_hrole_h2);
+        Reference.Models.Compiled.Zab._IRole _15_dt__update_hrole_h2 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_0_r, _pat_let36_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let36_0, _16_dt__update__tmp_h6 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IWrite>.create_Some(Reference.Models.Compiled.Zab.Write.create_Append((_pat_let_tv6).dtor_zxid, (_pat_let_tv7).dtor_change)), _pat_let37_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IWrite>, Reference.Models.Compiled.Zab._IRole>(_pat_let37_0, _17_dt__update_hdue_h2 => Reference.Models.Compiled.Zab.Role.create_Follower((_16_dt__update__tmp_h6).dtor_leader, (_16_dt__update__tmp_h6).dtor_copying, _17_dt__update_hdue_h2, (_16_dt__update__tmp_h6).dtor_snapshot, (_16_dt__update__tmp_h6).dtor_target)))));
+        return Reference.Models.Compiled.Zab.Server.create((_14_dt__update__tmp_h5).dtor_self, (_14_dt__update__tmp_h5).dtor_listed, (_14_dt__update__tmp_h5).dtor_written, (_14_dt__update__tmp_h5).dtor_synced, (_14_dt__update__tmp_h5).dtor_mayPromise, (_14_dt__update__tmp_h5).dtor_committed, (_14_dt__update__tmp_h5).dtor_delivered, (_14_dt__update__tmp_h5).dtor_links, _15_dt__update_hrole_h2);
       } else if (((object.Equals(m, Reference.Models.Compiled.Zab.Message.create_NewLeader(Reference.Models.Compiled.Zab.__default.Last(s)))) && ((_0_r).dtor_copying)) && (((_0_r).dtor_due).is_None)) {
         Reference.Models.Compiled.Zab._IServer _18_dt__update__tmp_h7 = s;
-        Reference.Models.Compiled.Zab._IRole _19_dt__update_hrole_h3 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_0_r, _pat_let38_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let38_0, _20_dt__update__tmp_h8 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_Some((_pat_let_tv6).dtor_zxid), _pat_let39_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(_pat_let39_0, _21_dt__update_htarget_h0 => Reference.Models.Compiled.Zab.Role.create_Follower((_20_dt__update__tmp_h8).dtor_leader, (_20_dt__update__tmp_h8).dtor_copying, (_20_dt__update__tmp_h8).dtor_due, (_20_dt__update__tmp_h8).dtor_snapshot, _21_dt__update_htarget_h0)))));
-        return Reference.Models.Compiled.Zab.Server.create((_18_dt__update__tmp_h7).dtor_self, (_18_dt__update__tmp_h7).dtor_voters, (_18_dt__update__tmp_h7).dtor_written, (_18_dt__update__tmp_h7).dtor_synced, (_18_dt__update__tmp_h7).dtor_mayPromise, (_18_dt__update__tmp_h7).dtor_committed, (_18_dt__update__tmp_h7).dtor_delivered, (_18_dt__update__tmp_h7).dtor_links, _19_dt__update_hrole_h3);
+        Reference.Models.Compiled.Zab._IRole _19_dt__update_hrole_h3 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_0_r, _pat_let38_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let38_0, _20_dt__update__tmp_h8 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(Reference.Models.Compiled.Zab.Option<Reference.Models.Compiled.Zab._IZxid>.create_Some((_pat_let_tv8).dtor_zxid), _pat_let39_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IZxid>, Reference.Models.Compiled.Zab._IRole>(_pat_let39_0, _21_dt__update_htarget_h0 => Reference.Models.Compiled.Zab.Role.create_Follower((_20_dt__update__tmp_h8).dtor_leader, (_20_dt__update__tmp_h8).dtor_copying, (_20_dt__update__tmp_h8).dtor_due, (_20_dt__update__tmp_h8).dtor_snapshot, _21_dt__update_htarget_h0)))));
+        return Reference.Models.Compiled.Zab.Server.create((_18_dt__update__tmp_h7).dtor_self, (_18_dt__update__tmp_h7).dtor_listed, (_18_dt__update__tmp_h7).dtor_written, (_18_dt__update__tmp_h7).dtor_synced, (_18_dt__update__tmp_h7).dtor_mayPromise, (_18_dt__update__tmp_h7).dtor_committed, (_18_dt__update__tmp_h7).dtor_delivered, (_18_dt__update__tmp_h7).dtor_links, _19_dt__update_hrole_h3);
       } else if ((((m).is_Trunc) || ((m).is_Snap)) || ((m).is_Propose)) {
         Reference.Models.Compiled.Zab._IServer _22_dt__update__tmp_h9 = s;
         Reference.Models.Compiled.Zab._IRole _23_dt__update_hrole_h4 = Reference.Models.Compiled.Zab.Role.create_Looking();
-        return Reference.Models.Compiled.Zab.Server.create((_22_dt__update__tmp_h9).dtor_self, (_22_dt__update__tmp_h9).dtor_voters, (_22_dt__update__tmp_h9).dtor_written, (_22_dt__update__tmp_h9).dtor_synced, (_22_dt__update__tmp_h9).dtor_mayPromise, (_22_dt__update__tmp_h9).dtor_committed, (_22_dt__update__tmp_h9).dtor_delivered, (_22_dt__update__tmp_h9).dtor_links, _23_dt__update_hrole_h4);
+        return Reference.Models.Compiled.Zab.Server.create((_22_dt__update__tmp_h9).dtor_self, (_22_dt__update__tmp_h9).dtor_listed, (_22_dt__update__tmp_h9).dtor_written, (_22_dt__update__tmp_h9).dtor_synced, (_22_dt__update__tmp_h9).dtor_mayPromise, (_22_dt__update__tmp_h9).dtor_committed, (_22_dt__update__tmp_h9).dtor_delivered, (_22_dt__update__tmp_h9).dtor_links, _23_dt__update_hrole_h4);
       } else {
         return s;
       }
@@ -652,22 +704,43 @@ namespace Reference.Models.Compiled.Zab {
     {
       return ((current) < (thanCurrent)) || (((current) == (thanCurrent)) && (Reference.Models.Compiled.Zab.__default.AtMost(last, thanLast)));
     }
-    public static bool IsQuorum(BigInteger voters, Func<BigInteger, bool> counts)
-    {
-      return ((new BigInteger(2)) * (Reference.Models.Compiled.Zab.__default.Count(voters, counts))) > (voters);
+    public static Reference.Models.Compiled.Zab._IZxid LastChange(Reference.Models.Compiled.Zab._IServer s) {
+      if ((((s).dtor_written).dtor_roster).is_Roster) {
+        return ((((s).dtor_written).dtor_roster).dtor_members).dtor_at;
+      } else {
+        return Reference.Models.Compiled.Zab.__default.Zero;
+      }
     }
-    public static BigInteger Count(BigInteger below, Func<BigInteger, bool> counts)
+    public static bool AreInForce(Reference.Models.Compiled.Zab._IServer s, Reference.Models.Compiled.Zab._IMembers m, Reference.Models.Compiled.Zab._IZxid z)
+    {
+      return Reference.Models.Compiled.Zab.__default.IsTopOf(Reference.Models.Compiled.Zab.Roster.create_Roster(m, Reference.Models.Compiled.Zab.Roster.create_Hidden()), Reference.Models.Compiled.Zab.__default.UpTo(((s).dtor_written).dtor_roster, z));
+    }
+    public static bool HasQuorum(Reference.Models.Compiled.Zab._IServer s, Func<BigInteger, bool> counts)
+    {
+      return ((((s).dtor_written).dtor_roster).is_Roster) && (Reference.Models.Compiled.Zab.__default.IsQuorum((((s).dtor_written).dtor_roster).dtor_members, counts));
+    }
+    public static bool IsQuorum(Reference.Models.Compiled.Zab._IMembers m, Func<BigInteger, bool> counts)
+    {
+      return (Reference.Models.Compiled.Zab.__default.IsMajority((m).dtor_voters, counts)) && ((((m).dtor_former).Equals((m).dtor_voters)) || (Reference.Models.Compiled.Zab.__default.IsMajority((m).dtor_former, counts)));
+    }
+    public static bool IsMajority(Dafny.ISequence<BigInteger> voters, Func<BigInteger, bool> counts)
+    {
+      return ((new BigInteger(2)) * (Reference.Models.Compiled.Zab.__default.Count(voters, new BigInteger((voters).Count), counts))) > (new BigInteger((voters).Count));
+    }
+    public static BigInteger Count(Dafny.ISequence<BigInteger> voters, BigInteger below, Func<BigInteger, bool> counts)
     {
       BigInteger _0___accumulator = BigInteger.Zero;
     TAIL_CALL_START: ;
       if ((below).Sign == 0) {
         return (BigInteger.Zero) + (_0___accumulator);
       } else {
-        _0___accumulator = (((Dafny.Helpers.Id<Func<BigInteger, bool>>(counts)((below) - (BigInteger.One))) ? (BigInteger.One) : (BigInteger.Zero))) + (_0___accumulator);
-        BigInteger _in0 = (below) - (BigInteger.One);
-        Func<BigInteger, bool> _in1 = counts;
-        below = _in0;
-        counts = _in1;
+        _0___accumulator = (((Dafny.Helpers.Id<Func<BigInteger, bool>>(counts)((voters).Select((below) - (BigInteger.One)))) ? (BigInteger.One) : (BigInteger.Zero))) + (_0___accumulator);
+        Dafny.ISequence<BigInteger> _in0 = voters;
+        BigInteger _in1 = (below) - (BigInteger.One);
+        Func<BigInteger, bool> _in2 = counts;
+        voters = _in0;
+        below = _in1;
+        counts = _in2;
         goto TAIL_CALL_START;
       }
     }
@@ -702,9 +775,9 @@ namespace Reference.Models.Compiled.Zab {
       return (((((s).dtor_role).is_Follower) && ((((s).dtor_role).dtor_target).is_Some)) && (!(Reference.Models.Compiled.Zab.__default.AtMost((s).dtor_delivered, (((s).dtor_role).dtor_target).dtor_value)))) && ((((s).dtor_written).dtor_current) == (((s).dtor_written).dtor_accepted));
     }
     public static bool AllOthersAreNew(Reference.Models.Compiled.Zab._IServer s) {
-      return (((s).dtor_self) < ((s).dtor_voters)) && (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Zab._IServer, bool>>((_0_s) => Dafny.Helpers.Quantifier<BigInteger>(Dafny.Helpers.IntegerRange(BigInteger.Zero, new BigInteger(((_0_s).dtor_links).Count)), true, (((_forall_var_0) => {
+      return (((s).dtor_listed).Contains((s).dtor_self)) && (Dafny.Helpers.Id<Func<Reference.Models.Compiled.Zab._IServer, bool>>((_0_s) => Dafny.Helpers.Quantifier<BigInteger>(((_0_s).dtor_listed).UniqueElements, true, (((_forall_var_0) => {
         BigInteger _1_p = (BigInteger)_forall_var_0;
-        return !(((_1_p).Sign != -1) && ((_1_p) < (new BigInteger(((_0_s).dtor_links).Count)))) || (!(((_1_p) < ((_0_s).dtor_voters)) && ((_1_p) != ((_0_s).dtor_self))) || ((((_0_s).dtor_links).Select(_1_p)).dtor_neverAccepted));
+        return !(((_1_p).Sign != -1) && ((_1_p) < (new BigInteger(((_0_s).dtor_links).Count)))) || (!((((_0_s).dtor_listed).Contains(_1_p)) && ((_1_p) != ((_0_s).dtor_self))) || ((((_0_s).dtor_links).Select(_1_p)).dtor_neverAccepted));
       }))))(s));
     }
     public static bool SameEpochs(Reference.Models.Compiled.Zab._IDisk a, Reference.Models.Compiled.Zab._IDisk b)
@@ -735,7 +808,7 @@ namespace Reference.Models.Compiled.Zab {
       if ((((s).dtor_role).is_Leader) && ((p) < (new BigInteger((((s).dtor_role).dtor_learners).Count)))) {
         Reference.Models.Compiled.Zab._IServer _0_dt__update__tmp_h0 = s;
         Reference.Models.Compiled.Zab._IRole _1_dt__update_hrole_h0 = Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>((s).dtor_role, _pat_let40_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IRole, Reference.Models.Compiled.Zab._IRole>(_pat_let40_0, _2_dt__update__tmp_h1 => Dafny.Helpers.Let<Dafny.ISequence<Reference.Models.Compiled.Zab._ILearner>, Reference.Models.Compiled.Zab._IRole>(Dafny.Sequence<Reference.Models.Compiled.Zab._ILearner>.Update(((_pat_let_tv0).dtor_role).dtor_learners, _pat_let_tv1, _pat_let_tv2), _pat_let41_0 => Dafny.Helpers.Let<Dafny.ISequence<Reference.Models.Compiled.Zab._ILearner>, Reference.Models.Compiled.Zab._IRole>(_pat_let41_0, _3_dt__update_hlearners_h0 => Reference.Models.Compiled.Zab.Role.create_Leader((_2_dt__update__tmp_h1).dtor_phase, _3_dt__update_hlearners_h0)))));
-        return Reference.Models.Compiled.Zab.Server.create((_0_dt__update__tmp_h0).dtor_self, (_0_dt__update__tmp_h0).dtor_voters, (_0_dt__update__tmp_h0).dtor_written, (_0_dt__update__tmp_h0).dtor_synced, (_0_dt__update__tmp_h0).dtor_mayPromise, (_0_dt__update__tmp_h0).dtor_committed, (_0_dt__update__tmp_h0).dtor_delivered, (_0_dt__update__tmp_h0).dtor_links, _1_dt__update_hrole_h0);
+        return Reference.Models.Compiled.Zab.Server.create((_0_dt__update__tmp_h0).dtor_self, (_0_dt__update__tmp_h0).dtor_listed, (_0_dt__update__tmp_h0).dtor_written, (_0_dt__update__tmp_h0).dtor_synced, (_0_dt__update__tmp_h0).dtor_mayPromise, (_0_dt__update__tmp_h0).dtor_committed, (_0_dt__update__tmp_h0).dtor_delivered, (_0_dt__update__tmp_h0).dtor_links, _1_dt__update_hrole_h0);
       } else {
         return s;
       }
@@ -750,7 +823,7 @@ namespace Reference.Models.Compiled.Zab {
       var _pat_let_tv0 = use;
       Reference.Models.Compiled.Zab._IServer _0_dt__update__tmp_h0 = s;
       Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> _1_dt__update_hlinks_h0 = Dafny.Sequence<Reference.Models.Compiled.Zab._ILink>.Update((s).dtor_links, p, Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(((s).dtor_links).Select(p), _pat_let44_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._ILink, Reference.Models.Compiled.Zab._ILink>(_pat_let44_0, _2_dt__update__tmp_h1 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IUse, Reference.Models.Compiled.Zab._ILink>(_pat_let_tv0, _pat_let45_0 => Dafny.Helpers.Let<Reference.Models.Compiled.Zab._IUse, Reference.Models.Compiled.Zab._ILink>(_pat_let45_0, _3_dt__update_huse_h0 => Reference.Models.Compiled.Zab.Link.create(_3_dt__update_huse_h0, (_2_dt__update__tmp_h1).dtor_neverAccepted, (_2_dt__update__tmp_h1).dtor_hasVote))))));
-      return Reference.Models.Compiled.Zab.Server.create((_0_dt__update__tmp_h0).dtor_self, (_0_dt__update__tmp_h0).dtor_voters, (_0_dt__update__tmp_h0).dtor_written, (_0_dt__update__tmp_h0).dtor_synced, (_0_dt__update__tmp_h0).dtor_mayPromise, (_0_dt__update__tmp_h0).dtor_committed, (_0_dt__update__tmp_h0).dtor_delivered, _1_dt__update_hlinks_h0, (_0_dt__update__tmp_h0).dtor_role);
+      return Reference.Models.Compiled.Zab.Server.create((_0_dt__update__tmp_h0).dtor_self, (_0_dt__update__tmp_h0).dtor_listed, (_0_dt__update__tmp_h0).dtor_written, (_0_dt__update__tmp_h0).dtor_synced, (_0_dt__update__tmp_h0).dtor_mayPromise, (_0_dt__update__tmp_h0).dtor_committed, (_0_dt__update__tmp_h0).dtor_delivered, _1_dt__update_hlinks_h0, (_0_dt__update__tmp_h0).dtor_role);
     }
     public static Reference.Models.Compiled.Zab._IZxid Zero { get {
       return Reference.Models.Compiled.Zab.Zxid.create(BigInteger.Zero, BigInteger.Zero);
@@ -1002,11 +1075,181 @@ namespace Reference.Models.Compiled.Zab {
     }
   }
 
+  internal interface _IMembers {
+    bool is_Members { get; }
+    Reference.Models.Compiled.Zab._IZxid dtor_at { get; }
+    Dafny.ISequence<BigInteger> dtor_former { get; }
+    Dafny.ISequence<BigInteger> dtor_voters { get; }
+    _IMembers DowncastClone();
+  }
+  internal class Members : _IMembers {
+    public readonly Reference.Models.Compiled.Zab._IZxid _at;
+    public readonly Dafny.ISequence<BigInteger> _former;
+    public readonly Dafny.ISequence<BigInteger> _voters;
+    public Members(Reference.Models.Compiled.Zab._IZxid at, Dafny.ISequence<BigInteger> former, Dafny.ISequence<BigInteger> voters) {
+      this._at = at;
+      this._former = former;
+      this._voters = voters;
+    }
+    public _IMembers DowncastClone() {
+      if (this is _IMembers dt) { return dt; }
+      return new Members(_at, _former, _voters);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Members;
+      return oth != null && object.Equals(this._at, oth._at) && object.Equals(this._former, oth._former) && object.Equals(this._voters, oth._voters);
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 0;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._at));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._former));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._voters));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Members.Members";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._at);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._former);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._voters);
+      s += ")";
+      return s;
+    }
+    private static readonly Reference.Models.Compiled.Zab._IMembers theDefault = create(Reference.Models.Compiled.Zab.Zxid.Default(), Dafny.Sequence<BigInteger>.Empty, Dafny.Sequence<BigInteger>.Empty);
+    public static Reference.Models.Compiled.Zab._IMembers Default() {
+      return theDefault;
+    }
+    private static readonly Dafny.TypeDescriptor<Reference.Models.Compiled.Zab._IMembers> _TYPE = new Dafny.TypeDescriptor<Reference.Models.Compiled.Zab._IMembers>(Reference.Models.Compiled.Zab.Members.Default());
+    public static Dafny.TypeDescriptor<Reference.Models.Compiled.Zab._IMembers> _TypeDescriptor() {
+      return _TYPE;
+    }
+    public static _IMembers create(Reference.Models.Compiled.Zab._IZxid at, Dafny.ISequence<BigInteger> former, Dafny.ISequence<BigInteger> voters) {
+      return new Members(at, former, voters);
+    }
+    public static _IMembers create_Members(Reference.Models.Compiled.Zab._IZxid at, Dafny.ISequence<BigInteger> former, Dafny.ISequence<BigInteger> voters) {
+      return create(at, former, voters);
+    }
+    public bool is_Members { get { return true; } }
+    public Reference.Models.Compiled.Zab._IZxid dtor_at {
+      get {
+        return this._at;
+      }
+    }
+    public Dafny.ISequence<BigInteger> dtor_former {
+      get {
+        return this._former;
+      }
+    }
+    public Dafny.ISequence<BigInteger> dtor_voters {
+      get {
+        return this._voters;
+      }
+    }
+  }
+
+  internal interface _IRoster {
+    bool is_Hidden { get; }
+    bool is_Roster { get; }
+    Reference.Models.Compiled.Zab._IMembers dtor_members { get; }
+    Reference.Models.Compiled.Zab._IRoster dtor_earlier { get; }
+    _IRoster DowncastClone();
+  }
+  internal abstract class Roster : _IRoster {
+    public Roster() {
+    }
+    private static readonly Reference.Models.Compiled.Zab._IRoster theDefault = create_Hidden();
+    public static Reference.Models.Compiled.Zab._IRoster Default() {
+      return theDefault;
+    }
+    private static readonly Dafny.TypeDescriptor<Reference.Models.Compiled.Zab._IRoster> _TYPE = new Dafny.TypeDescriptor<Reference.Models.Compiled.Zab._IRoster>(Reference.Models.Compiled.Zab.Roster.Default());
+    public static Dafny.TypeDescriptor<Reference.Models.Compiled.Zab._IRoster> _TypeDescriptor() {
+      return _TYPE;
+    }
+    public static _IRoster create_Hidden() {
+      return new Roster_Hidden();
+    }
+    public static _IRoster create_Roster(Reference.Models.Compiled.Zab._IMembers members, Reference.Models.Compiled.Zab._IRoster earlier) {
+      return new Roster_Roster(members, earlier);
+    }
+    public bool is_Hidden { get { return this is Roster_Hidden; } }
+    public bool is_Roster { get { return this is Roster_Roster; } }
+    public Reference.Models.Compiled.Zab._IMembers dtor_members {
+      get {
+        var d = this;
+        return ((Roster_Roster)d)._members;
+      }
+    }
+    public Reference.Models.Compiled.Zab._IRoster dtor_earlier {
+      get {
+        var d = this;
+        return ((Roster_Roster)d)._earlier;
+      }
+    }
+    public abstract _IRoster DowncastClone();
+  }
+  internal class Roster_Hidden : Roster {
+    public Roster_Hidden() : base() {
+    }
+    public override _IRoster DowncastClone() {
+      if (this is _IRoster dt) { return dt; }
+      return new Roster_Hidden();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Roster_Hidden;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 0;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Roster.Hidden";
+      return s;
+    }
+  }
+  internal class Roster_Roster : Roster {
+    public readonly Reference.Models.Compiled.Zab._IMembers _members;
+    public readonly Reference.Models.Compiled.Zab._IRoster _earlier;
+    public Roster_Roster(Reference.Models.Compiled.Zab._IMembers members, Reference.Models.Compiled.Zab._IRoster earlier) : base() {
+      this._members = members;
+      this._earlier = earlier;
+    }
+    public override _IRoster DowncastClone() {
+      if (this is _IRoster dt) { return dt; }
+      return new Roster_Roster(_members, _earlier);
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Roster_Roster;
+      return oth != null && object.Equals(this._members, oth._members) && object.Equals(this._earlier, oth._earlier);
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 1;
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._members));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._earlier));
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Roster.Roster";
+      s += "(";
+      s += Dafny.Helpers.ToString(this._members);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._earlier);
+      s += ")";
+      return s;
+    }
+  }
+
   internal interface _IDisk {
     bool is_Disk { get; }
     BigInteger dtor_accepted { get; }
     BigInteger dtor_current { get; }
     Reference.Models.Compiled.Zab._IHistory dtor_history { get; }
+    Reference.Models.Compiled.Zab._IRoster dtor_roster { get; }
     bool dtor_votes { get; }
     _IDisk DowncastClone();
   }
@@ -1014,20 +1257,22 @@ namespace Reference.Models.Compiled.Zab {
     public readonly BigInteger _accepted;
     public readonly BigInteger _current;
     public readonly Reference.Models.Compiled.Zab._IHistory _history;
+    public readonly Reference.Models.Compiled.Zab._IRoster _roster;
     public readonly bool _votes;
-    public Disk(BigInteger accepted, BigInteger current, Reference.Models.Compiled.Zab._IHistory history, bool votes) {
+    public Disk(BigInteger accepted, BigInteger current, Reference.Models.Compiled.Zab._IHistory history, Reference.Models.Compiled.Zab._IRoster roster, bool votes) {
       this._accepted = accepted;
       this._current = current;
       this._history = history;
+      this._roster = roster;
       this._votes = votes;
     }
     public _IDisk DowncastClone() {
       if (this is _IDisk dt) { return dt; }
-      return new Disk(_accepted, _current, _history, _votes);
+      return new Disk(_accepted, _current, _history, _roster, _votes);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Zab.Disk;
-      return oth != null && this._accepted == oth._accepted && this._current == oth._current && object.Equals(this._history, oth._history) && this._votes == oth._votes;
+      return oth != null && this._accepted == oth._accepted && this._current == oth._current && object.Equals(this._history, oth._history) && object.Equals(this._roster, oth._roster) && this._votes == oth._votes;
     }
     public override int GetHashCode() {
       ulong hash = 5381;
@@ -1035,6 +1280,7 @@ namespace Reference.Models.Compiled.Zab {
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._accepted));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._current));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._history));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._roster));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._votes));
       return (int) hash;
     }
@@ -1047,11 +1293,13 @@ namespace Reference.Models.Compiled.Zab {
       s += ", ";
       s += Dafny.Helpers.ToString(this._history);
       s += ", ";
+      s += Dafny.Helpers.ToString(this._roster);
+      s += ", ";
       s += Dafny.Helpers.ToString(this._votes);
       s += ")";
       return s;
     }
-    private static readonly Reference.Models.Compiled.Zab._IDisk theDefault = create(BigInteger.Zero, BigInteger.Zero, Reference.Models.Compiled.Zab.History.Default(), false);
+    private static readonly Reference.Models.Compiled.Zab._IDisk theDefault = create(BigInteger.Zero, BigInteger.Zero, Reference.Models.Compiled.Zab.History.Default(), Reference.Models.Compiled.Zab.Roster.Default(), false);
     public static Reference.Models.Compiled.Zab._IDisk Default() {
       return theDefault;
     }
@@ -1059,11 +1307,11 @@ namespace Reference.Models.Compiled.Zab {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Zab._IDisk> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IDisk create(BigInteger accepted, BigInteger current, Reference.Models.Compiled.Zab._IHistory history, bool votes) {
-      return new Disk(accepted, current, history, votes);
+    public static _IDisk create(BigInteger accepted, BigInteger current, Reference.Models.Compiled.Zab._IHistory history, Reference.Models.Compiled.Zab._IRoster roster, bool votes) {
+      return new Disk(accepted, current, history, roster, votes);
     }
-    public static _IDisk create_Disk(BigInteger accepted, BigInteger current, Reference.Models.Compiled.Zab._IHistory history, bool votes) {
-      return create(accepted, current, history, votes);
+    public static _IDisk create_Disk(BigInteger accepted, BigInteger current, Reference.Models.Compiled.Zab._IHistory history, Reference.Models.Compiled.Zab._IRoster roster, bool votes) {
+      return create(accepted, current, history, roster, votes);
     }
     public bool is_Disk { get { return true; } }
     public BigInteger dtor_accepted {
@@ -1079,6 +1327,11 @@ namespace Reference.Models.Compiled.Zab {
     public Reference.Models.Compiled.Zab._IHistory dtor_history {
       get {
         return this._history;
+      }
+    }
+    public Reference.Models.Compiled.Zab._IRoster dtor_roster {
+      get {
+        return this._roster;
       }
     }
     public bool dtor_votes {
@@ -1097,6 +1350,8 @@ namespace Reference.Models.Compiled.Zab {
     bool is_InstallSnapshot { get; }
     BigInteger dtor_epoch { get; }
     Reference.Models.Compiled.Zab._IZxid dtor_zxid { get; }
+    Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IMembers> dtor_change { get; }
+    Reference.Models.Compiled.Zab._IMembers dtor_members { get; }
     _IWrite DowncastClone();
   }
   internal abstract class Write : _IWrite {
@@ -1119,14 +1374,14 @@ namespace Reference.Models.Compiled.Zab {
     public static _IWrite create_GainVote() {
       return new Write_GainVote();
     }
-    public static _IWrite create_Append(Reference.Models.Compiled.Zab._IZxid zxid) {
-      return new Write_Append(zxid);
+    public static _IWrite create_Append(Reference.Models.Compiled.Zab._IZxid zxid, Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IMembers> change) {
+      return new Write_Append(zxid, change);
     }
     public static _IWrite create_Truncate(Reference.Models.Compiled.Zab._IZxid zxid) {
       return new Write_Truncate(zxid);
     }
-    public static _IWrite create_InstallSnapshot(Reference.Models.Compiled.Zab._IZxid zxid) {
-      return new Write_InstallSnapshot(zxid);
+    public static _IWrite create_InstallSnapshot(Reference.Models.Compiled.Zab._IZxid zxid, Reference.Models.Compiled.Zab._IMembers members) {
+      return new Write_InstallSnapshot(zxid, members);
     }
     public bool is_AcceptEpoch { get { return this is Write_AcceptEpoch; } }
     public bool is_EnterEpoch { get { return this is Write_EnterEpoch; } }
@@ -1147,6 +1402,18 @@ namespace Reference.Models.Compiled.Zab {
         if (d is Write_Append) { return ((Write_Append)d)._zxid; }
         if (d is Write_Truncate) { return ((Write_Truncate)d)._zxid; }
         return ((Write_InstallSnapshot)d)._zxid;
+      }
+    }
+    public Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IMembers> dtor_change {
+      get {
+        var d = this;
+        return ((Write_Append)d)._change;
+      }
+    }
+    public Reference.Models.Compiled.Zab._IMembers dtor_members {
+      get {
+        var d = this;
+        return ((Write_InstallSnapshot)d)._members;
       }
     }
     public abstract _IWrite DowncastClone();
@@ -1228,27 +1495,32 @@ namespace Reference.Models.Compiled.Zab {
   }
   internal class Write_Append : Write {
     public readonly Reference.Models.Compiled.Zab._IZxid _zxid;
-    public Write_Append(Reference.Models.Compiled.Zab._IZxid zxid) : base() {
+    public readonly Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IMembers> _change;
+    public Write_Append(Reference.Models.Compiled.Zab._IZxid zxid, Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IMembers> change) : base() {
       this._zxid = zxid;
+      this._change = change;
     }
     public override _IWrite DowncastClone() {
       if (this is _IWrite dt) { return dt; }
-      return new Write_Append(_zxid);
+      return new Write_Append(_zxid, _change);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Zab.Write_Append;
-      return oth != null && object.Equals(this._zxid, oth._zxid);
+      return oth != null && object.Equals(this._zxid, oth._zxid) && object.Equals(this._change, oth._change);
     }
     public override int GetHashCode() {
       ulong hash = 5381;
       hash = ((hash << 5) + hash) + 3;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._zxid));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._change));
       return (int) hash;
     }
     public override string ToString() {
       string s = "Zab.Write.Append";
       s += "(";
       s += Dafny.Helpers.ToString(this._zxid);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._change);
       s += ")";
       return s;
     }
@@ -1282,27 +1554,32 @@ namespace Reference.Models.Compiled.Zab {
   }
   internal class Write_InstallSnapshot : Write {
     public readonly Reference.Models.Compiled.Zab._IZxid _zxid;
-    public Write_InstallSnapshot(Reference.Models.Compiled.Zab._IZxid zxid) : base() {
+    public readonly Reference.Models.Compiled.Zab._IMembers _members;
+    public Write_InstallSnapshot(Reference.Models.Compiled.Zab._IZxid zxid, Reference.Models.Compiled.Zab._IMembers members) : base() {
       this._zxid = zxid;
+      this._members = members;
     }
     public override _IWrite DowncastClone() {
       if (this is _IWrite dt) { return dt; }
-      return new Write_InstallSnapshot(_zxid);
+      return new Write_InstallSnapshot(_zxid, _members);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Zab.Write_InstallSnapshot;
-      return oth != null && object.Equals(this._zxid, oth._zxid);
+      return oth != null && object.Equals(this._zxid, oth._zxid) && object.Equals(this._members, oth._members);
     }
     public override int GetHashCode() {
       ulong hash = 5381;
       hash = ((hash << 5) + hash) + 5;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._zxid));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._members));
       return (int) hash;
     }
     public override string ToString() {
       string s = "Zab.Write.InstallSnapshot";
       s += "(";
       s += Dafny.Helpers.ToString(this._zxid);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._members);
       s += ")";
       return s;
     }
@@ -1325,6 +1602,8 @@ namespace Reference.Models.Compiled.Zab {
     BigInteger dtor_current { get; }
     Reference.Models.Compiled.Zab._IHistory dtor_history { get; }
     Reference.Models.Compiled.Zab._IZxid dtor_zxid { get; }
+    Reference.Models.Compiled.Zab._IMembers dtor_members { get; }
+    Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IMembers> dtor_change { get; }
     _IMessage DowncastClone();
   }
   internal abstract class Message : _IMessage {
@@ -1353,8 +1632,8 @@ namespace Reference.Models.Compiled.Zab {
     public static _IMessage create_Trunc(Reference.Models.Compiled.Zab._IZxid zxid) {
       return new Message_Trunc(zxid);
     }
-    public static _IMessage create_Snap(Reference.Models.Compiled.Zab._IZxid zxid) {
-      return new Message_Snap(zxid);
+    public static _IMessage create_Snap(Reference.Models.Compiled.Zab._IZxid zxid, Reference.Models.Compiled.Zab._IMembers members) {
+      return new Message_Snap(zxid, members);
     }
     public static _IMessage create_NewLeader(Reference.Models.Compiled.Zab._IZxid zxid) {
       return new Message_NewLeader(zxid);
@@ -1362,8 +1641,8 @@ namespace Reference.Models.Compiled.Zab {
     public static _IMessage create_AckNewLeader(Reference.Models.Compiled.Zab._IZxid zxid) {
       return new Message_AckNewLeader(zxid);
     }
-    public static _IMessage create_Propose(Reference.Models.Compiled.Zab._IZxid zxid) {
-      return new Message_Propose(zxid);
+    public static _IMessage create_Propose(Reference.Models.Compiled.Zab._IZxid zxid, Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IMembers> change) {
+      return new Message_Propose(zxid, change);
     }
     public static _IMessage create_Ack(Reference.Models.Compiled.Zab._IZxid zxid) {
       return new Message_Ack(zxid);
@@ -1416,6 +1695,18 @@ namespace Reference.Models.Compiled.Zab {
         if (d is Message_Propose) { return ((Message_Propose)d)._zxid; }
         if (d is Message_Ack) { return ((Message_Ack)d)._zxid; }
         return ((Message_Commit)d)._zxid;
+      }
+    }
+    public Reference.Models.Compiled.Zab._IMembers dtor_members {
+      get {
+        var d = this;
+        return ((Message_Snap)d)._members;
+      }
+    }
+    public Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IMembers> dtor_change {
+      get {
+        var d = this;
+        return ((Message_Propose)d)._change;
       }
     }
     public abstract _IMessage DowncastClone();
@@ -1555,27 +1846,32 @@ namespace Reference.Models.Compiled.Zab {
   }
   internal class Message_Snap : Message {
     public readonly Reference.Models.Compiled.Zab._IZxid _zxid;
-    public Message_Snap(Reference.Models.Compiled.Zab._IZxid zxid) : base() {
+    public readonly Reference.Models.Compiled.Zab._IMembers _members;
+    public Message_Snap(Reference.Models.Compiled.Zab._IZxid zxid, Reference.Models.Compiled.Zab._IMembers members) : base() {
       this._zxid = zxid;
+      this._members = members;
     }
     public override _IMessage DowncastClone() {
       if (this is _IMessage dt) { return dt; }
-      return new Message_Snap(_zxid);
+      return new Message_Snap(_zxid, _members);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Zab.Message_Snap;
-      return oth != null && object.Equals(this._zxid, oth._zxid);
+      return oth != null && object.Equals(this._zxid, oth._zxid) && object.Equals(this._members, oth._members);
     }
     public override int GetHashCode() {
       ulong hash = 5381;
       hash = ((hash << 5) + hash) + 5;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._zxid));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._members));
       return (int) hash;
     }
     public override string ToString() {
       string s = "Zab.Message.Snap";
       s += "(";
       s += Dafny.Helpers.ToString(this._zxid);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._members);
       s += ")";
       return s;
     }
@@ -1636,27 +1932,32 @@ namespace Reference.Models.Compiled.Zab {
   }
   internal class Message_Propose : Message {
     public readonly Reference.Models.Compiled.Zab._IZxid _zxid;
-    public Message_Propose(Reference.Models.Compiled.Zab._IZxid zxid) : base() {
+    public readonly Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IMembers> _change;
+    public Message_Propose(Reference.Models.Compiled.Zab._IZxid zxid, Reference.Models.Compiled.Zab._IOption<Reference.Models.Compiled.Zab._IMembers> change) : base() {
       this._zxid = zxid;
+      this._change = change;
     }
     public override _IMessage DowncastClone() {
       if (this is _IMessage dt) { return dt; }
-      return new Message_Propose(_zxid);
+      return new Message_Propose(_zxid, _change);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Zab.Message_Propose;
-      return oth != null && object.Equals(this._zxid, oth._zxid);
+      return oth != null && object.Equals(this._zxid, oth._zxid) && object.Equals(this._change, oth._change);
     }
     public override int GetHashCode() {
       ulong hash = 5381;
       hash = ((hash << 5) + hash) + 8;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._zxid));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._change));
       return (int) hash;
     }
     public override string ToString() {
       string s = "Zab.Message.Propose";
       s += "(";
       s += Dafny.Helpers.ToString(this._zxid);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._change);
       s += ")";
       return s;
     }
@@ -2407,7 +2708,7 @@ namespace Reference.Models.Compiled.Zab {
   internal interface _IServer {
     bool is_Server { get; }
     BigInteger dtor_self { get; }
-    BigInteger dtor_voters { get; }
+    Dafny.ISequence<BigInteger> dtor_listed { get; }
     Reference.Models.Compiled.Zab._IDisk dtor_written { get; }
     Reference.Models.Compiled.Zab._IDisk dtor_synced { get; }
     bool dtor_mayPromise { get; }
@@ -2419,7 +2720,7 @@ namespace Reference.Models.Compiled.Zab {
   }
   internal class Server : _IServer {
     public readonly BigInteger _self;
-    public readonly BigInteger _voters;
+    public readonly Dafny.ISequence<BigInteger> _listed;
     public readonly Reference.Models.Compiled.Zab._IDisk _written;
     public readonly Reference.Models.Compiled.Zab._IDisk _synced;
     public readonly bool _mayPromise;
@@ -2427,9 +2728,9 @@ namespace Reference.Models.Compiled.Zab {
     public readonly Reference.Models.Compiled.Zab._IZxid _delivered;
     public readonly Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> _links;
     public readonly Reference.Models.Compiled.Zab._IRole _role;
-    public Server(BigInteger self, BigInteger voters, Reference.Models.Compiled.Zab._IDisk written, Reference.Models.Compiled.Zab._IDisk synced, bool mayPromise, Reference.Models.Compiled.Zab._IZxid committed, Reference.Models.Compiled.Zab._IZxid delivered, Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> links, Reference.Models.Compiled.Zab._IRole role) {
+    public Server(BigInteger self, Dafny.ISequence<BigInteger> listed, Reference.Models.Compiled.Zab._IDisk written, Reference.Models.Compiled.Zab._IDisk synced, bool mayPromise, Reference.Models.Compiled.Zab._IZxid committed, Reference.Models.Compiled.Zab._IZxid delivered, Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> links, Reference.Models.Compiled.Zab._IRole role) {
       this._self = self;
-      this._voters = voters;
+      this._listed = listed;
       this._written = written;
       this._synced = synced;
       this._mayPromise = mayPromise;
@@ -2440,17 +2741,17 @@ namespace Reference.Models.Compiled.Zab {
     }
     public _IServer DowncastClone() {
       if (this is _IServer dt) { return dt; }
-      return new Server(_self, _voters, _written, _synced, _mayPromise, _committed, _delivered, _links, _role);
+      return new Server(_self, _listed, _written, _synced, _mayPromise, _committed, _delivered, _links, _role);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Zab.Server;
-      return oth != null && this._self == oth._self && this._voters == oth._voters && object.Equals(this._written, oth._written) && object.Equals(this._synced, oth._synced) && this._mayPromise == oth._mayPromise && object.Equals(this._committed, oth._committed) && object.Equals(this._delivered, oth._delivered) && object.Equals(this._links, oth._links) && object.Equals(this._role, oth._role);
+      return oth != null && this._self == oth._self && object.Equals(this._listed, oth._listed) && object.Equals(this._written, oth._written) && object.Equals(this._synced, oth._synced) && this._mayPromise == oth._mayPromise && object.Equals(this._committed, oth._committed) && object.Equals(this._delivered, oth._delivered) && object.Equals(this._links, oth._links) && object.Equals(this._role, oth._role);
     }
     public override int GetHashCode() {
       ulong hash = 5381;
       hash = ((hash << 5) + hash) + 0;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._self));
-      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._voters));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._listed));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._written));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._synced));
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._mayPromise));
@@ -2465,7 +2766,7 @@ namespace Reference.Models.Compiled.Zab {
       s += "(";
       s += Dafny.Helpers.ToString(this._self);
       s += ", ";
-      s += Dafny.Helpers.ToString(this._voters);
+      s += Dafny.Helpers.ToString(this._listed);
       s += ", ";
       s += Dafny.Helpers.ToString(this._written);
       s += ", ";
@@ -2483,7 +2784,7 @@ namespace Reference.Models.Compiled.Zab {
       s += ")";
       return s;
     }
-    private static readonly Reference.Models.Compiled.Zab._IServer theDefault = create(BigInteger.Zero, BigInteger.Zero, Reference.Models.Compiled.Zab.Disk.Default(), Reference.Models.Compiled.Zab.Disk.Default(), false, Reference.Models.Compiled.Zab.Zxid.Default(), Reference.Models.Compiled.Zab.Zxid.Default(), Dafny.Sequence<Reference.Models.Compiled.Zab._ILink>.Empty, Reference.Models.Compiled.Zab.Role.Default());
+    private static readonly Reference.Models.Compiled.Zab._IServer theDefault = create(BigInteger.Zero, Dafny.Sequence<BigInteger>.Empty, Reference.Models.Compiled.Zab.Disk.Default(), Reference.Models.Compiled.Zab.Disk.Default(), false, Reference.Models.Compiled.Zab.Zxid.Default(), Reference.Models.Compiled.Zab.Zxid.Default(), Dafny.Sequence<Reference.Models.Compiled.Zab._ILink>.Empty, Reference.Models.Compiled.Zab.Role.Default());
     public static Reference.Models.Compiled.Zab._IServer Default() {
       return theDefault;
     }
@@ -2491,11 +2792,11 @@ namespace Reference.Models.Compiled.Zab {
     public static Dafny.TypeDescriptor<Reference.Models.Compiled.Zab._IServer> _TypeDescriptor() {
       return _TYPE;
     }
-    public static _IServer create(BigInteger self, BigInteger voters, Reference.Models.Compiled.Zab._IDisk written, Reference.Models.Compiled.Zab._IDisk synced, bool mayPromise, Reference.Models.Compiled.Zab._IZxid committed, Reference.Models.Compiled.Zab._IZxid delivered, Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> links, Reference.Models.Compiled.Zab._IRole role) {
-      return new Server(self, voters, written, synced, mayPromise, committed, delivered, links, role);
+    public static _IServer create(BigInteger self, Dafny.ISequence<BigInteger> listed, Reference.Models.Compiled.Zab._IDisk written, Reference.Models.Compiled.Zab._IDisk synced, bool mayPromise, Reference.Models.Compiled.Zab._IZxid committed, Reference.Models.Compiled.Zab._IZxid delivered, Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> links, Reference.Models.Compiled.Zab._IRole role) {
+      return new Server(self, listed, written, synced, mayPromise, committed, delivered, links, role);
     }
-    public static _IServer create_Server(BigInteger self, BigInteger voters, Reference.Models.Compiled.Zab._IDisk written, Reference.Models.Compiled.Zab._IDisk synced, bool mayPromise, Reference.Models.Compiled.Zab._IZxid committed, Reference.Models.Compiled.Zab._IZxid delivered, Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> links, Reference.Models.Compiled.Zab._IRole role) {
-      return create(self, voters, written, synced, mayPromise, committed, delivered, links, role);
+    public static _IServer create_Server(BigInteger self, Dafny.ISequence<BigInteger> listed, Reference.Models.Compiled.Zab._IDisk written, Reference.Models.Compiled.Zab._IDisk synced, bool mayPromise, Reference.Models.Compiled.Zab._IZxid committed, Reference.Models.Compiled.Zab._IZxid delivered, Dafny.ISequence<Reference.Models.Compiled.Zab._ILink> links, Reference.Models.Compiled.Zab._IRole role) {
+      return create(self, listed, written, synced, mayPromise, committed, delivered, links, role);
     }
     public bool is_Server { get { return true; } }
     public BigInteger dtor_self {
@@ -2503,9 +2804,9 @@ namespace Reference.Models.Compiled.Zab {
         return this._self;
       }
     }
-    public BigInteger dtor_voters {
+    public Dafny.ISequence<BigInteger> dtor_listed {
       get {
-        return this._voters;
+        return this._listed;
       }
     }
     public Reference.Models.Compiled.Zab._IDisk dtor_written {
@@ -2562,6 +2863,7 @@ namespace Reference.Models.Compiled.Zab {
     Reference.Models.Compiled.Zab._IMessage dtor_message { get; }
     Reference.Models.Compiled.Zab._IWrite dtor_write { get; }
     Reference.Models.Compiled.Zab._IZxid dtor_zxid { get; }
+    Reference.Models.Compiled.Zab._IMembers dtor_members { get; }
     Reference.Models.Compiled.Zab._IServer dtor_state { get; }
     _IEvent DowncastClone();
   }
@@ -2600,8 +2902,8 @@ namespace Reference.Models.Compiled.Zab {
     public static _IEvent create_Restore(Reference.Models.Compiled.Zab._IZxid zxid) {
       return new Event_Restore(zxid);
     }
-    public static _IEvent create_TakeSnapshot(Reference.Models.Compiled.Zab._IZxid zxid) {
-      return new Event_TakeSnapshot(zxid);
+    public static _IEvent create_TakeSnapshot(Reference.Models.Compiled.Zab._IZxid zxid, Reference.Models.Compiled.Zab._IMembers members) {
+      return new Event_TakeSnapshot(zxid, members);
     }
     public static _IEvent create_Stand() {
       return new Event_Stand();
@@ -2654,6 +2956,12 @@ namespace Reference.Models.Compiled.Zab {
         if (d is Event_Restore) { return ((Event_Restore)d)._zxid; }
         if (d is Event_TakeSnapshot) { return ((Event_TakeSnapshot)d)._zxid; }
         return ((Event_Decide)d)._zxid;
+      }
+    }
+    public Reference.Models.Compiled.Zab._IMembers dtor_members {
+      get {
+        var d = this;
+        return ((Event_TakeSnapshot)d)._members;
       }
     }
     public Reference.Models.Compiled.Zab._IServer dtor_state {
@@ -2892,27 +3200,32 @@ namespace Reference.Models.Compiled.Zab {
   }
   internal class Event_TakeSnapshot : Event {
     public readonly Reference.Models.Compiled.Zab._IZxid _zxid;
-    public Event_TakeSnapshot(Reference.Models.Compiled.Zab._IZxid zxid) : base() {
+    public readonly Reference.Models.Compiled.Zab._IMembers _members;
+    public Event_TakeSnapshot(Reference.Models.Compiled.Zab._IZxid zxid, Reference.Models.Compiled.Zab._IMembers members) : base() {
       this._zxid = zxid;
+      this._members = members;
     }
     public override _IEvent DowncastClone() {
       if (this is _IEvent dt) { return dt; }
-      return new Event_TakeSnapshot(_zxid);
+      return new Event_TakeSnapshot(_zxid, _members);
     }
     public override bool Equals(object other) {
       var oth = other as Reference.Models.Compiled.Zab.Event_TakeSnapshot;
-      return oth != null && object.Equals(this._zxid, oth._zxid);
+      return oth != null && object.Equals(this._zxid, oth._zxid) && object.Equals(this._members, oth._members);
     }
     public override int GetHashCode() {
       ulong hash = 5381;
       hash = ((hash << 5) + hash) + 8;
       hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._zxid));
+      hash = ((hash << 5) + hash) + ((ulong)Dafny.Helpers.GetHashCode(this._members));
       return (int) hash;
     }
     public override string ToString() {
       string s = "Zab.Event.TakeSnapshot";
       s += "(";
       s += Dafny.Helpers.ToString(this._zxid);
+      s += ", ";
+      s += Dafny.Helpers.ToString(this._members);
       s += ")";
       return s;
     }
@@ -3038,6 +3351,13 @@ namespace Reference.Models.Compiled.Zab {
     bool is_RemembersLinks { get; }
     bool is_FollowsWhatCame { get; }
     bool is_CountsWhatCame { get; }
+    bool is_CommitsLastChange { get; }
+    bool is_ChangesFromVoters { get; }
+    bool is_ChangesOneAtATime { get; }
+    bool is_SnapshotsMembers { get; }
+    bool is_SendsMembers { get; }
+    bool is_SendsChange { get; }
+    bool is_RemembersMembers { get; }
     _IGuard DowncastClone();
   }
   internal abstract class Guard : _IGuard {
@@ -3183,6 +3503,27 @@ namespace Reference.Models.Compiled.Zab {
     public static _IGuard create_CountsWhatCame() {
       return new Guard_CountsWhatCame();
     }
+    public static _IGuard create_CommitsLastChange() {
+      return new Guard_CommitsLastChange();
+    }
+    public static _IGuard create_ChangesFromVoters() {
+      return new Guard_ChangesFromVoters();
+    }
+    public static _IGuard create_ChangesOneAtATime() {
+      return new Guard_ChangesOneAtATime();
+    }
+    public static _IGuard create_SnapshotsMembers() {
+      return new Guard_SnapshotsMembers();
+    }
+    public static _IGuard create_SendsMembers() {
+      return new Guard_SendsMembers();
+    }
+    public static _IGuard create_SendsChange() {
+      return new Guard_SendsChange();
+    }
+    public static _IGuard create_RemembersMembers() {
+      return new Guard_RemembersMembers();
+    }
     public bool is_Allowed { get { return this is Guard_Allowed; } }
     public bool is_StandsOnce { get { return this is Guard_StandsOnce; } }
     public bool is_StandsOnDisk { get { return this is Guard_StandsOnDisk; } }
@@ -3227,6 +3568,13 @@ namespace Reference.Models.Compiled.Zab {
     public bool is_RemembersLinks { get { return this is Guard_RemembersLinks; } }
     public bool is_FollowsWhatCame { get { return this is Guard_FollowsWhatCame; } }
     public bool is_CountsWhatCame { get { return this is Guard_CountsWhatCame; } }
+    public bool is_CommitsLastChange { get { return this is Guard_CommitsLastChange; } }
+    public bool is_ChangesFromVoters { get { return this is Guard_ChangesFromVoters; } }
+    public bool is_ChangesOneAtATime { get { return this is Guard_ChangesOneAtATime; } }
+    public bool is_SnapshotsMembers { get { return this is Guard_SnapshotsMembers; } }
+    public bool is_SendsMembers { get { return this is Guard_SendsMembers; } }
+    public bool is_SendsChange { get { return this is Guard_SendsChange; } }
+    public bool is_RemembersMembers { get { return this is Guard_RemembersMembers; } }
     public static System.Collections.Generic.IEnumerable<_IGuard> AllSingletonConstructors {
       get {
         yield return Guard.create_Allowed();
@@ -3273,6 +3621,13 @@ namespace Reference.Models.Compiled.Zab {
         yield return Guard.create_RemembersLinks();
         yield return Guard.create_FollowsWhatCame();
         yield return Guard.create_CountsWhatCame();
+        yield return Guard.create_CommitsLastChange();
+        yield return Guard.create_ChangesFromVoters();
+        yield return Guard.create_ChangesOneAtATime();
+        yield return Guard.create_SnapshotsMembers();
+        yield return Guard.create_SendsMembers();
+        yield return Guard.create_SendsChange();
+        yield return Guard.create_RemembersMembers();
       }
     }
     public abstract _IGuard DowncastClone();
@@ -4198,6 +4553,153 @@ namespace Reference.Models.Compiled.Zab {
     }
     public override string ToString() {
       string s = "Zab.Guard.CountsWhatCame";
+      return s;
+    }
+  }
+  internal class Guard_CommitsLastChange : Guard {
+    public Guard_CommitsLastChange() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_CommitsLastChange();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_CommitsLastChange;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 44;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.CommitsLastChange";
+      return s;
+    }
+  }
+  internal class Guard_ChangesFromVoters : Guard {
+    public Guard_ChangesFromVoters() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_ChangesFromVoters();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_ChangesFromVoters;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 45;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.ChangesFromVoters";
+      return s;
+    }
+  }
+  internal class Guard_ChangesOneAtATime : Guard {
+    public Guard_ChangesOneAtATime() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_ChangesOneAtATime();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_ChangesOneAtATime;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 46;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.ChangesOneAtATime";
+      return s;
+    }
+  }
+  internal class Guard_SnapshotsMembers : Guard {
+    public Guard_SnapshotsMembers() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_SnapshotsMembers();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_SnapshotsMembers;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 47;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.SnapshotsMembers";
+      return s;
+    }
+  }
+  internal class Guard_SendsMembers : Guard {
+    public Guard_SendsMembers() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_SendsMembers();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_SendsMembers;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 48;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.SendsMembers";
+      return s;
+    }
+  }
+  internal class Guard_SendsChange : Guard {
+    public Guard_SendsChange() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_SendsChange();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_SendsChange;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 49;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.SendsChange";
+      return s;
+    }
+  }
+  internal class Guard_RemembersMembers : Guard {
+    public Guard_RemembersMembers() : base() {
+    }
+    public override _IGuard DowncastClone() {
+      if (this is _IGuard dt) { return dt; }
+      return new Guard_RemembersMembers();
+    }
+    public override bool Equals(object other) {
+      var oth = other as Reference.Models.Compiled.Zab.Guard_RemembersMembers;
+      return oth != null;
+    }
+    public override int GetHashCode() {
+      ulong hash = 5381;
+      hash = ((hash << 5) + hash) + 50;
+      return (int) hash;
+    }
+    public override string ToString() {
+      string s = "Zab.Guard.RemembersMembers";
       return s;
     }
   }
