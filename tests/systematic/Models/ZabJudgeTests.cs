@@ -6,6 +6,7 @@ using Reference.Worlds.Breaking;
 using Reference.Worlds.Ensembles;
 using Reference.Worlds.Zoo;
 using Reference.Zab;
+using static Reference.Systematic.Zab.Given;
 
 namespace Reference.Systematic.Models;
 
@@ -13,6 +14,11 @@ namespace Reference.Systematic.Models;
 public class ZabJudgeTests
 {
     private static readonly PeerSettings First = new(new(1), [new(1), new(2), new(3)]);
+    private static readonly PeerSettings Third = First with { Self = Three, AllowsChanges = true };
+    private static readonly NodeId Stranger = new(70);
+
+    private static readonly Configuration Joint =
+        new([Three, Stranger]) { Former = First.Members, IsJoint = true, At = Z(1, 1) };
 
     [Theory]
     [InlineData("B3", "FollowsWhatCame", "ZAB-SYNC-5"), InlineData("G2", "EarnsVote", "ZAB-VOTE-4")]
@@ -79,6 +85,55 @@ public class ZabJudgeTests
         Assert.Equal(log.Last, step.State.Delivered);
         Assert.Equal(guard, new ZabJudge(First).Refuses(state, new CommitRecalled(Zxid.Of(epoch, 2)), step)?.Guard);
     }
+
+    [Fact, Trait("Rule", "ZAB-RECONF-4")]
+    public void A_change_that_leaves_out_the_former_voters_is_refused() =>
+        Assert.Equal("ChangesFromVoters",
+            GuardAgainst(Established(Server(3)), Writing(Joint with { IsJoint = false })));
+
+    [Fact, Trait("Rule", "ZAB-RECONF-3")]
+    public void A_change_is_completed_only_with_both_majorities_even_if_the_settings_lack_a_voter()
+    {
+        var (peer, input) = (new Peer(Third), Stranger.Sends(new Ack(Joint.At)));
+        var completion = Writing(Joint with { IsJoint = false, At = Z(1, 2) });
+        var state = peer.After(Changing(), One.Sends(new Ack(Joint.At)), new Connected(Stranger),
+            Stranger.Sends(new CEpoch(0)), Stranger.Sends(new AckEpoch(true, 0, Zxid.Zero, [Zxid.Zero])),
+            Stranger.Sends(new AckNewLeader(1, Zxid.Zero))).State;
+        Assert.Equal("ChangesOneAtATime", GuardAgainst(state, completion));
+
+        var step = peer.Take(state, input);
+        Assert.Contains(completion, step.Effects);
+        Assert.Null(new ZabJudge(Third).Refuses(state, input, step));
+    }
+
+    [Fact, Trait("Rule", "ZAB-RECONF-1")]
+    public void A_snapshot_with_the_members_of_a_later_transaction_is_refused()
+    {
+        Assert.Null(GuardAgainst(Changing(), new TakeSnapshot(Zxid.Zero)));
+        Assert.Equal("SnapshotsMembers", GuardAgainst(Changing(), new TakeSnapshot(Zxid.Zero) { Members = Joint }));
+    }
+
+    [Theory, InlineData(0, null), InlineData(1, "RemembersMembers"), Trait("Rule", "ZAB-RECONF-8")]
+    public void Founders_are_adopted_only_before_the_first_epoch(int accepted, string? guard)
+    {
+        var (state, write) = (Peer.Recover(Disk(accepted, 0)), new AdoptFounders([Stranger]));
+        var next = state with { Durable = state.Durable.After(write) };
+        Assert.Equal(guard, new ZabJudge(Third).Refuses(state, new Started(), new(next, [new Persist(write)]))?.Guard);
+    }
+
+    private static Persist Writing(Configuration members) =>
+        new(new Append(members.At, new(default) { Members = members }));
+
+    /// <summary>Returns a leader that is the only one to have stored <see cref="Joint"/>.</summary>
+    private static NodeState Changing()
+    {
+        var (state, write) = (Established(Server(3)), Writing(Joint).Write);
+        var writing = state with { Durable = state.Durable.After(write), Outstanding = new([write], 0) };
+        return new Peer(Third).After(writing, new Persisted(1)).State;
+    }
+
+    private static string? GuardAgainst(NodeState state, Effect effect) =>
+        new ZabJudge(Third).Refuses(state, new SnapshotWanted(), new(state, [effect]))?.Guard;
 
     private sealed class HidesItsEpoch(PeerSettings settings) : Peer(settings)
     {
