@@ -76,6 +76,7 @@ module ZabEvents {
     requires Hears(g, h, e) && Greets(e.message)
     ensures Keeps(g, h, e, g, Then(h, e))
   {
+    hide Judge, IsJust;
     reveal IsTrue;
     CursorMoves(h.ports[e.peer].heard, e.message);
   }
@@ -93,6 +94,7 @@ module ZabEvents {
     requires Hears(g, h, e) && !Greets(e.message) && !Follows(h.server, e.peer)
     ensures Keeps(g, h, e, g, Then(h, e))
   {
+    hide Judge, IsJust;
     reveal IsTrue;
   }
 

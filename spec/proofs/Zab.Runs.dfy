@@ -240,7 +240,7 @@ module ZabRuns {
     ensures Advances(g, g2, m.n) && g2.f.tree == g.f.tree && Stale(g2, m.n) == Stale(g, m.n)
     ensures IsRight(g2, After(w, m).hosts[m.n])
   {
-    hide Judge, HostAfter;
+    hide Judge, HostAfter, PastAfter, Fits, IsJust, CutAt, UpTo;
     var h, f, z, copy := w.hosts[m.n], g.f, m.snapshot.zxid, g.f.nodes[m.n].copy;
     if !AtMost(z, copy.last) {
       var d := DecisionOf(f, z, h.disk.accepted);
