@@ -68,12 +68,12 @@ internal sealed class ZabView
         txn.Members is { } members ? new M.Option_Some<M._IMembers>(MembersOf(members)) : NoChange;
 
     /// <summary>A snapshot without members stands for the founders that the disk knows.</summary>
-    public M._IMembers MembersOf(Configuration? snapshot, Durable disk) =>
+    public M._IMembers MembersOf(MemberConfig? snapshot, Durable disk) =>
         snapshot is null ? FoundersOf(disk).dtor_members : MembersOf(snapshot);
 
     private ZabView Including(NodeId id) => NumberOf(id) is null ? new(_settings, [.. _servers, id]) : this;
 
-    private M.Members MembersOf(Configuration c) =>
+    private M.Members MembersOf(MemberConfig c) =>
         new(ZxidOf(c.At), NumbersOf(c.IsJoint ? c.Former : c.Voters), NumbersOf(c.Voters));
 
     /// <summary>A voter that has no part in the step gets a number beyond the links.</summary>

@@ -17,7 +17,7 @@ public class ZabJudgeTests
     private static readonly PeerSettings Third = First with { Self = Three, AllowsChanges = true };
     private static readonly NodeId Stranger = new(70);
 
-    private static readonly Configuration Joint =
+    private static readonly MemberConfig Joint =
         new([Three, Stranger]) { Former = First.Members, IsJoint = true, At = Z(1, 1) };
 
     [Theory]
@@ -121,7 +121,7 @@ public class ZabJudgeTests
         Assert.Equal(guard, new ZabJudge(Third).Refuses(state, new Started(), new(next, [new Persist(write)]))?.Guard);
     }
 
-    private static Persist Writing(Configuration members) =>
+    private static Persist Writing(MemberConfig members) =>
         new(new Append(members.At, new(default) { Members = members }));
 
     /// <summary>Returns a leader that is the only one to have stored <see cref="Joint"/>.</summary>
