@@ -102,6 +102,7 @@ public static class Invariants
             || step.Before.Committed.Tree.Find(change.Path) is not { } before
             || step.After.Committed.Tree.Find(change.Path) is not { } after
             || before.Czxid != after.Czxid
+            || (change.Path, after.Version) is (Paths.Config, Reconfigure.ZnodeVersion)
             || after.Version == before.Version
                 + Changes(step).Count(c => c.Path == change.Path && c.Type == WatchEventType.DataChanged)));
 

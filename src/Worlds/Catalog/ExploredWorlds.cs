@@ -48,6 +48,22 @@ public static class ExploredWorlds
         Of("observer-2",
             "ZAB without elections: 2 voters, 1 observer, 2 epochs, 1 proposal, 1 crash, unlimited timeouts",
             EnsembleWorlds.WithObserver(EnsembleWorlds.Oracle(rounds: 2, proposals: 1))),
+        Of("reconfig",
+            "ZAB without elections: 1 voter that adds 2 others or hands over to them, 2 epochs, 1 change or proposal, "
+            + "1 crash, unlimited timeouts",
+            EnsembleWorlds.Oracle(rounds: 2, proposals: 1).Changing(founders: 1, [1, 2, 3], [2, 3])),
+        Of("reconfig-2",
+            "ZAB without elections: 2 voters, of which a third server replaces either or both, 2 epochs, 2 changes or "
+            + "proposals, 1 crash, unlimited timeouts",
+            EnsembleWorlds.Oracle(rounds: 2).Changing(founders: 2, [2, 3], [1, 3], [3])) with { IsLong = true },
+        Of("reconfig-lost-disk",
+            "ZAB without elections: 2 voters that add a third, 2 epochs, 1 change or proposal, 1 disk that loses its "
+            + "data, unlimited timeouts",
+            EnsembleWorlds.Oracle(rounds: 2, crashes: 0, proposals: 1).Changing(2, [[1, 2, 3]]) with { LostDisks = 1 }),
+        Of("reconfig-join",
+            "ZAB with elections: 1 voter that adds an empty server or hands over to it, 2 rounds, 2 wins, 1 change or "
+            + "proposal, 1 crash",
+            EnsembleWorlds.Full(servers: 2).Changing(founders: 1, [1, 2], [2]) with { Wins = 2 }),
         ExploredWorld.Of("read-only",
             "a server that becomes read-only: 1 client, 2 connections, 2 requests, 2 faults",
             () => ReadOnlyWorld.Start(settings => new(settings))),

@@ -341,7 +341,7 @@ public static class ZabMoves
                 if (f.Server(i).State!.Phase != Phase.Election) break; // an injected bug may ignore the timeout
                 f.Budgets = budgets with { Round = budgets.Round + 1, Leader = i };
                 for (var each = 0; each < f.Setup.Servers; each++)
-                    f.SetJoined(each, each == i || Follows(f.Server(each), i));
+                    f.SetJoined(each, each == i || AwaitsEpochOf(f.Server(each), i));
                 f.Do(i, LocalMove.Appoint, i);
                 break;
             case Follow when f.Setup.Scope == ZabScope.Oracle
@@ -398,9 +398,13 @@ public static class ZabMoves
     private static bool IsLeader(ZabServer server) => server.State is { Leading: not null };
 
     /// <summary>Returns whether a server already follows the given leader.</summary>
-    /// <remarks>If that leader is appointed again, such a follower counts as having joined it.</remarks>
     internal static bool Follows(ZabServer server, int leader) =>
         server.State is { Following: not null } state && state.Vote.Candidate.Value == leader + 1;
+
+    /// <summary>Such a follower has joined a leader that is appointed again. One from its last term must still be free
+    /// to join, or it could never miss that term's last proposals.</summary>
+    private static bool AwaitsEpochOf(ZabServer server, int leader) =>
+        Follows(server, leader) && server.State!.Following!.Stage == FollowerStage.Asking;
 
     /// <summary>If server <c>i</c> is a leader or a follower, fires its timeout so that the server returns to the
     /// election phase.</summary>

@@ -19,7 +19,7 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
     private NodeState After => seen.Latest!.Value.Step.State;
 
     private string Majority => After.Durable.History.Members is { } changed
-        ? $"It takes a majority of {(changed.IsJoint ? "both sides of " : "")}the voters {changed}."
+        ? $"It takes a majority of {VotersOf(changed)}."
         : $"A majority is {seen.Members.Count / 2 + 1} of the {seen.Members.Count} servers.";
 
     public Verdict Of(string invariant) => invariant switch
@@ -109,9 +109,12 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
 
     private MemberConfig MembersOf(Durable disk) => disk.History.Members ?? new(seen.Members);
 
+    private string VotersOf(MemberConfig? changed) => Servers(changed?.Voters ?? seen.Members)
+        + (changed is { IsJoint: true } ? $", and also of {Servers(changed.Former)}" : "");
+
     private Verdict WrongMembers() => new("A server counts the wrong voters.",
-        new($"Up to {After.Delivered}, the voters have become {seen.MembersAt(After.Delivered) ?? new(seen.Members)}."),
-        AtNode($"Yet server {Node} has that snapshot, and counts {MembersOf(After.Durable)}.",
+        new($"Up to {After.Delivered}, the voters have become {VotersOf(seen.MembersAt(After.Delivered))}."),
+        AtNode($"Yet server {Node} has that snapshot, and counts {VotersOf(After.Durable.History.Members)}.",
             "With those, it can form a second quorum."));
 
     /// <summary>Returns a sentence for the report of an invariant violation. The sentence explains why <c>voter</c>

@@ -69,6 +69,7 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
             ZabMoves.Deliver => hasPeer && move.Detail <= UntilPromised,
             ZabMoves.Connect or ZabMoves.Follow => hasPeer && move.Detail == 0,
             ZabMoves.Break => hasPeer && move.Owner < move.Other && move.Detail <= KeepsBoth,
+            ZabMoves.Propose => move.Other == 0 && move.Detail <= Setup.Changes.Length,
             ZabMoves.Persist => move is { Other: 0, Detail: > 0 },
             ZabMoves.Fire or ZabMoves.TimeOut => move is { Other: 0, Detail: <= (int)Alarm.LeaderSilent },
             ZabMoves.Crash => move is { Other: < ZabMoves.EmptyDisk } or { Other: <= Wiped, Detail: 0 },
@@ -133,7 +134,8 @@ public sealed partial record ZabWorld : IPlayable<ZabWorld>
 
     /// <summary>Whether ZAB can currently tolerate the loss of one disk. The ensemble needs at least three servers, and
     /// every server that lost its disk earlier must have recovered.</summary>
-    private bool SurvivesEmptyDisk => Servers.Length > 2 && Servers.All(server => server.Disk.HasVote);
+    private bool SurvivesEmptyDisk =>
+        Servers.Length > 2 && Setup.Members.Count > 1 && Servers.All(server => server.Disk.HasVote);
 
     /// <summary>Returns how many of a server's pending disk writes survive the given crash. A power failure can destroy
     /// all pending writes and also older data that was never flushed. The method signals this extra loss with an

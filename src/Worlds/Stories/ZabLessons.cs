@@ -4,7 +4,7 @@ namespace Reference.Worlds.Stories;
 public static class ZabLessons
 {
     public static ImmutableArray<Lesson> All { get; } =
-        [HalfIsNotAMajority, OnlyInMemory, TheMissingFirstStep, TheWinnerThatCannotWrite];
+        [HalfIsNotAMajority, OnlyInMemory, TheMissingFirstStep, TheWinnerThatCannotWrite, TwoMajorities];
 
     private static Lesson HalfIsNotAMajority => new("half-is-not-a-majority", "Half is not a majority",
         "Four servers split into two halves. Each half chooses its own leader.", "ZAB-QUORUM-1", "A1")
@@ -125,5 +125,35 @@ public static class ZabLessons
         Hint = "A follower that can't write is only missed. What could make it more than a follower?",
         Moral = "With the rule, a server whose write is overdue gives way, and stands for no election until its disk "
             + "works. Only the server itself can know, so it is the one that must step aside.",
+    };
+
+    private static Lesson TwoMajorities => new("two-majorities", "Two majorities",
+        "An ensemble grows from one server to three. The first server forgets that, and goes on alone.",
+        "ZAB-RECONF-2", "R1")
+    {
+        Opening = "Server 1 is the only voter, so it is a majority by itself. Servers 2 and 3 have copied its data, "
+            + "and wait to be added. The braces on each disk show whom that server takes for the voters.",
+        Steps =
+        [
+            new("3.0.0.1", "An operator asks for three voters. This change is a write like any other: 1.1."),
+            new("0.1", "Server 2 gets the change. Server 1 has begun to save it, but its disk is slow."),
+            new("1.1.0.1", "Server 2 saves the change."),
+            new("0.2", "Server 3 gets it too."),
+            new("1.2.0.1", "Two of the three new voters have saved it. For this leader that is enough, so it sends "
+                + "write 1.2, which ends the change."),
+            new("0.1", "Server 2 gets the end of the change."),
+            new("1.1.0.1", "Server 2 saves it. The disk of server 1 still knows nothing."),
+            new("0.2", "Server 3 gets the end of the change."),
+            new("1.2.0.1", "Both writes are committed. The operator hears that the ensemble has three voters."),
+            new("6.0.4", "Server 1 loses power, and with it the change."),
+            new("7", "Server 1 starts. By its disk it is the only voter, so it elects itself."),
+            new("1.0.0.1", "It asks nobody, because it needs nobody."),
+            new("1.0.0.1", "Server 1 leads without the committed writes. Servers 2 and 3 can elect a second leader."),
+        ],
+        AnswerStep = 10,
+        Question = "The change is committed. Which event can split this ensemble in two?",
+        Hint = "One disk still names the old voters. What if only that disk were left of its server?",
+        Moral = "With the rule, a change needs a majority of the old voters as well as of the new. So whoever still "
+            + "counts the old voters must ask one that knows better.",
     };
 }

@@ -27,6 +27,14 @@ internal sealed class ScriptedEnsemble
             Disks = [.. Enumerable.Repeat(Durable.New, voters), .. Enumerable.Repeat(Durable.Empty, observers)],
         });
 
+    /// <summary>All servers run under one leader, which can <see cref="Change"/> to any of these voters.</summary>
+    public ScriptedEnsemble(int servers, int founders, params int[][] changes) => _world = ZabWorld.Start(
+        new ZabSetup(servers, Plenty, Plenty, Plenty, Plenty, settings => new(settings)).Changing(founders, changes));
+
+    public void Change(int to = 0) => Take(new(ZabMoves.Propose, Leader - 1, 0, to + 1));
+
+    public Peer RulesOf(int id) => _world.Setup.Peers[id - 1];
+
     public EnsembleHistory History => _world.Observed;
 
     public Action<int, Input, NodeState, Step>? OnStep { get; init; }

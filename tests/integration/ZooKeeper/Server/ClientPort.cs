@@ -88,7 +88,6 @@ public sealed class ClientPortTests(Targets targets)
 
     [Theory]
     [InlineData(nameof(OwnEnsemble), 999)]
-    [InlineData(nameof(OwnEnsemble), (int)Opcode.Reconfig)]
     public async Task An_unsupported_request_gets_an_error_and_the_session_goes_on(string target, int opcode)
     {
         using var raw = await OpenAsync(target);

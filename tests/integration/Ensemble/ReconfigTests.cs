@@ -1,0 +1,194 @@
+using System.Text;
+using Reference.Clients.ZooKeeper;
+using Reference.Commands;
+using Reference.Coordination;
+using Reference.Ensemble.ClientProtocol;
+using Reference.Ensemble.Settings;
+using Reference.Hosting;
+using Reference.Integration.Hosting;
+using static Reference.Integration.Ensemble.ConfiguredServer;
+
+namespace Reference.Integration.Ensemble;
+
+/// <summary>Changes the members of servers that run from their own <c>zoo.cfg</c>.</summary>
+public sealed class ReconfigTests : IAsyncLifetime, IDisposable
+{
+    private readonly TemporaryFolder _folder = new();
+    private readonly Dictionary<int, ConfiguredServer> _servers = [];
+    private readonly int _ports = LocalCluster.FreePorts(10);
+
+    [Theory, Trait("Setting", "reconfigEnabled"), Trait("Rule", "COORD-CONFIG-2")]
+    [InlineData("reconfigEnabled=false", ZooKeeperError.ReconfigDisabled)]
+    [InlineData("standaloneEnabled=true", ZooKeeperError.Unimplemented)]
+    [InlineData("skipACL=no", ZooKeeperError.NoAuth)]
+    public async Task A_change_needs_its_keys_and_the_right(string line, ZooKeeperError expected)
+    {
+        await using var client = await Start(1, [1], line).ConnectAsync();
+
+        Assert.Equal(expected, await ErrorOf(client.ReconfigAsync([Line(1)], [], [])));
+    }
+
+    [Fact, Trait("Rule", "COORD-CONFIG-3")]
+    public async Task A_bad_change_is_refused_with_its_reason_and_changes_nothing()
+    {
+        await using var client = await Start(1, [1]).ConnectAsync();
+
+        foreach (var line in (string[])["", "x", "server.x=a:1:2", "2=a:99999", "weight.1=1", "2=a:1,2=b:1",
+            "4294967297=a:1", Line(1).Replace("server.1", "2"), Line(1, "observer")])
+            Assert.Equal(ZooKeeperError.BadArguments, await ErrorOf(client.ReconfigAsync([line], [], [])));
+        Assert.Equal(ZooKeeperError.BadArguments, await ErrorOf(client.SetDataAsync(Paths.Config, Blob.None)));
+        Assert.Equal(ZooKeeperError.BadVersion, await ErrorOf(client.ReconfigAsync([Line(1)], [], [], 7)));
+        Assert.Equal(ZooKeeperError.NewConfigNoQuorum, await ErrorOf(client.ReconfigAsync([Line(2)], [], [])));
+
+        Assert.Equal($"{Line(1)}\nversion=0", Text(await client.GetDataAsync(Paths.Config)));
+        Assert.Contains(_servers[1].Warnings, warning => warning.Contains("would be used twice"));
+    }
+
+    [Fact, Trait("Rule", "COORD-CONFIG-3")]
+    public async Task Writes_right_behind_a_change_keep_it_on_all_servers_and_a_watch_sees_it()
+    {
+        await using var client = await Grow();
+        var seen = new TaskCompletionSource();
+        await client.GetDataAsync(Paths.Config, _ => seen.TrySetResult());
+
+        var change = client.ReconfigAsync([Line(3, "observer")], [], []);
+        await Task.WhenAll(Enumerable.Range(0, 20).Select(i => client.CreateAsync($"/{i}", Blob.None)));
+
+        Assert.Equal(Text(await change), Text(await client.GetDataAsync(Paths.Config)));
+        Assert.EndsWith($"version={(await change).Stat.Mzxid:x}", Text(await change));
+        await UntilAsync(() => seen.Task.IsCompleted && Agree());
+        Assert.Equal(ServerMode.Observer, _servers[3].Server.Status.Mode);
+    }
+
+    [Fact, Trait("Rule", "COORD-CONFIG-4")]
+    public async Task A_server_moves_its_ports_and_its_files_bring_it_back_without_its_data()
+    {
+        await using var client = await Grow();
+
+        var changed = await client.ReconfigAsync([Line(5).Replace("server.5", "server.2")], [], []);
+        await UntilAsync(() => File.ReadAllText(CfgOf(2)).Contains($".dynamic.{changed.Stat.Mzxid:x}"));
+        Assert.Equal(_ports + 9, _servers[2].Address.Port);
+        await Stop(2);
+        Directory.Delete(_folder.At("2"), recursive: true);
+
+        await Ready(Start(2));
+        Assert.Equal(_ports + 9, _servers[2].Address.Port);
+    }
+
+    [Fact, Trait("Rule", "ZAB-RECONF-1")]
+    public async Task The_members_survive_in_snapshots_whatever_the_files_say()
+    {
+        await using (var client = await Grow())
+        {
+            await client.ReconfigAsync([Line(4, "observer")], [], []);
+            while (_servers[1].Server.Status.Service.Tree.Count < 1500)
+                await Task.WhenAll(Enumerable.Range(0, 50).Select(_ =>
+                    client.CreateAsync("/n", Blob.None, CreateMode.PersistentSequential)));
+        }
+        await Ready(Start(4, [1, 4]));
+        foreach (var id in _servers.Keys.ToList()) await Stop(id);
+
+        await Ready(Start(2, [1, 2]), Start(3, [1, 3]), Start(4, [1, 4]));
+
+        Assert.Equal(ServerMode.Observer, _servers[4].Server.Status.Mode);
+    }
+
+    [Fact, Trait("Rule", "ZAB-RECONF-9")]
+    public async Task A_server_that_has_missed_a_change_elects_one_that_it_has_never_heard_of()
+    {
+        await using (var client = await Grow())
+        {
+            await Stop(3);
+            await Ready(Start(4, [1, 4]));
+            await Change(client, 1, 3, 4);
+        }
+        await Stop(1);
+        await Stop(2);
+
+        await Ready(Start(3));
+
+        Assert.Equal(ServerMode.Leader, _servers[4].Server.Status.Mode);
+    }
+
+    [Fact, Trait("Rule", "ZAB-RECONF-10")]
+    public async Task A_founder_that_begins_anew_from_its_first_file_is_kept_out()
+    {
+        await (await Grow()).DisposeAsync();
+        await UntilAsync(Agree);
+        await Stop(1);
+        Directory.Delete(_folder.At("1"), recursive: true);
+
+        Start(1, [1]);
+
+        await UntilAsync(() => _servers[1].Warnings.Any(warning => warning.Contains("an ensemble of its own")));
+        await Ready(_servers[2], _servers[3]);
+    }
+
+    [Fact, Trait("Rule", "ZAB-RECONF-8")]
+    public async Task A_server_of_another_ensemble_is_kept_out()
+    {
+        await using var client = await Start(1, [1]).ConnectAsync();
+        await Ready(Start(2, [2]));
+
+        await client.ReconfigAsync([Line(2, "observer")], [], []);
+
+        await UntilAsync(() => _servers[1].Warnings.Any(warning => warning.Contains("began with the voters 2")));
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        foreach (var server in _servers.Values) await server.DisposeAsync();
+    }
+
+    public void Dispose() => _folder.Dispose();
+
+    internal static async Task<ZooKeeperError?> ErrorOf(Task request) =>
+        ((ZooKeeperException?)await Record.ExceptionAsync(() => request))?.Error;
+
+    private static string Text(ZnodeData znode) => Encoding.UTF8.GetString(znode.Data.Span);
+
+    private static Task Ready(params ConfiguredServer[] servers) =>
+        UntilAsync(() => servers.All(server => server.Server.Monitored.WhyNotReady is null));
+
+    private bool Agree() => _servers.Values.DistinctBy(server => server.Server.Status.Service.Hash).Count() == 1;
+
+    private string Line(int id, string role = "participant") =>
+        $"server.{id}=127.0.0.1:{_ports + id - 1}:{id}:{role};127.0.0.1:{_ports + id + 4}";
+
+    private string CfgOf(int id) => _folder.At($"zoo{id}.cfg");
+
+    private ConfiguredServer Start(int id, int[]? listed = null, string more = "")
+    {
+        if (listed is not null)
+            File.WriteAllLines(CfgOf(id),
+            [
+                PropertiesSyntax.Line("dataDir", _folder.At($"{id}")), "tickTime=200", "syncLimit=100", "initLimit=100",
+                "maxSessionTimeout=20000", "snapCount=100", "reconfigEnabled=true", "standaloneEnabled=false",
+                "skipACL=yes", .. listed.Select(member => Line(member)), more,
+            ]);
+        return _servers[id] = new(EnsembleSettings.From(Properties.ReadFile(CfgOf(id)), id));
+    }
+
+    private async Task Stop(int id)
+    {
+        _servers.Remove(id, out var server);
+        await server!.DisposeAsync();
+    }
+
+    private async Task<ZooKeeperClient> Grow()
+    {
+        var client = await Start(1, [1]).ConnectAsync();
+        await Ready(Start(2, [1, 2]), Start(3, [1, 3]));
+        await Change(client, 1, 2, 3);
+        return client;
+    }
+
+    /// <summary>A session at each new voter shows that the leader has heard of its vote.</summary>
+    private async Task Change(ZooKeeperClient client, params int[] voters)
+    {
+        foreach (var id in voters.Where(_servers.ContainsKey)) await (await _servers[id].ConnectAsync()).DisposeAsync();
+        await client.ReconfigAsync([], [], [.. voters.Select(id => Line(id))]);
+    }
+}
