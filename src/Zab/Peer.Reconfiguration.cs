@@ -91,6 +91,11 @@ public partial class Peer
             ? Adopt(s, m.Round, m.Vote)
             : Decide(s);
 
+    /// <summary>A joiner serves clients only with a vote, so whoever sees it serve can add it.</summary>
+    [Rule("ZAB-RECONF-7")]
+    private bool AwaitsVoteToServe(NodeState s) =>
+        settings.AllowsChanges && !HasVote(s) && !s.FixedPeers.Contains(s.Vote.Candidate);
+
     /// <summary>Before it weighs a vote, a server makes sure that the sender is of the same ensemble. One that has no
     /// past joins the sender's.</summary>
     [Rule("ZAB-RECONF-8")]

@@ -69,9 +69,9 @@ public partial class Peer
     {
         var voter = s with { HasVote = true };
         if (s.Phase == Phase.Election) return StartRound(voter, s.Round);
-        return s.Following is { Stage: FollowerStage.Serving }
-            ? AnswerPropose(voter, LastSyncedZxid(voter))
-            : new(voter, []);
+        if (s.Following is not { Stage: FollowerStage.Serving }) return new(voter, []);
+        var step = AnswerPropose(voter, LastSyncedZxid(voter));
+        return AwaitsVoteToServe(s) ? step.Then(new Activate(s.Epoch, s.Vote.Candidate)) : step;
     }
 
     /// <summary>Returns the zxid of the last transaction that is certainly on disk. Transactions that are still being

@@ -209,7 +209,8 @@ public partial class Peer
             Following = s.Following with { Stage = FollowerStage.Serving },
             Committed = m.Committed,
         };
-        return DeliverCommitted(serving).Then(new Activate(s.Following.Epoch, from));
+        var step = DeliverCommitted(serving);
+        return AwaitsVoteToServe(s) ? step : step.Then(new Activate(s.Following.Epoch, from));
     }
 
     /// <summary>A server returns to the election if copying the leader's history takes too long.</summary>

@@ -57,6 +57,18 @@ public class ReconfigurationTests
         Assert.Equal("{1,2}", MembersOf(ensemble.Run(), 2));
     }
 
+    [Fact, Trait("Rule", "ZAB-RECONF-7")]
+    public void A_joiner_begins_to_serve_when_it_has_its_vote()
+    {
+        var ensemble = new ScriptedEnsemble(servers: 2, founders: 1, [1, 2]);
+        ensemble.LoseDisk(2);
+        ensemble.Start(2).Effects.Clear();
+
+        while (!ensemble.Effects.Exists(done => done is (2, Activate))) Assert.True(ensemble.RunOneEvent());
+
+        Assert.True(ensemble[2].HasVote);
+    }
+
     [Fact, Trait("Rule", "ZAB-RECONF-1")]
     public void A_change_that_is_truncated_is_no_longer_in_force()
     {

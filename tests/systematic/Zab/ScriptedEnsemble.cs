@@ -28,8 +28,12 @@ internal sealed class ScriptedEnsemble
         });
 
     /// <summary>All servers run under one leader, which can <see cref="Change"/> to any of these voters.</summary>
-    public ScriptedEnsemble(int servers, int founders, params int[][] changes) => _world = ZabWorld.Start(
-        new ZabSetup(servers, Plenty, Plenty, Plenty, Plenty, settings => new(settings)).Changing(founders, changes));
+    public ScriptedEnsemble(int servers, int founders, params int[][] changes)
+    {
+        var setup = new ZabSetup(servers, Plenty, Plenty, Plenty, Plenty, settings => new(settings));
+        _world = ZabWorld.Start(setup.Changing(founders, changes));
+        Run();
+    }
 
     public void Change(int to = 0) => Take(new(ZabMoves.Propose, Leader - 1, 0, to + 1));
 
