@@ -56,6 +56,8 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
             UnusedContainerMs = Dice.AnyOf(0, 1, 6),
             MaxDeletionsPerCheck = Dice.AnyOf(1, 100),
             Config = Dice.AnyOf("", "server.1=a:1:2"),
+            AllowsReconfig = !Dice.OneIn(4),
+            SkipsAcls = !Dice.OneIn(4),
         };
         Note(() => $"the server starts with {_settings}");
         Boot(ServerNode.Start(rules.New<Server>(_settings)));
@@ -65,6 +67,21 @@ internal sealed class LimitsWorld(Rules rules) : RandomWorld<LimitsWorld>, IWorl
         Ask(Requests.Create($"{Folder}/zookeeper_limits", data: "countHardLimit=0"));
         Require("COORD-CONFIG-1", "a server shows its members, and no quota for the root",
             (Read("/zookeeper/config"), Read($"{Folder}/zookeeper_stats")) == (_settings.Config, ""));
+        ChangeMembers("server.2=b:1:2");
+    }
+
+    private void ChangeMembers(string members)
+    {
+        var error = Ask(new ReconfigRequest("", "", members, -1));
+        var response = _result;
+        Require("COORD-CONFIG-2", "only a superuser changes the members, and only where that is enabled",
+            error == (!_settings.AllowsReconfig ? ErrorCode.ReconfigDisabled
+                : _settings.SkipsAcls ? ErrorCode.Ok : ErrorCode.NoAuth));
+        if (error != ErrorCode.Ok) return;
+        Ask(new SetDataRequest(Paths.Config, Blob.None, -1));
+        Give(new Requested(new(1), 1, new GetDataRequest(Paths.Config, Watch: false), Now));
+        Require("COORD-CONFIG-3", "the response and later reads show the new members",
+            new[] { response, _result }.All(shown => shown is DataResult d && Requests.Text(d.Data) == members));
     }
 
     protected override void AddMoves(List<Move> moves) => Events.AddMoves(this, moves);

@@ -31,7 +31,7 @@ internal static class MembershipWorlds
     public static WorldEntry Twice => Oracle("twice", rounds: 1, crashes: 0, 2, founders: 1, [[2], [3]]);
 
     public static WorldEntry WithSnapshot =>
-        Oracle("snapshot", rounds: 1, crashes: 0, 1, founders: 1, [[1, 2, 3]], snapshots: 1);
+        Oracle("snapshot", rounds: 1, crashes: 0, 2, founders: 1, [[2]], snapshots: 1);
 
     private static WorldEntry Oracle(
         string name, int rounds, int crashes, int proposals, int founders, int[][] voters, int snapshots = 0) =>

@@ -161,7 +161,7 @@ public static class ZabMoves
                 var link = f.Link(i, j);
                 if (!link.Queue(Links.End(i, j)).IsEmpty) moves.Add(new(Deliver, i, j));
                 if (j < i || f.Server(j).State is null) continue;
-                if (link.CanConnect) moves.Add(new(Connect, i, j));
+                if (link.CanConnect && EitherDials(ref f, i, j)) moves.Add(new(Connect, i, j));
                 else if (budgets.Breaks > 0 && !IsReducedOracle(setup) && link.CanBreak)
                     AddBreaks(setup, link, i, j, moves);
             }
@@ -181,6 +181,11 @@ public static class ZabMoves
     /// of holding elections ("oracle"). It also leaves out events that duplicate other events ("reduced"): for example,
     /// it breaks no connections, because a timeout has the same effect.</summary>
     internal static bool IsReducedOracle(ZabSetup setup) => setup is { Scope: ZabScope.Oracle, Reduced: true };
+
+    private static bool EitherDials<TFrame>(ref TFrame f, int i, int j) where TFrame : struct, IZabFrame =>
+        f.Setup is not { AllowsChanges: true, Scope: ZabScope.Detailed }
+        || f.Setup.Peers[i].ContactsOf(f.Server(i).State!).ContainsKey(new(j + 1))
+        || f.Setup.Peers[j].ContactsOf(f.Server(j).State!).ContainsKey(new(i + 1));
 
     private static void AddBreaks(ZabSetup setup, Link link, int i, int j, List<Move> moves)
     {
@@ -289,7 +294,8 @@ public static class ZabMoves
             case Persist when server.Pending.Count >= move.Detail:
                 f.Do(i, LocalMove.Persist, move.Detail);
                 break;
-            case Connect when f.Server(other).State is not null && f.Link(i, other).CanConnect:
+            case Connect when f.Server(other).State is not null && f.Link(i, other).CanConnect
+                && EitherDials(ref f, i, other):
                 f.OnLink(i, other, LinkMove.Connect, 0);
                 break;
             case Propose when budgets.Proposals > 0 && server.State!.IsEstablished

@@ -101,7 +101,8 @@ public sealed partial record ZabServer(
             case LocalMove.Propose:
                 return Take(setup, i, new Proposed(PayloadOf(number)));
             case LocalMove.Change:
-                var change = new Payload(PayloadOf(0).Bytes) { Members = setup.Wanted(i, State!, number) };
+                var version = PayloadOf((int)setup.Peers[i].NextVersion(State!).Counter);
+                var change = new Payload(version.Bytes) { Members = setup.Wanted(i, State!, number) };
                 return Take(setup, i, new Proposed(change));
             case LocalMove.Start:
                 return (this with { State = Peer.Recover(Disk), Applied = DiskSnapshot }).Take(setup, i, new Started());

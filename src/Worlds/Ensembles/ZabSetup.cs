@@ -124,6 +124,8 @@ public sealed record ZabSetup(
         Rules(new(new(id), ListsAll(id) ? IdsUpTo(Servers) : Members)
         {
             AllowsChanges = AllowsChanges,
+            Addresses = AddressesOf(!AllowsChanges ? [] : ListsAll(id) ? IdsUpTo(Servers) : Members),
+            Version = Zxid.Zero,
             LastCounter = LastCounter,
             MaxUnansweredVotes = MaxUnansweredVotes,
             Observers = ListsAll(id) ? [] : IdsUpTo(Servers).Except(Members),
@@ -133,12 +135,19 @@ public sealed record ZabSetup(
     internal MemberConfig? Wanted(int i, NodeState leader, int change)
     {
         var present = Peers[i].MembersOf(leader);
-        var wanted = new MemberConfig(Changes[change]) { Version = present.Version };
+        var wanted = new MemberConfig(Changes[change])
+        {
+            Version = present.Version,
+            Addresses = AddressesOf(Changes[change]),
+        };
         return present.Voters.SetEquals(wanted.Voters) || Peers[i].ObjectionTo(leader, wanted) is { } ? null : wanted;
     }
 
     /// <summary>A joiner's settings call all servers voters. Only notifications can correct that.</summary>
     private bool ListsAll(int id) => AllowsChanges && Scope != ZabScope.Oracle && id > Members.Count;
+
+    private static ImmutableSortedDictionary<NodeId, string> AddressesOf(ImmutableSortedSet<NodeId> servers) =>
+        servers.ToImmutableSortedDictionary(id => id, _ => "");
 
     private static ImmutableSortedSet<NodeId> IdsUpTo(int last) =>
         [.. Enumerable.Range(1, last).Select(i => new NodeId(i))];

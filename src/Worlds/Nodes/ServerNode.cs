@@ -29,7 +29,7 @@ internal sealed record ServerNode(Server Core, ServerState State)
             {
                 case Propose e:
                     var last = open.IsEmpty ? step.State.Committed.LastZxid : open[^1].Zxid;
-                    open = open.Add(new(Math.Max(last, (long)step.State.Epoch << 32) + 1, e.Transaction));
+                    open = open.Add(new(Math.Max(last, (long)step.State.Epoch << 32) + 1, Granted(e.Transaction)));
                     break;
                 case SendServer e: messages = messages.Add(e); break;
                 case SetAlarm e: alarms = Without(alarms, e.Alarm).Add((e.Alarm, nowMs + e.InMs)); break;
@@ -49,6 +49,14 @@ internal sealed record ServerNode(Server Core, ServerState State)
         ServiceState.Restore(State.Committed.Tree.Nodes, State.Committed.Sessions, State.Committed.LastZxid);
 
     public ServerNode Restarted() => Start(Core, Snapshot());
+
+    /// <summary>Without ZAB, nothing objects to other members.</summary>
+    private static Transaction Granted(Transaction proposed)
+    {
+        if (proposed.Operation is not Reconfigure { Request.Members: var members }) return proposed;
+        var text = Blob.Wrap(System.Text.Encoding.UTF8.GetBytes(members));
+        return proposed with { Operation = new SetData(Paths.Config, text, Reconfigure.ZnodeVersion) };
+    }
 
     private static ImmutableArray<(Alarm, long)> Without(ImmutableArray<(Alarm Alarm, long)> alarms, Alarm alarm) =>
         alarms.RemoveAll(set => set.Alarm == alarm);
