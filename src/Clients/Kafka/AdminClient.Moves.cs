@@ -72,12 +72,8 @@ public sealed partial class AdminClient
     }
 
     /// <summary>Changes some settings of one broker, and keeps the others.</summary>
-    internal async Task<AlterConfigsResult> AlterBrokerAsync(int broker, ChangedConfig[] changes)
-    {
-        var resource = new ChangedResource { Type = BrokerResource, Name = $"{broker}", Configs = changes };
-        var asked = AskBroker(broker, Apis.IncrementalAlterConfigs, new() { Resources = [resource] });
-        return (await asked.ConfigureAwait(false)).Results[0];
-    }
+    internal Task<AlterConfigsResult> AlterBrokerAsync(int broker, ChangedConfig[] changes) =>
+        AlterAsync(new() { Type = BrokerResource, Name = $"{broker}", Configs = changes }, broker);
 
     private static TopicPartitions[] ByTopic(IEnumerable<TopicPartition> partitions) =>
     [

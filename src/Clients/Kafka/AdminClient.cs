@@ -44,7 +44,7 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
 
     /// <summary>Returns the settings of a topic.</summary>
     public Task<DescribeConfigsResult> DescribeTopicAsync(string topic) =>
-        DescribeAsync(TopicResource, topic, () => cluster.AnyConnection());
+        DescribeAsync(TopicResource, topic, broker: null);
 
     /// <summary>Returns the settings of several topics.</summary>
     public async Task<DescribeConfigsResult[]> DescribeTopicsAsync(IReadOnlyList<string> topics)
@@ -73,7 +73,7 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
 
     /// <summary>Returns the settings of a broker.</summary>
     public Task<DescribeConfigsResult> DescribeBrokerAsync(int broker) =>
-        DescribeAsync(BrokerResource, $"{broker}", () => cluster.ConnectionTo(broker));
+        DescribeAsync(BrokerResource, $"{broker}", broker);
 
     /// <summary>Returns the offset of the first record at or after a given time, or −1 if there is none. The special
     /// timestamp −1 asks for the end of the partition, and −2 for its start.</summary>
@@ -101,15 +101,25 @@ public sealed partial class AdminClient(ClusterClient cluster, int timeoutMs = 3
         }
     }
 
-    private Task<DescribeConfigsResult> DescribeAsync(sbyte type, string name, Func<Task<KafkaConnection>> connect) =>
+    /// <summary>Returns the settings of a resource, from the broker that alone knows them, or else from any.</summary>
+    internal Task<DescribeConfigsResult> DescribeAsync(sbyte type, string name, int? broker, bool synonyms = false) =>
         Retry(async () =>
         {
             if (cluster.Brokers.IsEmpty) await cluster.RefreshAsync([]).ConfigureAwait(false);
-            var connection = await connect().ConfigureAwait(false);
-            var request = new DescribeConfigsRequest { Resources = [new() { Type = type, Name = name }] };
-            var asked = connection.Send(Apis.DescribeConfigs, request);
+            var connecting = broker is { } id ? cluster.ConnectionTo(id) : cluster.AnyConnection();
+            var asked = (await connecting.ConfigureAwait(false)).Send(Apis.DescribeConfigs,
+                new() { Resources = [new() { Type = type, Name = name }], IncludeSynonyms = synonyms });
             return (await cluster.WithTimeout(asked, timeoutMs).ConfigureAwait(false)).Results[0];
         }, _ => false);
+
+    internal async Task<AlterConfigsResult> AlterAsync(ChangedResource resource, int? broker)
+    {
+        var request = new IncrementalAlterConfigsRequest { Resources = [resource] };
+        var asked = broker is { } id
+            ? AskBroker(id, Apis.IncrementalAlterConfigs, request)
+            : AskAnyBroker(Apis.IncrementalAlterConfigs, request);
+        return (await asked.ConfigureAwait(false)).Results[0];
+    }
 
     private Task<TResponse> AskAnyBroker<TRequest, TResponse>(Api<TRequest, TResponse> api, TRequest request)
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new() =>

@@ -5,8 +5,9 @@ using Reference.Hosting;
 
 namespace Reference.Commands;
 
-/// <summary>A command, with the line that <c>--help</c> shows for it.</summary>
-internal sealed record ListedCommand(string Name, string Summary, Func<Command> Make);
+/// <summary>A command, with the line that <c>--help</c> shows for it. A rare one has only its name there.
+/// </summary>
+internal sealed record ListedCommand(string Name, string? Summary, Func<Command> Make);
 
 /// <summary>The program's commands, grouped by who uses them.</summary>
 internal static class CommandList
@@ -40,6 +41,11 @@ internal static class CommandList
             new("transactions", "Show transactions, and abort one that hangs.", TransactionsCommand.Make),
             new("users", "Set the passwords and quotas of users.", UsersCommand.Make),
             new("acls", "Grant, list and revoke rights.", AclsCommand.Make),
+            new("configs", "Show and change the settings of topics and brokers.", ConfigsCommand.Make),
+            new("leader-election", null, LeaderElectionCommand.Make),
+            new("log-dirs", null, LogDirsCommand.Make),
+            new("get-offsets", null, GetOffsetsCommand.Make),
+            new("delete-records", null, DeleteRecordsCommand.Make),
         ]),
         ("Check the code",
         [
@@ -51,20 +57,20 @@ internal static class CommandList
                 () => RuntimeFeature.IsDynamicCodeSupported ? SimulateCommand.Make() : NeedsCompiler("simulate")),
             new("coyote", "Let Coyote order the events in a cluster that fails over.",
                 () => RuntimeFeature.IsDynamicCodeSupported ? CoyoteCommand.Make() : NeedsCompiler("coyote")),
-            new("storage", "Compare a log with a model, across races and power failures.",
+            new("storage", null,
                 () => RuntimeFeature.IsDynamicCodeSupported ? StorageCommand.Make() : NeedsCompiler("storage")),
             new("soak", "Share some time among all random checks, with a fresh seed.",
                 () => RuntimeFeature.IsDynamicCodeSupported ? SoakCommand.Make() : NeedsCompiler("soak")),
             new("chaos", "Kill and pause real processes while clients write.", ChaosCommand.Make),
             new("replay", "Repeat a saved run, or the trace of a real process.", ReplayCommand.Make),
-            new("mutate", "Count how many small wrong changes the checks notice.",
+            new("mutate", null,
                 () => RuntimeFeature.IsDynamicCodeSupported ? MutateCommand.Make() : NeedsCompiler("mutate")),
-            new("pin", "Show where a change has altered what the protocols do.",
+            new("pin", null,
                 () => RuntimeFeature.IsDynamicCodeSupported ? PinCommand.Make() : NeedsCompiler("pin")),
-            new("merge", "Join the results of a check that ran in shards.", ShardedCommands.MakeMerge),
-            new("compare", "Check that the explorer's reductions hide no bug.",
+            new("merge", null, ShardedCommands.MakeMerge),
+            new("compare", null,
                 () => RuntimeFeature.IsDynamicCodeSupported ? CompareCommand.Make() : NeedsCompiler("compare")),
-            new("calibrate", "Check the explorer against known state counts.", CalibrateCommand.Make),
+            new("calibrate", null, CalibrateCommand.Make),
         ]),
     ];
 

@@ -4,7 +4,7 @@ using System.CommandLine.Invocation;
 
 namespace Reference.Commands;
 
-/// <summary>Prints <c>--help</c>: one line for each command, or the options of the command that was named.</summary>
+/// <summary>Prints <c>--help</c>: all commands, or the options of the command that was named.</summary>
 internal sealed class Help : SynchronousCommandLineAction
 {
     public const string About = "Learn, run and check how ZooKeeper and Kafka replicate. Begin with demo.";
@@ -25,7 +25,10 @@ internal sealed class Help : SynchronousCommandLineAction
         {
             // The program's description heads the first group, so that the help fits one screen.
             output.WriteLine(title == CommandList.Groups[0].Title ? About : $"{title}:");
-            foreach (var command in commands) output.WriteLine($"  {command.Name,-12} {command.Summary}");
+            foreach (var command in commands.Where(command => command.Summary is not null))
+                output.WriteLine($"  {command.Name,-12} {command.Summary}");
+            if (commands.Where(command => command.Summary is null).ToList() is [_, ..] rare)
+                output.WriteLine($"  {string.Join(", ", rare.Select(command => command.Name))}");
         }
         return ExitCodes.Success;
     }

@@ -17,7 +17,7 @@ public sealed class CommandLineTests
     {
         var program = (await ReleasedBuild.Last).Program;
         var today = Root.Make(CommandList.All).Subcommands.ToDictionary(command => command.Name);
-        var commands = Matches(await Help(program), @"(?m)^  ([a-z][a-z-]+) ").ToList();
+        var commands = Matches(await Help(program), @"(?m)(?<=^  (?:[a-z-]+, )*)([a-z][a-z-]+)").ToList();
         Assert.Contains("broker", commands);
         Assert.Empty(commands.Except(today.Keys));
 

@@ -29,12 +29,13 @@ public partial class ManualTests
     }
 
     [Fact]
-    public void The_help_has_one_line_of_at_most_80_columns_for_each_command()
+    public void The_help_names_each_command_on_one_screen()
     {
         var lines = HelpOf();
         Assert.All(lines, line => Assert.InRange(line.Length, 0, 80));
         Assert.InRange(lines.Length, 0, 40);
-        Assert.All(CommandList.All, command => Assert.Single(lines, line => line.StartsWith($"  {command.Name} ")));
+        Assert.All(CommandList.All, command =>
+            Assert.Single(lines, line => Regex.IsMatch(line, $"^  ([a-z-]+, )*{command.Name}( |,|$)")));
     }
 
     [Theory, MemberData(nameof(Commands))]

@@ -76,6 +76,11 @@ public static class ClientCommands
         : error == ErrorCode.SecurityDisabled ? ". ACLs need the brokers' setting authorizer.class.name"
         : "";
 
+    /// <summary>Returns an error with the broker's reason, or with advice, in one line.</summary>
+    internal static string Explain(ErrorCode error, string? reason = null) =>
+        error.IsMissingRight() || string.IsNullOrEmpty(reason) ? error + Advice(error)
+        : Printable.Of($"{error}: {reason}");
+
     /// <summary>Runs a command with a Kafka client. If the cluster refuses a request, prints the reason in one line and
     /// returns exit code 1.</summary>
     internal static async Task<int> WithCluster(ClientTarget target, Func<ClusterClient, Task<int>> run)

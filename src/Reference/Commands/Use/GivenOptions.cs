@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using System.Numerics;
 using System.Text;
 using Reference.Hosting;
@@ -41,6 +42,17 @@ internal static class GivenOptions
             Description = description,
             CustomParser = argument => NumberRange.Read(argument, name, min, T.MaxValue),
         };
+
+    /// <summary>Returns the items of a list with commas, or none if the option is missing.</summary>
+    public static string[] Items(this ParseResult parsed, Option<string?> option) =>
+        parsed.GetValue(option)?.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+        ?? [];
+
+    /// <summary>Reads the id of a broker or a partition.</summary>
+    public static int Id(string option, string text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
+            ? id
+            : throw new UserError(Printable.Of($"{option}: '{text}' must be an id, which is a number from 0 on"));
 
     /// <summary>Returns a text if it fits into a string of Kafka's protocol.</summary>
     public static string Name(string option, string text) => Encoding.UTF8.GetByteCount(text) <= short.MaxValue

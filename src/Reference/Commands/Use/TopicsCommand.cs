@@ -220,8 +220,7 @@ internal sealed class TopicsCommand
     private static int Report(ErrorCode error, string? message, string success)
     {
         if (error == ErrorCode.None) Screen.Line(Printable.Of(success));
-        else if (error.IsMissingRight()) Screen.Error($"{error}{ClientCommands.Advice(error)}");
-        else Screen.Error(Printable.Of($"{error}{(string.IsNullOrEmpty(message) ? "" : $": {message}")}"));
+        else Screen.Error(ClientCommands.Explain(error, message));
         return error == ErrorCode.None ? 0 : 1;
     }
 }

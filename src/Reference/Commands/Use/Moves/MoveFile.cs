@@ -17,10 +17,14 @@ internal sealed record MovePlan(SortedDictionary<TopicPartition, int[]> Targets,
     public string[] Topics => [.. Targets.Keys.Select(p => p.Topic).Distinct()];
 }
 
-/// <summary>Reads and writes the JSON files of <c>kafka-reassign-partitions</c>.</summary>
+/// <summary>Reads and writes the JSON files of <c>kafka-reassign-partitions</c>, and their like in other tools.
+/// </summary>
 /// <remarks>Reading throws a <see cref="UserError"/> that names the file and the entry.</remarks>
 internal sealed class MoveFile
 {
+    public const string PartitionsExample = """{"partitions":[{"topic":"orders","partition":0}]}""";
+    public const string OffsetsExample = """{"partitions":[{"topic":"orders","partition":0,"offset":7}]}""";
+
     private const string AnyFolder = "any";
     private const string TopicsExample = """{"version":1,"topics":[{"topic":"orders"}]}""";
     private const string PlanExample =
@@ -41,12 +45,22 @@ internal sealed class MoveFile
     public static MovePlan ReadPlan(string option, string path)
     {
         var file = new MoveFile(option, path);
-        var entries =
-            file.Entries("partitions", PlanExample, ["topic", "partition", "replicas", "log_dirs"], file.MoveOf);
-        if (Repeated(entries.Select(e => e.Partition)) is [var twice, ..])
-            throw file.Wrong($"partition {twice} is listed twice");
-        return new(new(entries.ToDictionary(e => e.Partition, e => e.Replicas)),
-            [.. entries.SelectMany(e => e.Folders).OrderBy(wish => wish.Broker).ThenBy(wish => wish.Partition)]);
+        var moves = file.ByPartition(PlanExample, ["replicas", "log_dirs"], file.MoveOf);
+        return new(new(moves.ToDictionary(move => move.Key, move => move.Value.Replicas)),
+            [.. moves.Values.SelectMany(e => e.Folders).OrderBy(wish => wish.Broker).ThenBy(wish => wish.Partition)]);
+    }
+
+    public static TopicPartition[] ReadPartitions(string option, string path) =>
+        [.. new MoveFile(option, path).ByPartition(PartitionsExample, [], (_, partition) => partition).Keys];
+
+    public static Dictionary<TopicPartition, long> ReadOffsets(string option, string path)
+    {
+        var file = new MoveFile(option, path);
+        return file.ByPartition(OffsetsExample, ["offset"], (entry, partition) =>
+            Member(entry, "offset") is { ValueKind: JsonValueKind.Number } value && value.TryGetInt64(out var offset)
+            && offset >= -1
+                ? offset
+                : throw file.Wrong($"{partition} needs \"offset\" with a number from 0 on, or -1 for its end"));
     }
 
     /// <summary>Returns a reassignment file in one line.</summary>
@@ -92,23 +106,34 @@ internal sealed class MoveFile
             ? name
             : throw Wrong($"{where} needs \"topic\" with the name of a topic");
 
-    private (TopicPartition Partition, int[] Replicas, FolderWish[] Folders) MoveOf(JsonElement entry, string where)
+    private Dictionary<TopicPartition, T> ByPartition<T>(string example, string[] keys,
+        Func<JsonElement, TopicPartition, T> read)
     {
-        var partition = new TopicPartition(TopicOf(entry, where),
-            NumberIn(Member(entry, "partition"))
+        var entries = Entries("partitions", example, ["topic", "partition", .. keys], (entry, where) =>
+        {
+            var partition = new TopicPartition(TopicOf(entry, where), NumberIn(Member(entry, "partition"))
                 ?? throw Wrong($"{where} needs \"partition\" with a number from 0 on"));
+            return KeyValuePair.Create(partition, read(entry, partition));
+        });
+        return Repeated(entries.Select(e => e.Key)) is [var twice, ..]
+            ? throw Wrong($"partition {twice} is listed twice")
+            : new(entries);
+    }
+
+    private (int[] Replicas, FolderWish[] Folders) MoveOf(JsonElement entry, TopicPartition partition)
+    {
         var replicas = ItemsIn(Member(entry, "replicas")).Select(id => NumberIn(id) ?? -1).ToArray();
         if (replicas.Length == 0 || replicas.Contains(-1))
             throw Wrong($"{partition} needs \"replicas\" with a list of broker ids, such as [1,2]");
         if (Repeated(replicas) is [var twice, ..]) throw Wrong($"{partition} has broker {twice} twice in \"replicas\"");
-        if (Member(entry, "log_dirs") is not { } listed) return (partition, replicas, []);
+        if (Member(entry, "log_dirs") is not { } listed) return (replicas, []);
 
         var folders = ItemsIn(listed).Select(folder => TextIn(folder) ?? "").ToArray();
         if (folders.Length != replicas.Length || folders.Contains(""))
             throw Wrong($"\"log_dirs\" of {partition} needs a folder or \"any\" for each of its replicas");
         var wishes = replicas.Zip(folders).Where(pair => pair.Second != AnyFolder).Select(pair =>
             new FolderWish(pair.First, partition, Path.TrimEndingDirectorySeparator(pair.Second)));
-        return (partition, replicas, [.. wishes]);
+        return (replicas, [.. wishes]);
     }
 
     private void WarnOfOthers(JsonElement element, string[] keys)

@@ -34,13 +34,16 @@ internal sealed partial class UserChanges
     private static string Known =>
         string.Join(", ", [.. ScramMechanism.All.Select(m => m.Name), .. ClientQuotas, AddressQuota]);
 
-    /// <summary>Reads a list such as <c>a=1,b=[c=2,d=3]</c>.</summary>
+    /// <summary>Splits a list such as <c>a=1,b=[c=2,d=3]</c>. The values keep their brackets.</summary>
+    public static IEnumerable<(string Name, string Value)> PairsIn(string option, string list, string example) =>
+        Pair().Matches(list) is [_, ..] pairs && pairs.Sum(pair => pair.Length) == list.Length
+            ? pairs.Select(pair => (pair.Groups["name"].Value, pair.Groups["value"].Value.Trim()))
+            : throw new UserError($"{option} must look like '{example}'");
+
     public void AddList(string option, string list)
     {
-        var pairs = Pair().Matches(list);
-        if (pairs.Count == 0 || pairs.Sum(pair => pair.Length) != list.Length)
-            throw new UserError($"{option} must look like 'SCRAM-SHA-256=[password=…],producer_byte_rate=1000000'");
-        foreach (Match pair in pairs) Add(option, pair.Groups["name"].Value, pair.Groups["value"].Value);
+        foreach (var (name, value) in PairsIn(option, list, "SCRAM-SHA-256=[password=…],producer_byte_rate=1000000"))
+            Add(option, name, value);
     }
 
     public void AddFile(string option, string path)
@@ -99,7 +102,7 @@ internal sealed partial class UserChanges
     /// <summary>A value in brackets ends at the first bracket before another pair or the end, so a password may contain
     /// commas and brackets.</summary>
     [GeneratedRegex(@"\G\s*(?<name>[\w.-]+)\s*=\s*"
-        + @"(?<value>\[.*?\](?=\s*(,\s*[\w.-]+\s*=|\z))|[^\[,][^,]*)\s*(,(?!\z)|\z)", RegexOptions.Singleline)]
+        + @"(?<value>\[.*?\](?=\s*(,\s*[\w.-]+\s*=|\z))|[^\[,][^,]*|)\s*(,(?!\z)|\z)", RegexOptions.Singleline)]
     private static partial Regex Pair();
 
     [GeneratedRegex(@"\A\s*(iterations=(?<count>-?\d+),\s*)?"

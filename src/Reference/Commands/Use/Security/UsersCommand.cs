@@ -9,82 +9,50 @@ namespace Reference.Commands;
 
 /// <summary>The command <c>users</c> manages SCRAM credentials and quotas. It has the options and the output that
 /// Kafka's tool <c>kafka-configs</c> has for users, clients and addresses.</summary>
-internal sealed class UsersCommand
+internal static class UsersCommand
 {
-    private readonly AdminOptions _cluster = new();
-    private readonly EntityOptions _entity = new();
-    private readonly Option<bool> _describe =
-        new("--describe") { Description = "Show quotas, and the mechanisms for which users have a password." };
-    private readonly Option<bool> _alter = new("--alter") { Description = "Set or delete passwords and quotas." };
-    private readonly Option<string[]> _add = new("--add-config")
+    public static Command Make()
     {
-        Description = "With --alter: SCRAM-SHA-256=[password=…] or SCRAM-SHA-512=[iterations=8192,password=…], and the "
-            + $"quotas {string.Join(", ", UserChanges.ClientQuotas)} or, for an address, {UserChanges.AddressQuota}.",
-        HelpName = "name=value,…",
-    };
-    private readonly Option<string?> _addFile = new("--add-config-file")
-    {
-        Description = "The same from a file or from /dev/stdin, which hides passwords from the list of processes.",
-        HelpName = "file",
-    };
-    private readonly Option<string[]> _delete =
-        new("--delete-config") { Description = "With --alter: what to delete.", HelpName = "name,…" };
-    private readonly Option<string?> _ensemble = new("--zookeeper")
-    {
-        Description = "Instead of brokers: their zookeeper.connect. This stores a password before any broker runs.",
-        HelpName = "addresses",
-    };
-    private readonly Option<string?> _ensembleConfig = new("--zk-tls-config-file")
-    {
-        Description = "With --zookeeper: a file with the brokers' settings for the ensemble, such as their "
-            + "server.properties. KAFKA_OPTS may name their JAAS file.",
-        HelpName = "file",
-    };
-    // Kafka's tool has these for other entities. All settings are shown anyway, and nothing asks for a confirmation.
-    private readonly Option<bool> _all = new("--all") { Hidden = true }, _force = new("--force") { Hidden = true };
-
-    public static Command Make() => new UsersCommand().Build();
-
-    private Command Build() => ClientCommands.Make("users",
-        "Set and show the passwords of users, and the quotas of users, clients and addresses. "
-            + "Example: users --alter --user alice --add-config 'SCRAM-SHA-256=[password=secret]'",
-        [
-            .. _cluster.Options, _describe, _alter, .. _entity.Options, _add, _addFile, _delete, _ensemble,
-            _ensembleConfig, _all, _force,
-        ], RunAsync);
+        var options = new ConfigOptions(EntityOptions.OfUsers());
+        options.Describe.Description = "Show quotas, and the mechanisms for which users have a password.";
+        options.Alter.Description = "Set or delete passwords and quotas.";
+        options.Add.Description =
+            "With --alter: SCRAM-SHA-256=[password=…] or SCRAM-SHA-512=[iterations=8192,password=…], and the "
+            + $"quotas {string.Join(", ", UserChanges.ClientQuotas)} or, for an address, {UserChanges.AddressQuota}.";
+        options.All.Hidden = true;
+        return ClientCommands.Make("users",
+            "Set and show the passwords of users, and the quotas of users, clients and addresses. "
+                + "Example: users --alter --user alice --add-config 'SCRAM-SHA-256=[password=secret]'",
+            options.Options, parsed => RunAsync(parsed, options, options.ReadEntity(parsed)));
+    }
 
     /// <summary>Prints the mechanisms of a user.</summary>
     public static void ShowCredentials(string user, IEnumerable<(string Mechanism, int Iterations)> credentials) =>
         Screen.Line(Printable.Of($"SCRAM credential configs for user-principal '{user}' are "
             + string.Join(", ", credentials.Select(one => $"{one.Mechanism}=iterations={one.Iterations}"))));
 
-    private Task<int> RunAsync(ParseResult parsed)
+    public static Task<int> RunAsync(ParseResult parsed, ConfigOptions options, QuotaComponent[] entity)
     {
-        var action = parsed.OneOf(_describe, _alter);
-        parsed.OnlyWith([_alter], _add, _addFile, _delete);
-        parsed.OnlyWith([_ensemble], _ensembleConfig);
-        parsed.NotWith(_ensemble, "it talks to no broker", _cluster.Options);
-        var entity = _entity.Read(parsed);
-        var changes = action == _alter ? ReadChanges(parsed, entity) : null;
-        if (parsed.GetValue(_ensemble) is not { } connect)
-            return _cluster.RunAsync(parsed,
+        var changes = parsed.Has(options.Alter) ? ReadChanges(parsed, options, entity) : null;
+        if (parsed.GetValue(options.Ensemble) is not { } connect)
+            return options.Cluster.RunAsync(parsed,
                 (_, admin) => changes is null ? DescribeAsync(admin, entity) : AlterAsync(admin, entity, changes));
         if (!HasCredentials(entity) || changes?.Quotas.Count > 0)
             throw new UserError("--zookeeper is only for the passwords of users: for quotas, use --bootstrap-server");
-        return new StoredUsers(connect, parsed.GetValue(_ensembleConfig)).RunAsync(entity[0].Match, changes);
+        return new StoredUsers(connect, parsed.GetValue(options.EnsembleConfig)).RunAsync(entity[0].Match, changes);
     }
 
     private static bool HasCredentials(QuotaComponent[] entity) =>
         entity is [{ EntityType: QuotaEntityPart.User, MatchType: not QuotaComponent.Default }];
 
-    private UserChanges ReadChanges(ParseResult parsed, QuotaComponent[] entity)
+    private static UserChanges ReadChanges(ParseResult parsed, ConfigOptions options, QuotaComponent[] entity)
     {
         if (entity.Any(part => part.MatchType == QuotaComponent.Any))
             throw new UserError("--alter needs --entity-name or --entity-default for each --entity-type, or --user");
         var changes = new UserChanges();
-        if (parsed.GetValue(_addFile) is { } path) changes.AddFile(_addFile.Name, path);
-        foreach (var list in parsed.GetValue(_add) ?? []) changes.AddList(_add.Name, list);
-        foreach (var list in parsed.GetValue(_delete) ?? []) changes.DeleteList(_delete.Name, list);
+        if (parsed.GetValue(options.AddFile) is { } path) changes.AddFile(options.AddFile.Name, path);
+        foreach (var list in parsed.GetValue(options.Add) ?? []) changes.AddList(options.Add.Name, list);
+        foreach (var list in parsed.GetValue(options.Delete) ?? []) changes.DeleteList(options.Delete.Name, list);
         if (changes.Passwords.Count + changes.Quotas.Count == 0)
             throw new UserError("--alter needs a setting in --add-config, --add-config-file or --delete-config");
         if (changes.Passwords.Count > 0 && !HasCredentials(entity))
