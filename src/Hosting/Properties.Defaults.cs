@@ -5,4 +5,7 @@ public sealed partial class Properties
     /// <summary>Adds a key unless the file has it. Messages name the source, and the position in it.</summary>
     internal void AddIfMissing(string key, string value, string source, int position) =>
         _entries.TryAdd(key, new(value, source, position));
+
+    /// <summary>Sets a key from a source without lines, such as a variable, which messages then name.</summary>
+    internal void Set(string key, string value, string source) => _entries[key] = new(value, source, -1);
 }

@@ -180,6 +180,7 @@ public sealed partial class Properties
     {
         null => Shown(_source),
         { Line: 0 } => $"{Shown(_source)} (--override)",
+        { Line: < 0 } entry => Shown(entry.Source),
         var entry => $"{Shown(entry.Source)}:{entry.Line}",
     };
 }

@@ -20,7 +20,7 @@ public sealed partial class Properties
 
     /// <param name="Untrimmed">The value as Java's <c>Properties</c> gives it.</param>
     /// <param name="Source">The file.</param>
-    /// <param name="Line">The line, or 0 for an override.</param>
+    /// <param name="Line">The line, 0 for an override, or −1 if the source has no lines.</param>
     private sealed record Entry(string Untrimmed, string Source, int Line)
     {
         public string Value { get; } = SettingForm.Trim(Untrimmed);

@@ -1,5 +1,5 @@
 if (args is ["ensemble", ..]) Reference.Hosting.ShortPauses.Restart();
-if (args is ["ensemble" or "broker", ..]) Reference.Hosting.PrecompiledCode.Load();
+if (args is ["ensemble" or "broker" or "container", ..]) Reference.Hosting.PrecompiledCode.Load();
 // The code pages of Windows' consoles lack the arrows of our drawings.
 if (OperatingSystem.IsWindows() && !Console.IsOutputRedirected) Console.OutputEncoding = System.Text.Encoding.UTF8;
 else if (OperatingSystem.IsWindows())

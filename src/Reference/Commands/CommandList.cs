@@ -46,6 +46,7 @@ internal static class CommandList
             new("log-dirs", null, LogDirsCommand.Make),
             new("get-offsets", null, GetOffsetsCommand.Make),
             new("delete-records", null, DeleteRecordsCommand.Make),
+            new("container", null, ServerCommands.MakeContainer),
         ]),
         ("Check the code",
         [

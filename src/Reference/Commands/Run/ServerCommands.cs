@@ -14,8 +14,7 @@ using Reference.Hosting.Tls;
 
 namespace Reference.Commands;
 
-/// <summary>The commands <c>ensemble</c> and <c>broker</c>. Each command runs one server process with a configuration
-/// file.</summary>
+/// <summary>The commands <c>ensemble</c>, <c>broker</c> and <c>container</c>, which each run one server.</summary>
 public static class ServerCommands
 {
     private static readonly Option<string> Config = new("--config")
@@ -54,10 +53,50 @@ public static class ServerCommands
             Config, id, Override, Trace, CheckInvariants, UntilStdinEnds,
         };
         command.TreatUnmatchedTokensAsErrors = false;
-        command.SetAction((parsed, _) => RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
+        command.SetAction((parsed, _) => RunEnsembleAsync(parsed, FileOf(parsed), parsed.GetValue(id)));
+        return command;
+    }
+
+    public static Command MakeBroker()
+    {
+        var command = new Command("broker", "Run one broker. Example: broker --config server.properties")
         {
-            var (read, adminTls) = Read(parsed, loggers, JavaSettings.AddToEnsemble,
-                file => (EnsembleSettings.From(file, parsed.GetValue(id)), AdminTls.OfEnsemble(file)));
+            Config, Override, Trace, CheckInvariants, UntilStdinEnds,
+        };
+        command.TreatUnmatchedTokensAsErrors = false;
+        command.SetAction((parsed, _) => RunBrokerAsync(parsed, FileOf(parsed)));
+        return command;
+    }
+
+    internal static Command MakeContainer()
+    {
+        var role = new Argument<string?>("server")
+        {
+            Description = "broker or ensemble. Without it, the variables decide.",
+            Arity = ArgumentArity.ZeroOrOne,
+        }.AcceptOnlyFromAmong("broker", "ensemble");
+        var command = new Command("container", "Run a broker or an ensemble server from the variables KAFKA_*, ZOO_* "
+            + "or ZOOKEEPER_* of the usual images. Our image runs this unless it is given another command.")
+        {
+            role, Override, Trace, CheckInvariants, UntilStdinEnds,
+        };
+        command.SetAction((parsed, _) =>
+        {
+            RefuseWrongArguments(parsed);
+            var variables = ImageVariables.OfProcess();
+            if (parsed.GetValue(role) is { } named ? named == "broker" : BrokerImage.IsMeant(variables))
+                return RunBrokerAsync(parsed, BrokerImage.Read(variables));
+            ShortPauses.Restart();
+            return RunEnsembleAsync(parsed, EnsembleImage.Read(variables, out var id), id);
+        });
+        return command;
+    }
+
+    private static Task<int> RunEnsembleAsync(ParseResult parsed, Properties file, int? id) =>
+        RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
+        {
+            var (read, adminTls) = Read(parsed, file, loggers, JavaSettings.AddToEnsemble,
+                p => (EnsembleSettings.From(p, id), AdminTls.OfEnsemble(p)));
             var settings = read with
             {
                 Trace = parsed.GetValue(Trace),
@@ -78,20 +117,12 @@ public static class ServerCommands
             await stop.Wait(run);
             server.Stop();
             await run;
-        }));
-        return command;
-    }
+        });
 
-    public static Command MakeBroker()
-    {
-        var command = new Command("broker", "Run one broker. Example: broker --config server.properties")
+    private static Task<int> RunBrokerAsync(ParseResult parsed, Properties file) =>
+        RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
         {
-            Config, Override, Trace, CheckInvariants, UntilStdinEnds,
-        };
-        command.TreatUnmatchedTokensAsErrors = false;
-        command.SetAction((parsed, _) => RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
-        {
-            var settings = Read(parsed, loggers, JavaSettings.AddToBroker, BrokerSettings.From) with
+            var settings = Read(parsed, file, loggers, JavaSettings.AddToBroker, BrokerSettings.From) with
             {
                 Trace = parsed.GetValue(Trace),
                 CheckInvariants = parsed.GetValue(CheckInvariants),
@@ -110,8 +141,12 @@ public static class ServerCommands
             Exposure.WarnOfListeners(settings, broker.Endpoints, loggers.CreateLogger("config"));
             if (!stop.Token.IsCancellationRequested) await stop.Wait(broker.Failed);
             await broker.StopAsync();
-        }));
-        return command;
+        });
+
+    private static Properties FileOf(ParseResult parsed)
+    {
+        RefuseWrongArguments(parsed);
+        return Properties.ReadFile(parsed.GetValue(Config)!);
     }
 
     private static Task<AdminPort?> OpenAdminPort(
@@ -124,11 +159,9 @@ public static class ServerCommands
 
     /// <summary>Reads the settings. It logs the warnings even if the file is refused, because a misspelt key explains
     /// why another is missing.</summary>
-    private static T Read<T>(ParseResult parsed, ILoggerFactory loggers,
+    private static T Read<T>(ParseResult parsed, Properties file, ILoggerFactory loggers,
         Action<Properties, Func<string, string?>> addJavaOptions, Func<Properties, T> read)
     {
-        RefuseWrongArguments(parsed);
-        var file = Properties.ReadFile(parsed.GetValue(Config)!);
         try
         {
             return file.Gather(() =>

@@ -1,0 +1,88 @@
+using System.Collections;
+using System.Text.RegularExpressions;
+using Reference.Hosting;
+
+namespace Reference.Commands;
+
+/// <summary>The variables that a container has for the images of Kafka and ZooKeeper. Each is taken once, and
+/// <see cref="Finish"/> names those that nobody has taken.</summary>
+/// <param name="all">The environment.</param>
+/// <param name="root">The folder in which the images' absolute paths begin.</param>
+internal sealed partial class ImageVariables(IReadOnlyDictionary<string, string> all, string root = "")
+{
+    private readonly SortedSet<string> _left = new(all.Keys.Where(n => OfImages().IsMatch(n)), StringComparer.Ordinal);
+    private readonly List<string> _faults = [];
+
+    public static ImageVariables OfProcess() => new(Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
+        .ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value ?? ""));
+
+    /// <summary>Turns <c>_</c> into a dot, <c>__</c> into an underscore, and <c>___</c> into a hyphen. If the table
+    /// lacks that key, it may have one with the same letters and digits, such as <c>tickTime</c>.</summary>
+    public static string KeyOf(string name, SettingTable table)
+    {
+        var key = name.ToLowerInvariant().Replace('_', '.').Replace("...", "-").Replace("..", "_");
+        return table.Find(key) is { IsPattern: false }
+            ? key
+            : table.Rows.FirstOrDefault(row => !row.IsPattern && Letters(row.Name) == Letters(key))?.Name ?? key;
+
+        static string Letters(string text) => string.Concat(text.Where(char.IsAsciiLetterOrDigit)).ToLowerInvariant();
+    }
+
+    public static bool IsOn(string value) => value.ToUpperInvariant() is not ("" or "NO" or "FALSE" or "0");
+
+    public static void AddDefault(Properties file, string key, string value)
+    {
+        if (file.Find(key) is null) file.Set(key, value, "the image's default");
+    }
+
+    public string PathOf(string path) => root + path;
+
+    public bool HasAny(params string[] names) => names.Any(all.ContainsKey);
+
+    /// <summary>Returns the names with a prefix that may be settings, and that haven't been taken.</summary>
+    public List<string> Left(string prefix) =>
+        [.. _left.Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && WhyNoSetting(name) is null)];
+
+    public string? Take(string name) => _left.Remove(name) ? all[name] : null;
+
+    public void Refuse(string name, string why) => _faults.Add($"{Properties.Shown(name)} is refused: {why}");
+
+    /// <summary>Warns of the variables that are left, without their values.</summary>
+    /// <param name="file">Gets the warning.</param>
+    /// <param name="whyLeft">The reason for those that look like settings.</param>
+    /// <exception cref="UserError">Variables were refused.</exception>
+    public void Finish(Properties file, string whyLeft)
+    {
+        if (_faults.Count > 0) throw new UserError(string.Join('\n', _faults));
+        var reasons = _left.GroupBy(name => WhyNoSetting(name) ?? whyLeft, Properties.Shown)
+            .Select(names => $"{string.Join(", ", names)} ({names.Key})");
+        if (_left.Count > 0) file.Warn("", $"this server ignores these variables: {string.Join("; ", reasons)}");
+    }
+
+    private string? WhyNoSetting(string name) =>
+        OfJava().IsMatch(name) ? "there is no Java, and metrics come from the admin port"
+        : OfLogging().IsMatch(name) ? "the log goes to standard output, at the level INFO"
+        : OfScripts().IsMatch(name) ? "they are for the other image's own programs"
+        : OfServices().IsMatch(name) || all[name].StartsWith("tcp://", StringComparison.Ordinal)
+            ? "they are addresses of services"
+            : null;
+
+    /// <summary>Every server reads <c>KAFKA_OPTS</c> by itself.</summary>
+    [GeneratedRegex("^(?!KAFKA_OPTS$)((KAFKA|ZOO|ZOOKEEPER|CONFLUENT|BITNAMI|JMX)_|CLUSTER_ID$"
+        + "|ALLOW_(PLAINTEXT_LISTENER|ANONYMOUS_LOGIN|EMPTY_PASSWORD)$)")]
+    private static partial Regex OfImages();
+
+    [GeneratedRegex("^([A-Z]+_)?(JMX|HEAP|JVM|GC_LOG|(ENABLE_)?PROMETHEUS)_")]
+    private static partial Regex OfJava();
+
+    [GeneratedRegex("^([A-Z]+_(TOOLS_)?LOG4J|ZOO_LOG_)")]
+    private static partial Regex OfLogging();
+
+    [GeneratedRegex("^(CONFLUENT_|BITNAMI_|ALLOW_|CLUSTER_ID$|ZOO_HC_|ZOOKEEPER_SASL_ENABLED$"
+        + "|[A-Z]+_(VERSION|HOME|DEBUG|CUB_.*|KRAFT_CLUSTER_ID)$)")]
+    private static partial Regex OfScripts();
+
+    /// <summary>Kubernetes sets these for a service whose name begins with kafka or zookeeper.</summary>
+    [GeneratedRegex("_SERVICE_(HOST$|PORT)|_PORT_[0-9]+_(TCP|UDP)")]
+    private static partial Regex OfServices();
+}
