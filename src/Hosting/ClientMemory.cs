@@ -194,17 +194,28 @@ public sealed class ClientMemory(long limit, string setting, IClock clock, ILogg
         }
 
         /// <inheritdoc/>
-        public async ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+        public ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation) =>
+            WriteAsync(bytes, null, 0, bytes.Length, cancellation);
+
+        bool IConnection.SendsFiles => _connection.SendsFiles;
+
+        ValueTask IConnection.WriteFileAsync(IFile lent, long offset, int length) =>
+            WriteAsync(default, lent, offset, length, default);
+
+        private async ValueTask WriteAsync(
+            ReadOnlyMemory<byte> bytes, IFile? lent, long offset, int length, CancellationToken cancellation)
         {
             try
             {
-                while (bytes.Length > 0)
+                for (int sent = 0, next; sent < length; sent += next)
                 {
                     Volatile.Write(ref _writesSinceMs, _memory._clock.NowMs);
-                    var next = Math.Min(bytes.Length, MaxWriteBytes);
-                    await _connection.WriteAsync(bytes[..next], cancellation).ConfigureAwait(false);
+                    next = Math.Min(length - sent, MaxWriteBytes);
+                    var writing = lent is null
+                        ? _connection.WriteAsync(bytes.Slice(sent, next), cancellation)
+                        : _connection.WriteFileAsync(lent, offset + sent, next);
+                    await writing.ConfigureAwait(false);
                     Volatile.Write(ref _wroteMs, _memory._clock.NowMs);
-                    bytes = bytes[next..];
                 }
             }
             finally

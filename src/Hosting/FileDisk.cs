@@ -116,6 +116,9 @@ public sealed class FileDisk : IDisk, IDisposable
     /// <summary>Code that awaits the result continues on the thread that flushes this disk's files.</summary>
     internal Flusher.Turn OnOwnThread() => new(_flusher);
 
+    /// <summary>Returns the descriptor of a file that <see cref="IFile.Lend"/> has returned, or else null.</summary>
+    internal static SafeFileHandle? HandleOfLent(IFile file) => (file as OpenFile)?.Lender;
+
     private string Full(string path) => Path.Combine(Root, path);
 
     private static void MakeFolder(string full)
@@ -173,7 +176,12 @@ public sealed class FileDisk : IDisk, IDisposable
         private const int ZerosLength = 64 * 1024;
         private static readonly byte[] Zeros = new byte[ZerosLength];
 
+        private bool _isReturned;
+
         public string Path { get; } = path;
+
+        /// <summary>The descriptor that this file keeps open without owning it.</summary>
+        public SafeFileHandle? Lender { get; private init; }
 
         public long Length => RandomAccess.GetLength(handle);
 
@@ -258,6 +266,18 @@ public sealed class FileDisk : IDisk, IDisposable
 
         public Task FlushAsync() => flusher.FlushAsync(handle, full);
 
-        public void Dispose() => handle.Dispose();
+        IFile? IFile.Lend(long offset, int length)
+        {
+            if (!Posix.TryLoad(handle, offset, length)) return null;
+            var isHeld = false;
+            handle.DangerousAddRef(ref isHeld);
+            return new OpenFile(Path, full, handle, flusher) { Lender = handle };
+        }
+
+        public void Dispose()
+        {
+            if (Lender is null) handle.Dispose();
+            else if (!Interlocked.Exchange(ref _isReturned, true)) Lender.DangerousRelease();
+        }
     }
 }

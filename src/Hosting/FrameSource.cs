@@ -51,6 +51,7 @@ public sealed class FrameSource(IConnection connection, int maximumLength) : IDi
 
     private Chunk _chunk = new(ChunkBytes);
     private int _start, _end;
+    private int _longest;       // of the frames from a server, which is trusted to send that much again
 
     /// <summary>The limit for the next frame. A server raises it once a client has logged in.</summary>
     internal int MaximumLength { get; set; } = maximumLength;
@@ -77,6 +78,7 @@ public sealed class FrameSource(IConnection connection, int maximumLength) : IDi
             else throw new MalformedFrameException($"the connection ended after {_end - _start} bytes of a frame");
         }
         if (count > ChunkBytes) connection.SetPartialFrameBytes(0);
+        if (count > _longest && connection is not ClientMemory.Client) _longest = count;
         _chunk.Hold();
         var frame = new Frame(_chunk.Bytes.AsMemory(_start + Prefix, count - Prefix), _chunk);
         _start += count;
@@ -104,7 +106,7 @@ public sealed class FrameSource(IConnection connection, int maximumLength) : IDi
     {
         var had = _end - _start;
         if (had == 0 && !_chunk.IsShared) _start = _end = 0;
-        var growthLimit = Math.Max(2L * had, Math.Min((long)GrowthFactor * had, FastGrowthBytes));
+        var growthLimit = Math.Max(2L * Math.Max(had, _longest), Math.Min((long)GrowthFactor * had, FastGrowthBytes));
         var wanted = (int)Math.Max(Math.Min(count, growthLimit), ChunkBytes);
         var hasRoom = _chunk.Bytes.Length - _start >= Math.Min(count, wanted) && _end < _chunk.Bytes.Length;
         if (hasRoom && !IsOversized(count)) return;

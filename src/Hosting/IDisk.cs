@@ -90,6 +90,11 @@ public interface IFile : IDisposable
         // Only a real file system gains from it.
     }
 
+    /// <summary>Brings some bytes into the page cache, and returns a file from which a connection can send them
+    /// without a copy. That file stays open until it is disposed itself. Returns null if the system can't do this.
+    /// </summary>
+    internal IFile? Lend(long offset, int length) => null;
+
     /// <summary>Makes all written data durable. Blocks the thread until the disk has finished.</summary>
     void Flush();
 

@@ -56,6 +56,14 @@ public interface IConnection : IDisposable
     /// <exception cref="IOException">The connection broke.</exception>
     ValueTask WriteAsync(ReadOnlyMemory<byte> bytes, CancellationToken cancellation);
 
+    /// <summary>Whether <see cref="WriteFileAsync"/> works.</summary>
+    internal bool SendsFiles => false;
+
+    /// <summary>Sends bytes of a file that <see cref="IFile.Lend"/> has returned. The system may still read them after
+    /// this call has ended.</summary>
+    /// <exception cref="IOException">The connection broke, or the file is too short.</exception>
+    internal ValueTask WriteFileAsync(IFile lent, long offset, int length) => throw new NotSupportedException();
+
     /// <summary>Tells the connection how many bytes of memory the caller uses to buffer a partly received frame. When
     /// the frame is complete, the caller passes 0.</summary>
     /// <remarks>Only the connections of clients count this memory (<see cref="ClientMemory"/>).</remarks>

@@ -1,6 +1,7 @@
 using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Threading.Tasks.Sources;
+using Microsoft.Win32.SafeHandles;
 
 namespace Reference.Hosting;
 
@@ -49,6 +50,18 @@ internal sealed class PolledSocket
             if (HasEnded(error) || count > 0) return count;
             using (Writes.RaiseOn(cancellation)) await Writes.WaitAsync().ConfigureAwait(false);
             cancellation.ThrowIfCancellationRequested();
+        }
+    }
+
+    public async ValueTask SendFileAsync(SafeFileHandle file, long offset, int length)
+    {
+        while (length > 0)
+        {
+            Writes.Lower();
+            var count = Posix.SendFile(_socket.SafeHandle, file, offset, length);
+            if (count == 0) throw new EndOfStreamException("a file became shorter while it was sent");
+            if (count > 0) (offset, length) = (offset + count, length - count);
+            else await Writes.WaitAsync().ConfigureAwait(false);
         }
     }
 

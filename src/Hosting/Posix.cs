@@ -38,6 +38,29 @@ public static partial class Posix
         if (OperatingSystem.IsLinux() && Environment.Is64BitProcess) _ = Allocate(file, KeepSize, offset, length);
     }
 
+    /// <summary>On Linux, passes on bytes of a file without copying them. Returns how many, which is 0 at the file's
+    /// end, or −1 if the target is full.</summary>
+    internal static int SendFile(SafeHandle to, SafeFileHandle file, long offset, int length)
+    {
+        const int Interrupted = 4, WouldBlock = 11;
+        while (true)
+        {
+            var sent = (int)SendFile(to, file, ref offset, length);
+            if (sent >= 0 || Marshal.GetLastPInvokeError() == WouldBlock) return sent;
+            if (Marshal.GetLastPInvokeError() != Interrupted) throw Failed("sendfile");
+        }
+    }
+
+    /// <summary>Brings bytes of a file into the page cache by sending them nowhere. Returns false if that fails, for
+    /// whatever reason.</summary>
+    internal static bool TryLoad(SafeFileHandle file, long offset, int length)
+    {
+        const int WriteOnly = 1;
+        if (!OperatingSystem.IsLinux() || !Environment.Is64BitProcess) return false;
+        using var nowhere = new SafeFileHandle(Open("/dev/null", WriteOnly | CloseOnExec), ownsHandle: true);
+        return SendFile(nowhere, file, ref offset, length) == length;
+    }
+
     /// <summary>Opens a file or folder for reading, even if another process has locked the file. Returns null if the
     /// file or folder can't be opened.</summary>
     public static SafeFileHandle? OpenIgnoringLock(string path)
@@ -162,6 +185,9 @@ public static partial class Posix
 
     [LibraryImport("libc", EntryPoint = "fallocate")]
     private static partial int Allocate(SafeFileHandle file, int mode, long offset, long length);
+
+    [LibraryImport("libc", EntryPoint = "sendfile", SetLastError = true)]
+    private static partial nint SendFile(SafeHandle to, SafeFileHandle file, ref long offset, nint length);
 
     [LibraryImport("libc", EntryPoint = "fsync", SetLastError = true)]
     private static partial int FSync(SafeFileHandle file);

@@ -70,6 +70,21 @@ internal sealed class TcpConnection : IConnection
         }
     }
 
+    bool IConnection.SendsFiles => _polled is not null;
+
+    async ValueTask IConnection.WriteFileAsync(IFile lent, long offset, int length)
+    {
+        _hasWrittenMuch = true;
+        try
+        {
+            await _polled!.SendFileAsync(FileDisk.HandleOfLent(lent)!, offset, length).ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException e)
+        {
+            throw Broke(e);
+        }
+    }
+
     public void KeepAlive(int seconds)
     {
         try

@@ -11,6 +11,9 @@ namespace Reference.Broker.Partitions;
 /// changed since the last request.</summary>
 public sealed class FollowerSession
 {
+    /// <summary>A response with so many bytes of records still fits into a pooled buffer of 8 MiB.</summary>
+    private const int CatchUpBytes = 8_350_000;
+
     private readonly Dictionary<PartitionId, PartitionFetch> _known = [];
     private SessionTicket _ticket;
     private int _throttledMaxBytes;
@@ -28,6 +31,9 @@ public sealed class FollowerSession
 
     /// <summary>The most bytes to ask for in a throttled partition.</summary>
     internal int ThrottledMaxBytes { get; set; }
+
+    /// <summary>Whether a long response would probably delay no partition that is in sync.</summary>
+    internal bool IsQuiet { get; set; }
 
     /// <summary>Creates a fetch request for all partitions that the follower currently needs from the leader.</summary>
     public FetchRequest NextRequest(BrokerSettings settings, BrokerEpoch self,
@@ -125,6 +131,13 @@ public sealed class FollowerSession
         CurrentLeaderEpoch = request.LeaderEpoch.Value,
         FetchOffset = request.From,
         LogStartOffset = request.LogStart,
-        MaxBytes = request.MayPause ? ThrottledMaxBytes : settings.ReplicaFetchMaxBytes,
+        MaxBytes = request.MayPause ? ThrottledMaxBytes : MaxBytesOf(settings, request),
     };
+
+    [Rule("FETCH-READ-4")]
+    private int MaxBytesOf(BrokerSettings settings, PartitionFetch request) =>
+        request.IsBehind && IsQuiet && settings.ReplicaFetchMaxBytes == ObeyedKeys.Defaults.ReplicaFetchMaxBytes
+        && !settings.FileValues.ContainsKey("replica.fetch.max.bytes")
+            ? CatchUpBytes
+            : settings.ReplicaFetchMaxBytes;
 }

@@ -185,7 +185,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     {
         if (toFollower)
         {
-            _traffic.ReplicationBytesOut += batches.Length;
+            CountReplicated(batches.Length);
             return;
         }
         _traffic.BytesOut += batches.Length;
@@ -196,6 +196,11 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
             batches = batches[batch.Size..];
         }
     }
+
+    /// <summary>Returns whether the leader is known to have committed the record at an offset.</summary>
+    internal bool LeaderHasCommitted(long offset) => offset < _leadersHighWatermark;
+
+    internal void CountReplicated(int bytes) => _traffic.ReplicationBytesOut += bytes;
 
     private void MarkComplete()
     {

@@ -29,6 +29,9 @@ public readonly record struct PartitionFetch(
     /// <inheritdoc cref="HostedPartition.FetchPlace"/>
     internal long Place { get; init; }
 
+    /// <summary>Whether the follower lacks committed records, so that no producer waits for it.</summary>
+    internal bool IsBehind { get; init; }
+
     internal (string Name, Guid Id) Topic => (Partition.Id.Topic, TopicId);
 }
 
@@ -56,6 +59,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     // reconnect to acknowledge the flush, but this adds only about a tenth to the delay.
     private const int ShortWaitMs = 2, FlushToWaitRatio = 16, LongestFlushMs = 250;
     private const int LongestPauseMs = 500;     // so that a higher rate soon takes effect
+    private const int QuietMs = 1000;
 
     private static readonly Api FetchById = Apis.Fetch with { LastByDefault = short.MaxValue };
 
@@ -69,6 +73,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     private TaskCompletionSource _newRequest = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile KafkaConnection? _connection;      // the event loop may close it at any time
     private long _sentAtMs = long.MaxValue;      // when the current request was sent
+    private long _quietFromMs;      // from when only partitions that are behind seem to need the connection
     private bool _isRunning, _isWatched, _isUnreachable;
 
     /// <summary>Starts to fetch a partition's records from the given offset.</summary>
@@ -83,6 +88,7 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
                     TopicId = partition.CommandedId,
                     MayPause = partition.MayPause,
                     Place = partition.FetchPlace,
+                    IsBehind = partition.LeaderHasCommitted(from),
                 };
             _changed.Add(partition.Id);
         }
@@ -261,12 +267,14 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         Volatile.Write(ref _sentAtMs, host.Clock.NowMs);
         var version = VersionFor(connection);
         _session.UsesIds = version >= PendingFetch.FirstVersionWithIds;
+        _session.IsQuiet = host.Clock.NowMs >= _quietFromMs;
         var waitMs = Math.Min(Math.Min(NextWaitMs(), pauseMs), HasMany() ? WaitOfManyMs : int.MaxValue);
         var request = _session.NextRequest(host.Settings, cluster.SelfEpoch, _inFlight.All, _inFlight.Touched, waitMs);
         _inFlight.Touched.Clear();
         var answer = connection.Send(Apis.Fetch, request, version);
         if (!await TryWaitForAnswerAsync(answer, newRequest).ConfigureAwait(false))
         {
+            _quietFromMs = host.Clock.NowMs + QuietMs;
             Disconnect();
             await DiscardAsync(answer).ConfigureAwait(false);
             return;
@@ -359,7 +367,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             if (fetched.Request.Partition.Throttled.AsFollower)
                 host.FollowerLimit.Charge(fetched.Bytes.Length, fetched.Request.MayPause);
             if (TryRemove(fetched.Request)) hasStalled |= Deliver(fetched);
-            if (!fetched.Bytes.IsEmpty) _flushingSinceMs[fetched.Request.Partition.Id] = host.Clock.NowMs;
+            if (fetched.Bytes.IsEmpty) continue;
+            var nowMs = _flushingSinceMs[fetched.Request.Partition.Id] = host.Clock.NowMs;
+            if (fetched.Request.From >= fetched.Answer.HighWatermark) _quietFromMs = nowMs + QuietMs;
         }
         if (hasStalled) host.Workers.WhenReady(response.Dispose);
         else response.Dispose();

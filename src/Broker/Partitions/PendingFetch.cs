@@ -17,6 +17,9 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
 {
     internal const short FirstVersionWithIds = 13;
 
+    /// <summary>Each holds a descriptor until the response is sent, even if its log has closed the file.</summary>
+    private const int MaxLentFiles = 16;
+
     private readonly TaskCompletionSource<FetchResponse> _done = new();
     private readonly List<HostedPartition> _watched = [];
     private readonly IFetchRights? _rights = host.RightsOf?.Invoke(caller);
@@ -202,26 +205,32 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         var (partition, below) = (offer.Partition!, offer.Fetchable.UpTo);
         var wantedBytes = offer.IsSlowed ? host.LeaderLimit.Portion(wanted.MaxBytes) : wanted.MaxBytes;
         if (FetchRules.Standard.PortionOf(wantedBytes, usedBytes, limit) is not var (maxBytes, isFirst)) return 0;
-        var slice = partition.Worker is null
-            ? ReadLog(partition.Log, wanted.Offset, maxBytes, isFirst, below)
-            : ReadByWorker(partition, wanted.Offset, maxBytes, isFirst, below);
+        var read = new LogRead(wanted.Offset, maxBytes, isFirst, below, MayLend(wanted, offer, slices));
+        var slice = partition.Worker is null ? ReadLog(partition.Log, read) : ReadByWorker(partition, read);
         if (slice.Length == 0) return 0;
         Old?.ConvertLater(result, wanted, partition.Settings);
         slices.Add(partition, slice);
-        result.Records = new(slice.Memory);
+        result.Records = slice.Lent is { } file ? new(file, slice.Position, slice.Length) : new(slice.Memory);
         if (IsReadCommitted) result.AbortedTransactions = partition.AbortedIn(wanted.Stable!.Value, slice);
         if (IsFollower && partition.Throttled.AsLeader) host.LeaderLimit.Charge(slice.Length, offer.IsSlowed);
         return slice.Length;
     }
 
-    private RecordSlice ReadLog(PartitionLog log, long offset, int maxBytes, bool isFirst, long below) =>
-        Old?.Read(log, offset, maxBytes, isFirst, below) ?? log.Read(offset, maxBytes, isFirst, below);
+    [Rule("LOG-SEND-1")]
+    private bool MayLend(FetchedPartition wanted, in Offer offer, Slices slices) =>
+        IsFollower && wanted.Offset < offer.Fetchable.HighWatermark && slices.LentFiles < MaxLentFiles
+        && ((IConnection)caller.Memory).SendsFiles;
+
+    private RecordSlice ReadLog(PartitionLog log, LogRead read) =>
+        Old?.Read(log, read.Offset, read.MaxBytes, read.IsFirst, read.Below)
+        ?? (read.MayLend ? log.Lend(read.Offset, read.MaxBytes, read.Below) : null)
+        ?? log.Read(read.Offset, read.MaxBytes, read.IsFirst, read.Below);
 
     /// <summary>If the read stalls, the response does without it.</summary>
-    private RecordSlice ReadByWorker(HostedPartition partition, long offset, int maxBytes, bool isFirst, long below)
+    private RecordSlice ReadByWorker(HostedPartition partition, LogRead read)
     {
         var (log, slice) = (partition.Log, RecordSlice.Empty);
-        partition.OnDisk(() => slice = ReadLog(log, offset, maxBytes, isFirst, below));
+        partition.OnDisk(() => slice = ReadLog(log, read));
         if (!partition.IsParked) return slice;
         partition.WhenReady(() => slice.Release());
         return RecordSlice.Empty;
@@ -242,21 +251,30 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
 
     private void Complete() => Answers.Give(this, () => _done.SetResult(_response!), _bytes);
 
+    private readonly record struct LogRead(long Offset, int MaxBytes, bool IsFirst, long Below, bool MayLend);
+
     /// <summary>Owns the buffers that contain the records of a fetch response. The buffers are released after the
     /// response has been sent.</summary>
     private sealed class Slices(ClientMemory.Client memory) : IDisposable
     {
         private readonly List<(HostedPartition Partition, RecordSlice Slice)> _slices = [];
 
+        public int LentFiles { get; private set; }
+
         public void Add(HostedPartition partition, RecordSlice slice)
         {
             memory.Take(slice.Capacity);
+            if (slice.Lent is not null) LentFiles++;
             _slices.Add((partition, slice));
         }
 
         public void CountAsSent(bool toFollower)
         {
-            foreach (var (partition, slice) in _slices) partition.CountSent(slice.Memory.Span, toFollower);
+            foreach (var (partition, slice) in _slices)
+            {
+                if (toFollower) partition.CountReplicated(slice.Length);
+                else partition.CountSent(slice.Memory.Span, toFollower);
+            }
         }
 
         public void Dispose()

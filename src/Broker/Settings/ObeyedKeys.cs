@@ -163,7 +163,7 @@ internal static class ObeyedKeys
             (s, n) => s with { ReplicaFetchWaitMaxMs = Clamp(n) }, "How long a follower's fetch waits for records."),
         Number("replica.fetch.max.bytes", Int(0), s => s.ReplicaFetchMaxBytes,
             (s, n) => s with { ReplicaFetchMaxBytes = (int)n },
-            "How much a follower fetches of one partition at once."),
+            "How much a follower fetches of one partition at once. If unset, up to 8 MiB to catch up."),
         Number("replica.fetch.response.max.bytes", Int(0), s => s.ReplicaFetchResponseMaxBytes,
             (s, n) => s with { ReplicaFetchResponseMaxBytes = (int)n }, "The same for all partitions together."),
         Number("replica.high.watermark.checkpoint.interval.ms", Long(1), s => s.HighWatermarkCheckpointIntervalMs,

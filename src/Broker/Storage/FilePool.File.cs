@@ -53,6 +53,12 @@ internal sealed partial class FilePool
             return use.File.Read(offset, buffer);
         }
 
+        IFile? IFile.Lend(long offset, int length)
+        {
+            using var use = Use(changes: false);
+            return use.File.Lend(offset, length);
+        }
+
         public void Write(long offset, ReadOnlySpan<byte> bytes)
         {
             using var use = Use(changes: true);

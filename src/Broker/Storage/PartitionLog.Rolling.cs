@@ -34,10 +34,12 @@ public sealed partial class PartitionLog
     /// <summary>Makes sure that the last segment can take the first of some batches. A new segment begins where the
     /// log ends, even if compaction has left a gap before the batch, so that a gap between segments means a loss.
     /// </summary>
-    [Rule("LOG-ROLL-1"), Rule("LOG-LEDGER-3")]
+    [Rule("LOG-ROLL-1"), Rule("LOG-LEDGER-3"), Rule("LOG-SEND-2")]
     private void RollFor(RecordBatch first, int bytes)
     {
-        if (Overflows(Active.BaseOffset, first.LastOffset) || (MustRoll(first, bytes) && !MustDeferRoll(bytes)))
+        var wouldOverwriteLent = Active.LentUpTo > Active.Size && Active.Size > 0;
+        if (wouldOverwriteLent || Overflows(Active.BaseOffset, first.LastOffset)
+            || (MustRoll(first, bytes) && !MustDeferRoll(bytes)))
             Roll(Overflows(EndOffset, first.LastOffset) ? first.BaseOffset : EndOffset);
     }
 

@@ -65,6 +65,9 @@ public sealed class Segment : IDisposable
     /// <summary>Whether <see cref="BeginIndexing"/> has had no end yet, perhaps because of a crash.</summary>
     internal bool IsIndexing { get; private set; }
 
+    /// <summary>The end of the bytes that a socket may still read from the log file.</summary>
+    internal int LentUpTo { get; set; }
+
     public OffsetIndex OffsetIndex { get; }
 
     public TimeIndex TimeIndex { get; }

@@ -21,9 +21,13 @@ public sealed class OffsetIndex(IFile file, long baseOffset) : SegmentIndex(file
     }
 
     /// <summary>Returns the position in the log file from which a search for the given offset can start.</summary>
-    public int PositionBefore(long offset)
+    public int PositionBefore(long offset) => PositionAt(LastNotAbove(offset - baseOffset));
+
+    /// <summary>Returns where the last batch with an entry begins, at or before a position.</summary>
+    internal int BatchStartUpTo(int position) => PositionAt(LastNotAbove(position, keyAt: sizeof(int)));
+
+    private int PositionAt(int at)
     {
-        var at = LastNotAbove(offset - baseOffset);
         if (at < 0) return 0;
         Span<byte> entry = stackalloc byte[8];
         Read(at, entry);
@@ -185,7 +189,7 @@ public abstract class SegmentIndex(IFile file, int entrySize) : IDisposable
 
     /// <summary>Finds the last entry whose key isn't larger than the given key. Returns the entry's number, or −1 if
     /// there is no such entry.</summary>
-    private protected int LastNotAbove(long key)
+    private protected int LastNotAbove(long key, int keyAt = 0)
     {
         Span<byte> entry = stackalloc byte[entrySize];
         int low = -1, high = Count;
@@ -193,7 +197,7 @@ public abstract class SegmentIndex(IFile file, int entrySize) : IDisposable
         {
             var middle = low + (high - low) / 2;
             Read(middle, entry);
-            if (KeyOf(entry) <= key) low = middle;
+            if (KeyOf(entry[keyAt..]) <= key) low = middle;
             else high = middle;
         }
         return low;

@@ -154,6 +154,11 @@ internal sealed class WatchedDisk(IDisk disk) : IDisk
             using (disk.Begin("read", Path)) return file.Read(offset, buffer);
         }
 
+        IFile? IFile.Lend(long offset, int length)
+        {
+            using (disk.Begin("read", Path)) return file.Lend(offset, length);
+        }
+
         public void Write(long offset, ReadOnlySpan<byte> bytes)
         {
             using (disk.Begin("write", Path)) file.Write(offset, bytes);

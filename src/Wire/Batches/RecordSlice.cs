@@ -1,4 +1,5 @@
 using System.Buffers;
+using Reference.Hosting;
 
 namespace Reference.Wire.Batches;
 
@@ -10,6 +11,13 @@ public readonly struct RecordSlice
 
     public RecordSlice(byte[] buffer, int length) => (_buffer, Length) = (buffer, length);
 
+    /// <summary>Stands for batches that stay in a lent file, and so have no <see cref="Memory"/>.</summary>
+    internal RecordSlice(IFile lent, int position, int length) => (Lent, Position, Length) = (lent, position, length);
+
+    internal IFile? Lent { get; }
+
+    internal int Position { get; }
+
     /// <summary>A slice that contains no batches. Its memory needn't be released.</summary>
     public static RecordSlice Empty => default;
 
@@ -20,7 +28,7 @@ public readonly struct RecordSlice
     public long NextOffset { get; init; }
 
     /// <summary>The size of the buffer in bytes. The buffer is often larger than the batches in it.</summary>
-    public int Capacity => _buffer?.Length ?? 0;
+    public int Capacity => _buffer?.Length ?? Length;
 
     /// <summary>The bytes of the record batches. They must not be used after <see cref="Release"/> is called.</summary>
     public ReadOnlyMemory<byte> Memory => _buffer.AsMemory(0, Length);
@@ -29,5 +37,6 @@ public readonly struct RecordSlice
     public void Release()
     {
         if (_buffer is not null) ArrayPool<byte>.Shared.Return(_buffer);
+        Lent?.Dispose();
     }
 }

@@ -14,9 +14,10 @@ public static class FrameSending
     {
         foreach (var part in writer.Parts())
         {
-            if (part.File is { } file)
-                await SendFileAsync(connection, file, part.FileOffset, part.Length).ConfigureAwait(false);
-            else await connection.WriteAsync(part.Memory, default).ConfigureAwait(false);
+            if (part.File is not { } file) await connection.WriteAsync(part.Memory, default).ConfigureAwait(false);
+            else if (connection.SendsFiles && FileDisk.HandleOfLent(file) is not null)
+                await connection.WriteFileAsync(file, part.FileOffset, part.Length).ConfigureAwait(false);
+            else await SendFileAsync(connection, file, part.FileOffset, part.Length).ConfigureAwait(false);
         }
     }
 

@@ -100,6 +100,28 @@ public sealed class ClusterKeyEffects : ConfiguredCluster
         Assert.Equal((11, 22, 33), (request.MaxWaitMs, request.Topics[0].Partitions[0].MaxBytes, request.MaxBytes));
     }
 
+    [Fact, Trait("Rule", "FETCH-READ-4")]
+    public async Task A_follower_fetches_more_only_to_catch_up_on_a_quiet_link_without_a_limit()
+    {
+        var id = new PartitionId("t", 0);
+        await using var all = new BrokersOnLoopback();
+        var partitions = all.Start(1).Partitions;
+        await all.SetLeader(id, leader: 1, epoch: 0, isr: [1], replicas: [1]);
+        PartitionFetch behind = default;
+        await partitions.Do(() => behind = new(partitions.Find(id)!, new(0), 0, 0, 0) { IsBehind = true });
+
+        Assert.InRange(Asked(behind), 7 << 20, 8 << 20);
+        Assert.Equal(1 << 20, Asked(behind with { IsBehind = false }));
+        Assert.Equal(1 << 20, Asked(behind, isQuiet: false));
+        Assert.Equal(1 << 20, Asked(behind, line: "replica.fetch.max.bytes=1048576"));
+        Assert.Equal(7, Asked(behind with { MayPause = true }));
+
+        int Asked(PartitionFetch fetch, bool isQuiet = true, string line = "") =>
+            new FollowerSession { IsQuiet = isQuiet, ThrottledMaxBytes = 7 }
+                .NextRequest(BrokerSettings.From(Properties.Parse("", [.. FileOf(1), line])), new(1),
+                    new() { [id] = fetch }).Topics[0].Partitions[0].MaxBytes;
+    }
+
     [Fact, Trait("Setting", "offsets.topic.num.partitions"), Trait("Setting", "offsets.topic.replication.factor")]
     [Trait("Setting", "offsets.topic.segment.bytes")]
     public async Task The_offsets_topic_is_made_as_the_file_says()

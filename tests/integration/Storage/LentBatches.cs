@@ -1,0 +1,91 @@
+using System.Net;
+using Reference.Broker.Storage;
+using Reference.Hosting;
+using Reference.Integration.Clients;
+using Reference.Wire.Batches;
+using Reference.Wire.Protocol;
+
+namespace Reference.Integration.Storage;
+
+[Trait("Rule", "LOG-SEND-1")]
+public sealed class LentBatches : LogOnDisk
+{
+    private static readonly TcpNetwork Polled = TcpNetwork.WithPollers();
+
+    [InstalledFact(Installed.Linux)]
+    public async Task Whole_batches_within_the_limit_arrive_even_if_their_segment_is_deleted()
+    {
+        using var log = Filled(120);
+        var expected = File.ReadAllBytes(log.FileOf(1))[Batch(0, 0).Length..];
+        var (first, rest) = (log.Lend(1, 350_000, below: 120)!.Value, log.Lend(4, int.MaxValue, below: 120)!.Value);
+
+        log.RaiseStart(120);
+
+        Assert.Equal((4, 120), (first.NextOffset, rest.NextOffset));
+        byte[] arrived = [.. await Sent(first), .. await Sent(rest)];
+        Assert.True(expected.AsSpan().SequenceEqual(arrived));
+        Assert.Throws<ObjectDisposedException>(() => rest.Lent!.Length);
+    }
+
+    [InstalledFact(Installed.Linux), Trait("Rule", "LOG-SEND-2")]
+    public async Task Batches_that_replace_truncated_ones_are_never_sent_in_their_place()
+    {
+        using var log = Filled(4);
+        var slice = log.Lend(1, int.MaxValue, below: 4)!.Value;
+
+        for (var epoch = 1; epoch <= 2; epoch++)
+        {
+            log.TruncateTo(2);
+            while (log.EndOffset < 4) log.Append(Batch(log.EndOffset, epoch));
+        }
+
+        await Assert.ThrowsAsync<EndOfStreamException>(() => Sent(slice));
+    }
+
+    [Fact]
+    public void Few_bytes_hidden_records_and_unverified_batches_are_not_lent()
+    {
+        using (var log = Filled(4))
+        {
+            Assert.Null(log.Lend(1, 150_000, below: 4));
+            Assert.Null(log.Lend(1, int.MaxValue, below: 3));
+        }
+        using var reopened = Filled(4);
+        Assert.Null(reopened.Lend(1, int.MaxValue, below: 4));
+    }
+
+    private static byte[] Batch(long offset, int epoch) => Batches.Of(offset, epoch, 1000, new string('x', 100_000));
+
+    /// <summary>Returns a log whose first batch has been read.</summary>
+    private PartitionLog Filled(int batches)
+    {
+        var log = Open(new());
+        while (log.EndOffset < batches) log.Append(Batch(log.EndOffset, 0));
+        log.Read(0, 1, minOneBatch: true, batches).Release();
+        return log;
+    }
+
+    private static async Task<byte[]> Sent(RecordSlice slice)
+    {
+        using var port = Polled.Listen(new(IPAddress.Loopback, 0));
+        using var follower = await Polled.ConnectAsync("127.0.0.1", port.Local.Port, default);
+        using var leader = (await port.AcceptAsync(default))!;
+        using var writer = new WireWriter();
+        using var frames = new FrameSource(follower, int.MaxValue);
+        Assert.True(leader.SendsFiles);
+        writer.Records(new(slice.Lent!, slice.Position, slice.Length), compact: false);
+        var sending = SendAsync();
+        var reading = frames.ReadAsync().AsTask();
+        await ((Task)reading).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await sending;
+        using var frame = await reading;
+        return frame!.Bytes.ToArray();
+
+        async Task SendAsync()
+        {
+            using (leader)
+            using (slice.Lent)
+                await leader.SendAsync(writer);
+        }
+    }
+}
