@@ -8,7 +8,7 @@ using Reference.Replication.Groups;
 
 namespace Reference.Integration.Operating;
 
-/// <summary>Runs <c>topics</c>, <c>produce</c>, <c>consume</c> and <c>groups</c> with the options of Kafka's tools.
+/// <summary>Runs the commands that have the options of Kafka's tools.
 /// Input and output are Latin-1, so that each character stands for one byte.</summary>
 [Trait("Tier", "Full")]
 public sealed class KafkaTools(OneBrokerFixture broker) : IClassFixture<OneBrokerFixture>
@@ -37,6 +37,38 @@ public sealed class KafkaTools(OneBrokerFixture broker) : IClassFixture<OneBroke
         Assert.Matches(@"\nset +0 .*\nset +1 .*\n$",
             await Run("topics --describe --topic set --under-min-isr-partitions"));
         Assert.Equal("", await Run("topics --describe --topic set --at-min-isr-partitions --unavailable-partitions"));
+    }
+
+    [Fact]
+    public async Task Settings_of_topics_and_brokers_are_changed_and_shown_with_their_sources()
+    {
+        await Run("topics --create --topic tuned --config segment.ms=5000");
+        Assert.Equal("Completed updating config for topic tuned.\n", await Run(
+            "configs --alter --topic tuned --add-config cleanup.policy=[compact,delete] --delete-config segment.ms"));
+        Assert.Equal("Dynamic configs for topic tuned are:\n  cleanup.policy=compact,delete sensitive=false synonyms="
+            + "{DYNAMIC_TOPIC_CONFIG:cleanup.policy=compact,delete, DEFAULT_CONFIG:log.cleanup.policy=delete}\n",
+            await Run("configs --describe --entity-type topics --entity-name tuned"));
+        Assert.Equal((1, "", "Invalid config(s): log.roll.ms\n"),
+            await TryRun("configs --alter --broker 1 --delete-config log.roll.ms"));
+    }
+
+    [Fact]
+    public async Task The_tools_for_partitions_report_each_one_as_Kafkas_do()
+    {
+        using var folder = new TemporaryFolder();
+        var file = folder.At("offsets.json");
+        File.WriteAllText(file,
+            """{"partitions":[{"topic":"cut","partition":0,"offset":2},{"topic":"cut","partition":9,"offset":0}]}""");
+        await Run("produce --topic cut", "a\nb\nc\n");
+
+        Assert.EndsWith("partition: cut-0\tlow_watermark: 2\npartition: cut-9\terror: UnknownTopicOrPartition\n",
+            await Run($"delete-records --offset-json-file {file}"));
+        Assert.Equal("cut:0:2\n", await Run("get-offsets --topic-partitions cu.:-1,:99- --time -2"));
+        Assert.Matches("""\[\{"partition":"cut-0","size":[1-9]\d+,"offsetLag":0,"isFuture":false}],"error":null""",
+            await Run("log-dirs --describe --topic-list cut"));
+        var elected = await TryRun($"leader-election --election-type preferred --path-to-json-file {file}");
+        Assert.StartsWith("Valid replica already elected for partitions cut-0\nError completing", elected.Output);
+        Assert.Equal(1, elected.Code);
     }
 
     [Fact]

@@ -1,0 +1,99 @@
+using System.Net;
+using Reference.Broker.Settings;
+using Reference.Commands;
+using Reference.Ensemble.Settings;
+using Reference.Hosting;
+using Reference.Integration.Clients;
+using Reference.Integration.Hosting;
+
+namespace Reference.Integration.Operating;
+
+/// <summary>Reads the variables of compose files that were written for other images.</summary>
+public sealed class ImageTests : IDisposable
+{
+    private const string Connect = "KAFKA_ZOOKEEPER_CONNECT=zk:2181";
+
+    private readonly TemporaryFolder _root = new();
+
+    [Theory]
+    [InlineData("/data", "ZOO_MY_ID=2|ZOO_TICK_TIME=700|ZOO_SERVERS=server.1=a:1:2;2181 server.2=b:1:2;2181")]
+    [InlineData("/data", "ZOO_MY_ID=2|ZOO_CFG_EXTRA=tickTime=700 server.1=a:1:2 server.2=b:1:2")]
+    [InlineData("/var/lib/zookeeper/data", "ZOOKEEPER_SERVER_ID=2|ZOOKEEPER_TICK_TIME=700|ZOOKEEPER_SERVERS=a:1;b:1")]
+    [InlineData("/bitnami/zookeeper/data", "ZOO_SERVER_ID=2|ZOO_TICK_TIME=700|ZOO_SERVERS=b:1:2::2,a:1:2::1")]
+    public void Each_image_of_ZooKeeper_has_its_names_and_its_folder(string folder, string variables)
+    {
+        Assert.False(BrokerImage.IsMeant(Of($"{variables}|KAFKA_JMX_PORT=9|KAFKA_OPTS=")));
+        var settings = EnsembleSettings.From(EnsembleImage.Read(Of(variables), out var id), id);
+
+        Assert.Equal((2, 700, "b"), (settings.MyId, settings.TickTime, settings.Servers[2].Host));
+        Assert.Equal(new IPEndPoint(IPAddress.Any, 2181), settings.ClientAddress);
+        Assert.Empty(settings.Warnings);
+        AssertInImage(folder, settings.DataDir);
+    }
+
+    [Theory]
+    [InlineData("/var/lib/kafka/data", $"{Connect}|KAFKA_BROKER_ID=3")]
+    [InlineData("/bitnami/kafka/data", "KAFKA_CFG_ZOOKEEPER_CONNECT=zk:2181|KAFKA_BROKER_ID=1|KAFKA_CFG_BROKER_ID=3")]
+    public void Each_image_of_Kafka_has_its_names_and_its_folder(string folder, string variables)
+    {
+        Assert.True(BrokerImage.IsMeant(Of(variables)));
+        var settings = BrokerSettings.From(BrokerImage.Read(Of(variables)));
+
+        Assert.Equal((3, "zk:2181"), (settings.BrokerId, settings.ZooKeeperConnect));
+        AssertInImage(folder, settings.LogDir);
+    }
+
+    [Fact]
+    public void Variables_beat_a_mounted_file_and_may_name_secrets()
+    {
+        Mount("mnt/shared/config/server.properties", "broker.id=1\nbroker.rack=r");
+        Mount("etc/kafka/secrets/word", "open\\sesame\n");
+
+        var file = BrokerImage.Read(Of("KAFKA_BROKER_ID=2|KAFKA_A_B__C___D=e|KAFKA_SSL_KEY_CREDENTIALS=word"
+            + "|KAFKA_ADVERTISED_LISTENERS=A://a:1,B://[::1]:2|KAFKA_ADMIN_SERVER_PORT=8"));
+
+        string[] keys = ["broker.id", "broker.rack", "a.b_c-d", "ssl.key.password", "listeners", "admin.serverPort"];
+        Assert.Equal(["2", "r", "e", @"open\sesame", "A://0.0.0.0:1,B://0.0.0.0:2", "8"], keys.Select(file.Find));
+    }
+
+    [Fact]
+    public void Each_variable_without_effect_is_named_without_its_value()
+    {
+        string[] idle = ["KAFKA_HEAP_OPTS", "KAFKA_LOG4J_LOGGERS", "KAFKA_SERVICE_HOST", "KAFKA_BROKER_IT", "ZOO_X"];
+        var file = BrokerImage.Read(Of(string.Join('|', [Connect, .. idle.Select(name => $"{name}=hidden")])));
+
+        var warnings = string.Join('\n', BrokerSettings.From(file).Warnings);
+
+        Assert.All(idle, name => Assert.Contains(name, warnings));
+        Assert.DoesNotContain("hidden", warnings);
+    }
+
+    [Theory]
+    [InlineData("KAFKA_PROCESS_ROLES=broker", "KAFKA_PROCESS_ROLES: process.roles=broker is refused")]
+    [InlineData($"{Connect}|KAFKA_CLIENT_USERS=a", "KAFKA_CLIENT_USERS is refused")]
+    [InlineData($"{Connect}|ZOO_MY_ID=1", "both a broker and an ensemble server")]
+    [InlineData("ZOO_ENABLE_AUTH=yes", "ZOO_ENABLE_AUTH is refused")]
+    [InlineData("ZOO_ENABLE_QUORUM_AUTH=yes", "SASL between servers")]
+    [InlineData("ZOO_MY_ID=one", "ZOO_MY_ID is refused")]
+    public void What_a_server_lacks_stops_it(string variables, string reason) =>
+        Assert.Contains(reason, Assert.Throws<UserError>(() => BrokerImage.IsMeant(Of(variables))
+            ? BrokerSettings.From(BrokerImage.Read(Of(variables)))
+            : (object)EnsembleSettings.From(EnsembleImage.Read(Of(variables), out _))).Message);
+
+    public void Dispose() => _root.Dispose();
+
+    private ImageVariables Of(string variables) =>
+        new(variables.Split('|').Select(pair => pair.Split('=', 2)).ToDictionary(p => p[0], p => p[1]), _root.Path);
+
+    private void Mount(string path, string text)
+    {
+        Directory.CreateDirectory(Path.GetDirectoryName(_root.At(path))!);
+        File.WriteAllText(_root.At(path), text);
+    }
+
+    private void AssertInImage(string folder, string used)
+    {
+        Assert.Equal(Path.GetFullPath(_root.Path + folder), used);
+        Assert.Contains($"WORKDIR /root{folder}", File.ReadLines(Installed.InRepository("deploy/Containerfile")));
+    }
+}
