@@ -12,11 +12,12 @@ internal sealed class FolderSurvey
 
     private readonly long _ledgerModifiedMs;
 
+    /// <param name="gathered">If given, it gets the faults, and the survey leaves out their folders.</param>
     /// <exception cref="UserError">The directory holds something that the broker must not open.</exception>
-    public FolderSurvey(IDisk disk)
+    public FolderSurvey(IDisk disk, StartFaults? gathered = null)
     {
         Disk = disk;
-        var faults = new StartFaults();
+        var faults = gathered ?? new StartFaults();
         foreach (var name in OffsetCheckpoint.All) faults.Try(() => FormatVersion.RefuseNewer(disk, name, known: 0));
         using (var ledger = LogLedger.Read(disk))
         {
@@ -29,7 +30,7 @@ internal sealed class FolderSurvey
         Notes = IsBackFromKafka ? [] : LogJournal.Read(disk, out isWhole);
         IsJournalWhole = isWhole;
         foreach (var name in disk.List("").Where(name => !disk.Exists(name))) faults.Try(() => Sort(name));
-        faults.ThrowIfAny();
+        if (gathered is null) faults.ThrowIfAny();
     }
 
     /// <summary>Whether Kafka has changed the logs since this broker ran, so that its own notes on them are outdated.

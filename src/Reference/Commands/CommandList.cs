@@ -32,6 +32,7 @@ internal static class CommandList
             new("plan", "Measure how many partitions a throughput needs.", PlanCommand.Make),
             new("dump-log", "Print the contents of a partition's files.", DumpLogCommand.Make),
             new("protect", "Let only brokers change a cluster's znodes.", SecurityMigrationCommand.Make),
+            new("preflight", "Check what would be refused when migrating from Apache.", PreflightCommand.Make),
             new("import", "Copy an Apache ZooKeeper's data into a new ensemble.", ImportCommand.Make),
             new("topics", "Create, list, describe, alter and delete topics.", ClientCommands.MakeTopics),
             new("produce", "Send the lines of standard input to a topic.", ClientCommands.MakeProduce),
