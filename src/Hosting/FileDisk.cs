@@ -173,6 +173,10 @@ public sealed class FileDisk : IDisk, IDisposable
 
     private sealed class OpenFile(string path, string full, SafeFileHandle handle, Flusher flusher) : IFile
     {
+        /// <summary>Linux gives a long write blocks of memory that are as long. Those are slower to fill, because they
+        /// exceed the processor's cache, and a virtual machine may first have to get them back from its host.</summary>
+        private const int LongWriteBytes = 2 << 20, PieceBytes = 256 << 10;
+
         private const int ZerosLength = 64 * 1024;
         private static readonly byte[] Zeros = new byte[ZerosLength];
 
@@ -210,6 +214,13 @@ public sealed class FileDisk : IDisk, IDisposable
         {
             try
             {
+                for (var isLong = bytes.Length > LongWriteBytes; isLong && bytes.Length > PieceBytes;)
+                {
+                    var piece = PieceBytes - (int)(offset % PieceBytes);
+                    RandomAccess.Write(handle, bytes[..piece], offset);
+                    bytes = bytes[piece..];
+                    offset += piece;
+                }
                 RandomAccess.Write(handle, bytes, offset);
             }
             catch (Exception e) when (DiskException.CanExplain(e))

@@ -54,6 +54,17 @@ public sealed class LentBatches : LogOnDisk
         Assert.Null(reopened.Lend(1, int.MaxValue, below: 4));
     }
 
+    [Fact]
+    public void A_long_fetch_is_stored_as_it_came()
+    {
+        using var log = Filled(1);
+        byte[] fetched = [.. Enumerable.Range(1, 30).SelectMany(offset => Batch(offset, 0))];
+
+        log.Append(fetched);
+
+        Assert.True(fetched.AsSpan().SequenceEqual(ReadAll(log, 1)));
+    }
+
     private static byte[] Batch(long offset, int epoch) => Batches.Of(offset, epoch, 1000, new string('x', 100_000));
 
     /// <summary>Returns a log whose first batch has been read.</summary>
