@@ -27,6 +27,15 @@ public sealed class EnsembleServer : IDisposable
     {
         _folders = folders;
         var recovered = folders.Recover(loggers.CreateLogger("storage"));
+        try
+        {
+            OwnLine.RefuseCopy(settings, recovered.Durable);
+        }
+        catch (UserError)
+        {
+            recovered.Log.Dispose();
+            throw;
+        }
         _trace = settings.Trace is { } path ? TraceWriter.Create(path) : null;
         _trace?.Veil = new(
             hidesAll: settings.Security.IsOn || settings.SuperDigest is not null, SecureRandom.Bytes(VeilKeyBytes));

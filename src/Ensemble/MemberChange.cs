@@ -20,12 +20,15 @@ internal sealed record MemberChange(Operation Outcome, MemberConfig? Wanted, str
     public static MemberChange Of(ReconfigRequest request, Peer rules, NodeState leader, EnsembleSettings settings)
     {
         if (!rules.Settings.AllowsChanges) return Refused(ErrorCode.Unimplemented, settings.WhyFixed);
-        var present = rules.MembersOf(leader);
+        var present = rules.Corrected(rules.MembersOf(leader));
         List<ServerLine> lines;
         try
         {
-            lines = LinesAfter(request, ServerLine.AllOf(present));
+            var before = ServerLine.AllOf(present).ToList();
+            // A client port without a host is shown with 0.0.0.0. Sending that text back must not open the port.
+            lines = LinesAfter(request, present).ConvertAll(line => before.Find(old => $"{old}" == $"{line}") ?? line);
             Check(lines, settings);
+            CheckAddresses(lines, before);
         }
         catch (UserError e)
         {
@@ -44,7 +47,7 @@ internal sealed record MemberChange(Operation Outcome, MemberConfig? Wanted, str
             null => new(new SetData(Paths.Config, Blob.Wrap(text), Reconfigure.ZnodeVersion), wanted),
             Objection.FixedMember => Refused(ErrorCode.Unimplemented,
                 $"server {string.Join(" and ", leader.FixedPeers)} runs an older release, or lacks "
-                + "reconfigEnabled=true: upgrade it, or set that and restart it"),
+                + "reconfigEnabled=true: upgrade it, or set that. If it is gone for good, restart the other servers"),
             Objection.InProgress => Refused(ErrorCode.ReconfigInProgress, "the last change isn't committed yet"),
             Objection.OtherVersion => Refused(ErrorCode.BadVersion,
                 $"it was meant for version {request.FromVersion:x}, but the members have {present.Version.Value:x}"),
@@ -55,7 +58,7 @@ internal sealed record MemberChange(Operation Outcome, MemberConfig? Wanted, str
 
     private static MemberChange Refused(ErrorCode error, string? why) => new(new Fail(error, -1), null, why);
 
-    private static List<ServerLine> LinesAfter(ReconfigRequest request, IEnumerable<ServerLine> present)
+    private static List<ServerLine> LinesAfter(ReconfigRequest request, MemberConfig present)
     {
         var (joining, leaving, all) = (ItemsOf(request.Joining), ItemsOf(request.Leaving), ItemsOf(request.Members));
         if (all.Length > 0 == joining.Length + leaving.Length > 0)
@@ -66,25 +69,39 @@ internal sealed record MemberChange(Operation Outcome, MemberConfig? Wanted, str
         var added = Array.ConvertAll(joining, ServerLine.Of);
         var gone = leaving.Select(id =>
             ServerLine.IdIn(id) ?? throw new UserError($"'{Properties.Shown(id)}' isn't a server's id")).ToArray();
-        return [.. present.ExceptBy([.. gone, .. added.Select(line => line.Id)], line => line.Id), .. added];
+        long[] named = [.. gone, .. added.Select(line => line.Id)];
+        foreach (var voter in present.Voters.Except(present.Addresses.Keys))
+            if (!named.Contains(voter.Value))
+                throw new UserError($"the leader's settings lack the line of the voter {voter}: add or remove it too");
+        return [.. ServerLine.AllOf(present).ExceptBy(named, line => line.Id), .. added];
     }
 
     private static string[] ItemsOf(string list) =>
-        list.Split([',', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) is
-        { Length: <= MaxMembers + 1 } items ? items : throw TooMany();
+        list.Split([',', '\n'], StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries) is var items
+        && items.Length <= MaxMembers + 1 ? items : throw TooMany();
 
     private static void Check(List<ServerLine> lines, EnsembleSettings settings)
     {
         var voters = lines.Count(line => !line.IsObserver);
-        var endpoints = lines.SelectMany(line => line.Endpoints).CountBy(one => one, StringComparer.OrdinalIgnoreCase);
         if (lines.Count > MaxMembers) throw TooMany();
         if (voters == 0) throw new UserError("it would leave no voter");
         if (voters == 1 && settings.StandaloneEnabled)
             throw new UserError("a single voter needs standaloneEnabled=false");
         if (lines.Exists(line => line.Id > int.MaxValue)) throw new UserError($"an id is above {int.MaxValue}");
         if (lines.DistinctBy(line => line.Id).Count() < lines.Count) throw new UserError("it names a server twice");
+    }
+
+    private static void CheckAddresses(List<ServerLine> lines, List<ServerLine> before)
+    {
+        var endpoints = lines.SelectMany(line => line.Endpoints).CountBy(one => one, StringComparer.OrdinalIgnoreCase);
         if (endpoints.FirstOrDefault(uses => uses.Value > 1).Key is { } shared)
             throw new UserError($"the address {shared} would be used twice");
+        if (lines.Find(line => line.Host is "0.0.0.0" or "::") is { } vague)
+            throw new UserError($"no server can reach {vague.Key} at {vague.Host}: give its line with a real host, and "
+                + "set quorumListenOnAllIPs=true");
+        foreach (var holder in before.IntersectBy(lines.Select(line => line.Id), line => line.Id))
+            if (lines.Exists(line => line.Id != holder.Id && line.Endpoints.Intersect(holder.Endpoints).Any()))
+                throw new UserError($"{holder.Key} still holds an address that another would get: move it first");
     }
 
     private static UserError TooMany() => new($"an ensemble has at most {MaxMembers} members");

@@ -15,6 +15,20 @@ internal sealed class OwnLine(EnsembleSettings settings, ClientPort clients, INe
     /// <summary>Ends when the last change is carried out.</summary>
     public Task Done { get; private set; } = Task.CompletedTask;
 
+    /// <summary>Refuses a folder that was copied to run elsewhere. Its log would make it join the original.</summary>
+    [Rule("ZAB-RECONF-10")]
+    public static void RefuseCopy(EnsembleSettings settings, Durable disk)
+    {
+        if (disk is not { HasVote: true, History.Members: { IsJoint: false } stored }) return;
+        var listed = settings.Servers.Values.Concat(settings.Observers.Values);
+        var known = disk.History.Configurations.SelectMany(members => members.Addresses)
+            .Select(ServerLine.Stored).OfType<ServerLine>();
+        if (settings.Version >= stored.Version || known.Any(line => listed.Contains((line.Host, line.Port)))) return;
+        throw new UserError($"{settings.DataDir} belongs to {string.Join(", ", ServerLine.AllOf(stored))}, and the "
+            + "settings have none of these addresses. Use those lines. To run a copy at other addresses, give a line "
+            + $"for each of these ids, and version={stored.Version.Value:x}");
+    }
+
     public void Obey(MemberConfig members)
     {
         log.LogInformation("the voters are {Voters}, in version {Version:x}", members, members.Version.Value);
@@ -34,9 +48,10 @@ internal sealed class OwnLine(EnsembleSettings settings, ClientPort clients, INe
         if (own.Client is var (host, port) && own.Client != _client && clients.PlainAddress is { } now)
             Try("the port for clients stays where it is until a restart",
                 () => clients.MoveTo(network, new(host is null ? now.Address : Addresses.Resolve(host), port)));
-        _client = own.Client;
+        if (own.Client is { } given) _client = (given.Host ?? _client?.Host, given.Port);
         Try("put the lines of /zookeeper/config into this server's settings, in case it loses its data",
-            () => DynamicFile.Write(settings.File ?? throw new UserError("they come from no file"), members, own));
+            () => DynamicFile.Write(
+                settings.File ?? throw new UserError("they come from no file"), members, own, _client));
     }
 
     private void Try(string otherwise, Action action)

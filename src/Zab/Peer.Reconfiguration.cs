@@ -49,8 +49,9 @@ public partial class Peer
         if (!s.IsEstablished) return Ignore(s, "this server isn't an established leader");
         if (ObjectionTo(s, wanted) is { } objection) return Ignore(s, $"the members can't change: {objection}");
 
-        var present = MembersOf(s);
-        var leaving = present.Addresses.Where(a => present.Counts(a.Key) && !wanted.Addresses.ContainsKey(a.Key));
+        var present = Corrected(MembersOf(s));
+        var leaving = present.Addresses
+            .Where(a => (present.Counts(a.Key) || a.Key == Self) && !wanted.Addresses.ContainsKey(a.Key));
         return ProposeMembers(s, txn, wanted with
         {
             IsJoint = true,
@@ -126,13 +127,17 @@ public partial class Peer
         // Founders that have left may since have founded another ensemble, which would look like this one.
         var contacts = s.Phase == Phase.Election ? listed.RemoveRange(own.Founders) : listed.Clear();
         foreach (var members in heard.Append(own).OrderBy(known => known.At))
-        {
-            contacts = contacts.SetItems(members.Addresses.Where(a =>
-                members.Counts(a.Key) || members.Observers.Contains(a.Key)));
-            if (members.Version == settings.Version) contacts = contacts.SetItems(listed);
-        }
+            contacts = contacts.SetItems(Corrected(members).Addresses.Where(a => members.At == Zxid.Zero
+                || members.Counts(a.Key) || members.Observers.Contains(a.Key)
+                || s.Ballots.Values.Any(ballot => ballot.Vote.Candidate == a.Key)));     // A removed server may lead.
         return contacts;
     }
+
+    /// <summary>Settings with the version of a configuration correct its addresses.</summary>
+    [Rule("ZAB-RECONF-9")]
+    internal MemberConfig Corrected(MemberConfig members) => members.Version == settings.Version
+        ? members with { Addresses = members.Addresses.SetItems(settings.Addresses) }
+        : members;
 
     /// <summary>Returns the version that a change gets if this leader proposes it next.</summary>
     internal Zxid NextVersion(NodeState s) => s.IsEstablished ? NextZxid(s).GetValueOrDefault() : default;

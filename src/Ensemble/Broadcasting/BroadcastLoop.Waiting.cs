@@ -50,6 +50,8 @@ internal sealed partial class BroadcastLoop
         if (members.IsJoint) return $"The change {members} needs a majority of both the old and the new voters";
         if (members.Observers.Contains(self))
             return $"This server is an observer. It needs a leader and a link to {majority} voters, which must list it";
+        if (!members.Counts(self))
+            return "This server is no member. If the members have moved, empty its folder and give it their lines";
         if (s.IsStalled) return "The others elect one without this server if they are a majority";
         if (members.HasQuorum(s.HasVote ? voters.Append(self) : voters))
             return "The servers with a vote are electing one";

@@ -13,7 +13,7 @@ public sealed partial class PeerPort
     private readonly List<NodeId> _linked = [];
     private readonly List<Task> _running = [];
     private readonly HashSet<NodeId> _dialed = [];
-    private readonly Dictionary<(string Host, int Port), IListener?> _listeners = [];
+    private readonly Dictionary<(string Host, int Port), IListener> _listeners = [];
     private readonly TaskCompletionSource? _closed;
     private volatile View? _view;
 
@@ -53,13 +53,13 @@ public sealed partial class PeerPort
             }
             catch (Exception e) when (e is UserError or IOException)
             {
-                _listeners[address] = null;
-                _logger.LogWarning("can't listen at this server's new address until a restart: {Reason}", e.Message);
+                if (IsNews(e.Message)) _logger.LogWarning("can't listen at the new address yet: {Reason}", e.Message);
+                return;
             }
         }
-        if (!isOnly || _listeners.GetValueOrDefault(address) is null) return;
+        if (!isOnly) return;
         foreach (var old in _listeners.Keys.Where(open => open != address).ToList())
-            if (_listeners.Remove(old, out var listener)) listener?.Dispose();
+            if (_listeners.Remove(old, out var listener)) listener.Dispose();
     }
 
     /// <summary>Returns where to reach a server, or null if this one is to stop trying.</summary>
@@ -133,7 +133,7 @@ public sealed partial class PeerPort
 
     private void StopFollowing()
     {
-        lock (_gate) foreach (var listener in _listeners.Values) listener?.Dispose();
+        lock (_gate) foreach (var listener in _listeners.Values) listener.Dispose();
         _closed!.TrySetResult();
     }
 

@@ -16,9 +16,10 @@ internal static class DynamicFile
     public static string? VersionIn(string? path) => path?.Split(Infix) is [_, .., var version] ? version : null;
 
     /// <summary>Writes the members into a new file, and makes <paramref name="zooCfg"/> name it in place of all that
-    /// could contradict it. The first original stays beside it, as <c>.bak</c>.</summary>
+    /// could contradict it. What earlier lines have said of the <paramref name="client"/> address, and the new one
+    /// doesn't, moves into keys.</summary>
     [Rule("COORD-CONFIG-4")]
-    public static void Write(string zooCfg, MemberConfig members, ServerLine own)
+    public static void Write(string zooCfg, MemberConfig members, ServerLine own, (string? Host, int Port)? client)
     {
         var name = $"{zooCfg}{Infix}{members.Version.Value:x}";
         Replace(name, ServerLine.AllOf(members).Select(line => PropertiesSyntax.Line(line.Key, line.Value)));
@@ -26,9 +27,12 @@ internal static class DynamicFile
         // Latin-1 keeps the bytes of other lines as they are, unless a byte order mark names another encoding.
         using var reader = new StreamReader(new MemoryStream(File.ReadAllBytes(zooCfg)), Encoding.Latin1);
         var text = reader.ReadToEnd();
-        var outdated = PropertiesSyntax.Read(text).Where(assignment => IsOutdated(assignment.Key, own)).ToList();
+        var outdated = PropertiesSyntax.Read(text).Where(assignment => IsOutdated(assignment.Key, client)).ToList();
         var kept = text.TrimEnd('\r', '\n').Split(["\r\n", "\r", "\n"], StringSplitOptions.None)
             .Where((_, i) => !outdated.Exists(assignment => assignment.Line <= i + 1 && i < assignment.LastLine));
+        if (own.Client?.Host is null && client?.Host is { } host)
+            kept = kept.Prepend(PropertiesSyntax.Line("clientPortAddress", host));
+        if (own.Client is null && client?.Port is { } port) kept = kept.Prepend($"clientPort={port}");
         if (!File.Exists(zooCfg + ".bak")) File.Copy(zooCfg, zooCfg + ".bak");
         Replace(File.ResolveLinkTarget(zooCfg, returnFinalTarget: true)?.FullName ?? zooCfg,
             [PropertiesSyntax.Line(Key, name), .. kept], reader.CurrentEncoding);
@@ -54,10 +58,10 @@ internal static class DynamicFile
     public static bool NamesMembers(string key) =>
         key == Key || key.StartsWith(ServerLine.Prefix, StringComparison.Ordinal);
 
-    private static bool IsOutdated(string? key, ServerLine own) => key switch
+    private static bool IsOutdated(string? key, (string? Host, int Port)? client) => key switch
     {
-        "clientPort" => own.Client is not null,
-        "clientPortAddress" => own.Client?.Host is not null,
+        "clientPort" => client is not null,
+        "clientPortAddress" => client?.Host is not null,
         _ => key is "version" or "peerType" || NamesMembers(key ?? ""),
     };
 }

@@ -61,7 +61,7 @@ public static class DataFolder
     internal static void Claim(IDisk disk, long? myId, long[] members, bool mayHaveChanged = false)
     {
         if (myId is { } id) Check(disk, StorageNames.MyId, Text(id), "server", "dataDir");
-        if (mayHaveChanged) FoundersFile.KeepIfOutdated(disk, members.Select(member => (int)member));
+        if (mayHaveChanged) FoundersFile.Reconcile(disk, members.Select(member => (int)member));
         if (FoundersFile.Read(disk) is not null) return;
 
         // A standalone server without an id can use the data of any server that was alone.

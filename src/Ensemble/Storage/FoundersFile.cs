@@ -25,14 +25,15 @@ internal static class FoundersFile
     public static void Write(IDisk disk, ImmutableSortedSet<NodeId> founders) =>
         AtomicFile.Write(disk, StorageNames.Members, Encoding.ASCII.GetBytes(TextOf(founders)));
 
-    /// <summary>Lets a server that has missed the first change start with a file that lists later members. One that
-    /// was the only voter can't have missed it.</summary>
-    public static void KeepIfOutdated(IDisk disk, IEnumerable<int> listed)
+    /// <summary>Lets a server start with other members in its settings than at first: a joiner that hasn't found its
+    /// ensemble yet, or a server that has missed the first change. The only voter can't have missed that.</summary>
+    public static void Reconcile(IDisk disk, IEnumerable<int> listed)
     {
         var stored = IdsIn(ForeignFiles.TextOf(disk, StorageNames.Members).Split('\n')[0]);
-        if (stored.Count > 1 && !stored.SetEquals(listed.Select(id => new NodeId(id)))
-            && Recovery.EpochIn(disk, StorageNames.AcceptedEpoch) > 0)
-            Write(disk, stored);
+        if (stored.Min.Value < 0 || stored.SetEquals(listed.Select(id => new NodeId(id)))) return;
+        if (!disk.Exists(StorageNames.AcceptedEpoch) && !disk.Exists(StorageNames.CurrentEpoch))
+            AtomicFile.Write(disk, StorageNames.Members, Encoding.ASCII.GetBytes($"{string.Join(',', listed)}\n"));
+        else if (stored.Count > 1 && Recovery.EpochIn(disk, StorageNames.AcceptedEpoch) > 0) Write(disk, stored);
     }
 
     private static ImmutableSortedSet<NodeId> IdsIn(string line) => [.. line.Split(',')

@@ -1,5 +1,6 @@
 using Reference.Worlds.Ensembles;
 using Reference.Zab;
+using static Reference.Worlds.Ensembles.EnsembleWorlds;
 
 namespace Reference.Worlds.Catalog;
 
@@ -24,17 +25,15 @@ internal static class MembershipWorlds
         }
     }
 
-    public static WorldEntry Growing => Oracle("1-to-3", rounds: 2, crashes: 1, 1, founders: 1, [[1, 2, 3]]);
+    public static WorldEntry Growing => Entries.Ensemble("reconfig-1-to-3",
+        Oracle(rounds: 2, breaks: 0, proposals: 1).Changing(founders: 1, [[1, 2, 3]]));
 
-    public static WorldEntry Shrinking => Oracle("3-to-1", rounds: 2, crashes: 0, 1, founders: 3, [[1]]);
+    public static WorldEntry Shrinking => Entries.Ensemble("reconfig-3-to-1",
+        Oracle(rounds: 2, crashes: 0, breaks: 0, proposals: 1).Changing(founders: 3, [[1]]));
 
-    public static WorldEntry Twice => Oracle("twice", rounds: 1, crashes: 0, 2, founders: 1, [[2], [3]]);
+    public static WorldEntry Twice => Entries.Ensemble("reconfig-twice",
+        Oracle(rounds: 1, crashes: 0, breaks: 0).Changing(founders: 1, [2], [3]));
 
-    public static WorldEntry WithSnapshot =>
-        Oracle("snapshot", rounds: 1, crashes: 0, 2, founders: 1, [[2]], snapshots: 1);
-
-    private static WorldEntry Oracle(
-        string name, int rounds, int crashes, int proposals, int founders, int[][] voters, int snapshots = 0) =>
-        Entries.Ensemble($"reconfig-{name}",
-            EnsembleWorlds.Oracle(null, 3, rounds, crashes, 0, proposals, snapshots).Changing(founders, voters));
+    public static WorldEntry WithSnapshot => Entries.Ensemble("reconfig-snapshot",
+        Oracle(servers: 2, rounds: 2, crashes: 0, breaks: 0, proposals: 3, snapshots: 1).Changing(founders: 1, [[2]]));
 }

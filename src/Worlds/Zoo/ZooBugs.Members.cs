@@ -10,7 +10,7 @@ public static partial class ZooBugs
         new("R1", "ZAB-RECONF-2", "A server switches to new voters without a majority of the old.",
             [typeof(SwitchesAtOnce)], Growing, ByExplorer, "ZAB-INV-9") { HeadStart = 6 },
         new("R2", "ZAB-RECONF-1", "A server counts the old voters until it knows that a change is committed.",
-            [typeof(AwaitsCommitOfMembers)], Growing, ByExplorer, "ZAB-INV-12") { HeadStart = 8 },
+            [typeof(AwaitsCommitOfMembers)], Twice, ByExplorer, DataLoss),
         new("R3", "ZAB-RECONF-3", "A leader begins a change of members before the last one is committed.",
             [typeof(OverlapsChanges)], Twice, ByExplorer, DataLoss),
         new("R4", "ZAB-RECONF-2", "A new leader finishes a change of members without the old voters.",

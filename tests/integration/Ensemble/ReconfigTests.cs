@@ -34,7 +34,7 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
         await using var client = await Start(1, [1]).ConnectAsync();
 
         foreach (var line in (string[])["", "x", "server.x=a:1:2", "2=a:99999", "weight.1=1", "2=a:1,2=b:1",
-            "4294967297=a:1", Line(1).Replace("server.1", "2"), Line(1, "observer")])
+            "4294967297=a:1", "2=0.0.0.0:1:2:observer", Line(1).Replace("server.1", "2"), Line(1, "observer")])
             Assert.Equal(ZooKeeperError.BadArguments, await ErrorOf(client.ReconfigAsync([line], [], [])));
         Assert.Equal(ZooKeeperError.BadArguments, await ErrorOf(client.SetDataAsync(Paths.Config, Blob.None)));
         Assert.Equal(ZooKeeperError.BadVersion, await ErrorOf(client.ReconfigAsync([Line(1)], [], [], 7)));
@@ -73,6 +73,36 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
 
         await Ready(Start(2));
         Assert.Equal(_ports + 9, _servers[2].Address.Port);
+    }
+
+    [Fact, Trait("Rule", "COORD-CONFIG-4")]
+    public async Task A_server_keeps_the_client_address_that_its_new_line_lacks()
+    {
+        await ChangeAlone(Line(1).Split(';')[0], Start(1, [1]));
+
+        Assert.Equal($"127.0.0.1:{_ports + 5}", $"{Start(1).Address}");
+        Assert.Contains("clientPortAddress=127.0.0.1", File.ReadAllLines(CfgOf(1)));
+    }
+
+    [Fact, Trait("Rule", "ZAB-RECONF-9"), Trait("Rule", "ZAB-RECONF-10")]
+    public async Task A_folder_runs_at_other_addresses_only_with_its_version_and_then_keeps_them()
+    {
+        var (first, moved) = (await ChangeAlone(Line(1), Start(1, [1])), Line(2).Replace("server.2", "server.1"));
+        var version = $"version={first.Stat.Mzxid:x}";
+
+        Assert.Contains(version, Assert.Throws<UserError>(() => Start(1, [], moved)).Message);
+        Assert.StartsWith(moved, Text(await ChangeAlone(Line(3, "observer"), Start(1, [], $"{moved}\n{version}"))));
+    }
+
+    [Fact]
+    public async Task A_joiner_that_has_found_nobody_starts_again_with_other_lines()
+    {
+        Start(2, [2, 3]);
+        await Stop(2);
+
+        await Ready(Start(1, [1]), Start(2, [1, 2]));
+
+        Assert.Equal(ServerMode.Follower, _servers[2].Server.Status.Mode);
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-1")]
@@ -175,6 +205,15 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     {
         _servers.Remove(id, out var server);
         await server!.DisposeAsync();
+    }
+
+    /// <summary>Adds a line at server 1, and stops that.</summary>
+    private async Task<ZnodeData> ChangeAlone(string line, ConfiguredServer server)
+    {
+        ZnodeData changed;
+        await using (var client = await server.ConnectAsync()) changed = await client.ReconfigAsync([line], [], []);
+        await Stop(1);
+        return changed;
     }
 
     private async Task<ZooKeeperClient> Grow()
