@@ -20,40 +20,60 @@ internal sealed class ControllerOrders(
 
     private readonly object _lock = new();
     private readonly OrderGate _gate = new(new());
+    private readonly KafkaOrders _kafka = new(cluster, partitions as HostedPartitions);
     private readonly ControllerEpochCache _epochs = new(cluster.ReadControllerEpoch);
     private readonly Dictionary<long, TaskCompletionSource<GateEffect>> _waiting = [];
     private GateState _state = GateState.Initial;
     private long _arrived;
 
-    public Task<LeaderAndIsrResponse> LeaderAndIsr(LeaderAndIsrRequest request, Caller caller) =>
-        Obey(ControllerMessages.OutlineOf(request), caller, error => new LeaderAndIsrResponse { Error = error },
-            async _ =>
-            {
-                cluster.UpdateView(request);
-                await cluster.Configs.ReadUncached(request.Topics.Select(t => t.Name)).ConfigureAwait(false);
-                await LeaveSocketThread();
-                var response = await partitions.LeaderAndIsr(request).ConfigureAwait(false);
-                return ControllerMessages.WithTopicIds(response, request);
-            });
+    public Task<LeaderAndIsrResponse> LeaderAndIsr(LeaderAndIsrRequest request, Caller caller) => Obey(
+        Arrived(ControllerMessages.OutlineOf(request), caller, request.IsKRaftController),
+        error => new LeaderAndIsrResponse { Error = error },
+        async due =>
+        {
+            if (due.Order.IsFromKafka) await _kafka.AddElrsAsync(request).ConfigureAwait(false);
+            cluster.UpdateView(request);
+            await cluster.Configs.ReadUncached(request.Topics.Select(t => t.Name)).ConfigureAwait(false);
+            await LeaveSocketThread();
+            var response = await partitions.LeaderAndIsr(request).ConfigureAwait(false);
+            if (due.Order.IsFromKafka) await _kafka.WithdrawReportAsync().ConfigureAwait(false);
+            return ControllerMessages.WithTopicIds(response, request);
+        });
 
-    public Task<StopReplicaResponse> StopReplica(StopReplicaRequest request, Caller caller) =>
-        Obey(ControllerMessages.OutlineOf(request), caller, error => new StopReplicaResponse { Error = error },
-            async _ => await partitions.StopReplica(request).ConfigureAwait(false));
+    public Task<StopReplicaResponse> StopReplica(StopReplicaRequest request, Caller caller) => Obey(
+        Arrived(ControllerMessages.OutlineOf(request), caller, request.IsKRaftController),
+        error => new StopReplicaResponse { Error = error },
+        async _ => await partitions.StopReplica(request).ConfigureAwait(false));
 
-    public Task<UpdateMetadataResponse> UpdateMetadata(UpdateMetadataRequest request, Caller caller) =>
-        Obey(ControllerMessages.OutlineOf(request), caller, error => new UpdateMetadataResponse { Error = error },
-            async order =>
-            {
-                if (order.ReplacesAll && caller.Version < FirstMetadataWithBrokerEpochs)
-                    log.LogError("controller {Controller} is of a release that can't run beside this one: it sends "
-                        + "UpdateMetadata {Version}, which lacks the broker epochs, so followers can't stay in sync. "
-                        + "Stop all brokers, upgrade them, and start them again", request.ControllerId, caller.Version);
-                if (!order.Orphans.IsEmpty) await Stop(order.Orphans).ConfigureAwait(false);
-                cluster.UpdateView(request, order.ReplacesAll);
-                controller.ProbeController(cluster.View.Controller);
-                partitions.OnClusterChanged();
-                return new UpdateMetadataResponse();
-            });
+    public Task<UpdateMetadataResponse> UpdateMetadata(UpdateMetadataRequest request, Caller caller) => Obey(
+        Arrived(ControllerMessages.OutlineOf(request), caller, request.IsKRaftController,
+            lacksEpochs: request.LiveBrokers.Any(broker => broker.BrokerEpoch < 0)),
+        error => new UpdateMetadataResponse { Error = error },
+        async due =>
+        {
+            if (due.ReplacesAll && caller.Version < FirstMetadataWithBrokerEpochs)
+                log.LogError("controller {Controller} is of a release that can't run beside this one: it sends "
+                    + "UpdateMetadata {Version}, which lacks the broker epochs, so followers can't stay in sync. "
+                    + "Stop all brokers, upgrade them, and start them again", request.ControllerId, caller.Version);
+            if (due.Order.IsFromKafka) await _kafka.AddBrokerEpochsAsync(request).ConfigureAwait(false);
+            if (!due.Orphans.IsEmpty) await Stop(due.Orphans).ConfigureAwait(false);
+            cluster.UpdateView(request, due.ReplacesAll, due.IsComplete);
+            controller.ProbeController(cluster.View.Controller);
+            partitions.OnClusterChanged();
+            return new UpdateMetadataResponse();
+        });
+
+    /// <summary>Kafka's controller has its bare broker id as its client id, and names no broker epochs.</summary>
+    /// <exception cref="MalformedRequestException">The controller is one of KRaft.</exception>
+    [Rule("CTRL-MIX-17")]
+    private ArrivedOrder Arrived(ControllerRequest request, Caller caller, bool isKRaft, bool lacksEpochs = false)
+    {
+        if (isKRaft) throw new MalformedRequestException(MixCheck.KRaft);
+        return new(Interlocked.Increment(ref _arrived), request, caller.Correlation)
+        {
+            IsFromKafka = lacksEpochs || caller.ClientId == $"{request.Controller}",
+        };
+    }
 
     /// <summary>An idle loop runs on the thread that gives it work. An order can take seconds, during which that thread
     /// must go on serving its sockets, or the broker would lose its session with the ensemble.</summary>
@@ -69,10 +89,9 @@ internal sealed class ControllerOrders(
     }
 
     /// <summary>Runs the effects that the gate has for one request, one after the other.</summary>
-    private async Task<T> Obey<T>(ControllerRequest request, Caller caller, Func<ErrorCode, T> refusal,
-        Func<CarryOut, Task<T>> carryOut)
+    private async Task<T> Obey<T>(ArrivedOrder order, Func<ErrorCode, T> refusal, Func<CarryOut, Task<T>> carryOut)
     {
-        var order = new ArrivedOrder(Interlocked.Increment(ref _arrived), request, caller.Correlation);
+        var request = order.Request;
         GateInput input = new OrderArrived(order);
         Task<T>? result = null;
         while (true)
@@ -93,6 +112,9 @@ internal sealed class ControllerOrders(
                     await cluster.FinishWrites().ConfigureAwait(false);
                     input = new WritesFinished(order);
                     break;
+                case HangUp { Reason: var reason }:
+                    throw new MalformedRequestException($"this broker can't obey controller {request.Controller} yet "
+                        + $"({reason}), and makes it repeat its {request.GetType().Name}");
                 case Respond { Error: var error } when result is null:
                     log.LogInformation("refused {Request} of controller {Controller} in controller epoch {Epoch}: "
                         + "{Error}", request.GetType().Name, request.Controller, request.ControllerEpoch, error);

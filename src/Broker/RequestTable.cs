@@ -188,6 +188,10 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
             .OnCluster(ClusterAction, (_, e) => new() { Error = e }),
         For(Apis.ControlledShutdown, (r, _) => controller.ControlledShutdownAsync(r))
             .OnCluster(ClusterAction, (_, e) => new() { Error = e }),
+        For(Apis.AlterPartition, (r, caller) => controller.AlterPartitionAsync(r, caller.Version))
+            .OnCluster(ClusterAction, (_, e) => new() { Error = e }),
+        For(Apis.AllocateProducerIds, (r, _) => controller.AllocateProducerIdsAsync(r))
+            .OnCluster(ClusterAction, (_, e) => new() { Error = e }),
         // With Alter, an operator aborts a hanging transaction.
         For(Apis.WriteTxnMarkers, (r, _, to) => to.Coordinators.Markers.WriteAsync(r))
             .Whole((_, rights) => rights.MayOnCluster(Alter)

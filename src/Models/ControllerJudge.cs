@@ -63,6 +63,9 @@ internal static class ControllerJudge
             CreateEntry { Value: PartitionEntry first, Key: var key } =>
                 About(key.PartitionId, M.__default.JudgeState(Placed(key.PartitionId, first.State)))
                 ?? OfNote(key.PartitionId, first.State with { Version = 0 }),
+            SetEntry { Value: PartitionEntry asked, Key.PartitionId: var id } set when IsRelayed(s, set, asked.State) =>
+                About(id, M.__default.JudgeState(Placed(id, asked.State)))
+                    ?? OfNote(id, asked.State with { Version = set.Version + 1 }),
             SetEntry { Value: PartitionEntry next } set => OfState(set.Key.PartitionId, set.Version, next.State),
             SetEntry { Value: BrokerRegistration } => OfClearing(s, s.Brokers[new(operation.Key.Number)]),
             SetEntry { Value: TopicAssignment } => OfAssignment(operation.Key.Name),
@@ -91,8 +94,11 @@ internal static class ControllerJudge
             var suspects = (why.Suspects ?? []).Where(b => earlier.Contains(b) || HasReported(s, input, b, id));
             var isAsked = old?.WantsUnclean == true || failed[id].Any(change => change.WantsUnclean)
                 || input is HoldElections { Unclean: true } m && (m.All || m.Partitions.Contains(id));
+
+            // Under a leader of Kafka, the promise is that of min.insync.replicas=1 (CTRL-MIX-4).
+            var minInSync = Controller.IsKafka(s, next.Leader) ? 1 : core.MinInsyncReplicas(s, id.Topic);
             return Judge(s, id, create_Write(version, Placed(id, next), Set([.. suspects]),
-                    core.MinInsyncReplicas(s, id.Topic), isAsked || core.AllowsUnclean(s, id.Topic)))
+                    minInSync, isAsked || core.AllowsUnclean(s, id.Topic)))
                 ?? OfNote(id, next with { Version = version + 1 });
         }
 
@@ -101,11 +107,22 @@ internal static class ControllerJudge
             noted[id].LastOrDefault().State is { } believed ? OfBelief(id, written, believed) : null;
     }
 
+    /// <summary>To the model, a write that is exactly what the leader has asked for is the leader's own, and the
+    /// controller only its way to the ensemble.</summary>
+    private static bool IsRelayed(ControllerState s, SetEntry write, PartitionState next) =>
+        s.Partitions.GetValueOrDefault(write.Key.PartitionId)?.State is { } known
+        && (known.Leader, known.LeaderEpoch) == (next.Leader, next.LeaderEpoch)
+        && s.Calls.Values.OfType<IsrsCall>().Where(call => call.Request.Broker == next.Leader)
+            .SelectMany(call => call.Request.Proposals).Any(asked => asked.Partition == write.Key.PartitionId
+                && (asked.LeaderEpoch, asked.Version) == (next.LeaderEpoch, write.Version)
+                && asked.Isr.Equals(next.Isr.Union(next.Elr)));
+
     private static ILookup<PartitionId, PartitionChange> ChangesIn(IEnumerable<PendingWrite> writes) =>
         writes.OfType<ChangeLeaders>().SelectMany(write => write.Changes).ToLookup(change => change.Partition);
 
     private static bool HasReported(ControllerState s, Input input, BrokerId broker, PartitionId id) =>
         s.Brokers.TryGetValue(broker, out var registered) && MayHaveLost(registered, id)
+        || input is Found && Controller.IsKafka(s, broker)
         || input is Answered m && m.Broker == broker && m.Partitions.Contains(new(id, ErrorCode.KafkaStorageError));
 
     private static bool MayHaveLost(RegisteredBroker broker, PartitionId id) =>

@@ -50,7 +50,7 @@ public sealed partial class BrokerCluster : ICluster
     internal BrokerDialer Dialer { get; }
 
     /// <summary>Raised with the metadata before and after each UpdateMetadata request, and with whether the request
-    /// replaced all metadata. The broker confirms the request afterwards. A handler must not block.</summary>
+    /// was a controller's first. The broker confirms the request afterwards. A handler must not block.</summary>
     internal event Action<ClusterView, ClusterView, bool>? ViewChanged;
 
     /// <inheritdoc/>
@@ -112,16 +112,21 @@ public sealed partial class BrokerCluster : ICluster
 
     /// <summary>Updates the cluster metadata after an UpdateMetadata request. The request contains either all
     /// partitions or only the changed ones.</summary>
-    public void UpdateView(UpdateMetadataRequest request, bool replacesAll)
+    public void UpdateView(UpdateMetadataRequest request, bool replacesAll) =>
+        UpdateView(request, isFirst: replacesAll, replacesAll);
+
+    /// <summary>Before a controller's first metadata, the broker may have missed changes, even if that metadata doesn't
+    /// replace all.</summary>
+    internal void UpdateView(UpdateMetadataRequest request, bool isFirst, bool replacesAll)
     {
         lock (_gate)
         {
             var before = _view;
             Volatile.Write(ref _view, _view.After(request, replacesAll));
-            if (replacesAll) Configs.DoubtAll();
+            if (isFirst) Configs.DoubtAll();
             foreach (var topic in replacesAll ? Configs.CachedTopics : request.Topics.Select(t => t.Name))
                 if (!_view.Topics.ContainsKey(topic)) Configs.Forget(topic);
-            ViewChanged?.Invoke(before, _view, replacesAll);
+            ViewChanged?.Invoke(before, _view, isFirst);
         }
         _hasMetadata.TrySetResult();
     }

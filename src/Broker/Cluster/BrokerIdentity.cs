@@ -1,4 +1,3 @@
-using System.Globalization;
 using Reference.Broker.Settings;
 using Reference.Clients.ZooKeeper;
 using Reference.Coordination;
@@ -43,26 +42,10 @@ internal static class BrokerIdentity
 
         async Task<string?> FindClash(ZooKeeperClient client)
         {
-            foreach (var name in await client.GetChildrenAsync(MetadataKey.Brokers.Path).ConfigureAwait(false))
-            {
-                if (!int.TryParse(name, CultureInfo.InvariantCulture, out var id) || id == cluster.Self.Value) continue;
-                var taken = await ReadEndpoints(client, MetadataKey.Broker(new(id))).ConfigureAwait(false);
-                if (taken.Intersect(own).FirstOrDefault() is { } both) return $"broker {id} already advertises {both}";
-            }
+            foreach (var (id, other) in await Registrations.ReadAsync(client, cluster.Self).ConfigureAwait(false))
+                if (other.Endpoints.Intersect(own).FirstOrDefault() is { } both)
+                    return $"broker {id} already advertises {both}";
             return null;
-        }
-    }
-
-    private static async Task<ImmutableArray<Endpoint>> ReadEndpoints(ZooKeeperClient client, MetadataKey broker)
-    {
-        try
-        {
-            var (data, stat) = await client.GetDataAsync(broker.Path).ConfigureAwait(false);
-            return ((BrokerRegistration)ZnodeJson.Read(broker, data.Memory, stat.Version)).Endpoints;
-        }
-        catch (Exception e) when (EnsembleTroubles.IsDenial(e))
-        {
-            return [];      // gone in the meantime, or unreadable, which the controller reports
         }
     }
 }

@@ -27,7 +27,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
     private const int AdviceAfterMs = 10_000;
 
     private readonly Dictionary<BrokerId, Link> _links = [];
-    private volatile ImmutableDictionary<BrokerId, BrokerProbe> _probes = [];
+    private volatile ImmutableDictionary<BrokerId, Link> _published = [];
     private int _correlation;
 
     internal BackgroundTasks Background { get; } = new();
@@ -45,7 +45,15 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
     /// <summary>The registered brokers of 6711c172 or earlier, as far as this controller has reached them. Any thread
     /// can ask.</summary>
     internal IEnumerable<BrokerId> OfOlderReleases =>
-        _probes.Where(one => one.Value.IsOfOlderRelease).Select(one => one.Key);
+        _published.Values.Where(link => link.Probe.IsOfOlderRelease && !link.Broker.Registration.IsKafka)
+            .Select(link => link.Broker.Id);
+
+    /// <summary>Why the registered brokers can't work together, or null if they can. Any thread can ask.</summary>
+    [Rule("CTRL-MIX-17")]
+    internal string? UnsafeMix =>
+        _published.Values.Any(link => link.Broker.Registration.IsKafka) && OfOlderReleases.ToArray() is [var old, ..]
+            ? $"broker {old} is of a release that can't run beside Apache Kafka's brokers. Upgrade it, or stop those"
+            : null;
 
     /// <summary>Lets the controller send requests to a newly registered broker. If the broker was registered before,
     /// its old connection is closed.</summary>
@@ -58,7 +66,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         var link = _links[broker.Id] = new(broker, endpoint);
         // What silences the probe's connection has silenced the one for commands too.
         link.Probe = Probe(broker.Id, broker.Epoch, Connect, fellSilent: link.Disconnect);
-        _probes = _probes.SetItem(broker.Id, link.Probe);
+        _published = _published.SetItem(broker.Id, link);
         Background.Run(link.Probe.Completion);
 
         Task<KafkaConnection> Connect(CancellationToken cancellation) => DialAsync(endpoint, cancellation);
@@ -70,7 +78,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
     {
         loop.AssertInside();
         if (_links.Remove(broker, out var link)) link.Close();
-        _probes = _probes.Remove(broker);
+        _published = _published.Remove(broker);
     }
 
     /// <summary>Closes the connections to all brokers.</summary>
@@ -79,7 +87,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         loop.AssertInside();
         foreach (var link in _links.Values) link.Close();
         _links.Clear();
-        _probes = [];
+        _published = [];
     }
 
     internal BrokerProbe Probe(BrokerId broker, BrokerEpoch epoch,

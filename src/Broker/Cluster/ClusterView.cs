@@ -108,11 +108,12 @@ public sealed record ClusterView(int Controller, ImmutableSortedDictionary<int, 
             Rack = broker.Rack,
         };
 
-    /// <summary>LeaderAndIsr names only one address of a broker. While that stays, so do the others.</summary>
+    /// <summary>LeaderAndIsr names only one address of a broker. While that stays, so do the others. Kafka's
+    /// controller names no epoch, and has sent all addresses before.</summary>
     private BrokerView ViewOf(LiveLeader broker)
     {
         var named = new BrokerView(Bare(broker.Host), broker.Port, new(broker.BrokerEpoch));
-        var known = Brokers.GetValueOrDefault(broker.BrokerId);
+        if (Brokers.TryGetValue(broker.BrokerId, out var known) && named.Epoch == BrokerEpoch.Unknown) return known;
         return (known.Host, known.Port) == (named.Host, named.Port) ? known with { Epoch = named.Epoch } : named;
     }
 

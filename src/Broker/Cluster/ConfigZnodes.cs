@@ -58,13 +58,19 @@ internal static class ConfigZnodes
     }
 
     /// <summary>Deletes old notifications about changed settings from ZooKeeper. Brokers need only the newest one,
-    /// because one that has missed any reads all settings again.</summary>
+    /// because one that has missed any reads all settings again. But Kafka's read only what each one names, and delete
+    /// old ones themselves.</summary>
+    [Rule("CTRL-MIX-16")]
     private static async Task RemoveOlderNotifications(ZooKeeperClient client, string? newest)
     {
         try
         {
             var names = await client.GetChildrenAsync(ConfigWatch.Path).ConfigureAwait(false);
             var older = names.Where(name => string.CompareOrdinal($"{ConfigWatch.Path}/{name}", newest) < 0);
+            if (!older.Any()) return;
+            var brokers = await Registrations.ReadAsync(client, Replication.BrokerId.None).ConfigureAwait(false);
+            if (brokers.Any(broker => broker.Registration.IsKafka)) return;
+
             var deletions = older.Select(name => client.DeleteAsync($"{ConfigWatch.Path}/{name}"));
             await Task.WhenAll([.. deletions]).ConfigureAwait(false);
         }

@@ -69,7 +69,7 @@ public sealed partial class ControllerHost
     internal IEnumerable<BrokerId> OfOlderReleases => _links.OfOlderReleases;
 
     /// <summary>Why this broker can't work as the controller, or null if it can.</summary>
-    internal string? Trouble => _deadlock ?? _core.Store.Troubles.Current;
+    internal string? Trouble => _deadlock ?? _core.Store.Troubles.Current ?? _links.UnsafeMix;
 
     /// <inheritdoc cref="MetadataCore{TState}.StateAsync"/>
     public Task<ControllerState> StateAsync() => _core.StateAsync();
@@ -185,6 +185,12 @@ public sealed partial class ControllerHost
                 Answer(answer.Call, answer);
                 break;
             case AnswerPartitions answer:
+                Answer(answer.Call, answer);
+                break;
+            case AnswerIsrs answer:
+                Answer(answer.Call, answer);
+                break;
+            case AnswerProducerIds answer:
                 Answer(answer.Call, answer);
                 break;
             case ReportRefusedMove report:

@@ -42,6 +42,8 @@ internal sealed class EnsembleStart(BrokerSettings settings, INetwork network, I
                 await EnsembleFolders.CreateChrootAsync(settings.ZooKeeperConnect, _client, network, clock, log, leftMs)
                     .ConfigureAwait(false);
                 await EnsembleFolders.CreateAsync(client).ConfigureAwait(false);
+                if (await MixCheck.WhyRefusedAsync(client, settings).ConfigureAwait(false) is { } unsafeMix)
+                    throw new UserError(unsafeMix);
                 if (settings.ZooKeeperSetAcl && await KafkaZnodeAcls.AreSecretsOpenAsync(client).ConfigureAwait(false))
                     log.LogWarning("zookeeper.set.acl protects only new znodes, and anybody can read the old ones. "
                         + "Once all brokers have it, run protect --zookeeper.acl secure");

@@ -24,7 +24,7 @@ public sealed partial class MetadataZnodes
     /// <summary>Returns whether the controller can go on without a znode's data.</summary>
     private static bool IsDispensable(MetadataKey key) =>
         key.Kind is MetadataKind.TopicSettings or MetadataKind.IsrChange or MetadataKind.PreferredElection
-            or MetadataKind.Reassignments;
+            or MetadataKind.Reassignments or MetadataKind.ProducerIds;
 
     private async Task<Input?> WatchAll(ZooKeeperClient client, ImmutableArray<MetadataKey> keys)
     {

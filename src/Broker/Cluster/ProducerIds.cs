@@ -1,8 +1,6 @@
-using System.Globalization;
-using System.Text;
-using System.Text.Json;
 using Reference.Clients.ZooKeeper;
 using Reference.Coordination;
+using Reference.Replication.Controllers;
 using Reference.Replication.Transactions;
 using Reference.Wire.Messages;
 using ErrorCode = Reference.Wire.Protocol.ErrorCode;
@@ -14,11 +12,10 @@ namespace Reference.Broker.Cluster;
 /// <remarks>The reservation is in the znode <c>/latest_producer_id_block</c>, as in Kafka 2.x.</remarks>
 public sealed class ProducerIds(BrokerCluster cluster) : IDisposable
 {
-    private const string Path = "/latest_producer_id_block";
-    private const int BlockSize = 1000;
+    private static readonly MetadataKey Key = MetadataKey.ProducerIds;
 
     private readonly SemaphoreSlim _gate = new(1);
-    private readonly ProducerIdAllocator _allocator = new(BlockSize);
+    private readonly ProducerIdAllocator _allocator = new(ReservedIds.BlockSize);
     private ProducerIdBlock _block;
 
     /// <summary>Handles the InitProducerId request of a producer without transactions. One that has a transactional id
@@ -68,8 +65,8 @@ public sealed class ProducerIds(BrokerCluster cluster) : IDisposable
 
     private static async Task<ProducerIdInput> ReadAsync(ZooKeeperClient client)
     {
-        var (data, stat) = await client.GetDataAsync(Path).ConfigureAwait(false);
-        return new ReservationRead(EndOf(data.Memory), stat.Version);
+        var (data, stat) = await client.GetDataAsync(Key.Path).ConfigureAwait(false);
+        return new ReservationRead(((ReservedIds)ZnodeJson.Read(Key, data.Memory, stat.Version)).Last, stat.Version);
     }
 
     /// <summary>If the response is lost, the write is repeated. It then fails if the first one has succeeded.</summary>
@@ -77,33 +74,13 @@ public sealed class ProducerIds(BrokerCluster cluster) : IDisposable
     {
         try
         {
-            await client.SetDataAsync(Path, Blob.Wrap(Block(write)), write.Version).ConfigureAwait(false);
+            var block = ZnodeJson.Write(new ReservedIds(cluster.Self, write.FirstId, write.LastId), wallMs: 0);
+            await client.SetDataAsync(Key.Path, Blob.Wrap(block), write.Version).ConfigureAwait(false);
             return new ReservationWritten(write.FirstId, write.LastId);
         }
         catch (ZooKeeperException e) when (e.Error == ZooKeeperError.BadVersion)
         {
             return new ReservationFailed(write.FirstId, write.LastId);
-        }
-    }
-
-    private byte[] Block(WriteReservation write) => Encoding.UTF8.GetBytes(string.Create(CultureInfo.InvariantCulture,
-        $$"""{"version":1,"broker":{{cluster.Self.Value}}"""
-        + $$""","block_start":"{{write.FirstId}}","block_end":"{{write.LastId}}"}"""));
-
-    private static long EndOf(ReadOnlyMemory<byte> bytes)
-    {
-        if (bytes.Length == 0) return -1;
-        try
-        {
-            var end = JsonDocument.Parse(bytes).RootElement.GetProperty("block_end").GetString() ?? "";
-            return long.Parse(end, NumberStyles.None, CultureInfo.InvariantCulture);
-        }
-        catch (Exception e) when (
-            e is JsonException or FormatException or OverflowException or KeyNotFoundException
-                or InvalidOperationException)
-        {
-            throw new InvalidDataException(
-                $"{Path} of the ensemble contains data that no broker writes: {e.Message}", e);
         }
     }
 }

@@ -14,6 +14,9 @@ namespace Reference.Broker.Cluster;
 /// they have their default values.</remarks>
 public static partial class ZnodeJson
 {
+    /// <summary>Kafka writes the next version, which adds its features.</summary>
+    private const int OurRegistrations = 4;
+
     private static readonly JsonWriterOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };
 
     /// <summary>Converts a value to the bytes that its znode contains.</summary>
@@ -57,6 +60,13 @@ public static partial class ZnodeJson
             }
             w.WriteEndArray();
         }),
+        ReservedIds block => Json(w =>
+        {
+            w.WriteNumber("version", 1);
+            w.WriteNumber("broker", block.Broker.Value);
+            w.WriteString("block_start", Text(block.First));
+            w.WriteString("block_end", Text(block.Last));
+        }),
         EmptyEntry => [],
         _ => throw new ArgumentOutOfRangeException(nameof(value), value, "no znode contains this type"),
     };
@@ -75,6 +85,7 @@ public static partial class ZnodeJson
                 MetadataKind.ControllerEpoch =>
                     new ControllerEpochZnode(int.Parse(bytes.Span, NumberStyles.None, CultureInfo.InvariantCulture)),
                 MetadataKind.Deletion => EmptyEntry.Instance,
+                MetadataKind.ProducerIds when bytes.IsEmpty => ReservedIds.None,
                 _ => ReadJson(key, bytes, version),
             };
         }
@@ -101,6 +112,11 @@ public static partial class ZnodeJson
         MetadataKind.Broker => ReadRegistration(json),
         MetadataKind.Topic => ReadAssignment(json),
         MetadataKind.Reassignments => ReadTargets(json),
+        MetadataKind.ProducerIds => ReservedIds.None with
+        {
+            Last = long.Parse(
+                json.GetProperty("block_end").GetString() ?? "", NumberStyles.None, CultureInfo.InvariantCulture),
+        },
         MetadataKind.TopicSettings => new TopicOverrides(
             json.GetProperty("config").EnumerateObject()
                 .ToImmutableSortedDictionary(p => p.Name, p => p.Value.GetString() ?? "", StringComparer.Ordinal)),
@@ -136,7 +152,7 @@ public static partial class ZnodeJson
         w.WriteString("host", plain?.Host);
         w.WriteString("timestamp", Text(registration.TimestampMs));
         w.WriteNumber("port", plain?.Port ?? -1);
-        w.WriteNumber("version", 4);
+        w.WriteNumber("version", OurRegistrations);
         if (!registration.TailKept) w.WriteBoolean("tail_kept", false);
         if (registration.Directory.Length > 0) w.WriteString("directory", registration.Directory);
         if (!registration.Lost.IsNone) WriteLost(w, registration.Lost);
@@ -185,6 +201,7 @@ public static partial class ZnodeJson
                 ? new(epoch.GetInt64())
                 : BrokerEpoch.Unknown,
             Rack = json.TryGetProperty("rack", out var rack) ? rack.GetString() : null,
+            IsKafka = json.TryGetProperty("version", out var format) && format.GetInt32() > OurRegistrations,
         };
     }
 

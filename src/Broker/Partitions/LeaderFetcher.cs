@@ -282,6 +282,13 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         if (_isUnreachable) ReportReached();
         if (_session.UsesIds) foreach (var topic in response.Topics) topic.Name = _inFlight.NameOf(topic.TopicId);
         var answers = FetchedBatches.In(response, _inFlight.All);
+        if (answers.Exists(LogStarts.IsMissingIn))
+        {
+            Volatile.Write(ref _sentAtMs, host.Clock.NowMs);
+            await LogStarts.AddAsync(answers, connection, host.Settings.BrokerId).ConfigureAwait(false);
+            Volatile.Write(ref _sentAtMs, long.MaxValue);
+        }
+
         if (answers.Count > BriefWork.MaxPartitions) await SocketThreads.LeaveAsync();
         if (answers.Count > 0) await host.Do(() => Apply(answers, response)).ConfigureAwait(false);
         else response.Dispose();

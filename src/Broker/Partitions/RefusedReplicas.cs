@@ -32,10 +32,9 @@ internal readonly record struct ReplicaRefusal(bool IsOwn, BrokerId Other, Parti
     private string Reason => Error switch
     {
         ErrorCode.StaleBrokerEpoch when IsHopeless =>
-            "they name no broker epoch. Apache Kafka's brokers can't follow ours, so run only one kind in a cluster",
+            "they name no broker epoch. Apache Kafka's brokers need inter.broker.protocol.version 3.5 or later",
         ErrorCode.StaleBrokerEpoch when Epochs?.Registered == BrokerEpoch.Unknown =>
-            "the controller hasn't reported the follower's broker epoch. Apache Kafka's controller never does, so run "
-            + "only one kind of broker in a cluster. Otherwise, see that the controller reaches this broker",
+            "the controller hasn't reported the follower's broker epoch. See that the controller reaches this broker",
         ErrorCode.StaleBrokerEpoch => "they name another broker epoch than the controller has reported to the leader. "
             + "See that the controller reaches the leader, and that no two brokers have one id",
         ErrorCode.ClusterAuthorizationFailed or ErrorCode.TopicAuthorizationFailed =>

@@ -32,7 +32,8 @@ internal sealed class QuotaGate(IRequestHandler inner, QuotaAccounts accounts, I
         OffsetForLeaderEpochRequest epochs => epochs.ReplicaId >= 0,
         AddPartitionsToTxnRequest => version >= 4,
         ApiVersionsRequest or LeaderAndIsrRequest or StopReplicaRequest or UpdateMetadataRequest
-            or ControlledShutdownRequest or WriteTxnMarkersRequest => true,
+            or ControlledShutdownRequest or WriteTxnMarkersRequest or AlterPartitionRequest
+            or AllocateProducerIdsRequest => true,
         _ => false,
     };
 

@@ -92,7 +92,8 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
             ErrorCode.None => ErrorCode.None,
             ErrorCode.ProducerFenced => ErrorCode.InvalidProducerEpoch,
             ErrorCode.InvalidProducerIdMapping => ErrorCode.InvalidProducerIdMapping,
-            ErrorCode.InvalidTxnState or ErrorCode.InvalidRequest => ErrorCode.InvalidTxnState,
+            ErrorCode.InvalidTxnState or ErrorCode.InvalidRequest or ErrorCode.TransactionAbortable =>
+                ErrorCode.InvalidTxnState,
             _ => ErrorCode.NotEnoughReplicas,
         };
     }

@@ -6,7 +6,10 @@ namespace Reference.Replication.Admission;
 /// <param name="Number">Tells the request from all others that the broker has received.</param>
 /// <param name="Request">The request.</param>
 /// <param name="Correlation">The correlation id in the request's header.</param>
-internal sealed partial record ArrivedOrder(long Number, ControllerRequest Request, int Correlation) : IFingerprinted;
+internal sealed partial record ArrivedOrder(long Number, ControllerRequest Request, int Correlation) : IFingerprinted
+{
+    public bool IsFromKafka { get; init; }
+}
 
 /// <summary>What a broker remembers of the requests of controllers. It is only in memory.</summary>
 /// <param name="Seen">The last request that the broker has obeyed.</param>
@@ -19,6 +22,9 @@ internal sealed partial record GateState(ControllerSeen Seen, int Granted, Seque
 {
     public static readonly GateState Initial =
         new(ControllerSeen.None, 0, [], false, ImmutableSortedDictionary<PartitionId, TopicUuid>.Empty);
+
+    /// <summary>The broker epoch in the last request of Kafka's controller that the broker has obeyed.</summary>
+    public BrokerEpoch KafkaKnows { get; init; } = BrokerEpoch.Unknown;
 }
 
 internal abstract record GateInput(ArrivedOrder Order);
@@ -39,14 +45,22 @@ internal sealed partial record ReadEpoch(ArrivedOrder Order) : GateEffect(Order)
 
 /// <summary>The host applies the request, and reports <see cref="CarriedOut"/>, even if that has failed.</summary>
 /// <param name="Order">The request.</param>
-/// <param name="ReplacesAll">Whether the request replaces all of the broker's metadata.</param>
+/// <param name="ReplacesAll">Whether the request is the first metadata of a controller or for a registration. Ours
+/// replaces all that the broker knows.</param>
 /// <param name="Orphans">The replicas to stop first. They keep their logs.</param>
 internal sealed partial record CarryOut(ArrivedOrder Order, bool ReplacesAll, ImmutableArray<PartitionId> Orphans)
-    : GateEffect(Order);
+    : GateEffect(Order)
+{
+    /// <summary>Whether the request lists every topic.</summary>
+    public bool IsComplete { get; init; }
+}
 
 /// <summary>The host waits for all writes to the ensemble that it has begun, and reports
 /// <see cref="WritesFinished"/>.</summary>
 internal sealed partial record FinishWrites(ArrivedOrder Order) : GateEffect(Order);
+
+/// <summary>The host closes the request's connection, and doesn't respond.</summary>
+internal sealed partial record HangUp(ArrivedOrder Order, ErrorCode Reason) : GateEffect(Order);
 
 /// <summary>The host responds: with the error, or else with the result of <see cref="CarryOut"/>.</summary>
 internal sealed partial record Respond(ArrivedOrder Order, ErrorCode Error) : GateEffect(Order);

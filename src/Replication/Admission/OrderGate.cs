@@ -45,14 +45,16 @@ internal class OrderGate(ControllerFence fence)
 
     private Step Start(GateState s, ArrivedOrder order, BrokerEpoch mine)
     {
-        var (error, seen) = fence.Check(s.Seen, order.Request, order.Correlation, mine, s.Granted);
-        if (error != ErrorCode.None) return new(s, [new Respond(order, error)]);
+        var (error, seen) = fence.Check(SeenBefore(s, order), order.Request, order.Correlation, mine, s.Granted);
+        if (error != ErrorCode.None) return new(s, [Refusal(order, error, mine)]);
         var replacesAll = order.Request is UpdateMetadata update && fence.ReplacesAll(s.Seen, update);
-        var orphans = replacesAll ? Orphans(s, (UpdateMetadata)order.Request) : [];
+        var isComplete = replacesAll && IsComplete(order);
+        var orphans = isComplete ? Orphans(s, (UpdateMetadata)order.Request) : [];
         var next = s with
         {
             Seen = seen,
             IsBusy = true,
+            KafkaKnows = order.IsFromKafka ? mine : s.KafkaKnows,
             Serving = order.Request switch
             {
                 LeaderAndIsr m =>
@@ -61,8 +63,25 @@ internal class OrderGate(ControllerFence fence)
                 _ => s.Serving.RemoveRange(orphans),
             },
         };
-        return new(next, [new CarryOut(order, replacesAll, orphans)]);
+        return new(next, [new CarryOut(order, replacesAll, orphans) { IsComplete = isComplete }]);
     }
+
+    /// <summary>Kafka's controller numbers its requests from 0 for each registration.</summary>
+    [Rule("CTRL-MIX-11")]
+    protected virtual ControllerSeen SeenBefore(GateState s, ArrivedOrder order) =>
+        order.IsFromKafka && order.Request.BrokerEpoch > s.KafkaKnows ? s.Seen with { Correlation = -1 } : s.Seen;
+
+    /// <summary>Kafka's controller repeats a request only if it gets no response. So it gets none while the broker may
+    /// just not have heard of one of the epochs yet.</summary>
+    [Rule("CTRL-MIX-12")]
+    protected virtual GateEffect Refusal(ArrivedOrder order, ErrorCode error, BrokerEpoch mine) =>
+        order.IsFromKafka && (error == ErrorCode.NotController || order.Request.BrokerEpoch > mine)
+            ? new HangUp(order, error)
+            : new Respond(order, error);
+
+    /// <summary>The first metadata of a new controller of Kafka lists no topic at all.</summary>
+    [Rule("CTRL-MIX-13")]
+    protected virtual bool IsComplete(ArrivedOrder firstMetadata) => !firstMetadata.IsFromKafka;
 
     /// <summary>Returns the replicas whose topic is missing from the complete metadata, or has another id there. Such a
     /// topic was moved away and deleted while this broker was cut off, so nobody will tell it to stop.</summary>

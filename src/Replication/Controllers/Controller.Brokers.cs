@@ -33,7 +33,8 @@ public partial class Controller
             var updated = known with { Version = found.Version, Registration = found.Registration };
             return Done(s with { Brokers = s.Brokers.SetItem(id, updated) });
         }
-        return (known is null ? Done(s) : OnBrokerGone(s, id)).Then(s => OnBrokerRegistered(s, found));
+        return (known is null ? Done(s) : OnBrokerGone(s, id))
+            .Then(s => OnBrokerRegistered(s, found)).Then(s => WatchDisksOf(s, found));
     }
 
     /// <summary>Returns whether two registrations of a broker have the same broker epoch. Different epochs mean that
@@ -72,8 +73,8 @@ public partial class Controller
     {
         var added = s with { Brokers = s.Brokers.SetItem(broker.Id, broker) };
         if (s.Phase != ControllerPhase.Active) return Done(added);
-        var marked =
-            RecheckReplicas(added, broker.Id, (id, view) => MarkIfSuspect(id, EndEpochOf(broker, view), broker));
+        var marked = RecheckReplicas(added, broker.Id,
+            (id, view) => MarkIfKafka(added, MarkIfSuspect(id, EndEpochOf(broker, view), broker), broker.Id));
         var notified = QueueBrokerList(marked);
         var outbox = InitialOutbox(notified, broker, AllMetadata(notified));
         return Done(notified with { Outboxes = notified.Outboxes.SetItem(broker.Id, outbox) },

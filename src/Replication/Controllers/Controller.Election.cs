@@ -151,6 +151,8 @@ public partial class Controller
         DeferredCall deferred =>
             NotController(id, TopicsCall.Of(TopicsAction.Create, deferred.Request.Topics.Select(t => t.Name))),
         PartitionsCall partitions => partitions.Answer(id, ErrorCode.NotController),
+        IsrsCall => new AnswerIsrs(id, ErrorCode.NotController, []),
+        ProducerIdsCall => new AnswerProducerIds(id, ErrorCode.NotController),
         _ => new AnswerShutdown(id, ErrorCode.NotController, []),
     };
 }

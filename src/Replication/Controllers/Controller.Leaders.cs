@@ -27,6 +27,7 @@ public partial class Controller
                 continue;
             }
             if (view.IsWriting || !view.IsLoaded) continue;
+            if (view.State is null && AwaitsStoredId(s, s.Topics[id.Topic])) continue;
             toCheck.Remove(id);
             var decided = Decide(s, id, view);
             if (decided is not null)
@@ -49,7 +50,11 @@ public partial class Controller
         var reports = changes
             .Where(c => HasNoCandidate(c.State))
             .Select(c => new ReportNoCandidate(c.Partition, s.Partitions[c.Partition].Replicas));
-        var step = Done(next, [.. reports]);
+        return WriteStates(Done(next, [.. reports]), changes);
+    }
+
+    private Step WriteStates(Step step, IEnumerable<PartitionChange> changes)
+    {
         foreach (var batch in changes.Chunk(settings.PartitionsPerWrite))
         {
             step = step.Then(s => Commit(s, new ChangeLeaders([.. batch]), batch.Select(c => WriteOf(s, c))));
@@ -160,11 +165,13 @@ public partial class Controller
     {
         var live = view.Replicas.Where(r => IsLive(s, r)).ToImmutableArray();
         var staying = live.RemoveAll(s.ShuttingDown.Contains);
-        var clean = First(live, isr) ?? First(staying, elr) ?? First(live, elr)
-            ?? (isr.IsEmpty && elr.IsEmpty ? First(live, lastKnown) : null);
+        var sure = Vouching(s, elr);
+        var lastResort = First(live, elr) ?? First(live, lastKnown);
+        var clean = First(live, isr) ?? First(staying, sure) ?? First(live, sure)
+            ?? (isr.IsEmpty && sure.IsEmpty ? First(live, elr.IsEmpty ? lastKnown : elr) : null);
         if (clean is { } leader) return leader;
         if (live.IsEmpty || !(view.WantsUnclean || AllowsUnclean(s, id.Topic))) return BrokerId.None;
-        return First(live, lastKnown) ?? (live.RemoveAll(view.Lost.Contains) is [var other, ..] ? other : live[0]);
+        return lastResort ?? (live.RemoveAll(view.Lost.Contains) is [var other, ..] ? other : live[0]);
     }
 
     private static BrokerId? First(ImmutableArray<BrokerId> replicas, BrokerSet among)
@@ -195,7 +202,7 @@ public partial class Controller
     {
         if (leader == BrokerId.None) return elr;
         var unclean = !isr.Contains(leader) && !elr.Contains(leader);
-        return unclean || nextIsr.Count >= MinInsyncReplicas(s, id.Topic)
+        return unclean || !KnowsElr(s, leader) || nextIsr.Count >= MinInsyncReplicas(s, id.Topic)
             ? BrokerSet.Empty
             : isr.Union(elr).Except(nextIsr);
     }
@@ -231,7 +238,13 @@ public partial class Controller
             if (!s.Partitions.TryGetValue(change.Partition, out var view)) return Done(s);
             var written = view with { State = change.State, IsWriting = false };
             var next = s with { Partitions = s.Partitions.SetItem(change.Partition, written) };
-            return Done(Announce(next, change.Partition));
+            if (change.State.LeaderEpoch != view.State?.LeaderEpoch) return Done(Announce(next, change.Partition));
+
+            // A leader's new ISR gives nobody another role, but may end a move.
+            var due = next with { ToCheck = next.ToCheck.Add(change.Partition) };
+            return Done(IsBeingDeleted(s, change.Partition.Topic)
+                ? next
+                : QueueMetadata(due, OrderOf(due, change.Partition, isNew: false)));
         }));
 
     /// <summary>Called when ZooKeeper refuses a batch of leader changes, because the controller's state for one

@@ -152,7 +152,7 @@ public partial class Controller
     private bool CanCommit(ControllerState s, PartitionId id, PartitionView view, BrokerSet replicas)
     {
         var staying = BrokerSet.Of(replicas.Where(replica => IsLive(s, replica))).Except(s.ShuttingDown);
-        var complete = view.State?.Isr.Union(view.State.Elr).Except(view.Suspects) ?? staying;
+        var complete = view.State?.Isr.Union(Vouching(s, view.State.Elr)).Except(view.Suspects) ?? staying;
         return staying.Count >= MinInsyncReplicas(s, id.Topic) && staying.Any(complete.Contains);
     }
 

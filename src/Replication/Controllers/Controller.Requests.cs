@@ -149,6 +149,7 @@ public partial class Controller
 
     private Outbox? StartNextRequest(ControllerState s, RegisteredBroker to, Outbox outbox)
     {
+        if (NeedsBrokersFirst(to, outbox)) return MaySendMetadata(s) ? StartMetadata(s, to, outbox) : null;
         if (SendsMetadataFirst(outbox) && MaySendMetadata(s)) return StartMetadata(s, to, outbox);
         if (!outbox.Stops.IsEmpty)
         {

@@ -17,7 +17,8 @@ public partial class Controller
         return key.Kind switch
         {
             MetadataKind.Brokers or MetadataKind.Topics or MetadataKind.Deletions or MetadataKind.IsrChanges
-                or MetadataKind.PreferredElection or MetadataKind.Reassignments => ReadWatched(s, key),
+                or MetadataKind.PreferredElection or MetadataKind.Reassignments or MetadataKind.DiskFailures =>
+                ReadWatched(s, key),
             MetadataKind.Topic or MetadataKind.TopicSettings when s.Topics.ContainsKey(key.Name) => ReadWatched(s, key),
             _ => Ignore(s, "the controller no longer watches this znode"),
         };
@@ -34,6 +35,7 @@ public partial class Controller
             MetadataKind.Topics => OnTopicsListed(next, m.Names),
             MetadataKind.Deletions => Done(next with { Deletions = next.Deletions.Clear().Union(m.Names) }),
             MetadataKind.IsrChanges => OnIsrChangesListed(next, m.Names),
+            MetadataKind.DiskFailures => OnDiskFailuresListed(next, m.Names),
             _ => Ignore(next, "the controller lists no such folder"),
         };
     }
@@ -51,6 +53,7 @@ public partial class Controller
             MetadataKind.Topic or MetadataKind.TopicSettings => OnTopicsRead(next, m.Entries),
             MetadataKind.Partition => OnStatesRead(next, m.Entries),
             MetadataKind.IsrChange => OnIsrChangesRead(next, m.Entries),
+            MetadataKind.ProducerIds => OnReservationRead(next, m.Entries[0].Node),
             MetadataKind.PreferredElection or MetadataKind.Reassignments => OnRequestsRead(next, m.Entries),
             _ => Ignore(next, "the controller reads no such znode"),
         };
@@ -76,6 +79,7 @@ public partial class Controller
         CreateTopic m => AddTopics(s, [m.Topic]),
         RemoveTopic m => OnRemoved(s, m.Topic),
         ClearLossReport m => OnReportCleared(s, m),
+        ReserveIds m => OnIdsReserved(s, m),
         _ => Done(s),           // a watch reports the result
     };
 
@@ -93,6 +97,7 @@ public partial class Controller
         RemoveTopic p => OnRemovalRefused(s, p, m.FailedIndex - Fence(s).Length),
         RemoveNotifications p => ReadWatched(s, p.From),
         ClearLossReport => ReadWatched(s, MetadataKey.Brokers),
+        ReserveIds => Read(s, [MetadataKey.ProducerIds]),
         _ => Done(s),
     };
 
@@ -110,6 +115,7 @@ public partial class Controller
             CreateTopic p => Refuse(p.Call, p.Topic),
             GrowTopic p => Refuse(p.Call, p.Topic),
             RequestDeletion p => Refuse(p.Call, p.Topic),
+            ReserveIds p => RefuseIds(next, p.Call, ErrorCode.UnknownServerError),
             ChangeLeaders { Topic: { } topic } p => OnTopicChangeDenied(next, p, topic, m.Why),
             RemoveNotifications { From.Kind: MetadataKind.Reassignments } =>
                 Done(next with { Targets = StoredTargets.None }),

@@ -298,6 +298,7 @@ public partial class Controller
                 TopicsCall topics => AnswerIfDone(s, id, topics),
                 ShutdownCall shutdown => AnswerIfMoved(s, id, shutdown.Broker),
                 PartitionsCall partitions => AnswerIfDone(s, id, partitions),
+                IsrsCall isrs => StoreIsrs(s, isrs),
                 DeferredCall { Request: var m } when !MustWait(s, m) =>
                     OnCreatePartitions(s with { Calls = s.Calls.Remove(id) }, m)
                         .Then(s => s.Calls.GetValueOrDefault(id) is TopicsCall c ? AnswerIfDone(s, id, c) : Done(s)),
@@ -346,6 +347,9 @@ public partial class Controller
             p.Value.Replicas.Contains(broker) && (p.Value.IsWriting || s.ToCheck.Contains(p.Key)));
         if (isMoving) return Done(s);
         var led = s.Partitions.Where(p => p.Value.State?.Leader == broker && !s.Topics[p.Key.Topic].Deleting);
+
+        // Kafka's broker would keep asking for a partition that has no other replica.
+        if (IsKafka(s, broker)) led = led.Where(p => p.Value.Replicas.Length > 1);
         return Done(s with { Calls = s.Calls.Remove(id) },
             new AnswerShutdown(id, ErrorCode.None, [.. led.Select(p => p.Key)]));
     }

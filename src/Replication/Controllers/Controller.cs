@@ -38,6 +38,8 @@ public partial class Controller(ControllerSettings settings)
         HoldElections m => OnHoldElections(s, m),
         MovePartitions m => OnMovePartitions(s, m),
         DefaultsChanged m => OnDefaultsChanged(s, m.Defaults),
+        AlterIsrs m => OnAlterIsrs(s, m),
+        AllocateProducerIds m => OnAllocateProducerIds(s, m),
         _ => throw new ArgumentOutOfRangeException(nameof(input), input, "unknown input"),
     });
 

@@ -26,6 +26,9 @@ public enum ErrorCode : short
     EligibleLeadersNotAvailable = 83,
     ElectionNotNeeded = 84,
     NoReassignmentInProgress = 85,
+    InvalidUpdateVersion = 95,
     UnknownTopicId = 100,
+    BrokerIdNotRegistered = 102,
+    IneligibleReplica = 107,
     UnknownServerError = -1,
 }

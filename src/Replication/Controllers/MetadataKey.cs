@@ -54,12 +54,19 @@ public enum MetadataKind
 
     /// <summary>The znode that lists partitions to move, and their targets.</summary>
     Reassignments,
+
+    /// <summary>The znode with the block of producer ids that was reserved last.</summary>
+    ProducerIds,
+
+    /// <summary>The znode whose children are notes of Kafka's brokers that one of their disks has failed.</summary>
+    DiskFailures,
+
+    DiskFailure,
 }
 
 /// <summary>Identifies a znode in which a Kafka cluster stores metadata.</summary>
 /// <param name="Kind">The kind of the znode.</param>
-/// <param name="Name">The topic's name, or the name of a note about changed ISRs. Other kinds have an empty
-/// name.</param>
+/// <param name="Name">The topic's name, or the name of a note. Other kinds have an empty name.</param>
 /// <param name="Number">The id of the broker, or the number of the partition. Other kinds have the number 0.</param>
 public readonly partial record struct MetadataKey(MetadataKind Kind, string Name = "", int Number = 0)
     : IComparable<MetadataKey>, IFingerprinted
@@ -74,6 +81,10 @@ public readonly partial record struct MetadataKey(MetadataKind Kind, string Name
     public static readonly MetadataKey PreferredElection = new(MetadataKind.PreferredElection);
     public static readonly MetadataKey Reassignments = new(MetadataKind.Reassignments);
 
+    internal static readonly MetadataKey ProducerIds = new(MetadataKind.ProducerIds);
+
+    internal static readonly MetadataKey DiskFailures = new(MetadataKind.DiskFailures);
+
     public static MetadataKey Broker(BrokerId broker) => new(MetadataKind.Broker, "", broker.Value);
     public static MetadataKey Topic(string topic) => new(MetadataKind.Topic, topic);
     public static MetadataKey TopicSettings(string topic) => new(MetadataKind.TopicSettings, topic);
@@ -81,6 +92,8 @@ public readonly partial record struct MetadataKey(MetadataKind Kind, string Name
         new(MetadataKind.Partition, partition.Topic, partition.Partition);
     public static MetadataKey Deletion(string topic) => new(MetadataKind.Deletion, topic);
     public static MetadataKey IsrChange(string node) => new(MetadataKind.IsrChange, node);
+
+    internal static MetadataKey DiskFailure(string node) => new(MetadataKind.DiskFailure, node);
 
     /// <summary>The partition whose state is stored in this znode. For other kinds of znodes, this value has no
     /// meaning.</summary>
@@ -104,12 +117,16 @@ public readonly partial record struct MetadataKey(MetadataKind Kind, string Name
         MetadataKind.IsrChange => $"/isr_change_notification/{Name}",
         MetadataKind.PreferredElection => "/admin/preferred_replica_election",
         MetadataKind.Reassignments => "/admin/reassign_partitions",
+        MetadataKind.ProducerIds => "/latest_producer_id_block",
+        MetadataKind.DiskFailures => "/log_dir_event_notification",
+        MetadataKind.DiskFailure => $"/log_dir_event_notification/{Name}",
         _ => throw new InvalidOperationException($"no path for {Kind}"),
     };
 
     /// <summary>Whether this znode is only the parent of other znodes, and has no content of its own.</summary>
     public bool IsFolder =>
-        Kind is MetadataKind.Brokers or MetadataKind.Topics or MetadataKind.Deletions or MetadataKind.IsrChanges;
+        Kind is MetadataKind.Brokers or MetadataKind.Topics or MetadataKind.Deletions or MetadataKind.IsrChanges
+            or MetadataKind.DiskFailures;
 
     /// <inheritdoc/>
     public int CompareTo(MetadataKey other)

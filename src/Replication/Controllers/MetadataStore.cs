@@ -45,13 +45,14 @@ public sealed partial record MetadataStore(ImmutableSortedDictionary<MetadataKey
     }
 
     /// <summary>Returns the parent of the given znode. Works only for the znodes of brokers, topics, deletion requests
-    /// and ISR changes, and returns null for all others.</summary>
+    /// and notes, and returns null for all others.</summary>
     public static MetadataKey? FolderOf(MetadataKey key) => key.Kind switch
     {
         MetadataKind.Broker => MetadataKey.Brokers,
         MetadataKind.Topic => MetadataKey.Topics,
         MetadataKind.Deletion => MetadataKey.Deletions,
         MetadataKind.IsrChange => MetadataKey.IsrChanges,
+        MetadataKind.DiskFailure => MetadataKey.DiskFailures,
         _ => null,
     };
 

@@ -69,6 +69,10 @@ public sealed partial record BrokerRegistration(
     /// <summary>The broker's rack (<c>broker.rack</c>), or null if it has none.</summary>
     public string? Rack { get; init; }
 
+    /// <summary>Whether the broker is Apache Kafka's, whose registrations have the JSON version 5.</summary>
+    [NotInFingerprint("a registration keeps its kind, and no explored world has one of Kafka")]
+    public bool IsKafka { get; init; }
+
     /// <summary>True if this registration contains no report of possible data loss. While this is false, the controller
     /// doesn't let the broker lead or follow any partition.</summary>
     public bool ReportsNoLoss => TailKept && Lost.IsNone;

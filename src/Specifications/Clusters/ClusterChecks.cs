@@ -20,5 +20,8 @@ public static class ClusterChecks
         WorldEntry.Of("spec-topic-requests", Areas.Controllers,
             () => "valid and invalid requests for topics, partitions and settings",
             nodes: 1, _ => new TopicRequestWorld()),
+        WorldEntry.Of("spec-mixed", Areas.Controllers,
+            () => "one controller among brokers of Kafka, which ask it for new ISRs and producer ids",
+            nodes: 1, variant => new MixedWorld(variant.Rules), typeof(Controller)),
     ];
 }

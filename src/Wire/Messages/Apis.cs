@@ -161,6 +161,9 @@ public static class Apis
     internal static readonly Api<AlterClientQuotasRequest, AlterClientQuotasResponse> AlterClientQuotas =
         new(ApiKey.AlterClientQuotas, "0-1", flexible: "1+");
 
+    internal static readonly Api<AlterPartitionRequest, AlterPartitionResponse> AlterPartition =
+        new(ApiKey.AlterPartition, "0-3", flexible: "0+");
+
     internal static readonly Api<DescribeClusterRequest, DescribeClusterResponse> DescribeCluster =
         new(ApiKey.DescribeCluster, "0-1", flexible: "0+");
 
@@ -173,6 +176,9 @@ public static class Apis
     internal static readonly Api<ListTransactionsRequest, ListTransactionsResponse> ListTransactions =
         new(ApiKey.ListTransactions, "0-1", flexible: "0+");
 
+    internal static readonly Api<AllocateProducerIdsRequest, AllocateProducerIdsResponse> AllocateProducerIds =
+        new(ApiKey.AllocateProducerIds, "0", flexible: "0+");
+
     /// <summary>All APIs that brokers serve, ordered by their keys.</summary>
     public static readonly ImmutableArray<Api> All =
     [
@@ -183,8 +189,8 @@ public static class Apis
         DescribeAcls, CreateAcls, DeleteAcls, DescribeConfigs, AlterConfigs, AlterReplicaLogDirs, DescribeLogDirs,
         SaslAuthenticate, CreatePartitions, DeleteGroups, ElectLeaders, IncrementalAlterConfigs,
         AlterPartitionReassignments, ListPartitionReassignments, OffsetDelete, DescribeClientQuotas, AlterClientQuotas,
-        DescribeUserScramCredentials, AlterUserScramCredentials, DescribeCluster, DescribeProducers,
-        DescribeTransactions, ListTransactions,
+        DescribeUserScramCredentials, AlterUserScramCredentials, AlterPartition, DescribeCluster, DescribeProducers,
+        DescribeTransactions, ListTransactions, AllocateProducerIds,
     ];
 
     private static readonly ImmutableDictionary<ApiKey, Api> ByKey = All.ToImmutableDictionary(api => api.Key);

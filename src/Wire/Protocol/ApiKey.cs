@@ -51,8 +51,10 @@ public enum ApiKey : short
     AlterClientQuotas = 49,
     DescribeUserScramCredentials = 50,
     AlterUserScramCredentials = 51,
+    AlterPartition = 56,
     DescribeCluster = 60,
     DescribeProducers = 61,
     DescribeTransactions = 65,
     ListTransactions = 66,
+    AllocateProducerIds = 67,
 }

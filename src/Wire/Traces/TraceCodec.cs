@@ -30,6 +30,7 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(4, typeof(CommittedOffset), nameof(CommittedOffset.TopicId))]
 [AddedInFormat(4, typeof(GroupSettings), nameof(GroupSettings.MaxSize))]
 [AddedInFormat(4, typeof(BrokerRegistration), nameof(BrokerRegistration.Rack))]
+[AddedInFormat(8, typeof(BrokerRegistration), nameof(BrokerRegistration.IsKafka))]
 [AddedInFormat(4, typeof(RegistrarSettings), nameof(RegistrarSettings.Rack))]
 [AddedInFormat(4, typeof(ControllerSettings), nameof(ControllerSettings.FoldersIgnoreCase))]
 [AddedInFormat(4, typeof(ProduceReceived), nameof(ProduceReceived.FollowsRefusal))]

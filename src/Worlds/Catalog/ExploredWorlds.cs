@@ -70,6 +70,23 @@ public static class ExploredWorlds
             "a partition with an oracle as controller: 3 replicas, min.insync.replicas=2, 3 leader epochs, "
             + "1 record, the ISR shrinks once and expands once",
             PartitionWorlds.Isr(records: 1, crashes: 0)),
+        Of("mixed",
+            "a partition of 3 replicas whose first leader is Kafka's: 2 leader epochs, 1 record, the ISR shrinks once "
+                + "and expands once",
+            PartitionWorlds.Mixed(kafka: 1, epochs: 2, records: 1, crashes: 0)),
+        Of("mixed-2",
+            "a partition of 3 replicas whose first leader is Kafka's: 2 leader epochs, 2 records, the ISR shrinks once "
+                + "and expands once",
+            PartitionWorlds.Mixed(kafka: 1, epochs: 2, records: 2, crashes: 0)) with { IsLong = true },
+        Of("mixed-kill",
+            "a partition of 3 replicas with a follower of Kafka, under either controller: 2 leader epochs, 1 record, "
+                + "1 killed broker, the ISR shrinks once and expands once",
+            PartitionWorlds.Mixed(kafka: 2, epochs: 2, records: 1, crashes: 1)
+                with { OnlyKills = true, KafkaElects = true }) with { IsLong = true },
+        Of("mixed-crash",
+            "a partition of 3 replicas whose first leader is Kafka's: 3 leader epochs, 1 record, Kafka is killed or "
+                + "another broker loses power, the ISR shrinks once and expands once",
+            PartitionWorlds.Mixed(kafka: 1, epochs: 3, records: 1, crashes: 1)) with { IsLong = true },
         Of("cluster-2",
             "a partition with real controllers: 2 replicas, 2 controllers, 1 expired session, 1 record",
             ClusterWorlds.Cluster(brokers: 2, minInSync: 1, crashes: 0)),

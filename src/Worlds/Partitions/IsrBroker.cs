@@ -44,7 +44,14 @@ public sealed partial record IsrBroker(
         ? State.Partition!.Leader.Value - 1 : -1;
 
     /// <summary>The fetch request that the broker would send to its leader now.</summary>
-    public FollowerFetch Fetch => new(State.Partition!.LeaderEpoch, State.Log.End, new(BrokerEpoch));
+    public FollowerFetch Fetch => new(State.Partition!.LeaderEpoch, State.Log.End, new(BrokerEpoch))
+    {
+        LastEpoch = IsKafka ? State.Log.Epochs.Last : LeaderEpoch.None,
+    };
+
+    /// <summary>Whether the replica is a <see cref="KafkaReplica"/>. As a part of the state, this keeps the explorer
+    /// from taking it for one of the others.</summary>
+    internal bool IsKafka { get; init; }
 
     /// <summary>Returns true if the broker's log has the given record at the given offset. Also returns true if the
     /// record stood at that offset among the lost ones.</summary>
@@ -90,7 +97,10 @@ public sealed record IsrStep(IsrBroker Next, FetchReply? Response, ImmutableArra
         };
         if (next.State.EnteredEpoch != broker.State.EnteredEpoch) next = LeaveEpoch(setup, broker, next);
         if (!setup.Reduced && step.Node.Request is { } request)
-            next = next with { Request = ReplicaMessage.Of(request, broker.BrokerEpoch).Message };
+            next = next with
+            {
+                Request = next.IsKafka ? next.Fetch : ReplicaMessage.Of(request, broker.BrokerEpoch).Message,
+            };
 
         var line = !setup.Narrates ? "" : step.Taken.Ignored is { } why ? $"{input} (ignored: {why})" : $"{input}";
         return new(next, step.ToFollower is { } answer ? FetchReply.Of(step.Node.Disk, answer) : null,

@@ -40,6 +40,9 @@ public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Record
     /// <remarks>True when this simulation is part of a <c>ClusterWorld</c>.</remarks>
     public bool HasControllers { get; init; }
 
+    /// <summary>Whether Kafka's controller may hold an election too, after which there is no ELR.</summary>
+    internal bool KafkaElects { get; init; }
+
     /// <summary>Whether the simulation describes each event in words. Explorations switch this off to save
     /// time.</summary>
     public bool Narrates { get; init; } = true;

@@ -15,7 +15,7 @@ public sealed partial record IsrWorld
             var broker = at.World.Broker(at.i);
             var fetch = broker.Fetch;
             return at.World.Intern(IsrStep.Of(at.World.Setup, at.leader, at.World.Broker(at.leader),
-                new FetchReceived(Id(at.i), fetch.BrokerEpoch, fetch.Epoch, fetch.From, 0), null));
+                fetch.SentBy(Id(at.i)), null));
         }, (World: this, i, leader));
 
     /// <summary>Previews how the leader would handle a follower's fetch request, without changing the simulation. If an
@@ -96,7 +96,7 @@ public sealed partial record IsrWorld
         if (step.Write is { } write)
         {
             if (write.Joiner != BrokerId.None && Broker(write.Joiner.Value - 1) is var joiner
-                && !(joiner.IsRegistered && joiner.BrokerEpoch == write.JoinerEpoch.Value))
+                && !(joiner.IsRegistered && (before.IsKafka || joiner.BrokerEpoch == write.JoinerEpoch.Value)))
             {
                 var refused = step.Next with
                 {
@@ -135,12 +135,21 @@ public sealed partial record IsrWorld
                 Trail = Setup.Narrates ? [.. world.Trail, $"the response of {leader + 1} is lost"] : [],
             };
 
+        if (Divergence(leader, asked.Fetch, given) is { } differs)
+            return world.Apply(i, world.StepOn(i, differs.Answer), Arrow(leader, i));
         var received = _caches.Steps.Of(world._brokers[i].Number, _brokers[leader].Number, ResponseArrival,
             static at => at.world.Intern(
                 IsrStep.Of(at.world.Setup, at.i, at.world.Broker(at.i), at.given.Answer, at.given.Records)),
             (world, i, given));
         return world.Apply(i, received, Arrow(leader, i));
     }
+
+    /// <summary>Returns what a broker sends in place of its reply if a fetch shows that the logs differ.</summary>
+    private EpochEndReply? Divergence(int leader, FollowerFetch fetch, FetchReply? reply) =>
+        reply?.Answer.Error is ReplicaError.None or ReplicaError.OffsetOutOfRange
+        && Setup.Replicas[leader].DivergenceOf(Broker(leader).State, fetch.LastEpoch, fetch.From) is { } end
+            ? new(new(fetch.Epoch, fetch.LastEpoch, ReplicaError.None, end))
+            : null;
 
     private IsrWorld DropLateFetches(int i, int leader)
     {
@@ -175,14 +184,13 @@ public sealed partial record IsrWorld
         switch (broker.Request)
         {
             case FollowerFetch fetch:
-                var (step, next) =
-                    StepOn(leader, new FetchReceived(Id(i), fetch.BrokerEpoch, fetch.Epoch, fetch.From, 0));
+                var (step, next) = StepOn(leader, fetch.SentBy(Id(i)));
                 if (ExceedsExpandLimit(leader, step))
                     return this with { Trail = ["no further expansion of the ISR is allowed"] };
                 return With(i, broker with
                 {
                     Request = null,
-                    Response = step.Response,
+                    Response = (ReplicaMessage?)Divergence(leader, fetch, step.Response) ?? step.Response,
                     LateFetches = broker.LateFetches.RemoveAll(l => l.To.Value == leader + 1),
                 }, "").Apply(leader, (step, next), Arrow(i, leader));
             case EpochEndQuery ask:
@@ -219,7 +227,7 @@ public sealed partial record IsrWorld
         var (to, fetch) = broker.LateFetches[late];
         var leader = to.Value - 1;
         var world = With(i, broker with { LateFetches = broker.LateFetches.RemoveAt(late) }, "");
-        var (step, next) = StepOn(leader, new FetchReceived(Id(i), fetch.BrokerEpoch, fetch.Epoch, fetch.From, 0));
+        var (step, next) = StepOn(leader, fetch.SentBy(Id(i)));
         if (ExceedsExpandLimit(leader, step))
             return world with { Trail = ["no further expansion of the ISR is allowed"] };
         world = (world with { Trail = [] }).Apply(leader, (step, next), $"{i + 1}→{leader + 1} late");
@@ -293,10 +301,13 @@ public sealed partial record IsrWorld
     private bool CanElect(int i)
     {
         if (Setup.HasControllers || !HasEpochsLeft || !Broker(i).IsRegistered) return false;
+        if (Broker(i).IsKafka && !Stored.Isr.Contains(Id(i))) return false;
         var isr = RegisteredIsr();
         return Oracle.Candidates(Stored, isr).Contains(Id(i))
             && (Stored.Leader != Id(i) || isr.Count < Stored.Isr.Count);
     }
+
+    private bool KafkaCanElect(int i) => Setup.KafkaElects && Stored.Isr.Contains(Id(i)) && CanElect(i);
 
     private BrokerSet RegisteredIsr()
     {
@@ -305,8 +316,8 @@ public sealed partial record IsrWorld
         return isr;
     }
 
-    private IsrWorld ElectLeader(int i) =>
-        PublishState(Oracle.Elect(Stored, Id(i), RegisteredIsr(), Setup.MinInSync), "elects");
+    private IsrWorld ElectLeader(int i, bool keepsElr) =>
+        PublishState(Oracle.Elect(Stored, Id(i), RegisteredIsr(), keepsElr ? Setup.MinInSync : 1), "elects");
 
     /// <summary>Simulates how the controller publishes a partition's new leader and ISR. The controller stores them in
     /// ZooKeeper, and sends them to every broker that is registered and running.</summary>

@@ -17,6 +17,8 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         StoreAnswer = 7, Elect = 8, Expire = 9, Restart = 10, Consume = 11, RequestArrival = 12,
         ResponseArrival = 13, Retry = 14, Register = 15, Crash = 16;
 
+    private const int ByKafka = 1;
+
     /// <inheritdoc/>
     public static IReadOnlyList<string> Kinds { get; } =
         ["order", "fetch", "ask", "late fetch", "produce", "lag", "store", "store answers", "elect", "expire", "return",
@@ -90,7 +92,10 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         var caches = new IsrCaches(setup.Brokers, setup.Seed);
         var parts = setup.Replicas.Select((r, i) => caches.Brokers.Of(
             new(i, r.Recover(ReplicaLog.Empty, new(setup.MinInSync), cleanly: true), [], [], 0,
-                true, true, true, i + 1, [stored], [], [], [], null, null)));
+                true, true, true, i + 1, [stored], [], [], [], null, null)
+            {
+                IsKafka = r is KafkaReplica,
+            }));
         var start =
             new IsrWorld(setup, caches, [.. parts], caches.Stored.Of(stored), caches.Histories.Of(new([], [], 0)));
         return setup.Reduced ? start.DeliverFirstOrders() : start;
@@ -109,6 +114,7 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
             }
             if (broker.IsRegistered && !broker.IsUp && !Setup.HasControllers) moves.Add(new(Expire, i));
             if (CanElect(i)) moves.Add(new(Elect, i));
+            if (KafkaCanElect(i)) moves.Add(new(Elect, i, 0, ByKafka));
             for (var late = 0; late < broker.LateFetches.Length; late++)
                 if (IsNextToArrive(broker, late)) moves.Add(new(LateArrival, i, 0, late));
             if (!broker.IsUp)
@@ -179,8 +185,8 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
     {
         for (var written = 0; written <= (broker.State.HighWatermark > 0 ? 1 : 0); written++)
         {
-            if (Setup.OnlyKills) moves.Add(new(Crash, i, written, -1));
-            for (var kept = 0; !Setup.OnlyKills && kept <= broker.State.Log.End; kept++)
+            if (IsOnlyKilled(broker)) moves.Add(new(Crash, i, written, -1));
+            for (var kept = 0; !IsOnlyKilled(broker) && kept <= broker.State.Log.End; kept++)
                 moves.Add(new(Crash, i, written, kept));
         }
     }
@@ -197,8 +203,8 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
             case Expire when broker.IsRegistered && !broker.IsUp:
                 return With(i, broker with { IsRegistered = false },
                     Setup.Narrates ? $"store: the session of {i + 1} expires" : "");
-            case Elect when CanElect(i):
-                return ElectLeader(i).FinishMove(this);
+            case Elect when move.Detail == ByKafka ? KafkaCanElect(i) : CanElect(i):
+                return ElectLeader(i, keepsElr: move.Detail != ByKafka && !broker.IsKafka).FinishMove(this);
             case LateArrival when move.Detail < broker.LateFetches.Length && IsNextToArrive(broker, move.Detail):
                 return DeliverLateFetch(i, broker, move.Detail).FinishMove(this);
             case Restart when !broker.IsUp && (!Setup.Reduced || CanRegister(i)):
@@ -222,7 +228,7 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
             case Consume when !Setup.Reduced && broker.State.Lead is not null:
                 return ConsumeFrom(i).FinishMove(this);
             case Crash when CrashesLeft > 0 && move.Detail <= broker.State.Log.End
-                && move.Detail < 0 == Setup.OnlyKills:
+                && move.Detail < 0 == IsOnlyKilled(broker):
                 var checkpoint = move.Other == 1 ? broker.State.HighWatermark : 0;
                 return CrashBroker(i, broker, checkpoint, move.Detail).FinishMove(this);
         }
@@ -277,6 +283,9 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         }
         return min;
     }
+
+    /// <summary>Kafka reports no loss of records, so nothing is promised if it loses power.</summary>
+    private bool IsOnlyKilled(IsrBroker broker) => Setup.OnlyKills || broker.IsKafka;
 
     private static BrokerId Id(int index) => new(index + 1);
 

@@ -37,6 +37,11 @@ public static class PartitionWorlds
             CheckedIds = checkedIds.IsDefault ? [] : checkedIds,
         };
 
+    /// <summary>Returns such settings in which one broker is Kafka's. Broker 1 leads first.</summary>
+    internal static IsrSetup Mixed(int kafka, int epochs, int records, int crashes) => Isr(
+        me => me.Value == kafka ? new KafkaReplica(me) : new Replica(me, ReplicaSetup.LagMs),
+        epochs: epochs, records: records, crashes: crashes);
+
     /// <summary>Returns the settings for the simulation of an idempotent producer and its partition.</summary>
     public static ProducerSetup Producer(ProducerRules? rules = null, ImmutableArray<string> checkedIds = default,
         int records = 3, int breaks = 2, int refusals = 1, int failovers = 1, int restarts = 1, int renewals = 1) =>

@@ -95,6 +95,12 @@ public abstract partial record ReplicaMessage : IFingerprinted
 /// <summary>A follower's request for records.</summary>
 public sealed partial record FollowerFetch(LeaderEpoch Epoch, long From, BrokerEpoch BrokerEpoch) : ReplicaMessage
 {
+    /// <summary>The last epoch of the follower's log, which only Kafka's name.</summary>
+    internal LeaderEpoch LastEpoch { get; init; } = LeaderEpoch.None;
+
+    internal FetchReceived SentBy(BrokerId follower) =>
+        new(follower, BrokerEpoch, Epoch, From, 0) { LastEpoch = LastEpoch };
+
     /// <inheritdoc/>
     public override string ToString() => $"FETCH epoch {Epoch} from {From}";
 }

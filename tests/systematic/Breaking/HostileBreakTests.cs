@@ -23,8 +23,11 @@ public class HostileBreakTests
         Assert.Equal("", string.Join(' ', unnoticed));
 
         // Hostile inputs keep no time, so they can't show that a rule about rounds of probes is missing.
-        Stage StageOf(string rule, Rules rules) => rule.StartsWith("CTRL-REACH-", StringComparison.Ordinal)
-            ? HalfDeadWorlds.Reach.Make(rules, [], null)
-            : world.Unguarded(new(rules, []));
+        Stage StageOf(string rule, Rules rules) => rule[..rule.LastIndexOf('-')] switch
+        {
+            "CTRL-REACH" => HalfDeadWorlds.Reach.Make(rules, [], null),
+            "CTRL-MIX" => SpecifiedWorlds.All.Single(w => w.Name == "spec-mixed").Unguarded(new(rules, [])),
+            _ => world.Unguarded(new(rules, [])),
+        };
     }
 }

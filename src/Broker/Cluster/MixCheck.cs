@@ -1,0 +1,36 @@
+using System.Globalization;
+using Reference.Broker.Settings;
+using Reference.Clients.ZooKeeper;
+using Reference.Hosting;
+
+namespace Reference.Broker.Cluster;
+
+/// <summary>Finds the clusters of Apache Kafka that our brokers can't join safely. The check only reads.</summary>
+[Rule("CTRL-MIX-17")]
+internal static class MixCheck
+{
+    public const string KRaft = "the cluster is migrating to KRaft, whose controller ignores the ISRs that this broker "
+        + "writes to the ensemble. Revert the migration, which ends with deleting /controller and /migration";
+
+    private const string ProtocolKey = "inter.broker.protocol.version";
+
+    /// <summary>Returns why a broker with these settings must not start, or null if it may.</summary>
+    public static async Task<string?> WhyRefusedAsync(ZooKeeperClient client, BrokerSettings settings)
+    {
+        if (await client.ExistsAsync("/migration").ConfigureAwait(false) is not null) return KRaft;
+        if (settings.FileValues.GetValueOrDefault(ProtocolKey) is not { } version || NamesEpochs(version)) return null;
+
+        // Under a very old protocol, Kafka's registrations have our version. But they never name a directory.
+        var others = await Registrations.ReadAsync(client, new(settings.BrokerId)).ConfigureAwait(false);
+        return others.FindAll(other => other.Registration.Directory == "") is [var kafka, ..]
+            ? $"broker {kafka.Id} is Apache Kafka's, and with {ProtocolKey}={Properties.Shown(version)} its fetches "
+                + "name no broker epoch, so it couldn't follow this broker. Set 3.9 on all brokers first"
+            : null;
+    }
+
+    /// <summary>Fetch 15, which has the broker epoch, came with 3.5-IV1.</summary>
+    private static bool NamesEpochs(string version) => version.Split('.', '-') is not [var first, var second, ..]
+        || !int.TryParse(first, CultureInfo.InvariantCulture, out var major)
+        || !int.TryParse(second, CultureInfo.InvariantCulture, out var minor)
+        || ((major, minor).CompareTo((3, 5)) >= 0 && version != "3.5-IV0");
+}

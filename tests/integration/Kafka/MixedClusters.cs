@@ -1,0 +1,187 @@
+using Reference.Broker.Cluster;
+using Reference.Hosting;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+using static Reference.Integration.Kafka.ClusterSteps;
+using static Reference.Integration.Operating.Operator;
+
+namespace Reference.Integration.Kafka;
+
+/// <summary>Runs our broker beside a stand-in for one of Kafka.</summary>
+[Trait("Tier", "Full")]
+public sealed class MixedClusters : IAsyncLifetime
+{
+    private TestEnsemble _ensemble = null!;
+    private KafkaStandIn _kafka = null!;
+
+    public async Task InitializeAsync() => _kafka = await KafkaStandIn.StartAsync(_ensemble = TestEnsemble.Start());
+
+    public async Task DisposeAsync()
+    {
+        await _kafka.DisposeAsync();
+        await _ensemble.DisposeAsync();
+    }
+
+    [Fact, Trait("Rule", "CTRL-MIX-1"), Trait("Rule", "CTRL-MIX-2")]
+    public async Task A_leader_of_Kafka_changes_its_ISR_through_our_controller_in_each_version()
+    {
+        await using var ours = await StartController();
+        var (id, epoch) = ((await ours.CreateAsync("t", [2, 1])).TopicId, await _kafka.EpochAsync(2));
+        using var controller = await ConnectAsync(ours.Port);
+
+        for (short version = 0; version <= Apis.AlterPartition.Last; version++)
+        {
+            int[] isr = version % 2 == 0 ? [2] : [1, 2];
+            var ineligible = version < 2 ? ErrorCode.OperationNotAttempted : ErrorCode.IneligibleReplica;
+            Assert.Equal(ineligible, (await Alter(version, id, [2, 9])).Error);
+
+            var stored = await Alter(version, id, isr);
+            Assert.Equal((ErrorCode.None, 2, version + 1), (stored.Error, stored.Leader, stored.PartitionEpoch));
+            await Until(async () => (await MetadataAsync(ours.Port)).Topics[0].Partitions[0].Isr.SequenceEqual(isr));
+        }
+
+        Assert.Equal(ErrorCode.UnknownTopicId, (await Alter(3, Guid.NewGuid(), [2])).Error);
+
+        async Task<AlteredPartitionResult> Alter(short version, Guid topicId, int[] isr)
+        {
+            AlteredPartition asked = new() { PartitionEpoch = version, Isr = isr };
+            asked.IsrWithEpochs = [.. isr.Select(member => new FetchingReplica { ReplicaId = member })];
+            AlteredTopic topic = new() { Name = "t", TopicId = topicId, Partitions = [asked] };
+            AlterPartitionRequest request = new() { BrokerId = 2, BrokerEpoch = epoch, Topics = [topic] };
+            return (await controller.Send(Apis.AlterPartition, request, version)).Topics[0].Partitions[0];
+        }
+    }
+
+    [Fact, Trait("Rule", "CTRL-MIX-3")]
+    public async Task Both_kinds_of_broker_draw_producer_ids_from_one_znode()
+    {
+        await using var ours = await StartController();
+        using var controller = await ConnectAsync(ours.Port);
+        var epoch = await _kafka.EpochAsync(2);
+
+        Assert.Equal((ErrorCode.None, 0, 1000), await Allocate(2, epoch));
+        Assert.Equal(1000, (await controller.Send(Apis.InitProducerId, new())).ProducerId);
+        Assert.Equal((ErrorCode.None, 2000, 1000), await Allocate(2, epoch));
+        Assert.Equal((ErrorCode.StaleBrokerEpoch, 0, 0), await Allocate(2, epoch - 1));
+        Assert.Equal((ErrorCode.BrokerIdNotRegistered, 0, 0), await Allocate(9, epoch));
+        await _kafka.PutAsync("/latest_producer_id_block", "damaged");
+        Assert.Equal((ErrorCode.UnknownServerError, 0, 0), await Allocate(2, epoch));
+
+        async Task<(ErrorCode, long, int)> Allocate(int id, long named)
+        {
+            var block = await controller.Send(Apis.AllocateProducerIds, new() { BrokerId = id, BrokerEpoch = named });
+            return (block.Error, block.First, block.Count);
+        }
+    }
+
+    [Fact, Trait("Rule", "CTRL-MIX-9"), Trait("Rule", "CTRL-MIX-16")]
+    public async Task Notes_from_Kafka_are_taken_and_notes_for_it_stay()
+    {
+        const string Failure = "/log_dir_event_notification/log_dir_event_0000000000";
+        await using var ours = await StartController();
+        await ours.CreateAsync("t", [1]);
+
+        await ours.ChangeAsync("t", "retention.ms", "1000");
+        await ours.ChangeAsync("t", "retention.ms", "2000");
+        await _kafka.PutAsync(Failure, """{"version":1,"broker":2,"event":1}""");
+
+        Assert.Equal(2, (await _kafka.Ensemble.GetChildrenAsync(ConfigWatch.Path)).Length);
+        await Until(async () => await _kafka.Ensemble.ExistsAsync(Failure) is null);
+    }
+
+    [Fact, Trait("Rule", "CTRL-MIX-10"), Trait("Rule", "CTRL-MIX-13")]
+    public async Task Our_leader_takes_a_follower_of_Kafka_into_its_ISR_and_outlasts_a_controller()
+    {
+        await using var ours = await StartUnderKafka();
+        await _kafka.ElectAsync(leader: 1, epoch: 0, isr: [1]);
+        var epoch = await _kafka.EpochAsync(2);
+
+        Assert.Equal(ErrorCode.StaleBrokerEpoch, await _kafka.FetchAsync(epoch + 1));
+        Assert.Equal(ErrorCode.None, await _kafka.FetchAsync(epoch));
+        await Until(async () => (await _kafka.ReadAsync(KafkaStandIn.StatePath)).Contains("[1,2]"));
+
+        await _kafka.BecomeControllerAsync();
+        await _kafka.GreetAsync(ours);
+        Assert.Equal(ErrorCode.None, await _kafka.FetchAsync(epoch));
+    }
+
+    [Fact, Trait("Rule", "CTRL-MIX-14")]
+    public async Task Our_leader_empties_an_ELR_that_the_command_leaves_out()
+    {
+        await using var ours = await StartUnderKafka();
+
+        await _kafka.ElectAsync(leader: 1, epoch: 0, isr: [1], elr: "2");
+
+        await Until(async () => !(await _kafka.ReadAsync(KafkaStandIn.StatePath)).Contains("elr"));
+    }
+
+    [Fact, Trait("Rule", "CTRL-MIX-15"), Trait("Rule", "REPL-TRUNC-6")]
+    public async Task An_emptied_broker_follows_from_the_log_start_and_reports_its_loss_until_it_is_off_the_lists()
+    {
+        await _kafka.CreateTopicAsync();
+        await using var ours = await StartUnderKafka();
+
+        await _kafka.ElectAsync(leader: 2, epoch: 0, isr: [1, 2]);
+        await _kafka.Followed.WaitAsync(TimeSpan.FromSeconds(60));
+        await _kafka.ElectAsync(leader: 2, epoch: 1, isr: [2], elr: "1");
+        Assert.Contains("\"lost\"", await _kafka.ReadAsync("/brokers/ids/1"));
+
+        await _kafka.ElectAsync(leader: 2, epoch: 2, isr: [2]);
+        Assert.DoesNotContain("\"lost\"", await _kafka.ReadAsync("/brokers/ids/1"));
+    }
+
+    [Fact, Trait("Rule", "CTRL-MIX-11"), Trait("Rule", "CTRL-MIX-12")]
+    public async Task A_command_for_the_next_registration_gets_no_answer_before_it_and_is_obeyed_after_it()
+    {
+        await using var ours = await StartUnderKafka();
+        var before = await _kafka.EpochAsync(1);
+        StopReplicaRequest early = new() { ControllerId = 2, ControllerEpoch = 1, BrokerEpoch = before + 1 };
+
+        await Assert.ThrowsAnyAsync<IOException>(() => _kafka.Channel.Send(Apis.StopReplica, early));
+        await _kafka.Ensemble.DeleteAsync("/brokers/ids/1");
+        await Until(() => Task.FromResult(ours.Broker.Parts.Cluster.SelfEpoch.Value > before));
+
+        await _kafka.GreetAsync(ours);
+    }
+
+    [Fact, Trait("Rule", "CTRL-MIX-17")]
+    public async Task An_old_protocol_is_refused_only_beside_Kafka()
+    {
+        var refusal = await Assert.ThrowsAsync<UserError>(() => Start("inter.broker.protocol.version=3.4"));
+        Assert.Contains("broker 2 is Apache Kafka's, and with inter.broker.protocol.version=3.4", refusal.Message);
+
+        await (await Start("inter.broker.protocol.version=3.5")).DisposeAsync();
+        await _kafka.Ensemble.DeleteAsync("/brokers/ids/2");
+        await (await Start("inter.broker.protocol.version=3.4")).DisposeAsync();
+    }
+
+    [Fact, Trait("Rule", "CTRL-MIX-17")]
+    public async Task A_migration_to_KRaft_is_refused()
+    {
+        await using var ours = await StartUnderKafka();
+        await _kafka.PutAsync("/migration", """{"version":0,"kraft_controller_id":3000}""");
+
+        await Assert.ThrowsAnyAsync<IOException>(() =>
+            _kafka.Channel.Send(Apis.UpdateMetadata, new() { IsKRaftController = true }));
+        Assert.Contains("migrating to KRaft", (await Assert.ThrowsAsync<UserError>(() => Start())).Message);
+    }
+
+    private Task<TestBroker> Start(params string[] lines) =>
+        TestBroker.StartAsync(1, _ensemble.Connect, FromFile(lines));
+
+    private async Task<TestBroker> StartController()
+    {
+        var ours = await Start();
+        await ours.UntilKnowsBrokers(2);
+        return ours;
+    }
+
+    private async Task<TestBroker> StartUnderKafka()
+    {
+        await _kafka.BecomeControllerAsync();
+        var ours = await Start();
+        await _kafka.CreateTopicAsync();
+        await _kafka.GreetAsync(ours);
+        return ours;
+    }
+}

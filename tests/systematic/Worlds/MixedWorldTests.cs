@@ -1,0 +1,56 @@
+using Reference.Checking;
+using Reference.Replication;
+using Reference.Replication.Replicas;
+using Reference.Specifications.Clusters;
+using Reference.Worlds.Breaking;
+using Reference.Worlds.Partitions;
+
+namespace Reference.Systematic.Worlds;
+
+[Trait("Tier", "Full")]
+public class MixedWorldTests
+{
+    [Theory, Trait("Rule", "CTRL-MIX-4"), Trait("Rule", "CTRL-MIX-5"), Trait("Rule", "CTRL-MIX-6")]
+    [Trait("Rule", "CTRL-MIX-7"), Trait("Rule", "CTRL-MIX-8"), Trait("Rule", "CTRL-MIX-9")]
+    [InlineData("CTRL-MIX-4/KnowsElr/always"), InlineData("CTRL-MIX-5/Vouching/unchanged")]
+    [InlineData("CTRL-MIX-6/MarkIfKafka/unchanged"), InlineData("CTRL-MIX-7/NeedsBrokersFirst/never")]
+    [InlineData("CTRL-MIX-8/AwaitsStoredId/never"), InlineData("CTRL-MIX-9/OnDiskFailuresListed/nothing")]
+    public void A_controller_that_treats_the_brokers_of_Kafka_like_ours_is_found(string mistake)
+    {
+        var (form, world) = (NaiveForm.Find(mistake)!, ClusterChecks.All.Single(one => one.Name == "spec-mixed"));
+
+        var found = world.Unguarded(new(Rules.Correct.With(form.Subclass), [])).Simulate(seed: 1, runs: 300).Found;
+
+        Assert.Equal(form.Rule, found?.Broken.Invariant);
+    }
+
+    [Fact, Trait("Rule", "REPL-FETCH-4")]
+    public void A_follower_of_Kafka_keeps_wrong_records_unless_our_leader_compares_the_logs()
+    {
+        var setup = PartitionWorlds.Isr(me => me.Value == 1 ? new KafkaReplica(me) : new SeesNoDifference(me),
+            brokers: 2, epochs: 2, crashes: 0, checkedIds: ["REPL-INV-12"]);
+
+        Assert.Equal("REPL-INV-12", Explore(setup).Violation?.Broken.Invariant);
+    }
+
+    [Theory, InlineData(false, null), InlineData(true, "REPL-INV-10")]
+    public void Records_survive_a_power_failure_of_the_last_in_sync_replica_only_under_our_controller(
+        bool kafkaElects, string? broken)
+    {
+        var setup = PartitionWorlds.Isr(
+            brokers: 2, epochs: 4, records: 1, shrinks: 0, expands: 0, crashes: 2, checkedIds: ["REPL-INV-10"],
+            rules: me => me.Value == 1 ? new KafkaReplica(me) : new Replica(me, ReplicaSetup.LagMs));
+
+        var result = Explore(setup with { KafkaElects = kafkaElects });
+
+        Assert.Equal((broken, broken is null), (result.Violation?.Broken.Invariant, result.Fixpoint));
+    }
+
+    private static Exploration Explore(IsrSetup setup) => Explorer.Run(
+        new WorldModel<IsrWorld>(() => IsrWorld.Start(setup with { Narrates = false }), 0), new(200_000, Workers: 1));
+
+    private sealed class SeesNoDifference(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
+    {
+        public override EpochEnd? DivergenceOf(ReplicaState s, LeaderEpoch lastEpoch, long offset) => null;
+    }
+}
