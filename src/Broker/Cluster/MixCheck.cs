@@ -14,10 +14,16 @@ internal static class MixCheck
 
     private const string ProtocolKey = "inter.broker.protocol.version";
 
-    /// <summary>Returns why a broker with these settings must not start, or null if it may.</summary>
+    /// <summary>Returns why a broker with these settings must not start, one reason a line, or null.</summary>
     public static async Task<string?> WhyRefusedAsync(ZooKeeperClient client, BrokerSettings settings)
     {
-        if (await client.ExistsAsync("/migration").ConfigureAwait(false) is not null) return KRaft;
+        var tooOld = await WhyTooOldAsync(client, settings).ConfigureAwait(false);
+        var isMigrating = await client.ExistsAsync("/migration").ConfigureAwait(false) is not null;
+        return isMigrating ? $"{KRaft}\n{tooOld}".TrimEnd() : tooOld;
+    }
+
+    private static async Task<string?> WhyTooOldAsync(ZooKeeperClient client, BrokerSettings settings)
+    {
         if (settings.FileValues.GetValueOrDefault(ProtocolKey) is not { } version || NamesEpochs(version)) return null;
 
         // Under a very old protocol, Kafka's registrations have our version. But they never name a directory.

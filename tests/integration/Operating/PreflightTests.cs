@@ -41,7 +41,7 @@ public sealed class PreflightTests : IDisposable
             ("/config/topics/cold", """{"version":1,"config":{"remote.storage.enable":"true"}}"""),
             ("/config/brokers/7", """{"version":1,"config":{"listeners":"A://:1","num.io.threads":"4"}}"""),
             ("/config/users/ann", """{"version":1,"config":{"SCRAM-SHA-256":"hidden"}}"""),
-            ("/delegation_token/tokens/one", ""));
+            ("/delegation_token/tokens/one", ""), ("/migration", ""));
         Put("logs/meta.properties", "version=1");
         Put("logs/photos-1/cat.png", "");
         Put(Segment.PathOf("logs/t-0", 0, ".log"), Batch);
@@ -58,7 +58,7 @@ public sealed class PreflightTests : IDisposable
         [
             "create.topic.policy", "num.partitions", "meta.properties", "photos-1", "leader-epoch-checkpoint",
             "remote.storage.enable", "setting listeners", "users/ann", "delegation tokens", "audit.enable",
-            "no transaction log",
+            "no transaction log", "migrating to KRaft",
         ];
         Assert.All(causes, cause => Assert.Matches($"(?m)^refused: .*{cause}", ran.StandardOutput));
         Assert.Contains($"Refusals: {causes.Length}.", ran.StandardOutput);

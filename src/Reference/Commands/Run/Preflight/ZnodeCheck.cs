@@ -53,6 +53,10 @@ internal sealed class ZnodeCheck(BrokerSettings settings, PreflightReport report
     {
         await report.TryAsync(async () =>
         {
+            if (await MixCheck.WhyRefusedAsync(_client, settings) is { } why) report.Refuse(why);
+        });
+        await report.TryAsync(async () =>
+        {
             if (await _client.ExistsAsync(Tokens) is { NumChildren: > 0 and var count })
                 report.Refuse($"{Tokens} has {count} delegation tokens, with which nobody can log in to our brokers. "
                     + "Give their clients SCRAM or OAUTHBEARER, and expire the tokens");
