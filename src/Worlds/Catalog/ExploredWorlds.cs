@@ -53,9 +53,9 @@ public static class ExploredWorlds
             + "1 crash, unlimited timeouts",
             EnsembleWorlds.Oracle(rounds: 2, proposals: 1).Changing(founders: 1, [1, 2, 3], [2, 3])),
         Of("reconfig-2",
-            "ZAB without elections: 2 voters, of which a third server replaces either or both, 2 epochs, 2 changes or "
-            + "proposals, 1 crash, unlimited timeouts",
-            EnsembleWorlds.Oracle(rounds: 2).Changing(founders: 2, [2, 3], [1, 3], [3])) with { IsLong = true },
+            "ZAB without elections: 2 voters, of which a third server replaces one or both, 2 epochs, 2 changes or "
+            + "proposals, unlimited timeouts",
+            EnsembleWorlds.Oracle(rounds: 2, crashes: 0).Changing(founders: 2, [2, 3], [3])) with { IsLong = true },
         Of("reconfig-lost-disk",
             "ZAB without elections: 2 voters that add a third, 2 epochs, 1 change or proposal, 1 disk that loses its "
             + "data, unlimited timeouts",

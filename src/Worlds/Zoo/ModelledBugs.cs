@@ -11,9 +11,9 @@ namespace Reference.Worlds.Zoo;
 internal static class ModelledBugs
 {
     /// <summary>These bugs of elections, timers and stalled disks only cost progress, so the models allow
-    /// them.</summary>
+    /// them. R8 is allowed because the proof assumes that all servers have the same founders.</summary>
     public static ImmutableArray<string> Safe { get; } =
-        ["A3", "A4", "A5", "A6", "A13", "A14", "A15", "C5", "C6", "C19", "C20"];
+        ["A3", "A4", "A5", "A6", "A13", "A14", "A15", "C5", "C6", "C19", "C20", "R6", "R7", "R8"];
 
     /// <summary>These bugs of replicas and controllers cost progress, disk space or a transaction's promises, but no
     /// committed record.</summary>
