@@ -77,7 +77,7 @@ module ZabEvents {
     ensures Keeps(g, h, e, g, Then(h, e))
   {
     hide Judge, IsJust;
-    reveal IsTrue;
+    assert e.message.NewEpoch? ==> HasEpoch(g, Back(LineTo(h, e.peer)), e.message.epoch) by { reveal IsTrue; }
     CursorMoves(h.ports[e.peer].heard, e.message);
   }
 
@@ -85,6 +85,7 @@ module ZabEvents {
     requires Hears(g, h, e) && !Greets(e.message) && Follows(h.server, e.peer)
     ensures Keeps(g, h, e, g, Then(h, e))
   {
+    hide Judge, HearLearner;
     reveal IsTrue;
     CursorMoves(h.ports[e.peer].heard, e.message);
     assert e.message.Propose? ==> IsBranch(g.f.tree, e.message.zxid.epoch);
@@ -129,7 +130,7 @@ module ZabEvents {
     requires May(g, h, e) && e.Persisted? && h.pending != [] && h.pending[0] == e.write
     ensures Keeps(g, h, e, g2, Then(h, e))
   {
-    hide KnowsRole, KnowsPeer, KnowsCommits;
+    hide KnowsRole, KnowsPeer, KnowsCommits, Judge, KeepsRoster, CutAt, UpTo;
     var n, w, f, disk := h.server.self, e.write, g.f, Apply(h.disk, e.write);
     FirstWrite(f, Stale(g, n), h, w, true);
     WriteDescribes(f.tree, h.disk, w);
@@ -339,7 +340,7 @@ module ZabEvents {
     var s := h.server;
     assert IsJust(g.f, Stale(g, s.self), IsClear(h), s.written, GainVote) by {
       ChosenIsOn(g.f, s.delivered, s.written.accepted, s.written.accepted);
-      reveal HasRecovered, IsFreshAfter;
+      reveal HasRecovered, IsFreshAfter, IsWatched;
       assert h.keeper.Some? ==> Each(h.keeper.value);
     }
     Issuing(g.f, Stale(g, s.self), h, e.write);

@@ -132,6 +132,10 @@ module ZabKnowledge {
 
   predicate IsClear(h: Host) { !h.forgot }
 
+  opaque predicate IsWatched(self: nat, servers: nat, listed: seq<nat>, keeper: Option<nat>) {
+    self in listed ==> keeper.Some? && keeper.value != self && keeper.value in listed && keeper.value < servers
+  }
+
   function CampaignOf(s: Server): Campaign { Campaign(s.self, s.written.accepted, s.written.current, Last(s)) }
 
   function LineTo(h: Host, p: nat): Line { Line(if p in h.ports then h.ports[p].link else 0, h.server.self, p) }
@@ -207,8 +211,7 @@ module ZabKnowledge {
     && node.copy.current == h.disk.current && node.copy.last == h.disk.history.last && node.votes == h.disk.votes
     && node.floor <= h.disk.accepted && (s.mayPromise ==> node.floor < e)
     && (node.counted && IsClear(h) ==> h.disk.votes && h.disk.accepted > 0)
-    && (h.keeper.Some? ==> h.keeper.value != s.self && h.keeper.value in s.listed && h.keeper.value < |s.links|)
-    && (h.forgot && s.self in s.listed ==> h.keeper.Some?)
+    && (h.forgot ==> IsWatched(s.self, |s.links|, s.listed, h.keeper))
     && (HasBegun(s) ==> e in t && t[e].campaign.leader == s.self && Tip(t, e) == Last(s))
     && (s.role.Leader? && !HasBegun(s) && e in t ==> t[e].campaign != CampaignOf(s))
     && (forall line {:trigger line in g.spent} | line in g.spent && line.from == s.self :: line.link in h.taken)

@@ -232,6 +232,12 @@ module ZabRuns {
     reveal Chain;
   }
 
+  lemma StartsBlank(w: World, m: Move)
+    requires IsPossible(w, m) && !m.Step?
+    ensures var h := After(w, m).hosts[m.n];
+            (forall g, stale :: KnowsRole(g, stale, h)) && forall g, p: nat | p < |h.server.links| :: KnowsPeer(g, h, p)
+  { }
+
   // A snapshot that is ahead of the log takes its place.
   lemma CrashKeepsHost(g: Ghost, w: World, m: Move) returns (g2: Ghost)
     requires HostsAreRight(g, w) && IsPossible(w, m) && m.Crash?
@@ -240,7 +246,9 @@ module ZabRuns {
     ensures Advances(g, g2, m.n) && g2.f.tree == g.f.tree && Stale(g2, m.n) == Stale(g, m.n)
     ensures IsRight(g2, After(w, m).hosts[m.n])
   {
-    hide Judge, HostAfter, PastAfter, Fits, IsJust, CutAt, UpTo;
+    hide Judge, HostAfter, PastAfter, Fits, KnowsRole, KnowsPeer;
+    reveal IsWatched;
+    StartsBlank(w, m);
     var h, f, z, copy := w.hosts[m.n], g.f, m.snapshot.zxid, g.f.nodes[m.n].copy;
     if !AtMost(z, copy.last) {
       var d := DecisionOf(f, z, h.disk.accepted);
@@ -259,7 +267,9 @@ module ZabRuns {
     requires HostsAreRight(g, w) && IsPossible(w, m) && m.LoseDisk?
     ensures Advances(g, g2, m.n) && g2.f.tree == g.f.tree && IsRight(g2, After(w, m).hosts[m.n])
   {
-    hide Judge, HostAfter;
+    hide Judge, HostAfter, PastAfter, Fits, KnowsRole, KnowsPeer;
+    reveal IsWatched;
+    StartsBlank(w, m);
     assert Mirrors(g, w.hosts[m.n]);
     var f, stale := Losing(g.f, m.n);
     g2 := g.(f := f);
