@@ -64,9 +64,8 @@ public partial class Peer
 
     /// <summary>A leader lets the old voters go, once a quorum has the first transaction of a change.</summary>
     [Rule("ZAB-RECONF-4")]
-    protected virtual Step CompleteChange(NodeState s) => s.Durable.History.Members is { IsJoint: true } joint
-        ? ProposeMembers(s, Payload.Empty, joint with { IsJoint = false })
-        : new(s, []);
+    protected virtual Step CompleteChange(NodeState s) =>
+        ProposeMembers(s, Payload.Empty, s.Durable.History.Members! with { IsJoint = false });
 
     /// <summary>During a change, a leader commits nothing until a quorum has both transactions.</summary>
     [Rule("ZAB-RECONF-5")]

@@ -177,7 +177,7 @@ public partial class Peer
             .Then(new Activate(s.Leading.Epoch, Self), new SetAlarm(Alarm.Heartbeat), new SetAlarm(Alarm.QuorumCheck))
             .Then(ProveQuorum)
             .Then(AdmitObservers)
-            .Then(CompleteChange);
+            .Then(n => n.Durable.History.Members is { IsJoint: true } ? CompleteChange(n) : new(n, []));
     }
 
     /// <summary>An established leader sends UPTODATE to every follower that has acknowledged NEWLEADER. The message
