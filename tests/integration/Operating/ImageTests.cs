@@ -20,6 +20,7 @@ public sealed class ImageTests : IDisposable
     [InlineData("/data", "ZOO_MY_ID=2|ZOO_CFG_EXTRA=tickTime=700 server.1=a:1:2 server.2=b:1:2")]
     [InlineData("/var/lib/zookeeper/data", "ZOOKEEPER_SERVER_ID=2|ZOOKEEPER_TICK_TIME=700|ZOOKEEPER_SERVERS=a:1;b:1")]
     [InlineData("/bitnami/zookeeper/data", "ZOO_SERVER_ID=2|ZOO_TICK_TIME=700|ZOO_SERVERS=b:1:2::2,a:1:2::1")]
+    [InlineData("/data", "ZOO_MY_ID=2|ZOO_TICK_TIME=700|ZOO_SERVERS=a:1:2\nb:1:2")]
     public void Each_image_of_ZooKeeper_has_its_names_and_its_folder(string folder, string variables)
     {
         Assert.False(BrokerImage.IsMeant(Of($"{variables}|KAFKA_JMX_PORT=9|KAFKA_OPTS=")));
@@ -41,6 +42,50 @@ public sealed class ImageTests : IDisposable
 
         Assert.Equal((3, "zk:2181"), (settings.BrokerId, settings.ZooKeeperConnect));
         AssertInImage(folder, settings.LogDir);
+    }
+
+    [Theory]
+    [InlineData("ALLOW_PLAINTEXT_LISTENER=yes")]
+    [InlineData("KAFKA_CFG_NUM_PARTITIONS=2")]
+    public void A_stray_variable_of_Bitnami_changes_no_default(string stray)
+    {
+        var broker = BrokerImage.Read(Of($"{Connect}|KAFKA_ADVERTISED_LISTENERS=A://a:1|{stray}"));
+        var server = EnsembleImage.Read(Of("ZOOKEEPER_CLIENT_PORT=1|ALLOW_ANONYMOUS_LOGIN=yes"), out _);
+
+        Assert.Equal("A://0.0.0.0:1", broker.Find("listeners"));
+        Assert.EndsWith("/var/lib/kafka/data", broker.Find("log.dirs"));
+        Assert.EndsWith("/var/lib/zookeeper/data", server.Find("dataDir"));
+    }
+
+    [Theory]
+    [InlineData("kafka", Connect, "meta.properties")]
+    [InlineData("zookeeper", "ZOOKEEPER_CLIENT_PORT=1", "version-2/snapshot.0")]
+    public void Data_beats_a_volume_of_the_user_which_beats_the_variables(string server, string given, string data)
+    {
+        Mount("proc/self/mountinfo", "1 0 0:1 / / rw -\n2 1 8:1 /volumes/mine/_data /bitnami rw -\n"
+            + $"3 1 8:1 /volumes/{new string('a', 64)}/_data /var/lib/{server}/data rw -");
+        AssertChosen($"/bitnami/{server}/data", "it is mounted");
+
+        Mount($"var/lib/{server}/data/{data}", "");
+        AssertChosen($"/var/lib/{server}/data", "it holds data");
+
+        void AssertChosen(string folder, string why)
+        {
+            var variables = Of(given);
+            var file = server == "kafka" ? BrokerImage.Read(variables) : EnsembleImage.Read(variables, out _);
+            Assert.EndsWith(folder, file.Find("log.dirs") ?? file.Find("dataDir"));
+            Assert.EndsWith($"{folder}, because {why}", variables.FolderChoice);
+        }
+    }
+
+    [Fact]
+    public void Values_are_read_as_in_a_properties_file()
+    {
+        const string Value = "a \\\n  b\\\\c\\u0041\n";
+        Assert.Equal(@"a b\cA", BrokerImage.Read(Of($"KAFKA_X={Value}")).Find("x"));
+        Assert.Equal(@"a b\cA", EnsembleImage.Read(Of($"ZOO_X={Value}"), out _).Find("x"));
+        Assert.Equal("KAFKA_X is refused: each of its lines but the last must end in a backslash",
+            Assert.Throws<UserError>(() => BrokerImage.Read(Of("KAFKA_X=a\nhidden"))).Message);
     }
 
     [Fact]

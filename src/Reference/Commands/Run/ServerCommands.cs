@@ -85,16 +85,17 @@ public static class ServerCommands
             RefuseWrongArguments(parsed);
             var variables = ImageVariables.OfProcess();
             if (parsed.GetValue(role) is { } named ? named == "broker" : BrokerImage.IsMeant(variables))
-                return RunBrokerAsync(parsed, BrokerImage.Read(variables));
+                return RunBrokerAsync(parsed, BrokerImage.Read(variables), variables.FolderChoice);
             ShortPauses.Restart();
-            return RunEnsembleAsync(parsed, EnsembleImage.Read(variables, out var id), id);
+            return RunEnsembleAsync(parsed, EnsembleImage.Read(variables, out var id), id, variables.FolderChoice);
         });
         return command;
     }
 
-    private static Task<int> RunEnsembleAsync(ParseResult parsed, Properties file, int? id) =>
+    private static Task<int> RunEnsembleAsync(ParseResult parsed, Properties file, int? id, string? note = null) =>
         RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
         {
+            if (note is not null) loggers.CreateLogger("container").LogInformation("{Note}", note);
             var (read, adminTls) = Read(parsed, file, loggers, JavaSettings.AddToEnsemble,
                 p => (EnsembleSettings.From(p, id), AdminTls.OfEnsemble(p)));
             var settings = read with
@@ -119,9 +120,10 @@ public static class ServerCommands
             await run;
         });
 
-    private static Task<int> RunBrokerAsync(ParseResult parsed, Properties file) =>
+    private static Task<int> RunBrokerAsync(ParseResult parsed, Properties file, string? note = null) =>
         RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
         {
+            if (note is not null) loggers.CreateLogger("container").LogInformation("{Note}", note);
             var settings = Read(parsed, file, loggers, JavaSettings.AddToBroker, BrokerSettings.From) with
             {
                 Trace = parsed.GetValue(Trace),

@@ -9,6 +9,7 @@ namespace Reference.Commands;
 internal static partial class BrokerImage
 {
     private const string Prefix = "KAFKA_", BitnamiPrefix = "KAFKA_CFG_";
+    private const string BitnamiData = "/bitnami/kafka/data", ConfluentData = "/var/lib/kafka/data";
 
     private static readonly string[] ConfigFolders =
         ["/mnt/shared/config", "/bitnami/kafka/config", "/opt/bitnami/kafka/config"];
@@ -35,13 +36,18 @@ internal static partial class BrokerImage
     {
         var mounted = MountedFile(variables);
         var file = mounted is null ? Properties.Parse($"{Prefix}*", []) : Properties.ReadFile(mounted);
-        var isBitnami = variables.Left(BitnamiPrefix) is not [] || variables.HasAny("ALLOW_PLAINTEXT_LISTENER");
+        var isBitnami = SuggestBitnami(variables);
         RefuseScripted(variables);
         ReadSecrets(variables, file);
         foreach (var name in variables.Left(Prefix).Except(variables.Left(BitnamiPrefix))) Set(name, Prefix);
         foreach (var name in variables.Left(BitnamiPrefix)) Set(name, BitnamiPrefix);
 
-        if (file.Find("log.dir") is null) AddDefault(file, "log.dirs", DataFolder(variables, isBitnami));
+        if ((file.Find("log.dirs") ?? file.Find("log.dir")) is null)
+        {
+            var folder = DataFolder(variables, isBitnami);
+            AddDefault(file, "log.dirs", variables.PathOf(folder));
+            isBitnami |= folder == BitnamiData;
+        }
         if (isBitnami && mounted is null) foreach (var key in OneAtBitnami) AddDefault(file, key, "1");
         if (!isBitnami && variables.HasAny($"{Prefix}ADVERTISED_LISTENERS")
             && file.Find("advertised.listeners") is { } advertised)
@@ -50,17 +56,26 @@ internal static partial class BrokerImage
         return file;
 
         void Set(string name, string prefix) =>
-            file.Set(KeyOf(name[prefix.Length..], BrokerKeys.Table), variables.Take(name)!, name);
+            file.Set(KeyOf(name[prefix.Length..], BrokerKeys.Table), variables.TakeProperty(name), name);
     }
 
     private static string? MountedFile(ImageVariables variables) =>
         ConfigFolders.Select(folder => variables.PathOf($"{folder}/server.properties")).FirstOrDefault(File.Exists);
 
-    /// <summary>Apache's variables look like Confluent's. But its folder exists only if it is mounted.</summary>
-    private static string DataFolder(ImageVariables variables, bool isBitnami) =>
-        isBitnami ? variables.PathOf("/bitnami/kafka/data")
-        : variables.PathOf("/tmp/kafka-logs") is var apache && Directory.Exists(apache) ? apache
-        : variables.PathOf("/var/lib/kafka/data");
+    /// <summary>The other images ignore Bitnami's variables, so their compose files may have stray ones.</summary>
+    private static bool SuggestBitnami(ImageVariables variables) =>
+        variables.HasAny($"{Prefix}ZOOKEEPER_CONNECT")
+            ? variables.Left(BitnamiPrefix).Count * 2 > variables.Left(Prefix).Count
+            : variables.Left(BitnamiPrefix) is not [] || variables.HasAny("ALLOW_PLAINTEXT_LISTENER");
+
+    private static string DataFolder(ImageVariables variables, bool isBitnami)
+    {
+        const string ApacheData = ImageFolders.OfApache;
+        var suggested = isBitnami ? BitnamiData
+            : Directory.Exists(variables.PathOf(ApacheData)) ? ApacheData
+            : ConfluentData;
+        return ImageFolders.Choose(variables, suggested, [ApacheData, ConfluentData, BitnamiData], "meta.properties");
+    }
 
     /// <summary>As unknown keys, these would get a mere warning, and the broker would lack their protection.</summary>
     private static void RefuseScripted(ImageVariables variables)

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Reference.Ensemble.Settings;
+using Reference.Ensemble.Storage;
 using Reference.Hosting;
 using static Reference.Commands.ImageVariables;
 
@@ -8,6 +9,8 @@ namespace Reference.Commands;
 /// <summary>Makes a <c>zoo.cfg</c> as ZooKeeper's official image does, and those of Confluent and Bitnami.</summary>
 internal static class EnsembleImage
 {
+    private const string Official = "/data", Confluent = "/var/lib/zookeeper/data", Bitnami = "/bitnami/zookeeper/data";
+
     private static readonly string[] Ids = ["ZOO_MY_ID", "ZOO_SERVER_ID", "ZOOKEEPER_SERVER_ID"];
     private static readonly string[] Prefixes = ["ZOO_CFG_", "ZOO_", "ZOOKEEPER_"];
 
@@ -64,35 +67,45 @@ internal static class EnsembleImage
         if (variables.Left("ZOO") is [])
             file.Warn("", "no variable says what to run, so this is an ensemble of one server. A broker needs "
                 + "KAFKA_ZOOKEEPER_CONNECT, and --help lists the other commands");
-        var defaults = DefaultsOf(variables);
+        var suggested = SuggestedFolder(variables);
         var extra = variables.Take("ZOO_CFG_EXTRA") ?? "";
         foreach (var prefix in Prefixes)
             foreach (var name in variables.Left(prefix).Except(Ids))
-                Set(file, name, name[prefix.Length..], variables.Take(name)!);
+                Set(file, name, name[prefix.Length..],
+                    name == $"{prefix}SERVERS" ? variables.Take(name)! : variables.TakeProperty(name));
         AddLines(file, "ZOO_CFG_EXTRA", extra);
 
         // A server that is given only dataDir keeps all there, where its volume is.
-        var hasFolder = file.Find("dataDir") is not null;
-        foreach (var (key, value) in defaults.Where(pair => pair.Key != "dataLogDir" || !hasFolder))
-            AddDefault(file, key, value);
+        if (file.Find("dataDir") is null) AddFolders(variables, file, suggested);
+        foreach (var (key, value) in DefaultsOf(suggested)) AddDefault(file, key, value);
         if ((file.Find("secureClientPort") ?? file.Find("dynamicConfigFile")) is null
             && !file.WithPrefix("server.").Any(line => line.Value.Contains(';')))
             AddDefault(file, "clientPort", "2181");
         return file;
     }
 
-    private static (string Key, string Value)[] DefaultsOf(ImageVariables variables)
+    /// <summary>The other images ignore Bitnami's <c>ALLOW_*</c>, so their own variables count for more.</summary>
+    private static string SuggestedFolder(ImageVariables variables) =>
+        variables.HasAny("ZOO_MY_ID") ? Official
+        : variables.HasAny("ZOO_SERVER_ID", "ZOO_PORT_NUMBER") ? Bitnami
+        : variables.Left("ZOOKEEPER_") is not [] && variables.Left("ZOO_") is [] ? Confluent
+        : variables.HasAny("ALLOW_ANONYMOUS_LOGIN", "ALLOW_EMPTY_PASSWORD") ? Bitnami
+        : Official;
+
+    private static void AddFolders(ImageVariables variables, Properties file, string suggested)
     {
-        if (variables.HasAny("ALLOW_ANONYMOUS_LOGIN", "ALLOW_EMPTY_PASSWORD", "ZOO_SERVER_ID", "ZOO_PORT_NUMBER"))
-            return [Data("/bitnami/zookeeper/data"), ("tickTime", "2000"), ("4lw.commands.whitelist", "mntr")];
-        return variables.Left("ZOOKEEPER_") is not [] && variables.Left("ZOO_") is []
-            ? [Data("/var/lib/zookeeper/data"), Log("/var/lib/zookeeper/log")]
-            : [Data("/data"), Log("/datalog"), ("tickTime", "2000"), ("initLimit", "5"), ("syncLimit", "2")];
-
-        (string, string) Data(string path) => ("dataDir", variables.PathOf(path));
-
-        (string, string) Log(string path) => ("dataLogDir", variables.PathOf(path));
+        var folder = ImageFolders.Choose(variables, suggested, [Confluent, Bitnami, Official], StorageNames.Folder);
+        AddDefault(file, "dataDir", variables.PathOf(folder));
+        if (folder == Bitnami) return;
+        AddDefault(file, "dataLogDir", variables.PathOf(folder == Official ? "/datalog" : "/var/lib/zookeeper/log"));
     }
+
+    private static (string Key, string Value)[] DefaultsOf(string folder) => folder switch
+    {
+        Bitnami => [("tickTime", "2000"), ("4lw.commands.whitelist", "mntr")],
+        Official => [("tickTime", "2000"), ("initLimit", "5"), ("syncLimit", "2")],
+        _ => [],
+    };
 
     private static void Set(Properties file, string variable, string name, string value)
     {

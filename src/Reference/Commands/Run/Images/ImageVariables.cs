@@ -13,6 +13,9 @@ internal sealed partial class ImageVariables(IReadOnlyDictionary<string, string>
     private readonly SortedSet<string> _left = new(all.Keys.Where(n => OfImages().IsMatch(n)), StringComparer.Ordinal);
     private readonly List<string> _faults = [];
 
+    /// <summary>A line for the log, if <see cref="ImageFolders"/> had to choose.</summary>
+    public string? FolderChoice { get; set; }
+
     public static ImageVariables OfProcess() => new(Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
         .ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value ?? ""));
 
@@ -44,6 +47,17 @@ internal sealed partial class ImageVariables(IReadOnlyDictionary<string, string>
         [.. _left.Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && WhyNoSetting(name) is null)];
 
     public string? Take(string name) => _left.Remove(name) ? all[name] : null;
+
+    /// <summary>Takes a value that the usual images write into a properties file, where backslashes count.</summary>
+    public string TakeProperty(string name)
+    {
+        var lines = PropertiesSyntax.Read($"key={Take(name)}").ToList();
+        if (lines is [{ Value: { } value }]) return value;
+        Refuse(name, lines.Count > 1
+            ? "each of its lines but the last must end in a backslash"
+            : @"\u must be followed by four hexadecimal digits. For a backslash, write \\");
+        return "";
+    }
 
     public void Refuse(string name, string why) => _faults.Add($"{Properties.Shown(name)} is refused: {why}");
 
