@@ -14,9 +14,9 @@ public sealed partial class PartitionLog
     internal RecordSlice? Lend(long offset, int maxBytes, long below)
     {
         var segment = _segments[IndexOf(offset)];
-        // A reader without a cursor has only just begun.
-        if (!_cursors.TryFind(segment, offset, out var start) || start < segment.SizeAtOpen) return null;
-        if (Math.Min(maxBytes, segment.Size - start) < MinLentBytes) return null;
+        if (Math.Min(maxBytes, segment.Size - segment.SizeAtOpen) < MinLentBytes) return null;
+        if (!_cursors.TryFind(segment, offset, out var start)) start = PositionOf(segment, offset);
+        if (start < segment.SizeAtOpen) return null;
 
         var end = segment.Size - start <= maxBytes
             ? segment.Size
@@ -29,6 +29,15 @@ public sealed partial class PartitionLog
         _cursors.Remember(segment, next, end);
         return new(lent, start, end - start) { NextOffset = next };
     }
+
+    /// <summary>A cut within a segment's first batch would leave an empty file, and no new segment could take its name.
+    /// So if the file is lent, the cut moves to the segment's start, which deletes it.</summary>
+    [Rule("LOG-SEND-2")]
+    private long CutSparingLent(long offset) =>
+        _segments[IndexOf(offset)] is { LentUpTo: > 0 } segment
+        && BatchStartAt(offset) < offset && segment.EndBelow(offset) == segment.BaseOffset
+            ? segment.BaseOffset
+            : offset;
 
     private static long BaseOffsetAt(Segment segment, int position)
     {

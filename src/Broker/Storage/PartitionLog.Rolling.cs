@@ -37,6 +37,7 @@ public sealed partial class PartitionLog
     [Rule("LOG-ROLL-1"), Rule("LOG-LEDGER-3"), Rule("LOG-SEND-2")]
     private void RollFor(RecordBatch first, int bytes)
     {
+        // No truncation leaves a lent segment both empty and last: see CutSparingLent.
         var wouldOverwriteLent = Active.LentUpTo > Active.Size && Active.Size > 0;
         if (wouldOverwriteLent || Overflows(Active.BaseOffset, first.LastOffset)
             || (MustRoll(first, bytes) && !MustDeferRoll(bytes)))

@@ -183,6 +183,7 @@ public sealed partial class PartitionLog : IDisposable
     {
         if (offset < EndOffset)
         {
+            offset = CutSparingLent(offset);
             var kept = KeptBy(offset);
             var end = offset <= StartOffset || BatchStartAt(offset) == offset ? offset : kept;
             LowerLedger(kept);

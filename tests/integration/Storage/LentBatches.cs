@@ -42,6 +42,20 @@ public sealed class LentBatches : LogOnDisk
         await Assert.ThrowsAsync<EndOfStreamException>(() => Sent(slice));
     }
 
+    [InstalledFact(Installed.Linux), Trait("Rule", "LOG-SEND-2")]
+    public async Task A_cut_within_the_first_batch_leaves_the_lent_file_as_it_is()
+    {
+        using var log = Filled(0);
+        var old = Batches.Of(0, 0, 1000, new string('x', 140_000), "y");
+        log.Append(old);
+        var slice = log.Lend(0, int.MaxValue, below: 2)!.Value;
+
+        log.TruncateTo(1);
+        while (log.EndOffset < 2) log.Append(Batch(log.EndOffset, 1));
+
+        Assert.Equal(old, await Sent(slice));
+    }
+
     [Fact]
     public void Few_bytes_hidden_records_and_unverified_batches_are_not_lent()
     {
@@ -67,12 +81,10 @@ public sealed class LentBatches : LogOnDisk
 
     private static byte[] Batch(long offset, int epoch) => Batches.Of(offset, epoch, 1000, new string('x', 100_000));
 
-    /// <summary>Returns a log whose first batch has been read.</summary>
     private PartitionLog Filled(int batches)
     {
         var log = Open(new());
         while (log.EndOffset < batches) log.Append(Batch(log.EndOffset, 0));
-        log.Read(0, 1, minOneBatch: true, batches).Release();
         return log;
     }
 
