@@ -81,6 +81,16 @@ public static partial class Posix
         return descriptor < 0 ? null : new SafeFileHandle(descriptor, ownsHandle: true);
     }
 
+    /// <summary>Returns whether a file or folder exists that this user can't write. It writes nothing, and it doesn't
+    /// see the access lists of Windows.</summary>
+    internal static bool DeniesWriting(string path)
+    {
+        const int Write = 2;
+        return OperatingSystem.IsWindows()
+            ? new FileInfo(path) is { Exists: true, IsReadOnly: true }
+            : Access(path, Write) != 0 && Path.Exists(path);
+    }
+
     /// <summary>Pauses a process with the signal SIGSTOP, or resumes the process with SIGCONT.</summary>
     public static void Pause(int process, bool paused)
     {
@@ -163,6 +173,9 @@ public static partial class Posix
 
     private static IOException Failed(string call) =>
         new($"{call} failed: {Marshal.GetLastPInvokeErrorMessage()}", Marshal.GetLastPInvokeError());
+
+    [LibraryImport("libc", EntryPoint = "access", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int Access(string path, int mode);
 
     [LibraryImport("libc", EntryPoint = "setenv", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int SetEnv(string name, string value, int replace);

@@ -22,14 +22,20 @@ internal static class MixCheck
         return isMigrating ? $"{KRaft}\n{tooOld}".TrimEnd() : tooOld;
     }
 
+    /// <summary>Returns the key and the value that rule out running beside Kafka's brokers, or null.</summary>
+    public static string? OldProtocol(BrokerSettings settings) =>
+        settings.FileValues.GetValueOrDefault(ProtocolKey) is { } version && !NamesEpochs(version)
+            ? $"{ProtocolKey}={Properties.Shown(version)}"
+            : null;
+
     private static async Task<string?> WhyTooOldAsync(ZooKeeperClient client, BrokerSettings settings)
     {
-        if (settings.FileValues.GetValueOrDefault(ProtocolKey) is not { } version || NamesEpochs(version)) return null;
+        if (OldProtocol(settings) is not { } old) return null;
 
         // Under a very old protocol, Kafka's registrations have our version. But they never name a directory.
         var others = await Registrations.ReadAsync(client, new(settings.BrokerId)).ConfigureAwait(false);
         return others.FindAll(other => other.Registration.Directory == "") is [var kafka, ..]
-            ? $"broker {kafka.Id} is Apache Kafka's, and with {ProtocolKey}={Properties.Shown(version)} its fetches "
+            ? $"broker {kafka.Id} is Apache Kafka's, and with {old} its fetches "
                 + "name no broker epoch, so it couldn't follow this broker. Set 3.9 on all brokers first"
             : null;
     }

@@ -1,9 +1,12 @@
+using System.Runtime.Versioning;
 using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Broker.Storage;
 using Reference.Clients.ZooKeeper;
+using Reference.Commands;
 using Reference.Coordination;
 using Reference.Hosting;
+using Reference.Integration.Clients;
 using Reference.Integration.Hosting;
 using Reference.Integration.Storage;
 using Reference.Testing;
@@ -65,6 +68,34 @@ public sealed class PreflightTests : IDisposable
         Assert.Matches("(?m)^warning: .*num.io.threads", ran.StandardOutput);
         Assert.DoesNotContain("hidden", ran.StandardOutput);
         Assert.Equal(1, ran.ExitCode);
+
+        Put("typo.properties", $"zookeeper.connect={cluster.ZooKeeper}/typo\nlog.dirs={_folder.At("new")}");
+        ran = await Commanded.TryRun($"preflight --broker {_folder.At("typo.properties")}");
+        Assert.Matches("(?m)^not checked: .*/typo has no /cluster/id", ran.StandardOutput);
+    }
+
+    [InstalledFact(Installed.Linux), SupportedOSPlatform("linux")]
+    public async Task Missing_rights_and_an_old_protocol_are_found_offline()
+    {
+        var segment = Segment.PathOf("logs/t-0", 0, ".log");
+        Put(segment, Batch);
+        Put("server.properties", "zookeeper.connect=127.0.0.1:1\ninter.broker.protocol.version=2.8\n"
+            + $"log.dirs={_folder.At("logs")},{_folder.At("shut/logs")},{_folder.At("fixed")}");
+        File.SetUnixFileMode(_folder.At(segment), UnixFileMode.UserRead);
+        Directory.CreateDirectory(_folder.At("shut"), UnixFileMode.UserRead);
+        Directory.CreateDirectory(_folder.At("fixed"), UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        var command = $"preflight --offline --broker {_folder.At("server.properties")}";
+
+        // Modes bind root only without its capabilities.
+        var ran = await (Environment.IsPrivilegedProcess
+            ? Installed.Run("setpriv", "",
+                ["--bounding-set=-all", "--inh-caps=-all", ClusterProcess.OwnProgram, .. command.Split(' ')])
+            : Commanded.TryRun(command));
+
+        Assert.Contains($"not checked: {_folder.At("shut/logs")}", ran.StandardOutput);
+        Assert.Contains($"refused: this user can't write {_folder.At(segment)}", ran.StandardOutput);
+        Assert.Contains($"refused: this user can't write {_folder.At("fixed")}", ran.StandardOutput);
+        Assert.Contains("refused: with inter.broker.protocol.version=2.8", ran.StandardOutput);
     }
 
     public void Dispose() => _folder.Dispose();

@@ -12,6 +12,10 @@ internal sealed class DraftDisk(string root) : IDisk, IDisposable
 
     public string Root => root;
 
+    /// <summary>The real files that were opened, which a real disk does for writing too, and the real folders in which
+    /// something was opened or changed.</summary>
+    public SortedSet<string> Touched { get; } = new(StringComparer.Ordinal) { root };
+
     public bool Exists(string path) => Find(path) is { IsFolder: false };
 
     public IReadOnlyList<string> List(string folder) => Find(folder) is { } found ? [.. found.Children.Keys] : [];
@@ -22,6 +26,7 @@ internal sealed class DraftDisk(string root) : IDisk, IDisposable
     {
         var entry = Find(path) ?? (create ? new(null, isFolder: false) : throw new FileNotFoundException(null, path));
         Put(path, entry);
+        if (entry.Real is { } real) Touched.Add(real);
         if (!entry.IsChanged)
             entry.Length = entry.RealBytes = HandleOf(entry) is { } handle ? RandomAccess.GetLength(handle) : 0;
         return new DraftFile(this, entry, path);
@@ -56,6 +61,7 @@ internal sealed class DraftDisk(string root) : IDisk, IDisposable
     private void Put(string path, Entry? entry)
     {
         var at = path.LastIndexOf('/') + 1;
+        if (Find(path[..at])?.Real is { } folder) Touched.Add(folder);
         if (entry is null) Find(path[..at])?.Children.Remove(path[at..]);
         else if (path != "") Find(path[..at])!.Children[path[at..]] = entry;
     }

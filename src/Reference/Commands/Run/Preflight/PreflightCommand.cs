@@ -64,6 +64,9 @@ internal sealed class PreflightCommand
         if (_report.Read(file, BrokerSettings.From) is not { } settings) return;
         CheckStores([.. settings.Tls.Values.Select(listener => listener.Tls), settings.AdminTls?.Tls]);
         _report.Try(() => ConnectionLimits.CheckHosts(settings));
+        if (isOffline && MixCheck.OldProtocol(settings) is { } old)
+            _report.Refuse($"with {old}, our broker doesn't start beside Kafka's brokers. Set 3.9 on all brokers "
+                + "first, or stop them all for the move and remove the key");
 
         var disks = settings.LogDirs.Select(folder => new DraftDisk(folder)).ToList();
         var meta = CheckOwner(disks, settings);
@@ -80,6 +83,7 @@ internal sealed class PreflightCommand
         foreach (var survey in surveys)
             foreach (var name in survey.Strangers)
                 _report.Warn($"{LogFiles.Shown(survey.Disk, name)} isn't a partition, so the broker leaves it alone");
+        disks.ForEach(disk => CheckWritable(disk.Touched));
         disks.ForEach(disk => disk.Dispose());
     }
 
@@ -112,7 +116,12 @@ internal sealed class PreflightCommand
         CheckStores(settings.Security.ClientTls, settings.Security.PeerTls);
         var folder = settings.DataDir;
         if (folder == "" || !IsHere(Path.Combine(folder, StorageNames.Folder))) return;
-        if (File.Exists(Path.Combine(folder, StorageNames.LogEnd))) return;     // It is ours already.
+        if (File.Exists(Path.Combine(folder, StorageNames.LogEnd)))     // It is ours already.
+        {
+            var files = Path.Combine(folder, StorageNames.Folder);
+            _report.Try(() => CheckWritable([files, .. Directory.GetFiles(files)]));
+            return;
+        }
         _report.Try(() =>
         {
             var state = new ApacheFolder(folder, settings.DataLogDir ?? folder).Read(_report.Warn);
@@ -132,10 +141,29 @@ internal sealed class PreflightCommand
             _report.Try(() => _ = new TlsContext(tls, SystemClock.Instance, NullLogger.Instance));
     }
 
+    private void CheckWritable(IEnumerable<string> paths)
+    {
+        if (paths.Where(Posix.DeniesWriting).ToList() is not [var first, .. var more]) return;
+        _report.Refuse($"this user can't write {first}{(more is [] ? "" : $" and {more.Count} more")}. Run this as "
+            + "the server's user, or correct the owner, the mode or the mount");
+    }
+
     private bool IsHere(string folder)
     {
-        if (Directory.Exists(folder)) return true;
-        _report.Warn($"there is no folder {folder}. If the server has data, run this on its machine, as its user");
+        try
+        {
+            // Directory.Exists would take a denial for absence.
+            if (File.GetAttributes(folder).HasFlag(FileAttributes.Directory)) return true;
+            _report.Refuse($"{folder} isn't a folder");
+        }
+        catch (IOException e) when (e is FileNotFoundException or DirectoryNotFoundException)
+        {
+            _report.Warn($"there is no folder {folder}. If the server has data, run this on its machine");
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            _report.Miss($"{folder} can't be reached ({e.Message}). Run this as the server's user");
+        }
         return false;
     }
 }

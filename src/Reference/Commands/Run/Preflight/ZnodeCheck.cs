@@ -35,6 +35,9 @@ internal sealed class ZnodeCheck(BrokerSettings settings, PreflightReport report
         {
             await _client.WaitConnectedAsync(Math.Min(settings.ZooKeeperConnectionTimeoutMs, MaxWaitMs));
             await report.TryAsync(() => cluster.BeforeStartAsync(_client));
+            if (await _client.ExistsAsync(MetadataKey.Cluster.Path) is null)
+                report.Miss($"the znodes, because zookeeper.connect={settings.ZooKeeperConnect} has no "
+                    + $"{MetadataKey.Cluster.Path}. Correct the path at its end, or add --offline for a new cluster");
             await CheckFeaturesAsync();
             await CheckMetadataAsync();
             await CheckBrokerSettingsAsync();
