@@ -60,6 +60,7 @@ internal sealed class ControllerOrders(
             cluster.UpdateView(request, due.ReplacesAll, due.IsComplete);
             controller.ProbeController(cluster.View.Controller);
             partitions.OnClusterChanged();
+            if (due.Order.IsFromKafka) await _kafka.WithdrawReportAsync().ConfigureAwait(false);
             return new UpdateMetadataResponse();
         });
 

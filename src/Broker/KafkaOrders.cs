@@ -25,18 +25,18 @@ internal sealed class KafkaOrders(BrokerCluster cluster, HostedPartitions? parti
             broker.BrokerEpoch = stat?.Czxid ?? BrokerEpoch.Unknown.Value;
     }
 
-    /// <summary>An ELR matters to the leader, and to a replica that may have lost records.</summary>
+    /// <summary>A leader must know an ELR to empty it.</summary>
     [Rule("CTRL-MIX-14")]
     public Task AddElrsAsync(LeaderAndIsrRequest request) => Task.WhenAll(
     [
         .. from topic in request.Topics
            from order in topic.Partitions
-           where order.Isr.Length < order.Replicas.Length
-               && (order.Leader == cluster.Self.Value || _clean.Value != request.BrokerEpoch)
+           where order.Isr.Length < order.Replicas.Length && order.Leader == cluster.Self.Value
            select AddElrAsync(topic, order),
     ]);
 
-    /// <summary>Removes the report of lost records from the registration, once no replica counts on them.</summary>
+    /// <summary>Takes each partition that no longer counts on lost records out of the registration's report.
+    /// </summary>
     [Rule("CTRL-MIX-15")]
     public async Task WithdrawReportAsync()
     {
@@ -71,11 +71,20 @@ internal sealed class KafkaOrders(BrokerCluster cluster, HostedPartitions? parti
         if (own.ReportsNoLoss || epoch != cluster.SelfEpoch) return epoch;
 
         var assigned = await cluster.ReadAssigned().ConfigureAwait(false);
-        if (await hosted.Ask(() => assigned.Any(id => hosted.Find(id)?.State.MayLackRecords ?? own.Lost.Contains(id)))
-                .ConfigureAwait(false)) return BrokerEpoch.Unknown;
+        var reported = assigned.Where(id => !own.TailKept || own.Lost.Contains(id)).ToList();
+        var open = await hosted.Ask(() => reported
+            .Where(id => hosted.Find(id)?.State.MayLackRecords ?? own.Lost.Contains(id)).ToHashSet())
+            .ConfigureAwait(false);
+        reported.RemoveAll(open.Contains);
+        var stored = await Task.WhenAll([.. reported.Select(id => cluster.ReadState(id))]).ConfigureAwait(false);
+        open.UnionWith(reported.Where((_, i) => stored[i]?.Elr.Contains(cluster.Self) == true));
 
-        var cleared = ZnodeJson.Write(own with { TailKept = true, Lost = LostLogs.None, ClearedFor = epoch }, 0);
-        await client.SetDataAsync(key.Path, Blob.Wrap(cleared), stat.Version).ConfigureAwait(false);
-        return epoch;
+        var rest = open.Count == 0
+            ? own with { TailKept = true, Lost = LostLogs.None, ClearedFor = epoch }
+            : own with { Lost = new([.. own.Lost.Partitions.Where(open.Contains)]) };
+        if (open.Count == 0 || rest.Lost.Partitions.Length < own.Lost.Partitions.Length)
+            await client.SetDataAsync(key.Path, Blob.Wrap(ZnodeJson.Write(rest, 0)), stat.Version)
+                .ConfigureAwait(false);
+        return open.Count == 0 ? epoch : BrokerEpoch.Unknown;
     }
 }

@@ -18,14 +18,17 @@ public partial class Controller
     protected virtual BrokerSet Vouching(ControllerState s, BrokerSet elr) =>
         elr.IsEmpty ? elr : BrokerSet.Of(elr.Where(member => !IsKafka(s, member)));
 
-    /// <summary>A broker of Kafka that registers may have lost records, so it leaves an ISR that can do without it.
-    /// </summary>
+    /// <summary>A broker of Kafka that registers may have lost any record, so it leaves an ELR for good, and an ISR
+    /// that can do without it.</summary>
     [Rule("CTRL-MIX-6")]
-    protected virtual PartitionView MarkIfKafka(ControllerState s, PartitionView view, BrokerId broker) =>
-        IsKafka(s, broker) && view.State is { Isr: var isr } && isr.Contains(broker)
-        && isr.Remove(broker).Except(view.Suspects).Any(other => IsLive(s, other))
-            ? view with { Suspects = view.Suspects.Add(broker) }
-            : view;
+    protected virtual PartitionView MarkIfKafka(ControllerState s, PartitionView view, BrokerId broker)
+    {
+        if (!IsKafka(s, broker) || view.State is not { Isr: var isr, Elr: var elr }) return view;
+
+        var suspect = view with { Suspects = view.Suspects.Add(broker) };
+        if (elr.Contains(broker)) return suspect with { Lost = view.Lost.Add(broker) };
+        return isr.Contains(broker) && isr.Except(suspect.Suspects).Any(other => IsLive(s, other)) ? suspect : view;
+    }
 
     /// <summary>Kafka's brokers drop a command to follow a leader that their metadata doesn't list.</summary>
     [Rule("CTRL-MIX-7")]

@@ -40,7 +40,10 @@ public partial class Controller
     private PartitionView AsLoaded(ControllerState s, PartitionId id, PartitionView view)
     {
         if (view.State is not { } state) return view;
-        return MarkSuspects(s, id, view with { Suspects = BrokerSet.Empty, Lost = BrokerSet.Empty }) with
+        var marked = MarkSuspects(s, id, view with { Suspects = BrokerSet.Empty, Lost = BrokerSet.Empty });
+        foreach (var one in view.Replicas)
+            if (IsKafka(s, one) && HasReregistered(s.Brokers[one], view)) marked = MarkIfKafka(s, marked, one);
+        return marked with
         {
             NeedsNewEpoch = s.Brokers.TryGetValue(state.Leader, out var leader) && HasReregistered(leader, view),
             Mzxid = 0,

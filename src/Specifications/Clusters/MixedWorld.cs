@@ -84,6 +84,14 @@ internal sealed partial class MixedWorld(Rules rules) : RandomWorld<MixedWorld>,
     {
         Settle();
         var (id, restarts) = (Dice.AnyIn(Replicas), Dice.OneIn(2));
+        if (restarts && _withoutDisk.IsEmpty && Stored?.Elr.Contains(id) == true)
+        {
+            Register(id, isKafka: true);
+            Settle();
+            Require("CTRL-MIX-6", "a broker of Kafka that may be empty is no candidate",
+                !Stored.Elr.Union(Stored.LastKnown).Contains(id));
+            return;
+        }
         if (!IsHeardAsKafka(id) || Stored is not { Isr.Count: > 1, Leader.Value: > 0 } || !_withoutDisk.IsEmpty) return;
 
         if (restarts) Register(id, isKafka: true);

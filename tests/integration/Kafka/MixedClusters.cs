@@ -126,7 +126,7 @@ public sealed class MixedClusters : IAsyncLifetime
         await _kafka.ElectAsync(leader: 2, epoch: 1, isr: [2], elr: "1");
         Assert.Contains("\"lost\"", await _kafka.ReadAsync("/brokers/ids/1"));
 
-        await _kafka.ElectAsync(leader: 2, epoch: 2, isr: [2]);
+        await _kafka.ElectAsync(leader: 2, epoch: 1, isr: [1, 2]);
         Assert.DoesNotContain("\"lost\"", await _kafka.ReadAsync("/brokers/ids/1"));
     }
 
