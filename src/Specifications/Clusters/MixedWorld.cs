@@ -24,6 +24,7 @@ internal sealed partial class MixedWorld(Rules rules) : RandomWorld<MixedWorld>,
         new("the ensemble works", w => w.RunEnsemble(w.Dice.AnyOf(1, 3, MaxRounds)), w => !w._ensemble.IsIdle),
         new("all comes to rest", w => w.Settle()),
         new("a leader asks for an ISR", w => w.AskForIsr(), w => w.Stored is not null),
+        new("a leader of ours drops its followers", w => w.DropFollowers()),
         new("a broker takes producer ids", w => w.TakeIds()),
         new("a broker starts", w => w.Register(w.Dice.AnyIn(Replicas))),
         new("a broker dies", w => w._ensemble = w._ensemble.Remove(MetadataKey.Broker(w.Dice.AnyIn(Replicas)))),
@@ -78,6 +79,18 @@ internal sealed partial class MixedWorld(Rules rules) : RandomWorld<MixedWorld>,
     {
         _ensemble = _ensemble.Connect();
         Give(new Connected(_ensemble.Session));
+    }
+
+    private void DropFollowers()
+    {
+        Settle();
+        if (Stored is not { Leader: { Value: > 0 } leader, Isr.Count: > 1 } state || IsHeardAsKafka(leader)) return;
+
+        var alone = state with { Isr = [leader], Elr = state.Isr.Remove(leader), Version = state.Version + 1 };
+        _ensemble = _ensemble.Put(MetadataKey.Partition(Partition), new PartitionEntry(alone))
+            .Put(MetadataKey.IsrChange($"isr_change_{_ensemble.Store.Zxid}"), new PartitionList([Partition]));
+        _history = _history.Add(Stored);
+        Settle();
     }
 
     private void HurtKafka()
