@@ -20,6 +20,8 @@ internal static class FormatVersion
         Span<byte> start = stackalloc byte[MaxLineBytes];
         using (var file = disk.Open(path, create: false)) start = start[..file.Read(0, start)];
         var isMarked = start.StartsWith("version"u8);
+        // In our own files, a bare number is what a power failure has left.
+        if (!isMarked && !path.EndsWith("-checkpoint", StringComparison.Ordinal)) return;
         if (isMarked) start = start["version"u8.Length..].TrimStart("= "u8);
         if (!Utf8Parser.TryParse(start, out int version, out var digits) || version <= known) return;
         if (isMarked || start[digits..] is [(byte)'\n' or (byte)'\r', ..]) throw Newer(disk, path, version, known);

@@ -166,6 +166,14 @@ public sealed class OtherPeoplesFiles : LogOnDisk
         Assert.Matches($"^{file} has format version \\d+, which is newer", AssertRefusedUntouched());
     }
 
+    [Fact]
+    public void Rubbish_in_the_ledger_that_begins_with_a_number_is_damage_and_no_newer_format()
+    {
+        Put(LogLedger.Name, "1\nrubbish");
+
+        Assert.False(LogLedger.IsIntact(Disk));
+    }
+
     [Theory, Trait("Rule", "LOG-DIR-6"), InlineData(1), InlineData(2)]
     public void A_newer_meta_properties_is_refused_as_newer(int version)
     {
