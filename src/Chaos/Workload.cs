@@ -134,8 +134,13 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
         await _stopWriting.CancelAsync();
         await Task.WhenAny(Task.WhenAll(_writing.Select(w => w.Run)), Sleep(timeout));
         foreach (var writer in Znodes) await writer.CheckSessionAsync();
-        for (var waited = TimeSpan.Zero; waited < timeout
-            && checker.Records.Unconsumed().Count > 0; waited += PollInterval) await Sleep(PollInterval);
+        // A slow consumer gets one segment with each poll, so only time without progress counts.
+        for (var (waited, left) = (TimeSpan.Zero, checker.Records.Unconsumed().Count); waited < timeout && left > 0;)
+        {
+            await Sleep(PollInterval);
+            var now = checker.Records.Unconsumed().Count;
+            (waited, left) = (now < left ? TimeSpan.Zero : waited + PollInterval, now);
+        }
         checker.Records.EndConsuming();
         await _stopReading.CancelAsync();
         await Task.WhenAny(Task.WhenAll(_reading.Select(r => r.Run)), Sleep(timeout));
