@@ -39,9 +39,9 @@ public sealed class ForeignFilesTests : IDisposable
 
     [Theory, Trait("Rule", "ZAB-DISK-8")]
     [InlineData("log.1", "RFZLOG\0\u0002")]
-    [InlineData("snapshot.5", "RFZSNP\0\u0002")]
+    [InlineData("snapshot.5", "RFZSNP\0\u0003")]
     [InlineData("logEnd", "version=1\n")]
-    [InlineData("members", "version=1\n1\n")]
+    [InlineData("members", "version=2\n1\n")]
     [InlineData("acceptedEpoch", "version=12\n")]
     [InlineData("currentEpoch", "version=1\n")]
     [InlineData("logDir", "version=2\n")]
