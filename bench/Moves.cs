@@ -91,7 +91,9 @@ internal sealed class Moves(LocalCluster cluster, KafkaConnection controller)
         var moved = clock.Elapsed.TotalSeconds;
         Console.WriteLine($"{megabytes:F0} MB: copied in {copied:F2} s with {copyCpu:F2} s of CPU time, "
             + $"moved in {moved:F2} s with {Measurement.CpuSeconds(cluster.Brokers) - cpu:F2} s");
-        await Until(partition => partition.Replicas.Length == 1);
+        // The deletion would slow down the next copy.
+        var logs = Path.GetDirectoryName(Path.GetDirectoryName(files[0]))!;
+        await Until(partition => partition.Replicas.Length == 1 && Directory.GetDirectories(logs, $"{Topic}-*") is []);
         return copied / moved;
     }
 

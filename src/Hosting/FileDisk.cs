@@ -245,7 +245,8 @@ public sealed class FileDisk : IDisk, IDisposable
         {
             try
             {
-                RandomAccess.SetLength(handle, length);
+                // Once a file was cut to nothing, ext4 writes all of it out at the next close, even before a deletion.
+                if (length > 0 || Length > 0) RandomAccess.SetLength(handle, length);
             }
             catch (Exception e) when (DiskException.CanExplain(e))
             {
