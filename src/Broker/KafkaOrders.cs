@@ -4,6 +4,7 @@ using Reference.Clients.ZooKeeper;
 using Reference.Coordination;
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Reference.Replication.Replicas;
 using Reference.Wire.Messages;
 
 namespace Reference.Broker;
@@ -71,13 +72,10 @@ internal sealed class KafkaOrders(BrokerCluster cluster, HostedPartitions? parti
         if (own.ReportsNoLoss || epoch != cluster.SelfEpoch) return epoch;
 
         var assigned = await cluster.ReadAssigned().ConfigureAwait(false);
-        var reported = assigned.Where(id => !own.TailKept || own.Lost.Contains(id)).ToList();
-        var open = await hosted.Ask(() => reported
-            .Where(id => hosted.Find(id)?.State.MayLackRecords ?? own.Lost.Contains(id)).ToHashSet())
-            .ConfigureAwait(false);
-        reported.RemoveAll(open.Contains);
-        var stored = await Task.WhenAll([.. reported.Select(id => cluster.ReadState(id))]).ConfigureAwait(false);
-        open.UnionWith(reported.Where((_, i) => stored[i]?.Elr.Contains(cluster.Self) == true));
+        var reported = await hosted.Ask(() => assigned.Where(id => !own.TailKept || own.Lost.Contains(id))
+            .Select(id => (Id: id, State: hosted.Find(id)?.State ?? WithoutLog(id))).ToList()).ConfigureAwait(false);
+        var kept = await Task.WhenAll([.. reported.Select(IsKeptAsync)]).ConfigureAwait(false);
+        var open = reported.Where((_, i) => kept[i]).Select(replica => replica.Id).ToHashSet();
 
         var rest = open.Count == 0
             ? own with { TailKept = true, Lost = LostLogs.None, ClearedFor = epoch }
@@ -86,5 +84,13 @@ internal sealed class KafkaOrders(BrokerCluster cluster, HostedPartitions? parti
             await client.SetDataAsync(key.Path, Blob.Wrap(ZnodeJson.Write(rest, 0)), stat.Version)
                 .ConfigureAwait(false);
         return open.Count == 0 ? epoch : BrokerEpoch.Unknown;
+
+        ReplicaState WithoutLog(PartitionId id) =>
+            hosted.Replica.Recover(ReplicaLog.Empty, new(1), cleanly: true, isIncomplete: own.Lost.Contains(id));
+
+        // The first question saves a read.
+        async Task<bool> IsKeptAsync((PartitionId Id, ReplicaState State) of) =>
+            hosted.Replica.KeepsReport(of.State, [])
+            || hosted.Replica.KeepsReport(of.State, (await cluster.ReadState(of.Id).ConfigureAwait(false))?.Elr ?? []);
     }
 }

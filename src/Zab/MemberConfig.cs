@@ -44,7 +44,7 @@ public sealed partial record MemberConfig(ImmutableSortedSet<NodeId> Voters) : I
 }
 
 /// <summary>Why a leader refuses to change the members.</summary>
-public enum Objection
+internal enum Objection
 {
     /// <summary>A member is of an older release, or isn't set up for changes.</summary>
     FixedMember,

@@ -29,7 +29,7 @@ public partial class Peer
     /// <param name="s">The leader's state.</param>
     /// <param name="wanted">The new members, with the version of those that they are to replace.</param>
     [Rule("ZAB-RECONF-3")]
-    public Objection? ObjectionTo(NodeState s, MemberConfig wanted)
+    internal Objection? ObjectionTo(NodeState s, MemberConfig wanted)
     {
         var present = MembersOf(s);
         var ready = Voters(s.Leading!).Where(l => l.Stage == LearnerStage.Serving).Select(l => l.Id);
@@ -119,7 +119,7 @@ public partial class Peer
 
     /// <summary>Returns the addresses of this server and of those to which it needs links.</summary>
     [Rule("ZAB-RECONF-9")]
-    public ImmutableSortedDictionary<NodeId, string> ContactsOf(NodeState s)
+    internal ImmutableSortedDictionary<NodeId, string> ContactsOf(NodeState s)
     {
         var (own, listed) = (MembersOf(s), settings.Addresses);
         var heard = s.Ballots.Values.Where(b => b.HasAcceptedEpoch && b.Members?.At >= own.At).Select(b => b.Members!);

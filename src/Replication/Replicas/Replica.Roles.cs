@@ -60,6 +60,11 @@ public partial class Replica
     protected virtual bool MayLead(ReplicaState s, PartitionState state) =>
         !s.MayLackRecords || (state.LeaderEpoch > s.EnteredEpoch && state.Isr.Union(state.Elr).IsSubsetOf([me]));
 
+    /// <summary>Returns whether a broker under Kafka's controller must go on reporting that this replica has lost
+    /// records. That controller's commands leave out the ELR, so the stored one counts.</summary>
+    [Rule("CTRL-MIX-15")]
+    public virtual bool KeepsReport(ReplicaState s, BrokerSet storedElr) => s.MayLackRecords || storedElr.Contains(me);
+
     /// <summary>Handles a partition state from the controller when the leader epoch hasn't changed. The replica updates
     /// its copy of the state, but doesn't switch between leading and following.</summary>
     [Rule("REPL-ROLE-1")]

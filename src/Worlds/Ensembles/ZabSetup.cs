@@ -125,7 +125,6 @@ public sealed record ZabSetup(
         {
             AllowsChanges = AllowsChanges,
             Addresses = AddressesOf(!AllowsChanges ? [] : ListsAll(id) ? IdsUpTo(Servers) : Members),
-            Version = Zxid.Zero,
             LastCounter = LastCounter,
             MaxUnansweredVotes = MaxUnansweredVotes,
             Observers = ListsAll(id) ? [] : IdsUpTo(Servers).Except(Members),
@@ -134,7 +133,7 @@ public sealed record ZabSetup(
     /// <summary>Returns what leader i proposes for one of the <see cref="Changes"/>, or null if it wouldn't.</summary>
     internal MemberConfig? Wanted(int i, NodeState leader, int change)
     {
-        var present = Peers[i].Corrected(Peers[i].MembersOf(leader));
+        var present = Peers[i].MembersOf(leader);
         var wanted = new MemberConfig(Changes[change])
         {
             Version = present.Version,

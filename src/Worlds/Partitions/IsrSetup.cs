@@ -43,6 +43,8 @@ public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Record
     /// <summary>Whether Kafka's controller may hold an election too, after which there is no ELR.</summary>
     internal bool KafkaElects { get; init; }
 
+    internal OverlookedLosses Overlooked { get; init; }
+
     /// <summary>Whether the simulation describes each event in words. Explorations switch this off to save
     /// time.</summary>
     public bool Narrates { get; init; } = true;

@@ -293,6 +293,8 @@ public sealed partial record IsrWorld
         return this with { _stored = _caches.Stored.Of(stored), Reached = reached };
     }
 
+    private long NextBrokerEpoch => _brokers.Max(b => b.Value.BrokerEpoch) + 1;
+
     private bool HasEpochsLeft => Stored.LeaderEpoch.Value + 1 < Setup.Epochs;
 
     /// <summary>Returns whether the controller can make broker <c>i</c> the leader now. The broker must be in the ISR
@@ -307,7 +309,10 @@ public sealed partial record IsrWorld
             && (Stored.Leader != Id(i) || isr.Count < Stored.Isr.Count);
     }
 
-    private bool KafkaCanElect(int i) => Setup.KafkaElects && Stored.Isr.Contains(Id(i)) && CanElect(i);
+    private bool OursCanElect(int i) => CanElect(i) && !IsAnyReportOpen;
+
+    private bool KafkaCanElect(int i) =>
+        Setup.KafkaElects && Stored.Isr.Contains(Id(i)) && CanElect(i) && !WouldLeadAloneAfterLoss(i);
 
     private BrokerSet RegisteredIsr()
     {
@@ -351,17 +356,22 @@ public sealed partial record IsrWorld
     /// if the broker may have lost records or was the leader.</remarks>
     private IsrWorld RegisterBroker(int i, IsrBroker broker)
     {
-        var epoch = _brokers.Max(b => b.Value.BrokerEpoch) + 1;
+        var epoch = NextBrokerEpoch;
         var world = With(i, broker with { IsRegistered = true, BrokerEpoch = epoch, KeptTail = true, Orders = [] },
             $"{i + 1} registers with broker epoch {epoch}");
         if (!NeedsNewEpoch(broker))
             return world.With(i, world.Broker(i) with { Orders = [Stored] },
                 $"{i + 1} registers with broker epoch {epoch}");
-        var state = Setup.Oracle.Readmit(Stored, Id(i), broker.KeptTail);
-        if (!broker.KeptTail
+        return world.Readmit(i, broker.KeptTail);
+    }
+
+    private IsrWorld Readmit(int i, bool keptTail)
+    {
+        var (world, state) = (this, Setup.Oracle.Readmit(Stored, Id(i), keptTail));
+        if (!keptTail
             && ModelVerdicts.OfReadmission(Setup.CheckedIds, Setup.Oracle, state, Setup.AllBrokers, Id(i)) is { } no)
             world = world with { Breach = Breach ?? Breach.Of(no) };
-        return world.PublishState(state, $"takes {i + 1} back{(broker.KeptTail ? "" : ", which may lack records")}");
+        return world.PublishState(state, $"takes {i + 1} back{(keptTail ? "" : ", which may lack records")}");
     }
 
     /// <summary>Crashes a broker. If <c>kept</c> is −1, the broker's process is killed, and no records are lost.

@@ -113,8 +113,9 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
                 if (LostAnswersLeft > 0 && broker.IsUp) moves.Add(new(Store, i, 0, 1));
             }
             if (broker.IsRegistered && !broker.IsUp && !Setup.HasControllers) moves.Add(new(Expire, i));
-            if (CanElect(i)) moves.Add(new(Elect, i));
+            if (OursCanElect(i)) moves.Add(new(Elect, i));
             if (KafkaCanElect(i)) moves.Add(new(Elect, i, 0, ByKafka));
+            if (Setup.Overlooked != OverlookedLosses.None) moves.AddRange(ReportMoves(i, broker));
             for (var late = 0; late < broker.LateFetches.Length; late++)
                 if (IsNextToArrive(broker, late)) moves.Add(new(LateArrival, i, 0, late));
             if (!broker.IsUp)
@@ -203,10 +204,14 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
             case Expire when broker.IsRegistered && !broker.IsUp:
                 return With(i, broker with { IsRegistered = false },
                     Setup.Narrates ? $"store: the session of {i + 1} expires" : "");
-            case Elect when move.Detail == ByKafka ? KafkaCanElect(i) : CanElect(i):
+            case Elect when move.Detail == ByKafka ? KafkaCanElect(i) : OursCanElect(i):
                 return ElectLeader(i, keepsElr: move.Detail != ByKafka && !broker.IsKafka).FinishMove(this);
             case LateArrival when move.Detail < broker.LateFetches.Length && IsNextToArrive(broker, move.Detail):
                 return DeliverLateFetch(i, broker, move.Detail).FinishMove(this);
+            case Restart or Register when move.Detail != 0:
+                return ReportMoves(i, broker).Contains(move)
+                    ? AfterReportMove(i, broker, move.Detail).FinishMove(this)
+                    : null;
             case Restart when !broker.IsUp && (!Setup.Reduced || CanRegister(i)):
                 return RestartBroker(i, broker).FinishMove(this);
         }
@@ -285,7 +290,7 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
     }
 
     /// <summary>Kafka reports no loss of records, so nothing is promised if it loses power.</summary>
-    private bool IsOnlyKilled(IsrBroker broker) => Setup.OnlyKills || broker.IsKafka;
+    private bool IsOnlyKilled(IsrBroker broker) => Setup.OnlyKills || broker.IsKafka || MustKeepPower(broker.Index);
 
     private static BrokerId Id(int index) => new(index + 1);
 

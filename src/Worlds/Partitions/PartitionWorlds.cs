@@ -42,6 +42,11 @@ public static class PartitionWorlds
         me => me.Value == kafka ? new KafkaReplica(me) : new Replica(me, ReplicaSetup.LagMs),
         epochs: epochs, records: records, crashes: crashes);
 
+    /// <summary>Returns such settings in which Kafka's controller may overlook a power failure.</summary>
+    internal static IsrSetup Overlooking(int epochs, Func<BrokerId, Replica>? rules = null) =>
+        Isr(rules, brokers: 2, epochs: epochs, records: 1, crashes: 2)
+            with { KafkaElects = true, Overlooked = OverlookedLosses.Survivable };
+
     /// <summary>Returns the settings for the simulation of an idempotent producer and its partition.</summary>
     public static ProducerSetup Producer(ProducerRules? rules = null, ImmutableArray<string> checkedIds = default,
         int records = 3, int breaks = 2, int refusals = 1, int failovers = 1, int restarts = 1, int renewals = 1) =>

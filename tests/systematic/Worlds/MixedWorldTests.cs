@@ -46,8 +46,33 @@ public class MixedWorldTests
         Assert.Equal((broken, broken is null), (result.Violation?.Broken.Invariant, result.Fixpoint));
     }
 
+    [Theory, InlineData(true, true), InlineData(true, false), InlineData(false, true), Trait("Rule", "CTRL-MIX-15")]
+    public void A_report_of_lost_records_must_stay_for_both_the_ISR_and_the_ELR(bool forIsr, bool forElr)
+    {
+        var setup = PartitionWorlds.Overlooking(epochs: 2, me => new Reporting(me, forIsr, forElr));
+
+        var result = Explore(setup with { CheckedIds = ["REPL-INV-11"] });
+
+        Assert.Equal(forIsr && forElr ? (null, true) : ("REPL-INV-11", false),
+            (result.Violation?.Broken.Invariant, result.Fixpoint));
+    }
+
+    [Fact]
+    public void Under_the_controller_of_Kafka_a_late_write_can_put_an_emptied_replica_into_the_ISR()
+    {
+        var setup = PartitionWorlds.Overlooking(epochs: 2) with { Overlooked = OverlookedLosses.WithLateWrites };
+
+        Assert.Equal("REPL-INV-11", Explore(setup with { CheckedIds = ["REPL-INV-11"] }).Violation?.Broken.Invariant);
+    }
+
     private static Exploration Explore(IsrSetup setup) => Explorer.Run(
         new WorldModel<IsrWorld>(() => IsrWorld.Start(setup with { Narrates = false }), 0), new(200_000, Workers: 1));
+
+    private sealed class Reporting(BrokerId me, bool forIsr, bool forElr) : Replica(me, ReplicaSetup.LagMs)
+    {
+        public override bool KeepsReport(ReplicaState s, BrokerSet storedElr) =>
+            base.KeepsReport(forIsr ? s : s with { MayLackRecords = false }, forElr ? storedElr : []);
+    }
 
     private sealed class SeesNoDifference(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
     {

@@ -27,8 +27,11 @@ public static class WhatRunsTests
         "Controllers.ProbeBrokers", "Controllers.ReportUnreached", "Membership.SendSync", "Membership.SendHeartbeat",
         "Transactions.GiveProducerId",
 
-        // No world uses this.
-        "Coordination.ConnectRequested.set_Certified",
+        // Only an explored world uses this, and none with random runs.
+        "Replicas.Replica.KeepsReport",
+
+        // No world uses these.
+        "Coordination.ConnectRequested.set_Certified", "Zab.PeerSettings.set_Version", "Zab.Peer.Corrected",
     ];
 
     private static readonly Type[] Types = [.. Protocols.SelectMany(name => Load(name).GetTypes())];
