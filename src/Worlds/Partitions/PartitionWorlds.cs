@@ -44,8 +44,11 @@ public static class PartitionWorlds
 
     /// <summary>Returns such settings in which Kafka's controller may overlook a power failure.</summary>
     internal static IsrSetup Overlooking(int epochs, Func<BrokerId, Replica>? rules = null) =>
-        Isr(rules, brokers: 2, epochs: epochs, records: 1, crashes: 2)
-            with { KafkaElects = true, Overlooked = OverlookedLosses.Survivable };
+        Isr(rules, brokers: 2, epochs: epochs, records: 1, crashes: 2) with
+        {
+            KafkaElects = true,
+            Overlooked = OverlookedLosses.Survivable,
+        };
 
     /// <summary>Returns the settings for the simulation of an idempotent producer and its partition.</summary>
     public static ProducerSetup Producer(ProducerRules? rules = null, ImmutableArray<string> checkedIds = default,

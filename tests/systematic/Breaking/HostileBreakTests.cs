@@ -16,8 +16,10 @@ public class HostileBreakTests
     {
         var world = SpecifiedWorlds.All.Single(w => w.Name == name);
         var core = world.Cores[0];
+        // No input leads to CTRL-MIX-15, which a host asks for. MixedWorldTests break it.
+        var rulesOfInputs = NaiveForm.RulesOf(core).Except(["CTRL-MIX-15"]);
 
-        var unnoticed = NaiveForm.RulesOf(core).Where(rule => !NaiveForm.Of(rule, [core]).Any(form =>
+        var unnoticed = rulesOfInputs.Where(rule => !NaiveForm.Of(rule, [core]).Any(form =>
             StageOf(rule, Rules.Correct.With(form.Subclass)).Simulate(seed: 1, runs: 100).Found is not null));
 
         Assert.Equal("", string.Join(' ', unnoticed));
