@@ -35,6 +35,8 @@ internal sealed class TestEnsemble : IAsyncDisposable
                 Servers = peers,
                 ClientAddress = new(IPAddress.Loopback, 0),
                 TickTime = 200,
+                InitLimit = 50,
+                SyncLimit = 50,
                 MinSessionTimeout = 400,
                 JuteMaxBuffer = juteMaxBuffer,
             };

@@ -27,6 +27,8 @@ internal sealed class OwnEnsemble : IServers
             Servers = servers,
             ClientAddress = new IPEndPoint(IPAddress.Loopback, Ports.Free()),
             TickTime = 200,
+            InitLimit = 50,
+            SyncLimit = 50,
             MinSessionTimeout = 400,
             MaxSessionTimeout = 4000,
             Whitelist = ["*"],
