@@ -61,7 +61,7 @@ public sealed class SecuredCommands : ConfiguredCluster
         await Run($"{users} --alter --entity-type users --entity-name bob/ü "
             + $"--add-config SCRAM-SHA-256=[iterations=8192,password={Secret}],producer_byte_rate=20MB");
         await Run($"{users} --alter --entity-type users --entity-default --entity-type clients --entity-name app "
-            + "--add-config request_percentage=50");
+            + "--add-config request_percentage=50,");
         Assert.Equal($"Quota configs for user-principal 'bob/ü' are producer_byte_rate=2.0E7\n{Admin}"
             + "SCRAM credential configs for user-principal 'bob/ü' are SCRAM-SHA-256=iterations=8192\n",
             await Run($"{users} --describe"));

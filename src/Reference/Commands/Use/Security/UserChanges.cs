@@ -102,7 +102,7 @@ internal sealed partial class UserChanges
     /// <summary>A value in brackets ends at the first bracket before another pair or the end, so a password may contain
     /// commas and brackets.</summary>
     [GeneratedRegex(@"\G\s*(?<name>[\w.-]+)\s*=\s*"
-        + @"(?<value>\[.*?\](?=\s*(,\s*[\w.-]+\s*=|\z))|[^\[,][^,]*|)\s*(,(?!\z)|\z)", RegexOptions.Singleline)]
+        + @"(?<value>\[.*?\](?=\s*(,\s*[\w.-]+\s*=|,?\z))|[^\[,][^,]*|)\s*(,|\z)", RegexOptions.Singleline)]
     private static partial Regex Pair();
 
     [GeneratedRegex(@"\A\s*(iterations=(?<count>-?\d+),\s*)?"
