@@ -82,7 +82,8 @@ public sealed partial class EnsembleLoop : IReplicatedService
         {
             case Service.Propose { Transaction.Operation: Service.Reconfigure asked } e:
                 // A request is a step of its own, so no earlier proposal waits, and ZAB takes this one in this state.
-                var change = MemberChange.Of(asked.Request, Broadcast.Rules, Broadcast.State, _settings);
+                var change =
+                    MemberChange.Of(asked.Request, Broadcast.Rules, Broadcast.State, _settings, LacksCertificate);
                 if (change.Wanted is null) _logger.LogWarning("refused a reconfig: {Why}", change.Why);
                 Propose(e.Transaction with { Operation = change.Outcome }, change.Wanted);
                 break;

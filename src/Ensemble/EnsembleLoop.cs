@@ -66,6 +66,9 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
     /// <summary>This task fails if the server can't write a snapshot. The server must then stop.</summary>
     public Task Fault => Broadcast.Fault;
 
+    /// <inheritdoc cref="PeerPort.LacksCertificate"/>
+    internal Func<ServerLine, bool> LacksCertificate { get; set; } = _ => false;
+
     internal BroadcastLoop Broadcast { get; }
 
     /// <inheritdoc/>

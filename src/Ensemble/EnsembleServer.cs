@@ -43,6 +43,7 @@ public sealed class EnsembleServer : IDisposable
         _host = new(_loop.Broadcast, settings, folders.Disk, recovered, network, clock, loggers);
         var (log, audit) = (loggers.CreateLogger("clients"), new AuditLog(loggers, clock));
         _host.Peers.Audit = audit;
+        _loop.LacksCertificate = _host.Peers.LacksCertificate;
         try
         {
             var portSettings =

@@ -17,7 +17,8 @@ internal sealed record MemberChange(Operation Outcome, MemberConfig? Wanted, str
     private const int MaxMembers = 255;
 
     [Rule("COORD-CONFIG-3")]
-    public static MemberChange Of(ReconfigRequest request, Peer rules, NodeState leader, EnsembleSettings settings)
+    public static MemberChange Of(ReconfigRequest request, Peer rules, NodeState leader, EnsembleSettings settings,
+        Func<ServerLine, bool> lacksCertificate)
     {
         if (!rules.Settings.AllowsChanges) return Refused(ErrorCode.Unimplemented, settings.WhyFixed);
         var present = rules.Corrected(rules.MembersOf(leader));
@@ -29,6 +30,9 @@ internal sealed record MemberChange(Operation Outcome, MemberConfig? Wanted, str
             lines = LinesAfter(request, present).ConvertAll(line => before.Find(old => $"{old}" == $"{line}") ?? line);
             Check(lines, settings);
             CheckAddresses(lines, before);
+            if (lines.Except(before).FirstOrDefault(lacksCertificate) is { } stray)
+                throw new UserError($"the certificate of {stray.Key} doesn't name the host {stray.Host}, so its next "
+                    + "link would fail: stop that server, or restart it with a certificate that names this host too");
         }
         catch (UserError e)
         {

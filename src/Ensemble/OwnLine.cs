@@ -45,6 +45,12 @@ internal sealed class OwnLine(EnsembleSettings settings, ClientPort clients, INe
     {
         await Task.Yield();     // off the event loop, which must wait for neither a disk nor a name
         await earlier.ConfigureAwait(false);
+        if (WouldGiveUpTls(own))
+        {
+            log.LogWarning("ignores the part after the ; in {Line}, which would open a port without TLS. Only "
+                + "secureClientPort in this server's settings moves the port with TLS", own);
+            own = own with { Client = null };
+        }
         if (own.Client is var (host, port) && own.Client != _client && clients.PlainAddress is { } now)
             Try("the port for clients stays where it is until a restart",
                 () => clients.MoveTo(network, new(host is null ? now.Address : Addresses.Resolve(host), port)));
@@ -53,6 +59,9 @@ internal sealed class OwnLine(EnsembleSettings settings, ClientPort clients, INe
             () => DynamicFile.Write(
                 settings.File ?? throw new UserError("they come from no file"), members, own, _client));
     }
+
+    private bool WouldGiveUpTls(ServerLine own) => own.Client is var (_, port) && port != _client?.Port
+        && clients.SecureAddress is { } secure && (clients.PlainAddress is null || port == secure.Port);
 
     private void Try(string otherwise, Action action)
     {

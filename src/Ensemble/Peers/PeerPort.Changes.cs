@@ -10,7 +10,7 @@ namespace Reference.Ensemble.Peers;
 public sealed partial class PeerPort
 {
     private readonly object _gate = new();
-    private readonly List<NodeId> _linked = [];
+    private readonly List<Claim> _linked = [];
     private readonly List<Task> _running = [];
     private readonly HashSet<NodeId> _dialed = [];
     private readonly Dictionary<(string Host, int Port), IListener> _listeners = [];
@@ -27,6 +27,7 @@ public sealed partial class PeerPort
         var contacts = rules.ContactsOf(state).Select(ServerLine.Stored).OfType<ServerLine>()
             .ToImmutableSortedDictionary(line => line.Node, line => (line.Host, line.Port));
         var (members, own) = (rules.MembersOf(state), contacts.GetValueOrDefault(_self, OwnAddress));
+        _tls?.Stores.OwnHost = own.Host;
         lock (_gate)
         {
             if (_ended.IsCancellationRequested) return;
@@ -77,19 +78,19 @@ public sealed partial class PeerPort
     private bool IsLinked(NodeId peer)
     {
         if (_view is null) return false;
-        lock (_gate) return _linked.Contains(peer);
+        lock (_gate) return _linked.Exists(claim => claim.Peer == peer);
     }
 
     /// <summary>Counts a connection as the pair's link, until the result is disposed.</summary>
     /// <exception cref="IOException">The pair has one, and this one must give way.</exception>
-    private Claim? ClaimLink(NodeId peer, bool givesWay)
+    private Claim? ClaimLink(NodeId peer, IConnection connection, bool givesWay)
     {
         if (_view is null) return null;
         lock (_gate)
         {
-            if (givesWay && _linked.Contains(peer)) throw new IOException("the two servers already have a link");
-            _linked.Add(peer);
-            return new(this, peer);
+            if (givesWay && IsLinked(peer)) throw new IOException("the two servers already have a link");
+            _linked.Add(new(this, peer, connection));
+            return _linked[^1];
         }
     }
 
@@ -137,11 +138,11 @@ public sealed partial class PeerPort
         _closed!.TrySetResult();
     }
 
-    private sealed class Claim(PeerPort port, NodeId peer) : IDisposable
+    private sealed record Claim(PeerPort Port, NodeId Peer, IConnection Connection) : IDisposable
     {
         public void Dispose()
         {
-            lock (port._gate) port._linked.Remove(peer);
+            lock (Port._gate) Port._linked.Remove(this);
         }
     }
 }

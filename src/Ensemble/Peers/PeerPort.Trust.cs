@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Net;
 using Microsoft.Extensions.Logging;
+using Reference.Ensemble.Settings;
 using Reference.Hosting;
 using Reference.Hosting.Monitoring;
 using Reference.Hosting.Tls;
@@ -40,6 +41,17 @@ public sealed partial class PeerPort
             : HostOfJoiner(hello.Lineage?.Host ?? "", connection.Remote.Address);
         return secured.PeerIs(host) ? null : $"it claims to be server.{_settings.ConfiguredIdOf(hello.From.Value)}, "
             + $"but its certificate {secured.CertificateSubject} doesn't name the host {host}";
+    }
+
+    /// <summary>Returns whether a line's server is this one or a linked one, and its certificate doesn't name the
+    /// line's host.</summary>
+    internal bool LacksCertificate(ServerLine line)
+    {
+        if (!_settings.Security.DialsWithTls || !_tls!.Settings.ChecksHostName) return false;
+        if (line.Node == _self) return !_tls.Stores.IsFor(line.Host);
+        lock (_gate)
+            return _linked.FindLast(claim => claim.Peer == line.Node)?.Connection is TlsConnection secured
+                && !secured.PeerIs(line.Host);
     }
 
     /// <summary>No line names a joiner yet, so its certificate must name the machine that it connects from.</summary>

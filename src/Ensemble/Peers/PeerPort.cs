@@ -139,7 +139,7 @@ public sealed partial class PeerPort : IDisposable
             {
                 using var connection = await ConnectAsync(host, port).ConfigureAwait(false);
                 using var end = AbortWhenPortCloses(connection);
-                using var claim = ClaimLink(peer, givesWay: true);
+                using var claim = ClaimLink(peer, connection, givesWay: true);
                 var link = await StartHandshakeAsync(peer, connection).ConfigureAwait(false);
                 if (link.Version < Hello.WithBeats) connection.KeepAlive(ProbeSeconds);
                 wasOpened = true;
@@ -231,7 +231,7 @@ public sealed partial class PeerPort : IDisposable
             claim?.Dispose();
         }
 
-        void Admit(NodeId peer) => claim = ClaimLink(peer, givesWay: peer < _self);
+        void Admit(NodeId peer, IConnection secured) => claim = ClaimLink(peer, secured, givesWay: peer < _self);
     }
 
     /// <summary>Makes sure that <c>connection</c> is closed when this server stops listening to other servers.
@@ -240,7 +240,7 @@ public sealed partial class PeerPort : IDisposable
     private AbortRegistration AbortWhenPortCloses(IConnection connection) =>
         new(_ended.Token.Register(connection.Abort));
 
-    private async Task<PeerLink?> AcceptHandshakeAsync(IConnection connection, Action<NodeId> admit)
+    private async Task<PeerLink?> AcceptHandshakeAsync(IConnection connection, Action<NodeId, IConnection> admit)
     {
         using var deadline = new Deadline(_clock, _settings.SyncLimit * _settings.TickTime, connection.Abort);
         var reader = NewReader(connection);
@@ -259,7 +259,7 @@ public sealed partial class PeerPort : IDisposable
         if (hello.From < _self && _members.Contains(hello.From) && _view is null)
             throw new MalformedFrameException($"server {hello.From} tries to connect to server {_self}, but only the "
                 + $"server with the higher id may connect");
-        admit(hello.From);
+        admit(hello.From, connection);
         await SendHelloAsync(connection, hello.From).ConfigureAwait(false);
         return LinkTo(hello, connection, reader);
     }

@@ -18,7 +18,7 @@ internal sealed class TlsStores
     /// <exception cref="UserError">A store can't be used. The message names it.</exception>
     public TlsStores(TlsSettings settings, ILogger log)
     {
-        (_settings, _log) = (settings, log);
+        (_settings, _log, OwnHost) = (settings, log, settings.OwnHost);
         (_takenKeys, _takenTrust) = (_seenKeys, _seenTrust) = (Seen.Of(settings.Keys), Seen.Of(settings.Trust));
         (_trust, _keys) = (OpenTrust(_seenTrust), _seenKeys.Open(KeyStore.Kind, KeyStore.Of));
         if (Try(_keys, _trust, settings.MustTrustItself) is { } failure)
@@ -46,6 +46,11 @@ internal sealed class TlsStores
             }
         }
     }
+
+    /// <summary>Begins as <see cref="TlsSettings.OwnHost"/>, and changes when the server moves.</summary>
+    public string? OwnHost { get; set; }
+
+    public bool IsFor(string host) => Current.Keys is { } keys && IsFor(keys, host);
 
     /// <summary>Tests whether other stores could replace the present ones, while other servers still have
     /// those.</summary>
@@ -153,12 +158,12 @@ internal sealed class TlsStores
             return $"its subject is {Properties.Shown(after)} instead of {Properties.Shown(before)}, which {reason}";
         if (!_settings.AllowsFewerHosts && old.Hosts.Except(next.Hosts).FirstOrDefault() is { } lost)
             return $"its certificate lacks the name {Properties.Shown(lost)}, which needs ssl.allow.san.changes=true";
-        return _settings is { ChecksHostName: true, OwnHost: { } host } && IsFor(old, host) && !IsFor(next, host)
+        return _settings.ChecksHostName && OwnHost is { } host && IsFor(old, host) && !IsFor(next, host)
             ? $"its certificate isn't for the host {host}, so the other servers would refuse it"
             : null;
-
-        bool IsFor(KeyStore keys, string own) => Certificates.IsFor(keys.Certificate, own, _settings.IsOfZooKeeper);
     }
+
+    private bool IsFor(KeyStore keys, string own) => Certificates.IsFor(keys.Certificate, own, _settings.IsOfZooKeeper);
 
     private static TrustStore OpenTrust(Seen seen) => seen.Open(TrustStore.Kind, TrustStore.Of) ?? TrustStore.OfSystem;
 

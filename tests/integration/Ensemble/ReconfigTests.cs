@@ -5,7 +5,9 @@ using Reference.Coordination;
 using Reference.Ensemble.ClientProtocol;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
+using Reference.Integration.Clients;
 using Reference.Integration.Hosting;
+using Reference.Integration.ZooKeeper.Security;
 using static Reference.Integration.Ensemble.ConfiguredServer;
 
 namespace Reference.Integration.Ensemble;
@@ -82,6 +84,41 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
 
         Assert.Equal($"127.0.0.1:{_ports + 5}", $"{Start(1).Address}");
         Assert.Contains("clientPortAddress=127.0.0.1", File.ReadAllLines(CfgOf(1)));
+    }
+
+    [Theory, Trait("Rule", "COORD-CONFIG-4"), InlineData(5, false), InlineData(6, false), InlineData(5, true)]
+    public async Task A_new_line_opens_no_plain_port_in_place_of_TLS(int securePort, bool hasPlainPort)
+    {
+        using var files = new Credentials();
+        var server = Start(1, [], [Line(1).Split(';')[0], .. files.SecurePort, "ssl.clientAuth=none",
+            $"secureClientPort={_ports + securePort}", hasPlainPort ? $"clientPort={_ports + 7}" : ""]);
+        var before = server.Address;
+
+        await using (var client = await server.ConnectAsync(s => hasPlainPort ? s : s with { Tls = files.Tls(null) }))
+            await client.ReconfigAsync([Line(1)], [], []);
+        await Stop(1);
+
+        Assert.Contains(server.Warnings, warning => warning.Contains("ignores the part after the ;"));
+        Assert.Equal((before, hasPlainPort), (Start(1).Address, _servers[1].Settings.Security.HasPlainPort));
+    }
+
+    [InstalledFact(Installed.Linux), Trait("Rule", "COORD-CONFIG-3")]
+    public async Task A_server_moves_only_to_a_host_of_its_certificate_and_can_then_drop_the_old_name()
+    {
+        using var files = new Credentials();
+        string[] keys = [files.Keys("CN=1", "127.0.0.1", "127.0.0.2"), files.Keys("CN=2", "127.0.0.1")];
+        await using var client = await Start(1, [1], Tls(1)).ConnectAsync();
+        await Ready(Start(2, [1, 2], Tls(2)));
+
+        foreach (var line in (string[])[At(1, "127.0.0.3"), At(2, "127.0.0.2")])
+            Assert.Equal(ZooKeeperError.BadArguments, await ErrorOf(client.ReconfigAsync([line], [], [])));
+        await client.ReconfigAsync([At(1, "127.0.0.2")], [], []);
+        File.Copy(files.Keys("CN=1", "127.0.0.2"), keys[0], overwrite: true);
+
+        Assert.Equal(ZooKeeperError.BadArguments, await ErrorOf(client.ReconfigAsync([Line(1)], [], [])));
+
+        string[] Tls(int id) => ["sslQuorum=true", .. files.Stores("ssl.quorum.", keys[id - 1])];
+        string At(int id, string host) => Line(id).Replace("=127.0.0.1", $"={host}");
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-9"), Trait("Rule", "ZAB-RECONF-10")]
@@ -189,14 +226,14 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
 
     private string CfgOf(int id) => _folder.At($"zoo{id}.cfg");
 
-    private ConfiguredServer Start(int id, int[]? listed = null, string more = "")
+    private ConfiguredServer Start(int id, int[]? listed = null, params string[] more)
     {
         if (listed is not null)
             File.WriteAllLines(CfgOf(id),
             [
                 PropertiesSyntax.Line("dataDir", _folder.At($"{id}")), "tickTime=200", "syncLimit=100", "initLimit=100",
                 "maxSessionTimeout=20000", "snapCount=100", "reconfigEnabled=true", "standaloneEnabled=false",
-                "skipACL=yes", .. listed.Select(member => Line(member)), more,
+                "skipACL=yes", .. listed.Select(member => Line(member)), .. more.Select(TestSettings.Escaped),
             ]);
         return _servers[id] = new(EnsembleSettings.From(Properties.ReadFile(CfgOf(id)), id));
     }
