@@ -13,6 +13,8 @@ internal static class Checkout
         Operator.AssertSuccess(await Cli.Wrap(tool).WithArguments(arguments)
             .WithWorkingDirectory(Installed.InRepository(""))
             // A build node that outlives its build would keep the output open.
-            .WithEnvironmentVariables(variables => variables.Set("MSBUILDDISABLENODEREUSE", "1"))
+            .WithEnvironmentVariables(variables => variables.Set("MSBUILDDISABLENODEREUSE", "1")
+                // After a build without analyzers, such as that of the packages, one with them compiles all again.
+                .Set("RunAnalyzers", "false"))
             .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync());
 }

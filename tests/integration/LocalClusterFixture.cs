@@ -81,7 +81,12 @@ public sealed class OwnProcesses : ICollectionFixture<OwnProcesses.NativeServers
 
     public sealed class NativeServers : IAsyncLifetime
     {
-        public Task InitializeAsync() => NativeBuild.UseForServersAsync();
+        public async Task InitializeAsync()
+        {
+            // No test can run until the native compiler ends, and it keeps only one processor busy.
+            if (!NativeBuild.Ended.IsCompleted) await Release.ReleasedBuild.PrepareAllAsync();
+            await NativeBuild.UseForServersAsync();
+        }
 
         public Task DisposeAsync() => Task.CompletedTask;
     }

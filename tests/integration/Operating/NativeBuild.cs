@@ -64,8 +64,12 @@ public sealed class NativeBuild : IDisposable
         return await Cli.Wrap("nice").WithArguments(
             [
                 "-n", "2", "dotnet", "publish", Installed.InRepository("src/Reference"),
-                "--disable-build-servers", "-o", folder, .. options,
+                "--disable-build-servers", "-p:RunAnalyzers=false", "-p:NativeDebugSymbols=false", "-o", folder,
+                .. options,
             ])
+            // Beside other tests, the threads of the compiler's own garbage collector would mostly wait for each other.
+            .WithEnvironmentVariables(variables => variables
+                .Set("DOTNET_gcServer", "0").Set("DOTNET_gcConcurrent", "0").Set("DOTNET_GCgen0size", "10000000"))
             .WithValidation(CommandResultValidation.None).ExecuteBufferedAsync();
     }
 }

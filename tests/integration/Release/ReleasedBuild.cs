@@ -29,6 +29,13 @@ internal sealed record ReleasedBuild(string Commit, string Folder, string Progra
         _ => Last,
     };
 
+    /// <summary>Builds all releases. A failure is left to the tests that need that release.</summary>
+    public static async Task PrepareAllAsync()
+    {
+        foreach (var name in (string[])["last", "second", "first"])
+            await ((Task)Named(name)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
     /// <summary>Prepares a cluster whose processes run this release.</summary>
     public LocalCluster ClusterIn(TemporaryFolder folder, bool trace = false)
     {
@@ -64,7 +71,7 @@ internal sealed record ReleasedBuild(string Commit, string Folder, string Progra
         await System.Formats.Tar.TarFile.ExtractToDirectoryAsync(source.At("source.tar"), source.Path, false);
         foreach (var project in projects)
             await Checkout.Run("dotnet", "build", source.At($"src/{project}"), "-c", "Release",
-                "-o", folder + ".partial", "-p:BuildPage=false", "-p:RunAnalyzers=false", "-p:NuGetAudit=false",
+                "-o", folder + ".partial", "-p:BuildPage=false", "-p:NuGetAudit=false",
                 "-p:DebugType=none", "-p:GenerateDocumentationFile=false");
         Directory.Move(folder + ".partial", folder);
     }
