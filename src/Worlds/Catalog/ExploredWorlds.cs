@@ -104,9 +104,9 @@ public static class ExploredWorlds
                 + "another broker loses power, the ISR shrinks once and expands once",
             PartitionWorlds.Mixed(kafka: 1, epochs: 3, records: 1, crashes: 1)) with { IsLong = true },
         Of("mixed-report",
-            "a partition of 2 replicas under either controller: 3 leader epochs, 1 record, 1 power loss that Kafka's "
+            "a partition of 2 replicas under either controller: 4 leader epochs, 1 record, 1 power loss that Kafka's "
                 + "may overlook, 1 killed broker, the ISR shrinks once and expands once",
-            PartitionWorlds.Overlooking(epochs: 3)) with { IsLong = true },
+            PartitionWorlds.Overlooking(epochs: 4)) with { IsLong = true },
         Of("cluster-2",
             "a partition with real controllers: 2 replicas, 2 controllers, 1 expired session, 1 record",
             ClusterWorlds.Cluster(brokers: 2, minInSync: 1, crashes: 0)),
