@@ -30,9 +30,8 @@ internal sealed record MemberChange(Operation Outcome, MemberConfig? Wanted, str
             lines = LinesAfter(request, present).ConvertAll(line => before.Find(old => $"{old}" == $"{line}") ?? line);
             Check(lines, settings);
             CheckAddresses(lines, before);
-            if (lines.Except(before).FirstOrDefault(lacksCertificate) is { } stray)
-                throw new UserError($"the certificate of {stray.Key} doesn't name the host {stray.Host}, so its next "
-                    + "link would fail: stop that server, or restart it with a certificate that names this host too");
+            foreach (var line in lines.Except(before))
+                CheckTls(line, before.Find(old => old.Id == line.Id), settings.Security, lacksCertificate);
         }
         catch (UserError e)
         {
@@ -106,6 +105,19 @@ internal sealed record MemberChange(Operation Outcome, MemberConfig? Wanted, str
         foreach (var holder in before.IntersectBy(lines.Select(line => line.Id), line => line.Id))
             if (lines.Exists(line => line.Id != holder.Id && line.Endpoints.Intersect(holder.Endpoints).Any()))
                 throw new UserError($"{holder.Key} still holds an address that another would get: move it first");
+    }
+
+    /// <summary>The leader knows only its own ports for clients, and takes them for the ensemble's custom.</summary>
+    private static void CheckTls(
+        ServerLine line, ServerLine? old, EnsembleSecurity own, Func<ServerLine, bool> lacksCertificate)
+    {
+        if (line.Client is var (_, port) && port != old?.Client?.Port
+            && (!own.HasPlainPort || port == own.SecureAddress?.Port))
+            throw new UserError($"the part after the ; would give {line.Key} a port without TLS in place of its "
+                + "secureClientPort: leave it out, and name its ports for clients in its own settings");
+        if (line.Host != old?.Host && lacksCertificate(line))
+            throw new UserError($"the certificate of {line.Key} doesn't name the host {line.Host}: restart it with one "
+                + "that names both hosts. If another machine replaces it, stop it first");
     }
 
     private static UserError TooMany() => new($"an ensemble has at most {MaxMembers} members");

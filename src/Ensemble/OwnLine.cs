@@ -45,23 +45,16 @@ internal sealed class OwnLine(EnsembleSettings settings, ClientPort clients, INe
     {
         await Task.Yield();     // off the event loop, which must wait for neither a disk nor a name
         await earlier.ConfigureAwait(false);
-        if (WouldGiveUpTls(own))
-        {
-            log.LogWarning("ignores the part after the ; in {Line}, which would open a port without TLS. Only "
-                + "secureClientPort in this server's settings moves the port with TLS", own);
-            own = own with { Client = null };
-        }
         if (own.Client is var (host, port) && own.Client != _client && clients.PlainAddress is { } now)
             Try("the port for clients stays where it is until a restart",
                 () => clients.MoveTo(network, new(host is null ? now.Address : Addresses.Resolve(host), port)));
-        if (own.Client is { } given) _client = (given.Host ?? _client?.Host, given.Port);
+        if (own.Client is not null && clients.PlainAddress is null)
+            log.LogWarning("after a restart, {Line} will give this server a port without TLS", own);
+        else if (own.Client is { } given) _client = (given.Host ?? _client?.Host, given.Port);
         Try("put the lines of /zookeeper/config into this server's settings, in case it loses its data",
             () => DynamicFile.Write(
                 settings.File ?? throw new UserError("they come from no file"), members, own, _client));
     }
-
-    private bool WouldGiveUpTls(ServerLine own) => own.Client is var (_, port) && port != _client?.Port
-        && clients.SecureAddress is { } secure && (clients.PlainAddress is null || port == secure.Port);
 
     private void Try(string otherwise, Action action)
     {

@@ -22,8 +22,7 @@ internal static class DynamicFile
     public static void Write(string zooCfg, MemberConfig members, ServerLine own, (string? Host, int Port)? client)
     {
         var name = $"{zooCfg}{Infix}{members.Version.Value:x}";
-        Replace(name, ServerLine.AllOf(members)
-            .Select(line => PropertiesSyntax.Line(line.Key, (line.Id == own.Id ? own : line).Value)));
+        Replace(name, ServerLine.AllOf(members).Select(line => PropertiesSyntax.Line(line.Key, line.Value)));
 
         // Latin-1 keeps the bytes of other lines as they are, unless a byte order mark names another encoding.
         using var reader = new StreamReader(new MemoryStream(File.ReadAllBytes(zooCfg)), Encoding.Latin1);

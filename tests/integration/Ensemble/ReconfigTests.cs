@@ -86,20 +86,17 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
         Assert.Contains("clientPortAddress=127.0.0.1", File.ReadAllLines(CfgOf(1)));
     }
 
-    [Theory, Trait("Rule", "COORD-CONFIG-4"), InlineData(5, false), InlineData(6, false), InlineData(5, true)]
+    [Theory, Trait("Rule", "COORD-CONFIG-3"), InlineData(5, false), InlineData(6, false), InlineData(5, true)]
     public async Task A_new_line_opens_no_plain_port_in_place_of_TLS(int securePort, bool hasPlainPort)
     {
         using var files = new Credentials();
         var server = Start(1, [], [Line(1).Split(';')[0], .. files.SecurePort, "ssl.clientAuth=none",
             $"secureClientPort={_ports + securePort}", hasPlainPort ? $"clientPort={_ports + 7}" : ""]);
-        var before = server.Address;
+        await using var client = await server.ConnectAsync(s => hasPlainPort ? s : s with { Tls = files.Tls(null) });
 
-        await using (var client = await server.ConnectAsync(s => hasPlainPort ? s : s with { Tls = files.Tls(null) }))
-            await client.ReconfigAsync([Line(1)], [], []);
-        await Stop(1);
-
-        Assert.Contains(server.Warnings, warning => warning.Contains("ignores the part after the ;"));
-        Assert.Equal((before, hasPlainPort), (Start(1).Address, _servers[1].Settings.Security.HasPlainPort));
+        Assert.Equal(ZooKeeperError.BadArguments, await ErrorOf(client.ReconfigAsync([Line(1)], [], [])));
+        Assert.Contains(server.Warnings, warning => warning.Contains("in place of its secureClientPort"));
+        Assert.Null(await ErrorOf(client.ReconfigAsync([Line(2, "observer").Split(';')[0]], [], [])));
     }
 
     [InstalledFact(Installed.Linux), Trait("Rule", "COORD-CONFIG-3")]
