@@ -7,22 +7,21 @@ namespace Reference.Systematic.Models;
 [Trait("Tier", "Full")]
 public class ProveTests
 {
-    [SolverFact]
-    public async Task Each_model_is_proved_and_current_and_a_removed_guard_names_its_lemma()
+    public static TheoryData<string> Models =>
+        [.. ProvedModel.In(Path.Combine(RuleIndex.Root(), ProvedModel.InRepository)).Select(model => model.Name)];
+
+    [SolverTheory, MemberData(nameof(Models))]
+    public async Task A_model_is_proved_and_its_compiled_form_is_current(string model)
     {
-        var models = ProvedModel.In(Path.Combine(RuleIndex.Root(), ProvedModel.InRepository)).ConvertAll(m => m.Name);
-
-        // Before a guard is removed, its model is proved.
-        var output = await Prove(0, [.. models.Except(["Admission"])]) + await Prove(0, "--guards", "HeedsReports");
-
+        var output = await Prove(0, model);
         Assert.Contains("The compiled models are current.", output);
-        Assert.All(models, model => Assert.Contains($"{model} is proved", output));
-        Assert.Contains("without HeedsReports (CTRL-REBOOT-1), ControllerKeepsInv fails at Admission.", output);
+        Assert.Contains($"{model} is proved", output);
     }
 
-    [SolverFact]
-    public async Task A_mistyped_guard_gets_the_right_name() =>
-        Assert.Contains("HeedsReports", await Prove(2, "--guards", "HeedReports"));
+    [SolverTheory, InlineData("HeedReports", 2, "HeedsReports")]
+    [InlineData("HeedsReports", 0, "without HeedsReports (CTRL-REBOOT-1), ControllerKeepsInv fails at Admission.")]
+    public async Task A_removed_guard_names_its_lemma_and_a_mistyped_one_its_name(string guard, int code, string why) =>
+        Assert.Contains(why, await Prove(code, "--guards", guard));
 
     private static async Task<string> Prove(int exitCode, params string[] arguments)
     {
@@ -38,8 +37,8 @@ public class ProveTests
         return string.Concat(output);
     }
 
-    private sealed class SolverFactAttribute : FactAttribute
+    private sealed class SolverTheoryAttribute : TheoryAttribute
     {
-        public SolverFactAttribute() => Skip = File.Exists("/usr/bin/z3") ? null : "the package z3 isn't installed";
+        public SolverTheoryAttribute() => Skip = File.Exists("/usr/bin/z3") ? null : "the package z3 isn't installed";
     }
 }
