@@ -10,6 +10,15 @@ permissions:
   contents: read
 
 jobs:
+  nightly-tier:
+    runs-on: ubuntu-latest
+    timeout-minutes: 60
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-dotnet@v4
+        with:
+          dotnet-version: 10.0.x
+      - run: dotnet test Reference.sln -c Release --filter Tier=Nightly
   soak:
     runs-on: ubuntu-latest
     timeout-minutes: 100

@@ -8,7 +8,7 @@ namespace Reference.Systematic.Checking;
 /// <summary>Explores every listed world, and compares the results with the table in docs/states.md.</summary>
 public class ExploredWorldTests
 {
-    private const long Small = 10_000, Medium = 500_000, Beginning = 5_000;
+    private const long Small = 10_000, Medium = 200_000, Large = 1_000_000, Beginning = 5_000;
     private const string Advice = "if the change is meant: dotnet run -c Release --project tests/systematic -- states";
 
     private static readonly Dictionary<string, StateCount> Published = StateCounts.Read();
@@ -25,6 +25,10 @@ public class ExploredWorldTests
     public static TheoryData<string> Between(long above, long atMost) =>
         [.. Published.Values.Where(count => SizeOf(count) > above && SizeOf(count) <= atMost).Select(c => c.World)];
 
+    public static TheoryData<string> LongFixpoints => [.. Published.Values
+        .Where(count => count is { IsFixpoint: true, States: <= Large } && SizeOf(count) > Medium)
+        .Select(count => count.World)];
+
     [Fact]
     public void Every_listed_world_has_a_published_count() =>
         Assert.Equal(StateCounts.Worlds.Select(world => world.Name).Order(), Published.Keys.Order());
@@ -33,8 +37,12 @@ public class ExploredWorldTests
     public void A_small_world_has_its_published_number_of_states(string name) => Assert.True(FixpointOf(name).Fixpoint);
 
     [Theory, MemberData(nameof(Between), Small, Medium), Trait("Tier", "Full")]
-    [InlineData("full-1")]
+    [InlineData("full-1"), InlineData("lost-disk"), InlineData("reconfig")]
     public void A_larger_world_has_its_published_number_of_states(string name) =>
+        A_small_world_has_its_published_number_of_states(name);
+
+    [Theory, MemberData(nameof(LongFixpoints)), Trait("Tier", "Nightly")]
+    public void A_long_search_has_its_published_number_of_states(string name) =>
         A_small_world_has_its_published_number_of_states(name);
 
     /// <summary>The command <c>states</c> explores the rest of these worlds.</summary>

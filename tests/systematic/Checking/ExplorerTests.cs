@@ -51,7 +51,7 @@ public class ExplorerTests
     }
 
     [Fact]
-    [Trait("Tier", "Full")]
+    [Trait("Tier", "Nightly")]
     public void Two_phase_commit_with_nine_managers_has_the_published_number_of_states()
     {
         var found = Explorer.Run(new TwoPhaseCommit(9));

@@ -18,7 +18,7 @@ public class ReductionTests
     [InlineData(1, 0, 0, 1)]
     [InlineData(1, 1, 0, 0)]
     [InlineData(1, 0, 1, 0)]
-    [Trait("Tier", "Full")]
+    [Trait("Tier", "Nightly")]
     public void Explorations_with_and_without_reductions_find_the_same_disks(
         int rounds, int crashes, int breaks, int proposals)
     {
@@ -116,7 +116,7 @@ public class ReductionTests
     [InlineData(2, 1, 1, 0, false)]
     [InlineData(2, 2, 1, 0, true)]
     [InlineData(3, 2, 1, 0, true)]
-    [Trait("Tier", "Full")]
+    [Trait("Tier", "Nightly")]
     public void Explorations_with_and_without_reductions_find_the_same_clusters(
         int brokers, int minInSync, int crashes, int expiries, bool onlyKills)
     {

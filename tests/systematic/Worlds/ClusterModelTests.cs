@@ -8,7 +8,7 @@ namespace Reference.Systematic.Worlds;
 public class ClusterModelTests
 {
     /// <summary>Runs share one model, so that later ones meet what it has learnt beside other replicas.</summary>
-    [Theory, InlineData(true), InlineData(false), Trait("Tier", "Full")]
+    [Theory, InlineData(true), InlineData(false), Trait("Tier", "Nightly")]
     public void Two_halves_have_the_successors_of_the_whole_world(bool onlyKills)
     {
         var setup = ClusterWorlds.Cluster(records: 2, shrinks: 1, expiries: 0, onlyKills: onlyKills)

@@ -6,7 +6,7 @@ namespace Reference.Systematic.Worlds;
 public class SecurityWorldTests
 {
     [Fact, Trait("Rule", "SEC-ACL-INV-1"), Trait("Rule", "SEC-ACL-INV-2"), Trait("Rule", "SEC-ACL-INV-3")]
-    [Trait("Rule", "SEC-ACL-INV-4"), Trait("Rule", "SEC-ACL-LIVE-1"), Trait("Tier", "Full")]
+    [Trait("Rule", "SEC-ACL-INV-4"), Trait("Rule", "SEC-ACL-LIVE-1"), Trait("Tier", "Nightly")]
     public void Two_writers_and_a_fault_break_no_property()
     {
         var result = Checking.ExploredWorldTests.FixpointOf("acls");

@@ -80,7 +80,7 @@ public sealed class TransactionReductionTests
     }
 
     /// <summary>The other bugs of family F need another fault, or a group.</summary>
-    [Theory, Trait("Tier", "Full")]
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData(null, 1, 1, 1), InlineData("F1", 2, 0, 1), InlineData("F2", 1, 1, 1), InlineData("F3", 2, 0, 1)]
     [InlineData("F5", 1, 1, 0), InlineData("F6", 1, 1, 1), InlineData("F8", 2, 1, 1), InlineData("F9", 1, 1, 1)]
     [InlineData("F11", 1, 1, 1), InlineData("F12", 1, 1, 1)]
