@@ -124,6 +124,7 @@ public static class Recovery
                 $"the log from {new Zxid(baseZxid.Value + 1)} to {files[0].Name} is missing");
         List<Entry> entries = [];
         var payloads = new PayloadStore();
+        var synced = LogEnd.Read(disk) ?? default;
         LogFile? last = null;
         for (var at = obsolete; at < files.Count; at++)
         {
@@ -132,21 +133,23 @@ public static class Recovery
             var (records, end) = (content.Records, content.End);
             if (!isLast) RequireWhole(content, files[at + 1].First, baseZxid);
             if (isLast && records.Count > 0 && records[^1].Record is { Kind: LogRecordKind.InstallSnapshot } install
-                && !snapshots.Contains(install.Zxid))
+                && !snapshots.Contains(install.Zxid) && synced.CompareTo((content.Sequence, end)) < 0)
             {
                 // The server crashed between this record and the snapshot's renaming, so the old history stays valid.
+                // The end is saved only after that renaming, and a later snapshot may then have replaced this one.
                 records = [.. records.SkipLast(1)];
                 end = records.Count == 0 ? LogFormat.FileHeader : records[^1].End;
             }
-            if (isLast && LogEnd.Read(disk) is var (sequence, synced)
-                && (sequence, synced).CompareTo((content.Sequence, end)) > 0)
-                throw new MissingDataException($"the log was synced up to byte {synced} of file number {sequence}, but "
-                    + $"ends at byte {end} of file number {content.Sequence}, {name}");
+            if (isLast && synced.CompareTo((content.Sequence, end)) > 0)
+                throw new MissingDataException($"the log was synced up to byte {synced.Offset} of file number "
+                    + $"{synced.Sequence}, but ends at byte {end} of file number {content.Sequence}, {name}");
             if (content.TornBytes > 0)
                 log.LogWarning("{File}: removed {Bytes} bytes of an incomplete write at offset {Offset}, which was "
                     + "never acknowledged",
                     SplitDisk.FullPath(disk, name), content.TornBytes, content.End);
             foreach (var (record, after) in records) Apply(disk, name, entries, record, after, baseZxid, payloads);
+            // A killed process may have left the renaming in the cache, and the end is about to be saved.
+            if (records is [.., ({ Kind: LogRecordKind.InstallSnapshot }, _)]) disk.FlushFolder(StorageNames.Folder);
             if (isLast) last = LogFile.Continue(disk, content, end);
         }
 

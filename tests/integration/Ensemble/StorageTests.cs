@@ -208,6 +208,24 @@ public sealed class StorageTests
         Assert.Equal([5, 6], installed.Recovered.Snapshot!.Value.ToArray());
     }
 
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task An_installed_snapshot_is_missed_unless_one_ahead_of_the_log_has_replaced_it(bool isReplaced)
+    {
+        using var folder = new TemporaryFolder();
+        await using var server = new ServerOnDisk(folder);
+        await server.WriteAsync([.. NewEpoch, new InstallSnapshot(Zxid.Of(1, 7), new(new byte[1])), new EnterEpoch(1)]);
+        using var crashed = folder.Copy();
+        await server.SnapshotAsync(Zxid.Of(1, 9), 1);
+        var later = SnapshotFile.NameOf(Zxid.Of(1, 9));
+        if (isReplaced) File.Copy(folder.At(later), crashed.At(later));
+        File.Delete(crashed.At(SnapshotFile.NameOf(Zxid.Of(1, 7))));
+
+        await using var restarted = new ServerOnDisk(crashed);
+
+        var found = restarted.Recovered.Durable;
+        Assert.Equal((isReplaced, isReplaced ? Zxid.Of(1, 9) : Zxid.Zero), (found.HasVote, found.History.Last));
+    }
+
     [Fact]
     public async Task Old_snapshots_and_the_logs_that_only_they_need_are_deleted()
     {
