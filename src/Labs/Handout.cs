@@ -2,7 +2,7 @@ using System.Security;
 
 namespace Reference.Labs;
 
-/// <summary>What a student gets: the task, which is a section of docs/labs.md, a project and hints.</summary>
+/// <summary>What a student gets: the task, which is a section of a page in docs/learn, a project and hints.</summary>
 internal sealed record Handout(string Name, string About)
 {
     public static readonly ImmutableArray<Handout> All =
@@ -15,11 +15,11 @@ internal sealed record Handout(string Name, string About)
         new("heartbeats", "ZAB: heartbeats and their deadlines"),
     ];
 
-    public string Task => Section("labs.md", Name);
+    public string Task => Section(Read("labs-zab.md") + Read("labs-kafka.md"), Name);
 
     public string HintRange => $"this lab has the hints 1 to {Hints.Length}";
 
-    private string[] Hints => Section("Hints.md", Name).Split("\n\n");
+    private string[] Hints => Section(Read("Hints.md"), Name).Split("\n\n");
 
     public static Handout? Find(string name) => All.FirstOrDefault(handout => handout.Name == name);
 
@@ -37,14 +37,14 @@ internal sealed record Handout(string Name, string About)
         [
             ("Solution.cs", Read($"{title}.cs")),
             ("Program.cs", $"return Reference.Labs.Lab.Run(new My{title}(), args);\n"),
-            ("README.md", $"# Lab: {Name}\n\n{Task}\n\n## The judge\n\n{Section("labs.md", "The judge")}\n"),
+            ("README.md", $"# Lab: {Name}\n\n{Task}\n\n## The judge\n\n{Section(Read("labs.md"), "The judge")}\n"),
             ($"{Name}.csproj", Read("Project.xml").Replace("{version}", version)
                 .Replace("{packages}", SecurityElement.Escape(folder))),
         ];
     }
 
-    private static string Section(string file, string heading) =>
-        Read(file).Split($"\n## {heading}\n")[1].Split("\n## ")[0].Trim();
+    private static string Section(string page, string heading) =>
+        page.Split($"\n## {heading}\n")[1].Split("\n#")[0].Trim();
 
     private static string Read(string file)
     {

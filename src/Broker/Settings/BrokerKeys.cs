@@ -3,7 +3,7 @@ using Reference.Hosting;
 namespace Reference.Broker.Settings;
 
 /// <summary>The table of all keys of <c>server.properties</c>. The warnings at the start, DescribeConfigs and
-/// <c>docs/settings.md</c> all come from it.</summary>
+/// <c>docs/reference/settings.md</c> all come from it.</summary>
 internal static class BrokerKeys
 {
     private const string UseZooKeeperMode = "Brokers keep their metadata in an ensemble. Start one with the command "

@@ -22,7 +22,7 @@ internal static class ZooKeeperKeys
         Obeyed("peerType", null, "This server's role. If its `server.N` line differs, that decides, with a warning."),
         Obeyed("version", "0", "The version of the members that `/zookeeper/config` shows."),
         Obeyed("dynamicConfigFile", null, "A file with the `server.N` lines. A change of members writes a new one."),
-        Obeyed("reconfigEnabled", "false", "Lets servers join, and clients [change the members](members.md)."),
+        Obeyed("reconfigEnabled", "false", "Lets servers join, and clients [change the members](../run/members.md)."),
         Obeyed("quorumListenOnAllIPs", "false", "Opens the port for other servers on all addresses, and not only on "
             + "that of the server's own line."),
         Obeyed("standaloneEnabled", "true", "Whether a single server is `standalone`, or a `leader` that can grow."),

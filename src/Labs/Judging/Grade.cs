@@ -4,7 +4,7 @@ using Reference.Checking;
 
 namespace Reference.Labs.Judging;
 
-/// <summary>The verdicts that docs/labs.md lists.</summary>
+/// <summary>The verdicts that docs/learn/labs.md lists.</summary>
 internal enum Outcome { Passed, Unsafe, Stuck, Unproved, Invalid, Exception, Endless, Impure, Crashed }
 
 /// <summary>A search that has found nothing, with the states that it visited or the random runs that it took.</summary>

@@ -6,7 +6,7 @@ internal static class ExitCodes
     public const int Success = 0, Failure = 1, WrongUsage = 2, Damaged = 3, InvariantBroken = 4, DiskFailed = 5,
         NoLongerFails = 6;
 
-    /// <summary>The table in docs/commands.md.</summary>
+    /// <summary>The table in docs/reference/commands.md.</summary>
     public static readonly ImmutableArray<(int Code, string Commands, string Meaning)> All =
     [
         (Success, "all", "The command has succeeded, or its check has found nothing."),

@@ -6,8 +6,8 @@ using Reference.Integration.Clients;
 
 namespace Reference.Integration.Configuration;
 
-/// <summary>Writes the tables of <c>docs/settings.md</c> from the servers' tables of keys. The text above the marker is
-/// edited in the page itself.</summary>
+/// <summary>Writes the tables of <c>docs/reference/settings.md</c> from the servers' tables of keys. The text above
+/// the marker is edited in the page itself.</summary>
 public sealed class SettingsPage
 {
     private const string Renew = "RENEW_SETTINGS=1 dotnet test tests/integration -c Release --filter SettingsPage";
@@ -19,7 +19,7 @@ public sealed class SettingsPage
     [Fact]
     public void The_page_of_settings_is_current()
     {
-        var path = Installed.InRepository("docs/settings.md");
+        var path = Installed.InRepository("docs/reference/settings.md");
         var stored = File.ReadAllText(path).ReplaceLineEndings("\n");
         _page.Append(stored.Split(Marker)[0]).Append($"{Marker}\n<!-- Renew it with: {Renew} -->\n");
         AddTopics();
@@ -28,7 +28,7 @@ public sealed class SettingsPage
 
         if (Environment.GetEnvironmentVariable("RENEW_SETTINGS") == "1") File.WriteAllText(path, stored = $"{_page}");
 
-        Assert.True(stored == $"{_page}", $"docs/settings.md is stale. Renew it with: {Renew}");
+        Assert.True(stored == $"{_page}", $"docs/reference/settings.md is stale. Renew it with: {Renew}");
     }
 
     private void AddTopics()

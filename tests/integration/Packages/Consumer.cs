@@ -35,10 +35,10 @@ internal sealed class Consumer
             """);
     }
 
-    /// <summary>Returns the C# blocks in a section of a page in <c>docs/</c>.</summary>
+    /// <summary>Returns the C# blocks in a section of a page in <c>docs/libraries</c>.</summary>
     public static string[] Examples(string page, string heading)
     {
-        var section = Regex.Split(File.ReadAllText(Installed.InRepository($"docs/{page}")), "(?m)^#+ ")
+        var section = Regex.Split(File.ReadAllText(Installed.InRepository($"docs/libraries/{page}")), "(?m)^#+ ")
             .Single(text => text.StartsWith($"{heading}\n", StringComparison.Ordinal));
         return [.. Regex.Matches(section, "(?s)```csharp\n(.*?)```").Select(block => block.Groups[1].Value)];
     }

@@ -110,7 +110,7 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
     public async Task The_checker_finds_the_lost_increment_and_the_false_suspicion()
     {
         var timers = Consumer.Examples("timers.md", "Timers");
-        var program = Consumer.Examples("library.md", "Check a protocol").Single();
+        var program = Consumer.Examples("protocols.md", "Find a lost update").Single();
 
         var output = await new Consumer(feed, "Checker", "Reference.Checking")
             .With("Program.cs", program.Replace("new Increments()", timers[1] + "new Increments()") + timers[0]).Run();
@@ -138,7 +138,7 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
     public async Task A_replicated_counter_keeps_its_value_between_runs()
     {
         var counter = new Consumer(feed, "Replicated", "Reference.Ensemble")
-            .With("Program.cs", Consumer.Examples("library.md", "Replicate a state machine").Single());
+            .With("Program.cs", Consumer.Examples("zab.md", "Replicate a state machine").Single());
 
         Assert.Equal("5\n", await counter.Run());
         Assert.Equal("10\n", await counter.Run());
@@ -147,16 +147,16 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
     [Fact]
     public async Task A_core_sends_its_vote() => Assert.StartsWith("→2 ",
         await new Consumer(feed, "Core", "Reference.Zab")
-            .With("Program.cs", Consumer.Examples("library.md", "Step a core").Single()).Run());
+            .With("Program.cs", Consumer.Examples("cores.md", "Step a core").Single()).Run());
 
     [Fact]
     public async Task The_example_for_Coyote_passes() => Assert.Matches("Failed: +0, Passed: +1,",
         await new Consumer(feed, "Races", "Reference.Coyote", Consumer.Xunit)
-            .WithTests("Xunit", Consumer.Examples("coyote.md", "Coyote on .NET 10").Single())
+            .WithTests("Xunit", Consumer.Examples("coyote.md", "Write a test").Single())
             .With("Account.cs", "class Account { public int Balance; "
                 + "public void Deposit(int amount) => Interlocked.Add(ref Balance, amount); }").Test());
 
-    private static string ClusterTests => Consumer.Examples("library.md", "A cluster inside a test").Single();
+    private static string ClusterTests => Consumer.Examples("testing.md", "Write a test").Single();
 
     private async Task AssertClusterTestsPass(string name, string space, (string, string)[] framework, string tests) =>
         Assert.Matches("Failed: +0, Passed: +3,",

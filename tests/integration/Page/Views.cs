@@ -77,11 +77,11 @@ public sealed partial class Views(BrowserFixture browser) : IClassFixture<Browse
             await tab.Page.EmulateMediaAsync(new() { ColorScheme = scheme });
             var name = $"page/play-{tab.Page.ViewportSize!.Width}-{scheme}.png".ToLowerInvariant();
             var now = await tab.Page.ScreenshotAsync(new() { Path = Installed.InRepository($"artifacts/{name}") });
-            if (!LookAlike(File.ReadAllBytes(Installed.InRepository($"docs/{name}")), now)) changed.Add(name);
+            if (!LookAlike(File.ReadAllBytes(Installed.InRepository($"docs/learn/{name}")), now)) changed.Add(name);
         }
         Assert.True(changed is [],
             $"{string.Join(" and ", changed)} changed. "
-                + "If the new screenshots in artifacts/page look right, copy them to docs/page.");
+                + "If the new screenshots in artifacts/page look right, copy them to docs/learn/page.");
     }
 
     [Theory]

@@ -14,7 +14,7 @@ using Xunit.Abstractions;
 
 namespace Reference.Integration.Tls;
 
-/// <summary>Follows the steps of <c>docs/security.md</c>, with the lines that the page shows.</summary>
+/// <summary>Follows the steps of <c>docs/run/securing.md</c>, with the lines that the page shows.</summary>
 [Trait("Tier", "Full")]
 public sealed class SecuringARunningCluster(ITestOutputHelper output) : IDisposable
 {
@@ -34,7 +34,7 @@ public sealed class SecuringARunningCluster(ITestOutputHelper output) : IDisposa
         await cluster.CreateTopicAsync("orders",
             settings: new Dictionary<string, string> { ["min.insync.replicas"] = "2" });
         var secure = string.Join(',', cluster.Brokers.Select(broker => $"127.0.0.1:{_securePorts + broker.Id}"));
-        var page = File.ReadAllText(Installed.InRepository("docs/security.md"));
+        var page = File.ReadAllText(Installed.InRepository("docs/run/securing.md"));
         var steps = Regex.Matches(page,
             @"```properties\n +# (zoo.cfg|server.properties)\n(.*?)```", RegexOptions.Singleline);
         Assert.Equal(6, steps.Count);
@@ -113,5 +113,5 @@ public sealed class SecuringARunningCluster(ITestOutputHelper output) : IDisposa
         ]), server.Id);
     }
 
-    private static Properties FileOf(string[] lines) => TestSettings.Parse("docs/security.md", lines);
+    private static Properties FileOf(string[] lines) => TestSettings.Parse("docs/run/securing.md", lines);
 }

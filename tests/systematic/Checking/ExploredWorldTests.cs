@@ -5,7 +5,7 @@ using Reference.Worlds.Catalog;
 
 namespace Reference.Systematic.Checking;
 
-/// <summary>Explores every listed world, and compares the results with the table in docs/states.md.</summary>
+/// <summary>Explores every listed world, and compares the results with docs/reference/states.md.</summary>
 public class ExploredWorldTests
 {
     private const long Small = 10_000, Medium = 200_000, Large = 1_000_000, Beginning = 5_000;

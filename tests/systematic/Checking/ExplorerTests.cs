@@ -47,7 +47,7 @@ public class ExplorerTests
         Assert.Equal("LOCK-1", Explorer.Run(new Peterson(isPolite: false)).Violation?.Broken.Invariant);
         var root = RuleIndex.Root();
         Assert.Contains(File.ReadAllText(Path.Combine(root, "src/Checking/Examples/Peterson.cs")).Trim(),
-            File.ReadAllText(Path.Combine(root, "docs/protocols.md")), StringComparison.Ordinal);
+            File.ReadAllText(Path.Combine(root, "docs/libraries/models.md")), StringComparison.Ordinal);
     }
 
     [Fact]

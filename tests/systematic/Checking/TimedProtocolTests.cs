@@ -56,7 +56,7 @@ public class TimedProtocolTests
     [Fact]
     public void The_heartbeat_in_the_manual_is_safe_exactly_above_its_bound()
     {
-        var page = File.ReadAllText(Path.Combine(RuleIndex.Root(), "docs/timers.md"));
+        var page = File.ReadAllText(Path.Combine(RuleIndex.Root(), "docs/libraries/timers.md"));
         var source = File.ReadAllText(Path.Combine(RuleIndex.Root(), "tests/systematic/Checking/Heartbeat.cs"));
         Assert.Contains(source[source.IndexOf("/// ", StringComparison.Ordinal)..], page);
 

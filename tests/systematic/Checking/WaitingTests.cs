@@ -14,7 +14,7 @@ public class WaitingTests
     [Fact]
     public void The_manual_shows_this_protocol_and_its_dead_end()
     {
-        var (page, drawing) = (Read("docs/protocols.md"), new StringWriter());
+        var (page, drawing) = (Read("docs/libraries/protocols.md"), new StringWriter());
         new Courier(retries: false) { LosesMessages = true, RepeatsMessages = true }.Explore(drawing);
 
         Assert.Contains(Read("tests/systematic/Checking/Courier.cs").Split("Checking;\n\n")[1], page);

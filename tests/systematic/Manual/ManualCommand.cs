@@ -2,7 +2,7 @@ using System.CommandLine;
 
 namespace Reference.Systematic.Manual;
 
-/// <summary>The command <c>manual</c> writes the parts of <c>docs/</c> that come from the code.</summary>
+/// <summary>The command <c>manual</c> writes the parts of <c>docs/reference</c> that come from the code.</summary>
 internal static class ManualCommand
 {
     public static readonly ImmutableArray<(GeneratedPart Part, Func<string> Content)> Parts =
@@ -15,7 +15,7 @@ internal static class ManualCommand
 
     public static Command Make()
     {
-        var command = new Command("manual", "Write the tables of docs/commands.md and docs/compatibility.md.");
+        var command = new Command("manual", "Write the tables of commands and requests in docs/reference.");
         command.SetAction(_ =>
         {
             foreach (var (part, content) in Parts) part.Write(content());

@@ -12,7 +12,7 @@ public partial class ManualTests
     [Fact]
     public void The_generated_tables_are_current() => Assert.All(ManualCommand.Parts, generated =>
         Assert.True(generated.Part.Read() == generated.Content(),
-            $"docs/{generated.Part.Page} is out of date: dotnet run -c Release --project tests/systematic -- manual"));
+            $"{generated.Part.Page} is out of date: dotnet run -c Release --project tests/systematic -- manual"));
 
     [Fact]
     public void Every_link_leads_to_a_file_and_a_heading()
@@ -20,7 +20,8 @@ public partial class ManualTests
         var root = RuleIndex.Root();
         string[] pages =
         [
-            .. Directory.GetFiles(root, "*.md"), .. Directory.GetFiles(Path.Combine(root, "docs"), "*.md"),
+            .. Directory.GetFiles(root, "*.md"),
+            .. Directory.GetFiles(Path.Combine(root, "docs"), "*.md", SearchOption.AllDirectories),
             .. Directory.GetFiles(Path.Combine(root, "spec"), "*.md", SearchOption.AllDirectories),
         ];
         Assert.Equal([], pages.SelectMany(page => Link().Matches(File.ReadAllText(page))

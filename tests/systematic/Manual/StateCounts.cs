@@ -11,7 +11,7 @@ internal sealed record StateCount(string World, long States, int Depth, bool IsF
         new(world, found.States, found.Depth, found.Fixpoint);
 }
 
-/// <summary>The table in docs/states.md. It is the only copy of the state counts, so the tests read it too.</summary>
+/// <summary>The table in docs/reference/states.md, the only copy of the state counts. The tests read it too.</summary>
 internal static class StateCounts
 {
     private const string Fixpoint = "fixpoint";

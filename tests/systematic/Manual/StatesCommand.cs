@@ -3,7 +3,7 @@ using Reference.Checking.Tools;
 
 namespace Reference.Systematic.Manual;
 
-/// <summary>The command <c>states</c> explores worlds, and writes their state counts to docs/states.md.</summary>
+/// <summary>The command <c>states</c> explores worlds, and writes their counts to docs/reference/states.md.</summary>
 internal static class StatesCommand
 {
     public static Command Make()
@@ -19,7 +19,7 @@ internal static class StatesCommand
             Description = "Stop a world after this number of states.",
             DefaultValueFactory = _ => 50_000_000,
         };
-        var command = new Command("states", "Explore worlds, and write their state counts to docs/states.md. "
+        var command = new Command("states", "Explore worlds, and write their state counts to docs/reference/states.md. "
             + "The exit code is 1 if an invariant is broken.")
         {
             names, max,

@@ -6,7 +6,7 @@ using Reference.Labs;
 
 namespace Reference.Commands;
 
-/// <summary>The command <c>lab</c> hands out the exercises of docs/labs.md.</summary>
+/// <summary>The command <c>lab</c> hands out the exercises of docs/learn/labs.md.</summary>
 internal static class LabCommand
 {
     private const string Package = "Reference.Labs";

@@ -8,7 +8,7 @@ namespace Reference.Commands;
 /// <summary>Warns of ports that other machines can reach without proving who they are.</summary>
 internal static class Exposure
 {
-    private const string Advice = "docs/security.md shows how to secure it";
+    private const string Advice = "docs/run/security.md shows how to secure it";
 
     public static void WarnOfListeners(
         BrokerSettings settings, IReadOnlyDictionary<string, IPEndPoint> ports, ILogger log)

@@ -82,7 +82,7 @@ internal static partial class BrokerImage
     {
         const string KRaft = "KAFKA_ENABLE_KRAFT", Protocol = "KAFKA_ZOOKEEPER_PROTOCOL";
         const string UseKeys = "this server lacks the scripts with which Bitnami's image sets up TLS and logins. "
-            + $"Give Kafka's own keys as {BitnamiPrefix}*, as docs/security.md describes them";
+            + $"Give Kafka's own keys as {BitnamiPrefix}*, as docs/run/security.md describes them";
         if (IsOn(variables.Take(KRaft) ?? ""))
             variables.Refuse(KRaft, $"brokers keep their metadata in an ensemble: set {Prefix}ZOOKEEPER_CONNECT");
         if (variables.Take(Protocol) is not (null or "" or "PLAINTEXT")) variables.Refuse(Protocol, UseKeys);

@@ -46,7 +46,7 @@ internal static class EnsembleImage
         foreach (var name in (string[])["ZOO_ENABLE_AUTH", "ZOO_TLS_CLIENT_ENABLE", "ZOO_TLS_QUORUM_ENABLE"])
             if (IsOn(variables.Take(name) ?? ""))
                 variables.Refuse(name, "this server lacks the scripts with which Bitnami's image sets up TLS and "
-                    + "logins. Give ZooKeeper's own keys in ZOO_CFG_EXTRA, as docs/security.md describes them");
+                    + "logins. Give ZooKeeper's own keys in ZOO_CFG_EXTRA, as docs/run/security.md describes them");
         string[] folders =
         [
             variables.Take("ZOO_CONF_DIR") ?? variables.PathOf("/conf"),
