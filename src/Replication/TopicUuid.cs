@@ -6,8 +6,9 @@ namespace Reference.Replication;
 /// <remarks>The text form is Kafka's: the 16 bytes in URL-safe Base64, without padding.</remarks>
 public readonly partial record struct TopicUuid(long High, long Low) : IFingerprinted
 {
-    /// <summary>Means that the id isn't known, for example because the controller is of a release without
-    /// ids.</summary>
+    /// <summary>
+    /// Means that the topic id is unknown, for example because the controller runs a release without topic ids.
+    /// </summary>
     public static readonly TopicUuid None;
 
     private const long VersionBits = 0xf000, DerivedVersion = 0x8000;
@@ -26,7 +27,7 @@ public readonly partial record struct TopicUuid(long High, long Low) : IFingerpr
         return new((mixed & long.MaxValue & ~VersionBits) | DerivedVersion, czxid | long.MinValue);
     }
 
-    /// <summary>Reads the text form, or returns null if the text is no id.</summary>
+    /// <summary>Parses the Base64 form of a topic id, or returns null if it is malformed.</summary>
     public static TopicUuid? Parse(string text)
     {
         Span<byte> bytes = stackalloc byte[16];

@@ -1,15 +1,22 @@
 namespace Reference.Replication.Access;
 
-/// <summary>What operators and clients can rely on, in terms of the ACLs that the ensemble has had.</summary>
+/// <summary>
+/// The guarantees of ACLs to operators and clients, stated against the history of the ACLs in ZooKeeper.
+/// </summary>
 internal static class AccessProperties
 {
-    /// <summary>Takes the moments at which the ensemble had exactly the ACLs of a broker that serves.</summary>
+    /// <summary>
+    /// The argument lists the points in ZooKeeper's history at which the ACLs equalled the broker's cache.
+    /// </summary>
     [Rule("SEC-ACL-INV-1")]
     public static readonly Invariant<IReadOnlyList<int>> BrokersEnforceRealAcls = new("SEC-ACL-INV-1",
         "a broker that serves enforces exactly the ACLs that the ensemble had at one moment",
         moments => moments.Count > 0);
 
-    /// <summary>The floor is the moment of the broker's start, or of the ACLs that it has enforced since.</summary>
+    /// <summary>
+    /// <c>Moments</c> are the points in ZooKeeper's history at which the ACLs equalled the broker's cache. <c>Floor</c>
+    /// is the point at which the broker started, or of the newest ACLs that it has enforced since.
+    /// </summary>
     [Rule("SEC-ACL-INV-2")]
     public static readonly Invariant<(IReadOnlyList<int> Moments, int Floor)> RevokedRightsStayRevoked = new(
         "SEC-ACL-INV-2", "a broker never enforces ACLs older than those of its start, or than it has enforced before",
@@ -21,7 +28,10 @@ internal static class AccessProperties
         at => at.After.Acls.Except(at.Before.Acls).All(at.Edit.Added.Contains)
             && at.Before.Acls.Except(at.After.Acls).All(acl => at.Edit.Filters.Any(filter => filter.Selects(acl))));
 
-    /// <summary>An edit has held if the ACLs were as it asks at some moment after it began.</summary>
+    /// <summary>
+    /// <c>Changes</c> counts the edit's effective writes. <c>HasHeld</c> is true if the ACLs matched the requested
+    /// result at some time after the request began.
+    /// </summary>
     [Rule("SEC-ACL-INV-4")]
     public static readonly Invariant<(int Changes, bool IsConfirmed, bool HasHeld)> EditsTakeEffectOnce = new(
         "SEC-ACL-INV-4", "an edit changes the ACLs at most once, and is confirmed only if they have been as it asks",
@@ -32,7 +42,7 @@ internal static class AccessProperties
         "nobody fetches as a follower or writes into a transaction who was never given that right",
         at => at.WasGranted || !at.IsAdmitted);
 
-    /// <summary>The broker's ACLs are null while it doesn't serve.</summary>
+    /// <summary><c>OfBroker</c> is null until the broker has loaded the ACLs and accepts requests.</summary>
     [Rule("SEC-ACL-LIVE-1")]
     public static readonly Invariant<(AclTable? OfBroker, AclTable OfEnsemble)> BrokersCatchUp = new("SEC-ACL-LIVE-1",
         "once changes and faults stop, every broker serves with the ensemble's ACLs",

@@ -1,6 +1,6 @@
 namespace Reference.Replication.Access;
 
-// These enums have the numbers of Kafka's protocol, and the names of its znodes.
+// The enums in this file use the numbers of Kafka's wire protocol, and the names in Kafka's ACL znodes.
 
 internal enum ResourceType : sbyte { Topic = 2, Group, Cluster, TransactionalId, DelegationToken, User }
 
@@ -32,7 +32,7 @@ internal readonly partial record struct ResourcePattern(ResourceType Type, Patte
     /// <summary>The only name of the resource <see cref="ResourceType.Cluster"/>.</summary>
     public const string ClusterName = "kafka-cluster";
 
-    /// <summary>As a literal name or as a host, it matches all.</summary>
+    /// <summary>Matches every resource name in a literal pattern, and every host in an ACL entry.</summary>
     public const string Wildcard = "*";
 
     public bool Covers(string name) => Kind == PatternType.Prefixed

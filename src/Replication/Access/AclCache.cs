@@ -3,8 +3,10 @@ using Step =
 
 namespace Reference.Replication.Access;
 
-/// <summary>Keeps a broker's copy of the ACLs. It takes turns between reading the notes about changes, and reading the
-/// znodes that they name, until no new note is left.</summary>
+/// <summary>
+/// Maintains a broker's ACL cache. It alternates between reading the ACL change notifications ("notes") in ZooKeeper
+/// and reading the ACL znodes that they name, until there is no new notification.
+/// </summary>
 internal class AclCache
 {
     public Step Take(CacheState s, CacheInput input) => (input switch
@@ -18,7 +20,10 @@ internal class AclCache
         _ => throw new ArgumentOutOfRangeException(nameof(input), input, "unknown input"),
     }).Then(ReadIfDue).Then(ServeIfReady);
 
-    /// <summary>Kafka's own tools write a znode and its note apart, so a change may have no note.</summary>
+    /// <summary>
+    /// Reloads all ACLs after each reconnect. Kafka's tools write an ACL znode and its change notification separately,
+    /// so a change may have no notification.
+    /// </summary>
     [Rule("SEC-ACL-11")]
     protected virtual Step OnConnected(CacheState s) => new(s with { IsDue = true, IsLoadDue = true }, []);
 
@@ -29,7 +34,10 @@ internal class AclCache
         return s.IsLoadDue ? BeginLoad(reading) : new(reading, [new ReadNotes(s.Seen, Syncs: false)]);
     }
 
-    /// <summary>In a new session, the server may lag behind what this broker has seen before.</summary>
+    /// <summary>
+    /// Starts a full reload with a ZooKeeper <c>sync</c>, because the server of a new session may lag behind what this
+    /// broker has already seen.
+    /// </summary>
     [Rule("SEC-ACL-11")]
     protected virtual Step BeginLoad(CacheState s) =>
         new(s with { Seen = null }, [new ReadNotes(After: null, Syncs: true)]);
@@ -38,13 +46,18 @@ internal class AclCache
         ? s with { InForce = s.Draft, InForceAt = m.Named.IsEmpty ? m.Count : seen }
         : s;
 
-    /// <summary>If nothing that was just read has changed since the notes were last counted, the draft is what the
-    /// ensemble had at that count. A mix of two moments could allow what neither allows.</summary>
+    /// <summary>
+    /// Returns whether the draft is a consistent snapshot: no ACL znode that was just read has changed since the
+    /// notifications were last counted. A mix of old and new ACLs could allow what neither version allows.
+    /// </summary>
     [Rule("SEC-ACL-13")]
     protected virtual bool IsOfOneMoment(CacheState s, NotesRead m) =>
         !HasGap(m) && (s.Fresh is null ? m.Named.IsEmpty : !s.Fresh.Overlaps(m.Named));
 
-    /// <summary>Notes expire, and a missing one could have named any pattern.</summary>
+    /// <summary>
+    /// Returns whether a change notification is missing, for example because it has expired. It could have named any
+    /// resource, so all ACLs must be reloaded.
+    /// </summary>
     [Rule("SEC-ACL-12")]
     protected virtual bool HasGap(NotesRead m) => !m.IsComplete;
 
@@ -64,7 +77,10 @@ internal class AclCache
     private Step ServeIfReady(CacheState s) =>
         !s.IsServing && MayServe(s) ? new(s with { IsServing = true }, [new StartServing()]) : new(s, []);
 
-    /// <summary>With <c>allow.everyone.if.no.acl.found</c>, an empty table opens everything.</summary>
+    /// <summary>
+    /// The broker accepts requests only after it has loaded the ACLs. Otherwise, with
+    /// <c>allow.everyone.if.no.acl.found</c>, the empty cache would allow everything.
+    /// </summary>
     [Rule("SEC-ACL-10")]
     protected virtual bool MayServe(CacheState s) => s.InForceAt is not null;
 }

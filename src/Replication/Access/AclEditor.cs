@@ -2,7 +2,7 @@ using Step = Reference.Kernel.Step<Reference.Replication.Access.EditState, Refer
 
 namespace Reference.Replication.Access;
 
-/// <summary>Writes one change of ACLs to the ensemble, while other brokers write theirs.</summary>
+/// <summary>Writes one change of ACLs to ZooKeeper. Other brokers may be writing their changes concurrently.</summary>
 internal class AclEditor
 {
     public static Step Begin(AclEdit edit) => Read(new(edit, Fence: -1, new([], []), IsInDoubt: false));
@@ -41,19 +41,25 @@ internal class AclEditor
         old.Acls().Where(acl => !IsRemoved(edit, acl)).Concat(edit.Added.Where(acl => acl.Resource == old.Resource))
             .Select(acl => acl.Entry));
 
-    /// <summary>The notes are part of the transaction. Otherwise a crash could hide a revocation from all
-    /// brokers.</summary>
+    /// <summary>
+    /// Writes the ACL znodes and their change notifications in one transaction. Otherwise a crash between the two could
+    /// hide a revocation from all brokers.
+    /// </summary>
     [Rule("SEC-ACL-15")]
     protected virtual Step Write(EditState s, ImmutableArray<AclZnode> changed) =>
         new(s, [new WriteZnodes(FenceOf(s), changed, [.. changed.Select(znode => znode.Acls.Resource)])]);
 
-    /// <summary>A znode's own version isn't enough, because it starts at 0 again when the znode is deleted and
-    /// created.</summary>
+    /// <summary>
+    /// Returns the expected version of the fence, a znode whose version every ACL write raises. An ACL znode's own
+    /// version can't detect all conflicts, because it restarts at 0 when the znode is deleted and recreated.
+    /// </summary>
     [Rule("SEC-ACL-16")]
     protected virtual int FenceOf(EditState s) => s.Fence;
 
-    /// <summary>If the fence has moved after a write that got no response, that write may have moved it. Repeating it
-    /// could then restore what somebody has revoked since.</summary>
+    /// <summary>
+    /// Returns whether an unanswered write may have succeeded, which is possible if the fence's version has changed.
+    /// Retrying that write could restore an ACL that somebody has revoked since.
+    /// </summary>
     [Rule("SEC-ACL-17")]
     protected virtual bool MayHaveTakenEffect(EditState s, int fence) => s.IsInDoubt && fence != s.Fence;
 

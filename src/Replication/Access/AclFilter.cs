@@ -9,7 +9,10 @@ internal sealed partial record AclFilter : IFingerprinted
 
     public string? Name { get; init; }
 
-    /// <summary>Whether to select all patterns that cover <see cref="Name"/>, and not only those with it.</summary>
+    /// <summary>
+    /// If true, selects every pattern that matches <see cref="Name"/>, including prefixes and the wildcard (Kafka's
+    /// pattern type MATCH). Otherwise, the name must be equal.
+    /// </summary>
     public bool IsCovering { get; init; }
 
     public string? Principal { get; init; }

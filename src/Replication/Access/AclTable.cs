@@ -8,7 +8,7 @@ internal readonly partial record struct ResourceAcls(
     ResourcePattern Resource, ImmutableArray<AclEntry> Entries, bool IsDamaged = false)
     : IComparable<ResourceAcls>, IFingerprinted
 {
-    /// <summary>Whether the pattern needs no znode.</summary>
+    /// <summary>Whether the pattern has no ACLs, so that its znode can be deleted.</summary>
     public bool IsEmpty => Entries.IsEmpty && !IsDamaged;
 
     public static ResourceAcls Of(ResourcePattern resource, IEnumerable<AclEntry> entries) =>
@@ -49,9 +49,13 @@ internal sealed partial record AclTable(ImmutableSortedSet<ResourceAcls> Resourc
     public ResourceAcls Of(ResourcePattern resource) =>
         Resources.TryGetValue(new(resource, []), out var found) ? found : new(resource, []);
 
-    /// <summary>Returns the ACLs of all prefixes of a name, longest first, in a few searches.</summary>
-    /// <remarks>Take the last pattern that sorts at or before the name. If it isn't a prefix of the name, then no
-    /// prefix is longer than what the two have in common.</remarks>
+    /// <summary>
+    /// Returns the prefixed ACLs that match a name, longest prefix first, with a few binary searches.
+    /// </summary>
+    /// <remarks>
+    /// Each search finds the last pattern that sorts at or before the name. If that isn't a prefix of the name, no
+    /// matching prefix can be longer than the common prefix of the two.
+    /// </remarks>
     public IEnumerable<ResourceAcls> OfPrefixes(ResourceType type, string name)
     {
         for (var length = name.Length; length > 0;)

@@ -6,10 +6,10 @@ namespace Reference.Replication.Access;
 /// <param name="AllowEveryoneIfNoAclFound">Whether a resource without any ACL is open to all.</param>
 internal sealed record AuthorizerSettings(ImmutableArray<string> SuperUsers, bool AllowEveryoneIfNoAclFound = false);
 
-/// <summary>Who asks for something.</summary>
-/// <param name="Principal">Who the client has proven to be.</param>
+/// <summary>The client whose request is being authorized.</summary>
+/// <param name="Principal">The client's authenticated principal.</param>
 /// <param name="Host">Its IP address as Java writes it, such as <c>0:0:0:0:0:0:0:1</c>.</param>
-/// <param name="ShortHost">The same address as people write it, such as <c>::1</c>.</param>
+/// <param name="ShortHost">The same address in short form, such as <c>::1</c>.</param>
 internal readonly record struct Requester(string Principal, string Host, string ShortHost);
 
 /// <summary>The authorizer's decision, with its cause.</summary>
@@ -32,8 +32,10 @@ internal enum AccessVerdict
 /// <summary>Decides who may do what, as a function of the ACLs.</summary>
 internal class Authorizer(AuthorizerSettings settings)
 {
-    /// <summary>No topic's name has this character, so a prefix with it stands for the names that have no ACLs of their
-    /// own.</summary>
+    /// <summary>
+    /// A character that no topic name contains. Appended to a prefix, it gives a sample name that matches the prefix
+    /// but has no ACLs of its own.
+    /// </summary>
     private const string AnyRest = "\0";
 
     [Rule("SEC-ACL-1")]
@@ -53,20 +55,28 @@ internal class Authorizer(AuthorizerSettings settings)
         return isOpen ? AccessVerdict.Allowed : verdict;
     }
 
-    /// <summary>Returns whether there is any name, in use or not, on which the operation is allowed.</summary>
+    /// <summary>
+    /// Returns whether the client may perform the operation on at least one resource of this type, whether or not that
+    /// resource exists.
+    /// </summary>
     public bool AllowsSome(AclTable acls, Requester who, AclOperation operation, ResourceType type) => acls.Resources
         .Where(r => r.Resource.Type == type && Has(r, who, operation, AclPermission.Allow))
         .Select(r => r.Resource.Kind == PatternType.Prefixed ? r.Resource.Name + AnyRest : r.Resource.Name)
         .Prepend(AnyRest).Any(name => Judge(acls, who, operation, type, name) == AccessVerdict.Allowed);
 
-    /// <summary>A follower reads uncommitted records, and its offset counts as an acknowledgement.</summary>
+    /// <summary>
+    /// A fetch with a replica id needs ClusterAction, because a follower reads uncommitted records, and its fetch
+    /// offset advances the high watermark.
+    /// </summary>
     [Rule("SEC-ACL-7")]
     public virtual AccessVerdict JudgeFetcher(AclTable acls, Requester who, int replicaId) => replicaId < 0
         ? AccessVerdict.Allowed
         : Judge(acls, who, ClusterAction, ResourceType.Cluster, ResourcePattern.ClusterName);
 
-    /// <summary>The flags of the batches decide whether a producer acts for a transaction, and not the id in its
-    /// request, which it can leave out.</summary>
+    /// <summary>
+    /// A produce request with a transactional batch needs Write on its transactional id. The batch's flag decides this,
+    /// because a client could simply omit the id from its request.
+    /// </summary>
     [Rule("SEC-ACL-8")]
     public virtual AccessVerdict JudgeProducer(AclTable acls, Requester who, string? id, bool hasTransactionalBatch) =>
         !hasTransactionalBatch ? AccessVerdict.Allowed
@@ -78,14 +88,17 @@ internal class Authorizer(AuthorizerSettings settings)
         acls.OfPrefixes(type, name).Append(acls.Of(new(type, PatternType.Literal, name)))
             .Append(acls.Of(new(type, PatternType.Literal, ResourcePattern.Wildcard)));
 
-    /// <summary>Who may use a resource may also see it. A denial means only what it says.</summary>
+    /// <summary>
+    /// Returns whether an ACL entry applies to the requested operation. Allowing Read, Write, Delete or Alter implies
+    /// Describe, and AlterConfigs implies DescribeConfigs. A Deny entry implies nothing.
+    /// </summary>
     [Rule("SEC-ACL-3")]
     protected virtual bool Concerns(AclEntry entry, AclOperation asked) =>
         entry.Operation == asked || entry.Operation == All || (entry.Permission == AclPermission.Allow
             && (asked, entry.Operation) is (Describe, Read or Write or Delete or Alter)
                 or (DescribeConfigs, AlterConfigs));
 
-    /// <summary>A damaged znode may have held a denial.</summary>
+    /// <summary>An unreadable ACL znode blocks access, because it may have contained a Deny entry.</summary>
     [Rule("SEC-ACL-4")]
     protected virtual bool Blocks(ResourceAcls applying) => applying.IsDamaged;
 

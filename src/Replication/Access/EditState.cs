@@ -8,37 +8,43 @@ internal sealed partial record AclEdit(
     ImmutableArray<ResourcePattern> Resources, ImmutableArray<Acl> Added, ImmutableArray<AclFilter> Filters)
     : IFingerprinted;
 
-/// <summary>The data of a pattern's znode, and its version. That is null if the znode doesn't exist.</summary>
+/// <summary>The content and the version of a pattern's ACL znode. The version is null if there is no znode.</summary>
 internal readonly partial record struct AclZnode(ResourceAcls Acls, int? Version) : IFingerprinted;
 
-/// <param name="Edit">The edit that is under way.</param>
-/// <param name="Fence">The version of the fence on which the last write depends. Each write raises it.</param>
-/// <param name="Result">What the last write does if it succeeds.</param>
+/// <summary>The state of one ACL change while it is being written to ZooKeeper.</summary>
+/// <param name="Edit">The requested change.</param>
+/// <param name="Fence">The expected version of the fence, a znode whose version every ACL write raises.</param>
+/// <param name="Result">The response to the client if the last write succeeds.</param>
 /// <param name="IsInDoubt">Whether a write got no response, so that it may have taken effect.</param>
 internal sealed partial record EditState(AclEdit Edit, int Fence, EditEnded Result, bool IsInDoubt) : IFingerprinted;
 
 internal abstract record EditInput;
 
-/// <summary>The fence was read before the znodes.</summary>
+/// <summary>The result of <see cref="ReadZnodes"/>. The fence's version was read before the ACL znodes.</summary>
 internal sealed record ZnodesRead(int Fence, ImmutableArray<AclZnode> Znodes) : EditInput;
 
 internal sealed record EditWritten : EditInput;
 
-/// <summary>A version has changed, so nothing was written.</summary>
+/// <summary>The write failed with a version conflict, because another change of ACLs came first.</summary>
 internal sealed record EditOvertaken : EditInput;
 
 internal sealed record EditUnanswered : EditInput;
 
 internal abstract partial record EditEffect : IFingerprinted;
 
-/// <summary>The host syncs, reads the fence and these znodes, and reports <see cref="ZnodesRead"/>.</summary>
+/// <summary>
+/// The host calls <c>sync</c>, reads the version of the fence znode and then these patterns' ACL znodes, and reports
+/// <see cref="ZnodesRead"/>.
+/// </summary>
 internal sealed partial record ReadZnodes(ImmutableArray<ResourcePattern> Resources) : EditEffect;
 
-/// <summary>The host sends one transaction, and reports <see cref="EditWritten"/>, <see cref="EditOvertaken"/> or
-/// <see cref="EditUnanswered"/>.</summary>
-/// <param name="Fence">The version that the fence must have, or −1 for any.</param>
+/// <summary>
+/// The host sends one transaction, and reports <see cref="EditWritten"/>, <see cref="EditOvertaken"/> or
+/// <see cref="EditUnanswered"/>.
+/// </summary>
+/// <param name="Fence">The version that the fence znode must have, or −1 for any.</param>
 /// <param name="Znodes">The new data of znodes, with the versions that they must have. Empty ones are deleted.</param>
-/// <param name="Notes">The patterns for which to create a note.</param>
+/// <param name="Notes">The patterns for which to create a change notification.</param>
 internal sealed partial record WriteZnodes(
     int Fence, ImmutableArray<AclZnode> Znodes, ImmutableArray<ResourcePattern> Notes) : EditEffect;
 

@@ -49,7 +49,7 @@ public sealed partial record ShutdownCall(BrokerId Broker) : Call;
 /// of the topics.</summary>
 public sealed partial record DeferredCall(CreatePartitions Request) : Call;
 
-/// <summary>What an operator's request does with partitions.</summary>
+/// <summary>The kinds of admin request for partitions: reassignment, preferred election and unclean election.</summary>
 public enum PartitionsAction
 {
     Move,

@@ -3,12 +3,19 @@ using Step =
 
 namespace Reference.Replication.Controllers;
 
-/// <summary>The part of the controller that rewrites topics' znodes, to store ids and moves.</summary>
-/// <remarks>One write changes the topic's znode, the states of its moved partitions and the znode
-/// <c>/admin/reassign_partitions</c>. So the next controller never finds half a step.</remarks>
+/// <summary>
+/// The part of the controller that rewrites topic znodes, to store topic ids and reassignments ("moves").
+/// </summary>
+/// <remarks>
+/// One transaction updates the topic's znode, the states of its reassigned partitions and
+/// <c>/admin/reassign_partitions</c>, so the next controller never finds a half-applied step.
+/// </remarks>
 public partial class Controller
 {
-    /// <summary>Elections share the connection to the ensemble, and must not wait behind thousands of topics.</summary>
+    /// <summary>
+    /// Limits the writes in flight. Leader elections use the same ZooKeeper connection, and must not queue behind the
+    /// updates of thousands of topics.
+    /// </summary>
     private const int MaxWritesAhead = 32;
 
     private Step ChangeTopics(ControllerState s)
@@ -56,17 +63,21 @@ public partial class Controller
         return Done(due.All(id => IsAtRest(s, id)) ? settled : s);
     }
 
-    /// <summary>A change of a partition's state can end its move.</summary>
+    /// <summary>
+    /// Schedules a check of each topic with a reassigning partition whose state may have changed, because a new leader
+    /// or ISR can complete the reassignment.
+    /// </summary>
     private static ControllerState RecheckMoves(ControllerState s) => s with
     {
         Unsettled = s.Unsettled.Union(s.ToCheck
             .Where(id => s.Topics[id.Topic].Assignment!.Moves.ContainsKey(id.Partition)).Select(id => id.Topic)),
     };
 
+    /// <summary>Writes a topic's znode and the states of its reassigned partitions in one transaction.</summary>
     /// <param name="s">The controller's state.</param>
     /// <param name="change">The change of the topic's znode.</param>
-    /// <param name="isListed">Whether <c>/admin/reassign_partitions</c> has had a say.</param>
-    /// <param name="ended">The entries of that znode that are done, or that a request replaces.</param>
+    /// <param name="isListed">Whether <c>/admin/reassign_partitions</c> lists a partition of the topic.</param>
+    /// <param name="ended">The entries of that znode that are complete, or superseded by a client's request.</param>
     [Rule("CTRL-ID-1"), Rule("CTRL-MOVE-5")]
     private Step WriteTopic(
         ControllerState s, AssignmentChange change, bool isListed, ImmutableArray<PartitionId> ended)
@@ -103,13 +114,17 @@ public partial class Controller
         return s;
     }
 
-    /// <summary>Tells the brokers that a write has removed from their partitions to delete their logs.</summary>
+    /// <summary>
+    /// Sends StopReplica with deletion to the brokers that a stored reassignment has removed from their partitions.
+    /// </summary>
     private ControllerState Dismiss(ControllerState s, AssignmentChange change) =>
         change.Moved.Where(s.Partitions.ContainsKey).Aggregate(s, (s, id) => Dismissed(s, id).Aggregate(s,
             (s, broker) => Post(s, broker, outbox => outbox.WithStop(DeleteOrder(id, s.Partitions[id])))));
 
-    /// <summary>One of the znodes has changed since the controller read it, usually because a leader has changed an
-    /// ISR. The controller reads them again, and decides anew.</summary>
+    /// <summary>
+    /// The write of a topic's znode and partition states has hit a version conflict, usually because a leader has
+    /// changed an ISR. The controller rereads the znodes, and decides again.
+    /// </summary>
     private Step OnTopicChangeRefused(ControllerState s, ChangeLeaders m, AssignmentChange change, int failedIndex)
     {
         s = s.Topics.ContainsKey(change.Topic)
@@ -148,8 +163,10 @@ public partial class Controller
         };
     }
 
-    /// <summary>Removes the entries that the controller refuses from <c>/admin/reassign_partitions</c>. An entry waits
-    /// for a topic that the controller has listed, but not read yet.</summary>
+    /// <summary>
+    /// Removes invalid reassignments from <c>/admin/reassign_partitions</c>. An entry stays if the controller knows
+    /// that its topic exists, but hasn't read the topic's znode yet.
+    /// </summary>
     [Rule("CTRL-MOVE-7")]
     private Step DropRefusedTargets(ControllerState s)
     {
@@ -167,8 +184,10 @@ public partial class Controller
             .Then([.. refused.Select(r => new ReportRefusedMove(r))]);
     }
 
-    /// <summary>Returns the operation that removes entries from <c>/admin/reassign_partitions</c>, and the znode with
-    /// its last entry. It fails if the znode has changed.</summary>
+    /// <summary>
+    /// Returns the operation that removes entries from <c>/admin/reassign_partitions</c>, or deletes the znode if no
+    /// entry is left. The operation fails if the znode has changed since it was read.
+    /// </summary>
     [Rule("CTRL-MOVE-7")]
     private static MetadataOperation Without(StoredTargets stored, ImmutableArray<PartitionId> ended)
     {

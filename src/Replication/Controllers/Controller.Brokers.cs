@@ -81,8 +81,10 @@ public partial class Controller
             new ConnectBroker(broker));
     }
 
-    /// <summary>A broker that registers, and that a stored state already names as the leader, has led under an earlier
-    /// registration. A write in flight ends that epoch anyway.</summary>
+    /// <summary>
+    /// Requests a new leader epoch if a newly registered broker is still the stored leader, because it may have
+    /// restarted. If a write of the partition's state is in flight, that write raises the epoch anyway.
+    /// </summary>
     [Rule("CTRL-BROKER-4")]
     private static PartitionView EndEpochOf(RegisteredBroker broker, PartitionView view) =>
         view.State?.Leader == broker.Id && !view.IsWriting ? view with { NeedsNewEpoch = true } : view;

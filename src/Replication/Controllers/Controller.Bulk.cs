@@ -3,14 +3,19 @@ using Step =
 
 namespace Reference.Replication.Controllers;
 
-/// <summary>The rules by which the controller orders its work when thousands of partitions need it at once.</summary>
+/// <summary>
+/// The rules by which the controller prioritizes its work when thousands of partitions change at once, for example
+/// after a broker failure.
+/// </summary>
 public partial class Controller
 {
-    /// <summary>The most partitions that the controller checks as they come.</summary>
+    /// <summary>With more pending partitions than this, the controller handles the urgent ones first.</summary>
     protected virtual int Bulk => 1000;
 
-    /// <summary>Of very many partitions, those that need a leader go first, however busy the controller is. The others
-    /// wait until those leaders are stored and announced.</summary>
+    /// <summary>
+    /// Runs the pending leader and ISR checks. Above <see cref="Bulk"/> partitions, those that need a new leader are
+    /// handled at once, and the rest wait until the new leaders are stored and sent to the brokers.
+    /// </summary>
     [Rule("CTRL-LEAD-10")]
     private Step CheckPartitions(ControllerState before, Input input, ControllerState s)
     {
@@ -20,14 +25,18 @@ public partial class Controller
             .Then(s => IsBusy(s) ? Done(s) : ElectLeaders(s, s.ToCheck));
     }
 
-    /// <summary>A leader that has restarted gets no command in its old epoch, so it leaves its partition idle
-    /// too.</summary>
+    /// <summary>
+    /// Returns whether a partition is unavailable until the controller acts. This includes a restarted leader, which
+    /// gets no LeaderAndIsr until it has a new leader epoch.
+    /// </summary>
     private bool NeedsLeader(ControllerState s, PartitionId id, PartitionView view) => view.State is { } state
         && (view.NeedsNewEpoch || !KeepsLeader(s, view, state, state.Isr.Except(view.Suspects))
             || PassedOver(s, id, view).Contains(state.Leader));
 
-    /// <summary>Returns the waiting partitions for which an input can have made an election necessary or possible. To
-    /// look at all of them after each input would take quadratic time.</summary>
+    /// <summary>
+    /// Returns the pending partitions whose election this input may have made necessary or possible. Scanning all
+    /// pending partitions after every input would take quadratic time.
+    /// </summary>
     private static IEnumerable<PartitionId> ConcernedBy(ControllerState before, Input input, ControllerState s) =>
         input switch
         {
@@ -44,7 +53,10 @@ public partial class Controller
             _ => [],
         };
 
-    /// <summary>One broker without a backlog is enough to go on, so that a slow one holds up nobody.</summary>
+    /// <summary>
+    /// Returns whether non-urgent work must wait: partition states are being written or read, or every broker has a
+    /// backlog of requests. A single slow broker thus doesn't block the controller.
+    /// </summary>
     private bool IsBusy(ControllerState s) =>
         s.Writes.Any(w => w is ChangeLeaders { Topic: null })
         || (s.PendingReads > 0 && !s.ToCheck.IsEmpty && !s.Partitions[s.ToCheck.Min].IsLoaded)
@@ -53,8 +65,10 @@ public partial class Controller
     private bool HasBacklog(RegisteredBroker broker, Outbox outbox) =>
         (!outbox.Orders.IsEmpty && MayServe(broker)) || HasBulkOfMetadata(outbox);
 
-    /// <summary>Returns the commands for a broker's next request, or none if its metadata goes first. What a new
-    /// controller merely repeats of very many partitions comes after its own decisions and their metadata.</summary>
+    /// <summary>
+    /// Returns the partitions for a broker's next LeaderAndIsr, or none if UpdateMetadata goes first. With a large
+    /// backlog, a new controller sends its own changes and the metadata before it resends inherited states.
+    /// </summary>
     [Rule("CTRL-SEND-5")]
     private ImmutableArray<PartitionOrder> NextOrders(ControllerState s, Outbox outbox)
     {
@@ -64,15 +78,23 @@ public partial class Controller
         return !own.IsEmpty || (outbox.Metadata.Count > Bulk && MaySendMetadata(s)) ? own : [.. all.Take(most)];
     }
 
-    /// <summary>To repeat the metadata of very many partitions to a dead broker is work, so it waits longer.</summary>
+    /// <summary>
+    /// Returns the retry backoff. It grows with the size of a failed UpdateMetadata, because rebuilding a large request
+    /// for a dead broker is expensive.
+    /// </summary>
     private int RetryMsOf(ControllerRequest? failed) =>
         settings.RetryMs * Math.Max(1, ((failed as UpdateMetadata)?.Partitions.Length ?? 0) / Bulk);
 
-    /// <summary>Returns whether it is too early to go through the partitions of a large request.</summary>
+    /// <summary>
+    /// Returns whether to postpone checking a large election request, because a broker still has a large metadata
+    /// backlog. Scanning all its partitions after every input would be slow.
+    /// </summary>
     private bool AwaitsBulk(ControllerState s, PartitionsCall call) => call.Waiting.Count > Bulk
         && s.Outboxes.Values.Any(outbox => !outbox.IsBackingOff && HasBulkOfMetadata(outbox));
 
-    /// <summary>Rounds of notifications overlap, and one whose deletion is in flight may have had the same ones.
+    /// <summary>
+    /// Returns whether a large batch of ISR change notifications may already have been handled. That is possible while
+    /// the deletion of an earlier batch is in flight.
     /// </summary>
     private bool MayRepeatBulk(ControllerState s, ImmutableArray<MetadataEntry> notes) =>
         s.Writes.Any(w => w is RemoveNotifications { From.Kind: MetadataKind.IsrChanges })

@@ -3,8 +3,10 @@ using Step =
 
 namespace Reference.Replication.Controllers;
 
-/// <summary>The rules by which the controller writes for Kafka's brokers what ours write themselves: new ISRs, and
-/// reservations of producer ids.</summary>
+/// <summary>
+/// The rules for AlterPartition and AllocateProducerIds in a mixed cluster. Apache Kafka brokers ask the controller to
+/// store new ISRs and to reserve producer ids, while our brokers write both to ZooKeeper themselves.
+/// </summary>
 public partial class Controller
 {
     [Rule("CTRL-MIX-1")]
@@ -18,8 +20,10 @@ public partial class Controller
         return Done(s with { Calls = s.Calls.SetItem(m.Call, call) });
     }
 
-    /// <summary>Writes the proposals that nothing speaks against. They stay open, and are judged again by the state
-    /// that the write leaves or runs into.</summary>
+    /// <summary>
+    /// Writes the valid ISR changes of an AlterPartition request. They are answered only after the write has succeeded
+    /// or failed, when they are checked again against the partition's state.
+    /// </summary>
     [Rule("CTRL-MIX-1")]
     private Step StoreIsrs(ControllerState s, IsrsCall call)
     {
@@ -43,7 +47,10 @@ public partial class Controller
         return WriteStates(Done(s with { Calls = s.Calls.SetItem(m.Call, call with { Done = done }) }), changes);
     }
 
-    /// <summary>Returns the answer to a proposal, or null if it has to wait or to be written.</summary>
+    /// <summary>
+    /// Returns the response for one partition of an AlterPartition request, or null if the new ISR must still be
+    /// written, or must wait for another change of the partition.
+    /// </summary>
     private IsrOutcome? OutcomeOf(ControllerState s, BrokerId leader, IsrProposal asked)
     {
         var topic = s.Topics.GetValueOrDefault(asked.Partition.Topic);
@@ -59,7 +66,9 @@ public partial class Controller
         return RefuseIsr(s, view, leader, asked) is not ErrorCode.None and var error ? new(error) : null;
     }
 
-    /// <summary>Returns why a proposal must not replace a partition's state, or <c>None</c> if it may.</summary>
+    /// <summary>
+    /// Validates a leader's proposed ISR. Returns the error for the response, or <c>None</c> to accept it.
+    /// </summary>
     [Rule("CTRL-MIX-2")]
     protected virtual ErrorCode RefuseIsr(ControllerState s, PartitionView view, BrokerId leader, IsrProposal asked)
     {
@@ -89,7 +98,9 @@ public partial class Controller
         return Read(waiting, [MetadataKey.ProducerIds]);
     }
 
-    /// <summary>Each waiting request has one read or one write in flight, so the oldest without a write is next.
+    /// <summary>
+    /// The controller has read <c>/latest_producer_id_block</c>, and reserves the next block for the oldest request
+    /// that has no write in flight. Each waiting request has exactly one read or write in flight.
     /// </summary>
     [Rule("CTRL-MIX-3")]
     protected virtual Step OnReservationRead(ControllerState s, MetadataNode? node)

@@ -3,23 +3,34 @@ using Step =
 
 namespace Reference.Replication.Controllers;
 
-/// <summary>The rules by which the controller allows for what Kafka's brokers don't know or don't say.</summary>
+/// <summary>
+/// The controller's special cases for Apache Kafka brokers in a mixed cluster. Those brokers have no eligible leader
+/// replicas (ELR), and don't report lost data when they register.
+/// </summary>
 public partial class Controller
 {
     internal static bool IsKafka(ControllerState s, BrokerId broker) =>
         s.Brokers.TryGetValue(broker, out var registered) && registered.Registration.IsKafka;
 
-    /// <summary>Kafka's leaders know no ELR, and so wouldn't empty it before they commit.</summary>
+    /// <summary>
+    /// Returns whether a partition with this leader may have eligible leader replicas (ELR). An Apache Kafka leader
+    /// doesn't know the ELR, so it wouldn't clear the list before committing records that the members lack.
+    /// </summary>
     [Rule("CTRL-MIX-4")]
     protected virtual bool KnowsElr(ControllerState s, BrokerId leader) => !IsKafka(s, leader);
 
-    /// <summary>Returns the members of an ELR that would have reported a loss of records.</summary>
+    /// <summary>
+    /// Returns the eligible leader replicas (ELR) that aren't Apache Kafka brokers. Only those would have reported lost
+    /// records, so only those can be trusted to have all committed records.
+    /// </summary>
     [Rule("CTRL-MIX-5")]
     protected virtual BrokerSet Vouching(ControllerState s, BrokerSet elr) =>
         elr.IsEmpty ? elr : BrokerSet.Of(elr.Where(member => !IsKafka(s, member)));
 
-    /// <summary>A broker of Kafka that registers may have lost any record, so it leaves an ELR for good, and an ISR
-    /// that can do without it.</summary>
+    /// <summary>
+    /// An Apache Kafka broker that registers may have lost records without reporting it. So it is removed from the
+    /// eligible leader replicas (ELR), and also from the ISR if another live, trusted member remains.
+    /// </summary>
     [Rule("CTRL-MIX-6")]
     protected virtual PartitionView MarkIfKafka(ControllerState s, PartitionView view, BrokerId broker)
     {
@@ -30,12 +41,18 @@ public partial class Controller
         return isr.Contains(broker) && isr.Except(suspect.Suspects).Any(other => IsLive(s, other)) ? suspect : view;
     }
 
-    /// <summary>Kafka's brokers drop a command to follow a leader that their metadata doesn't list.</summary>
+    /// <summary>
+    /// Returns whether UpdateMetadata must precede LeaderAndIsr. An Apache Kafka broker ignores a command to follow a
+    /// leader that isn't in its metadata cache.
+    /// </summary>
     [Rule("CTRL-MIX-7")]
     protected virtual bool NeedsBrokersFirst(RegisteredBroker to, Outbox outbox) =>
         to.Registration.IsKafka && outbox.BrokersChanged;
 
-    /// <summary>Kafka's controller would give a topic without a stored id another one than its logs have.</summary>
+    /// <summary>
+    /// Returns whether a new topic's partitions must wait until the topic id is in ZooKeeper. Otherwise, after a
+    /// failover, an Apache Kafka controller would assign an id that differs from the one in the brokers' logs.
+    /// </summary>
     [Rule("CTRL-MIX-8")]
     protected virtual bool AwaitsStoredId(ControllerState s, TopicView topic) =>
         topic.Assignment!.Id != topic.Id && !topic.IsDenied && s.Brokers.Values.Any(b => b.Registration.IsKafka);
@@ -43,8 +60,10 @@ public partial class Controller
     private Step WatchDisksOf(ControllerState s, RegisteredBroker broker) =>
         broker.Registration.IsKafka ? ReadWatched(s, MetadataKey.DiskFailures) : Done(s);
 
-    /// <summary>A note doesn't say which replicas a disk has taken with it. So Kafka's brokers get all their commands
-    /// again, and answer with a storage error for those.</summary>
+    /// <summary>
+    /// Handles <c>/log_dir_event_notification</c>. A notification doesn't name the offline replicas, so each Apache
+    /// Kafka broker gets a full LeaderAndIsr, and answers KAFKA_STORAGE_ERROR for those replicas.
+    /// </summary>
     [Rule("CTRL-MIX-9")]
     protected virtual Step OnDiskFailuresListed(ControllerState s, ImmutableArray<string> names)
     {

@@ -158,7 +158,7 @@ public partial class Controller
         return ElectOther(s, id, view, isr, elr, lastKnown);
     }
 
-    /// <summary>Chooses a leader when no member of the ISR is live and stays.</summary>
+    /// <summary>Chooses a leader when every member of the ISR is dead or shutting down.</summary>
     [Rule("CTRL-LEAD-4")]
     private BrokerId ElectOther(ControllerState s, PartitionId id, PartitionView view, BrokerSet isr, BrokerSet elr,
         BrokerSet lastKnown)
@@ -222,13 +222,18 @@ public partial class Controller
             ? text == "true"
             : s.Defaults?.UncleanLeaderElection ?? settings.UncleanLeaderElection;
 
-    /// <summary>New defaults can give a partition a leader, so the controller checks all partitions.</summary>
+    /// <summary>
+    /// A change of the default for <c>unclean.leader.election.enable</c> or <c>min.insync.replicas</c> can make a
+    /// leader electable, so the controller rechecks all partitions.
+    /// </summary>
     [Rule("CTRL-CONFIG-5")]
     protected virtual Step OnDefaultsChanged(ControllerState s, TopicDefaults defaults) =>
         Done(s with { Defaults = defaults, ToCheck = s.ToCheck.Union(s.Partitions.Keys) });
 
-    /// <summary>Returns a topic's own value of a setting as the brokers read it, or null if it has no valid
-    /// one.</summary>
+    /// <summary>
+    /// Returns a topic's override of a setting, parsed as the brokers parse it, or null if the override is missing or
+    /// invalid.
+    /// </summary>
     private static string? SettingOf(ControllerState s, string topic, string name) =>
         s.Topics[topic].Settings.Values.TryGetValue(name, out var text) ? TopicConfigs.FormOf(name).Read(text) : null;
 
@@ -240,7 +245,7 @@ public partial class Controller
             var next = s with { Partitions = s.Partitions.SetItem(change.Partition, written) };
             if (change.State.LeaderEpoch != view.State?.LeaderEpoch) return Done(Announce(next, change.Partition));
 
-            // A leader's new ISR gives nobody another role, but may end a move.
+            // Only the ISR has changed, so no LeaderAndIsr is needed. But the change may complete a reassignment.
             var due = next with { ToCheck = next.ToCheck.Add(change.Partition) };
             return Done(IsBeingDeleted(s, change.Partition.Topic)
                 ? next

@@ -3,11 +3,15 @@ using Step =
 
 namespace Reference.Replication.Controllers;
 
-/// <summary>The rules by which the controller moves a partition to other brokers. It first adds the new replicas, and
-/// removes the old ones when the new ones are in sync.</summary>
+/// <summary>
+/// The rules for partition reassignment (a "move"). The controller first adds the new replicas, and removes the old
+/// replicas once the new ones are in the ISR.
+/// </summary>
 public partial class Controller
 {
-    /// <summary>Returns where a partition's logs must be next, given an operator's latest wish.</summary>
+    /// <summary>
+    /// Returns the next step of a partition's reassignment, given the operator's latest request, if any.
+    /// </summary>
     private Placement NextPlacement(ControllerState s, PartitionId id, PartitionTarget? asked)
     {
         var (view, placed) = (s.Partitions[id], PlacementOf(s, id));
@@ -24,19 +28,25 @@ public partial class Controller
         return mayEnd ? placed.With(move.Target, null) : placed;
     }
 
-    /// <summary>Returns the replicas of a moving partition: the target, then the origin. A replica that only an earlier
-    /// target needed is dropped, unless it may be the one that has all records.</summary>
+    /// <summary>
+    /// Returns a partition's replicas during a reassignment: the target replicas, then the original ones. A replica
+    /// that only a superseded reassignment added is dropped, unless it is a candidate for a clean election.
+    /// </summary>
     [Rule("CTRL-MOVE-2")]
     protected virtual ImmutableArray<BrokerId> ReplicasDuring(PartitionMove move, PartitionView view) =>
         [.. move.Target.Union(view.Replicas.Where(r => move.Origin.Contains(r) || Candidates(view.State).Contains(r)))];
 
-    /// <summary>A move ends when the partition has a leader and the whole target is in sync.</summary>
+    /// <summary>
+    /// A reassignment is complete when the partition has a leader, and all target replicas are in the ISR.
+    /// </summary>
     [Rule("CTRL-MOVE-3")]
     protected virtual bool HasArrived(PartitionState? state, ImmutableArray<BrokerId> target) =>
         state is not null && state.Leader != BrokerId.None && target.All(state.Isr.Contains);
 
-    /// <summary>A cancelled move ends at once, unless the partition now depends on the replicas that would go. It then
-    /// ends when enough of the origin is in sync again.</summary>
+    /// <summary>
+    /// Returns whether a cancelled reassignment can revert to the original replicas now. If an added replica is a
+    /// candidate for leader, the revert waits until enough original replicas are in the ISR.
+    /// </summary>
     [Rule("CTRL-MOVE-4")]
     protected virtual bool MayReturn(
         ControllerState s, PartitionId id, PartitionState? state, ImmutableArray<BrokerId> origin) =>
@@ -44,8 +54,10 @@ public partial class Controller
         || (state!.Leader != BrokerId.None
             && origin.Count(state.Isr.Contains) >= Math.Min(MinInsyncReplicas(s, id.Topic), origin.Length));
 
-    /// <summary>Returns the state that goes into the same write as a partition's new replicas. It has a new leader
-    /// epoch, and counts on no replica that goes.</summary>
+    /// <summary>
+    /// Returns the partition state to write together with a new replica list. It has a new leader epoch, and the
+    /// removed replicas are no longer leader, in the ISR or eligible to lead.
+    /// </summary>
     [Rule("CTRL-MOVE-5")]
     protected virtual PartitionState StateOn(ControllerState s, PartitionId id, ImmutableArray<BrokerId> replicas)
     {
@@ -59,15 +71,20 @@ public partial class Controller
         })!;
     }
 
-    /// <summary>Returns the former replicas that must still delete their log. The topic's znode lists them, so that a
-    /// broker hears of it even if it returns under another controller.</summary>
+    /// <summary>
+    /// Returns the brokers that a reassignment has removed, and that must still delete their log. The topic's znode
+    /// lists them, so that a broker that is down gets its StopReplica even after a controller failover.
+    /// </summary>
     [Rule("CTRL-MOVE-6")]
     protected virtual BrokerSet Dismissed(ControllerState s, PartitionId id) =>
         s.Topics[id.Topic].Assignment?.LeftoversOf(id.Partition) is { IsEmpty: false } leftovers
             ? leftovers.Except(s.Partitions[id].Emptied).Except([.. s.Partitions[id].Replicas])
             : BrokerSet.Empty;
 
-    /// <summary>A topic can neither grow nor be deleted while this is true.</summary>
+    /// <summary>
+    /// Returns whether a reassignment or a write of the topic's znode is in progress. Until that ends, the topic can't
+    /// get more partitions or be deleted.
+    /// </summary>
     [Rule("CTRL-MOVE-8")]
     private static bool IsMoving(TopicView topic) =>
         topic.IsChanging || !topic.Wishes.IsEmpty || !topic.Assignment!.Moves.IsEmpty;
@@ -86,7 +103,9 @@ public partial class Controller
     private static bool IsAssigned(ControllerState s, PartitionId id) =>
         s.Partitions.ContainsKey(id) && id.Partition < s.Topics[id.Topic].Assignment!.Partitions.Length;
 
-    /// <summary>Returns whether the stored state of a partition reflects all that the controller knows.</summary>
+    /// <summary>
+    /// Returns whether a partition's state is loaded, and neither a write nor a leader check is pending.
+    /// </summary>
     private static bool IsAtRest(ControllerState s, PartitionId id) =>
         s.Partitions[id] is { IsLoaded: true, IsWriting: false } && !s.ToCheck.Contains(id);
 }

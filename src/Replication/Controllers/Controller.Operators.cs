@@ -3,12 +3,13 @@ using Step =
 
 namespace Reference.Replication.Controllers;
 
-/// <summary>The rules by which the controller accepts and answers an operator's requests to move partitions and to
-/// elect leaders.</summary>
+/// <summary>The rules for the admin requests AlterPartitionReassignments and ElectLeaders.</summary>
 public partial class Controller
 {
-    /// <summary>Accepts or refuses each partition of a request by itself. The response waits until the accepted moves
-    /// are stored, so that the next controller continues them.</summary>
+    /// <summary>
+    /// Validates each partition of an AlterPartitionReassignments request separately. The response waits until the
+    /// accepted reassignments are in ZooKeeper, so that they survive a controller failover.
+    /// </summary>
     [Rule("CTRL-MOVE-1")]
     protected virtual Step OnMovePartitions(ControllerState s, MovePartitions m)
     {
@@ -30,7 +31,7 @@ public partial class Controller
         return Await(s, m.Call, call, m.TimeoutMs);
     }
 
-    /// <summary>Returns why a partition can't move to a target, or null if it can.</summary>
+    /// <summary>Returns why a requested reassignment is invalid, or null if it is valid.</summary>
     [Rule("CTRL-MOVE-1")]
     private PartitionOutcome? RefuseMove(ControllerState s, PartitionTarget target)
     {
@@ -61,8 +62,10 @@ public partial class Controller
         return null;
     }
 
-    /// <summary>Marks the partitions that need the election. The controller reads their states first, because a leader
-    /// may have just added the preferred replica to the ISR.</summary>
+    /// <summary>
+    /// Handles ElectLeaders by marking the partitions that need an election. The controller rereads their states first,
+    /// because a leader may have just added the preferred replica to the ISR.
+    /// </summary>
     [Rule("CTRL-LEAD-9")]
     protected virtual Step OnHoldElections(ControllerState s, HoldElections m)
     {
@@ -102,7 +105,9 @@ public partial class Controller
         view.State is { Leader: var leader } && IsLive(s, leader)
         && (action == PartitionsAction.ElectUnclean || view.Replicas.IndexOf(leader) == 0);
 
-    /// <summary>Returns the result of an election, or null until it is stored.</summary>
+    /// <summary>
+    /// Returns the result of ElectLeaders for one partition, or null while its election is still pending.
+    /// </summary>
     [Rule("CTRL-LEAD-9")]
     private PartitionOutcome? OutcomeOfElection(ControllerState s, PartitionId id, PartitionsAction action)
     {
@@ -127,7 +132,10 @@ public partial class Controller
             : Done(s with { Calls = s.Calls.SetItem(id, call) });
     }
 
-    /// <summary>A request without a positive timeout waits until it is done.</summary>
+    /// <summary>
+    /// Keeps an admin request pending until all its partitions are done, or until it times out. A timeout of 0 or less
+    /// means no timeout.
+    /// </summary>
     private static Step Await(ControllerState s, CallId id, PartitionsCall call, int timeoutMs)
     {
         var waiting = s with { Calls = s.Calls.SetItem(id, call) };

@@ -3,11 +3,16 @@ using Step =
 
 namespace Reference.Replication.Controllers;
 
-/// <summary>The rules for brokers that reach the ensemble, but not each other. A failed probe doesn't say which side is
-/// at fault, so a broker blames another only while a third answers, and otherwise suspects itself.</summary>
+/// <summary>
+/// The rules for partial network partitions, in which brokers reach ZooKeeper but not each other. The controller probes
+/// every broker. A failed probe doesn't show which side is cut off, so the controller blames a broker only if another
+/// broker still answers, and otherwise suspects itself.
+/// </summary>
 public partial class Controller
 {
-    /// <summary>For how many rounds of probes a trouble must last before the controller acts.</summary>
+    /// <summary>
+    /// The number of consecutive probe rounds for which a fault must last before the controller acts.
+    /// </summary>
     internal const int PatientRounds = 3;
 
     private const int HeadStartMs = 500;
@@ -35,8 +40,11 @@ public partial class Controller
             (step, dead) => step.Then(s => OnConnectionRefused(s, new(dead, s.Brokers[dead].Epoch))));
     }
 
-    /// <summary>A refusal counts once another broker has answered after it. The probe is repeated, so a controller that
-    /// all others refuse gives way at the second refusal.</summary>
+    /// <summary>
+    /// A broker has refused a probe's connection. The controller treats it as dead only after another broker has
+    /// answered. If all brokers refuse, and one refuses again, the controller resigns, because it may be cut off
+    /// itself.
+    /// </summary>
     private Step OnProbeRefused(ControllerState s, ProbeRefused m)
     {
         if (m.BrokerEpoch == BrokerEpoch.Unknown)
@@ -54,17 +62,25 @@ public partial class Controller
             : Ignore(s, "no other broker has answered yet");
     }
 
-    /// <summary>Returns whether a standby broker takes a refusal for the controller's death. It must have reached that
-    /// controller, and not have evicted it since.</summary>
+    /// <summary>
+    /// Returns whether a standby broker may depose a controller that refuses its connection. It must have reached that
+    /// controller since it last deleted <c>/controller</c>, or a cut-off broker could depose every controller.
+    /// </summary>
     [Rule("CTRL-REACH-1")]
     protected virtual bool MayEvict(ControllerState s, BrokerId controller) => s.Reach.Controller.Contains(controller);
 
-    /// <summary>Returns whether the controller doubts a refusing broker only after another has answered.</summary>
+    /// <summary>
+    /// Returns whether the controller needs an answer from a third broker before it treats a broker that refuses
+    /// connections as dead.
+    /// </summary>
     [Rule("CTRL-REACH-2")]
     protected virtual bool NeedsWitness(ControllerState s, BrokerId refusing) =>
         Others(s).Contains(refusing) && Others(s).Count > 1 && !HasNoRival(s);
 
-    /// <summary>If the controller has given way and nobody else has stood for election, nobody else is alive.</summary>
+    /// <summary>
+    /// Returns whether this broker resigned as controller and then won the very next election. No other broker used its
+    /// head start, so the others are presumably dead.
+    /// </summary>
     private static bool HasNoRival(ControllerState s) =>
         s.Reach.YieldedEpoch > 0 && s.Epoch == s.Reach.YieldedEpoch + 1;
 
@@ -79,14 +95,19 @@ public partial class Controller
         return Done(s with { Reach = lonely }, next);
     }
 
-    /// <summary>Returns whether the controller, with the brokers that it has heard in this round, is at least half of
-    /// the cluster, or all that is left of it.</summary>
+    /// <summary>
+    /// Returns whether the controller and the brokers that have answered in this probe round make up at least half of
+    /// the cluster, or all other brokers appear to be dead.
+    /// </summary>
     [Rule("CTRL-REACH-3")]
     protected virtual bool ReachesEnough(ControllerState s) =>
         2 * (Others(s).Count(s.Reach.Heard.Contains) + 1) >= Others(s).Count + 1
         || (HasNoRival(s) && Others(s).IsSubsetOf(s.Doubted));
 
-    /// <summary>The controller deletes <c>/controller</c>, and gives the other brokers a head start.</summary>
+    /// <summary>
+    /// The controller resigns, because it may be cut off. It deletes <c>/controller</c>, and delays its own candidacy
+    /// so that another broker can win.
+    /// </summary>
     [Rule("CTRL-REACH-3")]
     private Step GiveWay(ControllerState s)
     {
@@ -102,8 +123,10 @@ public partial class Controller
         return s.Phase == ControllerPhase.Electing ? WatchController(standing) : Done(standing);
     }
 
-    /// <summary>Counts a round against each silent broker and each stuck partition, and checks the partitions for which
-    /// that was the last one.</summary>
+    /// <summary>
+    /// Ends a probe round. Counts it for each broker that hasn't answered, and for each partition whose followers can't
+    /// reach the leader. At <see cref="PatientRounds"/>, the affected partitions get a leader check.
+    /// </summary>
     private Step CountRound(ControllerState s)
     {
         var unheard = s.Reach.Heard.IsEmpty ? BrokerSet.Empty : Others(s).Except(s.Reach.Heard);
@@ -122,8 +145,10 @@ public partial class Controller
         return silent.IsEmpty && due.IsEmpty ? Done(counted) : Done(counted, new ReportUnreached(silent, due.Length));
     }
 
-    /// <summary>Returns whether a partition can't commit, and enough of its followers say that they don't reach the
-    /// leader. Followers that are only catching up say nothing.</summary>
+    /// <summary>
+    /// Returns whether a partition's ISR is below <c>min.insync.replicas</c>, while enough followers to replace it
+    /// report that they can't reach the leader. A follower that merely lags reports nothing.
+    /// </summary>
     [Rule("CTRL-REACH-5")]
     protected virtual bool IsStuck(ControllerState s, PartitionId id, PartitionView view)
     {
@@ -133,8 +158,11 @@ public partial class Controller
         return state.Isr.Count < MinInsyncReplicas(s, id.Topic) && CanCommit(s, id, view, BrokerSet.Of(ready));
     }
 
-    /// <summary>Returns the brokers that the next decision about a partition treats as dead: those that are silent, and
-    /// a leader that is stuck. There are none unless the other replicas can commit without them.</summary>
+    /// <summary>
+    /// Returns the brokers to treat as dead in a partition's next election: those that don't answer probes, and a
+    /// leader that its followers can't reach. The set is empty unless the partition needs a new leader, and the other
+    /// replicas can commit without these brokers.
+    /// </summary>
     [Rule("CTRL-REACH-4")]
     protected virtual BrokerSet PassedOver(ControllerState s, PartitionId id, PartitionView view)
     {
@@ -147,8 +175,10 @@ public partial class Controller
             : BrokerSet.Empty;
     }
 
-    /// <summary>Returns whether some replicas are enough for <c>min.insync.replicas</c>, and one of them has all
-    /// committed records.</summary>
+    /// <summary>
+    /// Returns whether the given replicas could run the partition alone: at least <c>min.insync.replicas</c> of them
+    /// are live, and one of those has all committed records.
+    /// </summary>
     private bool CanCommit(ControllerState s, PartitionId id, PartitionView view, BrokerSet replicas)
     {
         var staying = BrokerSet.Of(replicas.Where(replica => IsLive(s, replica))).Except(s.ShuttingDown);
@@ -165,7 +195,9 @@ public partial class Controller
     private static BrokerSet Silent(ControllerState s) =>
         BrokerSet.Of(s.Reach.Missed.Where(missed => missed.Value >= PatientRounds).Select(missed => missed.Key));
 
-    /// <summary>Returns the brokers that ought to answer.</summary>
+    /// <summary>
+    /// Returns the brokers that should answer probes: all other registered brokers that aren't shutting down.
+    /// </summary>
     private BrokerSet Others(ControllerState s) =>
         BrokerSet.Of(s.Brokers.Keys).Remove(settings.Me).Except(s.ShuttingDown);
 

@@ -78,7 +78,7 @@ public partial class Controller
             if (deleting || view.State is null) continue;
             (view.Replicas.Contains(broker.Id) && !LeadsInEndingEpoch(broker, view) ? mine : others).Add(id);
         }
-        // The result is the same either way, but a broker of a small cluster has most partitions.
+        // Both branches give the same result. Removing is faster if the broker hosts most partitions.
         return outbox with
         {
             Orders = mine.Count > others.Count
@@ -112,7 +112,7 @@ public partial class Controller
         var order = OrderOf(s, id, view, isNew: state.Version == 0);
         foreach (var replica in view.Replicas)
         {
-            // A broker that is about to stop needs no replicas outside the ISR.
+            // A broker in controlled shutdown gets StopReplica for a partition whose ISR it has left.
             var stops = s.ShuttingDown.Contains(replica) && !state.Isr.Contains(replica);
             s = Post(s, replica,
                 outbox => stops ? outbox.WithStop(new(id, state.LeaderEpoch, Delete: false)) : outbox.WithOrder(order));

@@ -101,9 +101,10 @@ public partial class Controller
         _ => Done(s),
     };
 
-    /// <summary>The ensemble denies a request. If a client asked for it, the client gets the reason. If the controller
-    /// can't work without it, the controller makes way for another broker, and stands for election again
-    /// later.</summary>
+    /// <summary>
+    /// ZooKeeper has denied a request, for example because of an ACL. If the write was for a client, the client gets
+    /// the error. If the controller can't work without the request, it resigns and runs for election again later.
+    /// </summary>
     [Rule("CTRL-STORE-2")]
     protected virtual Step OnDenied(ControllerState s, Denied m)
     {
@@ -134,8 +135,10 @@ public partial class Controller
         return resigned.Then(new StartOver());
     }
 
-    /// <summary>Reads only as many notifications as one write can delete. Their deletion triggers the watch, and so the
-    /// next round. The newest come first, so that old ones that can't be deleted hold up nothing.</summary>
+    /// <summary>
+    /// Reads only as many ISR change notifications as one write can delete. The deletion fires the watch, which starts
+    /// the next batch. The newest come first, so that old ones that can't be deleted don't block the rest.
+    /// </summary>
     [Rule("CTRL-STORE-3")]
     private static Step OnIsrChangesListed(ControllerState s, ImmutableArray<string> names) =>
         Read(s, names.Order(StringComparer.Ordinal).TakeLast(NotificationsPerRound).Select(MetadataKey.IsrChange));
@@ -156,14 +159,18 @@ public partial class Controller
             .Then(s => Commit(s, new RemoveNotifications(MetadataKey.IsrChanges), removals));
     }
 
-    /// <summary>The controller has read the znodes by which an operator asks for elections and moves.</summary>
+    /// <summary>
+    /// Handles the contents of <c>/admin/preferred_replica_election</c> and <c>/admin/reassign_partitions</c>.
+    /// </summary>
     private Step OnRequestsRead(ControllerState s, ImmutableArray<MetadataEntry> entries) =>
         entries.Aggregate(Done(s), (step, entry) => step.Then(s => entry.Key == MetadataKey.Reassignments
             ? Done(AfterTargetsRead(s, entry.Node))
             : OnPreferredElectionRead(s, entry.Node)));
 
-    /// <remarks>A controller that is still loading may not know the partitions yet, and would remove the request
-    /// without an election. It reads the znode again when it becomes active.</remarks>
+    /// <summary>
+    /// Starts the elections that <c>/admin/preferred_replica_election</c> requests, and deletes the znode. A controller
+    /// that is still loading may not know the partitions yet, so it rereads the znode once it is active.
+    /// </summary>
     private Step OnPreferredElectionRead(ControllerState s, MetadataNode? request)
     {
         if (s.Phase != ControllerPhase.Active || request is null) return Done(s);

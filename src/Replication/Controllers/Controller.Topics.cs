@@ -71,8 +71,10 @@ public partial class Controller
         return Done(topic.Deleting ? StartDeletion(read, name) : read);
     }
 
-    /// <summary>Returns the id in a topic's znode. If there is none yet, the id follows from the znode's creation, so
-    /// it is the same for every controller and can be used before it is stored.</summary>
+    /// <summary>
+    /// Returns the topic id from a topic's znode. If none is stored yet, the id is derived from the topic's name and
+    /// the znode's czxid and ctime, so that each of our controllers computes the same id.
+    /// </summary>
     [Rule("CTRL-ID-1")]
     protected virtual TopicUuid IdOf(string name, MetadataNode node) =>
         ((TopicAssignment)node.Value).Id is var stored && stored != TopicUuid.None
@@ -120,7 +122,10 @@ public partial class Controller
         return step.Then(s => Await(s, m.Call, call, m.TimeoutMs));
     }
 
-    /// <summary>Refuses a topic whose folders the file system couldn't tell from those of another topic.</summary>
+    /// <summary>
+    /// On a case-insensitive file system, refuses a topic whose name differs from another topic's only in case. The two
+    /// would share their partition directories.
+    /// </summary>
     [Rule("CTRL-TOPIC-9")]
     private TopicResult? RefuseOtherCase(ControllerState s, string name) =>
         settings.FoldersIgnoreCase
@@ -145,8 +150,10 @@ public partial class Controller
     private static RackPlacement RacksOf(ControllerState s) =>
         new(s.Brokers.Values.Select(b => (b.Id, b.Registration.Rack)));
 
-    /// <summary>Returns the number of replicas on each broker, including the replicas of topics whose creation is in
-    /// progress. Nothing is counted while no request can reach the limit.</summary>
+    /// <summary>
+    /// Returns the number of replicas on each broker, including the replicas of topics whose creation is in progress.
+    /// The count is skipped if no request could reach <c>max.replicas.per.broker</c>.
+    /// </summary>
     private ImmutableSortedDictionary<BrokerId, int> LoadOf(ControllerState s)
     {
         var coming = s.Writes.OfType<CreateTopic>().SelectMany(w => w.Assignment.Partitions).ToImmutableArray();
@@ -220,8 +227,10 @@ public partial class Controller
         return step.Then(s => Await(s, m.Call, call, m.TimeoutMs));
     }
 
-    /// <summary>The client knows nothing of the controller's own write to a topic's znode, so that write must not make
-    /// its request fail.</summary>
+    /// <summary>
+    /// Returns whether CreatePartitions must wait for the controller's own write to a topic's znode. Otherwise the
+    /// request would fail with a version conflict that no client has caused.
+    /// </summary>
     private static bool MustWait(ControllerState s, CreatePartitions m) =>
         m.Topics.Any(t => s.Topics.GetValueOrDefault(t.Name) is { IsChanging: true });
 
@@ -246,7 +255,7 @@ public partial class Controller
                     new(name, ErrorCode.TopicDeletionDisabled, "delete.topic.enable is false on the controller."));
             else if (m.Ids.TryGetValue(name, out var id) && s.Topics.GetValueOrDefault(name)?.Id != id)
                 call = call.WithResult(new(name, ErrorCode.UnknownTopicId, $"No topic has the id {id}."));
-            // A second marker could arrive after the topic is gone, and delete its successor.
+            // Create no second deletion znode. It could arrive late, and delete a new topic with the same name.
             else if (m.Ids.ContainsKey(name) && s.Topics[name].Deleting) call = call.Await(name, 0);
             else if (!s.Topics.ContainsKey(name)) call = call.WithResult(new(name, ErrorCode.UnknownTopicOrPartition));
             else
@@ -327,7 +336,7 @@ public partial class Controller
     [Rule("CTRL-TOPIC-5")]
     protected virtual bool IsTopicReady(ControllerState s, string topic, int partitions)
     {
-        // This runs in each step, so it begins with the partition that is the last to get ready.
+        // This runs after every input, so start at the last partition, which is the likeliest not to be ready.
         var existing = s.Topics.GetValueOrDefault(topic)?.Assignment?.Partitions.Length ?? 0;
         for (var p = existing - 1; p >= 0; p--)
         {
@@ -348,7 +357,7 @@ public partial class Controller
         if (isMoving) return Done(s);
         var led = s.Partitions.Where(p => p.Value.State?.Leader == broker && !s.Topics[p.Key.Topic].Deleting);
 
-        // Kafka's broker would keep asking for a partition that has no other replica.
+        // Omit partitions with a single replica, or an Apache Kafka broker would keep retrying its shutdown.
         if (IsKafka(s, broker)) led = led.Where(p => p.Value.Replicas.Length > 1);
         return Done(s with { Calls = s.Calls.Remove(id) },
             new AnswerShutdown(id, ErrorCode.None, [.. led.Select(p => p.Key)]));

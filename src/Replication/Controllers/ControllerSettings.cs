@@ -57,7 +57,9 @@ public sealed record ControllerSettings(BrokerId Me)
     /// <summary>Whether this broker's file system ignores the case of folder names.</summary>
     public bool FoldersIgnoreCase { get; init; }
 
-    /// <summary>The length of a round in which the controller probes each broker, in milliseconds. With 0, it notices
-    /// only brokers that refuse connections.</summary>
+    /// <summary>
+    /// The length of a round of health probes from the controller to all brokers, in milliseconds. The value 0 disables
+    /// the rounds, so that the controller detects only refused connections.
+    /// </summary>
     public int ProbeRoundMs { get; init; }
 }

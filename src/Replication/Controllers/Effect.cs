@@ -124,9 +124,11 @@ public sealed partial record Resign(string Why) : Effect
     public override string ToString() => $"no longer the controller: {Why}";
 }
 
-/// <summary>The state machine has given up after a <see cref="Denied"/>. The host returns no more results of earlier
-/// requests. After a pause it reports <see cref="Connected"/> again, unless the connection has changed by
-/// then.</summary>
+/// <summary>
+/// The controller or the registrar has given up because ZooKeeper denied a request (<see cref="Denied"/>). The host
+/// drops the results of earlier requests, and reports <see cref="Connected"/> again after a pause, unless the
+/// connection has changed by then.
+/// </summary>
 public sealed partial record StartOver : Effect
 {
     /// <inheritdoc/>
@@ -173,7 +175,7 @@ public sealed partial record MarkTailKept : Effect
     public override string ToString() => "mark the tail as kept";
 }
 
-/// <summary>The controller responds to a request to move partitions or to elect leaders.</summary>
+/// <summary>The controller responds to a request to reassign partitions or to elect leaders.</summary>
 /// <param name="Call">The request.</param>
 /// <param name="Error">The error for the whole request.</param>
 /// <param name="Partitions">The result for each partition, ordered by topic and number.</param>
@@ -184,8 +186,10 @@ public sealed partial record AnswerPartitions(CallId Call, ErrorCode Error, Immu
     public override string ToString() => $"{Call} answered: {Error} {string.Join("; ", Partitions)}";
 }
 
-/// <summary>The controller refuses a move that the znode <c>/admin/reassign_partitions</c> asks for. Nobody waits for a
-/// response, so the broker logs the reason.</summary>
+/// <summary>
+/// The controller refuses a reassignment that the znode <c>/admin/reassign_partitions</c> asks for. Nobody waits for a
+/// response, so the broker logs the reason.
+/// </summary>
 public sealed partial record ReportRefusedMove(PartitionOutcome Refusal) : Effect
 {
     /// <inheritdoc/>

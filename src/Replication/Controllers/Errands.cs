@@ -1,7 +1,9 @@
 namespace Reference.Replication.Controllers;
 
-/// <summary>A leader of Kafka asks the controller to store new ISRs (AlterPartition). The controller responds with
-/// <see cref="AnswerIsrs"/>.</summary>
+/// <summary>
+/// An Apache Kafka partition leader asks the controller to store new ISRs (AlterPartition). The controller responds
+/// with <see cref="AnswerIsrs"/>.
+/// </summary>
 public sealed partial record AlterIsrs(
     CallId Call, BrokerId Broker, BrokerEpoch BrokerEpoch, ImmutableArray<IsrProposal> Proposals) : Input
 {
@@ -10,11 +12,16 @@ public sealed partial record AlterIsrs(
         $"{Call}: {Broker} of epoch {BrokerEpoch} asks for {string.Join("; ", Proposals)}";
 }
 
-/// <summary>The ISR that a leader wants in place of the state with this leader epoch and version.</summary>
+/// <summary>
+/// One partition of an AlterPartition request: the new ISR, and the leader epoch and znode version of the state that it
+/// should replace.
+/// </summary>
 public sealed partial record IsrProposal(
     PartitionId Partition, LeaderEpoch LeaderEpoch, int Version, ImmutableArray<IsrMember> Members) : IFingerprinted
 {
-    /// <summary>The id by which the leader has named the topic, or none if it has used the name.</summary>
+    /// <summary>
+    /// The topic id in the request, or <see cref="TopicUuid.None"/> if the request uses the topic's name.
+    /// </summary>
     public TopicUuid TopicId { get; init; }
 
     /// <summary>Whether the leader says that it is recovering from an unclean election (KIP-704).</summary>
@@ -26,10 +33,13 @@ public sealed partial record IsrProposal(
     public override string ToString() => $"{Partition} epoch {LeaderEpoch} v{Version} isr {Isr}";
 }
 
-/// <summary>A member of a proposed ISR, with the broker epoch of its fetch if the leader names that.</summary>
+/// <summary>
+/// A member of a proposed ISR. <c>Epoch</c> is the broker epoch from the member's last fetch, or unknown if the request
+/// doesn't carry it.
+/// </summary>
 public readonly partial record struct IsrMember(BrokerId Broker, BrokerEpoch Epoch) : IFingerprinted;
 
-/// <summary>An error, or the stored state that has the proposed ISR.</summary>
+/// <summary>The result for one partition of an AlterPartition request: an error, or the stored state.</summary>
 public sealed partial record IsrOutcome(ErrorCode Error, PartitionState? State = null) : IFingerprinted
 {
     /// <inheritdoc/>
@@ -44,8 +54,10 @@ public sealed partial record AnswerIsrs(CallId Call, ErrorCode Error, ImmutableA
     public override string ToString() => $"{Call} answered: {Error} {string.Join("; ", Outcomes)}";
 }
 
-/// <summary>A broker of Kafka asks for a block of producer ids. The controller responds with
-/// <see cref="AnswerProducerIds"/>.</summary>
+/// <summary>
+/// An Apache Kafka broker asks for a block of producer ids. The controller responds with
+/// <see cref="AnswerProducerIds"/>.
+/// </summary>
 public sealed partial record AllocateProducerIds(CallId Call, BrokerId Broker, BrokerEpoch BrokerEpoch) : Input
 {
     /// <inheritdoc/>
@@ -58,7 +70,9 @@ public sealed partial record AnswerProducerIds(CallId Call, ErrorCode Error, lon
     public override string ToString() => $"{Call} answered: {Error}, {Count} producer ids from {First}";
 }
 
-/// <summary>The content of the znode <c>/latest_producer_id_block</c>. All ids up to the last are taken.</summary>
+/// <summary>
+/// The content of the znode <c>/latest_producer_id_block</c>. All producer ids up to <c>Last</c> are reserved.
+/// </summary>
 internal sealed partial record ReservedIds(BrokerId Broker, long First, long Last) : MetadataValue
 {
     public const int BlockSize = 1000;
@@ -68,10 +82,13 @@ internal sealed partial record ReservedIds(BrokerId Broker, long First, long Las
     public override string ToString() => $"producer ids {First} to {Last} for {Broker}";
 }
 
-/// <summary>A waiting <see cref="AlterIsrs"/>, with the outcomes so far by the index of their proposal.</summary>
+/// <summary>
+/// An unanswered AlterPartition request. <c>Done</c> holds the results so far, keyed by the partition's index in the
+/// request.
+/// </summary>
 internal sealed partial record IsrsCall(AlterIsrs Request, ImmutableSortedDictionary<int, IsrOutcome> Done) : Call;
 
-/// <summary>A waiting <see cref="AllocateProducerIds"/>.</summary>
+/// <summary>An unanswered <see cref="AllocateProducerIds"/> request.</summary>
 internal sealed partial record ProducerIdsCall(BrokerId Broker) : Call;
 
 internal sealed partial record ReserveIds(CallId Call, long First) : PendingWrite;

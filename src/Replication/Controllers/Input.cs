@@ -139,7 +139,7 @@ public sealed partial record CreatePartitions(CallId Call, ImmutableArray<NewPar
 /// <see cref="AnswerTopics"/>.</summary>
 public sealed partial record DeleteTopics(CallId Call, ImmutableArray<string> Topics, int TimeoutMs) : Input
 {
-    /// <summary>The ids by which the client has named some of the topics.</summary>
+    /// <summary>The topic ids, by topic name, of those topics that the request specified by id.</summary>
     public ImmutableSortedDictionary<string, TopicUuid> Ids { get; init; } =
         ImmutableSortedDictionary.Create<string, TopicUuid>(StringComparer.Ordinal);
 
@@ -165,21 +165,26 @@ public sealed partial record ElectPreferred(ImmutableArray<PartitionId> Partitio
         $"elect preferred leaders of {(Partitions.IsEmpty ? "all" : string.Join(' ', Partitions))}";
 }
 
-/// <summary>An operator asks the controller to move partitions, or to cancel their moves. The controller responds with
-/// <see cref="AnswerPartitions"/> once it has stored the moves.</summary>
+/// <summary>
+/// An operator asks the controller to start or cancel partition reassignments. The controller responds with
+/// <see cref="AnswerPartitions"/> once it has stored them.
+/// </summary>
 public sealed partial record MovePartitions(CallId Call, ImmutableArray<PartitionTarget> Targets, int TimeoutMs) : Input
 {
     /// <inheritdoc/>
     public override string ToString() => $"{Call}: move {string.Join(", ", Targets)}";
 }
 
-/// <summary>An operator asks the controller for other leaders. The controller responds with
-/// <see cref="AnswerPartitions"/>.</summary>
+/// <summary>
+/// An operator asks the controller for leader elections (ElectLeaders). The controller responds with
+/// <see cref="AnswerPartitions"/>.
+/// </summary>
 /// <param name="Call">The request.</param>
 /// <param name="Partitions">The partitions, unless <paramref name="All"/> is true.</param>
 /// <param name="All">Whether the request is about all partitions that need the election.</param>
-/// <param name="Unclean">Whether any live replica may take a partition without a leader. Otherwise, the preferred
-/// replicas take over.</param>
+/// <param name="Unclean">
+/// Whether any live replica may become the leader of an offline partition. Otherwise, the preferred replicas take over.
+/// </param>
 /// <param name="TimeoutMs">How long the operator waits.</param>
 public sealed partial record HoldElections(
     CallId Call, ImmutableArray<PartitionId> Partitions, bool All, bool Unclean, int TimeoutMs) : Input
@@ -189,7 +194,7 @@ public sealed partial record HoldElections(
         $"{Call}: elect {(Unclean ? "any" : "preferred")} leaders of {(All ? "all" : string.Join(' ', Partitions))}";
 }
 
-/// <summary>An operator has changed the broker's defaults for topics.</summary>
+/// <summary>An operator has dynamically changed the broker's defaults for topic settings.</summary>
 public sealed partial record DefaultsChanged(TopicDefaults Defaults) : Input
 {
     /// <inheritdoc/>

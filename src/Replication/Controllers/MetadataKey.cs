@@ -52,13 +52,16 @@ public enum MetadataKind
     /// <summary>The znode that lists partitions whose preferred replicas should become leaders.</summary>
     PreferredElection,
 
-    /// <summary>The znode that lists partitions to move, and their targets.</summary>
+    /// <summary>The znode that lists partitions to reassign, and their target replicas.</summary>
     Reassignments,
 
     /// <summary>The znode with the block of producer ids that was reserved last.</summary>
     ProducerIds,
 
-    /// <summary>The znode whose children are notes of Kafka's brokers that one of their disks has failed.</summary>
+    /// <summary>
+    /// The znode <c>/log_dir_event_notification</c>. An Apache Kafka broker creates a child of it when one of its log
+    /// directories fails.
+    /// </summary>
     DiskFailures,
 
     DiskFailure,
@@ -66,7 +69,7 @@ public enum MetadataKind
 
 /// <summary>Identifies a znode in which a Kafka cluster stores metadata.</summary>
 /// <param name="Kind">The kind of the znode.</param>
-/// <param name="Name">The topic's name, or the name of a note. Other kinds have an empty name.</param>
+/// <param name="Name">The topic's name, or the name of a notification znode. Other kinds have an empty name.</param>
 /// <param name="Number">The id of the broker, or the number of the partition. Other kinds have the number 0.</param>
 public readonly partial record struct MetadataKey(MetadataKind Kind, string Name = "", int Number = 0)
     : IComparable<MetadataKey>, IFingerprinted

@@ -44,8 +44,10 @@ public sealed partial record MetadataStore(ImmutableSortedDictionary<MetadataKey
         return (after, new(after.Zxid), changed.ToImmutable());
     }
 
-    /// <summary>Returns the parent of the given znode. Works only for the znodes of brokers, topics, deletion requests
-    /// and notes, and returns null for all others.</summary>
+    /// <summary>
+    /// Returns the parent of the given znode. Works only for the znodes of brokers, topics, deletion requests and
+    /// notifications, and returns null for all others.
+    /// </summary>
     public static MetadataKey? FolderOf(MetadataKey key) => key.Kind switch
     {
         MetadataKind.Broker => MetadataKey.Brokers,

@@ -69,7 +69,7 @@ public sealed partial record BrokerRegistration(
     /// <summary>The broker's rack (<c>broker.rack</c>), or null if it has none.</summary>
     public string? Rack { get; init; }
 
-    /// <summary>Whether the broker is Apache Kafka's, whose registrations have the JSON version 5.</summary>
+    /// <summary>Whether this is an Apache Kafka broker. Its registration has the JSON version 5, unlike ours.</summary>
     [NotInFingerprint("a registration keeps its kind, and no explored world has one of Kafka")]
     public bool IsKafka { get; init; }
 

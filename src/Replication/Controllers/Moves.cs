@@ -13,10 +13,10 @@ public sealed partial record PartitionMove(ImmutableArray<BrokerId> Origin, Immu
     public override string ToString() => $"from [{string.Join(',', Origin)}] to [{string.Join(',', Target)}]";
 }
 
-/// <summary>An operator's wish to move one partition.</summary>
+/// <summary>An operator's request to reassign one partition.</summary>
 /// <param name="Partition">The topic and the partition's number.</param>
-/// <param name="Replicas">The brokers that shall store the partition, starting with the preferred leader.</param>
-/// <param name="Cancels">Whether the partition shall return to the origin of its move instead.</param>
+/// <param name="Replicas">The target replicas, starting with the preferred leader.</param>
+/// <param name="Cancels">Whether to cancel the current reassignment instead, and restore the old replicas.</param>
 public sealed partial record PartitionTarget(
     PartitionId Partition, ImmutableArray<BrokerId> Replicas, bool Cancels = false) : IFingerprinted
 {
@@ -32,7 +32,7 @@ public sealed partial record TargetList(ImmutableArray<PartitionTarget> Targets)
 }
 
 /// <summary>The controller's copy of the znode <c>/admin/reassign_partitions</c>.</summary>
-/// <param name="Targets">The moves that the znode asks for.</param>
+/// <param name="Targets">The reassignments that the znode asks for.</param>
 /// <param name="Version">The version of the znode, or −1 if it doesn't exist.</param>
 public sealed partial record StoredTargets(
     [NotInFingerprint("each key is its target's partition", Part = "Key")]
@@ -42,25 +42,30 @@ public sealed partial record StoredTargets(
     public static readonly StoredTargets None = new(ImmutableSortedDictionary<PartitionId, PartitionTarget>.Empty, -1);
 }
 
-/// <summary>One partition of a request to move partitions, which the controller has accepted but not stored.</summary>
+/// <summary>
+/// One partition of a reassignment request that the controller has accepted, but not yet written to ZooKeeper.
+/// </summary>
 public sealed partial record MoveWish(CallId Call, PartitionTarget Target) : IFingerprinted;
 
 /// <summary>The part of a write that changes a topic's znode.</summary>
 /// <param name="Topic">The topic's name.</param>
 /// <param name="Assignment">The new content of the znode.</param>
-/// <param name="Moved">The partitions that get other replicas.</param>
-/// <param name="Wishes">The wishes that the write stores.</param>
+/// <param name="Moved">The partitions that get a new replica list.</param>
+/// <param name="Wishes">The reassignment requests that the write stores.</param>
 public sealed partial record AssignmentChange(
     string Topic, TopicAssignment Assignment, ImmutableArray<PartitionId> Moved, ImmutableArray<MoveWish> Wishes)
     : IFingerprinted;
 
-/// <summary>Where a partition's logs are, and where they are going.</summary>
+/// <summary>A partition's replicas, and the progress of its reassignment.</summary>
 /// <param name="Replicas">The brokers in the assignment.</param>
 /// <param name="Move">The reassignment that is under way, or null.</param>
 /// <param name="Leftovers">The former replicas that may still have a log.</param>
 internal readonly record struct Placement(ImmutableArray<BrokerId> Replicas, PartitionMove? Move, BrokerSet Leftovers)
 {
-    /// <summary>Gives the partition other replicas. Those that it loses become leftovers.</summary>
+    /// <summary>
+    /// Replaces the partition's replicas. Removed replicas become <see cref="Leftovers"/>, which must still delete
+    /// their log.
+    /// </summary>
     public Placement With(ImmutableArray<BrokerId> replicas, PartitionMove? move) =>
         new(replicas, move, Leftovers.Union([.. Replicas]).Except([.. replicas]));
 

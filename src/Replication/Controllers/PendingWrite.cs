@@ -25,7 +25,7 @@ public readonly partial record struct PartitionChange(PartitionId Partition, Par
 /// <param name="Changes">The changes, in the order of the write's operations.</param>
 public sealed partial record ChangeLeaders(ImmutableArray<PartitionChange> Changes) : PendingWrite
 {
-    /// <summary>The change of a topic's znode that follows these changes in the same write, or null.</summary>
+    /// <summary>The change of a topic's znode that is part of the same transaction, or null.</summary>
     public AssignmentChange? Topic { get; init; }
 }
 

@@ -4,7 +4,7 @@ namespace Reference.Replication.Controllers;
 /// possible. Brokers without a rack count as one more rack.</summary>
 internal sealed class RackPlacement
 {
-    /// <summary>The brokers in an order in which the racks take turns.</summary>
+    /// <summary>The brokers, interleaved by rack: the first broker of each rack, then the second, and so on.</summary>
     private readonly ImmutableArray<(BrokerId Id, int Rack)> _ring;
     private readonly int _racks;
 
@@ -43,8 +43,10 @@ internal sealed class RackPlacement
             .Select(p => Choose((p + start) % _ring.Length, (shift + (p / _ring.Length)) * _racks, replicas)),
     ];
 
-    /// <summary>Takes each follower from a rack that has the fewest replicas so far. Among equals, the next broker on
-    /// the ring wins, counted from <paramref name="skipped"/> places behind the leader.</summary>
+    /// <summary>
+    /// Chooses one partition's replicas. Each follower comes from a rack with the fewest replicas so far. A tie goes to
+    /// the next broker on the ring, starting <paramref name="skipped"/> places after the leader.
+    /// </summary>
     private ImmutableArray<BrokerId> Choose(int leader, int skipped, int replicas)
     {
         var others = _ring.Length - 1;

@@ -1,53 +1,72 @@
 namespace Reference.Replication.Controllers;
 
-/// <summary>What a broker's probes have told it about the other brokers.</summary>
+/// <summary>
+/// The results of a broker's health probes: which other brokers it can reach. The controller probes all brokers in
+/// rounds, and a standby broker probes only the controller.
+/// </summary>
 internal sealed partial record Reach : IFingerprinted
 {
     public static readonly Reach Unknown = new();
 
-    /// <summary>The controller that has answered this standby broker since its last eviction, if any.</summary>
+    /// <summary>
+    /// On a standby broker: the controller that has answered its probe, if any. Cleared when this broker deletes
+    /// <c>/controller</c>.
+    /// </summary>
     public BrokerSet Controller { get; init; } = BrokerSet.Empty;
 
-    /// <summary>The other brokers that have answered the controller in this round.</summary>
+    /// <summary>The other brokers that have answered the controller's probe in this round.</summary>
     public BrokerSet Heard { get; init; } = BrokerSet.Empty;
 
-    /// <summary>The leaders that each broker has named in its last answer of this round, if any.</summary>
+    /// <summary>
+    /// For each broker, the leaders that it can't fetch from, according to its last probe response in this round.
+    /// </summary>
     public ImmutableSortedDictionary<BrokerId, BrokerSet> Complaints { get; init; } =
         ImmutableSortedDictionary<BrokerId, BrokerSet>.Empty;
 
-    /// <summary>The brokers that have refused a connection since the last answer of another.</summary>
+    /// <summary>
+    /// The brokers that have refused a probe's connection since the last successful probe of another broker.
+    /// </summary>
     public BrokerSet Refusing { get; init; } = BrokerSet.Empty;
 
-    /// <summary>For how many rounds in a row each broker hasn't answered, while enough others have.</summary>
+    /// <summary>
+    /// For each broker, the number of consecutive probe rounds that it has missed while enough other brokers answered.
+    /// </summary>
     public ImmutableSortedDictionary<BrokerId, int> Missed { get; init; } =
         ImmutableSortedDictionary<BrokerId, int>.Empty;
 
-    /// <summary>The partitions that can't commit, because their followers don't reach the leader. Each has
-    /// the version of its state, and the number of rounds for which that has been so.</summary>
+    /// <summary>
+    /// The partitions that can't commit, because their followers can't reach the leader. Each entry has the version of
+    /// the partition's state, and the number of probe rounds for which it has been stuck in that version.
+    /// </summary>
     public ImmutableSortedDictionary<PartitionId, (int Version, int Rounds)> Stuck { get; init; } =
         ImmutableSortedDictionary<PartitionId, (int, int)>.Empty;
 
-    /// <summary>For how many rounds in a row too few brokers have answered.</summary>
+    /// <summary>The number of consecutive probe rounds in which the controller has reached too few brokers.</summary>
     public int LonelyRounds { get; init; }
 
-    /// <summary>The controller epoch in which this broker gave way, or 0 once another broker has answered.</summary>
+    /// <summary>
+    /// The controller epoch in which this broker resigned because it reached too few brokers. Reset to 0 when another
+    /// broker answers a probe.
+    /// </summary>
     public int YieldedEpoch { get; init; }
 
-    /// <summary>Whether this broker lets the others stand for election first.</summary>
+    /// <summary>Whether this broker has just resigned as controller, and delays its next candidacy.</summary>
     public bool IsYielding { get; init; }
 }
 
 /// <summary>A broker has answered a probe.</summary>
 /// <param name="Broker">The broker that answers.</param>
 /// <param name="BrokerEpoch">As in <see cref="ConnectionRefused"/>.</param>
-/// <param name="Unreached">The leaders from which it fails to fetch.</param>
+/// <param name="Unreached">The leaders that the answering broker can't fetch from.</param>
 internal sealed partial record ProbeAnswered(BrokerId Broker, BrokerEpoch BrokerEpoch, BrokerSet Unreached) : Input
 {
     public override string ToString() => $"{Broker} answers a probe";
 }
 
-/// <summary>A broker's machine has refused a probe. Unlike <see cref="ConnectionRefused"/>, this leaves open which of
-/// the two brokers is at fault.</summary>
+/// <summary>
+/// The connection for a probe was refused. Unlike with <see cref="ConnectionRefused"/>, it isn't decided yet whether
+/// the probed broker is dead or the prober is cut off.
+/// </summary>
 internal sealed partial record ProbeRefused(BrokerId Broker, BrokerEpoch BrokerEpoch) : Input
 {
     public override string ToString() => $"{Broker} refuses a probe";
@@ -59,20 +78,22 @@ internal sealed partial record ProbeBrokers : Effect
     public override string ToString() => "probe all brokers";
 }
 
-/// <summary>Tells the operator which brokers the controller passes over, and for how many partitions it replaces a
-/// leader that can't commit.</summary>
+/// <summary>
+/// Makes the broker log which brokers have stopped answering probes, and how many partitions need a new leader because
+/// their followers can't reach the current one.
+/// </summary>
 internal sealed partial record ReportUnreached(BrokerSet Silent, int Stuck) : Effect
 {
     public override string ToString() => $"{Silent} are silent, and {Stuck} partitions are stuck";
 }
 
-/// <summary>Ends a round, in which each broker has been probed at least once.</summary>
+/// <summary>This timer ends a probe round. The controller probes each broker at least once in every round.</summary>
 internal sealed partial record ProbeRoundEnds : Alarm
 {
     public override string ToString() => "a round of probes ends";
 }
 
-/// <summary>Ends the head start that a broker gives the others after it has given way.</summary>
+/// <summary>This timer lets a broker that has resigned as controller run for election again.</summary>
 internal sealed partial record StandAgain : Alarm
 {
     public override string ToString() => "stand for election again";

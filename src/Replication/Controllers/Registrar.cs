@@ -41,7 +41,7 @@ public class Registrar(RegistrarSettings settings)
     {
         if (s.Phase == RegistrarPhase.Refused) return new(s, [], "this broker can't register");
         var phase = RegistrarPhases.After(s.Phase, RegistrarTrigger.SessionLost);
-        // A new leader of the ensemble renews all sessions, so the wait for another registration begins again.
+        // A new ZooKeeper leader renews all sessions, so restart the wait for a conflicting registration to expire.
         var lost = s with { Phase = phase, Session = 0, IsIdTaken = false };
         return ended is null || s.Epoch == BrokerEpoch.Unknown
             ? new(lost, [])

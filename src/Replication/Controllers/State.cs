@@ -13,20 +13,24 @@ public sealed partial record TopicView(TopicAssignment? Assignment, int Version,
     /// <summary>The topic's id. It is valid even before the topic's znode contains it.</summary>
     public TopicUuid Id { get; init; }
 
-    /// <summary>The requests to move partitions that the controller hasn't begun to store, oldest first.</summary>
+    /// <summary>The accepted reassignment requests that the controller hasn't begun to write, oldest first.</summary>
     public ImmutableArray<MoveWish> Wishes { get; init; } = [];
 
     /// <summary>Whether the controller is writing the topic's znode, or reading it again after a failed
     /// write.</summary>
     public bool IsChanging { get; init; }
 
-    /// <summary>Whether the ensemble has denied the last write to the topic's znode. The controller tries again only
-    /// when a client asks for a move.</summary>
+    /// <summary>
+    /// Whether the ensemble has denied the last write to the topic's znode. The controller tries again only when a
+    /// client requests a reassignment.
+    /// </summary>
     public bool IsDenied { get; init; }
 }
 
-/// <summary>The values of two settings for topics that have none of their own, if an operator has changed them while
-/// the broker runs.</summary>
+/// <summary>
+/// The dynamic broker defaults for <c>min.insync.replicas</c> and <c>unclean.leader.election.enable</c>. They apply to
+/// topics without their own value.
+/// </summary>
 public sealed partial record TopicDefaults(int MinInsyncReplicas, bool UncleanLeaderElection) : IFingerprinted;
 
 /// <summary>The controller's knowledge about a partition.</summary>
@@ -70,7 +74,10 @@ public sealed partial record PartitionView(ImmutableArray<BrokerId> Replicas) : 
     /// <summary>Whether an operator allows the next decision about the leader to be an unclean election.</summary>
     public bool WantsUnclean { get; init; }
 
-    /// <summary>The former replicas that have deleted their log, but that the topic's znode still lists.</summary>
+    /// <summary>
+    /// The replicas that a reassignment has removed and that have confirmed the deletion of their log, but that the
+    /// topic's znode still lists as leftovers.
+    /// </summary>
     public BrokerSet Emptied { get; init; } = BrokerSet.Empty;
 }
 
@@ -136,17 +143,21 @@ public sealed partial record ControllerState : IFingerprinted
     /// <summary>The clients' requests that still wait for the controller's response.</summary>
     public ImmutableSortedDictionary<CallId, Call> Calls { get; init; } = ImmutableSortedDictionary<CallId, Call>.Empty;
 
-    /// <summary>The topics that the controller must check, because their znodes may lack their id or the next step of a
-    /// move.</summary>
+    /// <summary>
+    /// The topics whose znode may need an update, to store the topic id or the next step of a reassignment.
+    /// </summary>
     public ImmutableSortedSet<string> Unsettled { get; init; } =
         ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
-    /// <summary>The moves that an operator asks for by znode, or null while the controller waits to read
-    /// them.</summary>
+    /// <summary>
+    /// The content of <c>/admin/reassign_partitions</c>, or null while the controller waits to read it.
+    /// </summary>
     public StoredTargets? Targets { get; init; }
 
-    /// <summary>Overrides two of the controller's settings, unless it is null. It outlasts the broker's time as the
-    /// controller.</summary>
+    /// <summary>
+    /// The dynamic defaults that override the static broker settings, or null. They are kept when this broker stops
+    /// being the controller.
+    /// </summary>
     public TopicDefaults? Defaults { get; init; }
 
     internal Reach Reach { get; init; } = Reach.Unknown;

@@ -87,8 +87,10 @@ public static class TopicConfigs
             Known[name].Read(valueOf(name) ?? "") is { } plain ? long.Parse(plain, CultureInfo.InvariantCulture) : null;
     }
 
-    /// <summary>Returns the spelling in which an allowed value is stored. Brokers of older releases ignore other
-    /// spellings, such as <c>True</c>.</summary>
+    /// <summary>
+    /// Returns the canonical spelling of a valid value, which is what gets stored. Brokers of older releases ignore
+    /// other spellings, such as <c>True</c>.
+    /// </summary>
     [Rule("CTRL-TOPIC-6")]
     internal static string Plain(string name, string value) => Known[name].Read(value) switch
     {
@@ -108,7 +110,9 @@ public static class TopicConfigs
     private static bool IsReplica(string item) =>
         item.Length == 0 || (item.Split(':') is [var partition, var broker] && IsDigits(partition) && IsDigits(broker));
 
-    /// <summary>The form of the brokers' keys that name a version. They have no effect, so any will do.</summary>
+    /// <summary>
+    /// Validates broker settings whose value is a Kafka version. They have no effect here, so any version is accepted.
+    /// </summary>
     internal static SettingForm AnyVersion =>
         new("a version of Kafka, such as 3.9", value => IsVersion(value) ? value : null);
 

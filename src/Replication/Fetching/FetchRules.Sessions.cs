@@ -1,27 +1,31 @@
 namespace Reference.Replication.Fetching;
 
-/// <summary>The session that a request names, and the request's number in it. The default asks for a new one.</summary>
+/// <summary>
+/// The session id and session epoch of a fetch request (KIP-227). The default value asks for a new session.
+/// </summary>
 internal readonly record struct SessionTicket(int Id, int Epoch);
 
-/// <summary>What a broker knows of a session, apart from its partitions.</summary>
+/// <summary>The state of a fetch session on the leader, except for its partitions.</summary>
 internal readonly record struct SessionHead(int NextEpoch, bool IsFollower, bool UsesIds, long LastUsedMs);
 
-/// <summary>What a request means for its session. The refusals have Kafka's error codes.</summary>
+/// <summary>What a fetch request does to its fetch session. The values of the errors are Kafka's error codes.</summary>
 internal enum SessionVerdict
 {
     Continue,
 
-    /// <summary>The named session ends, and the request begins another if there is room.</summary>
+    /// <summary>Closes the request's session, if any, and creates a new one if the session cache has room.</summary>
     Open,
 
-    /// <summary>The named session ends, and the request is served without one.</summary>
+    /// <summary>Closes the request's session, if any, and serves a full fetch without a session.</summary>
     End,
     NotFound = 70,
     WrongEpoch = 71,
     WrongNaming = 106,
 }
 
-/// <summary>The rules by which both sides of a fetch session keep the same list of partitions.</summary>
+/// <summary>
+/// The rules for incremental fetch sessions (KIP-227), which keep the same partition list on both sides.
+/// </summary>
 internal partial class FetchRules
 {
     public const int NoSession = 0, InitialEpoch = 0, FinalEpoch = -1;
@@ -49,18 +53,24 @@ internal partial class FetchRules
     public virtual bool IsAbandoned(SessionHead session, long nowMs) =>
         session.IsFollower && nowMs - session.LastUsedMs >= StaleAfterMs;
 
-    /// <summary>Returns what a follower names next, after a response with this session id.</summary>
+    /// <summary>
+    /// Returns the session id and epoch for a follower's next fetch, after a response with the session id
+    /// <paramref name="id"/>.
+    /// </summary>
     [Rule("FETCH-SESSION-5")]
     public virtual SessionTicket AfterResponse(SessionTicket sent, int id) =>
         sent.Epoch == InitialEpoch && id == NoSession
             ? default
             : new(sent.Epoch == InitialEpoch ? id : sent.Id, EpochAfter(sent.Epoch));
 
-    /// <summary>Returns what a follower names next, after a refusal or no response.</summary>
+    /// <summary>After a session error or a lost response, the follower's next fetch asks for a new session.</summary>
     [Rule("FETCH-SESSION-5")]
     public virtual SessionTicket AfterFailure(SessionTicket sent) => sent with { Epoch = InitialEpoch };
 
-    /// <summary>Returns whether a response without records changes a follower whose log has this end.</summary>
+    /// <summary>
+    /// Returns whether a fetch response without records would change the follower's high watermark or log start offset.
+    /// <paramref name="end"/> is the follower's log end offset.
+    /// </summary>
     [Rule("FETCH-SESSION-5")]
     public virtual bool Concerns(Marks leaders, Marks own, long end) =>
         Math.Min(leaders.HighWatermark, end) != own.HighWatermark || leaders.LogStart > own.LogStart;

@@ -3,12 +3,16 @@ using Step =
 
 namespace Reference.Replication.Groups;
 
-/// <summary>The rules by which a coordinator deletes single offsets: because their topic is gone, or on
-/// request.</summary>
+/// <summary>
+/// The rules by which a group coordinator deletes committed offsets, when their topic is deleted or on an OffsetDelete
+/// request.
+/// </summary>
 public partial class Coordinator
 {
-    /// <summary>Topics have been deleted, so their offsets go. A coordinator that is still reading its log remembers
-    /// the topics until it knows all offsets.</summary>
+    /// <summary>
+    /// Deletes the committed offsets of deleted topics. A coordinator that is still loading remembers the topics, and
+    /// deletes their offsets when it has finished.
+    /// </summary>
     [Rule("GROUP-TOPIC-1")]
     protected virtual Step OnTopicsDeleted(CoordinatorState s, TopicsDeleted i) => s.Phase switch
     {
@@ -17,16 +21,20 @@ public partial class Coordinator
         _ => Forget(s, (topic, _) => i.Topics.Contains(topic)),
     };
 
-    /// <summary>The broker has looked up which topics bear some names. Offsets for earlier topics with these names go,
-    /// because no coordinator may have heard of their deletion.</summary>
+    /// <summary>
+    /// The broker has looked up the current ids of some topics. Deletes the offsets of earlier topics with the same
+    /// names, because the coordinators may have missed the deletion of those topics.
+    /// </summary>
     [Rule("GROUP-TOPIC-2")]
     protected virtual Step OnTopicsFound(CoordinatorState s, TopicsFound i) => s.Phase == CoordinatorPhase.Active
         ? Forget(s, (topic, offset) =>
             offset.TopicId is { } old && i.Topics.TryGetValue(topic, out var found) && old.Precedes(found))
         : new(s, [], Ignored: "the coordinator is not active");
 
-    /// <summary>Deletes offsets of all groups, including those that are still being written. Unlike other changes, this
-    /// one takes effect before it is in the log, because the topic may be created again at any moment.</summary>
+    /// <summary>
+    /// Deletes the matching offsets of all groups, including commits in flight. Unlike other changes, the deletion
+    /// takes effect before it is in the log, because the topic may be recreated at any moment.
+    /// </summary>
     private Step Forget(CoordinatorState s, Func<string, CommittedOffset, bool> isVoid)
     {
         var gone = s.AllOffsets().Where(o => isVoid(o.Partition.Topic, o.Offset))
@@ -59,7 +67,7 @@ public partial class Coordinator
         return Expire(next, name, partitions, isLast);
     }
 
-    /// <summary>An administrator deletes some offsets of a group. Offsets of topics that a member reads stay.</summary>
+    /// <summary>Handles OffsetDelete. Offsets of topics to which a member is subscribed aren't deleted.</summary>
     [Rule("GROUP-DELETE-2")]
     protected virtual Step OnOffsetDeletionRequested(CoordinatorState s, OffsetDeletionRequested i)
     {

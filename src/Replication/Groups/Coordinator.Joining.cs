@@ -41,8 +41,10 @@ public partial class Coordinator
             && i.Protocols.Any(p => others.TrueForAll(m => m.Protocols.Any(q => q.Name == p.Name)));
     }
 
-    /// <summary>Returns whether a group has no room for a new member. A member that has only got its id counts
-    /// too.</summary>
+    /// <summary>
+    /// Returns whether a group has no room for a new member. Pending members, which have a member id but haven't joined
+    /// with it yet, count too.
+    /// </summary>
     [Rule("GROUP-JOIN-7")]
     protected virtual bool IsFull(Group group, JoinRequested i) =>
         i.Member.Length == 0 && group.OfInstance(i.Instance) is null
@@ -109,8 +111,10 @@ public partial class Coordinator
             group.Members.ToImmutableSortedDictionary(m => m.Key, m => m.Value.Assignment, StringComparer.Ordinal));
     }
 
-    /// <summary>Compares topics rather than whole subscriptions. These also contain the partitions that the member owns
-    /// and its assignor's memory, and a restart loses both.</summary>
+    /// <summary>
+    /// Returns whether a restarted static member can rejoin without a rebalance. Only the subscribed topics are
+    /// compared, because a restart loses the rest of the subscription: the owned partitions and the assignor's data.
+    /// </summary>
     private bool CanSkipRebalance(Group group, Member former, Member member) =>
         group.Phase == GroupPhase.Stable
         && ElectProtocol(group.With(member)) == group.Protocol

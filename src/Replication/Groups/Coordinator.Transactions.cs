@@ -6,8 +6,10 @@ namespace Reference.Replication.Groups;
 /// <summary>The rules for offsets that a producer commits as part of a transaction (KIP-447).</summary>
 public partial class Coordinator
 {
-    /// <summary>A producer that names its consumer must name a member of the current generation. Otherwise a consumer
-    /// that has lost its partitions could commit what their new owner processes again.</summary>
+    /// <summary>
+    /// Fences zombie consumers: a TxnOffsetCommit that names a member must name one of the current generation.
+    /// Otherwise a consumer that has lost its partitions could commit records that the new owner processes too.
+    /// </summary>
     [Rule("TXN-OFFSETS-1")]
     protected virtual GroupError? TransactionalCommitError(Group? group, TransactionalCommitRequested i)
     {
@@ -43,7 +45,10 @@ public partial class Coordinator
             .Add(offset),
     };
 
-    /// <summary>Markers pass through the coordinator, so that it sees them in their order among the offsets.</summary>
+    /// <summary>
+    /// Appends a transaction marker to <c>__consumer_offsets</c>. The marker goes through the group coordinator, so
+    /// that the coordinator sees markers and offset commits in log order.
+    /// </summary>
     [Rule("TXN-OFFSETS-2")]
     protected virtual Step OnMarkerRequested(CoordinatorState s, MarkerRequested i)
     {
@@ -53,8 +58,10 @@ public partial class Coordinator
         return new(next, [new AppendMarker(next.LastAppend, i.Marker)]);
     }
 
-    /// <summary>Confirms a marker only together with its result, because the producer's next transaction may begin at
-    /// once.</summary>
+    /// <summary>
+    /// Applies or discards the transaction's offsets in the same step that acknowledges the marker, because the
+    /// producer's next transaction may begin at once.
+    /// </summary>
     [Rule("TXN-OFFSETS-2")]
     protected virtual Step OnMarkerStored(CoordinatorState s, StoreMarker p, long nowMs) =>
         new(EndTransaction(s, p.ProducerId, p.Commit, nowMs), [new Answer(p.Token, new(GroupError.None))]);
@@ -76,8 +83,10 @@ public partial class Coordinator
         return s;
     }
 
-    /// <summary>An offset that takes effect, or is deleted, voids the pending ones before it in the log. The later
-    /// record wins, because compaction keeps only that one.</summary>
+    /// <summary>
+    /// Drops the pending transactional offsets that a later commit or deletion of the same partition overrides. The
+    /// later record must win, because log compaction keeps only that record.
+    /// </summary>
     [Rule("TXN-OFFSETS-3")]
     protected virtual CoordinatorState Supersede(
         CoordinatorState s, string group, IEnumerable<TopicPartition> partitions)

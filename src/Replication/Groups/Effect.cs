@@ -14,8 +14,10 @@ public sealed record Load(int Epoch) : GroupEffect;
 /// <see cref="Appended"/> or <see cref="AppendFailed"/>.</summary>
 public sealed record Append(long Number, ImmutableArray<GroupRecord> Records) : GroupEffect;
 
-/// <summary>Like <see cref="Append"/>, but the batch belongs to a producer's transaction. The partition verifies that
-/// first, so later appends may overtake this one.</summary>
+/// <summary>
+/// Like <see cref="Append"/>, but the batch belongs to a producer's transaction. The partition first verifies the
+/// transaction with its coordinator, so later appends may overtake this one.
+/// </summary>
 public sealed record AppendInTransaction(long Number, string TransactionalId, ProducerIdentity Producer,
     ImmutableArray<GroupRecord> Records) : GroupEffect;
 
@@ -41,7 +43,9 @@ public record GroupAnswer(GroupError Error);
 public sealed record JoinAnswer(GroupError Error, int Generation, string? Protocol, string? Leader, string Member,
     ImmutableArray<JoinedMember> Members) : GroupAnswer(Error)
 {
-    /// <summary>Whether the leader has returned to a generation that has its assignment (KIP-814).</summary>
+    /// <summary>
+    /// Tells a restarted static group leader to skip the assignment, because the generation already has one (KIP-814).
+    /// </summary>
     public bool SkipsAssignment { get; init; }
 
     /// <summary>Returns a response that refuses a JoinGroup request with an error.</summary>
@@ -69,8 +73,10 @@ public sealed record OffsetsAnswer(GroupError Error,
     public ImmutableArray<TopicPartition> Unstable { get; init; } = [];
 }
 
-/// <summary>The response to an OffsetDelete request that isn't refused as a whole. The offsets of the topics in use
-/// were kept.</summary>
+/// <summary>
+/// The response to an accepted OffsetDelete request. <c>TopicsInUse</c> are the topics whose offsets were kept, because
+/// a member subscribes to them.
+/// </summary>
 public sealed record OffsetDeletionAnswer(GroupError Error, ImmutableArray<string> TopicsInUse) : GroupAnswer(Error);
 
 /// <summary>The response to a DescribeGroups request. The group is null if it doesn't exist.</summary>

@@ -33,7 +33,7 @@ public sealed partial record StoredGeneration(string? ProtocolType, int Generati
 public sealed partial record StoredMember(string Id, string? Instance, string ClientId, string ClientHost,
     int SessionTimeoutMs, int RebalanceTimeoutMs, Opaque Subscription, Opaque Assignment) : IFingerprinted;
 
-/// <summary>An offset in a batch of a producer's transaction.</summary>
+/// <summary>A log record with an offset that a producer has committed inside a transaction.</summary>
 public sealed partial record PendingOffsetRecord(string Group, TopicPartition Partition, CommittedOffset Value,
     long ProducerId) : GroupRecord(Group), IFingerprinted;
 

@@ -41,8 +41,10 @@ public sealed record ExpiryDue(long NowMs) : GroupInput;
 /// names.</summary>
 public sealed record TopicsDeleted(ImmutableSortedSet<string> Topics) : GroupInput;
 
-/// <summary>The broker has looked up some topic names. For each name, every topic that precedes the given id has been
-/// deleted.</summary>
+/// <summary>
+/// The broker has looked up the current ids of some topics in ZooKeeper. Any topic with the same name and an older id
+/// has been deleted.
+/// </summary>
 public sealed record TopicsFound(ImmutableSortedDictionary<string, TopicId> Topics) : GroupInput;
 
 /// <summary>A client's request about one group. The coordinator produces exactly one <see cref="Answer"/> for each
@@ -91,7 +93,9 @@ public sealed record CommitRequested(long Token, string Group, int Generation, s
 public sealed record OffsetsRequested(long Token, string Group, ImmutableArray<TopicPartition>? Partitions, long NowMs)
     : GroupRequest(Token, Group, NowMs)
 {
-    /// <summary>Whether the client refuses offsets that an open transaction may still change.</summary>
+    /// <summary>
+    /// Whether the client wants only offsets that no open transaction can change (<c>require_stable</c>).
+    /// </summary>
     public bool RequiresStable { get; init; }
 }
 

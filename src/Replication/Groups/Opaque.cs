@@ -57,9 +57,11 @@ public sealed partial record CommittedOffset(long Offset, int LeaderEpoch, strin
     public TopicId? TopicId { get; init; }
 }
 
-/// <summary>Tells a topic from a deleted topic that had the same name.</summary>
-/// <param name="Origin">When the znode <c>/brokers/topics</c> was created. An operator who copies the znodes to another
-/// ensemble gives all topics new zxids, and this value keeps them from looking re-created.</param>
+/// <summary>Distinguishes a topic from a deleted topic with the same name.</summary>
+/// <param name="Origin">
+/// When the znode <c>/brokers/topics</c> was created. An operator who copies the znodes to another ensemble gives all
+/// topics new zxids, and this value keeps them from looking re-created.
+/// </param>
 /// <param name="Created">The zxid that created the topic's znode.</param>
 public readonly partial record struct TopicId(long Origin, long Created) : IFingerprinted
 {

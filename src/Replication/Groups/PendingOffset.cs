@@ -1,6 +1,8 @@
 namespace Reference.Replication.Groups;
 
-/// <summary>An offset that is in the coordinator's log, and counts if its producer's transaction commits.</summary>
+/// <summary>
+/// An offset of an open transaction. It is in the coordinator's log, but takes effect only if the transaction commits.
+/// </summary>
 public sealed partial record PendingOffset(string Group, TopicPartition Partition, CommittedOffset Offset,
     long ProducerId) : IFingerprinted;
 

@@ -3,11 +3,15 @@ using System.Text;
 
 namespace Reference.Replication.Groups;
 
-/// <summary>The only part of a member's metadata that a coordinator understands. Every version of a consumer's
-/// subscription begins with its version (int16) and its topics (int32 count; each name with an int16 length).</summary>
+/// <summary>
+/// Parses the subscribed topics from a member's metadata, which is otherwise opaque to the coordinator. Every version
+/// of a subscription begins with its version (int16) and its topics (int32 count; each name with an int16 length).
+/// </summary>
 internal static class SubscribedTopics
 {
-    /// <summary>Returns null if the group's members aren't consumers, or if the bytes are no subscription.</summary>
+    /// <summary>
+    /// Returns the subscribed topics, or null if the group isn't a consumer group or the bytes are malformed.
+    /// </summary>
     public static ImmutableSortedSet<string>? Of(Group group, Opaque metadata)
     {
         var rest = metadata.Bytes.AsSpan();

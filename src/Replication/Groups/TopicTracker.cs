@@ -13,17 +13,24 @@ internal sealed partial record TrackedTopics(ImmutableSortedDictionary<string, T
 {
     public static readonly TrackedTopics None = new(Group.ByName<TrackedTopic>());
 
-    /// <summary>Returns the id to store with an offset. A commit doesn't wait for it, so it may be null.</summary>
+    /// <summary>
+    /// Returns the topic id to store with a committed offset. A commit doesn't wait for the lookup of the id, so the
+    /// result may be null.
+    /// </summary>
     public TopicId? IdOf(string topic) => Topics.GetValueOrDefault(topic).Id;
 }
 
-/// <summary>An event for a <see cref="TopicTracker"/>. <paramref name="Lookup"/> numbers a question to the ensemble,
-/// and a later question has a higher number.</summary>
+/// <summary>
+/// An event for a <see cref="TopicTracker"/>. <paramref name="Lookup"/> is the sequence number of a topic lookup in
+/// ZooKeeper.
+/// </summary>
 internal abstract partial record TopicTrackerInput(long Lookup) : IFingerprinted;
 
-/// <summary>The controller has sent metadata that lists <paramref name="Listed"/>. If it
-/// <paramref name="ReplacesAll"/>, the broker may have missed changes. <paramref name="Held"/> then names the topics
-/// for which its coordinators have offsets.</summary>
+/// <summary>
+/// The controller has sent UpdateMetadata, and the broker's metadata now has the topics <paramref name="Listed"/>.
+/// After a full update (<paramref name="ReplacesAll"/>), the broker may have missed changes, and
+/// <paramref name="Held"/> names the topics for which its coordinators have offsets.
+/// </summary>
 internal sealed partial record TopicsListed(long Lookup, ImmutableSortedSet<string> Listed, bool ReplacesAll,
     ImmutableSortedSet<string> Held) : TopicTrackerInput(Lookup);
 
@@ -31,11 +38,11 @@ internal sealed partial record TopicsListed(long Lookup, ImmutableSortedSet<stri
 internal sealed partial record TopicsLookedUp(long Lookup, ImmutableSortedDictionary<string, TopicFact> Facts)
     : TopicTrackerInput(Lookup);
 
-/// <summary>What the ensemble says about a name.</summary>
-/// <param name="Id">The topic's id. If no topic bears the name, the lowest id that a future one can get.</param>
-/// <param name="Exists">Whether a topic bears the name.</param>
+/// <summary>What ZooKeeper says about a topic name.</summary>
+/// <param name="Id">The topic's id. If the topic doesn't exist, the lowest id that a future topic can get.</param>
+/// <param name="Exists">Whether a topic with this name exists.</param>
 /// <param name="IsBeingDeleted">Whether a client has asked for its deletion.</param>
-/// <param name="IsListed">Whether the broker's newest metadata has the name, now that the response is here.</param>
+/// <param name="IsListed">Whether the broker's metadata cache has the topic when the response arrives.</param>
 internal readonly partial record struct TopicFact(TopicId Id, bool Exists, bool IsBeingDeleted, bool IsListed)
     : IFingerprinted;
 
@@ -51,10 +58,13 @@ internal sealed partial record AnnounceDeleted(ImmutableSortedSet<string> Topics
 /// <summary>Give the coordinators the input <see cref="TopicsFound"/>.</summary>
 internal sealed partial record AnnounceFound(ImmutableSortedDictionary<string, TopicId> Topics) : TopicTrackerEffect;
 
-/// <summary>The state machine that tells a broker's group coordinators which topics are deleted, and which topic bears
-/// a name.</summary>
-/// <remarks>A topic that the broker's metadata lacks may just be new. So only two things prove a deletion: the
-/// controller announces it, or the ensemble confirms it after a sync.</remarks>
+/// <summary>
+/// The state machine that tells a broker's group coordinators which topics have been deleted or recreated.
+/// </summary>
+/// <remarks>
+/// A topic that is missing from the broker's metadata may just be new. So only two things prove a deletion: the
+/// controller announces it, or ZooKeeper confirms it after a <c>sync</c>.
+/// </remarks>
 internal class TopicTracker
 {
     public Step Take(TrackedTopics s, TopicTrackerInput input) => input switch
@@ -64,7 +74,10 @@ internal class TopicTracker
         _ => throw new ArgumentException($"A topic tracker can't handle the input {input}.", nameof(input)),
     };
 
-    /// <summary>A topic that leaves the metadata is deleted, and one that enters it needs an id.</summary>
+    /// <summary>
+    /// Handles an incremental metadata update. A topic that has disappeared counts as deleted, and a new topic's id is
+    /// looked up.
+    /// </summary>
     [Rule("GROUP-TOPIC-1")]
     protected virtual Step OnChangesListed(TrackedTopics s, TopicsListed i)
     {
@@ -74,8 +87,10 @@ internal class TopicTracker
             .Then(new LookUpTopics(i.Lookup, appeared));
     }
 
-    /// <summary>Complete metadata doesn't say what was deleted, or created again, while the broker had no controller.
-    /// So every id is in doubt, and so is every topic that has offsets.</summary>
+    /// <summary>
+    /// Handles a full metadata update, which doesn't show the topics that were deleted or recreated while the broker
+    /// had no controller. So the broker looks up all listed topics, and all topics with committed offsets.
+    /// </summary>
     [Rule("GROUP-TOPIC-2")]
     protected virtual Step OnAllListed(TopicsListed i) =>
         new(With(TrackedTopics.None, i.Listed, i.Lookup), [new LookUpTopics(i.Lookup, i.Listed.Union(i.Held))]);
@@ -92,12 +107,17 @@ internal class TopicTracker
         return new(new(topics), [new AnnounceFound(found), .. Announcing(deleted)]);
     }
 
-    /// <summary>A lookup that began before a topic appeared may have seen its predecessor.</summary>
+    /// <summary>
+    /// Returns whether a lookup's result applies to the current topic. A lookup that began before the topic appeared
+    /// may have seen a deleted topic with the same name.
+    /// </summary>
     [Rule("GROUP-TOPIC-2")]
     protected virtual bool IsAbout(long lookup, TrackedTopic topic) => lookup >= topic.Since;
 
-    /// <summary>If the metadata lists the name, either the deletion will still be announced, or the topic is a new
-    /// one.</summary>
+    /// <summary>
+    /// Returns whether a lookup proves that a topic is deleted. It doesn't if the metadata still lists the topic: then
+    /// the controller will announce the deletion later, or the topic has been recreated.
+    /// </summary>
     [Rule("GROUP-TOPIC-2")]
     protected virtual bool ProvesDeletion(TopicFact fact) => (!fact.Exists || fact.IsBeingDeleted) && !fact.IsListed;
 

@@ -12,19 +12,22 @@ internal enum LoginError : short
 
 internal abstract record LoginEffect;
 
-/// <summary>The host handles the request in the user's name.</summary>
+/// <summary>The host serves the request as the authenticated user.</summary>
 internal sealed record Pass(string User) : LoginEffect;
 
 /// <summary>The host answers ApiVersions, which needs no login.</summary>
 internal sealed record TellVersions : LoginEffect;
 
-/// <summary>The host answers the handshake with the mechanisms on offer.</summary>
+/// <summary>The host answers SaslHandshake with the enabled mechanisms.</summary>
 internal sealed record AcceptHandshake : LoginEffect;
 
-/// <summary>The host answers with a token, to which the client must reply.</summary>
+/// <summary>The host sends a SASL challenge, to which the client must reply.</summary>
 internal sealed record Challenge(string Token) : LoginEffect;
 
-/// <summary>The host answers with the last token. The lifetime is 0 if the login never expires.</summary>
+/// <summary>
+/// Authentication has succeeded. The host sends the final SASL token and the session lifetime, which is 0 if the
+/// session never expires.
+/// </summary>
 internal sealed record Welcome(string Token, long LifetimeMs) : LoginEffect;
 
 /// <summary>The host checks a bearer token's signature and claims, and reports <see cref="BearerChecked"/> before it
@@ -34,9 +37,11 @@ internal sealed record CheckBearer(string Token) : LoginEffect
     public override string ToString() => nameof(CheckBearer);
 }
 
-/// <summary>The host tells the operator why a login has failed. The client doesn't learn it.</summary>
+/// <summary>The host logs why authentication has failed. The client isn't told the cause.</summary>
 internal sealed record Audit(string Cause) : LoginEffect;
 
-/// <summary>The host waits for <c>connection.failed.authentication.delay.ms</c>, answers with the error unless tokens
-/// are bare, and closes the connection.</summary>
+/// <summary>
+/// The host waits for <c>connection.failed.authentication.delay.ms</c>, sends the error, and closes the connection.
+/// After SaslHandshake v0, whose raw tokens can't carry an error, it only closes.
+/// </summary>
 internal sealed record Dismiss(LoginError Error, string Message) : LoginEffect;

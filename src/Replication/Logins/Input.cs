@@ -5,7 +5,7 @@ internal abstract record LoginInput(long NowMs);
 
 internal sealed record HandshakeArrived(long NowMs, string Mechanism, short Version) : LoginInput(NowMs);
 
-/// <summary>A token has arrived, bare or in a SaslAuthenticate request.</summary>
+/// <summary>A SASL token has arrived, in a SaslAuthenticate request or raw after SaslHandshake v0.</summary>
 /// <param name="NowMs">The time.</param>
 /// <param name="Token">The token.</param>
 /// <param name="Nonce">A new random text without commas, for a SCRAM challenge.</param>

@@ -2,7 +2,7 @@ using Step = Reference.Kernel.Step<Reference.Replication.Logins.LoginState, Refe
 
 namespace Reference.Replication.Logins;
 
-/// <summary>The three ways in which a client proves its name.</summary>
+/// <summary>The SASL mechanisms: PLAIN, SCRAM and OAUTHBEARER.</summary>
 internal partial class Login
 {
     private const string BadToken = """{"status":"invalid_token"}""";
@@ -21,7 +21,10 @@ internal partial class Login
         return Admit(s, new(user, authorizationId), nowMs);
     }
 
-    /// <summary>An unknown user gets a challenge like any other, and fails only with its proof.</summary>
+    /// <summary>
+    /// Answers SCRAM's client-first message with a challenge. An unknown user gets a fake challenge and fails only at
+    /// the proof, so that a client can't find out which users exist.
+    /// </summary>
     [Rule("SEC-SASL-4")]
     protected virtual Step OnScramGreeting(LoginState s, string token, string ownNonce, IAccounts accounts)
     {
@@ -36,7 +39,10 @@ internal partial class Login
             [new Challenge(challenge.Text)]);
     }
 
-    /// <summary>The proof must fit the credential of this moment, so that a revoked one completes no login.</summary>
+    /// <summary>
+    /// Checks SCRAM's client-final message against the current credential, so that a credential revoked during the
+    /// exchange no longer works.
+    /// </summary>
     [Rule("SEC-SASL-4")]
     protected virtual Step OnScramProof(LoginState s, ScramProof awaited, string token, long nowMs, IAccounts accounts)
     {
@@ -55,7 +61,10 @@ internal partial class Login
         return Admit(s, new(greeting.User, greeting.AuthorizationId, credential.Confirmation(transcript)), nowMs);
     }
 
-    /// <summary>librdkafka before 2.6.1 puts its own nonce in front of the combined one.</summary>
+    /// <summary>
+    /// Returns whether the client has repeated this exchange's nonce. It may be prefixed with the client's nonce once
+    /// more, as librdkafka before 2.6.1 does.
+    /// </summary>
     [Rule("SEC-SASL-5")]
     protected virtual bool IsOfThisExchange(ScramProof awaited, string nonce) =>
         nonce == awaited.Nonce || nonce == awaited.Greeting.Nonce + awaited.Nonce;
@@ -75,7 +84,10 @@ internal partial class Login
             [new CheckBearer(one[Start.Length..].TrimStart(' '))]);
     }
 
-    /// <summary>The refusal of a bearer token is a challenge, and the error follows the client's reply.</summary>
+    /// <summary>
+    /// Completes an OAUTHBEARER login. As RFC 7628 demands, a rejected token first gets an error challenge, and the
+    /// login fails only after the client's reply.
+    /// </summary>
     [Rule("SEC-SASL-6")]
     protected virtual Step OnBearerChecked(LoginState s, BearerChecked m)
     {

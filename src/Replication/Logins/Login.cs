@@ -2,8 +2,10 @@ using Step = Reference.Kernel.Step<Reference.Replication.Logins.LoginState, Refe
 
 namespace Reference.Replication.Logins;
 
-/// <summary>The broker's side of SASL on one connection: it decides who the client is, and which of its requests
-/// pass. The mechanisms are in <c>Login.Mechanisms.cs</c>.</summary>
+/// <summary>
+/// The broker's side of SASL on one connection. It authenticates the client, and decides which of its requests are
+/// served. The mechanisms are in <c>Login.Mechanisms.cs</c>.
+/// </summary>
 internal partial class Login(LoginOffer offer)
 {
     public Step Take(LoginState s, LoginInput input, IAccounts accounts) => input switch
@@ -16,7 +18,10 @@ internal partial class Login(LoginOffer offer)
         _ => throw new ArgumentOutOfRangeException(nameof(input), input, "unknown input"),
     };
 
-    /// <summary>A request passes only while a login is complete and hasn't expired.</summary>
+    /// <summary>
+    /// Serves a request only if the client has authenticated and its session hasn't expired. ApiVersions is also
+    /// allowed before the handshake.
+    /// </summary>
     [Rule("SEC-SASL-1")]
     protected virtual Step OnRequest(LoginState s, RequestArrived m) => s.Phase switch
     {
@@ -32,7 +37,9 @@ internal partial class Login(LoginOffer offer)
     [Rule("SEC-SASL-8")]
     protected virtual bool HasExpired(LoginState s, long nowMs) => nowMs >= s.ExpiresAtMs;
 
-    /// <summary>A handshake begins the first login, or renews one that can expire.</summary>
+    /// <summary>
+    /// SaslHandshake starts the first authentication, or the re-authentication of a session that can expire (KIP-368).
+    /// </summary>
     [Rule("SEC-SASL-2")]
     protected virtual Step OnHandshake(LoginState s, HandshakeArrived m)
     {
@@ -71,7 +78,7 @@ internal partial class Login(LoginOffer offer)
         };
     }
 
-    /// <summary>Completes a login, once its mechanism has proven a name.</summary>
+    /// <summary>Completes a login after the SASL mechanism has verified the client's credentials.</summary>
     private Step Admit(LoginState s, Proof proof, long nowMs)
     {
         if (UserOf(proof.Name, proof.AuthorizationId) is not { } user)
@@ -89,16 +96,21 @@ internal partial class Login(LoginOffer offer)
             [new Welcome(proof.LastToken, expiresAtMs == LoginState.Never ? 0 : expiresAtMs - nowMs)]);
     }
 
-    /// <summary>A client acts under the name that it has proven. Returns null if it asks for another.</summary>
+    /// <summary>Returns the authenticated user, or null if the client asks for a different authorization id.</summary>
     [Rule("SEC-SASL-7")]
     protected virtual string? UserOf(string proven, string authorizationId) =>
         authorizationId.Length == 0 || authorizationId == proven ? proven : null;
 
-    /// <summary>A connection keeps its user, because its earlier requests may still be under way.</summary>
+    /// <summary>
+    /// Re-authentication must not change the user, because earlier requests on the connection may still be in progress.
+    /// </summary>
     [Rule("SEC-SASL-9")]
     protected virtual bool MayBecome(LoginState s, string user) => s.User is null || s.User == user;
 
-    /// <summary>A login lasts at least a millisecond, because clients take the lifetime 0 for no limit.</summary>
+    /// <summary>
+    /// Returns when the SASL session expires. It lasts at least 1 ms, because clients read a lifetime of 0 as
+    /// unlimited.
+    /// </summary>
     [Rule("SEC-SASL-8")]
     protected virtual long ExpiryOf(LoginState s, long nowMs, long remainingMs)
     {
@@ -110,7 +122,9 @@ internal partial class Login(LoginOffer offer)
     private static Step OutOfTurn(LoginState s, string what) => Refuse(s, LoginError.IllegalState,
         "Unexpected Kafka request during SASL authentication.", $"it sent {what} in the middle of its login");
 
-    /// <summary>All wrong credentials get the same words, so that they don't tell which users exist.</summary>
+    /// <summary>
+    /// Fails with the same message for all wrong credentials, so that it doesn't reveal which users exist.
+    /// </summary>
     protected static Step Fail(LoginState s, string cause) => Refuse(s, LoginError.AuthenticationFailed,
         s.Mechanism == Mechanisms.Plain
             ? "Authentication failed: Invalid username or password"
@@ -118,7 +132,7 @@ internal partial class Login(LoginOffer offer)
                 + $"with SASL mechanism {s.Mechanism}",
         $"{s.Mechanism}: {cause}");
 
-    /// <summary>A connection gets no second try.</summary>
+    /// <summary>Fails the authentication and closes the connection, so that a client can't retry on it.</summary>
     [Rule("SEC-SASL-10")]
     private static Step Refuse(LoginState s, LoginError error, string message, string cause) =>
         new(Dismissed(s), [new Audit(cause), new Dismiss(error, message)]);
@@ -126,7 +140,7 @@ internal partial class Login(LoginOffer offer)
     private static LoginState Dismissed(LoginState s) =>
         s with { Phase = LoginPhases.After(s.Phase, LoginTrigger.Refused), Awaited = null };
 
-    /// <summary>What a mechanism has established.</summary>
+    /// <summary>The result of a successful SASL exchange.</summary>
     private readonly record struct Proof(
         string Name, string AuthorizationId, string LastToken = "", long RemainingMs = LoginState.Never);
 }

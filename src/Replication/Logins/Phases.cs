@@ -7,7 +7,7 @@ internal enum LoginPhase
     /// <summary>The broker waits for the first handshake.</summary>
     Greeting,
 
-    /// <summary>The two sides exchange tokens, for the first login or for a later one.</summary>
+    /// <summary>Client and broker exchange SASL tokens, for the first authentication or a re-authentication.</summary>
     Exchanging,
 
     LoggedIn,

@@ -3,8 +3,9 @@ using System.Text;
 
 namespace Reference.Replication.Logins;
 
-/// <summary>The spellings that SASL's mechanisms share. A function that reads returns null for malformed
-/// text.</summary>
+/// <summary>
+/// The text encodings that the SASL mechanisms share. The parsing methods return null for malformed text.
+/// </summary>
 internal static class SaslText
 {
     private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
@@ -36,8 +37,10 @@ internal static class SaslText
         CryptographicOperations.HashData(HashAlgorithmName.SHA256, Encode(given)),
         CryptographicOperations.HashData(HashAlgorithmName.SHA256, Encode(known)));
 
-    /// <summary>Takes the header <c>n,a=authzid,</c> off a first token. A <c>y</c> in front means that the client could
-    /// bind the login to its TLS connection, which we don't offer.</summary>
+    /// <summary>
+    /// Splits the GS2 header <c>n,a=authzid,</c> off a client's first token. A leading <c>y</c> means that the client
+    /// supports channel binding, which we don't offer.
+    /// </summary>
     public static (string AuthorizationId, string Body)? SplitHeader(string token) => token.Split(',', 3) switch
     {
         ["n" or "y", "", var body] => ("", body),

@@ -27,12 +27,14 @@ internal sealed record ScramMechanism(string Name, sbyte Code, HashAlgorithmName
 
     public byte[] ClientKey(byte[] saltedPassword) => Sign(saltedPassword, "Client Key");
 
-    /// <summary>Turns the client's key into its proof, or the proof back into the key.</summary>
+    /// <summary>
+    /// XORs the bytes with SCRAM's ClientSignature. This turns the ClientKey into the ClientProof, and back.
+    /// </summary>
     public byte[] Mask(byte[] bytes, byte[] storedKey, string transcript) =>
         [.. bytes.Zip(Sign(storedKey, transcript), (a, b) => (byte)(a ^ b))];
 }
 
-/// <summary>What a broker keeps of a password. It can check a proof, but can't make one.</summary>
+/// <summary>A user's stored SCRAM credential. It can verify a client's proof, but can't produce one.</summary>
 internal sealed class ScramCredential(
     ScramMechanism mechanism, byte[] salt, int iterations, byte[] storedKey, byte[] serverKey)
 {
@@ -43,7 +45,7 @@ internal sealed class ScramCredential(
 
     public int Iterations => iterations;
 
-    /// <summary>The value in the user's znode, in Kafka's spelling.</summary>
+    /// <summary>The credential as stored in the user's znode, in Kafka's format.</summary>
     public string Text => string.Create(CultureInfo.InvariantCulture, $"salt={Convert.ToBase64String(salt)},"
         + $"stored_key={Convert.ToBase64String(storedKey)},server_key={Convert.ToBase64String(serverKey)},"
         + $"iterations={iterations}");
@@ -80,7 +82,9 @@ internal sealed class ScramCredential(
         && CryptographicOperations.FixedTimeEquals(
             mechanism.Hash(mechanism.Mask(proof, storedKey, transcript)), storedKey);
 
-    /// <summary>The broker's last token, which shows the client that the broker knows the credential.</summary>
+    /// <summary>
+    /// Returns SCRAM's server-final message, which proves to the client that the broker has the credential.
+    /// </summary>
     public string Confirmation(string transcript) =>
         $"v={Convert.ToBase64String(mechanism.Sign(serverKey, transcript))}";
 }

@@ -11,19 +11,21 @@ namespace Reference.Replication.Logins;
 internal sealed partial record ScramGreeting(
     string User, string AuthorizationId, string Nonce, string Header, string Body) : IFingerprinted
 {
-    /// <summary>A broker keeps the token until the next one arrives, and repeats its nonce.</summary>
+    /// <summary>
+    /// Limits memory, because the broker stores this token until the client's next one, and echoes its nonce.
+    /// </summary>
     private const int MaxLength = 4096;
 
     public string Text => Header + Body;
 
-    /// <summary>The header as the last token repeats it, so that the proof covers it.</summary>
+    /// <summary>The GS2 header in Base64. The client-final message repeats it, so that the proof covers it.</summary>
     public string Binding => Convert.ToBase64String(SaslText.Encode(Header));
 
     public static ScramGreeting Of(string user, string nonce, string authorizationId = "") =>
         new(user, authorizationId, nonce, authorizationId is "" ? "n,," : $"n,a={SaslText.Escape(authorizationId)},",
             $"n={SaslText.Escape(user)},r={nonce}");
 
-    /// <summary>Returns null for a malformed token, and for one whose name is that of a delegation token.</summary>
+    /// <summary>Parses a client-first message. Returns null if it is malformed or uses a delegation token.</summary>
     public static ScramGreeting? Parse(string token) =>
         token.Length <= MaxLength && SaslText.SplitHeader(token) is var (authorizationId, body)
         && body.Split(',') is [['n', '=', .. var name], ['r', '=', .. var nonce], .. var extensions]
@@ -75,6 +77,6 @@ internal sealed record ScramAnswer(string Binding, string Nonce, string Start, b
             ? new(binding, nonce, token[..at], proof)
             : null;
 
-    /// <summary>What both sides sign.</summary>
+    /// <summary>Returns SCRAM's AuthMessage, which both client and broker sign.</summary>
     public string Transcript(ScramGreeting greeting, string challenge) => $"{greeting.Body},{challenge},{Start}";
 }

@@ -3,10 +3,10 @@ namespace Reference.Replication.Logins;
 /// <summary>What a broker knows about the login of one connection. It holds no secret.</summary>
 /// <param name="Phase">How far the login has come.</param>
 /// <param name="Mechanism">The mechanism of the handshake, or an empty text before it.</param>
-/// <param name="IsBare">Whether tokens travel without a request around them, as after handshake 0.</param>
-/// <param name="User">The name that the client has proven, or null before its first login.</param>
+/// <param name="IsBare">Whether tokens are sent raw, without SaslAuthenticate, as after SaslHandshake v0.</param>
+/// <param name="User">The authenticated user, or null before its first login.</param>
 /// <param name="ExpiresAtMs">When the login ends, or <see cref="Never"/>.</param>
-/// <param name="Awaited">What the exchange waits for, or null outside of one.</param>
+/// <param name="Awaited">The next message of the SASL exchange, or null if no exchange is running.</param>
 internal sealed partial record LoginState(
     LoginPhase Phase, string Mechanism, bool IsBare, string? User, long ExpiresAtMs, Awaited? Awaited) : IFingerprinted
 {
@@ -14,7 +14,7 @@ internal sealed partial record LoginState(
 
     public static readonly LoginState Initial = new(LoginPhase.Greeting, "", false, null, Never, null);
 
-    /// <summary>Whether the next frame is a token and has no header.</summary>
+    /// <summary>Whether the next frame is a raw SASL token without a Kafka request header.</summary>
     public bool AwaitsBareToken => IsBare && Phase == LoginPhase.Exchanging;
 }
 
@@ -22,13 +22,13 @@ internal abstract partial record Awaited : IFingerprinted;
 
 internal sealed partial record FirstToken : Awaited;
 
-/// <summary>The client's answer to a SCRAM challenge.</summary>
+/// <summary>The broker waits for the client's reply to a SCRAM challenge.</summary>
 internal sealed partial record ScramProof(ScramGreeting Greeting, string Nonce, string Challenge) : Awaited;
 
-/// <summary>The host's <see cref="BearerChecked"/>.</summary>
+/// <summary>The broker waits for the result of validating a bearer token (<see cref="BearerChecked"/>).</summary>
 internal sealed partial record BearerVerdict(string AuthorizationId) : Awaited;
 
-/// <summary>The client's confirmation that its bearer token was refused.</summary>
+/// <summary>The broker waits for the client to acknowledge the rejection of its bearer token.</summary>
 internal sealed partial record Resignation : Awaited;
 
 /// <summary>How clients log in on one listener.</summary>
@@ -36,10 +36,13 @@ internal sealed partial record Resignation : Awaited;
 /// limit.</param>
 internal sealed record LoginOffer(ImmutableSortedDictionary<string, long> MaxLifetimesMs);
 
-/// <summary>The users that a listener knows at the moment of an input.</summary>
+/// <summary>The current users and credentials of a listener.</summary>
 internal interface IAccounts
 {
-    /// <summary>A text that strangers don't know, and that is the same on all brokers of a cluster.</summary>
+    /// <summary>
+    /// The seed for the fake SCRAM salts of unknown users. It is the same on all brokers of a cluster, and unknown to
+    /// unauthenticated clients.
+    /// </summary>
     string Seed { get; }
 
     /// <summary>Returns the password for PLAIN, or null if there is no such user.</summary>

@@ -1,20 +1,22 @@
 namespace Reference.Replication.Quotas;
 
-/// <summary>How long a <see cref="Meter"/> remembers: a number of windows of equal length.</summary>
+/// <summary>
+/// The sample windows of a <see cref="Meter"/>: their number, and the length of each in milliseconds.
+/// </summary>
 internal readonly record struct Windows(int Count, long Ms)
 {
     public long AllMs => Count * Ms;
 }
 
-/// <summary>Measures how much one account has used of late.</summary>
-/// <param name="Used">What was used in each window, the oldest first.</param>
-/// <param name="PacedUntilMs">Until when the account may have no bursts, because it has had to wait.</param>
-/// <param name="Paced">What it has used meanwhile, less what the rate has paid.</param>
+/// <summary>Measures the recent usage of the clients that share one quota (an "account").</summary>
+/// <param name="Used">The usage in each sample window, oldest first.</param>
+/// <param name="PacedUntilMs">The time until which no bursts are allowed, because the account was throttled.</param>
+/// <param name="Paced">The usage during that time that exceeds the quota's rate.</param>
 internal sealed record Meter(ImmutableArray<(long StartMs, double Sum)> Used, long PacedUntilMs, Debt Paced)
 {
     public static readonly Meter Unused = new([], long.MinValue, default);
 
-    /// <summary>Adds to the current window, and forgets those that are too old.</summary>
+    /// <summary>Records usage in the current sample window, and drops expired windows.</summary>
     [Rule("SEC-QUOTA-2")]
     public Meter After(double amount, double rate, Windows windows, long nowMs)
     {
@@ -30,20 +32,20 @@ internal sealed record Meter(ImmutableArray<(long StartMs, double Sum)> Used, lo
         return waitMs == 0 ? next : next with { PacedUntilMs = nowMs + waitMs + windows.AllMs };
     }
 
-    /// <summary>Returns how much more the account may use now. It is negative beyond the quota.</summary>
+    /// <summary>Returns how much of the quota is left now. The result is negative if the quota is exceeded.</summary>
     [Rule("SEC-QUOTA-2")]
     public double Room(double rate, Windows windows, long nowMs)
     {
         var recent = Recent(windows, nowMs);
         var ageMs = recent.IsEmpty ? 0 : nowMs - recent[0].StartMs;
 
-        // A young meter counts as if it had been idle before. Otherwise its first request would be an endless rate.
+        // Assume a minimum elapsed time, as if a new client had been idle, or its first request's rate is infinite.
         var room = rate * Math.Max(ageMs, Math.Max(windows.AllMs - windows.Ms, windows.Ms)) / 1000;
         foreach (var window in recent) room -= window.Sum;
         return nowMs < PacedUntilMs ? Math.Min(room, (rate * windows.Ms / 1000) - Paced.At(rate, nowMs)) : room;
     }
 
-    /// <summary>Returns the time in which the rate pays for what the account has used beyond its quota.</summary>
+    /// <summary>Returns the throttle time: how long the quota's rate needs to cover the excess usage.</summary>
     [Rule("SEC-QUOTA-2")]
     public int WaitMs(double rate, Windows windows, long nowMs) =>
         Room(rate, windows, nowMs) is < 0 and var room ? Time.ToPay(-room, rate) : 0;
@@ -58,15 +60,20 @@ internal sealed record Meter(ImmutableArray<(long StartMs, double Sum)> Used, lo
     }
 }
 
-/// <summary>What an account has used and its rate hasn't paid for yet. Unlike a window, it is never forgotten. The
-/// default value has no debt.</summary>
+/// <summary>
+/// A leaky bucket: usage raises the debt, and time lowers it at the quota's rate. Unlike a sample window, a debt never
+/// expires. The default value has no debt.
+/// </summary>
 internal readonly record struct Debt(double Amount, long AtMs)
 {
     /// <summary>Adds an amount, which is negative for a refund.</summary>
     [Rule("SEC-QUOTA-5")]
     public Debt After(double amount, double rate, long nowMs) => new(Math.Max(At(rate, nowMs) + amount, 0), nowMs);
 
-    /// <summary>Returns the time until the debt is no more than the rate pays for in all windows.</summary>
+    /// <summary>
+    /// Returns the throttle time: how long until the debt has fallen to the allowed burst, which is the rate times the
+    /// length of all sample windows.
+    /// </summary>
     [Rule("SEC-QUOTA-5")]
     public int WaitMs(double rate, Windows windows, long nowMs) =>
         At(rate, nowMs) - (rate * windows.AllMs / 1000) is > 0 and var excess ? Time.ToPay(excess, rate) : 0;

@@ -1,6 +1,6 @@
 namespace Reference.Replication.Quotas;
 
-/// <summary>What a quota limits, in units a second.</summary>
+/// <summary>What a quota limits. Each limit is a rate per second.</summary>
 internal enum QuotaKind
 {
     ProducedBytes,
@@ -16,7 +16,7 @@ internal enum QuotaKind
     Connections,
 }
 
-/// <summary>One part of a quota's entity: a name, the default for all names, or nothing.</summary>
+/// <summary>One component of a quota entity, such as its user: a specific name, the default, or absent.</summary>
 internal readonly record struct QuotaName(string? Name, bool IsDefault)
 {
     public static readonly QuotaName None = default, Default = new(null, IsDefault: true);
@@ -24,12 +24,12 @@ internal readonly record struct QuotaName(string? Name, bool IsDefault)
     public static QuotaName Of(string name) => new(name, IsDefault: false);
 }
 
-/// <summary>Whom a quota is for: a user, a client id, both, or an address.</summary>
+/// <summary>The entity to which a quota applies: a user, a client id, both, or an IP address.</summary>
 internal readonly record struct QuotaEntity(QuotaName User, QuotaName Client, QuotaName Address = default);
 
-/// <summary>The limit for one client.</summary>
-/// <param name="Rate">The units a second.</param>
-/// <param name="Account">Those who share the rate. It has names, and no defaults.</param>
+/// <summary>The quota that applies to one client.</summary>
+/// <param name="Rate">The limit per second.</param>
+/// <param name="Account">The clients that share this limit. Defaults are replaced by the actual names.</param>
 internal readonly record struct Quota(double Rate, QuotaEntity Account);
 
 /// <summary>The quotas that operators have set.</summary>
@@ -49,7 +49,7 @@ internal sealed record QuotaTable(ImmutableDictionary<(QuotaEntity Entity, Quota
         return null;
     }
 
-    /// <summary>Returns how many connections an address may open, or null if it has no limit.</summary>
+    /// <summary>Returns the connection rate quota of an IP address, or null if it has none.</summary>
     [Rule("SEC-QUOTA-6")]
     public Quota? OfAddress(string address)
     {

@@ -52,8 +52,10 @@ public sealed partial record TruncateFully(long Start) : ReplicaEffect
     public override string ToString() => $"truncate fully, start at {Start}";
 }
 
-/// <summary>The replica deletes its records below <paramref name="Start"/>: a leader for a client, and a follower
-/// because the leader has. Only whole segments leave the disk.</summary>
+/// <summary>
+/// The replica advances its log start offset to <paramref name="Start"/>: a leader on DeleteRecords, and a follower to
+/// match its leader. Only whole segments are removed from the disk.
+/// </summary>
 public sealed partial record MoveLogStart(long Start) : ReplicaEffect
 {
     /// <inheritdoc/>
@@ -82,11 +84,14 @@ public sealed partial record CheckpointHighWatermark(long Offset) : ReplicaEffec
     public override string ToString() => $"checkpoint hw {Offset}";
 }
 
-/// <summary>The leader asks what its log knows about producers, which it needs to check a batch or a marker. The broker
-/// replies with <see cref="ProducersRead"/>.</summary>
+/// <summary>
+/// The leader asks for the producer state of its log, which it needs to check a batch or a marker. The broker replies
+/// with <see cref="ProducersRead"/>.
+/// </summary>
 /// <param name="Waiting">The produce request whose sequence numbers the leader can't check yet.</param>
-/// <remarks>The replica gets no other input until the broker replies. Otherwise, a later batch could overtake the
-/// waiting batch.</remarks>
+/// <remarks>
+/// The replica gets no other input until the broker replies. Otherwise, a later batch could overtake the waiting batch.
+/// </remarks>
 public sealed partial record ReadProducers(ProduceReceived Waiting) : ReplicaEffect
 {
     /// <inheritdoc/>

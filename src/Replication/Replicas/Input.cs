@@ -42,16 +42,20 @@ public sealed partial record SettingsChanged(ReplicaSettings Settings) : Replica
 public sealed partial record ProduceReceived(long Token, int Records, Acks Acks, ProducerBatch? Idempotent = null)
     : ReplicaInput
 {
-    /// <summary>Whether the broker has refused the connection's previous batch for this partition, and this one has
-    /// later numbers. Null if batches don't come over connections, but in any order.</summary>
+    /// <summary>
+    /// True if the broker has rejected the connection's previous batch for this partition, and this batch has later
+    /// sequence numbers. Null if the host doesn't deliver batches in the order of a connection.
+    /// </summary>
     public bool? FollowsRefusal { get; init; }
 
-    /// <summary>Whether a group's coordinator writes this batch in the producer's name, without sequence numbers.
+    /// <summary>
+    /// Whether the group coordinator writes this batch on behalf of the producer, without sequence numbers.
     /// </summary>
     public bool IsInternal { get; init; }
 
-    /// <summary>For a marker, whether its epoch is above that of the transaction that it ends, as in KIP-890's second
-    /// step.</summary>
+    /// <summary>
+    /// For a transaction marker: whether it bumps the producer epoch of the transaction that it ends (KIP-890, part 2).
+    /// </summary>
     public bool RaisesEpoch { get; init; }
 
     /// <inheritdoc/>
@@ -59,7 +63,7 @@ public sealed partial record ProduceReceived(long Token, int Records, Acks Acks,
         $"PRODUCE #{Token} {Records} records acks {Acks}{(Idempotent is { } batch ? $" of {batch}" : "")}";
 }
 
-/// <summary>What a partition's log knows about producers. With it, the leader can check the waiting request.</summary>
+/// <summary>The producer state of a partition's log, with which the leader can check the waiting request.</summary>
 /// <param name="Producers">The result of <see cref="Replica.ProducersIn"/> for all batches in the log.</param>
 /// <param name="Waiting">The producer's request that <see cref="ReadProducers"/> named.</param>
 public sealed partial record ProducersRead(Producers Producers, ProduceReceived Waiting) : ReplicaInput
@@ -107,10 +111,10 @@ public sealed partial record FetchReceived(
     /// the controller hasn't reported it.</summary>
     public BrokerEpoch Registered { get; init; } = BrokerEpoch;
 
-    /// <summary>The start of the follower's log, or −1 if it doesn't say.</summary>
+    /// <summary>The follower's log start offset, or −1 if the request doesn't contain it.</summary>
     public long LogStart { get; init; } = -1;
 
-    /// <summary>The leader epoch of the follower's last record, or None if it doesn't say.</summary>
+    /// <summary>The leader epoch of the follower's last record, or None if the request doesn't contain it.</summary>
     public LeaderEpoch LastEpoch { get; init; } = LeaderEpoch.None;
 
     /// <inheritdoc/>
@@ -194,18 +198,21 @@ public sealed partial record AlarmFired(ReplicaAlarm Alarm, long NowMs) : Replic
 }
 
 /// <summary>The transaction's coordinator has answered <see cref="VerifyTransaction"/>.</summary>
-/// <param name="Token">The number that the question named.</param>
-/// <param name="Error">None if the partition belongs to the producer's ongoing transaction. Otherwise, the error for
-/// the producer.</param>
+/// <param name="Token">The token of the <see cref="VerifyTransaction"/>.</param>
+/// <param name="Error">
+/// None if the partition belongs to the producer's ongoing transaction. Otherwise, the error for the producer.
+/// </param>
 public sealed partial record TransactionVerified(long Token, ReplicaError Error) : ReplicaInput
 {
     /// <inheritdoc/>
     public override string ToString() => $"VERIFIED #{Token}{(Error == ReplicaError.None ? "" : $" {Error}")}";
 }
 
-/// <summary>The log's older part has reached the age at which its producers expire.</summary>
+/// <summary>Expires the state of producers whose last batch is too old.</summary>
 /// <param name="IdempotentBelow">The batches below this offset are older than producer.id.expiration.ms.</param>
-/// <param name="TransactionalBelow">Those below this one are older than transactional.id.expiration.ms.</param>
+/// <param name="TransactionalBelow">
+/// The batches below this offset are older than transactional.id.expiration.ms.
+/// </param>
 public sealed partial record ProducersIdle(long IdempotentBelow, long TransactionalBelow) : ReplicaInput
 {
     /// <inheritdoc/>

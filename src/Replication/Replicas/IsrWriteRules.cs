@@ -1,24 +1,24 @@
 namespace Reference.Replication.Replicas;
 
-/// <summary>How a transaction with ISR changes has ended.</summary>
+/// <summary>The result of a ZooKeeper transaction in which a leader writes ISR changes.</summary>
 internal enum IsrWriteOutcome
 {
     Stored,
 
-    /// <summary>The connection broke, before or after the ensemble has stored it.</summary>
+    /// <summary>The connection was lost, so ZooKeeper may or may not have applied the transaction.</summary>
     Unknown,
 
-    /// <summary>A znode has another version, or is gone.</summary>
+    /// <summary>A znode has a different version than expected, or no longer exists.</summary>
     Outdated,
 
-    /// <summary>Any other refusal, such as for an ACL, which only an operator can end.</summary>
+    /// <summary>ZooKeeper has refused for a reason that only an operator can fix, such as an ACL.</summary>
     Denied,
 }
 
-/// <summary>What a broker does before it gives its replicas that outcome.</summary>
+/// <summary>What a broker does after an ISR write, before it reports the result to its replicas.</summary>
 internal enum IsrWriteSequel { Nothing, TellController, RepeatEachAlone, ReportAndPause }
 
-/// <summary>The rules for the ISR changes of several partitions that share a transaction.</summary>
+/// <summary>The rules for batching the ISR changes of several partitions into one ZooKeeper transaction.</summary>
 internal class IsrWriteRules
 {
     [Rule("REPL-ISR-9")]

@@ -158,7 +158,7 @@ public class ProducerRules
     public virtual Producers Of(IEnumerable<ProducerBatch> log) =>
         log.Aggregate(Producers.None, (known, batch) => known.With(batch));
 
-    /// <summary>Returns what a new leader knows about producers: all that its log does.</summary>
+    /// <summary>Returns a new leader's producer state, which is everything that its log contains.</summary>
     [Rule("REPL-IDEM-6")]
     public virtual Producers Adopt(Producers inLog) => inLog;
 
@@ -178,9 +178,11 @@ public class ProducerRules
             : ProducerVerdict.Refuse(ReplicaError.OutOfOrderSequence);
     }
 
-    /// <summary>Decides about a batch that has come over a connection, in the order of sending. An unknown producer may
-    /// then begin with any number, because its earlier batches may have gone to a deleted topic of the same name. But
-    /// it must not overtake a batch that it is going to send again.</summary>
+    /// <summary>
+    /// Checks a batch that has arrived in the order of its connection. An unknown producer may start at any sequence
+    /// number, because its earlier batches may have gone to a deleted topic with the same name. But its batch is
+    /// refused if the previous one was, so that it can't overtake the retry.
+    /// </summary>
     /// <param name="producers">The producers that the log already contains.</param>
     /// <param name="batch">The new batch.</param>
     /// <param name="followsRefusal">See <see cref="ProduceReceived.FollowsRefusal"/>.</param>

@@ -3,7 +3,9 @@ using Step =
 
 namespace Reference.Replication.Replicas;
 
-/// <summary>The leader's rules for DeleteRecords. It deletes at once, and answers when its followers have too.
+/// <summary>
+/// The leader's rules for DeleteRecords. It deletes the records at once, and responds when the in-sync followers have
+/// deleted them too.
 /// </summary>
 public partial class Replica
 {
@@ -21,7 +23,10 @@ public partial class Replica
             offset > s.Log.Start ? new(StartLogAt(next, offset), [new MoveLogStart(offset)]) : new(next, []));
     }
 
-    /// <summary>Returns the lowest offset that a member of the ISR may still have, or −1 if one hasn't said.</summary>
+    /// <summary>
+    /// Returns the low watermark: the lowest log start offset in the ISR, or −1 if a member hasn't reported its log
+    /// start offset yet.
+    /// </summary>
     [Rule("REPL-READ-4")]
     public virtual long LowWatermarkOf(ReplicaState s) => Retention.LowWatermark(
         s.Log.Start, me, MaximalIsr(s), s.Lead!.Followers.ToImmutableSortedDictionary(f => f.Broker, f => f.LogStart));

@@ -108,8 +108,10 @@ public partial class Replica
         AskedEpoch = LeaderEpoch.None,
     }).Then(FetchNext);
 
-    /// <summary>Removes the epochs without records from the checkpoint file, which would otherwise claim the fetched
-    /// records. They stay until now, so that a second restart still remembers the last epoch.</summary>
+    /// <summary>
+    /// Removes the leader epochs without records from the checkpoint file, or the fetched records would be attributed
+    /// to them. They are kept until now, so that the replica still knows its last epoch after another restart.
+    /// </summary>
     [Rule("REPL-EPOCH-1")]
     protected virtual Step DropLeftoverEpochs(ReplicaState s) =>
         s.HasLeftoverEpochs ? new(s with { HasLeftoverEpochs = false }, [new Truncate(s.Log.End)]) : new(s, []);

@@ -2,7 +2,7 @@ namespace Reference.Replication.Replicas;
 
 /// <summary>What a read_committed consumer may read.</summary>
 /// <param name="From">The first offset that the consumer wants.</param>
-/// <param name="UpTo">The offset after the last record that it may get. A host that sends less lowers it.</param>
+/// <param name="UpTo">The offset after the last record that it may get. The host lowers it if it sends less.</param>
 /// <param name="HighWatermark">The high watermark at that moment.</param>
 /// <param name="HasWaited">Whether the read has waited for records.</param>
 public readonly partial record struct StableRead(long From, long UpTo, long HighWatermark, bool HasWaited)
@@ -12,8 +12,10 @@ public readonly partial record struct StableRead(long From, long UpTo, long High
 /// </summary>
 public partial class Replica
 {
-    /// <summary>Returns the offset below which every transaction has a committed marker. It lies between the log's
-    /// start and the high watermark.</summary>
+    /// <summary>
+    /// Returns the last stable offset (LSO): every transaction that starts below it has its marker below the high
+    /// watermark.
+    /// </summary>
     [Rule("REPL-TXN-6")]
     public virtual long LastStableOffset(ReplicaState s, TransactionIndex transactions) =>
         Math.Max(s.Log.Start, Math.Min(s.HighWatermark, transactions.FirstUnstable(s.HighWatermark)));
@@ -23,8 +25,10 @@ public partial class Replica
     public StableRead BeginRead(ReplicaState s, TransactionIndex transactions, long from) =>
         new(from, LastStableOffset(s, transactions), s.HighWatermark, HasWaited: false);
 
-    /// <summary>A read that has waited keeps nothing of its earlier look at the log, because the high watermark may
-    /// have risen into a transaction since.</summary>
+    /// <summary>
+    /// Recomputes the last stable offset for a delayed fetch. The old values can't be reused, because the high
+    /// watermark may have advanced into a transaction meanwhile.
+    /// </summary>
     [Rule("REPL-TXN-6")]
     public virtual StableRead ResumeRead(ReplicaState s, TransactionIndex transactions, StableRead waiting) =>
         BeginRead(s, transactions, waiting.From) with { HasWaited = true };
@@ -40,12 +44,16 @@ public partial class Replica
     public virtual long CompactableUpTo(ReplicaState s, TransactionIndex transactions) =>
         LastStableOffset(s, transactions);
 
-    /// <summary>Returns whether compaction may remove a marker, and with it the entry of an aborted transaction.
+    /// <summary>
+    /// Returns whether compaction may remove a marker, and with it the entry of an aborted transaction.
     /// </summary>
-    /// <param name="hasBatches">Whether the log had a batch of the marker's transaction when this compaction began.
+    /// <param name="hasBatches">
+    /// Whether the log had a batch of the marker's transaction when this compaction began.
     /// </param>
-    /// <param name="isExpired">Whether the marker has been without batches for <c>delete.retention.ms</c>, so that
-    /// whoever has read one of them has reached the marker too.</param>
+    /// <param name="isExpired">
+    /// Whether the transaction's batches have been gone for <c>delete.retention.ms</c>, so that any consumer that read
+    /// them has had time to read the marker.
+    /// </param>
     [Rule("REPL-TXN-8")]
     public virtual bool MayRemoveMarker(bool hasBatches, bool isExpired) => !hasBatches && isExpired;
 }

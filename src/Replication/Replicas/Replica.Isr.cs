@@ -19,8 +19,10 @@ public partial class Replica
         && HasAllCommitted(s, follower)
         && IsComparable(s, follower);
 
-    /// <summary>Returns whether the follower's log is empty, or overlaps the leader's. Otherwise no comparison of
-    /// epochs has covered its records, and it deletes them only when the response to this fetch arrives.</summary>
+    /// <summary>
+    /// Returns whether the follower's log is empty or overlaps the leader's log. Otherwise its records were never
+    /// checked against the leader's epochs, and it must not join the ISR before it has deleted them.
+    /// </summary>
     [Rule("REPL-ISR-8")]
     protected virtual bool IsComparable(ReplicaState s, Follower follower) =>
         follower.EndOffset > s.Log.Start || Math.Max(follower.LogStart, 0) >= follower.EndOffset;

@@ -18,8 +18,10 @@ public partial class Replica
     protected virtual Step OnProducersRead(ReplicaState s, ProducersRead i) =>
         OnProduceReceived(s with { Lead = s.Lead! with { Producers = producers.Adopt(i.Producers) } }, i.Waiting);
 
-    /// <summary>Handles a batch from an idempotent producer. The leader appends the batch, refuses it, or recognises it
-    /// as a duplicate. A new leader first asks what its log knows about producers.</summary>
+    /// <summary>
+    /// Handles a batch from an idempotent producer. The leader appends the batch, refuses it, or recognises it as a
+    /// duplicate. A new leader first loads the producer state from its log.
+    /// </summary>
     private Step OnIdempotentBatch(ReplicaState s, ProduceReceived i, ProducerBatch batch)
     {
         if (s.Lead!.Producers is null) return new(s, [new ReadProducers(i)]);
@@ -69,12 +71,15 @@ public partial class Replica
         ? new(s with { Lead = lead with { Producers = WithoutIdle(known, i) } }, [])
         : new(s, [], Ignored: "the replica knows no producers");
 
-    /// <summary>Returns the producers that a log must still remember.</summary>
+    /// <summary>Returns the producer state without the expired producers.</summary>
     public Producers WithoutIdle(Producers known, ProducersIdle idle) =>
         new(known.States.RemoveRange(known.States.Where(one => MayForget(one.Value, idle)).Select(one => one.Key)));
 
-    /// <summary>A producer with an open transaction is never forgotten. One with a marker stays as long as its
-    /// coordinator keeps it, because its epochs keep out late batches and a deposed coordinator's markers.</summary>
+    /// <summary>
+    /// Returns whether a producer's state may expire. It never does during an open transaction. A transactional
+    /// producer is kept for <c>transactional.id.expiration.ms</c>, because its epochs fence late batches and the
+    /// markers of old coordinators.
+    /// </summary>
     [Rule("REPL-IDEM-9")]
     protected virtual bool MayForget(ProducerState state, ProducersIdle idle) => !state.IsInTransaction
         && state.LastOffset < (state.MarkerOffset >= 0 ? idle.TransactionalBelow : idle.IdempotentBelow);

@@ -39,8 +39,10 @@ public partial class Replica
     [Rule("REPL-ROLE-2"), Rule("CTRL-FENCE-3")]
     protected virtual bool IsStale(ReplicaState s, LeaderEpoch epoch) => epoch < s.EnteredEpoch;
 
-    /// <summary>Returns whether a stored log belongs to an earlier topic with the commanded topic's name. A controller
-    /// of a release without ids may have dropped Kafka's id from the znode, so an old topic can get a derived one.
+    /// <summary>
+    /// Returns whether a log on disk belongs to a deleted topic with the same name, judging by the topic ids. A stored
+    /// random id and a commanded derived id don't prove this for an existing partition: an older release's controller
+    /// may have dropped Kafka's id from the znode, so that the same topic got a derived id.
     /// </summary>
     /// <param name="stored">The id in the log's folder, or None.</param>
     /// <param name="commanded">The id in the controller's command, or None.</param>
@@ -60,8 +62,11 @@ public partial class Replica
     protected virtual bool MayLead(ReplicaState s, PartitionState state) =>
         !s.MayLackRecords || (state.LeaderEpoch > s.EnteredEpoch && state.Isr.Union(state.Elr).IsSubsetOf([me]));
 
-    /// <summary>Returns whether a broker under Kafka's controller must go on reporting that this replica has lost
-    /// records. That controller's commands leave out the ELR, so the stored one counts.</summary>
+    /// <summary>
+    /// Under an Apache Kafka controller: returns whether the broker's registration must keep reporting that this
+    /// replica has lost records. Kafka's LeaderAndIsr omits the eligible leader replicas (ELR), so the ELR in ZooKeeper
+    /// is checked too.
+    /// </summary>
     [Rule("CTRL-MIX-15")]
     public virtual bool KeepsReport(ReplicaState s, BrokerSet storedElr) => s.MayLackRecords || storedElr.Contains(me);
 

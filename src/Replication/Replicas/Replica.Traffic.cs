@@ -1,26 +1,35 @@
 namespace Reference.Replication.Replicas;
 
-/// <summary>The rules that spare the network: whom a throttle may slow, and which replica a consumer should read. They
-/// don't change the replica's state.</summary>
+/// <summary>
+/// The rules for replication throttling and for fetching from followers (KIP-392). They don't change the replica's
+/// state.
+/// </summary>
 public partial class Replica
 {
-    /// <summary>Returns whether a leader's throttle may hold back a follower's records. It must not if producers wait
-    /// for that follower.</summary>
+    /// <summary>
+    /// Returns whether the leader's replication throttle applies to a follower. It never applies to a member of the
+    /// ISR, because producers wait for those.
+    /// </summary>
     [Rule("REPL-THROTTLE-2")]
     public virtual bool MaySlow(ReplicaState s, BrokerId follower) =>
         s.Lead is not null && !MaximalIsr(s).Contains(follower);
 
-    /// <summary>Returns whether a follower's throttle may delay its next fetch. It doesn't learn of the ISR's changes,
-    /// but no member lacks a committed record.</summary>
+    /// <summary>
+    /// Returns whether the follower's replication throttle may delay its next fetch. Only a follower outside the ISR
+    /// may be throttled. It isn't told about ISR changes, but knows that it is out if it is behind the high watermark.
+    /// </summary>
     /// <param name="s">The follower's state.</param>
-    /// <param name="leaderHighWatermark">The high watermark in the leader's last response, or −1 before the first.
+    /// <param name="leaderHighWatermark">
+    /// The high watermark in the leader's last response, or −1 before the first.
     /// </param>
     [Rule("REPL-THROTTLE-2")]
     public virtual bool MayPause(ReplicaState s, long leaderHighWatermark) =>
         leaderHighWatermark < 0 ? !s.Partition!.Isr.Contains(me) : s.Log.End < leaderHighWatermark;
 
-    /// <summary>Returns the follower to which the leader sends a consumer, or None if it serves the consumer itself.
-    /// That is the member of the ISR in the consumer's rack that has the offset, and the most records.</summary>
+    /// <summary>
+    /// Returns the preferred read replica for a consumer (KIP-392): the most caught-up in-sync follower in the
+    /// consumer's rack that has the offset. Returns None if the leader serves the consumer itself.
+    /// </summary>
     [Rule("REPL-READ-6")]
     public virtual BrokerId PreferredReplica(ReplicaState s, long offset, Func<BrokerId, bool> isInRack)
     {

@@ -3,12 +3,16 @@ using Step =
 
 namespace Reference.Replication.Replicas;
 
-/// <summary>The leader's rules for writing transactions. A producer's first batch opens a transaction in the partition,
-/// once the transaction's coordinator has confirmed it. The coordinator's marker ends it.</summary>
+/// <summary>
+/// The leader's rules for transactional batches. A producer's first batch opens a transaction in the partition, after
+/// the transaction coordinator has verified it (KIP-890). The coordinator's marker ends the transaction.
+/// </summary>
 public partial class Replica
 {
-    /// <summary>A transactional batch is checked like any other of its producer. If it would open a transaction, it
-    /// waits for the coordinator, and the producer's next batches wait behind it.</summary>
+    /// <summary>
+    /// Checks a transactional batch like any idempotent batch. A batch that would open a transaction waits for
+    /// verification by the coordinator, and the producer's later batches queue behind it.
+    /// </summary>
     private Step OnTransactionalBatch(ReplicaState s, ProduceReceived i, ProducerBatch batch, bool isVerified)
     {
         var lead = s.Lead!;
@@ -24,8 +28,10 @@ public partial class Replica
             [verification.Request]);
     }
 
-    /// <summary>Checks a transactional batch's epoch and sequence numbers. The offsets that a group's coordinator
-    /// writes for the producer have no numbers, so only their epoch counts.</summary>
+    /// <summary>
+    /// Checks a transactional batch's producer epoch and sequence numbers. Offset commits, which the group coordinator
+    /// writes for the producer, have no sequence numbers, so only their epoch is checked.
+    /// </summary>
     [Rule("REPL-TXN-2")]
     protected virtual ProducerVerdict CheckTransactional(ReplicaState s, ProduceReceived i, ProducerBatch batch)
     {
@@ -41,8 +47,10 @@ public partial class Replica
     protected virtual bool NeedsVerification(ProducerState? state, ProducerBatch batch) =>
         state is not { IsInTransaction: true } || state.Epoch != batch.Epoch;
 
-    /// <summary>The coordinator has answered. The leader appends the waiting batches in this same step, or refuses them
-    /// all.</summary>
+    /// <summary>
+    /// The transaction coordinator has answered a verification. The leader appends the waiting batches in this same
+    /// step, or refuses them all.
+    /// </summary>
     [Rule("REPL-TXN-3")]
     protected virtual Step OnTransactionVerified(ReplicaState s, TransactionVerified i)
     {
@@ -56,8 +64,10 @@ public partial class Replica
         return step with { Ignored = null };
     }
 
-    /// <summary>Returns whether the coordinator's confirmation still holds. After a marker, it may be about the
-    /// transaction that the marker has ended.</summary>
+    /// <summary>
+    /// Returns whether a successful verification still holds. If a marker was appended meanwhile, the verification may
+    /// refer to the transaction that has just ended.
+    /// </summary>
     [Rule("REPL-TXN-4")]
     protected virtual bool IsStillValid(Verification verification) => !verification.SawMarker;
 
@@ -79,8 +89,10 @@ public partial class Replica
         return AppendBatch(RememberBatch(s with { Lead = lead with { Verifications = verifications } }, marker), i);
     }
 
-    /// <summary>Refuses the marker of a replaced producer or coordinator. A marker that raises the epoch is late if a
-    /// transaction with its epoch is open, because that transaction began after the marker's first copy.</summary>
+    /// <summary>
+    /// Refuses a marker from a fenced producer or coordinator. A marker that bumps the epoch is also refused if a
+    /// transaction is open in that new epoch: it is a late duplicate, and would end the wrong transaction.
+    /// </summary>
     [Rule("REPL-TXN-5")]
     protected virtual ReplicaError CheckMarker(ProducerState state, ProducerBatch marker, bool raisesEpoch)
     {

@@ -34,7 +34,7 @@ public sealed partial record ReplicaLog(
 public sealed partial record Follower(BrokerId Broker, BrokerEpoch BrokerEpoch, long EndOffset, long CaughtUpMs,
     long FetchedMs, long LeaderEndAtFetch) : IFingerprinted
 {
-    /// <summary>The start of the follower's log at its last fetch, or −1 if it hasn't said.</summary>
+    /// <summary>The follower's log start offset at its last fetch, or −1 if it hasn't reported one.</summary>
     public long LogStart { get; init; } = -1;
 
     /// <inheritdoc/>
@@ -63,7 +63,7 @@ public sealed partial record IsrChange(BrokerSet Isr, BrokerSet Elr, bool IsUnkn
         $"isr {Isr}{(Elr.IsEmpty ? "" : $" elr {Elr}")}{(IsUnknown ? ", fate unknown" : "")}";
 }
 
-/// <summary>The batches that wait until a coordinator has confirmed their producer's transaction.</summary>
+/// <summary>The produce requests that wait until the transaction coordinator has verified their transaction.</summary>
 /// <param name="ProducerId">The producer.</param>
 /// <param name="Epoch">The producer epoch of the batches.</param>
 /// <param name="Waiting">The requests, in the order of their arrival. There is at least one.</param>
@@ -71,12 +71,12 @@ public sealed partial record IsrChange(BrokerSet Isr, BrokerSet Elr, bool IsUnkn
 public sealed partial record Verification(long ProducerId, short Epoch, ImmutableArray<ProduceReceived> Waiting,
     bool SawMarker) : IFingerprinted
 {
-    /// <summary>The number by which question and answer find each other.</summary>
+    /// <summary>Matches the coordinator's response to this verification.</summary>
     public long Token => Waiting[0].Token;
 
     internal VerifyTransaction Request => new(Token, ProducerId, Epoch);
 
-    /// <summary>Returns whether the produce request with this number waits here.</summary>
+    /// <summary>Returns whether the produce request with this token waits for this verification.</summary>
     public bool Holds(long token) => Waiting.Any(request => request.Token == token);
 
     internal bool IsFor(ProducerBatch batch) => batch.ProducerId == ProducerId && batch.Epoch == Epoch;
@@ -99,7 +99,7 @@ public sealed partial record Leadership(
     long EpochStart, ImmutableArray<Follower> Followers, Sequence<Waiter> CommitWaiters, Sequence<Waiter> LocalWaiters,
     IsrChange? Change, Producers? Producers) : IFingerprinted
 {
-    /// <summary>The questions to transaction coordinators that have no answer yet.</summary>
+    /// <summary>The transaction verifications that coordinators haven't answered yet.</summary>
     public ImmutableArray<Verification> Verifications { get; init; } = [];
 
     /// <summary>The DeleteRecords requests that wait for the followers.</summary>
@@ -131,8 +131,10 @@ public sealed partial record ReplicaState(
     /// the leader's log.</summary>
     public bool IsIncomplete { get; init; }
 
-    /// <summary>Whether the checkpoint file still has leader epochs without records, which <see cref="Log"/> has
-    /// dropped at the restart.</summary>
+    /// <summary>
+    /// Whether the leader-epoch checkpoint file still lists epochs without records, which recovery has removed from
+    /// <see cref="Log"/>.
+    /// </summary>
     public bool HasLeftoverEpochs { get; init; }
 
     /// <inheritdoc/>

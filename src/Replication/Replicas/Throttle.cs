@@ -1,15 +1,18 @@
 namespace Reference.Replication.Replicas;
 
-/// <summary>The account of one rate limit. Each transfer adds to a debt, time pays the debt off, and nothing may be
-/// sent while there is one. The default value has no debt.</summary>
-/// <param name="DebtBytes">The bytes that the rate hasn't paid for. It is negative after a pause.</param>
+/// <summary>
+/// A replication throttle, as a leaky bucket. Each transfer adds to a debt, which shrinks at the throttle's rate, and
+/// nothing may be sent until the debt is gone. The default value has no debt.
+/// </summary>
+/// <param name="DebtBytes">The bytes sent beyond the rate. After an idle time, it is negative.</param>
 /// <param name="AtMs">The time at which the debt had this size.</param>
 internal readonly record struct Throttle(double DebtBytes, long AtMs)
 {
     /// <summary>The rate that means no limit.</summary>
     public const long Unlimited = long.MaxValue;
 
-    // A pause earns a little credit, so that a late timer costs no throughput. The longer time is Kafka's window.
+    // <c>CreditMs</c> is how much idle time can be saved up, so that a late timer costs no throughput. <c>MemoryMs</c>,
+    // the length of Kafka's quota window, caps the debt from traffic that can't be throttled.
     private const int CreditMs = 250, MemoryMs = 11_000;
 
     /// <summary>Returns how long the next transfer must wait, or 0 if it may begin.</summary>
@@ -23,8 +26,10 @@ internal readonly record struct Throttle(double DebtBytes, long AtMs)
         _ => (int)Math.Clamp(Math.Ceiling(DebtAt(rate, nowMs) * 1000 / rate), 0, int.MaxValue),
     };
 
-    /// <summary>Charges a transfer. Traffic that can't be slowed counts too, but owes no more than 11 seconds, since
-    /// it could otherwise block the rest for long after it has ended.</summary>
+    /// <summary>
+    /// Records a transfer. Traffic that can't be throttled counts too, but its debt is capped at 11 seconds' worth.
+    /// Otherwise a burst of it could block the throttled replicas long after it has ended.
+    /// </summary>
     [Rule("REPL-THROTTLE-1")]
     public Throttle After(long bytes, bool canBeSlowed, long rate, long nowMs)
     {

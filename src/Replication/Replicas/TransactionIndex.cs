@@ -92,7 +92,10 @@ public sealed partial record TransactionIndex(
         return low;
     }
 
-    /// <summary>Forgets what no read can need while the high watermark doesn't go back.</summary>
+    /// <summary>
+    /// Drops the entries that no read needs any more: ended transactions below the high watermark, and aborted
+    /// transactions below the log start offset.
+    /// </summary>
     public TransactionIndex Trim(long logStart, long highWatermark)
     {
         var stable = 0;

@@ -7,8 +7,10 @@ public abstract partial record TransactionEffect : IFingerprinted;
 /// <see cref="LoadFinished"/>.</summary>
 public sealed partial record LoadTransactions(int Epoch) : TransactionEffect;
 
-/// <summary>Append a record to the log with acks=all, unless the term has ended. If <paramref name="IsAwaited"/>,
-/// report <see cref="RecordStored"/> or <see cref="StoreFailed"/>.</summary>
+/// <summary>
+/// Append a record to <c>__transaction_state</c> with acks=all, unless the coordinator epoch has changed. If
+/// <paramref name="IsAwaited"/>, report <see cref="RecordStored"/> or <see cref="StoreFailed"/>.
+/// </summary>
 public sealed partial record Store(int Epoch, TransactionRecord Record, bool IsAwaited = true) : TransactionEffect;
 
 /// <summary>Send a marker to the leaders of these partitions, once. Report exactly one <see cref="MarkerAnswered"/> for
@@ -20,17 +22,25 @@ public sealed partial record WriteMarkers(string Id, TransactionMarker Marker,
 /// <param name="Producer">The producer, with the epoch that the partition must demand from now on.</param>
 /// <param name="Commit">True for a commit, false for an abort.</param>
 /// <param name="CoordinatorEpoch">The epoch of the coordinator that sends the marker.</param>
-/// <param name="EndsEarlierEpoch">Whether the producer goes on in the marker's epoch, so that a transaction of that
-/// epoch is the next one.</param>
+/// <param name="EndsEarlierEpoch">
+/// Whether the marker carries a bumped epoch that the producer will use next, so that it must not end a transaction of
+/// that epoch.
+/// </param>
 public readonly partial record struct TransactionMarker(ProducerIdentity Producer, bool Commit, int CoordinatorEpoch,
     bool EndsEarlierEpoch = false) : IFingerprinted;
 
-/// <summary>Respond to a request. Without an error, <paramref name="Producer"/> is the identity to go on
-/// with.</summary>
+/// <summary>
+/// Respond to a request. On success, <paramref name="Producer"/> is the producer id and epoch that the client uses from
+/// now on.
+/// </summary>
 public sealed partial record Reply(long Token, TransactionError Error, ProducerIdentity Producer) : TransactionEffect;
 
-/// <summary>Report <see cref="RetryDue"/> after a pause. The timer replaces the id's earlier one.</summary>
+/// <summary>
+/// Report <see cref="RetryDue"/> after a pause. The timer replaces an earlier one for this transactional id.
+/// </summary>
 public sealed partial record SetRetryAlarm(string Id, int AfterMs) : TransactionEffect;
 
-/// <summary>Report <see cref="HoldDue"/> at the given time. The timer replaces the id's earlier one.</summary>
+/// <summary>
+/// Report <see cref="HoldDue"/> at the given time. The timer replaces an earlier one for this transactional id.
+/// </summary>
 public sealed partial record SetHoldAlarm(string Id, long AtMs) : TransactionEffect;

@@ -3,7 +3,10 @@ namespace Reference.Replication.Transactions;
 /// <summary>An event for a transaction coordinator, such as a request that has arrived.</summary>
 public abstract partial record TransactionInput : IFingerprinted;
 
-/// <summary>This broker now leads a partition of <c>__transaction_state</c>, and so coordinates its ids.</summary>
+/// <summary>
+/// This broker now leads a partition of <c>__transaction_state</c>, and so coordinates the transactional ids that hash
+/// to it. A "term" is its time as that coordinator.
+/// </summary>
 public sealed partial record TermBegan(int Epoch) : TransactionInput;
 
 /// <summary>This broker no longer leads the partition that it began to lead in <paramref name="Epoch"/>.</summary>
@@ -54,7 +57,7 @@ public sealed partial record HoldDue(string Id, long NowMs) : TransactionInput;
 /// <summary>It is time to look for transactions that have been open too long. Arrives at regular intervals.</summary>
 public sealed partial record TimeoutsDue(long NowMs) : TransactionInput;
 
-/// <summary>It is time to look for ids that nobody uses. Arrives at regular intervals.</summary>
+/// <summary>It is time to look for expired transactional ids. Arrives at regular intervals.</summary>
 public sealed partial record IdExpiryDue(long NowMs) : TransactionInput;
 
 /// <summary>A request about the transactional id <paramref name="Id"/>. It gets exactly one
@@ -62,9 +65,11 @@ public sealed partial record IdExpiryDue(long NowMs) : TransactionInput;
 public abstract partial record TransactionRequest(long Token, string Id, long NowMs) : TransactionInput;
 
 /// <summary>A producer has sent InitProducerId.</summary>
-/// <remarks><paramref name="Current"/> is null if the producer has just started. Otherwise it wants to go on after an
-/// error (KIP-360). <paramref name="SpareId"/> is a producer id that nobody has, in case the coordinator needs
-/// one.</remarks>
+/// <remarks>
+/// <paramref name="Current"/> is null if the producer has just started. Otherwise the producer wants an epoch bump to
+/// recover from an error (KIP-360). <paramref name="SpareId"/> is an unused producer id, in case the coordinator needs
+/// a new one.
+/// </remarks>
 public sealed partial record InitRequested(long Token, string Id, int TimeoutMs, ProducerIdentity? Current,
     long SpareId, long NowMs) : TransactionRequest(Token, Id, NowMs);
 
@@ -76,13 +81,15 @@ public sealed partial record AddRequested(long Token, string Id, ProducerIdentit
 public sealed partial record EndRequested(long Token, string Id, ProducerIdentity Producer, bool Commit, long NowMs)
     : TransactionRequest(Token, Id, NowMs)
 {
-    /// <summary>Whether the producer takes a new epoch from the response, as in the second step of KIP-890.</summary>
+    /// <summary>Whether the producer expects a bumped epoch in the response (KIP-890, part 2).</summary>
     public bool RaisesEpoch { get; init; }
 
-    /// <summary>A producer id that nobody has, in case <see cref="RaisesEpoch"/> uses up the epochs.</summary>
+    /// <summary>An unused producer id, in case the bump of <see cref="RaisesEpoch"/> exhausts the epochs.</summary>
     public long SpareId { get; init; } = -1;
 }
 
-/// <summary>A partition's leader asks whether it belongs to the producer's open transaction.</summary>
+/// <summary>
+/// A partition's leader asks whether the partition has been added to the producer's open transaction.
+/// </summary>
 public sealed partial record VerifyRequested(long Token, string Id, ProducerIdentity Producer, PartitionId Partition,
     long NowMs) : TransactionRequest(Token, Id, NowMs);

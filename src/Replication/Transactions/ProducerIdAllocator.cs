@@ -10,7 +10,7 @@ internal readonly partial record struct ProducerIdBlock(long Next, long End) : I
 /// <summary>An event for a <see cref="ProducerIdAllocator"/>.</summary>
 internal abstract partial record ProducerIdInput : IFingerprinted;
 
-/// <summary>A producer needs an id. The host reports the next such request only after this one has ended.</summary>
+/// <summary>A producer needs an id. The host passes on one such request at a time.</summary>
 internal sealed partial record ProducerIdWanted : ProducerIdInput;
 
 /// <summary>The znode says that all ids up to <paramref name="LastId"/> are reserved.</summary>
@@ -22,19 +22,23 @@ internal sealed partial record ReservationWritten(long FirstId, long LastId) : P
 /// <summary>The ensemble has refused a <see cref="WriteReservation"/>, or its response is lost.</summary>
 internal sealed partial record ReservationFailed(long FirstId, long LastId) : ProducerIdInput;
 
-/// <summary>What the host of a <see cref="ProducerIdAllocator"/> does next. Each step has exactly one.</summary>
+/// <summary>
+/// What the host of a <see cref="ProducerIdAllocator"/> does next. Each step returns exactly one effect.
+/// </summary>
 internal abstract partial record ProducerIdEffect : IFingerprinted;
 
 /// <summary>Read <c>/latest_producer_id_block</c>, and report <see cref="ReservationRead"/>.</summary>
 internal sealed partial record ReadReservation : ProducerIdEffect;
 
-/// <summary>Write a block to the znode, if that still has the given version.</summary>
+/// <summary>Write a new block to <c>/latest_producer_id_block</c>, if the znode still has the given version.</summary>
 internal sealed partial record WriteReservation(long FirstId, long LastId, int Version) : ProducerIdEffect;
 
 internal sealed partial record GiveProducerId(long Id) : ProducerIdEffect;
 
-/// <summary>The state machine with which a broker gives out producer ids that no other broker gives out. It reserves
-/// them in the ensemble, a block at a time.</summary>
+/// <summary>
+/// The state machine with which a broker allocates producer ids that are unique in the cluster. It reserves them in
+/// ZooKeeper, one block at a time.
+/// </summary>
 internal class ProducerIdAllocator(int blockSize)
 {
     public Step Take(ProducerIdBlock s, ProducerIdInput input) => input switch
@@ -51,7 +55,10 @@ internal class ProducerIdAllocator(int blockSize)
     protected virtual Step OnReservationRead(ProducerIdBlock s, ReservationRead i) =>
         new(s, [new WriteReservation(i.LastId + 1, i.LastId + blockSize, i.Version)]);
 
-    /// <summary>The block may be another broker's, so this one uses none of it and reserves a later one.</summary>
+    /// <summary>
+    /// After a failed or unanswered write, the block may belong to another broker. So this broker uses none of its ids,
+    /// and reserves a later block.
+    /// </summary>
     [Rule("REPL-IDEM-7")]
     protected virtual Step OnReservationFailed(ProducerIdBlock s, ReservationFailed i) =>
         new(s, [new ReadReservation()]);

@@ -10,9 +10,10 @@ public readonly partial record struct ProducerIdentity(long Id, short Epoch) : I
     public override string ToString() => $"producer {Id} epoch {Epoch}";
 }
 
-/// <summary>What the coordinator's log says about a transactional id: its producer, and its latest
-/// transaction.</summary>
-/// <param name="Producer">The identity that requests must name, and that markers carry.</param>
+/// <summary>
+/// What the coordinator's log says about a transactional id: its producer, and its latest transaction.
+/// </summary>
+/// <param name="Producer">The producer id and epoch that requests must have, and that markers carry.</param>
 /// <param name="Phase">How far the transaction has come.</param>
 /// <param name="TimeoutMs">How long a transaction may stay open.</param>
 /// <param name="Partitions">The partitions that need a marker when the transaction ends.</param>
@@ -21,8 +22,10 @@ public readonly partial record struct ProducerIdentity(long Id, short Epoch) : I
 public sealed partial record Transaction(ProducerIdentity Producer, TransactionPhase Phase, int TimeoutMs,
     ImmutableSortedSet<PartitionId> Partitions, long StartedMs, long UpdatedMs) : IFingerprinted
 {
-    /// <summary>The identity of the instance that asked for <see cref="Producer"/>, and may have missed the response.
-    /// Null once it has used its new identity, or has been fenced.</summary>
+    /// <summary>
+    /// The producer id and epoch before the last bump, so that the producer can retry if it has missed the response.
+    /// Null once the producer has used the new epoch, or has been fenced.
+    /// </summary>
     public ProducerIdentity? Former { get; init; }
 
     /// <summary>Whether the transaction is decided, but may still lack markers.</summary>
@@ -37,8 +40,10 @@ public sealed partial record Transaction(ProducerIdentity Producer, TransactionP
     };
 }
 
-/// <summary>A record of <c>__transaction_state</c>. The last one of an id counts, and one without a value deletes the
-/// id.</summary>
+/// <summary>
+/// A record of <c>__transaction_state</c>. The last record of a transactional id counts, and a tombstone deletes the
+/// id.
+/// </summary>
 public sealed partial record TransactionRecord(string Id, Transaction? Value) : IFingerprinted;
 
 /// <summary>A value that is being written to the coordinator's log.</summary>
@@ -49,10 +54,10 @@ public sealed partial record Change(Transaction? Value, long? Token, bool HasFai
 
 /// <summary>All that the coordinator knows about one transactional id.</summary>
 /// <param name="Stored">The value in effect, or null if the id is unknown.</param>
-/// <param name="Writing">The change under way. An id has at most one.</param>
+/// <param name="Writing">The write to the log that is in flight, or null. An id has at most one.</param>
 /// <param name="Held">The requests that wait for a change or for markers, oldest first.</param>
 /// <param name="Unmarked">The partitions of a prepared transaction that haven't confirmed their marker.</param>
-/// <param name="Refused">Those of them whose marker has failed, and waits for a timer.</param>
+/// <param name="Refused">The unmarked partitions whose marker has failed, and will be retried.</param>
 public sealed partial record TransactionEntry(Transaction? Stored, Change? Writing,
     ImmutableArray<TransactionRequest> Held, ImmutableSortedSet<PartitionId> Unmarked,
     ImmutableSortedSet<PartitionId> Refused) : IFingerprinted
@@ -96,9 +101,10 @@ public sealed partial record TransactionsState(
 /// <summary>The settings of a transaction coordinator.</summary>
 /// <param name="MaxTimeoutMs">The longest timeout that a producer may ask for (transaction.max.timeout.ms).</param>
 /// <param name="IdExpirationMs">How long an unused id is kept (transactional.id.expiration.ms).</param>
-/// <param name="HoldMs">How long a request waits for its id before it gets CONCURRENT_TRANSACTIONS.</param>
+/// <param name="HoldMs">How long a request waits for a busy id before it gets CONCURRENT_TRANSACTIONS.</param>
 /// <param name="RetryMs">The pause before a failed write or marker is repeated.</param>
-/// <param name="LastEpoch">The highest producer epoch. Only markers carry it, so that every producer can be
-/// fenced.</param>
+/// <param name="LastEpoch">
+/// The highest producer epoch. Only markers carry it, so that every producer can be fenced.
+/// </param>
 public sealed record TransactionSettings(int MaxTimeoutMs = 900_000, long IdExpirationMs = 7L * 24 * 3600 * 1000,
     int HoldMs = 3_000, int RetryMs = 50, short LastEpoch = short.MaxValue);

@@ -3,11 +3,13 @@ using Step = Reference.Kernel.Step<
 
 namespace Reference.Replication.Transactions;
 
-/// <summary>The rules for an open transaction, from its first partition to its decision.</summary>
+/// <summary>The rules for an open transaction, from AddPartitionsToTxn to the decision to commit or abort.</summary>
 public partial class TransactionCoordinator
 {
-    /// <summary>Logs partitions before the producer writes to them, so that every later coordinator knows where markers
-    /// must go. The first partition starts the transaction and its clock.</summary>
+    /// <summary>
+    /// Handles AddPartitionsToTxn. The partitions are logged before the producer writes to them, so that any later
+    /// coordinator knows where to send markers. The first partition starts the transaction and its timeout.
+    /// </summary>
     [Rule("TXN-ADD-1")]
     protected virtual Step OnAddRequested(TransactionsState s, AddRequested i)
     {
@@ -27,7 +29,10 @@ public partial class TransactionCoordinator
         return Write(s, i.Id, opened, i.Token);
     }
 
-    /// <summary>Confirms a partition to its leader only if a marker is still to come there.</summary>
+    /// <summary>
+    /// Verifies a partition for its leader (KIP-890). It must be part of the ongoing transaction, so that a marker is
+    /// sure to follow.
+    /// </summary>
     [Rule("TXN-VERIFY-1")]
     protected virtual Step OnVerifyRequested(TransactionsState s, VerifyRequested i)
     {
@@ -39,7 +44,9 @@ public partial class TransactionCoordinator
             : Refuse(s, i, TransactionError.InvalidTxnState);
     }
 
-    /// <summary>Logs the producer's decision. A repeated request succeeds if it asks for the same one.</summary>
+    /// <summary>
+    /// Handles EndTxn by logging the commit or abort. A retry succeeds if it asks for the same outcome.
+    /// </summary>
     [Rule("TXN-END-1")]
     protected virtual Step OnEndRequested(TransactionsState s, EndRequested i)
     {
@@ -51,8 +58,11 @@ public partial class TransactionCoordinator
         return t.Commits == i.Commit ? Accept(s, i, t) : Refuse(s, i, TransactionError.InvalidTxnState);
     }
 
-    /// <summary>Gives every transaction an epoch of its own, so that no late request or batch fits the next one. An
-    /// abort raises the epoch even if nothing is open, because a request that would open it may be late.</summary>
+    /// <summary>
+    /// Handles EndTxn with an epoch bump (KIP-890, part 2), so that late requests and batches can't join the next
+    /// transaction. An abort bumps the epoch even if no transaction is open, because the request that opens it may be
+    /// delayed.
+    /// </summary>
     [Rule("TXN-END-2")]
     protected virtual Step EndAndRaiseEpoch(TransactionsState s, EndRequested i, Transaction t)
     {
@@ -67,8 +77,10 @@ public partial class TransactionCoordinator
             : Write(s, i.Id, decided).Then(after => Hold(after, i));
     }
 
-    /// <summary>Responds with the raised epoch. If that is the last one, a new producer id follows the
-    /// markers.</summary>
+    /// <summary>
+    /// Answers a retried EndTxn with the bumped epoch. If the epochs are exhausted, the producer gets a new producer id
+    /// after the markers are written.
+    /// </summary>
     private Step OnEndRepeated(TransactionsState s, EndRequested i, Transaction t)
     {
         if (t.Commits != i.Commit) return Refuse(s, i, TransactionError.InvalidTxnState);
@@ -86,8 +98,10 @@ public partial class TransactionCoordinator
             (at, id, t) => Write(at, id, TimedOut(t, i.NowMs)));
     }
 
-    /// <summary>Aborts a transaction and fences its producer, which would otherwise go on and commit the
-    /// rest.</summary>
+    /// <summary>
+    /// Aborts a timed-out transaction and fences its producer. Otherwise the producer would continue, and commit only
+    /// the second half of its records.
+    /// </summary>
     [Rule("TXN-TIMEOUT-1")]
     protected virtual Transaction TimedOut(Transaction t, long nowMs) =>
         Raised(Decided(t, commit: false, nowMs), heir: null);

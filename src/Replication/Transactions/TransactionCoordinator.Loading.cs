@@ -3,7 +3,9 @@ using Step = Reference.Kernel.Step<
 
 namespace Reference.Replication.Transactions;
 
-/// <summary>The rules by which a broker takes over the ids of a partition, and gives them up.</summary>
+/// <summary>
+/// The rules by which a broker becomes the coordinator for a partition of <c>__transaction_state</c>, and resigns.
+/// </summary>
 public partial class TransactionCoordinator
 {
     /// <summary>Only a coordinator that has read its whole log serves requests.</summary>
@@ -41,7 +43,9 @@ public partial class TransactionCoordinator
     protected virtual Step OnTermEnded(TransactionsState s, TermEnded i) =>
         i.Epoch < s.Epoch ? Ignore(s, "a later term has already begun") : Unload(s, TermPhase.Idle, i.Epoch);
 
-    /// <summary>Forgets all ids, and sends every waiting client to look for the coordinator.</summary>
+    /// <summary>
+    /// Drops all transactional ids from memory, and answers every waiting request with NOT_COORDINATOR.
+    /// </summary>
     private static Step Unload(TransactionsState s, TermPhase phase, int epoch)
     {
         var waiting = s.Entries.Values
@@ -50,7 +54,9 @@ public partial class TransactionCoordinator
             [.. waiting.Select(token => Refused(token, TransactionError.NotCoordinator))]);
     }
 
-    /// <summary>Takes a step for each id that meets a condition and isn't being changed.</summary>
+    /// <summary>
+    /// Applies <paramref name="take"/> to each transactional id that is due and has no write in flight.
+    /// </summary>
     private static Step ForEach(TransactionsState s, Func<Transaction, bool> isDue,
         Func<TransactionsState, string, Transaction, Step> take)
     {

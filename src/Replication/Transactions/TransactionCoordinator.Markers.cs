@@ -3,7 +3,7 @@ using Step = Reference.Kernel.Step<
 
 namespace Reference.Replication.Transactions;
 
-/// <summary>The rules that carry a decision to the partitions.</summary>
+/// <summary>The rules for sending commit and abort markers to the partitions of a transaction.</summary>
 public partial class TransactionCoordinator
 {
     /// <summary>Sends a marker to every partition of a transaction whose decision is in the log.</summary>
@@ -17,7 +17,10 @@ public partial class TransactionCoordinator
             : new(s.With(id, entry with { Unmarked = partitions }), [MarkersFor(s, id, partitions)]);
     }
 
-    /// <summary>Returns what a leader's response means. Any other error may pass, so the marker is repeated.</summary>
+    /// <summary>
+    /// Classifies a leader's response to a marker. Every error except a fenced producer epoch may be temporary, so the
+    /// marker is retried.
+    /// </summary>
     [Rule("TXN-MARK-1")]
     internal static MarkerResult ResultOf(Replicas.ReplicaError error) => error switch
     {
@@ -26,7 +29,9 @@ public partial class TransactionCoordinator
         _ => MarkerResult.Failed,
     };
 
-    /// <summary>Repeats a marker until its partition has it, or can never take it.</summary>
+    /// <summary>
+    /// Retries a marker until its partition has stored it, has been deleted, or has a later producer epoch.
+    /// </summary>
     [Rule("TXN-MARK-1")]
     protected virtual Step OnMarkerAnswered(TransactionsState s, MarkerAnswered i)
     {
@@ -40,8 +45,10 @@ public partial class TransactionCoordinator
         return entry.Unmarked.Count > 1 ? new(next, []) : Complete(next, i.Id).Then(after => Release(after, i.Id));
     }
 
-    /// <summary>Frees the id without waiting for the record that says so. Any later record of the id replaces it,
-    /// and if none reaches the log, the next coordinator merely repeats the markers.</summary>
+    /// <summary>
+    /// Completes the transaction without waiting for its CompleteCommit or CompleteAbort record. That is safe: a later
+    /// record replaces it, and if it is lost, the next coordinator merely resends the markers.
+    /// </summary>
     [Rule("TXN-MARK-2")]
     protected virtual Step Complete(TransactionsState s, string id)
     {

@@ -6,7 +6,9 @@ namespace Reference.Replication.Transactions;
 /// <summary>The rules that say which instance of a producer owns a transactional id.</summary>
 public partial class TransactionCoordinator
 {
-    /// <summary>A producer asks for an epoch. An open transaction is aborted first, while the request waits.</summary>
+    /// <summary>
+    /// Handles InitProducerId. If a transaction is open, the request waits until it has been aborted.
+    /// </summary>
     [Rule("TXN-INIT-1")]
     protected virtual Step OnInitRequested(TransactionsState s, InitRequested i)
     {
@@ -22,7 +24,10 @@ public partial class TransactionCoordinator
         return Grant(s, i, Successor(t.Producer, i.SpareId), t.Phase);
     }
 
-    /// <summary>A new instance always may take over. A running one may go on only if nobody has fenced it.</summary>
+    /// <summary>
+    /// A newly started producer may always take over its transactional id. A running producer may bump its epoch only
+    /// if it hasn't been fenced.
+    /// </summary>
     [Rule("TXN-INIT-2")]
     protected virtual bool MayInitialize(Transaction t, ProducerIdentity? current) =>
         current is null || current == t.Producer || current == t.Former;
@@ -32,7 +37,9 @@ public partial class TransactionCoordinator
     protected virtual ProducerIdentity Successor(ProducerIdentity producer, long spareId) =>
         producer.Epoch + 1 < settings.LastEpoch ? new(producer.Id, (short)(producer.Epoch + 1)) : new(spareId, 0);
 
-    /// <summary>Returns an error unless a request comes from the instance that owns the id.</summary>
+    /// <summary>
+    /// Returns an error unless the request has the current producer id and epoch of the transactional id.
+    /// </summary>
     [Rule("TXN-FENCE-1")]
     protected virtual TransactionError? Fence(Transaction t, ProducerIdentity producer)
     {
@@ -40,7 +47,10 @@ public partial class TransactionCoordinator
         return producer == t.Producer && IsUsable(producer) ? null : TransactionError.ProducerFenced;
     }
 
-    /// <summary>Forgets the ids that have no transaction under way, and haven't changed for a long time.</summary>
+    /// <summary>
+    /// Expires the transactional ids that have no transaction in progress, and have been unused for
+    /// <c>transactional.id.expiration.ms</c>.
+    /// </summary>
     [Rule("TXN-EXPIRE-1")]
     protected virtual Step OnIdExpiryDue(TransactionsState s, IdExpiryDue i)
     {
@@ -60,8 +70,10 @@ public partial class TransactionCoordinator
 
     private bool IsUsable(ProducerIdentity producer) => producer.Epoch < settings.LastEpoch;
 
-    /// <summary>Raises the epoch that a decision's markers carry, so that the partitions refuse the old one. Only
-    /// <paramref name="heir"/> may go on with the new epoch.</summary>
+    /// <summary>
+    /// Bumps the producer epoch for a transaction's markers, so that the partitions fence the old epoch. Only the
+    /// producer <paramref name="heir"/>, if any, may continue with the new epoch.
+    /// </summary>
     private Transaction Raised(Transaction t, ProducerIdentity? heir) => t with
     {
         Producer = t.Producer with { Epoch = (short)Math.Min(t.Producer.Epoch + 1, settings.LastEpoch) },

@@ -37,8 +37,10 @@ public partial class TransactionCoordinator(TransactionSettings settings)
         _ => throw new ArgumentException($"A coordinator can't handle the request {input}.", nameof(input)),
     };
 
-    /// <summary>Begins to change an id. The change takes effect, and the request with this token gets its response,
-    /// once the record is committed.</summary>
+    /// <summary>
+    /// Writes a transactional id's new state to the log. When the record is committed, the state takes effect, and the
+    /// request with this token gets its response.
+    /// </summary>
     [Rule("TXN-LOG-1")]
     protected virtual Step Write(TransactionsState s, string id, Transaction? value, long? token = null) =>
         new(s.With(id, s.Of(id) with { Writing = new(value, token) }), [new Store(s.Epoch, new(id, value))]);
@@ -56,8 +58,10 @@ public partial class TransactionCoordinator(TransactionSettings settings)
         return step.Then(after => Release(after, i.Id));
     }
 
-    /// <summary>A failed write may still reach the log, so the coordinator repeats it until it succeeds. Only new
-    /// partitions that make the record too large are given up.</summary>
+    /// <summary>
+    /// A failed write may still reach the log, so the coordinator retries it until it succeeds. The exception is an
+    /// AddPartitionsToTxn whose record is too large.
+    /// </summary>
     [Rule("TXN-LOG-2")]
     protected virtual Step OnStoreFailed(TransactionsState s, StoreFailed i)
     {
@@ -79,7 +83,10 @@ public partial class TransactionCoordinator(TransactionSettings settings)
         _ => Ignore(s, "nothing has failed"),
     };
 
-    /// <summary>Keeps a request until its id is free, where Kafka would respond with CONCURRENT_TRANSACTIONS.</summary>
+    /// <summary>
+    /// Delays a request while its transactional id is busy with a write or with markers. Kafka would respond with
+    /// CONCURRENT_TRANSACTIONS at once.
+    /// </summary>
     [Rule("TXN-HOLD-1")]
     protected virtual Step Hold(TransactionsState s, TransactionRequest i)
     {
@@ -88,7 +95,9 @@ public partial class TransactionCoordinator(TransactionSettings settings)
             entry.Held.IsEmpty ? [new SetHoldAlarm(i.Id, i.NowMs + settings.HoldMs)] : []);
     }
 
-    /// <summary>Handles the held requests in their order. Those that still can't proceed are held again.</summary>
+    /// <summary>
+    /// Retries the delayed requests of a transactional id in order. Those that still can't proceed are delayed again.
+    /// </summary>
     [Rule("TXN-HOLD-1")]
     protected virtual Step Release(TransactionsState s, string id)
     {
