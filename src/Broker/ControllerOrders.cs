@@ -76,8 +76,10 @@ internal sealed class ControllerOrders(
         };
     }
 
-    /// <summary>An idle loop runs on the thread that gives it work. An order can take seconds, during which that thread
-    /// must go on serving its sockets, or the broker would lose its session with the ensemble.</summary>
+    /// <summary>
+    /// Moves to the thread pool. A controller request can take seconds, and would otherwise run on a socket thread and
+    /// block it, so that the broker could lose its ZooKeeper session.
+    /// </summary>
     private static YieldAwaitable LeaveSocketThread() => Task.Yield();
 
     private async Task Stop(ImmutableArray<PartitionId> orphans)

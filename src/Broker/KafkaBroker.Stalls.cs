@@ -3,7 +3,7 @@ using Reference.Broker.Monitoring;
 
 namespace Reference.Broker;
 
-/// <summary>What a broker does while one of its disks hangs.</summary>
+/// <summary>How a broker reacts to a stalled disk.</summary>
 public sealed partial class KafkaBroker
 {
     private bool _hasWithdrawn;
@@ -16,8 +16,11 @@ public sealed partial class KafkaBroker
         return watch;
     }
 
-    /// <summary>A broker whose requests wait too long for a disk ends its session and all connections. To clients and
-    /// controllers that is an ordinary failure, so they turn to other brokers.</summary>
+    /// <summary>
+    /// If requests have waited too long for a disk, the broker closes its ZooKeeper session and all connections, and
+    /// rejoins when the disk recovers. That looks like an ordinary broker failure, so its partitions fail over. The
+    /// only broker of a cluster stays.
+    /// </summary>
     [Rule("CTRL-REG-9")]
     private void FollowDisks(bool isOverdue)
     {

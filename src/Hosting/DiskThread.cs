@@ -1,13 +1,17 @@
 namespace Reference.Hosting;
 
-/// <summary>Makes an event loop's calls to one disk, so that the loop can stop waiting for them.</summary>
+/// <summary>
+/// Runs an event loop's I/O for one disk on a separate thread, so that the loop can stop waiting if the disk stalls.
+/// </summary>
 internal sealed class DiskThread : IDisposable
 {
     private readonly Flusher _thread = new();
     private readonly LoopScope _scope = new("a disk");
 
-    /// <summary>Blocks until the work has ended, or the time is over. In that case the task is unfinished, and what
-    /// awaits it runs on another thread than the disk's.</summary>
+    /// <summary>
+    /// Blocks until the work has finished, or for at most <paramref name="patienceMs"/>. After a timeout, the returned
+    /// task is still running, and its continuations won't run on the disk's thread.
+    /// </summary>
     public Task Run(Action work, int patienceMs)
     {
         var running = RunAsync(work);

@@ -74,8 +74,10 @@ public sealed class Flusher : IDisposable
         }
     }
 
-    /// <summary>Moves the code that awaits it to the flusher's thread. A task might end before it is awaited, and so
-    /// leave that code where it is.</summary>
+    /// <summary>
+    /// An awaitable that always continues on the flusher's thread. A task can't guarantee that, because it may complete
+    /// before it is awaited.
+    /// </summary>
     internal readonly struct Turn(Flusher flusher) : INotifyCompletion
     {
         public bool IsCompleted => false;

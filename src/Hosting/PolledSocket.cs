@@ -80,8 +80,10 @@ internal sealed class PolledSocket
         _ => throw new SocketException((int)error),
     };
 
-    /// <summary>Says that an attempt may succeed now. One task lowers it before each attempt, so that it misses nothing
-    /// that happens between a failed attempt and its wait.</summary>
+    /// <summary>
+    /// Signals that a socket may be ready. The reader or writer resets it before each attempt, so that it can't miss an
+    /// event between a failed attempt and its wait.
+    /// </summary>
     internal sealed class Readiness(bool runsInline) : IValueTaskSource
     {
         private const int Lowered = 0, Awaited = 1, Raised = 2;
@@ -98,7 +100,7 @@ internal sealed class PolledSocket
             if (Interlocked.Exchange(ref _state, Raised) == Awaited) _wait.SetResult(true);
         }
 
-        /// <summary>For a caller that may hold a lock.</summary>
+        /// <summary>Signals from the thread pool, for a caller that may hold a lock.</summary>
         public void RaiseLater() => ThreadPool.UnsafeQueueUserWorkItem(self => self.Raise(), this, preferLocal: false);
 
         public CancellationTokenRegistration RaiseOn(CancellationToken cancellation) =>

@@ -10,7 +10,8 @@ internal static class ShortPauses
 {
     private const string Concurrent = "DOTNET_gcConcurrent", YoungSize = "DOTNET_GCgen0size";
 
-    // Each collection copies all writes that are under way, so with .NET's few megabytes it would do little else.
+    // The size of generation 0. Each collection copies all writes in flight, so .NET's default of a few megabytes would
+    // keep the collector busy.
     private const long YoungBytes = 64L << 20, YoungShare = 16;
 
     /// <summary>Starts this program again in the same process, because .NET reads the settings only at its start. It

@@ -28,7 +28,10 @@ internal sealed partial class SocketPoller
         new Thread(Supervise) { IsBackground = true, Name = "socket relief" }.UnsafeStart();
     }
 
-    /// <summary>Returns the number for <see cref="Forget"/>. The socket leaves epoll when it is closed.</summary>
+    /// <summary>
+    /// Registers a socket with epoll, and returns its id for <see cref="Forget"/>. Closing the socket removes it from
+    /// epoll.
+    /// </summary>
     public long Add(PolledSocket socket, SafeHandle handle)
     {
         var (id, wanted) = (Interlocked.Increment(ref _lastId), new byte[IdAt + sizeof(long)]);
@@ -58,7 +61,7 @@ internal sealed partial class SocketPoller
                 shift.Turns++;
             }
             if (_shift != shift) return;
-            // A signal makes the count negative.
+            // If a signal interrupts epoll_wait, the count is negative, and the loop is skipped.
             for (var (at, count) = (0, Wait(_epoll, events, MaxEvents, Timeout.Infinite)); at < count; at++)
                 Note(events.AsSpan(at * size, size));
         }
@@ -72,7 +75,10 @@ internal sealed partial class SocketPoller
         if ((kinds & (In | PeerClosed | Failure)) != 0) _readable.Enqueue(socket);
     }
 
-    /// <summary>Replaces a thread that stays with one reader. That thread ends when the reader lets it go.</summary>
+    /// <summary>
+    /// Starts a new polling thread if the current one is stuck in one socket's reader, for example on a stalled disk.
+    /// The old thread exits when that reader returns.
+    /// </summary>
     private void Supervise()
     {
         for (var seen = 0; ; seen = _shift.Turns)
@@ -93,10 +99,10 @@ internal sealed partial class SocketPoller
     [LibraryImport("libc", EntryPoint = "epoll_wait")]
     private static partial int Wait(int epoll, [Out] byte[] events, int count, int timeoutMs);
 
-    /// <summary>One thread's time at the sockets.</summary>
+    /// <summary>The progress of one polling thread, by which the supervisor sees whether it is stuck.</summary>
     private sealed class Shift
     {
-        /// <summary>Odd while a reader runs.</summary>
+        /// <summary>Incremented before and after each reader, so it is odd while a reader runs.</summary>
         public volatile int Turns;
     }
 }

@@ -10,19 +10,21 @@ internal static class SocketThreads
 {
     private static bool _areUsed;
 
-    /// <summary>Returns the network that has these threads.</summary>
+    /// <summary>Enables the socket threads, and returns the network that uses them.</summary>
     public static TcpNetwork Use()
     {
         _areUsed = true;
         return TcpNetwork.WithPollers();
     }
 
-    /// <summary>In a broker, continues in the thread pool.</summary>
+    /// <summary>Continues on the thread pool if this process uses socket threads, as a broker does.</summary>
     public static ConfiguredTaskAwaitable LeaveAsync() =>
         _areUsed ? ToPoolAsync() : Task.CompletedTask.ConfigureAwait(false);
 
-    /// <summary>Continues in the thread pool, in any process. An ensemble server does all its work on these threads,
-    /// but no socket that is always ready may keep one.</summary>
+    /// <summary>
+    /// Continues on the thread pool, in any process. An ensemble server works on the socket threads, and calls this so
+    /// that a constantly busy socket can't monopolize its thread.
+    /// </summary>
     public static ConfiguredTaskAwaitable ToPoolAsync() => Task.CompletedTask.ConfigureAwait(
         Thread.CurrentThread.IsThreadPoolThread ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding);
 }

@@ -2,8 +2,10 @@ using System.Net.Sockets;
 
 namespace Reference.Hosting;
 
-/// <summary>Waits for one socket's bytes on a thread of its own, on which the reader then continues. So that reader
-/// waits neither for the <see cref="SocketThreads"/> nor for the thread pool.</summary>
+/// <summary>
+/// Waits for one socket's data on a dedicated thread, and runs the reader there. That reader thus can't be delayed by
+/// busy <see cref="SocketThreads"/> or a busy thread pool.
+/// </summary>
 internal sealed class SocketWaiter : IDisposable
 {
     private readonly object _gate = new();
@@ -17,7 +19,7 @@ internal sealed class SocketWaiter : IDisposable
         new Thread(Run) { IsBackground = true, Name = "socket waiter" }.UnsafeStart();
     }
 
-    /// <summary>Ends when a read would not have to wait, also because the socket is closed.</summary>
+    /// <summary>Completes when the socket is readable or closed.</summary>
     public Task WaitAsync(CancellationToken cancellation)
     {
         lock (_gate)
@@ -49,7 +51,7 @@ internal sealed class SocketWaiter : IDisposable
             }
             catch (Exception e) when (e is SocketException or ObjectDisposedException)
             {
-                // The read reports it.
+                // The following read reports the error.
             }
             asked.SetResult();
         }

@@ -5,16 +5,18 @@ using Reference.Zab;
 
 namespace Reference.Simulation;
 
-/// <summary>A disk hangs or a link is crooked, and stays so. The healthy majority must go on within a stated time, and
-/// keep its roles.</summary>
+/// <summary>
+/// Scenarios with a permanent partial failure: a stalled disk, or a broken link. The healthy majority must resume
+/// within a stated time, and its servers must keep their roles.
+/// </summary>
 internal sealed class HalfDead(Run run, Cluster cluster, Records records)
 {
     private const int ForEverMs = 10 * Cluster.RecoveryMs;
 
-    /// <summary>What late packets, drifting clocks and a client's retries may add to a period.</summary>
+    /// <summary>The allowance for late packets, clock drift and client retries, added to each time limit.</summary>
     private const int SlackMs = 2000;
 
-    /// <summary>The period of CTRL-TIME-1, with the shortest rounds of probes.</summary>
+    /// <summary>The recovery time that CTRL-TIME-1 promises with the shortest probe rounds.</summary>
     private const int BrokersMs = 12_000;
 
     private int SyncMs => Cluster.SyncLimit * cluster.TickMs;
@@ -30,7 +32,8 @@ internal sealed class HalfDead(Run run, Cluster cluster, Records records)
         await records.FinishAsync();
     }
 
-    /// <summary>The sick server has the highest id of those that are left, so it wins an election among equals.
+    /// <summary>
+    /// Stalls the disk of the follower with the highest id, which would win a tied election, and restarts the leader.
     /// </summary>
     private async Task StalledServer()
     {
@@ -45,7 +48,10 @@ internal sealed class HalfDead(Run run, Cluster cluster, Records records)
         run.Reach("stalled server");
     }
 
-    /// <summary>The link between two followers is idle, so only a deadline of its own shows that it is dead.</summary>
+    /// <summary>
+    /// Silently breaks the link between the two followers. That link is idle, so only its own timeout can detect the
+    /// failure.
+    /// </summary>
     private async Task DeadServerLinks()
     {
         var leader = cluster.EnsembleLeader!;
@@ -92,7 +98,10 @@ internal sealed class HalfDead(Run run, Cluster cluster, Records records)
         run.Reach("refused broker");
     }
 
-    /// <summary>No controller can tell the old leader, but its clients need to learn of the new one.</summary>
+    /// <summary>
+    /// Cuts the leader off from all other brokers. No controller can tell it that it is replaced, but it must still
+    /// direct its clients to the new leader.
+    /// </summary>
     private async Task SeveredLeader()
     {
         var sick = cluster.Leader!;

@@ -17,16 +17,17 @@ public sealed partial class BrokerCluster
     private readonly SharedSync _sync = new();
     private readonly HashSet<(ConfigKind, string)> _unread = [];
 
-    /// <summary>Returns whether a topic has the given id. A broker that knows no id takes any topic for its
-    /// own.</summary>
+    /// <summary>
+    /// Returns whether the topic in ZooKeeper has the given id. If the broker knows no id, the result is true.
+    /// </summary>
     private static async Task<bool> HasId(ZooKeeperClient client, string topic, TopicUuid id)
     {
         if (id == TopicUuid.None) return true;
         var key = MetadataKey.Topic(topic);
         if (await client.ExistsAsync(key.Path).ConfigureAwait(false) is not { } stat) return false;
         if (TopicUuid.Derive(topic, stat.Czxid, stat.CtimeMs) == id) return true;
-        // The id is Kafka's, or the znode was copied from another ensemble. A znode without an id may have lost it to a
-        // controller of an older release.
+        // The id may have been assigned by Apache Kafka, or the znode copied from another ensemble. If the znode has no
+        // id, a controller of an older release may have dropped it.
         var (data, _) = await client.GetDataAsync(key.Path).ConfigureAwait(false);
         var stored = ZnodeJson.TopicIdIn(data.Memory);
         return stored == id || (stored == TopicUuid.None && !id.IsDerived);
@@ -164,7 +165,7 @@ public sealed partial class BrokerCluster
         }
     }
 
-    /// <summary>Returns a set of watches that is guarded until the broker closes.</summary>
+    /// <summary>Returns a new set of ZooKeeper watches, whose background task runs until the broker closes.</summary>
     internal GuardedWatches NewWatches()
     {
         var watches = new GuardedWatches(_clock);

@@ -11,7 +11,10 @@ public sealed partial class BrokerCluster : ILearnsLeaders
             ? (new(known.Leader), new(known.LeaderEpoch))
             : null;
 
-    /// <summary>Otherwise a broker that is cut off from the controller would send clients back to itself.</summary>
+    /// <summary>
+    /// Updates the metadata cache with a newer leader from ZooKeeper. Otherwise a replaced leader that is cut off from
+    /// the controller would keep directing clients to itself.
+    /// </summary>
     void ILearnsLeaders.Learn(PartitionId partition, PartitionState stored)
     {
         lock (_gate)

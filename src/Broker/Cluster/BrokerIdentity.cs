@@ -32,7 +32,7 @@ internal static class BrokerIdentity
     public static async Task AwaitFreeAddressesAsync(BrokerCluster cluster, ImmutableArray<Endpoint> own, int waitMs,
         IClock clock, CancellationToken closing)
     {
-        // Counting the pauses leaves out the time in which the ensemble has no leader, and so expires no session.
+        // Count the pauses, not the clock: while ZooKeeper has no leader, no session can expire.
         for (var waitedMs = 0; await cluster.ReadLatest(FindClash).ConfigureAwait(false) is { } clash;)
         {
             if (waitedMs >= waitMs) throw new UserError($"{clash}. Give each broker its own advertised.listeners");

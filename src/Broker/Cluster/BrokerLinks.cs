@@ -32,23 +32,27 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
 
     internal BackgroundTasks Background { get; } = new();
 
-    /// <summary>The listener by which the controller reaches the brokers that have it, or null for the one that brokers
-    /// use among themselves.</summary>
+    /// <summary>
+    /// The listener for controller requests (<c>control.plane.listener.name</c>). If it is null, or a broker lacks it,
+    /// the inter-broker listener is used.
+    /// </summary>
     internal string? ControlPlane { get; set; }
 
-    /// <summary>Opens the connections. Without it, they are plain ones.</summary>
+    /// <summary>Opens the connections to brokers. If it is null, they are plaintext.</summary>
     internal BrokerDialer? Dialer { get; set; }
 
     /// <inheritdoc cref="ControllerSettings.ProbeRoundMs"/>
     internal int ProbeRoundMs { get; init; }
 
-    /// <summary>The registered brokers of 6711c172 or earlier, as far as this controller has reached them. Any thread
-    /// can ask.</summary>
+    /// <summary>
+    /// The registered brokers that run our release 6711c172 or earlier, according to their probe responses.
+    /// Thread-safe.
+    /// </summary>
     internal IEnumerable<BrokerId> OfOlderReleases =>
         _published.Values.Where(link => link.Probe.IsOfOlderRelease && !link.Broker.Registration.IsKafka)
             .Select(link => link.Broker.Id);
 
-    /// <summary>Why the registered brokers can't work together, or null if they can. Any thread can ask.</summary>
+    /// <summary>Why the registered brokers can't safely run in one cluster, or null if they can. Thread-safe.</summary>
     [Rule("CTRL-MIX-17")]
     internal string? UnsafeMix =>
         _published.Values.Any(link => link.Broker.Registration.IsKafka) && OfOlderReleases.ToArray() is [var old, ..]
@@ -64,7 +68,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         var endpoint = endpoints.FirstOrDefault(e => e.Listener == ControlPlane)
             ?? endpoints.FirstOrDefault(e => e.Listener == Dialer?.Listener) ?? endpoints[0];
         var link = _links[broker.Id] = new(broker, endpoint);
-        // What silences the probe's connection has silenced the one for commands too.
+        // If the probe's connection times out, the connection for controller requests is probably dead too.
         link.Probe = Probe(broker.Id, broker.Epoch, Connect, fellSilent: link.Disconnect);
         _published = _published.SetItem(broker.Id, link);
         Background.Run(link.Probe.Completion);
@@ -154,7 +158,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         switch (request)
         {
             case LeaderAndIsr order:
-                // From version 5 on, the request has the topics' ids, and the response has only them.
+                // From version 5 on, the request has topic ids, and the response identifies topics only by id.
                 var version = connection.VersionOf(Apis.LeaderAndIsr with { LastByDefault = short.MaxValue });
                 var sent = ControllerMessages.Of(order);
                 var led = await connection.Send(Apis.LeaderAndIsr, sent, version).ConfigureAwait(false);
@@ -223,7 +227,7 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         public Endpoint Endpoint => endpoint;
         public BrokerProbe Probe { get; set; } = null!;
 
-        // Only the one request in flight uses these two.
+        // These two properties need no lock, because at most one request is in flight.
         public long? FailsSinceMs { get; set; }
         public HashSet<string> Reported { get; } = [];
 

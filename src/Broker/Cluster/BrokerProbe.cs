@@ -7,16 +7,19 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Broker.Cluster;
 
-/// <summary>How a <see cref="BrokerProbe"/> asks whether the other broker still answers.</summary>
-/// <param name="RoundMs">It asks twice in this time, and closes a connection that is silent for twice as long.</param>
-/// <param name="Answered">Gets the leaders that each answer names as out of reach.</param>
-/// <param name="FellSilent">Called when it closes such a connection.</param>
+/// <summary>The heartbeat settings of a <see cref="BrokerProbe"/>.</summary>
+/// <param name="RoundMs">Two heartbeats are sent per round. A heartbeat times out after two rounds.</param>
+/// <param name="Answered">Called for each response, with the leaders that the other broker can't fetch from.</param>
+/// <param name="FellSilent">Called when a heartbeat times out, which closes the connection.</param>
 internal sealed record Heartbeats(int RoundMs, Action<BrokerSet> Answered, Action? FellSilent = null);
 
-/// <summary>Keeps a connection to another broker open, so that this broker quickly notices when the other broker
-/// stops.</summary>
-/// <remarks>The connection breaks when the other process ends. The other machine then refuses new connections, and this
-/// class reports each refusal. A silent network shows only in the absence of answers.</remarks>
+/// <summary>
+/// Keeps a connection to another broker open, so that this broker quickly notices when the other broker stops.
+/// </summary>
+/// <remarks>
+/// The connection breaks when the other process ends. The other machine then refuses new connections, and this class
+/// reports each refusal. A network that drops packets is detected only by unanswered heartbeats.
+/// </remarks>
 public sealed class BrokerProbe : IDisposable
 {
     internal const string Name = "reference-probe";
@@ -52,13 +55,16 @@ public sealed class BrokerProbe : IDisposable
     /// <summary>Completes after this object is disposed, and fails if an unexpected error ends the probing.</summary>
     internal Task Completion { get; }
 
-    /// <summary>Whether the other broker knows no probes, and so has listed its versions as to any client.</summary>
+    /// <summary>
+    /// Whether the other broker has answered the probe like an ordinary ApiVersions request. That means that it is an
+    /// older release of ours, or Apache Kafka.
+    /// </summary>
     internal bool IsOfOlderRelease => _isOfOlderRelease;
 
     /// <inheritdoc/>
     public void Dispose() => _ended.Cancel();
 
-    /// <summary>Asks now, unless an answer is already awaited.</summary>
+    /// <summary>Sends the next heartbeat now, unless one is in flight.</summary>
     internal void Hurry() => _hurried?.TrySetResult();
 
     private async Task WatchAsync()

@@ -57,9 +57,11 @@ internal static class ConfigZnodes
         }
     }
 
-    /// <summary>Deletes old notifications about changed settings from ZooKeeper. Brokers need only the newest one,
-    /// because one that has missed any reads all settings again. But Kafka's read only what each one names, and delete
-    /// old ones themselves.</summary>
+    /// <summary>
+    /// Deletes old config change notifications. Our brokers need only the newest, because they reread all settings
+    /// after a gap. Nothing is deleted while an Apache Kafka broker is registered: it needs every notification, and
+    /// purges them itself.
+    /// </summary>
     [Rule("CTRL-MIX-16")]
     private static async Task RemoveOlderNotifications(ZooKeeperClient client, string? newest)
     {

@@ -7,12 +7,15 @@ using WireError = Reference.Wire.Protocol.ErrorCode;
 
 namespace Reference.Broker.Cluster;
 
-/// <summary>Translates the requests that only Kafka's brokers send.</summary>
+/// <summary>Handles AlterPartition and AllocateProducerIds, which only Apache Kafka brokers send.</summary>
 public sealed partial class ControllerHost
 {
     private const short FirstAlterationById = 2;
 
-    /// <summary>The controller checks each topic's id again, so a later topic with the same name is safe.</summary>
+    /// <summary>
+    /// Resolves topic ids to names, and passes the request to the controller. The controller rechecks the ids, so the
+    /// request can't hit a recreated topic with the same name.
+    /// </summary>
     internal async Task<AlterPartitionResponse> AlterPartitionAsync(AlterPartitionRequest request, short version)
     {
         if (await ActiveStateAsync().ConfigureAwait(false) is not { } state)
@@ -58,7 +61,10 @@ public sealed partial class ControllerHost
         };
     }
 
-    /// <summary>INELIGIBLE_REPLICA came with the same version as the topic ids.</summary>
+    /// <summary>
+    /// Converts one partition's result. Versions without topic ids don't know INELIGIBLE_REPLICA, so they get
+    /// OPERATION_NOT_ATTEMPTED instead.
+    /// </summary>
     private static AlteredPartitionResult ResultOf(int index, IsrOutcome outcome, bool usesIds) => outcome switch
     {
         { State: { } stored } => new()

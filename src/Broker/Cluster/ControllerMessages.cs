@@ -111,15 +111,20 @@ public static class ControllerMessages
     public static PartitionAnswer Of(PartitionError answer) =>
         new(new(answer.Topic, answer.Index), (ControlError)answer.Error);
 
-    /// <summary>Returns what the broker's gate needs of a request: its header, and of each partition the topic's id and
-    /// whether it is deleted.</summary>
+    /// <summary>
+    /// Returns the parts of a request that the <c>OrderGate</c> needs: the header, and for each partition its topic id
+    /// and whether it is being deleted.
+    /// </summary>
     internal static LeaderAndIsr OutlineOf(LeaderAndIsrRequest request) => HeaderOf(request) with
     {
         Partitions = [.. request.Topics.SelectMany(t =>
             t.Partitions.Select(p => Outline(t.Name, t.TopicId, p.Index, p.Leader)))],
     };
 
-    /// <summary>Of metadata, the gate needs only the topics, so one partition of each leader stands for all.</summary>
+    /// <summary>
+    /// The <c>OrderGate</c> needs only the topics of an UpdateMetadata, so one partition per topic and leader is
+    /// enough.
+    /// </summary>
     internal static UpdateMetadata OutlineOf(UpdateMetadataRequest request) => HeaderOf(request) with
     {
         Partitions = [.. request.Topics.SelectMany(t =>

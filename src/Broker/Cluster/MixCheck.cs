@@ -5,7 +5,9 @@ using Reference.Hosting;
 
 namespace Reference.Broker.Cluster;
 
-/// <summary>Finds the clusters of Apache Kafka that our brokers can't join safely. The check only reads.</summary>
+/// <summary>
+/// Detects the Apache Kafka clusters that our brokers can't join safely. It only reads from ZooKeeper.
+/// </summary>
 [Rule("CTRL-MIX-17")]
 internal static class MixCheck
 {
@@ -22,7 +24,9 @@ internal static class MixCheck
         return isMigrating ? $"{KRaft}\n{tooOld}".TrimEnd() : tooOld;
     }
 
-    /// <summary>Returns the key and the value that rule out running beside Kafka's brokers, or null.</summary>
+    /// <summary>
+    /// Returns <c>inter.broker.protocol.version=…</c> if that version is too old for a mixed cluster, or else null.
+    /// </summary>
     public static string? OldProtocol(BrokerSettings settings) =>
         settings.FileValues.GetValueOrDefault(ProtocolKey) is { } version && !NamesEpochs(version)
             ? $"{ProtocolKey}={Properties.Shown(version)}"
@@ -32,7 +36,7 @@ internal static class MixCheck
     {
         if (OldProtocol(settings) is not { } old) return null;
 
-        // Under a very old protocol, Kafka's registrations have our version. But they never name a directory.
+        // With a very old protocol, Kafka's registrations have our JSON version, but never our key "directory".
         var others = await Registrations.ReadAsync(client, new(settings.BrokerId)).ConfigureAwait(false);
         return others.FindAll(other => other.Registration.Directory == "") is [var kafka, ..]
             ? $"broker {kafka.Id} is Apache Kafka's, and with {old} its fetches "
@@ -40,7 +44,10 @@ internal static class MixCheck
             : null;
     }
 
-    /// <summary>Fetch 15, which has the broker epoch, came with 3.5-IV1.</summary>
+    /// <summary>
+    /// Returns whether followers send their broker epoch under this inter-broker protocol. That needs Fetch version 15,
+    /// which came with 3.5-IV1.
+    /// </summary>
     private static bool NamesEpochs(string version) => version.Split('.', '-') is not [var first, var second, ..]
         || !int.TryParse(first, CultureInfo.InvariantCulture, out var major)
         || !int.TryParse(second, CultureInfo.InvariantCulture, out var minor)

@@ -32,7 +32,9 @@ public sealed class ProducerIds(BrokerCluster cluster) : IDisposable
     /// <inheritdoc/>
     public void Dispose() => _gate.Dispose();
 
-    /// <summary>Returns an id that nobody has, or null if this broker is closing or may not reserve any.</summary>
+    /// <summary>
+    /// Returns an unused producer id, or null if this broker is closing or ZooKeeper denies the reservation.
+    /// </summary>
     internal async Task<long?> NextAsync()
     {
         await _gate.WaitAsync().ConfigureAwait(false);

@@ -23,7 +23,7 @@ internal static class Registrations
             }
             catch (Exception e) when (EnsembleTroubles.IsDenial(e))
             {
-                // gone in the meantime, or unreadable, which the controller reports
+                // The broker has just left, or its znode is unreadable, which the controller reports.
             }
         }
 

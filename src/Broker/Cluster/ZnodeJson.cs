@@ -14,7 +14,9 @@ namespace Reference.Broker.Cluster;
 /// they have their default values.</remarks>
 public static partial class ZnodeJson
 {
-    /// <summary>Kafka writes the next version, which adds its features.</summary>
+    /// <summary>
+    /// The JSON version of our broker registrations. Apache Kafka writes version 5, which adds its features.
+    /// </summary>
     private const int OurRegistrations = 4;
 
     private static readonly JsonWriterOptions Plain = new() { Encoder = JavaScriptEncoder.UnsafeRelaxedJsonEscaping };

@@ -5,8 +5,10 @@ using Reference.Hosting.Monitoring;
 
 namespace Reference.Broker.Monitoring;
 
-/// <summary>Notices when one of a broker's disks stalls, and tells the operator. It runs beside the event loops, which
-/// may be the ones that wait.</summary>
+/// <summary>
+/// Detects stalls of a broker's disks, and reports them in the log and the metrics. It runs outside the event loops,
+/// because a stall may block those.
+/// </summary>
 internal sealed class DiskWatch(IReadOnlyList<WatchedDisk> disks, IClock clock, ILogger log)
 {
     private const int TickMs = 500, StallMs = 3000;
@@ -15,10 +17,10 @@ internal sealed class DiskWatch(IReadOnlyList<WatchedDisk> disks, IClock clock, 
     private volatile bool _blocks;
     private int _stalls;
 
-    /// <summary>Describes the current stall, or is null.</summary>
+    /// <summary>A description of the current stall, or null if all disks work.</summary>
     public string? Trouble => _trouble;
 
-    /// <summary>Whether the stall holds an event loop, so that the partitions may not respond.</summary>
+    /// <summary>Whether a stall is blocking an event loop, so that partitions may not respond.</summary>
     public bool Blocks => _blocks;
 
     public Metric[] Metrics =>
@@ -28,12 +30,14 @@ internal sealed class DiskWatch(IReadOnlyList<WatchedDisk> disks, IClock clock, 
         new("disk_stalled", "1 while a disk stalls.", _trouble is null ? 0 : 1),
     ];
 
-    /// <summary>Watches until it is cancelled.</summary>
-    /// <param name="limitMs">For how long requests may wait for a disk.</param>
-    /// <param name="awaitsFlush">Whether requests wait for a flush in a log directory. Without that, a long flush there
-    /// holds up nobody.</param>
-    /// <param name="isOverdue">Is told at each tick whether requests have waited for too long.</param>
-    /// <param name="closing">Ends the watch.</param>
+    /// <summary>Checks the disks periodically until cancelled.</summary>
+    /// <param name="limitMs">How long requests may wait for a disk.</param>
+    /// <param name="awaitsFlush">
+    /// Whether requests wait for a flush in the given log directory. If none does, a slow flush there doesn't count
+    /// against the limit.
+    /// </param>
+    /// <param name="isOverdue">Called on each check, with true if requests have waited longer than the limit.</param>
+    /// <param name="closing">Ends the checks.</param>
     [Rule("LIMIT-DISK-3")]
     public async Task RunAsync(
         int limitMs, Func<string, bool> awaitsFlush, Action<bool> isOverdue, CancellationToken closing)
@@ -49,7 +53,9 @@ internal sealed class DiskWatch(IReadOnlyList<WatchedDisk> disks, IClock clock, 
         bool HoldsRequests(DiskUse use) => use.Holds >= (awaitsFlush(use.Root) ? Waiting.Flushes : Waiting.Loop);
     }
 
-    /// <summary>The first tick may have come at once.</summary>
+    /// <summary>
+    /// Returns a lower bound of an operation's duration. Its first tick may have come right after its start.
+    /// </summary>
     private static int MsOf(DiskUse use) => (use.Ticks - 1) * TickMs;
 
     private void Report(DiskUse use)

@@ -16,7 +16,7 @@ internal sealed class Checkpoints(HostedPartitions host, LogFolders folders)
         _highWatermarksDirty = true;
     }
 
-    /// <summary>Lowers a log's checkpoints to its new end, and then cuts it there.</summary>
+    /// <summary>Truncates a log. Its checkpoints are lowered to the new end first.</summary>
     public void Truncate(HostedPartition partition, long end, Action<long> cut)
     {
         if (end < partition.Log.RecoveryPoint) RequestForLogs();
@@ -43,12 +43,14 @@ internal sealed class Checkpoints(HostedPartitions host, LogFolders folders)
         if (_isPaused || !(_highWatermarksDirty || _recoveryPointsDirty)) return;
         foreach (var folder in folders.All) Write(folder, _highWatermarksDirty, _recoveryPointsDirty);
         DropRequests();
-        // Each write lists all logs. So if there are many, a log that is flushed often must not cause one each time.
+        // A checkpoint lists all logs. With many logs, pause between writes, or every flush would rewrite the file.
         _isPaused = folders.All.Any(folder => folder.IsCrowded);
         if (_isPaused) host.Timers.ResumeCheckpointsAfter(host.Lookup.All.Count / LogsPerMsOfPause);
     }
 
-    /// <summary>A parked directory asks for its checkpoints when it resumes.</summary>
+    /// <summary>
+    /// Skips a log directory whose disk has stalled. It requests its checkpoints again when it resumes.
+    /// </summary>
     private void Write(LogFolder folder, bool highWatermarks, bool logs)
     {
         if (host.Workers.Of(folder) is not { } worker) Begin();

@@ -3,7 +3,8 @@ using Reference.Replication;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>Which leaders this broker fails to fetch from, and when its followers last fetched. Any thread can use it.
+/// <summary>
+/// Tracks which leaders this broker can't fetch from, and when each follower last fetched from it. Thread-safe.
 /// </summary>
 internal sealed class Contacts(IClock clock)
 {
@@ -29,7 +30,9 @@ internal sealed class Contacts(IClock clock)
         lock (_gate) _fetchedMs[follower] = clock.NowMs;
     }
 
-    /// <summary>Returns the brokers that have fetched any partition within this time.</summary>
+    /// <summary>
+    /// Returns the brokers that have fetched any partition in the last <paramref name="ms"/> milliseconds.
+    /// </summary>
     public BrokerSet FetchingWithin(long ms)
     {
         lock (_gate) return BrokerSet.Of(_fetchedMs.Where(one => clock.NowMs - one.Value <= ms).Select(one => one.Key));

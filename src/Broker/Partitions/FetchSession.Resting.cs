@@ -4,13 +4,15 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>What a fetch request says besides its partitions, as far as it decides what they offer.</summary>
-/// <param name="Acls">Stands for the ACLs that are in force, or null without an authorizer.</param>
+/// <summary>The fields of a fetch request, other than its partitions, that affect the response.</summary>
+/// <param name="Acls">Identifies the current version of the ACLs. Null without an authorizer.</param>
 internal readonly record struct FetchTerms(BrokerId Replica, BrokerEpoch BrokerEpoch, BrokerEpoch Registered,
     short Version, sbyte Isolation, string Rack, object? Acls);
 
-/// <summary>Lets the partitions in which nothing happens <em>rest</em>, so that a fetch costs only as much as the
-/// others. A resting partition wakes before anything can change what it offers.</summary>
+/// <summary>
+/// Skips the idle partitions of a fetch session (they <em>rest</em>), so that a fetch costs time only for the active
+/// ones. A resting partition is woken before anything can change its response.
+/// </summary>
 public sealed partial class FetchSession
 {
     private static readonly Comparison<FetchedPartition> ByPlace = (one, other) => one.Place.CompareTo(other.Place);
@@ -20,7 +22,9 @@ public sealed partial class FetchSession
     private long _fetchedMs;
     private bool _isInOrder = true, _isClosed;
 
-    /// <summary>The partitions that don't rest, in the order in which a response reads them.</summary>
+    /// <summary>
+    /// The partitions that the session doesn't skip as idle, in the order in which a response reads them.
+    /// </summary>
     internal List<FetchedPartition> Awake
     {
         get
@@ -34,7 +38,9 @@ public sealed partial class FetchSession
     /// <summary>The requests of this session that wait for records.</summary>
     internal List<PendingFetch> Waiting { get; } = [];
 
-    /// <summary>Takes note of a request, after <see cref="Update"/>.</summary>
+    /// <summary>
+    /// Records a new request, after <see cref="Update"/>. If its terms have changed, all partitions wake.
+    /// </summary>
     [Rule("FETCH-SESSION-4")]
     internal void Begin(FetchTerms terms, long nowMs)
     {
@@ -51,7 +57,7 @@ public sealed partial class FetchSession
             LastEpoch = wanted.LastEpoch,
         };
 
-    /// <summary>Lets the partitions rest that had nothing more for the response that was just sent.</summary>
+    /// <summary>Starts to skip the partitions that had no more data for the response that was just sent.</summary>
     [Rule("FETCH-SESSION-4")]
     internal void Rest()
     {
@@ -64,7 +70,9 @@ public sealed partial class FetchSession
         _awake.RemoveAll(wanted => wanted.RestsIn is not null);
     }
 
-    /// <summary>Ends a partition's rest, and gives its replica the last of the fetches that it was spared.</summary>
+    /// <summary>
+    /// Stops skipping an idle partition, and passes the follower's latest skipped fetch to the replica.
+    /// </summary>
     [Rule("FETCH-SESSION-4")]
     internal void Wake(FetchedPartition wanted)
     {
@@ -78,7 +86,7 @@ public sealed partial class FetchSession
         if (FetchOf(wanted) is var last && FetchRules.Standard.IsOwed(partition.State, last)) partition.Take(last);
     }
 
-    /// <summary>Makes the partitions forget a session that has ended.</summary>
+    /// <summary>Unregisters a closed session from its idle partitions.</summary>
     internal void Close()
     {
         _isClosed = true;

@@ -17,7 +17,7 @@ public sealed class FetchedPartition(PartitionId id)
 
     internal Guid TopicId { get; init; }
 
-    /// <summary>The leader epoch of the client's last record, or None if it doesn't say.</summary>
+    /// <summary>The leader epoch of the client's last record, or None if the request doesn't contain it.</summary>
     internal LeaderEpoch LastEpoch { get; private set; } = LeaderEpoch.None;
 
     public LeaderEpoch LeaderEpoch { get; private set; }
@@ -33,7 +33,7 @@ public sealed class FetchedPartition(PartitionId id)
     /// <see cref="ReplicaError.None"/> if the fetch was valid.</summary>
     public ReplicaError Refusal { get; set; }
 
-    /// <summary>Whether the replica hasn't judged a follower's latest fetch, because it was parked.</summary>
+    /// <summary>Whether the replica hasn't seen the follower's latest fetch, because its disk had stalled.</summary>
     internal bool IsUnheard { get; set; }
 
     /// <summary>The latest high watermark that the broker has sent to the client, or −1 if there is none.</summary>
@@ -48,19 +48,19 @@ public sealed class FetchedPartition(PartitionId id)
 
     internal Marks Sent => new(SentHighWatermark, SentLogStart, SentLastStable);
 
-    /// <summary>How far the current request may read, if it is read_committed.</summary>
+    /// <summary>For a read_committed fetch, the last stable offset up to which it may read.</summary>
     internal StableRead? Stable { get; set; }
 
     /// <summary>The ACLs under which the client was last allowed to read this partition.</summary>
     internal object? ReadableUnder { get; set; }
 
-    /// <summary>A response reads the partitions with lower places first.</summary>
+    /// <summary>The partition's position in the session's order. A response reads lower positions first.</summary>
     internal long Place { get; set; }
 
-    /// <summary>The replica, if it had nothing more for the latest response, so that the partition may rest.</summary>
+    /// <summary>The replica, if it had no more data for the latest response, so that the session may skip it.</summary>
     internal HostedPartition? QuietIn { get; set; }
 
-    /// <summary>The replica, while the partition rests.</summary>
+    /// <summary>The replica, while the session skips this partition as idle. Otherwise null.</summary>
     internal HostedPartition? RestsIn { get; set; }
 
     public void Update(FetchPartition wanted) =>
@@ -104,8 +104,10 @@ public sealed partial class FetchSession(int id, bool isFollower, long nowMs)
 
     internal SessionHead Head => new(NextEpoch, isFollower, UsesIds, LastUsedMs);
 
-    /// <summary>Remembers the high watermarks and log start offsets that a fetch response reports to the
-    /// client, and which partitions have had their turn.</summary>
+    /// <summary>
+    /// Remembers the high watermarks and log start offsets that a fetch response reports to the client, and moves the
+    /// partitions that returned records to the end of the order.
+    /// </summary>
     /// <param name="response">A response that lists only partitions of this session.</param>
     public void NoteSent(FetchResponse response)
     {
@@ -161,7 +163,7 @@ public sealed partial class FetchSession(int id, bool isFollower, long nowMs)
             }
         }
         _awake.RemoveAll(gone.Contains);
-        // A follower that flushes leaves and joins again all the time, so it is near the end.
+        // A follower that flushes every batch keeps removing and re-adding its partition, so search from the end.
         if (gone.Count > 1) Partitions.RemoveAll(gone.Contains);
         else foreach (var partition in gone) Partitions.RemoveAt(Partitions.LastIndexOf(partition));
     }

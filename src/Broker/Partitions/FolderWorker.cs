@@ -2,9 +2,11 @@ using Reference.Hosting;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>Does the event loop's work on the files of one log directory, while the loop waits. If that takes too long,
-/// the loop goes on, and the directory is <em>parked</em>: its logs belong to the unfinished work, and all else that
-/// needs them waits here, in order.</summary>
+/// <summary>
+/// Runs the event loop's I/O for one log directory on another thread, while the loop waits. If the I/O stalls, the loop
+/// continues and the directory is <em>parked</em>: only the unfinished I/O may touch its logs, and other work on them
+/// queues here in order.
+/// </summary>
 internal sealed class FolderWorker(HostedPartitions host, DiskThread thread)
 {
     private const int FirstPatienceMs = 250, MaxPatienceMs = 64_000, PatiencesUntilForgotten = 40;
@@ -15,8 +17,10 @@ internal sealed class FolderWorker(HostedPartitions host, DiskThread thread)
 
     public bool IsParked { get; private set; }
 
-    /// <summary>Runs work that uses this directory's files and logs, and nothing else of the loop's. If the directory
-    /// is parked afterwards, the work hasn't ended yet.</summary>
+    /// <summary>
+    /// Runs I/O that touches only this directory's files and logs, and no other state of the event loop. If the I/O
+    /// stalls, this method returns before it has finished, and <see cref="IsParked"/> is true.
+    /// </summary>
     [Rule("LIMIT-DISK-4")]
     public void Run(Action work)
     {
@@ -33,14 +37,19 @@ internal sealed class FolderWorker(HostedPartitions host, DiskThread thread)
         else running.GetAwaiter().GetResult();
     }
 
-    /// <summary>Runs an action on the event loop: at once, or after all that waits for this directory.</summary>
+    /// <summary>
+    /// Runs an action on the event loop: at once, or after the stalled I/O and the actions already queued.
+    /// </summary>
     public void WhenReady(Action act)
     {
         if (IsParked) _waiting.Add(act);
         else act();
     }
 
-    /// <summary>If an action parks the directory again, its own rest waits ahead of the later actions.</summary>
+    /// <summary>
+    /// Runs the queued actions after a stall, and doubles the stall timeout. If an action stalls again, its
+    /// continuation queues ahead of the remaining actions.
+    /// </summary>
     [Rule("LIMIT-DISK-5")]
     private void Resume()
     {

@@ -3,8 +3,10 @@ using Reference.Hosting;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>The workers of a broker's log directories. A single directory has none, because nothing could go on without
-/// it, and so the event loop calls its disk without a thread switch.</summary>
+/// <summary>
+/// The I/O workers of a broker's log directories. A broker with only one directory has no worker, because a stall would
+/// stop all its partitions anyway. Its event loop does the I/O itself, which saves a thread switch.
+/// </summary>
 internal sealed class FolderWorkers
 {
     private readonly HostedPartitions _host;
@@ -19,7 +21,9 @@ internal sealed class FolderWorkers
         _workers = folders.All.Zip(_threads).ToDictionary(one => one.First, one => new FolderWorker(host, one.Second));
     }
 
-    /// <summary>Whether the event loop calls the disks itself, so that no directory gets parked.</summary>
+    /// <summary>
+    /// Whether the event loop does its I/O directly, so that a stall blocks it instead of parking a directory.
+    /// </summary>
     public bool IsBypassed => _isBypassed || _isClosed;
 
     public bool IsAnyParked => _workers.Values.Any(worker => worker.IsParked);
@@ -28,10 +32,12 @@ internal sealed class FolderWorkers
 
     public bool IsParked(LogFolder folder) => Of(folder) is { IsParked: true };
 
-    /// <summary>Computes a value on the event loop, in one go, once no directory that it needs is parked. Any thread
-    /// can call it.</summary>
-    /// <param name="ask">Its calls to a disk hold the loop.</param>
-    /// <param name="needs">Whether it uses a directory. By default, it uses all.</param>
+    /// <summary>
+    /// Computes a value on the event loop without interruption, once none of the log directories that it needs is
+    /// stalled. Any thread can call this method.
+    /// </summary>
+    /// <param name="ask">The computation. Its I/O blocks the event loop.</param>
+    /// <param name="needs">Selects the directories that it needs. The default is all.</param>
     public Task<T> Ask<T>(Func<T> ask, Func<FolderWorker, bool>? needs = null)
     {
         var (work, result) = Work.WithResult(ask);
@@ -39,7 +45,7 @@ internal sealed class FolderWorkers
         return result;
     }
 
-    /// <summary>Runs an action after all that waits for the directories that it needs.</summary>
+    /// <summary>Runs an action as soon as none of the log directories that it needs is stalled.</summary>
     public void WhenReady(Action act, Func<FolderWorker, bool>? needs = null)
     {
         var parked = _workers.Values.FirstOrDefault(worker => worker.IsParked && needs?.Invoke(worker) != false);
@@ -47,7 +53,7 @@ internal sealed class FolderWorkers
         else parked.WhenReady(() => WhenReady(act, needs));
     }
 
-    /// <summary>Waits until no directory is parked, and lets none be parked again.</summary>
+    /// <summary>Waits until no log directory is stalled. After that, the event loop does all I/O directly.</summary>
     public Task CloseAsync() => _threads is []
         ? Task.CompletedTask
         : Task.WhenAny([Ask(() => _isClosed = true), _host.Completion]);

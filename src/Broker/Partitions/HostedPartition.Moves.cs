@@ -4,25 +4,28 @@ using Reference.Wire.Messages;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>What a partition needs while its data moves, to another broker or to another directory.</summary>
+/// <summary>A partition's state for throttled replication, and for a move to another log directory.</summary>
 public sealed partial class HostedPartition
 {
     private bool _isCompacting;
 
-    /// <summary>Whether the topic's settings subject this replica to the broker's rate as a leader, and as a follower.
+    /// <summary>
+    /// Whether the topic's settings list this replica as throttled when it leads, and when it follows.
     /// </summary>
     internal (bool AsLeader, bool AsFollower) Throttled { get; set; }
 
     /// <summary>Whether the throttle may delay this follower's next fetch.</summary>
     internal bool MayPause => Throttled.AsFollower && host.Replica.MayPause(State, _leadersHighWatermark);
 
-    /// <summary>The copy that will replace the log, or null.</summary>
+    /// <summary>The future replica: the copy in another log directory that will replace the log, or null.</summary>
     internal FutureLog? Future { get; set; }
 
-    /// <summary>Whether nothing relies on the files of the present log.</summary>
+    /// <summary>
+    /// Whether the log can be swapped for its future replica: no compaction runs, and no records are lost.
+    /// </summary>
     internal bool CanChangeLogs => !_isCompacting && !log.IsIncomplete;
 
-    /// <summary>Goes on with a copy of the log, all of which is on disk.</summary>
+    /// <summary>Switches to the future replica's log, which must be completely flushed.</summary>
     internal void ContinueWith(PartitionLog copy)
     {
         (log, _segments, _unflushed) = (copy, copy.SegmentCount, 0);

@@ -4,18 +4,22 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>Lets a partition wait for its disk without holding the event loop. The lambdas of the busy paths have
-/// methods of their own, so that a broker with one directory doesn't allocate them.</summary>
+/// <summary>
+/// Lets a partition wait for a stalled disk without blocking the event loop. On hot paths, the lambdas are in separate
+/// methods, so that a broker with one log directory doesn't allocate closures.
+/// </summary>
 public sealed partial class HostedPartition
 {
-    /// <summary>The worker of the log's directory, or null if that is the broker's only one.</summary>
+    /// <summary>The I/O worker of the log's directory, or null if the broker has only one log directory.</summary>
     internal FolderWorker? Worker { get; set; }
 
-    /// <summary>Whether the log belongs to the worker. The replica's state may then be ahead of the log, so no fetch
-    /// may report its offsets.</summary>
+    /// <summary>
+    /// Whether I/O in the log's directory has stalled, so that the event loop must not touch the log. The replica's
+    /// state may be ahead of the log then, so no fetch response may report its offsets.
+    /// </summary>
     internal bool IsParked => Worker is { IsParked: true };
 
-    /// <summary>No worker changes this, so it can be read while the partition is parked.</summary>
+    /// <summary>The I/O worker never changes this value, so it is safe to read during a disk stall.</summary>
     internal TopicUuid TopicId => log.TopicId;
 
     /// <inheritdoc cref="TopicId"/>
@@ -35,7 +39,10 @@ public sealed partial class HostedPartition
         else Worker.Run(work);
     }
 
-    /// <summary>Runs work on the log, and passes its result to the event loop, at once or after a stall.</summary>
+    /// <summary>
+    /// Runs I/O on the log, and passes the result to <paramref name="then"/> on the event loop: at once, or when the
+    /// stall has ended.
+    /// </summary>
     internal void OnDisk<T>(Func<PartitionLog, T> work, Action<T> then)
     {
         T result = default!;
@@ -45,7 +52,10 @@ public sealed partial class HostedPartition
 
     private void TakeLater(ReplicaInput input) => WhenReady(() => Take(input));
 
-    /// <summary>Lets the rest of a step, with its acknowledgements, wait for the effect that has stalled.</summary>
+    /// <summary>
+    /// Postpones the remaining effects of a step until its stalled I/O has finished, because they may acknowledge data
+    /// that isn't written yet.
+    /// </summary>
     [Rule("LIMIT-DISK-4")]
     private void RunLater(ImmutableArray<ReplicaEffect> effects, ReplicaInput input, ReadOnlyMemory<byte> bytes) =>
         WhenReady(() =>
@@ -55,7 +65,9 @@ public sealed partial class HostedPartition
             _bytes = default;
         });
 
-    /// <summary>The ledger can't wait for the end of the loop's batch, whose responses leave even if that stalls.
+    /// <summary>
+    /// Appends and updates the file <c>log-ledger</c> in one call to the worker. A later update could stall, and the
+    /// responses would then be sent before the ledger has the new log end.
     /// </summary>
     [Rule("LOG-LEDGER-1")]
     private void AppendByWorker(ReadOnlyMemory<byte> batches, long records)

@@ -1,6 +1,6 @@
 namespace Reference.Broker.Partitions;
 
-/// <summary>The fetch sessions in which a partition rests.</summary>
+/// <summary>Tracks the fetch sessions that skip this partition as idle, so that a change can wake them.</summary>
 public sealed partial class HostedPartition
 {
     private List<(FetchSession Session, FetchedPartition Wanted)>? _resting;

@@ -10,7 +10,7 @@ public sealed partial class HostedPartition
 {
     // The transactional batches that may wait for their verification, by token.
     private readonly Dictionary<long, (ReadOnlyMemory<byte> Bytes, string TransactionalId)> _held = [];
-    // Where the log ended at earlier checks for idle producers, oldest first.
+    // The log end offsets at earlier checks for expired producers, oldest first.
     private readonly List<(long AtMs, long End)> _ends = [];
 
     internal long LastStableOffset => host.Replica.LastStableOffset(State, log.Transactions);

@@ -4,14 +4,16 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>The work on a log that time asks for: retention, compaction and flushes.</summary>
+/// <summary>A log's periodic maintenance: retention, compaction and flushes.</summary>
 public sealed partial class HostedPartition
 {
     private bool _hasFlushDeadline, _looksForSuccessor;
     private ReplicaState? _checkpointed;        // a state in which the checkpoint's timer has only set itself again
 
-    /// <summary>Tells the replica that a timer has run out. A checkpoint doesn't depend on the time, so an idle replica
-    /// isn't asked the same again.</summary>
+    /// <summary>
+    /// Tells the replica that a timer has fired. The timer is only rearmed if the disk is stalled, or if it is the
+    /// checkpoint timer and the replica hasn't changed since the last time.
+    /// </summary>
     internal void Fire(ReplicaAlarm alarm)
     {
         var (before, isCheckpoint) = (State, alarm == ReplicaAlarm.Checkpoint);
@@ -56,7 +58,7 @@ public sealed partial class HostedPartition
         if (Future is not null || IsParked) return null;
         OnDisk(log => log.RollIfOld(host.Clock.WallMs), rolled => _segments = rolled ? log.SegmentCount : _segments);
         if (IsParked) return null;
-        // Compaction takes only flushed segments, and in an idle log no append asks for the flush.
+        // Compaction covers only flushed segments, and an idle log has no append that would trigger the flush.
         if (log.HasUnflushedSegments) RequestFlush();
         var upTo = host.Replica.CompactableUpTo(State, log.Transactions);
         var compaction = log.BeginCompaction(upTo, host.Clock.WallMs, host.Replica);

@@ -72,11 +72,13 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     /// −1 if producers set the timestamps, or if the batch wasn't appended.</summary>
     public long LastAppendTimeMs { get; private set; } = -1;
 
-    /// <summary>The topic id in the controller's last command. It is empty if the controller knows no ids, and then the
-    /// leader may not know this one either.</summary>
+    /// <summary>
+    /// The topic id in the controller's last LeaderAndIsr. It is empty if the controller doesn't support topic ids. The
+    /// leader may then not know the id either.
+    /// </summary>
     internal Guid CommandedId { get; set; }
 
-    /// <summary>A follower's full request lists the partitions with lower places first.</summary>
+    /// <summary>The partition's position in a follower's full fetch request. Lower positions come first.</summary>
     internal long FetchPlace { get; set; }
 
     private long FetchLag => State.Lead is null ? Math.Max(0, _leadersHighWatermark - State.Log.End) : 0;
@@ -95,7 +97,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         WakeSessions();     // Each step drops the held batches that the replica doesn't know, so this comes first.
         var header = new RecordBatch(batch.Span);
         ProducerBatch? producer = header.ProducerId >= 0 ? header.Producer : null;
-        // A request with acks=0 gives up its bytes at once.
+        // The buffer of a request with acks=0 is released at once, so copy the batch.
         if (header.IsTransactional) _held[token] = (acks == Acks.None ? batch.ToArray() : batch, transactionalId ?? "");
         return Produce(batch, new(token, header.Count, acks, producer)
         {

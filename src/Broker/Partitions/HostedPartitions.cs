@@ -120,8 +120,9 @@ public sealed partial class HostedPartitions : IPartitions
     /// <summary>Returns what the sender of a fetch may read. It is null if the broker has no authorizer.</summary>
     internal Func<Caller, IFetchRights>? RightsOf { get; set; }
 
-    /// <summary>Asks the coordinator of a transactional id whether a partition belongs to the ongoing transaction of a
-    /// producer id and epoch. It runs on the event loop, and its task must complete. Without it, nothing is verified.
+    /// <summary>
+    /// Asks the transaction coordinator whether a partition is part of a producer's ongoing transaction. It is called
+    /// on the event loop, and its task must always complete. If it is null, nothing is verified.
     /// </summary>
     internal Func<string, long, short, PartitionId, Task<ErrorCode>>? Verifier { get; set; }
 
@@ -224,7 +225,7 @@ public sealed partial class HostedPartitions : IPartitions
         }
         catch (OperationCanceledException) when (_closing.IsCancellationRequested)
         {
-            // The task has ended as it was told to.
+            // The task was cancelled, because the broker is closing.
         }
         catch (Exception e)
         {
@@ -239,7 +240,7 @@ public sealed partial class HostedPartitions : IPartitions
         return true;
     });
 
-    /// <summary>Computes a value on the event loop, even while partitions are parked.</summary>
+    /// <summary>Computes a value on the event loop, without waiting for stalled log directories.</summary>
     internal Task<T> Ask<T>(Func<T> ask)
     {
         var (work, result) = Work.WithResult(ask);
@@ -247,8 +248,10 @@ public sealed partial class HostedPartitions : IPartitions
         return result;
     }
 
-    /// <summary>An idle loop runs on the caller's thread. If that is in another loop, such as the groups', a stalled
-    /// disk would stop that one too.</summary>
+    /// <summary>
+    /// Queues work for the event loop. An idle loop normally runs on the caller's thread, but not if the caller is
+    /// another event loop, such as the group coordinator's, which a stalled disk would then block too.
+    /// </summary>
     internal void Post(Work work)
     {
         if (!_loop.Inbox.Add(work)) work.Cancel();

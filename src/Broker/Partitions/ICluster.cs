@@ -66,7 +66,10 @@ public interface ICluster
     (string Host, int Port, string? Rack)? EndpointOf(BrokerId broker, string? listener) => null;
 }
 
-/// <summary>A cluster whose metadata can take a leader that no controller has announced.</summary>
+/// <summary>
+/// Lets a broker's metadata cache take a new leader that was read from ZooKeeper, without an UpdateMetadata from the
+/// controller.
+/// </summary>
 internal interface ILearnsLeaders
 {
     void Learn(PartitionId partition, PartitionState stored);

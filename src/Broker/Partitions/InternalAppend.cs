@@ -23,8 +23,10 @@ public sealed class InternalAppend(HostedPartitions host, PartitionId id, Leader
     /// <inheritdoc/>
     public bool IsCompleted { get; private set; }
 
-    /// <summary>The id under which a transactional batch is verified. While it waits for that, later batches of other
-    /// producers can overtake it.</summary>
+    /// <summary>
+    /// The transactional id with which a transactional batch is verified. While the batch waits for the verification,
+    /// later batches of other producers can overtake it.
+    /// </summary>
     internal string? TransactionalId { get; init; }
 
     /// <summary>The offset of the batch's first record, once it is committed.</summary>

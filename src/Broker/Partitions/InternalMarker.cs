@@ -15,7 +15,9 @@ internal sealed class InternalMarker(HostedPartitions host, PartitionId id, long
     private HostedPartition? _partition;
     private long _token;
 
-    /// <summary>If set, the marker is appended only while the broker leads in this term.</summary>
+    /// <summary>
+    /// If set, the marker is appended only if the broker has led without a break since this leader epoch.
+    /// </summary>
     public LeaderEpoch? Term { get; init; }
 
     /// <inheritdoc cref="ProduceReceived.RaisesEpoch"/>

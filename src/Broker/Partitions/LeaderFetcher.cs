@@ -29,7 +29,9 @@ public readonly record struct PartitionFetch(
     /// <inheritdoc cref="HostedPartition.FetchPlace"/>
     internal long Place { get; init; }
 
-    /// <summary>Whether the follower lacks committed records, so that no producer waits for it.</summary>
+    /// <summary>
+    /// Whether the follower is behind the high watermark. It is then outside the ISR, and no producer waits for it.
+    /// </summary>
     internal bool IsBehind { get; init; }
 
     internal (string Name, Guid Id) Topic => (Partition.Id.Topic, TopicId);
@@ -52,7 +54,8 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
     // connection and sends the new request.
     private const int PreemptAfterMs = 20;
 
-    // A new connection repeats all partitions. So with many, the fetcher rather asks for short waits and sits them out.
+    // A new connection must resend all partitions. So with many, the fetcher asks for a short maximum wait and lets the
+    // current request finish, instead of reconnecting.
     private const int ManyPartitions = 1000, WaitOfManyMs = 100, PreemptManyAfterMs = 1000;
     // While the follower flushes, its fetch requests ask the leader to wait only a fraction of the flush's duration so
     // far. Once a flush has taken LongestFlushMs, the requests use the normal wait. The follower may then have to
@@ -139,8 +142,10 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         _isWatched = true;
     }
 
-    /// <summary>Closes a connection on which a request waits, and no byte arrives for as long as a follower may lag.
-    /// TCP would try again ever more rarely, and so come back long after the network.</summary>
+    /// <summary>
+    /// Closes the connection if a request is pending and no byte arrives for <c>replica.lag.time.max.ms</c> plus the
+    /// fetch wait. Otherwise TCP's retransmission backoff would delay recovery long after the network is back.
+    /// </summary>
     [Rule("REPL-FETCH-7")]
     private async Task CloseOnTimeoutAsync()
     {
@@ -241,7 +246,10 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
             new EpochEndAnswered(epoch, asked, (ReplicaError)end.Error, new(new(end.LeaderEpoch), offset))));
     }
 
-    /// <summary>To a parked replica, the response counts as lost, so that it takes no memory meanwhile.</summary>
+    /// <summary>
+    /// Drops a response for a replica whose disk has stalled, so that it holds no memory. The replica treats it as
+    /// lost, and asks again later.
+    /// </summary>
     private static void AskAgainLater(HostedPartition parked, LeaderEpoch epoch) =>
         parked.Take(new LeaderUnreachable(epoch));
 
@@ -302,14 +310,16 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         else response.Dispose();
     }
 
-    /// <summary>Leaves the throttled partitions out of the next request while the broker is over its rate. Returns for
-    /// how long, or the largest number if none is left out.</summary>
+    /// <summary>
+    /// Leaves the throttled partitions out of the next fetch while the broker exceeds its follower rate. Returns the
+    /// pause in milliseconds, or <c>int.MaxValue</c> if no partition is left out.
+    /// </summary>
     [Rule("REPL-THROTTLE-2")]
     private int PauseThrottled()
     {
         if (_inFlight.Throttled.Count == 0) return int.MaxValue;
         PartitionId[] throttled = [.. _inFlight.Throttled];
-        // The rate changes without the replicas' doing, so the next request must look at them again.
+        // The throttle can lift without any change of the replicas, so recheck them for the next request.
         lock (_gate) _changed.UnionWith(throttled);
         _session.ThrottledMaxBytes = host.FollowerLimit.Portion(host.Settings.ReplicaFetchMaxBytes, throttled.Length);
         var waitMs = host.FollowerLimit.WaitMs();
@@ -318,7 +328,10 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         return Math.Min(waitMs, LongestPauseMs);
     }
 
-    /// <summary>Chooses a version with topic ids if the leader has one, and the controller has named all ids.</summary>
+    /// <summary>
+    /// Chooses a Fetch version with topic ids if the leader supports one, and the controller has sent the ids of all
+    /// fetched topics.
+    /// </summary>
     [Rule("LOG-ID-2")]
     private short VersionFor(KafkaConnection connection) =>
         connection.VersionOf(_inFlight.HasAllIds ? FetchById : Apis.Fetch);
@@ -361,7 +374,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         }
     }
 
-    /// <summary>Disposes the response, once no append needs its bytes.</summary>
+    /// <summary>
+    /// Passes a fetch response to the replicas, and disposes it once no stalled append needs its bytes.
+    /// </summary>
     private void Apply(List<FetchedBatches> answers, FetchResponse response)
     {
         var hasStalled = false;
@@ -382,7 +397,9 @@ public sealed class LeaderFetcher(HostedPartitions host, ICluster cluster, Broke
         else response.Dispose();
     }
 
-    /// <summary>Returns whether the disk has stalled over these batches.</summary>
+    /// <summary>
+    /// Passes one partition's fetched batches to its replica. Returns true if appending them has stalled.
+    /// </summary>
     private bool Deliver(FetchedBatches fetched)
     {
         var partition = fetched.Request.Partition;

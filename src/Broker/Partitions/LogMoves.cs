@@ -11,7 +11,7 @@ namespace Reference.Broker.Partitions;
 internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLimit limit) : IDelayedRequest
 {
     private const int StepBytes = 1024 * 1024, PauseMs = 100;
-    // The last flush blocks the event loop, so earlier ones in the background must have left it little to do.
+    // The final flush blocks the event loop, so background flushes first reduce the unflushed bytes.
     private const int MaxUnflushedBytes = 4 * StepBytes, MaxBackgroundFlushes = 5;
 
     private readonly List<HostedPartition> _queue = [];
@@ -21,7 +21,9 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
 
     bool IDelayedRequest.IsCompleted => false;
 
-    /// <summary>Begins to move a log, and ends an earlier move to another directory.</summary>
+    /// <summary>
+    /// Starts to move a log to another log directory, and cancels an earlier move to a different one.
+    /// </summary>
     [Rule("LOG-MOVE-1")]
     public ErrorCode Begin(PartitionId id, string path)
     {
@@ -72,7 +74,7 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
         future.Discard();
     }
 
-    /// <summary>Closes the copies. Their folders stay, so that the next start moves the logs again.</summary>
+    /// <summary>Closes the future replicas. Their folders stay, so that the next start resumes the moves.</summary>
     public void Close()
     {
         foreach (var partition in _queue) partition.Future!.Log.Dispose();
@@ -129,7 +131,9 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
         return false;
     }
 
-    /// <summary>Copies a step's worth more than producers have added since the last step, so that it catches up.
+    /// <summary>
+    /// Copies what producers have appended since the last step, plus <see cref="StepBytes"/>, so that the copy catches
+    /// up.
     /// </summary>
     private bool Copy(HostedPartition partition, FutureLog future)
     {

@@ -5,7 +5,10 @@ using Reference.Wire.Messages;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>Asks a leader of Kafka where its logs start, because it doesn't say so with OFFSET_OUT_OF_RANGE.</summary>
+/// <summary>
+/// Asks an Apache Kafka leader for its log start offsets with ListOffsets, because its OFFSET_OUT_OF_RANGE responses
+/// don't contain them.
+/// </summary>
 [Rule("REPL-TRUNC-6")]
 internal static class LogStarts
 {
@@ -14,7 +17,9 @@ internal static class LogStarts
     public static bool IsMissingIn(FetchedBatches fetched) =>
         fetched.Answer is { Error: ReplicaError.OffsetOutOfRange, LogStart: < 0 };
 
-    /// <summary>Gives each answer that lacks the start either that, or an error after which the follower asks again.
+    /// <summary>
+    /// Adds the log start offset to each fetch result that lacks it. If the lookup fails, the result gets an error
+    /// instead, so that the follower retries.
     /// </summary>
     public static async Task AddAsync(List<FetchedBatches> answers, KafkaConnection leader, int follower)
     {

@@ -3,13 +3,14 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Broker.Partitions;
 
-/// <summary>Does what time asks of the partitions: timeouts, the replicas' timers, retention, compaction, and the
-/// expiry of producers.</summary>
+/// <summary>
+/// The partitions' timers: request timeouts, the replicas' own timers, retention, compaction and producer expiry.
+/// </summary>
 internal sealed class PartitionTimers
 {
     // replica.fetch.backoff.ms. It is short, because followers of a new leader wait this long.
     private const int RetryMs = 50;
-    // Thousands of followers that retry all the time would take the processor from what they are waiting for.
+    // Limits the retry rate, because thousands of retrying followers would use up the CPU.
     private const int RetriesPerMs = 10, LongestRetryMs = 1000;
 
     private readonly HostedPartitions _host;
@@ -85,7 +86,9 @@ internal sealed class PartitionTimers
     private void ScheduleProducerExpiry() =>
         _alarms.Set(HostAlarm.ProducerExpiry, _producerExpiryPeriodMs = PeriodOf(HostAlarm.ProducerExpiry));
 
-    /// <summary>Sets the timers anew whose periods have changed, or a short period would wait for a long one.</summary>
+    /// <summary>
+    /// Restarts the timers whose interval was reconfigured, so that a shorter interval applies at once.
+    /// </summary>
     public void FollowPeriods()
     {
         if (_compactionPauseMs is { } pause && pause != _host.Live.LogCleanerBackoffMs) PauseCompaction();

@@ -13,12 +13,17 @@ public sealed partial class PendingFetch
     private const short FirstVersionWithZstd = 10, FirstVersionWithRack = 11, FirstVersionWithLeader = 16;
     private const short FirstVersionWithStorageError = 6;
 
-    /// <summary>Whether the client may have been sent to a follower. Others that come to one have old metadata.
+    /// <summary>
+    /// Whether this consumer may have been redirected to a follower (KIP-392). Any other consumer that fetches from a
+    /// follower has stale metadata.
     /// </summary>
     private bool MayReadFollower =>
         caller.Version >= FirstVersionWithRack && (request.RackId != "" || host.Settings.RackAwareFetch);
 
-    /// <summary>Asks again whenever the ACLs have changed, so a revocation also ends a session or a wait.</summary>
+    /// <summary>
+    /// Returns whether the client may read a partition. The check is repeated whenever the ACLs change, so that a
+    /// revocation also applies to open fetch sessions and delayed fetches.
+    /// </summary>
     [Rule("SEC-ACL-9")]
     private bool MayRead(FetchedPartition wanted, IFetchRights rights)
     {
@@ -63,7 +68,7 @@ public sealed partial class PendingFetch
         return new(partition, fetchable)
         {
             IsSlowed = isSlowed,
-            // Without a session, the leader doesn't know what it has told the follower.
+            // Without a fetch session, the leader doesn't know which high watermark it last sent.
             HasNewWatermark = host.Settings.RackAwareFetch && _session.Id != 0
                 && fetchable.HighWatermark != wanted.SentHighWatermark,
         };
@@ -87,8 +92,10 @@ public sealed partial class PendingFetch
         return new(partition, readable with { UpTo = wanted.Stable.Value.UpTo });
     }
 
-    /// <summary>Returns whether a partition will offer nothing more until it changes. Where a consumer is sent depends
-    /// on the followers and their racks, so that is asked each time.</summary>
+    /// <summary>
+    /// Returns whether the fetch session may skip a partition until it changes. Rack-aware consumers are never skipped,
+    /// because their preferred read replica depends on the followers.
+    /// </summary>
     [Rule("FETCH-SESSION-4")]
     private bool IsQuiet(FetchedPartition wanted, in Offer offer) =>
         !offer.IsParked && !offer.IsUrgent && (IsFollower || !host.Settings.RackAwareFetch || request.RackId == "")
@@ -101,7 +108,10 @@ public sealed partial class PendingFetch
         return near == BrokerId.None ? null : near;
     }
 
-    /// <summary>Tells a client whose log has other records where to truncate, even if its log is longer.</summary>
+    /// <summary>
+    /// Adds the diverging epoch if the client's log differs from the leader's, so that the client truncates. This also
+    /// applies if its fetch offset is beyond the leader's log end.
+    /// </summary>
     [Rule("REPL-FETCH-4")]
     private Offer CompareLogs(Offer offer, FetchedPartition wanted)
     {
@@ -145,8 +155,10 @@ public sealed partial class PendingFetch
     /// <summary>What one partition has for the client. The partition is null if the broker doesn't store it.</summary>
     private readonly record struct Offer(HostedPartition? Partition, Fetchable Fetchable)
     {
-        /// <summary>Whether the partition has nothing to say because of its disk. If that works again, a follower is
-        /// answered at once, so that it repeats the fetch that wasn't heard.</summary>
+        /// <summary>
+        /// Whether the partition can't be served, because its disk has stalled. When the disk recovers, a follower gets
+        /// an immediate response, so that it repeats the fetch that the replica hasn't seen.
+        /// </summary>
         public bool IsParked { get; init; }
 
         public bool IsSlowed { get; init; }
@@ -157,7 +169,9 @@ public sealed partial class PendingFetch
 
         public EpochEnd? Divergence { get; init; }
 
-        /// <summary>Whether the client must get this at once, however few records there are.</summary>
+        /// <summary>
+        /// Whether the response must be sent at once, even if it has fewer than the requested minimum bytes.
+        /// </summary>
         public bool IsUrgent => IsParked
             ? !Partition!.IsParked
             : Fetchable.Error != ReplicaError.None || HasNewWatermark || Preferred.HasValue || Divergence is not null;

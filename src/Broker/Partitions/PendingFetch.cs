@@ -17,7 +17,10 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
 {
     internal const short FirstVersionWithIds = 13;
 
-    /// <summary>Each holds a descriptor until the response is sent, even if its log has closed the file.</summary>
+    /// <summary>
+    /// Limits the files that one response sends with sendfile. Each keeps a file descriptor open until the response is
+    /// sent.
+    /// </summary>
     private const int MaxLentFiles = 16;
 
     private readonly TaskCompletionSource<FetchResponse> _done = new();
@@ -35,7 +38,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
     /// <inheritdoc/>
     public bool IsCompleted => _response is not null;
 
-    /// <summary>Converts the response, if the consumer knows no batches.</summary>
+    /// <summary>Down-converts the response for a consumer that predates record batches. Otherwise null.</summary>
     internal OldConsumer? Old { get; } =
         caller.Version < OldConsumer.FirstVersionWithBatches ? new(caller.Version, request.MaxBytes) : null;
 
@@ -173,7 +176,7 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
             var offer = OfferFor(wanted);
             isUrgent |= offer.IsUrgent;
             wanted.QuietIn = IsQuiet(wanted, offer) ? offer.Partition : null;
-            // Consumers demand that a full response lists all their partitions.
+            // Omit a stalled partition, except in a consumer's full fetch response, which must list all partitions.
             if (offer.IsParked && (IsFollower || !_isFullFetch)) continue;
             var result = ResultOf(wanted, offer, response);
             if (IsFollower) NoteOutcome(offer.Partition?.Id ?? host.Lookup.NameOf(wanted) ?? wanted.Id, result.Error);
@@ -226,7 +229,9 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         ?? (read.MayLend ? log.Lend(read.Offset, read.MaxBytes, read.Below) : null)
         ?? log.Read(read.Offset, read.MaxBytes, read.IsFirst, read.Below);
 
-    /// <summary>If the read stalls, the response does without it.</summary>
+    /// <summary>
+    /// Reads the log on its directory's I/O worker. If the read stalls, the response has no records for the partition.
+    /// </summary>
     private RecordSlice ReadByWorker(HostedPartition partition, LogRead read)
     {
         var (log, slice) = (partition.Log, RecordSlice.Empty);

@@ -118,8 +118,10 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     /// <summary>Completes the request, so that the broker can send the response.</summary>
     public void Complete() => Answers.Give(this, () => _done.SetResult(Response), bytes: 0);
 
-    /// <summary>A broker that has left the cluster for one stalled disk has successors for the others too, so what it
-    /// took with <c>acks=1</c> would be lost.</summary>
+    /// <summary>
+    /// Returns whether the broker has left the cluster because of a stalled disk. The partitions on its healthy disks
+    /// have new leaders too, so records that it accepted with <c>acks=1</c> would be lost.
+    /// </summary>
     [Rule("LIMIT-DISK-4")]
     private bool HasWithdrawn(HostedPartition partition) =>
         partition.Worker is not null && host.Cluster.SelfEpoch == BrokerEpoch.Unknown && host.Workers.IsAnyParked;

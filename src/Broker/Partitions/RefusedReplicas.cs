@@ -8,19 +8,19 @@ using ErrorCode = Reference.Wire.Protocol.ErrorCode;
 namespace Reference.Broker.Partitions;
 
 /// <summary>A leader's refusal of a follower's request, as one of the two brokers sees it.</summary>
-/// <param name="IsOwn">Whether this broker has refused, and not the other.</param>
+/// <param name="IsOwn">True if this broker is the refusing leader, and false if it is the follower.</param>
 /// <param name="Other">The other broker.</param>
 /// <param name="Partition">The partition.</param>
 /// <param name="Error">The leader's answer.</param>
 internal readonly record struct ReplicaRefusal(bool IsOwn, BrokerId Other, PartitionId Partition, ErrorCode Error)
 {
-    /// <summary>Whether the partition lacks a replica because of it.</summary>
+    /// <summary>Whether the refusal keeps a replica of the partition out of sync.</summary>
     public bool DoesHarm { get; init; } = true;
 
     /// <summary>The broker epoch in the request, and the one that the leader expects. Null if unknown.</summary>
     public (BrokerEpoch Named, BrokerEpoch Registered)? Epochs { get; init; }
 
-    /// <summary>Whether it is clear at once that waiting won't help.</summary>
+    /// <summary>Whether retries can't help, because the follower's fetches contain no broker epoch.</summary>
     public bool IsHopeless => Error == ErrorCode.StaleBrokerEpoch && Epochs?.Named == BrokerEpoch.Unknown;
 
     public override string ToString() =>
@@ -54,7 +54,7 @@ internal sealed class RefusedReplicas(IClock clock, ILogger log)
 {
     private const int LastingMs = 3000, OverAfterMs = 5000, BetweenLinesMs = 60_000;
 
-    // Clients choose ids and names, which must fill neither the memory nor the log.
+    // Caps on memory and log lines, because any client can invent replica ids and topic names.
     private const int MaxKnown = 1000, MaxLines = 100;
 
     private readonly object _gate = new();

@@ -62,7 +62,9 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         }
     }
 
-    /// <summary>Stores the epoch of a new leader, at the latest when the controller's order is carried out.</summary>
+    /// <summary>
+    /// Stores a new leader's epoch. The write is flushed at the latest before the LeaderAndIsr response.
+    /// </summary>
     public void EnterEpoch(PartitionId id, WriteEpoch epoch) =>
         folders.HomeOf(id)!.EnterEpoch(id, epoch.Epoch.Value, epoch.StartOffset);
 
@@ -83,7 +85,8 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
 
     public void Close() => _topics.Clear();
 
-    /// <summary>Carries out an order as one item of the event loop, which ends with one flush for all its partitions.
+    /// <summary>
+    /// Carries out a controller request as one task of the event loop, with a single flush for all its partitions.
     /// </summary>
     [Rule("LOG-JOURNAL-1")]
     private ValueTask<T> Obey<T>(Func<T> order, Func<FolderWorker, bool>? needs = null) => new(host.Workers.Ask(() =>
@@ -94,7 +97,10 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         return response;
     }, needs));
 
-    /// <summary>An order that may create or replace a log needs all directories.</summary>
+    /// <summary>
+    /// Returns whether a LeaderAndIsr request must wait for a stalled log directory. A request that may create or
+    /// replace a log waits for all directories.
+    /// </summary>
     private bool Needs(LeaderAndIsrRequest request, FolderWorker worker) => request.Topics.Any(topic =>
         topic.Partitions.Any(order => host.Find(new(topic.Name, order.Index)) is not { } partition
             || partition.Worker == worker
@@ -116,7 +122,10 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
             new LeaderAndIsrReceived(state, SetOf(order.Replicas), host.Clock.NowMs));
     }
 
-    /// <summary>Stops the replica of an earlier topic, whose records stay on the disk for the operator.</summary>
+    /// <summary>
+    /// Stops the replica of a deleted topic that had the same name, and renames its folder as stray, so that the
+    /// operator can still recover the records.
+    /// </summary>
     [Rule("LOG-ID-1")]
     private void SetAside(HostedPartition partition)
     {
@@ -198,7 +207,7 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         }
         var before = partition.Throttled;
         partition.Throttled = ThrottlesOf(partition.Id, topic.Settings);
-        // After new settings a follower fetches anew, which is also what a changed throttle needs.
+        // SettingsChanged makes a follower send a new fetch, which also applies a changed throttle.
         if (topic.OfReplicas != partition.State.Settings || before.AsFollower != partition.Throttled.AsFollower)
             partition.Take(new SettingsChanged(topic.OfReplicas));
     }

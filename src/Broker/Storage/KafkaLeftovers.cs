@@ -8,11 +8,13 @@ namespace Reference.Broker.Storage;
 /// our brokers leave.</summary>
 internal static class KafkaLeftovers
 {
-    /// <summary>Marks a whole result of Kafka's compaction, which was about to replace its segments.</summary>
+    /// <summary>The suffix of a segment that Kafka's log cleaner has finished, but not swapped in yet.</summary>
     public const string SwapSuffix = ".swap";
 
-    /// <summary>Kafka creates this file at each start, and our brokers delete it. Its offsets wouldn't apply to the
-    /// logs that we hand back.</summary>
+    /// <summary>
+    /// Kafka creates this file at each start, and our brokers delete it. Its offsets would be wrong if Kafka later took
+    /// the logs back.
+    /// </summary>
     public const string CleanerCheckpoint = "cleaner-offset-checkpoint";
 
     private const string SwappedLog = Segment.LogSuffix + SwapSuffix;
@@ -22,7 +24,7 @@ internal static class KafkaLeftovers
     {
         using IFile mark = OpenOrMissing(LogFolder.CleanShutdown), cleaner = OpenOrMissing(CleanerCheckpoint);
 
-        // Only Kafka writes anything into the mark of a clean shutdown.
+        // Our clean-shutdown file is empty, while Kafka's has content.
         return mark.Length > 0 || cleaner.ModifiedMs > ledgerModifiedMs;
 
         IFile OpenOrMissing(string name) => disk.Exists(name) ? disk.Open(name, create: false) : MissingFile.Instance;
@@ -59,7 +61,9 @@ internal static class KafkaLeftovers
         }
     }
 
-    /// <summary>Cuts off the zeros of preallocated segments, unless records are missing in their place.</summary>
+    /// <summary>
+    /// Trims the trailing zeros of preallocated segments, unless the zeros stand where records should be.
+    /// </summary>
     [Rule("LOG-DIR-7")]
     public static void TrimZeros(IDisk disk, string folder, long recoveryPoint)
     {
@@ -79,8 +83,11 @@ internal static class KafkaLeftovers
         }
     }
 
-    /// <summary>Returns the recovery point of a compacted log. Kafka flushes all that it compacts, but stores the point
-    /// only once a minute. Above the point, recovery would take a gap for the work of a power failure.</summary>
+    /// <summary>
+    /// Raises the recovery point over the segments that Kafka has compacted. Kafka flushes them, but checkpoints the
+    /// recovery point only once a minute. Above that point, our recovery would mistake compaction's offset gaps for
+    /// data lost in a power failure.
+    /// </summary>
     [Rule("LOG-DIR-7")]
     public static long CompactedUpTo(IDisk disk, string folder, long recoveryPoint)
     {
@@ -95,7 +102,7 @@ internal static class KafkaLeftovers
         return recoveryPoint;
     }
 
-    /// <summary>A lost page can leave the lengths of all batches as they were.</summary>
+    /// <summary>Verifies the CRCs, because a lost page can leave all batch lengths intact.</summary>
     private static bool HasRightChecksums(IDisk disk, string path)
     {
         using var file = disk.Open(path, create: false);
@@ -110,7 +117,10 @@ internal static class KafkaLeftovers
         return true;
     }
 
-    /// <summary>Recovery would take the last zeros of a time index for the segment's largest timestamp.</summary>
+    /// <summary>
+    /// Empties a preallocated time index. Otherwise recovery would read its trailing zeros as the segment's largest
+    /// timestamp.
+    /// </summary>
     private static void ClearIfPreallocated(IDisk disk, string path)
     {
         const int EntryBytes = 12;

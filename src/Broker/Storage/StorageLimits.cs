@@ -2,8 +2,10 @@ using Reference.Hosting;
 
 namespace Reference.Broker.Storage;
 
-/// <summary>The sizes at which a broker begins to save descriptors and flushes. Checks lower them, to get there with a
-/// few partitions.</summary>
+/// <summary>
+/// The thresholds at which a broker starts to close idle files and to share flushes between logs. Tests lower them, to
+/// reach that code with a few partitions.
+/// </summary>
 internal sealed record StorageLimits
 {
     /// <summary>The most files that all logs together keep open. By default, that is half of the process's
@@ -13,8 +15,11 @@ internal sealed record StorageLimits
     /// <summary>A directory with more logs than this uses its <see cref="LogJournal"/>.</summary>
     public int LogsWithoutJournal { get; init; } = 256;
 
-    /// <summary>Returns the pool for one of some directories, or null if the disk uses no descriptors. They can't
-    /// share one, because a pool holds its lock while it opens or flushes a file.</summary>
+    /// <summary>
+    /// Returns the pool of open files for one of <paramref name="dirs"/> log directories, or null if the disk uses no
+    /// descriptors. Each directory has its own, because a pool holds its lock during I/O, so one stalled disk would
+    /// block the others.
+    /// </summary>
     [Rule("LIMIT-FILES-1")]
     public FilePool? PoolFor(IDisk disk, int dirs) =>
         OpenFiles is { } files ? new(files / dirs)

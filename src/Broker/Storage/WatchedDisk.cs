@@ -6,24 +6,26 @@ namespace Reference.Broker.Storage;
 /// <param name="Root">The log directory.</param>
 /// <param name="What">The operation, such as "write".</param>
 /// <param name="Path">The file or folder in that directory.</param>
-/// <param name="Ticks">How often the operation has been seen unfinished.</param>
-/// <param name="Holds">What waits for it.</param>
+/// <param name="Ticks">The number of periodic checks at which it was still running.</param>
+/// <param name="Holds">What the operation blocks.</param>
 internal readonly record struct DiskUse(string Root, string What, string Path, int Ticks, Waiting Holds);
 
 internal enum Waiting
 {
-    /// <summary>Work such as compaction.</summary>
+    /// <summary>Only background work, such as compaction, is blocked.</summary>
     Background,
 
-    /// <summary>The other flushes of appends, and any acknowledgements that need them.</summary>
+    /// <summary>Later flushes are blocked, and so are the acknowledgements that wait for them.</summary>
     Flushes,
 
-    /// <summary>An event loop, or the partitions of the directory, and so their requests.</summary>
+    /// <summary>An event loop or the log directory's partitions are blocked, and so are their requests.</summary>
     Loop,
 }
 
-/// <summary>A view of a disk that knows for how long its operations have been running. It counts ticks instead of time,
-/// so that a process that was paused doesn't blame its disk.</summary>
+/// <summary>
+/// Wraps a disk, and tracks how long each of its operations has been running. It counts periodic checks instead of
+/// elapsed time, so that a paused process doesn't mistake the pause for a disk stall.
+/// </summary>
 internal sealed class WatchedDisk(IDisk disk) : IDisk
 {
     private readonly object _gate = new();
@@ -36,10 +38,12 @@ internal sealed class WatchedDisk(IDisk disk) : IDisk
 
     public bool HasRoomForFiles => disk.HasRoomForFiles;
 
-    /// <summary>Returns the disk that is watched, or the disk itself.</summary>
+    /// <summary>Returns the underlying disk of a <see cref="WatchedDisk"/>, or any other disk as it is.</summary>
     public static IDisk Beneath(IDisk disk) => disk is WatchedDisk watched ? watched.Inner : disk;
 
-    /// <summary>Returns the unfinished calls, and for how long no flush in the background has ended if one is due.
+    /// <summary>
+    /// Counts one check, and returns the operations that are still running. Pending background flushes appear as one
+    /// operation, timed from when the last flush finished.
     /// </summary>
     public List<DiskUse> Tick()
     {

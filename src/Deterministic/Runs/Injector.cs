@@ -27,7 +27,7 @@ internal sealed class Injector(ClusterRun run)
     /// <summary>Whether a server has lost acknowledged data, and may not have copied it back yet.</summary>
     public bool IsDataMissing => _lostData.Count > 0;
 
-    /// <summary>Whether faults afflict at most one ensemble server and one broker.</summary>
+    /// <summary>Whether at most one ensemble server and one broker have an active fault.</summary>
     public bool IsSurvivable => _faulty.Distinct().CountBy(server => server.IsBroker).All(kind => kind.Value <= 1);
 
     /// <summary>Tells the fault injector that the cluster has recovered from all data losses. Between two calls, the
@@ -48,7 +48,7 @@ internal sealed class Injector(ClusterRun run)
         _beginningsMs.Add(run.Scheduler.NowUs / 1000 + fault.AtMs % Plan.MinuteMs);
         await Sleep(fault.AtMs % Plan.MinuteMs);
         await turn;
-        // A change of members is over in milliseconds, so a fault hits one only by waiting for it.
+        // A reconfiguration takes only milliseconds, so a fault must wait for one in order to hit it.
         if (run.Members is not null && fault.Cue == nameof(Zab.Proposed))
             fault = fault with { Cue = nameof(Zab.MemberConfig) };
         if (fault.Cue is not null && await run.Cues.AwaitAsync(fault.Cue, CueMs) is > 0 and var machine)
@@ -96,8 +96,8 @@ internal sealed class Injector(ClusterRun run)
     {
         var losesData = kind is FaultKind.EmptyDisk or FaultKind.RottenDisk
             || (kind == FaultKind.PowerLoss && server.IsBroker && !run.Plan.BrokersFlush);
-        // A broker that has flushed everything can't know that after a power failure. That does no harm unless another
-        // has really lost data, because the controller then waits for an operator.
+        // After a power failure, a broker reports possible data loss even if it had flushed everything. If another
+        // broker has really lost data too, no replica is trusted, and the controller waits for an operator.
         if (!losesData && !(kind == FaultKind.PowerLoss && server.IsBroker)) return true;
         if (_lostData.Any(other => other.Server != server && other.Server.IsBroker == server.IsBroker
             && (other.IsReal || losesData))) return false;
@@ -154,7 +154,9 @@ internal sealed class Injector(ClusterRun run)
     private static Task Crawl(Hit hit, int ms) => Switch(hit, $"each flush takes {ms} ms longer",
         on => hit.Server.Disk.SlownessUs += (on ? ms : -ms) * 1000L);
 
-    /// <summary>Switches a fault between a server and each other one of its kind.</summary>
+    /// <summary>
+    /// Injects a fault into the links between a server and its peers: the other brokers, or the other ensemble servers.
+    /// </summary>
     private Task AmongPeers(Hit hit, string what, Action<int, bool> set) => Switch(hit, what, on =>
     {
         foreach (var peer in run.Servers.Where(peer => peer != hit.Server && peer.IsBroker == hit.Server.IsBroker))

@@ -2,11 +2,15 @@ using Reference.Deterministic.Scheduling;
 
 namespace Reference.Deterministic.Runs;
 
-/// <summary>Chooses the faults of a run with half-dead servers. One ensemble server and one broker are sick at a time,
-/// for long enough that the others must make progress beside them.</summary>
+/// <summary>
+/// Chooses long-lasting partial failures, such as stalled disks and broken links. They hit one ensemble server and one
+/// broker at a time, for so long that the others must make progress without waiting for a repair.
+/// </summary>
 internal static class LastingFaults
 {
-    /// <summary>Writes must resume <see cref="GraceMs"/> after the start of a phase, while its faults last.</summary>
+    /// <summary>
+    /// Writes must resume within <see cref="GraceMs"/> of a phase's start, while its faults are still active.
+    /// </summary>
     public const int PhaseMs = Plan.MinuteMs / 2, GraceMs = 17_000, LastsMs = 26_000;
 
     private static readonly FaultKind[] OfBoth =
@@ -22,7 +26,7 @@ internal static class LastingFaults
             var (server, broker) = (random.Next(Plan.PerKind) + 1, random.Next(Plan.PerKind) + 1 + Plan.PerKind);
             yield return new(atMs, LastsMs, random.Any(OfBoth), server);
             yield return new(atMs, LastsMs, random.Any(OfBoth), broker);
-            // Much of the harm needs an election.
+            // Also restart a server, because many of these faults only do harm during an election.
             var restarted = random.Any(server % Plan.PerKind + 1, (server + 1) % Plan.PerKind + 1, broker);
             yield return new(atMs + random.Next(2000), random.Next(500), FaultKind.Kill, restarted);
         }

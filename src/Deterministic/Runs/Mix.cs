@@ -4,7 +4,7 @@ using Reference.Deterministic.Visitors;
 
 namespace Reference.Deterministic.Runs;
 
-/// <summary>Which servers a run is hard on.</summary>
+/// <summary>Which servers most of a run's faults hit.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<Focus>))]
 internal enum Focus
 {
@@ -14,11 +14,11 @@ internal enum Focus
     Brokers,
     Both,
 
-    /// <summary>One of each kind at a time, with <see cref="LastingFaults"/>.</summary>
+    /// <summary>One ensemble server and one broker at a time, with <see cref="LastingFaults"/>.</summary>
     HalfDead,
 }
 
-/// <summary>What the ensemble has beside its three voters.</summary>
+/// <summary>The role of a fourth ensemble server, in addition to the three voters.</summary>
 [JsonConverter(typeof(JsonStringEnumConverter<Fourth>))]
 internal enum Fourth { None, Observer, Voter, Joiner }
 
@@ -32,7 +32,7 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
 {
     private const int MinCounters = 400;
 
-    // Runs take turns, so that a short search has each of these, and a long one each combination.
+    // Runs cycle through these values, so that a short search covers each, and a long search each combination.
     private static readonly Focus[] Foci =
     [
         Focus.Both, Focus.Ensemble, Focus.Brokers, Focus.Ensemble, Focus.Brokers, Focus.Ensemble, Focus.Calm,
@@ -42,7 +42,7 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
     private static readonly Fourth[] Fourths =
         [Fourth.Observer, Fourth.Voter, Fourth.None, Fourth.Observer, Fourth.None];
 
-    /// <summary>Whether the servers have logins, ACLs and quotas, which a <see cref="Tenant"/> meets.</summary>
+    /// <summary>Whether the servers use SASL, ACLs and quotas, which a <see cref="Tenant"/> exercises.</summary>
     public bool IsSecured { get; init; }
 
     public Fourth Fourth { get; init; }
@@ -59,7 +59,9 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
     /// <summary>After how many transactions a leader of the ensemble runs out of zxids.</summary>
     public uint LastCounter { get; init; } = uint.MaxValue;
 
-    /// <summary>Whether some servers have slow links, and others every few seconds, until the last fault.</summary>
+    /// <summary>
+    /// Whether some servers have slow links. The affected servers change every few seconds, until the last fault.
+    /// </summary>
     public bool HasSlowLinks { get; init; }
 
     public static Mix Draw(Random random, int run)
@@ -68,10 +70,10 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
         var isOnEnsemble = focus == Focus.Ensemble;
         var (hasReadOnlyMode, hasRacks) = (run % 4 < 2, run % 4 == 2);
         var visitors = run == 0 ? all : random.Next(all + 1) | random.Next(all + 1);
-        // No ordinary client would use these features.
+        // Add the special clients that exercise these features, because the ordinary clients don't.
         if (hasReadOnlyMode) visitors |= (int)Visiting.StaleReader;
         if (hasRacks) visitors |= (int)Visiting.Impostor;
-        // A visitor may change the settings on which the stated times rest.
+        // No special clients: they may change the timeouts on which the promised recovery times depend.
         if (focus == Focus.HalfDead) visitors = 0;
         var changesMembers = run % 10 is 5 or 6 or 8 && focus != Focus.HalfDead;
         return new(focus, visitors & (int)(isOnEnsemble ? Visiting.OfEnsemble : Visiting.All),

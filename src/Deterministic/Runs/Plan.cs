@@ -25,7 +25,9 @@ public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, i
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? Cue { get; init; }
 
-    /// <summary>Whether the fault waits until the one before it has begun, and ends that one.</summary>
+    /// <summary>
+    /// Whether this fault starts only after the previous fault has started, and ends that previous fault.
+    /// </summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool Relieves { get; init; }
 }
@@ -41,7 +43,8 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     internal const int FourthServer = Clients + 1;
     private const int MinutesPerRun = 2, SeedsPerAttempt = 3, SlowDisksOneIn = 20, MaxSlownessMs = 100;
 
-    /// <summary>The other kinds show something only if they last, so they belong to <see cref="LastingFaults"/>.
+    /// <summary>
+    /// The later kinds of fault matter only if they last long, so only <see cref="LastingFaults"/> uses them.
     /// </summary>
     internal static readonly FaultKind[] BriefKinds = Enum.GetValues<FaultKind>()[..(int)FaultKind.CrawlingDisk];
 
@@ -53,11 +56,13 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     /// of them.</summary>
     public bool HasTwoLogDirs { get; init; }
 
-    /// <summary>Without a mix, a run has default timeouts and only a few slow, ordinary clients.</summary>
+    /// <summary>
+    /// The run's workload and features. If null, it has default timeouts and a few slow, ordinary clients.
+    /// </summary>
     [JsonInclude]
     internal Mix? Mix { get; init; }
 
-    /// <summary>The id of a bug of the zoo that the servers have.</summary>
+    /// <summary>The id of a known bug from the zoo that is planted in the servers, or null.</summary>
     [JsonInclude]
     internal string? Bug { get; init; }
 

@@ -13,7 +13,7 @@ internal sealed partial class BroadcastLoop
     private volatile string? _stall;
     private int _stalls;
 
-    /// <summary>Describes the disk's current stall, or is null. Any thread can read it.</summary>
+    /// <summary>A description of the current disk stall, or null if there is none. Any thread can read it.</summary>
     public string? Stall => _stall;
 
     public Metric[] StallMetrics =>
@@ -22,8 +22,10 @@ internal sealed partial class BroadcastLoop
         new("disk_stalled", "1 while a disk stalls.", _stall is null ? 0 : 1),
     ];
 
-    /// <summary>Gives the disk <c>syncLimit</c> for its next write, counted from its last or from the end of a rest,
-    /// and then what is left of <c>initLimit</c>.</summary>
+    /// <summary>
+    /// Sets the stall timer while writes are pending. The disk has <c>syncLimit</c> to finish its next write. Once it
+    /// counts as stalled, the timer is set again for the remainder of <c>initLimit</c>.
+    /// </summary>
     private void WatchDisk()
     {
         var limitMs = _settings.Alarms.Of(Alarm.LeaderSilent);

@@ -2,9 +2,11 @@ using Reference.Hosting;
 
 namespace Reference.Ensemble.Storage;
 
-/// <summary>Shows <c>dataDir</c> and <c>dataLogDir</c> as one folder. The log files are in the second, and all else
-/// is in the first.</summary>
-/// <remarks><c>logEnd</c> stays in the first, so that it gives away a log folder that is out of date.</remarks>
+/// <summary>
+/// Presents <c>dataDir</c> and <c>dataLogDir</c> as one folder. The transaction logs are in <c>dataLogDir</c>, and all
+/// other files in <c>dataDir</c>.
+/// </summary>
+/// <remarks>The file <c>logEnd</c> is in <c>dataDir</c>, so that an outdated <c>dataLogDir</c> is detected.</remarks>
 internal sealed class SplitDisk(IDisk data, IDisk logs) : IDisk
 {
     public string Root => data.Root;

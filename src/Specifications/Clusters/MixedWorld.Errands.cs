@@ -3,7 +3,9 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>The requests of Kafka's brokers, and the properties of their answers.</summary>
+/// <summary>
+/// The AlterPartition and AllocateProducerIds requests of Apache Kafka brokers, and the checks of the responses.
+/// </summary>
 internal sealed partial class MixedWorld
 {
     private const int OddValueRarity = 10;
@@ -11,7 +13,7 @@ internal sealed partial class MixedWorld
     private ImmutableDictionary<CallId, Input> _asked = [];
     private ImmutableArray<PartitionState> _history = [];
 
-    /// <summary>The first id of each block that some broker uses.</summary>
+    /// <summary>The first id of each block of producer ids that a broker has received.</summary>
     private ImmutableArray<long> _blocks = [];
 
     private long _lastCall;
@@ -27,7 +29,9 @@ internal sealed partial class MixedWorld
         Give(_asked[call]);
     }
 
-    /// <summary>The request may be wrong in any field, and may be sent twice.</summary>
+    /// <summary>
+    /// Sends an AlterPartition request, which may have a wrong value in any field, and may be sent twice.
+    /// </summary>
     private void AskForIsr()
     {
         var (known, sender) = (Stored!, new BrokerId(Mostly(Stored!.Leader.Value)));
@@ -38,7 +42,10 @@ internal sealed partial class MixedWorld
             Ask(call => new AlterIsrs(call, sender, new(Mostly(EpochOf(sender).Value)), [asked]));
     }
 
-    /// <summary>Our brokers reserve their blocks themselves, and so race with the controller.</summary>
+    /// <summary>
+    /// Reserves producer ids through the controller, as Kafka does, or directly in ZooKeeper, as our brokers do. The
+    /// two ways race with each other.
+    /// </summary>
     private void TakeIds()
     {
         var id = Dice.AnyIn(Replicas);

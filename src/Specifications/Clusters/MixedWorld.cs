@@ -6,8 +6,10 @@ using Reference.Worlds.Nodes;
 
 namespace Reference.Specifications.Clusters;
 
-/// <summary>Runs a controller for one partition, whose brokers come back as ours or as Kafka's. It is judged by what it
-/// stores, and by what Kafka's brokers get from it.</summary>
+/// <summary>
+/// Runs a controller for one partition in a mixed cluster, where each broker restarts as ours or as Apache Kafka. The
+/// checks look at what the controller writes to ZooKeeper, and what it sends to the Kafka brokers.
+/// </summary>
 internal sealed partial class MixedWorld(Rules rules) : RandomWorld<MixedWorld>, IWorld<MixedWorld>
 {
     private const string StoresIsr = "an ISR is stored", RefusesMember = "a replica may not join",
@@ -38,7 +40,7 @@ internal sealed partial class MixedWorld(Rules rules) : RandomWorld<MixedWorld>,
     private ControllerNode _node = ControllerNode.Started;
     private SimulatedEnsemble _ensemble = new();
 
-    /// <summary>The brokers in the last metadata of each registration of Kafka.</summary>
+    /// <summary>For each Apache Kafka broker, by broker epoch, the live brokers in its last UpdateMetadata.</summary>
     private ImmutableDictionary<BrokerEpoch, BrokerSet> _kafkas = [];
 
     private ImmutableHashSet<BrokerEpoch> _withoutDisk = [];

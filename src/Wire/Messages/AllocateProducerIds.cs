@@ -3,7 +3,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 
 namespace Reference.Wire.Messages;
 
-/// <summary>A broker of Kafka asks the controller for a block of producer ids (KIP-730).</summary>
+/// <summary>An Apache Kafka broker asks the controller for a block of producer ids (KIP-730).</summary>
 internal sealed class AllocateProducerIdsRequest : Message, IMessage<AllocateProducerIdsRequest>
 {
     public int BrokerId;

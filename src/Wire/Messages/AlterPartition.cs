@@ -3,7 +3,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 
 namespace Reference.Wire.Messages;
 
-/// <summary>A leader of Kafka asks the controller to store new ISRs (KIP-497).</summary>
+/// <summary>An Apache Kafka partition leader asks the controller to store new ISRs (KIP-497).</summary>
 internal sealed class AlterPartitionRequest : Message, IMessage<AlterPartitionRequest>
 {
     public int BrokerId;
@@ -32,7 +32,9 @@ internal sealed class AlteredTopic
     };
 }
 
-/// <summary>A new ISR. The partition epoch is the version of the state that it shall replace.</summary>
+/// <summary>
+/// One partition's new ISR. <c>PartitionEpoch</c> is the znode version of the state that it replaces.
+/// </summary>
 internal sealed class AlteredPartition
 {
     public int Index;

@@ -5,7 +5,9 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>The worlds whose faults last, so that the healthy servers must make progress beside them.</summary>
+/// <summary>
+/// The simulations with long-lasting partial failures, in which the healthy servers must still make progress.
+/// </summary>
 internal static class HalfDeadWorlds
 {
     public static WorldEntry Stall => WorldEntry.Of("stall", Areas.Zab,

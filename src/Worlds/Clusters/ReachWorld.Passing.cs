@@ -7,8 +7,8 @@ namespace Reference.Worlds.Clusters;
 
 internal sealed partial record ReachWorld
 {
-    /// <summary>Carries out the events of one move. The ensemble and working links answer at once.</summary>
-    /// <param name="world">The state before the move, with the fault that lasts during it.</param>
+    /// <summary>Carries out the events of one simulation step. ZooKeeper and working links respond instantly.</summary>
+    /// <param name="world">The state before the step, including the fault that is active during it.</param>
     /// <param name="first">The broker that acts first, and so wins races.</param>
     private sealed class Passing(ReachWorld world, int first)
     {
@@ -30,7 +30,10 @@ internal sealed partial record ReachWorld
 
         private IEnumerable<int> Running => Enumerable.Range(first, Size).Select(i => i % Size).Where(world.IsUp);
 
-        /// <summary>A new process replaces its registration. Its old session keeps what else it owns.</summary>
+        /// <summary>
+        /// Starts a broker process, which replaces its old registration. The old session keeps its other ephemeral
+        /// znodes, such as <c>/controller</c>.
+        /// </summary>
         public void Start(int i)
         {
             Store = Store.OpenSession();
@@ -42,7 +45,7 @@ internal sealed partial record ReachWorld
             Settle();
         }
 
-        /// <summary>Returns whether the partition can commit at the end of the round.</summary>
+        /// <summary>Runs one probe round, and returns whether the partition can commit afterwards.</summary>
         public bool Round()
         {
             for (var half = 0; half < 2; half++)

@@ -6,16 +6,22 @@ using Reference.Worlds.Partitions;
 
 namespace Reference.Worlds.Clusters;
 
-/// <summary>Three brokers that all reach the ensemble, while a fault between them lasts. Their partition must go on
-/// committing, and the two healthy brokers must keep their roles.</summary>
-/// <remarks>The controllers are the real code. The replicas are a model that knows no records: a follower is in sync
-/// while it knows the leader epoch and reaches the leader. One move is a whole round of probes.</remarks>
+/// <summary>
+/// Simulates a partial network partition: three brokers all reach ZooKeeper, but a lasting fault breaks links between
+/// them. Their partition must keep committing, and the two healthy brokers must keep their roles.
+/// </summary>
+/// <remarks>
+/// The controllers are the real code. The replicas are a model without records: a follower is in sync while it knows
+/// the leader epoch and reaches the leader. One step is a whole probe round.
+/// </remarks>
 internal sealed partial record ReachWorld : IWorld<ReachWorld>
 {
     private const int Round = 0, Mend = 1, Restart = 2, Isolate = 3, Refuse = 4, Hide = 5, Kill = 6, CutAll = 7;
     private const int Size = 3, MaxRounds = 40, MinInSync = 2, Sound = -1;
 
-    /// <summary><c>replica.lag.time.max.ms</c>, and the stated period of CTRL-TIME-1.</summary>
+    /// <summary>
+    /// <c>replica.lag.time.max.ms</c>, and the recovery time that CTRL-TIME-1 promises, both in probe rounds.
+    /// </summary>
     private const int LagRounds = Controller.PatientRounds + 1, Period = 3 * LagRounds;
 
     private static readonly PartitionId Partition = new("orders", 0);
@@ -54,12 +60,12 @@ internal sealed partial record ReachWorld : IWorld<ReachWorld>
 
     private ImmutableArray<Node> Brokers { get; init; } = [.. Enumerable.Repeat(new Node(), Size)];
 
-    /// <summary>The kind of move that began the fault, and the broker that it has hit.</summary>
+    /// <summary>The active fault, and the broker that it affects.</summary>
     private (int Kind, int Broker) Fault { get; init; } = (Sound, 0);
 
     private int Now { get; init; }
 
-    /// <summary>The rounds since the last fault or commit.</summary>
+    /// <summary>The number of probe rounds since the last fault or commit.</summary>
     private int Waited { get; init; }
 
     [NotInFingerprint("a run ends when an invariant is broken")]
@@ -150,21 +156,27 @@ internal sealed partial record ReachWorld : IWorld<ReachWorld>
 
     private sealed partial record Node : IFingerprinted
     {
-        /// <summary>Its timers fire within half a round, except the one that ends the round.</summary>
+        /// <summary>
+        /// The broker's controller code. Its timers fire within half a probe round, except the timer that ends the
+        /// round.
+        /// </summary>
         public ControllerNode Host { get; init; } = ControllerNode.Started;
 
         public StoreClient Client { get; init; } = StoreClient.Of(0);
 
-        /// <summary>The leader epoch of the last command.</summary>
+        /// <summary>The leader epoch in the last LeaderAndIsr that the broker has received.</summary>
         public LeaderEpoch Epoch { get; init; } = LeaderEpoch.None;
 
-        /// <summary>The sender of the last metadata.</summary>
+        /// <summary>The controller that sent the broker's last UpdateMetadata.</summary>
         public BrokerId Controller { get; init; } = BrokerId.None;
 
-        /// <summary>For how many rounds its leader hasn't heard from it.</summary>
+        /// <summary>The number of probe rounds since this broker last fetched from the leader.</summary>
         public int Lag { get; init; }
 
-        /// <summary>The first refusal of a fault looks exactly like a death, and so excuses one eviction.</summary>
+        /// <summary>
+        /// Whether the checks still tolerate that this broker deposes a healthy controller. They do so once per fault,
+        /// because the first refused connection looks exactly like a dead controller.
+        /// </summary>
         public bool MayEvict { get; init; }
     }
 }

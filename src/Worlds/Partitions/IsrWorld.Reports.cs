@@ -3,27 +3,38 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>What is assumed of a power failure that Kafka's controller overlooks.</summary>
+/// <summary>
+/// Which power failures the simulation allows under an Apache Kafka controller, which ignores our brokers' reports of
+/// lost records.
+/// </summary>
 internal enum OverlookedLosses
 {
-    /// <summary>There is none: our controller acts on each report at once.</summary>
+    /// <summary>None: our own controller is active, and acts on each report at once.</summary>
     None,
 
-    /// <summary>Only those that Kafka survives too. The broker isn't made the only replica that can be elected, and no
-    /// write that adds it to the ISR outlasts its restart.</summary>
+    /// <summary>
+    /// Only those that Apache Kafka survives too: the broker is never the only electable replica, and no write that
+    /// adds it to the ISR is still in flight at its restart.
+    /// </summary>
     Survivable,
 
-    /// <summary>Such a write may outlast the restart, as in KAFKA-14139.</summary>
+    /// <summary>
+    /// Also those in which a write that adds the broker to the ISR lands after its restart (KAFKA-14139).
+    /// </summary>
     WithLateWrites,
 }
 
-/// <summary>Kafka's controller ignores a report of lost records. So the report stands while its broker serves, until
-/// the broker withdraws it or a controller of ours acts on it.</summary>
+/// <summary>
+/// An Apache Kafka controller ignores a broker's report of lost records, and lets the broker serve. The report stays
+/// until the broker withdraws it, or one of our controllers acts on it.
+/// </summary>
 public sealed partial record IsrWorld
 {
     private const int Withdrawn = 2, Heeded = 3;        // details of Register
 
-    /// <summary>Our controller acts on all reports before it elects.</summary>
+    /// <summary>
+    /// Whether a report of lost records is still pending. Our controller handles all reports before it elects a leader.
+    /// </summary>
     private bool IsAnyReportOpen => Setup.Overlooked != OverlookedLosses.None && _brokers.Any(b => Reports(b.Value));
 
     private static bool Reports(IsrBroker broker) => broker is { IsUp: true, IsRegistered: true, KeptTail: false };
@@ -54,7 +65,10 @@ public sealed partial record IsrWorld
     private bool IsAboutToJoin(int i) =>
         _brokers.Any(b => b.Value.ToStore.OfType<WriteIsr>().Any(write => write.Joiner == Id(i)));
 
-    /// <summary>Only the first crash is a power failure, and only if another replica could be elected.</summary>
+    /// <summary>
+    /// Returns whether a crash of this broker must spare its unflushed records. Only the run's first crash may be a
+    /// power failure, and only if another replica could be elected.
+    /// </summary>
     private bool MustKeepPower(int i) => Setup.Overlooked != OverlookedLosses.None
         && (CrashesLeft < Setup.Crashes || Stored.Isr.Union(Stored.Elr).IsSubsetOf([Id(i)]));
 

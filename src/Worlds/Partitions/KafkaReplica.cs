@@ -5,11 +5,15 @@ using Step =
 
 namespace Reference.Worlds.Partitions;
 
-/// <summary>A replica with the rules of Kafka 3.9 where they differ from ours. The invariants hold for it too, but the
-/// proved model judges only the others.</summary>
+/// <summary>
+/// A replica that follows the rules of Apache Kafka 3.9 where they differ from ours. The invariants apply to it too,
+/// but only our own replicas are checked against the proved model.
+/// </summary>
 internal sealed class KafkaReplica(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
 {
-    /// <summary>It knows no ELR, and ignores a command of the leader epoch that it is in.</summary>
+    /// <summary>
+    /// Kafka knows no eligible leader replicas (ELR), and ignores a LeaderAndIsr for its current leader epoch.
+    /// </summary>
     protected override Step OnLeaderAndIsr(ReplicaState s, LeaderAndIsrReceived i) =>
         s.Phase != ReplicaPhase.Offline && i.State.LeaderEpoch == s.EnteredEpoch
             ? new(s, [], Ignored: "the leader epoch isn't new")
@@ -19,13 +23,17 @@ internal sealed class KafkaReplica(BrokerId me) : Replica(me, ReplicaSetup.LagMs
 
     protected override Step Resume(ReplicaState s, long nowMs) => Lead(s, nowMs, null);
 
-    /// <summary>It knows a follower only by its id, so a fetch from before a restart counts.</summary>
+    /// <summary>
+    /// Kafka's leader ignores the follower's broker epoch here, so a fetch from before a restart still counts.
+    /// </summary>
     protected override Step OnFetchReceived(ReplicaState s, FetchReceived i) =>
         base.OnFetchReceived(s, i with { BrokerEpoch = default, Registered = default });
 
     protected override bool IsComparable(ReplicaState s, Follower follower) => true;
 
-    /// <summary>It fetches at once, and leaves it to the leader to see that the logs differ (KIP-595).</summary>
+    /// <summary>
+    /// Kafka's follower fetches at once, and relies on the leader to report a diverging epoch (KIP-595).
+    /// </summary>
     protected override Step BeginTruncation(ReplicaState s) => StartFetching(s);
 
     protected override Step OnEpochEndAnswered(ReplicaState s, EpochEndAnswered i) =>
