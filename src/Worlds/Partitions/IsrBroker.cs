@@ -49,8 +49,10 @@ public sealed partial record IsrBroker(
         LastEpoch = IsKafka ? State.Log.Epochs.Last : LeaderEpoch.None,
     };
 
-    /// <summary>Whether the replica is a <see cref="KafkaReplica"/>. As a part of the state, this keeps the explorer
-    /// from taking it for one of the others.</summary>
+    /// <summary>
+    /// Whether the replica is a <see cref="KafkaReplica"/>. It is part of the state, so that the explorer doesn't treat
+    /// this broker as interchangeable with ours.
+    /// </summary>
     internal bool IsKafka { get; init; }
 
     /// <summary>Returns true if the broker's log has the given record at the given offset. Also returns true if the

@@ -40,7 +40,10 @@ public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Record
     /// <remarks>True when this simulation is part of a <c>ClusterWorld</c>.</remarks>
     public bool HasControllers { get; init; }
 
-    /// <summary>Whether Kafka's controller may hold an election too, after which there is no ELR.</summary>
+    /// <summary>
+    /// Whether an Apache Kafka controller may hold elections too. Its elections erase the eligible leader replicas
+    /// (ELR).
+    /// </summary>
     internal bool KafkaElects { get; init; }
 
     internal OverlookedLosses Overlooked { get; init; }

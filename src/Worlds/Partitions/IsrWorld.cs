@@ -289,7 +289,10 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
         return min;
     }
 
-    /// <summary>Kafka reports no loss of records, so nothing is promised if it loses power.</summary>
+    /// <summary>
+    /// Returns whether this broker's crashes must spare its unflushed records. An Apache Kafka broker doesn't report
+    /// lost records, so nothing is guaranteed if it loses power.
+    /// </summary>
     private bool IsOnlyKilled(IsrBroker broker) => Setup.OnlyKills || broker.IsKafka || MustKeepPower(broker.Index);
 
     private static BrokerId Id(int index) => new(index + 1);

@@ -37,12 +37,17 @@ public static class PartitionWorlds
             CheckedIds = checkedIds.IsDefault ? [] : checkedIds,
         };
 
-    /// <summary>Returns such settings in which one broker is Kafka's. Broker 1 leads first.</summary>
+    /// <summary>
+    /// Returns the settings for a simulated partition in which one broker is Apache Kafka. Broker 1 leads first.
+    /// </summary>
     internal static IsrSetup Mixed(int kafka, int epochs, int records, int crashes) => Isr(
         me => me.Value == kafka ? new KafkaReplica(me) : new Replica(me, ReplicaSetup.LagMs),
         epochs: epochs, records: records, crashes: crashes);
 
-    /// <summary>Returns such settings in which Kafka's controller may overlook a power failure.</summary>
+    /// <summary>
+    /// Returns the settings for a simulated partition whose Apache Kafka controller may ignore a broker's report of a
+    /// power failure.
+    /// </summary>
     internal static IsrSetup Overlooking(int epochs, Func<BrokerId, Replica>? rules = null) =>
         Isr(rules, brokers: 2, epochs: epochs, records: 1, crashes: 2) with
         {

@@ -10,7 +10,7 @@ public sealed class SocketPollerTests() : OwnWaitingTests(Polled, "sockets")
     private static readonly TcpNetwork Polled = TcpNetwork.WithPollers();
 
     [Fact, Trait("Rule", "LIMIT-DISK-3")]
-    public async Task Readers_that_block_hold_up_no_other_socket()
+    public async Task A_blocked_socket_reader_does_not_delay_other_sockets()
     {
         var count = Environment.ProcessorCount + 1;
         using var all = new Barrier(count);
@@ -37,7 +37,7 @@ public sealed class SocketPollerTests() : OwnWaitingTests(Polled, "sockets")
     }
 }
 
-/// <summary>Tests connections that wait for their bytes without .NET's threads.</summary>
+/// <summary>Tests the connections that wait for data on our own threads instead of .NET's.</summary>
 public abstract class OwnWaitingTests(TcpNetwork network, string thread) : IAsyncLifetime
 {
     private readonly byte[] _buffer = new byte[10];
@@ -46,7 +46,7 @@ public abstract class OwnWaitingTests(TcpNetwork network, string thread) : IAsyn
     public async Task InitializeAsync() => (_own, _other) = await ConnectAsync();
 
     [Clients.InstalledFact(Clients.Installed.Linux)]
-    public async Task The_reader_continues_on_the_thread_that_has_waited()
+    public async Task A_read_completes_on_the_thread_that_polled_the_socket()
     {
         var reading = ReadAsync();
 

@@ -13,8 +13,10 @@ using Blob = Reference.Coordination.Blob;
 
 namespace Reference.Integration.Kafka;
 
-/// <summary>Plays broker 2 as Kafka 3.9 would, beside our broker 1, for the one partition t-0. It confirms every
-/// command. As a leader, it has an empty log that starts at <see cref="LogStart"/>.</summary>
+/// <summary>
+/// Imitates an Apache Kafka 3.9 broker (id 2) next to our broker 1, for the single partition t-0. It acknowledges every
+/// controller request. As a leader, it has an empty log that starts at <see cref="LogStart"/>.
+/// </summary>
 internal sealed class KafkaStandIn : IRequestHandler, IAsyncDisposable
 {
     public const long LogStart = 40;
@@ -83,7 +85,10 @@ internal sealed class KafkaStandIn : IRequestHandler, IAsyncDisposable
         await PutAsync("/brokers/topics/t/partitions/0", "");
     }
 
-    /// <summary>Opens a channel whose correlation ids begin anew, and sends metadata without topics.</summary>
+    /// <summary>
+    /// Acts as a new Kafka controller: opens a connection with fresh correlation ids, and sends an UpdateMetadata
+    /// without topics.
+    /// </summary>
     public async Task GreetAsync(TestBroker ours)
     {
         _channel?.Dispose();
@@ -102,7 +107,9 @@ internal sealed class KafkaStandIn : IRequestHandler, IAsyncDisposable
             new() { Id = id, Endpoints = [new() { Host = "127.0.0.1", Port = port, Listener = "PLAINTEXT" }] };
     }
 
-    /// <summary>Stores a state, and sends it without the ELR.</summary>
+    /// <summary>
+    /// Writes a partition state to ZooKeeper, and sends it in a LeaderAndIsr that omits the ELR, as Kafka does.
+    /// </summary>
     public async Task ElectAsync(int leader, int epoch, int[] isr, string elr = "")
     {
         await PutAsync(StatePath, $$"""
@@ -151,7 +158,10 @@ internal sealed class KafkaStandIn : IRequestHandler, IAsyncDisposable
         await _session.DisposeAsync();
     }
 
-    /// <summary>A fetch from the start waits for ever, and the error for any other has no offsets.</summary>
+    /// <summary>
+    /// A fetch from the log start offset gets no response. Any other gets OFFSET_OUT_OF_RANGE without offsets, as from
+    /// Kafka.
+    /// </summary>
     private FetchResponse? Refuse(FetchTopic topic)
     {
         FetchPartitionResult refusal = new() { Error = ErrorCode.OffsetOutOfRange };

@@ -7,7 +7,7 @@ using static Reference.Integration.Operating.Operator;
 
 namespace Reference.Integration.Kafka;
 
-/// <summary>Runs our broker beside a stand-in for one of Kafka.</summary>
+/// <summary>Runs our broker in a mixed cluster, next to an imitation of an Apache Kafka broker.</summary>
 [Trait("Tier", "Full")]
 public sealed class MixedClusters : IAsyncLifetime
 {
@@ -23,7 +23,7 @@ public sealed class MixedClusters : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "CTRL-MIX-1"), Trait("Rule", "CTRL-MIX-2")]
-    public async Task A_leader_of_Kafka_changes_its_ISR_through_our_controller_in_each_version()
+    public async Task An_Apache_Kafka_leader_changes_its_ISR_with_every_version_of_AlterPartition()
     {
         await using var ours = await StartController();
         var (id, epoch) = ((await ours.CreateAsync("t", [2, 1])).TopicId, await _kafka.EpochAsync(2));
@@ -53,7 +53,7 @@ public sealed class MixedClusters : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "CTRL-MIX-3")]
-    public async Task Both_kinds_of_broker_draw_producer_ids_from_one_znode()
+    public async Task Our_brokers_and_Apache_Kafka_brokers_reserve_producer_ids_from_the_same_znode()
     {
         await using var ours = await StartController();
         using var controller = await ConnectAsync(ours.Port);
@@ -75,7 +75,7 @@ public sealed class MixedClusters : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "CTRL-MIX-9"), Trait("Rule", "CTRL-MIX-16")]
-    public async Task Notes_from_Kafka_are_taken_and_notes_for_it_stay()
+    public async Task With_a_Kafka_broker_log_dir_events_are_consumed_and_config_notifications_are_kept()
     {
         const string Failure = "/log_dir_event_notification/log_dir_event_0000000000";
         await using var ours = await StartController();
@@ -90,7 +90,7 @@ public sealed class MixedClusters : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "CTRL-MIX-10"), Trait("Rule", "CTRL-MIX-13")]
-    public async Task Our_leader_takes_a_follower_of_Kafka_into_its_ISR_and_outlasts_a_controller()
+    public async Task Our_leader_adds_a_Kafka_follower_to_the_ISR_and_serves_it_after_a_controller_failover()
     {
         await using var ours = await StartUnderKafka();
         await _kafka.ElectAsync(leader: 1, epoch: 0, isr: [1]);
@@ -106,7 +106,7 @@ public sealed class MixedClusters : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "CTRL-MIX-14")]
-    public async Task Our_leader_empties_an_ELR_that_the_command_leaves_out()
+    public async Task Our_leader_clears_the_stored_ELR_although_Kafkas_LeaderAndIsr_omits_it()
     {
         await using var ours = await StartUnderKafka();
 
@@ -116,7 +116,7 @@ public sealed class MixedClusters : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "CTRL-MIX-15"), Trait("Rule", "REPL-TRUNC-6")]
-    public async Task An_emptied_broker_follows_from_the_log_start_and_reports_its_loss_until_it_is_off_the_lists()
+    public async Task A_wiped_broker_follows_a_Kafka_leader_and_reports_data_loss_until_out_of_ISR_and_ELR()
     {
         await _kafka.CreateTopicAsync();
         await using var ours = await StartUnderKafka();
@@ -131,7 +131,7 @@ public sealed class MixedClusters : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "CTRL-MIX-11"), Trait("Rule", "CTRL-MIX-12")]
-    public async Task A_command_for_the_next_registration_gets_no_answer_before_it_and_is_obeyed_after_it()
+    public async Task Kafkas_request_for_a_future_broker_epoch_is_dropped_until_the_broker_has_that_epoch()
     {
         await using var ours = await StartUnderKafka();
         var before = await _kafka.EpochAsync(1);
@@ -145,7 +145,7 @@ public sealed class MixedClusters : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "CTRL-MIX-17")]
-    public async Task An_old_protocol_is_refused_only_beside_Kafka()
+    public async Task An_old_inter_broker_protocol_is_refused_only_if_a_Kafka_broker_is_registered()
     {
         var refusal = await Assert.ThrowsAsync<UserError>(() => Start("inter.broker.protocol.version=3.4"));
         Assert.Contains("broker 2 is Apache Kafka's, and with inter.broker.protocol.version=3.4", refusal.Message);

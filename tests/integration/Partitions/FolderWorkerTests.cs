@@ -4,7 +4,10 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Partitions;
 
-/// <summary>Two brokers have two partitions, one in each of their folders. Then a call to one folder hangs.</summary>
+/// <summary>
+/// Two brokers replicate two partitions, one in each of their two log directories. Each test then stalls the I/O of one
+/// directory.
+/// </summary>
 [Trait("Rule", "LIMIT-DISK-4")]
 public sealed class FolderWorkerTests : IAsyncLifetime
 {
@@ -26,7 +29,7 @@ public sealed class FolderWorkerTests : IAsyncLifetime
     [InlineData(Leader, "write", ".log"), InlineData(Follower, "write", ".log"), InlineData(Leader, "read", ".log")]
     [InlineData(Leader, "write", "log-ledger"), InlineData(Follower, "write", "log-ledger")]
     [InlineData(Leader, "open", ".log"), InlineData(Follower, "flush", ".index"), InlineData(Leader, "flush", ".log")]
-    public async Task Only_the_partitions_of_a_stalled_folder_wait(int broker, string verb, string file)
+    public async Task A_stalled_log_directory_blocks_only_its_own_partitions(int broker, string verb, string file)
     {
         Hang(broker, verb, file);
         var first = Produce(Sick);
@@ -43,7 +46,7 @@ public sealed class FolderWorkerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_stalled_checkpoint_holds_up_no_change_of_leader_in_another_folder()
+    public async Task A_stalled_checkpoint_write_does_not_block_a_leader_change_in_another_log_directory()
     {
         Hang(Leader, "write", ".next");
         var partitions = _all.Brokers[Leader].Partitions;
@@ -56,7 +59,7 @@ public sealed class FolderWorkerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_broker_that_has_left_for_a_stalled_folder_takes_no_record_in_another()
+    public async Task A_broker_that_left_the_cluster_over_a_stalled_disk_refuses_writes_to_its_other_disks()
     {
         Hang(Leader, "write", ".log");
         var stalled = Produce(Sick);
@@ -72,7 +75,7 @@ public sealed class FolderWorkerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_lone_leader_shows_nobody_a_record_that_it_is_still_writing()
+    public async Task A_sole_replica_neither_serves_nor_acknowledges_a_record_whose_write_has_stalled()
     {
         (_all.TopicOverrides["min.insync.replicas"], _all.TopicOverrides["flush.messages"]) = ("1", "1000");
         _all.Brokers[Leader].Partitions.OnClusterChanged();
@@ -90,7 +93,7 @@ public sealed class FolderWorkerTests : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "LIMIT-DISK-5")]
-    public async Task A_folder_whose_every_read_is_slow_still_serves_its_followers()
+    public async Task A_log_directory_whose_reads_are_all_slow_still_serves_its_followers()
     {
         _beforeUse = (broker, verb, _) => Thread.Sleep((broker, verb) is (Leader, "read") ? 300 : 0);
 
@@ -132,7 +135,10 @@ public sealed class FolderWorkerTests : IAsyncLifetime
         return result.BaseOffset;
     }
 
-    /// <summary>Fetches until the healthy partition has records, since a busy machine can park that one too.</summary>
+    /// <summary>
+    /// Fetches until the healthy partition returns records. On a busy machine, its directory can briefly count as
+    /// stalled too.
+    /// </summary>
     private async Task<FetchPartitionResult[]> FetchBoth()
     {
         using var connection = await _all.Connect(Leader);

@@ -28,7 +28,7 @@ public sealed class DiskWatchTests : IDisposable
     }
 
     [Theory, InlineData(true), InlineData(false)]
-    public async Task A_call_that_hangs_is_named_and_counted_but_overdue_only_in_a_loop(bool isInLoop)
+    public async Task Stalled_IO_is_always_reported_but_exceeds_the_limit_only_if_it_blocks_an_event_loop(bool isInLoop)
     {
         _disk.CreateFolder("orders-0");
         _faulty.BeforeFolderFlush = () =>
@@ -52,7 +52,7 @@ public sealed class DiskWatchTests : IDisposable
     }
 
     [Fact]
-    public Task A_long_flush_is_overdue_only_if_requests_wait_for_it() => Task.Run(() =>
+    public Task A_slow_flush_exceeds_the_stall_limit_only_if_requests_wait_for_it() => Task.Run(() =>
     {
         using var file = _disk.Open("segment", create: true);
         _ = file.FlushAsync();
@@ -65,7 +65,7 @@ public sealed class DiskWatchTests : IDisposable
     });
 
     [Fact]
-    public Task A_long_flush_is_not_overdue_because_requests_wait_for_another_disk() => Task.Run(() =>
+    public Task A_slow_flush_does_not_exceed_the_stall_limit_if_requests_wait_only_for_another_disk() => Task.Run(() =>
     {
         using var folder = new TemporaryFolder();
         using var healthy = new FileDisk(folder.Path);
@@ -81,7 +81,7 @@ public sealed class DiskWatchTests : IDisposable
     });
 
     [Fact]
-    public Task A_pause_of_the_whole_process_is_no_stall() => Task.Run(() =>
+    public Task A_pause_of_the_whole_process_is_not_reported_as_a_disk_stall() => Task.Run(() =>
     {
         using var file = _disk.Open("segment", create: true);
         _ = file.FlushAsync();
@@ -95,7 +95,9 @@ public sealed class DiskWatchTests : IDisposable
         _closing.Dispose();
     }
 
-    /// <summary>In the thread pool, the watch runs inside the clock's call.</summary>
+    /// <summary>
+    /// Advances the clock. On a thread-pool thread, the <c>DiskWatch</c> runs synchronously inside each advance.
+    /// </summary>
     private void Pass(int ms)
     {
         for (; ms > 0; ms -= TickMs) _clock.Advance(TickMs);

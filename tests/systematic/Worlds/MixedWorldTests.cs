@@ -15,7 +15,7 @@ public class MixedWorldTests
     [InlineData("CTRL-MIX-4/KnowsElr/always"), InlineData("CTRL-MIX-5/Vouching/unchanged")]
     [InlineData("CTRL-MIX-6/MarkIfKafka/unchanged"), InlineData("CTRL-MIX-7/NeedsBrokersFirst/never")]
     [InlineData("CTRL-MIX-8/AwaitsStoredId/never"), InlineData("CTRL-MIX-9/OnDiskFailuresListed/nothing")]
-    public void A_controller_that_treats_the_brokers_of_Kafka_like_ours_is_found(string mistake)
+    public void The_checks_catch_a_controller_that_treats_Apache_Kafka_brokers_like_ours(string mistake)
     {
         var (form, world) = (NaiveForm.Find(mistake)!, ClusterChecks.All.Single(one => one.Name == "spec-mixed"));
 
@@ -25,7 +25,7 @@ public class MixedWorldTests
     }
 
     [Fact, Trait("Rule", "REPL-FETCH-4")]
-    public void A_follower_of_Kafka_keeps_wrong_records_unless_our_leader_compares_the_logs()
+    public void A_Kafka_follower_would_keep_diverged_records_if_our_leader_did_not_compare_epochs()
     {
         var setup = PartitionWorlds.Isr(me => me.Value == 1 ? new KafkaReplica(me) : new SeesNoDifference(me),
             brokers: 2, epochs: 2, crashes: 0, checkedIds: ["REPL-INV-12"]);
@@ -58,7 +58,7 @@ public class MixedWorldTests
     }
 
     [Fact]
-    public void Under_the_controller_of_Kafka_a_late_write_can_put_an_emptied_replica_into_the_ISR()
+    public void Under_a_Kafka_controller_a_late_ISR_write_can_add_a_replica_that_has_lost_records()
     {
         var setup = PartitionWorlds.Overlooking(epochs: 2) with { Overlooked = OverlookedLosses.WithLateWrites };
 

@@ -21,11 +21,11 @@ public class AclWorldTests(Xunit.Abstractions.ITestOutputHelper output)
         Assert.True(Explore(AclSetup.Requests).Reached[AclWorld.Goals[^1]] > 0);
 
     [Theory, InlineData("SEC-ACL-2"), InlineData("SEC-ACL-3"), InlineData("SEC-ACL-4"), InlineData("SEC-ACL-13")]
-    public void A_generated_wrong_rule_is_noticed(string rule) =>
+    public void The_checks_catch_a_generated_mutant_of_an_ACL_rule(string rule) =>
         Assert.NotNull(RuleBreaking.Search(rule, "", 1, 300, tryKnownBugs: false, goalIsEnough: true));
 
     [Theory, InlineData("H10"), InlineData("H12"), InlineData("H19")]
-    public void Every_rule_can_be_switched_off_beside_a_known_bug(string id)
+    public void A_known_bugs_scenario_still_starts_with_any_one_rule_toggled(string id)
     {
         var scenario = Scenario.OfBug(id);
         Assert.All(scenario.Rules, rule => Assert.True(scenario.Toggle(rule).CanStart(), rule));

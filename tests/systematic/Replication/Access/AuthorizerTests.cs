@@ -27,7 +27,7 @@ public class AuthorizerTests
     }
 
     [Fact, Trait("Rule", "SEC-ACL-1")]
-    public void The_first_ACL_of_anybody_closes_an_open_resource()
+    public void The_first_ACL_on_a_resource_ends_allow_everyone_if_no_acl_found()
     {
         Assert.Equal(NoAclFound, Judge(Closed, AclTable.Empty, Alice, Read));
         Assert.Equal(Allowed, Judge(Open, AclTable.Empty, Alice, Read));
@@ -35,7 +35,7 @@ public class AuthorizerTests
     }
 
     [Fact, Trait("Rule", "SEC-ACL-3")]
-    public void Allowing_to_read_allows_to_describe_but_denying_it_doesnt_deny_that()
+    public void An_Allow_ACL_implies_Describe_but_a_Deny_ACL_does_not()
     {
         var acls = Table(On(Orders, Alice, Write, Allow), On(Orders, Alice, Read, Deny));
 
@@ -53,7 +53,7 @@ public class AuthorizerTests
     }
 
     [Fact, Trait("Rule", "SEC-ACL-4")]
-    public void A_damaged_znode_closes_its_resources_and_no_others()
+    public void An_unreadable_ACL_znode_denies_access_only_to_its_own_resources()
     {
         var acls = Table(On(Orders, Alice, Read, Allow)).With([new(Prefix, [], IsDamaged: true)]);
 
@@ -63,7 +63,7 @@ public class AuthorizerTests
     }
 
     [Fact]
-    public void A_permission_under_a_denied_prefix_allows_no_topic_at_all()
+    public void An_Allow_ACL_that_a_prefixed_Deny_covers_grants_no_topic()
     {
         var acls = Table(On(Orders, Alice, Write, Allow), On(Prefix, Alice, Write, Deny), On(Prefix, Bob, Write, Allow),
             On(Orders with { Name = "or" }, Bob, Write, Deny));
@@ -73,9 +73,9 @@ public class AuthorizerTests
         Assert.True(Open.AllowsSome(acls, Who(Alice), Write, ResourceType.Topic));
     }
 
-    /// <summary>The names are short words of two letters, so that many are prefixes of each other.</summary>
+    /// <summary>The resource names use only the letters a and b, so that many are prefixes of each other.</summary>
     [Fact, Trait("Rule", "SEC-ACL-1"), Trait("Rule", "SEC-ACL-2"), Trait("Rule", "SEC-ACL-3")]
-    public void The_searches_decide_like_a_scan_of_all_ACLs()
+    public void The_authorizers_binary_search_agrees_with_a_linear_scan_of_all_ACLs()
     {
         var random = new Random(1);
         ResourceType[] types = [ResourceType.Topic, ResourceType.Group];

@@ -22,7 +22,7 @@ public class AdmissionTests
     }
 
     [Fact, Trait("Rule", "CTRL-FENCE-7")]
-    public void Requests_that_run_side_by_side_take_effect_in_the_wrong_order() =>
+    public void Controller_requests_handled_concurrently_would_take_effect_out_of_order() =>
         Assert.Equal("CTRL-INV-19", Explore(new SideBySide()).Violation?.Broken.Invariant);
 
     [Fact, Trait("Rule", "CTRL-FENCE-6")]
@@ -30,19 +30,19 @@ public class AdmissionTests
         Assert.Equal("CTRL-LIVE-3", Explore(new NeverReads()).Violation?.Broken.Invariant);
 
     [Fact, Trait("Rule", "CTRL-DELETE-4")]
-    public void A_deletion_that_is_confirmed_at_once_lets_a_write_reach_the_successor() =>
+    public void Confirming_a_deletion_too_early_would_let_a_late_write_hit_the_recreated_topic() =>
         Assert.Equal("CTRL-INV-20", Explore(new ConfirmsAtOnce()).Violation?.Broken.Invariant);
 
     [Fact, Trait("Rule", "CTRL-ID-3")]
-    public void A_broker_that_keeps_its_orphans_serves_a_replaced_topic() =>
+    public void A_broker_that_kept_replicas_of_a_deleted_topic_would_serve_them_for_the_recreated_one() =>
         Assert.Equal("CTRL-INV-20", Explore(new KeepsOrphans()).Violation?.Broken.Invariant);
 
     [Fact, Trait("Rule", "CTRL-REG-6")]
-    public void Comparing_only_cluster_ids_admits_an_ensemble_that_was_founded_again() =>
+    public void Comparing_only_cluster_ids_would_let_a_broker_start_on_a_wiped_ensemble() =>
         Assert.Equal("CTRL-INV-21", Explore(new OnlyIds()).Violation?.Broken.Invariant);
 
     [Fact, Trait("Rule", "CTRL-REG-6")]
-    public void A_running_broker_that_compares_only_the_id_joins_an_ensemble_that_was_founded_again() =>
+    public void Comparing_only_cluster_ids_would_let_a_running_broker_rejoin_a_wiped_ensemble() =>
         Assert.Equal("CTRL-INV-21", Explore(new AnyZnode()).Violation?.Broken.Invariant);
 
     private static Exploration Explore(OrderGate gate) => Explore(() => new OrderWorld(gate, faults: 2));

@@ -52,7 +52,8 @@ public class ConfigChangesTests
     [InlineData("min.cleanable.dirty.ratio", "0.25d", "0.25")]
     [InlineData("cleanup.policy", " compact , delete", "compact,delete")]
     [InlineData("leader.replication.throttled.replicas", "0:1, 1:2", "0:1,1:2")]
-    public void A_value_is_read_as_in_Kafka_and_stored_in_its_plain_spelling(string name, string value, string plain) =>
+    public void A_config_value_is_parsed_as_in_Kafka_and_stored_in_canonical_form(
+        string name, string value, string plain) =>
         Assert.Equal(plain, Apply(Change(name, ConfigOperation.Set, value)).Settings.Values[name]);
 
     [Fact, Trait("Rule", "CTRL-TOPIC-6")]

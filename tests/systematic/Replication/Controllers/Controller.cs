@@ -321,7 +321,7 @@ public class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-DOUBT-2")]
-    public void A_doubted_broker_that_answers_is_trusted_again()
+    public void A_broker_suspected_to_be_dead_can_lead_again_once_it_responds()
     {
         var cluster = WithTopic(3);
         cluster.Refuse(Three);
@@ -381,7 +381,7 @@ public class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-REBOOT-1"), Trait("Rule", "CTRL-ELR-1")]
-    public void The_elr_leads_if_the_last_member_of_the_isr_lost_its_tail()
+    public void An_eligible_leader_replica_is_elected_if_the_last_isr_member_lost_unflushed_records()
     {
         var cluster = WithTopic(3, 2);
         KillAndExpire(cluster, Two);
@@ -397,7 +397,7 @@ public class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-REBOOT-1")]
-    public void If_every_eligible_replica_lost_its_tail_one_of_them_leads()
+    public void If_every_eligible_replica_lost_unflushed_records_one_of_them_still_leads()
     {
         var cluster = WithTopic(3);
         KillAndExpire(cluster, Three);
@@ -482,7 +482,8 @@ public class ControllerTests
     [Theory, Trait("Rule", "CTRL-LEAD-2")]
     [InlineData(new[] { 3, 2, 1 }, "leader 1 epoch 0 isr [1] controller 1 v0")]
     [InlineData(new[] { 3, 2 }, "leader 3 epoch 0 isr [3] controller 1 v0")]
-    public void A_broker_that_must_leave_all_isrs_joins_a_new_isr_only_if_it_must_lead(int[] replicas, string expected)
+    public void A_broker_that_may_have_lost_data_joins_a_new_partitions_isr_only_if_it_must_lead(
+        int[] replicas, string expected)
     {
         var cluster = Started();
         KillAndExpire(cluster, Two);
@@ -578,7 +579,7 @@ public class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-DISK-1"), Trait("Rule", "CTRL-REBOOT-1")]
-    public void A_replica_that_lost_only_its_tail_leads_if_the_last_member_of_the_isr_lost_its_log()
+    public void A_replica_that_lost_only_unflushed_records_leads_if_the_last_isr_member_lost_its_log()
     {
         var cluster = WithTopic(1, 2, 3);
         foreach (var id in new[] { One, Two, Three }) cluster.Kill(id);

@@ -3,7 +3,9 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Systematic.Replication.Controllers;
 
-/// <summary>Tests a controller for which three partitions are already very many.</summary>
+/// <summary>
+/// Tests how the controller prioritizes work on many partitions. Its threshold for "many" is lowered to two.
+/// </summary>
 public class ControllerBulkTests
 {
     private const int Partitions = 18;
@@ -21,7 +23,7 @@ public class ControllerBulkTests
         Enumerable.Range(0, Partitions).Select(p => cluster.StateOf("t", p)!);
 
     [Fact, Trait("Rule", "CTRL-LEAD-10")]
-    public void Of_many_partitions_those_without_a_leader_are_announced_before_other_isrs_shrink()
+    public void With_many_partitions_new_leaders_are_announced_before_the_other_isrs_shrink()
     {
         var cluster = Started();
         var dead = cluster.Nodes.Keys.First(id => id != cluster.Active.Id);
@@ -37,7 +39,7 @@ public class ControllerBulkTests
     }
 
     [Fact, Trait("Rule", "CTRL-LEAD-10")]
-    public void A_broker_that_hangs_does_not_hold_up_the_partitions_that_wait()
+    public void An_unresponsive_broker_does_not_block_the_controllers_pending_isr_changes()
     {
         var cluster = Started();
         var others = cluster.Nodes.Keys.Where(id => id != cluster.Active.Id).ToArray();
@@ -50,7 +52,7 @@ public class ControllerBulkTests
     }
 
     [Fact, Trait("Rule", "CTRL-LEAD-10")]
-    public void A_busy_controller_replaces_silent_leaders_in_the_step_in_which_it_gives_up_on_them()
+    public void A_busy_controller_replaces_leaders_as_soon_as_they_miss_too_many_probes()
     {
         var cluster = new SmallCluster(brokers: 4, controller: settings => new Overwhelmed(settings));
         cluster.StartAll();
@@ -71,7 +73,7 @@ public class ControllerBulkTests
     }
 
     [Fact, Trait("Rule", "CTRL-LEAD-10")]
-    public void A_new_controller_replaces_dead_leaders_in_the_step_in_which_it_takes_over()
+    public void A_new_controller_replaces_dead_leaders_as_soon_as_it_is_active()
     {
         var cluster = Started();
         var dead = cluster.Active.Id;
@@ -85,7 +87,7 @@ public class ControllerBulkTests
     }
 
     [Fact, Trait("Rule", "CTRL-LEAD-10")]
-    public void A_leader_that_dies_while_its_partition_is_written_is_replaced_right_after_that_write()
+    public void A_leader_that_dies_during_a_write_of_its_partition_state_is_replaced_right_after_it()
     {
         var cluster = Started();
         var others = cluster.Nodes.Keys.Where(id => id != cluster.Active.Id).ToArray();
@@ -101,7 +103,7 @@ public class ControllerBulkTests
         Assert.DoesNotContain(s.Partitions.Values, view => view.State!.Leader == dead && !view.IsWriting);
 
     [Fact, Trait("Rule", "CTRL-SEND-5")]
-    public void A_new_controller_sends_its_own_decisions_before_what_it_repeats()
+    public void A_new_controller_sends_its_own_leader_changes_before_it_resends_unchanged_states()
     {
         var cluster = Started();
         var (dead, state) = (cluster.Active.Id, cluster.Active.State);
@@ -127,7 +129,7 @@ public class ControllerBulkTests
     }
 
     [Fact, Trait("Rule", "CTRL-ISR-1")]
-    public void Notifications_that_arrive_at_any_pace_all_reach_the_metadata()
+    public void Every_isr_change_notification_reaches_the_brokers_metadata_whatever_the_timing()
     {
         for (var steps = 0; steps < 12; steps++)
         {
@@ -143,7 +145,7 @@ public class ControllerBulkTests
     }
 
     [Fact, Trait("Rule", "CTRL-LEAD-10"), Trait("Rule", "CTRL-SEND-5")]
-    public void Work_that_waits_is_done_after_any_crashes_and_power_failures()
+    public void The_controller_finishes_its_postponed_work_after_random_crashes_and_power_failures()
     {
         for (var seed = 0; seed < 20; seed++)
         {

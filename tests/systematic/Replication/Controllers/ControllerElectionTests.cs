@@ -27,7 +27,7 @@ public class ControllerElectionTests
     }
 
     [Fact, Trait("Rule", "CTRL-LEAD-9")]
-    public void An_unclean_election_needs_a_live_replica_and_counts_only_once()
+    public void A_requested_unclean_election_needs_a_live_replica_and_is_not_remembered_if_it_fails()
     {
         var cluster = WithTopic(2, 3);
         Assert.Equal(ErrorCode.ElectionNotNeeded, cluster.Elect(unclean: true));
@@ -43,7 +43,7 @@ public class ControllerElectionTests
     }
 
     [Fact, Trait("Rule", "CTRL-CONFIG-5")]
-    public void A_changed_default_applies_at_once_and_after_a_new_session()
+    public void A_changed_unclean_election_default_applies_at_once_and_survives_a_new_session()
     {
         var cluster = WithTopic(2, 3);
         cluster.Lose(3);

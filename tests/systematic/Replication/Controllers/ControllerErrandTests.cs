@@ -4,13 +4,13 @@ using static Reference.Systematic.Replication.Controllers.Operator;
 
 namespace Reference.Systematic.Replication.Controllers;
 
-/// <summary>Broker 2 leads t-0, and asks for its ISRs as Kafka does.</summary>
+/// <summary>Broker 2 leads t-0, and changes its ISR with AlterPartition, as an Apache Kafka broker does.</summary>
 public class ControllerErrandTests
 {
     private readonly SmallCluster _cluster = WithTopic(2, 3);
 
     [Fact, Trait("Rule", "CTRL-MIX-1")]
-    public void A_repeated_request_is_stored_once_and_succeeds_each_time()
+    public void A_retried_AlterPartition_is_stored_once_and_succeeds_each_time()
     {
         var asked = Proposal(2);
 
@@ -22,7 +22,7 @@ public class ControllerErrandTests
     }
 
     [Fact, Trait("Rule", "CTRL-MIX-1")]
-    public void An_ISR_with_the_whole_target_ends_a_move()
+    public void An_AlterPartition_that_puts_all_target_replicas_in_the_ISR_completes_a_reassignment()
     {
         _cluster.Move(4);
 
@@ -32,7 +32,7 @@ public class ControllerErrandTests
     }
 
     [Fact, Trait("Rule", "CTRL-MIX-2")]
-    public void Each_wrong_request_gets_its_error_and_changes_nothing()
+    public void Each_invalid_AlterPartition_gets_its_error_code_and_changes_nothing()
     {
         _cluster.Lose(3);
         var (before, right) = (_cluster.StateOf("t"), Proposal(2, 3));

@@ -50,7 +50,7 @@ public class ControllerFenceTests
     }
 
     [Fact, Trait("Rule", "CTRL-SEND-3")]
-    public void The_first_metadata_from_a_controller_or_after_a_registration_replaces_the_old()
+    public void The_first_UpdateMetadata_of_a_controller_epoch_or_broker_epoch_replaces_the_cache()
     {
         UpdateMetadata Update(int epoch, long brokerEpoch) => new(new(1), epoch, new(brokerEpoch), [], []);
         var seen = Fence.Check(Seen, Update(3, 50), 11, Mine, StoredEpoch).Seen;

@@ -8,7 +8,7 @@ namespace Reference.Systematic.Replication.Controllers;
 public class ControllerIdTests
 {
     [Fact]
-    public void An_id_has_Kafkas_text_form()
+    public void A_topic_id_has_Kafkas_Base64_text_form()
     {
         var id = new TopicUuid(0x0001020304050607, unchecked((long)0xfbfffe0b0c0d0e0f));
         Assert.Equal("AAECAwQFBgf7__4LDA0ODw", $"{id}");
@@ -32,7 +32,7 @@ public class ControllerIdTests
     }
 
     [Fact]
-    public void New_partitions_wait_for_the_controllers_own_write_and_keep_the_id()
+    public void CreatePartitions_waits_until_the_topic_id_is_written_and_keeps_that_id()
     {
         var cluster = WithTopic(1);
         cluster.Write(0, new CreateEntry(MetadataKey.Topic("u"), new TopicAssignment([Ids(1)])));
@@ -48,7 +48,7 @@ public class ControllerIdTests
     }
 
     [Fact]
-    public void A_late_deletion_by_id_spares_the_successor()
+    public void A_late_deletion_by_topic_id_does_not_delete_a_recreated_topic()
     {
         var cluster = WithTopic(1);
         var ids = ImmutableSortedDictionary<string, TopicUuid>.Empty.Add("t", cluster.AssignmentOf("t").Id);

@@ -7,7 +7,7 @@ namespace Reference.Systematic.Replication.Controllers;
 public class ControllerMoveTests
 {
     [Fact, Trait("Rule", "CTRL-MOVE-2"), Trait("Rule", "CTRL-MOVE-3"), Trait("Rule", "CTRL-MOVE-5")]
-    public void A_partition_has_both_lists_of_replicas_until_the_target_is_in_sync()
+    public void A_reassignment_keeps_the_old_replicas_until_the_new_ones_are_in_sync()
     {
         var cluster = WithTopic(1, 2);
 
@@ -27,7 +27,7 @@ public class ControllerMoveTests
     [InlineData("0:[2,1]", 2, 1)]
     [InlineData("0:[2]", 2)]
     [InlineData("0:[1,2]", 1, 2)]
-    public void A_move_that_copies_nothing_ends_at_once(string placement, params int[] target)
+    public void A_reassignment_that_adds_no_replica_completes_at_once(string placement, params int[] target)
     {
         var cluster = WithTopic(1, 2);
         Assert.Equal(ErrorCode.None, cluster.Move(target));
@@ -40,7 +40,7 @@ public class ControllerMoveTests
     [InlineData(1, 1)]
     [InlineData(-1)]
     [InlineData(1, 9)]
-    public void An_invalid_target_changes_nothing(params int[] target)
+    public void A_reassignment_to_invalid_replicas_is_refused_and_changes_nothing(params int[] target)
     {
         var cluster = WithTopic(1, 2);
         var before = cluster.Store;
@@ -49,7 +49,7 @@ public class ControllerMoveTests
     }
 
     [Fact, Trait("Rule", "CTRL-TOPIC-4")]
-    public void A_request_for_partitions_that_has_waited_for_the_write_of_a_move_is_answered_with_that_write()
+    public void A_CreatePartitions_that_waits_for_a_reassignments_write_is_refused_right_after_it()
     {
         var cluster = WithTopic(1, 2);
         var move = cluster.Call(c => new MovePartitions(c, [new(T0, Ids(3, 2))], 1000));
@@ -63,7 +63,7 @@ public class ControllerMoveTests
     }
 
     [Fact, Trait("Rule", "CTRL-MOVE-1")]
-    public void Each_partition_of_a_request_has_its_own_result()
+    public void Each_partition_of_a_reassignment_request_has_its_own_result()
     {
         var cluster = WithTopic(1, 2);
         var answer = cluster.Ask(c =>
@@ -73,7 +73,7 @@ public class ControllerMoveTests
     }
 
     [Fact, Trait("Rule", "CTRL-MOVE-4")]
-    public void Cancelling_restores_the_order_of_the_origin_even_if_a_replica_of_it_is_down()
+    public void Cancelling_a_reassignment_restores_the_original_replica_order_even_if_one_is_down()
     {
         var cluster = WithTopic(1, 2);
         Assert.Equal(ErrorCode.NoReassignmentInProgress, cluster.Cancel());
@@ -87,7 +87,7 @@ public class ControllerMoveTests
     }
 
     [Fact, Trait("Rule", "CTRL-MOVE-4"), Trait("Rule", "CTRL-MOVE-2")]
-    public void Cancelling_waits_while_only_an_added_replica_is_in_sync()
+    public void Cancelling_a_reassignment_waits_while_only_an_added_replica_is_in_sync()
     {
         var cluster = WithTopic(2);
         cluster.Move(3, 4);
@@ -104,7 +104,7 @@ public class ControllerMoveTests
     }
 
     [Fact, Trait("Rule", "CTRL-MOVE-2")]
-    public void A_new_target_replaces_the_old_one()
+    public void A_new_reassignment_replaces_the_one_in_progress()
     {
         var cluster = WithTopic(1);
         cluster.Move(2);
@@ -114,7 +114,7 @@ public class ControllerMoveTests
     }
 
     [Fact, Trait("Rule", "CTRL-MOVE-6")]
-    public void A_dead_broker_is_drained_and_deletes_its_log_when_it_returns_under_another_controller()
+    public void A_replica_reassigned_off_a_dead_broker_is_deleted_when_it_returns_after_a_failover()
     {
         var cluster = WithTopic(2, 3);
         cluster.Lose(2);
@@ -132,7 +132,7 @@ public class ControllerMoveTests
     }
 
     [Fact, Trait("Rule", "CTRL-MOVE-6"), Trait("Rule", "CTRL-MOVE-8")]
-    public void A_deletion_waits_for_the_move_but_not_for_the_retired_broker()
+    public void A_topic_deletion_waits_for_a_reassignment_but_not_for_the_dead_broker_that_it_removes()
     {
         var cluster = WithTopic(2, 3);
         cluster.Lose(2);
@@ -149,7 +149,7 @@ public class ControllerMoveTests
     }
 
     [Fact, Trait("Rule", "CTRL-MOVE-7")]
-    public void The_znode_loses_refused_entries_at_once_and_goes_when_its_moves_have_ended()
+    public void The_reassign_partitions_znode_drops_invalid_entries_at_once_and_is_deleted_when_done()
     {
         var cluster = WithTopic(1);
         cluster.AskByZnode(new(T0, Ids(2)), new(new("unknown", 0), Ids(2)));
@@ -162,7 +162,7 @@ public class ControllerMoveTests
     }
 
     [Fact, Trait("Rule", "CTRL-MOVE-7")]
-    public void A_move_begins_with_the_true_replicas_although_an_operator_has_edited_the_znode()
+    public void A_reassignment_starts_from_the_actual_replicas_even_if_the_topic_znode_was_edited()
     {
         var cluster = WithTopic(1, 2, 3);
         cluster.SetIsr(1);
@@ -177,7 +177,7 @@ public class ControllerMoveTests
     }
 
     [Fact, Trait("Rule", "CTRL-MOVE-7")]
-    public void The_next_controller_does_not_repeat_a_cancelled_entry_of_the_znode()
+    public void The_next_controller_does_not_restart_a_cancelled_reassignment_from_the_admin_znode()
     {
         var cluster = WithTopic(1);
         cluster.AskByZnode(new PartitionTarget(T0, Ids(2)));
@@ -191,7 +191,7 @@ public class ControllerMoveTests
     }
 
     [Fact, Trait("Rule", "CTRL-MOVE-5")]
-    public void Moves_of_many_partitions_end_whenever_the_controller_fails()
+    public void Reassignments_of_many_partitions_complete_no_matter_when_the_controller_fails()
     {
         for (var failsAt = 0; failsAt < 200; failsAt += 2)
         {

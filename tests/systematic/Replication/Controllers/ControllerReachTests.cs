@@ -14,7 +14,7 @@ public class ControllerReachTests
     private PartitionState State => _cluster.StateOf("t")!;
 
     [Fact, Trait("Rule", "CTRL-REACH-1")]
-    public void A_broker_evicts_only_a_controller_that_it_has_reached()
+    public void A_refused_connection_deposes_the_controller_only_if_the_broker_has_reached_it_before()
     {
         Give(Three, new ProbeRefused(One, BrokerEpoch.Unknown));
         Assert.Equal(1, _cluster.Active.State.Epoch);
@@ -25,7 +25,7 @@ public class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-2")]
-    public void A_refusal_counts_when_another_broker_has_answered_after_it()
+    public void A_broker_that_refuses_probes_counts_as_dead_only_after_another_broker_answers()
     {
         Answer(Two);
         Refuse(Three);
@@ -37,7 +37,7 @@ public class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-3")]
-    public void A_controller_that_all_others_refuse_gives_way_and_changes_no_partition()
+    public void A_controller_whose_connections_all_brokers_refuse_resigns_and_changes_no_partition()
     {
         var before = State;
         foreach (var broker in (BrokerId[])[Two, Three, Two]) Refuse(broker);
@@ -47,7 +47,7 @@ public class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-3")]
-    public void A_controller_that_hears_nobody_gives_way_after_three_rounds()
+    public void A_controller_resigns_after_three_probe_rounds_without_any_answer()
     {
         Rounds(2);
         Assert.Equal(One, _cluster.Active.Id);
@@ -58,7 +58,7 @@ public class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-4")]
-    public void A_leader_is_replaced_after_three_missed_rounds_in_a_row()
+    public void A_leader_is_replaced_after_it_misses_three_probe_rounds_in_a_row()
     {
         Rounds(2, Two);
         Rounds(1, Two, Three);
@@ -70,7 +70,7 @@ public class ControllerReachTests
     }
 
     [Theory, Trait("Rule", "CTRL-REACH-4"), InlineData(3, new[] { 1, 2, 3 }), InlineData(1, new[] { 3 })]
-    public void A_silent_leader_stays_if_the_others_could_not_commit(int minInSync, int[] isr)
+    public void An_unreachable_leader_stays_if_the_other_replicas_could_not_commit_without_it(int minInSync, int[] isr)
     {
         _cluster = WithTopic(minInSync);
         _cluster.SetIsr(isr);
@@ -90,7 +90,7 @@ public class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-5")]
-    public void A_leader_stays_while_a_follower_is_catching_up()
+    public void A_leader_stays_if_too_few_followers_report_that_they_cannot_reach_it()
     {
         LoseFollowers(complaining: [One]);
         Rounds(5, One, Two, Three);
@@ -98,7 +98,7 @@ public class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-2")]
-    public void Of_two_brokers_the_controller_keeps_its_seat()
+    public void With_only_two_brokers_the_controller_does_not_resign_when_the_other_is_unreachable()
     {
         _cluster.Kill(Two);
         _cluster.EndSession(Two);
@@ -110,7 +110,7 @@ public class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-3")]
-    public void The_last_broker_alive_gives_way_only_once()
+    public void The_last_live_broker_resigns_as_controller_only_once()
     {
         _cluster.Kill(Two);
         _cluster.Kill(Three);

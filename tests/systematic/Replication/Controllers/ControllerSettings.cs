@@ -5,7 +5,7 @@ namespace Reference.Systematic.Replication.Controllers;
 public class ControllerSettingsTests
 {
     [Fact]
-    public void The_defaults_are_those_that_operators_are_told()
+    public void The_controller_settings_have_the_documented_defaults()
     {
         var s = new ControllerSettings(new(1));
 

@@ -12,7 +12,7 @@ public sealed class DeniedControllerTests
         ControllerState.Initial with { Phase = ControllerPhase.Active, Session = 7, Epoch = 3, EpochVersion = 2 };
 
     [Fact]
-    public void A_controller_that_may_not_read_makes_way_unless_it_has_been_replaced()
+    public void A_controller_that_ZooKeeper_denies_a_read_resigns_with_a_fenced_delete_of_its_znode()
     {
         var step = Core.Take(Active, new Denied(IsWrite: false, "NoAuth"));
 
@@ -26,7 +26,7 @@ public sealed class DeniedControllerTests
     }
 
     [Fact]
-    public void A_broker_that_may_not_become_the_controller_removes_no_other()
+    public void A_candidate_whose_election_write_is_denied_does_not_delete_the_controller_znode()
     {
         var electing = Active with { Phase = ControllerPhase.Electing, Writes = [new BecomeController(4, 3)] };
 
@@ -36,7 +36,7 @@ public sealed class DeniedControllerTests
     }
 
     [Fact]
-    public void A_controller_that_may_not_delete_notifications_goes_on()
+    public void A_controller_stays_active_if_ZooKeeper_denies_the_deletion_of_notifications()
     {
         var deleting = Active with { Writes = [new RemoveNotifications(MetadataKey.IsrChanges)] };
 
@@ -46,7 +46,7 @@ public sealed class DeniedControllerTests
     }
 
     [Fact]
-    public void A_registered_broker_that_may_not_read_keeps_its_epoch_and_starts_over()
+    public void A_registered_broker_that_ZooKeeper_denies_a_read_keeps_its_broker_epoch_and_retries()
     {
         var registrar = new Registrar(new(new(1), [], "folder", "cluster", IdWaitMs: 1));
         var registered = RegistrarState.Start("cluster", true) with { Phase = RegistrarPhase.Looking, Epoch = new(5) };

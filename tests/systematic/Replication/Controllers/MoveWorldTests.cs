@@ -8,7 +8,7 @@ namespace Reference.Systematic.Replication.Controllers;
 public class MoveWorldTests
 {
     [Theory, InlineData(true), InlineData(false), Trait("Rule", "CTRL-INV-17"), Trait("Rule", "CTRL-LIVE-10")]
-    public void A_partition_moves_in_some_run_and_no_run_breaks_a_property(bool reduced)
+    public void A_reassignment_completes_in_some_explored_run_and_no_run_breaks_a_property(bool reduced)
     {
         var result = Explore(Rules.Correct, reduced);
         Assert.Null(result.Violation?.Broken);
@@ -16,7 +16,7 @@ public class MoveWorldTests
     }
 
     [Theory, InlineData(true), InlineData(false), Trait("Rule", "CTRL-LIVE-9"), Trait("Rule", "CTRL-INV-18")]
-    public void Wrong_rules_are_found_with_and_without_reductions(bool reduced)
+    public void The_explorer_finds_reassignment_bugs_with_and_without_reductions(bool reduced)
     {
         Assert.Equal("CTRL-LIVE-9", BrokenBy(typeof(NeverArrives)));
         Assert.Equal("REPL-INV-30", BrokenBy(typeof(KeepsTheIsr)));

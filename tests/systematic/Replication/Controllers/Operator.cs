@@ -3,8 +3,10 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Systematic.Replication.Controllers;
 
-/// <summary>What an operator does with the partition t-0 of a cluster of four brokers. Each step returns when the
-/// cluster has come to rest.</summary>
+/// <summary>
+/// An operator's actions on the partition t-0 in a cluster of four brokers. Each returns when the cluster is idle
+/// again.
+/// </summary>
 internal static class Operator
 {
     public static readonly PartitionId T0 = new("t", 0);

@@ -37,7 +37,8 @@ public sealed class RackPlacementTests
     [Theory, Trait("Rule", "CTRL-TOPIC-9")]
     [InlineData(false, ErrorCode.None)]
     [InlineData(true, ErrorCode.InvalidTopic)]
-    public void Names_that_differ_only_in_case_are_refused_where_folders_ignore_it(bool ignoreCase, ErrorCode expected)
+    public void Topic_names_that_differ_only_in_case_are_refused_on_a_case_insensitive_file_system(
+        bool ignoreCase, ErrorCode expected)
     {
         var broker = new RegisteredBroker(new(1), new(1), 0, new([]));
         var state = ControllerState.Initial with

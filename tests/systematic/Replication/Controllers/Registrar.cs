@@ -43,7 +43,7 @@ public class RegistrarTests
     }
 
     [Fact, Trait("Rule", "CTRL-REG-4")]
-    public void A_broker_does_not_give_up_while_it_looks_whether_its_id_has_become_free()
+    public void The_registration_timeout_does_not_stop_a_broker_that_is_rechecking_its_taken_id()
     {
         var waiting = Registrar.Take(Looking(), new Found([Cluster, Entry("other", session: 6)])).State;
         var rereading = Registrar.Take(waiting, new Changed(Own)).State;
@@ -94,7 +94,7 @@ public class RegistrarTests
     }
 
     [Fact, Trait("Rule", "CTRL-REG-4")]
-    public void After_a_reconnection_a_broker_waits_the_whole_time_for_its_id_again()
+    public void The_wait_for_a_taken_broker_id_restarts_after_a_reconnection()
     {
         var taken = new Found([Cluster, Entry("another's", session: 6)]);
         var waiting = Registrar.Take(Looking(), taken).State;
@@ -119,7 +119,7 @@ public class RegistrarTests
     }
 
     [Fact, Trait("Rule", "CTRL-REBOOT-2")]
-    public void A_broker_that_lost_its_tail_is_marked_only_after_the_controller_has_reacted()
+    public void A_rebooted_broker_marks_its_logs_intact_only_after_the_controller_clears_its_loss_report()
     {
         var registering = Registrar.Take(Looking(tailKept: false), new Found([Cluster, new(Own, null)]));
         Assert.Equal("write create /brokers/ids/1 broker at PLAINTEXT://localhost:9092, tail lost ephemeral",

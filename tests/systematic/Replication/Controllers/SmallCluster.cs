@@ -52,7 +52,10 @@ public sealed class SmallCluster
         internal ControllerNode Host { get; set; } = ControllerNode.Started;
         internal RegistrarNode RegistrarHost { get; set; } = RegistrarNode.Start(null);
 
-        /// <summary>The two cores share a session, but not their watches. The key is true for the controller.</summary>
+        /// <summary>
+        /// The ZooKeeper clients of the controller (key true) and the registrar (key false). They share a session, but
+        /// not their watches.
+        /// </summary>
         internal Dictionary<bool, StoreClient> Clients { get; } =
             new() { [true] = StoreClient.Of(0), [false] = StoreClient.Of(0) };
 
@@ -388,7 +391,10 @@ public sealed class SmallCluster
             ? ErrorCode.FencedLeaderEpoch
             : ErrorCode.None;
 
-    /// <summary>A broker that a move has removed may have been added again since, but can't be in sync yet.</summary>
+    /// <summary>
+    /// Returns whether a reassignment has removed this broker's replica. A later reassignment may have added the broker
+    /// again, but then it isn't in the ISR yet.
+    /// </summary>
     private bool HasMovedAway(PartitionId id, BrokerId broker) => _dismissed.Contains((id, broker))
         && StateOf(id.Topic, id.Partition) is { } state && !state.Isr.Union(state.Elr).Contains(broker);
 
@@ -403,7 +409,7 @@ public sealed class SmallCluster
         var step = node.Host.Take(node.Controller!, input);
         node.Host = step.Node;
         Record($"{node.Id}", step);
-        // A test makes a controller wrong to show the harm, before which the proved model would end the run.
+        // Ignore the proved model's objections to a deliberately buggy controller, so that the test sees the harm.
         if (step.Judge([]) is { } objection
             && (objection.Invariant != PartitionJudge.Invariant || node.Controller!.GetType() == typeof(Controller)))
             Fail(objection);

@@ -13,7 +13,7 @@ public class CoordinatorForgettingTests
     private static readonly TopicsDeleted Deletion = new(["t"]);
 
     [Fact, Trait("Rule", "GROUP-TOPIC-1")]
-    public void The_offsets_of_a_deleted_topic_go_at_once_and_for_good()
+    public void The_offsets_of_a_deleted_topic_are_removed_at_once_and_stay_removed_after_a_failover()
     {
         var g = WithOffsets(null);
         g.Take(Deletion);
@@ -24,7 +24,7 @@ public class CoordinatorForgettingTests
     }
 
     [Fact, Trait("Rule", "GROUP-TOPIC-1")]
-    public void A_commit_in_flight_goes_with_its_topic_but_a_commit_for_the_new_topic_stays()
+    public void A_topic_deletion_drops_an_offset_commit_in_flight_but_not_one_for_the_recreated_topic()
     {
         var g = SmallGroup.Active();
         var old = g.Commit("", -1, 5);
@@ -40,7 +40,7 @@ public class CoordinatorForgettingTests
     }
 
     [Fact, Trait("Rule", "GROUP-TOPIC-1")]
-    public void A_group_that_empties_while_its_last_topic_is_deleted_leaves_the_log_too()
+    public void A_group_that_becomes_empty_while_its_last_topic_is_deleted_is_removed_from_the_log()
     {
         var g = SmallGroup.Stable("a");
         g.Commit("a", g.Group.Generation, 5);
@@ -69,7 +69,7 @@ public class CoordinatorForgettingTests
     [Theory, Trait("Rule", "GROUP-TOPIC-1")]
     [InlineData(true)]
     [InlineData(false)]
-    public void A_group_goes_with_its_last_offset_unless_it_has_members(bool hasMembers)
+    public void A_group_is_deleted_with_its_last_offset_unless_it_has_members(bool hasMembers)
     {
         var g = hasMembers ? SmallGroup.Stable("a") : SmallGroup.Active();
         g.Commit(hasMembers ? "a" : "", hasMembers ? 1 : -1, 5);
@@ -86,7 +86,8 @@ public class CoordinatorForgettingTests
     [InlineData(1, 10, true)]
     [InlineData(1, 9, true)]        // a lookup that was overtaken
     [InlineData(2, 11, true)]       // the znodes were copied to another ensemble
-    public void An_offset_goes_only_if_a_later_topic_bears_its_name(long origin, long created, bool stays)
+    public void An_offset_is_deleted_only_if_the_topic_id_shows_that_its_topic_was_recreated(
+        long origin, long created, bool stays)
     {
         var g = WithOffsets(new(1, 10));
         g.Take(new TopicsFound(Group.ByName<TopicId>().Add("t", new(origin, created))));
@@ -94,7 +95,7 @@ public class CoordinatorForgettingTests
     }
 
     [Fact, Trait("Rule", "GROUP-TOPIC-2")]
-    public void An_offset_without_an_id_stays_while_a_topic_bears_its_name()
+    public void An_offset_without_a_topic_id_is_kept_while_a_topic_with_its_name_exists()
     {
         var g = WithOffsets(null);
         g.Take(new TopicsFound(Group.ByName<TopicId>().Add("t", new(1, 11))));

@@ -10,7 +10,8 @@ public class CoordinatorJoiningTests
     [InlineData("t u", "sticky range", GroupPhase.Stable)]
     [InlineData("t u", "range sticky", GroupPhase.CompletingRebalance)]
     [InlineData("t", "sticky", GroupPhase.CompletingRebalance)]
-    public void Only_other_topics_or_another_protocol_make_a_restart_rebalance(string topics, string protocols,
+    public void A_static_members_restart_rebalances_only_if_its_topics_or_the_protocol_change(
+        string topics, string protocols,
         GroupPhase phase)
     {
         var g = SmallGroup.Active();

@@ -6,7 +6,7 @@ namespace Reference.Systematic.Replication.Groups;
 public class CoordinatorMembersTests
 {
     [Fact, Trait("Rule", "GROUP-PHASE-1")]
-    public void The_table_lists_every_move()
+    public void The_phase_table_lists_every_transition_of_a_group()
     {
         var listed = Enum.GetValues<GroupPhase>().SelectMany(p => Enum.GetValues<GroupTrigger>()
             .Where(t => GroupPhases.Machine(p).CanFire(t)).Select(t => (p, t, GroupPhases.After(p, t))));

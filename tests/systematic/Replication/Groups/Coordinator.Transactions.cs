@@ -13,7 +13,7 @@ public sealed class OffsetsInTransactions
     public OffsetsInTransactions() => Take(new Elected(0), new LogRead(0, 0));
 
     [Theory, InlineData(true, 5), InlineData(false, 1), Trait("Rule", "TXN-OFFSETS-2"), Trait("Rule", "TXN-OFFSETS-4")]
-    public void An_offset_is_unstable_from_its_request_to_its_marker(bool commit, long offset)
+    public void A_transactional_offset_is_unstable_from_TxnOffsetCommit_until_the_marker(bool commit, long offset)
     {
         Store(Plain(1));
         Take(InTransaction(producer: 7, 5));
@@ -27,7 +27,7 @@ public sealed class OffsetsInTransactions
     }
 
     [Theory, InlineData(7, 8), InlineData(8, 7), Trait("Rule", "TXN-OFFSETS-3")]
-    public void The_later_record_wins_whichever_marker_comes_first(long first, long second)
+    public void The_later_transactional_offset_wins_whichever_transaction_commits_first(long first, long second)
     {
         Store(InTransaction(producer: 7, 5), InTransaction(producer: 8, 6), Marker(first, true), Marker(second, true));
         Assert.Equal((6, false), Fetch());
@@ -41,7 +41,7 @@ public sealed class OffsetsInTransactions
     }
 
     [Theory, InlineData(true), InlineData(false), Trait("Rule", "TXN-OFFSETS-3")]
-    public void A_pending_offset_goes_with_its_topic_or_its_group(bool isTopic)
+    public void A_pending_transactional_offset_is_dropped_when_its_topic_or_group_is_deleted(bool isTopic)
     {
         Store(Plain(1), InTransaction(producer: 7, 5));
         Store(isTopic ? new TopicsDeleted(["t"]) : new DeleteRequested(0, "g", 0), Marker(producer: 7, commit: true));
@@ -50,7 +50,7 @@ public sealed class OffsetsInTransactions
     }
 
     [Fact, Trait("Rule", "TXN-OFFSETS-1")]
-    public void A_transaction_that_names_a_consumer_must_name_a_member()
+    public void A_TxnOffsetCommit_with_an_unknown_member_id_is_refused()
     {
         var named = InTransaction(producer: 7, 5) with { Generation = 1, Member = "m" };
         Assert.Equal(new Answer(0, new(GroupError.IllegalGeneration)), Assert.Single(Take(named)));
@@ -59,7 +59,7 @@ public sealed class OffsetsInTransactions
     }
 
     [Fact, Trait("Rule", "TXN-OFFSETS-2")]
-    public void A_coordinator_that_resigns_refuses_markers_and_answers_those_that_wait()
+    public void A_resigned_coordinator_fails_waiting_and_new_markers_with_NOT_COORDINATOR()
     {
         var refused = new Answer(0, new(GroupError.NotCoordinator));
         Assert.Equal([refused, refused],

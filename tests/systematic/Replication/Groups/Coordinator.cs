@@ -51,7 +51,7 @@ public class CoordinatorTests
     }
 
     [Fact, Trait("Rule", "GROUP-LOAD-4"), Trait("Rule", "GROUP-APPEND-1")]
-    public void Waiting_requests_get_an_error_when_the_term_ends()
+    public void Waiting_requests_get_NOT_COORDINATOR_when_the_coordinator_resigns()
     {
         var g = SmallGroup.Stable("a", "b");
         var join = g.Join("c");

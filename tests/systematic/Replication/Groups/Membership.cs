@@ -45,7 +45,7 @@ public class MembershipTests
     }
 
     [Fact]
-    public void A_member_that_does_not_fit_into_its_group_names_both_possible_reasons()
+    public void A_consumer_explains_both_possible_causes_of_INCONSISTENT_GROUP_PROTOCOL()
     {
         var c = new Consumer(Eager).Take(new Polled(1)).Take(new CoordinatorFound(2));
         c.Take(new JoinAnswered(c.State.Request, JoinAnswer.Refused(GroupError.InconsistentProtocol, ""),
@@ -147,7 +147,7 @@ public class MembershipTests
     }
 
     [Fact, Trait("Rule", "GROUP-MEMBER-5")]
-    public void A_member_that_hears_nothing_for_a_session_gives_up_its_partitions()
+    public void A_member_gives_up_its_partitions_after_a_session_timeout_without_a_response()
     {
         var c = new Consumer(Eager).Stable(0, 0, 1).Take(new Ticked(9_999));
         Assert.IsType<SendHeartbeat>(Assert.Single(c.Effects));

@@ -7,7 +7,7 @@ public class TopicTrackerTests
     [Theory, Trait("Rule", "GROUP-TOPIC-2")]
     [InlineData(false, false, false, true), InlineData(true, true, false, true), InlineData(true, false, false, false)]
     [InlineData(false, false, true, false), InlineData(true, true, true, false)]
-    public void A_lookup_proves_the_deletion_of_a_topic_that_is_gone_or_going_and_not_in_the_metadata(
+    public void A_topic_counts_as_deleted_only_if_ZooKeeper_says_so_and_the_metadata_lacks_it(
         bool exists, bool isBeingDeleted, bool isListed, bool isAnnounced)
     {
         var facts = ImmutableSortedDictionary.Create<string, TopicFact>(StringComparer.Ordinal)

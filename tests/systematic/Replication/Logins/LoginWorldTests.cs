@@ -10,7 +10,7 @@ public class LoginWorldTests(Xunit.Abstractions.ITestOutputHelper output)
     public static TheoryData<string> Bugs => [.. Enumerable.Range(1, 9).Select(number => $"H{number}")];
 
     [Theory, MemberData(nameof(Bugs))]
-    public void A_known_bug_breaks_its_property_and_its_story_shows_the_wrong_step(string id)
+    public void A_known_SASL_bug_breaks_its_property_and_the_replay_shows_the_faulty_step(string id)
     {
         var bug = ZooBugs.Find(id)!;
         var found = bug.Search(1, Effort.Default with { Workers = 1 }).Found;

@@ -8,7 +8,7 @@ public sealed class MeterTests
     private static readonly Reference.Replication.Quotas.Windows Kafkas = new(11, 1000);
 
     [Fact, Trait("Rule", "SEC-QUOTA-2")]
-    public void A_burst_of_ten_windows_is_free_and_the_rest_is_paid_at_the_rate()
+    public void A_burst_of_ten_quota_windows_is_not_throttled_but_any_excess_is()
     {
         Assert.Equal(0, Meter.Unused.After(1000, 100, Kafkas, 5).WaitMs(100, Kafkas, 5));
         Assert.Equal(2500, Meter.Unused.After(1250, 100, Kafkas, 5).WaitMs(100, Kafkas, 5));
@@ -17,7 +17,7 @@ public sealed class MeterTests
     }
 
     [Fact, Trait("Rule", "SEC-QUOTA-2")]
-    public void A_client_below_its_rate_never_waits() => Gen.Int[1, 5000].Array[1, 300].Sample(gaps =>
+    public void A_client_below_its_quota_is_never_throttled() => Gen.Int[1, 5000].Array[1, 300].Sample(gaps =>
     {
         var (meter, now) = (Meter.Unused, 0L);
         foreach (var gapMs in gaps)
@@ -30,7 +30,7 @@ public sealed class MeterTests
 
     [Theory, Trait("Rule", "SEC-QUOTA-2")]
     [InlineData(10), InlineData(300), InlineData(1000), InlineData(4000), InlineData(30_000)]
-    public void A_greedy_client_that_waits_gets_about_its_rate_and_evenly(int requestBytes)
+    public void A_client_that_obeys_the_throttle_time_gets_about_its_quota_without_bursts(int requestBytes)
     {
         var (meter, now, sent) = (Meter.Unused, 0L, 0L);
         for (; now < 600_000; sent += requestBytes)
@@ -43,7 +43,7 @@ public sealed class MeterTests
     }
 
     [Fact, Trait("Rule", "SEC-QUOTA-5")]
-    public void A_debt_outlasts_the_windows_and_a_refund_earns_no_credit()
+    public void Excess_usage_in_a_leaky_bucket_outlasts_the_quota_windows_and_a_refund_earns_no_credit()
     {
         var debt = default(Debt).After(111, rate: 1, nowMs: 0);
 

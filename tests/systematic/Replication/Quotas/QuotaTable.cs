@@ -6,7 +6,7 @@ namespace Reference.Systematic.Replication.Quotas;
 public sealed class QuotaTableTests
 {
     [Fact, Trait("Rule", "SEC-QUOTA-1")]
-    public void The_most_specific_entry_applies_and_says_who_shares_it()
+    public void The_most_specific_quota_entry_applies_and_determines_which_clients_share_it()
     {
         var (u, c) = (Of("u"), Of("c"));
         (QuotaEntity Entry, QuotaEntity Account)[] order =

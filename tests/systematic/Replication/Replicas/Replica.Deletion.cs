@@ -9,7 +9,7 @@ public class ReplicaDeletionTests
     private static ReplicaState Deleting() => Leader(highWatermark: 4).After(new DeleteRecordsReceived(9, 3));
 
     [Fact, Trait("Rule", "REPL-READ-4")]
-    public void A_deletion_is_answered_once_the_whole_ISR_has_deleted()
+    public void DeleteRecords_is_answered_once_the_whole_ISR_has_deleted_the_records()
     {
         Assert.Equal([new MoveLogStart(4)],
             Leader(highWatermark: 4).Take(new DeleteRecordsReceived(9, -1)).Effects.ToArray());
@@ -23,7 +23,7 @@ public class ReplicaDeletionTests
         Assert.Equal(-1, Rules.LowWatermarkOf(Leader().After(Fetch(2, 5), Fetch(3, 5))));
 
     [Fact, Trait("Rule", "REPL-READ-4")]
-    public void A_waiting_deletion_ends_with_its_timeout_or_the_leaders_role()
+    public void A_waiting_DeleteRecords_fails_on_its_timeout_or_when_the_leader_steps_down()
     {
         Assert.Equal([new AnswerDelete(9, ReplicaError.RequestTimedOut, -1)],
             Deleting().After(new LeaderAndIsrReceived(State(1, 4, All), All, 0)).Take(new DeleteExpired(9))
@@ -35,12 +35,13 @@ public class ReplicaDeletionTests
     [Theory, Trait("Rule", "REPL-READ-3")]
     [InlineData(5, true, ReplicaError.OffsetOutOfRange), InlineData(-2, true, ReplicaError.OffsetOutOfRange)]
     [InlineData(1, false, ReplicaError.PolicyViolation)]
-    public void A_refused_deletion_deletes_nothing(long offset, bool isAllowed, ReplicaError error) => Assert.Equal(
+    public void A_refused_DeleteRecords_deletes_nothing(
+        long offset, bool isAllowed, ReplicaError error) => Assert.Equal(
         [new AnswerDelete(9, error, -1)],
         Leader(highWatermark: 4).Take(new DeleteRecordsReceived(9, offset, isAllowed)).Effects.ToArray());
 
     [Fact, Trait("Rule", "REPL-EPOCH-1")]
-    public void An_epoch_without_records_leaves_the_checkpoint_before_the_first_fetch()
+    public void A_leader_epoch_without_records_is_removed_from_the_checkpoint_before_the_first_fetch()
     {
         var step = Truncating(log: Log(5, At(1, 0), At(2, 5)))
             .Take(new EpochEndAnswered(new(3), new(1), ReplicaError.None, new(new(1), 9)));
@@ -48,13 +49,16 @@ public class ReplicaDeletionTests
         Assert.False(step.State.HasLeftoverEpochs);
     }
 
-    /// <summary>Logs store the id, so another formula would make brokers take them for an earlier topic's.</summary>
+    /// <summary>
+    /// The derived id is stored with each log. If the formula changed, brokers would mistake their logs for those of a
+    /// deleted topic.
+    /// </summary>
     [Fact, Trait("Rule", "CTRL-ID-1")]
     public void Every_release_derives_the_same_topic_id() =>
         Assert.Equal("LM_D0_G9hXGAAAAAAAAABQ", $"{TopicUuid.Derive("orders", czxid: 5, createdMs: 1_700_000_000_000)}");
 
     [Fact, Trait("Rule", "LOG-ID-1")]
-    public void A_log_with_another_id_is_an_earlier_topics_unless_Kafkas_id_was_dropped()
+    public void A_different_topic_id_marks_a_log_as_stale_unless_an_old_controller_dropped_Kafkas_id()
     {
         TopicUuid kafkas = new(1, 2), first = TopicUuid.Derive("t", 5, 0), second = TopicUuid.Derive("t", 9, 0);
         Assert.True(Rules.IsOfEarlierTopic(first, second, isNew: false));

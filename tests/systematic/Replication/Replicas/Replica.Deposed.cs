@@ -8,7 +8,7 @@ public class DeposedLeaderTests
     private static ReplicaState Lonely => Leader(isr: [new(1)], elr: [new(2)]);
 
     [Fact, Trait("Rule", "REPL-ROLE-5")]
-    public void Only_a_leader_that_cannot_commit_or_is_left_alone_looks_for_a_successor()
+    public void A_leader_checks_whether_it_was_replaced_only_if_it_cannot_commit_or_nobody_fetches()
     {
         Assert.True(Replica.MayBeDeposed(Lonely, fetching: [new(2)]));
         Assert.True(Replica.MayBeDeposed(Leader(), fetching: []));
@@ -17,7 +17,7 @@ public class DeposedLeaderTests
     }
 
     [Fact, Trait("Rule", "REPL-ROLE-5")]
-    public void A_leader_stops_only_for_another_one_of_a_later_epoch_and_keeps_its_log()
+    public void A_leader_that_reads_another_leader_with_a_later_epoch_steps_down_and_keeps_its_log()
     {
         var epoch = Lonely.EnteredEpoch.Value;
         Assert.Null(Given.Rules.CommandAfter(Lonely, State(leader: 1, epoch + 1, All)));

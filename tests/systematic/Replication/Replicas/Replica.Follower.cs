@@ -101,7 +101,7 @@ public class ReplicaFollowerTests
     }
 
     [Fact, Trait("Rule", "REPL-TRUNC-4")]
-    public void An_empty_log_that_the_leader_cannot_continue_moves_to_the_leaders_log_start()
+    public void An_empty_follower_log_beyond_the_leaders_end_restarts_at_the_leaders_log_start()
     {
         var step = EmptyAt(80).Take(new FetchAnswered(new(3), 80, ReplicaError.OffsetOutOfRange, 9, 4, []));
         Assert.Equal([new CheckpointHighWatermark(4), new TruncateFully(4), new Fetch(new(2), new(3), 4)],
@@ -109,7 +109,7 @@ public class ReplicaFollowerTests
     }
 
     [Fact, Trait("Rule", "REPL-TRUNC-5")]
-    public void After_an_undefined_response_a_follower_truncates_to_its_high_watermark() =>
+    public void A_follower_truncates_to_its_high_watermark_if_the_epochs_end_offset_is_undefined() =>
         Assert.Contains(new Truncate(2),
             Truncating(log: Log(5, At(1, 0)) with { CheckpointedHighWatermark = 2 })
                 .Take(new EpochEndAnswered(new(3), new(1), ReplicaError.None, EpochEnd.Undefined)).Effects);

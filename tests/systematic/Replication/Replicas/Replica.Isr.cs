@@ -39,7 +39,7 @@ public class ReplicaIsrTests
     }
 
     [Fact, Trait("Rule", "REPL-ISR-8")]
-    public void A_follower_joins_only_after_deleting_the_records_that_the_leader_cannot_compare()
+    public void A_follower_with_records_below_the_leaders_log_start_deletes_them_before_it_joins_the_isr()
     {
         // The leader has committed and deleted five records of epoch 1. The follower has five others, of epoch 0.
         var leader = Leader([new(1), new(2)]).After(Fetch(2, 5), new LogStartMoved(5));

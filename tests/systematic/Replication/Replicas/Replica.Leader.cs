@@ -85,7 +85,7 @@ public class ReplicaLeaderTests
     }
 
     [Fact, Trait("Rule", "REPL-HW-3")]
-    public void Both_isrs_count_until_the_store_responds()
+    public void The_high_watermark_waits_for_the_old_and_the_new_isr_until_ZooKeeper_responds()
     {
         // The ISR shrinks. Broker 3 counts until the store has the smaller ISR.
         var shrinking = Leader().After(new ProduceReceived(9, 1, Acks.Leader), Fetch(2, 6, nowMs: 1990), Fetch(3, 4),
@@ -102,7 +102,7 @@ public class ReplicaLeaderTests
     }
 
     [Fact, Trait("Rule", "REPL-FENCE-4")]
-    public void A_fetch_must_name_the_registration_of_the_followers_broker()
+    public void A_followers_fetch_must_carry_its_current_broker_epoch()
     {
         var s = Leader();
         foreach (var invented in new[] { BrokerEpoch.Unknown, new BrokerEpoch(0), new BrokerEpoch(long.MaxValue) })

@@ -91,7 +91,7 @@ public class ReplicaProducersTests
     }
 
     [Fact, Trait("Rule", "REPL-IDEM-4")]
-    public void A_log_without_its_oldest_records_accepts_any_first_number()
+    public void After_retention_an_unknown_producer_may_start_at_any_sequence_number()
     {
         var leader = Leader(highWatermark: 5);
         var first = new ProducersRead(Producers.None, Numbered(9, 4));

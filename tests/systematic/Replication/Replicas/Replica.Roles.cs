@@ -18,7 +18,7 @@ public class ReplicaRolesTests
     }
 
     [Fact, Trait("Rule", "REPL-ROLE-2"), Trait("Rule", "CTRL-FENCE-3")]
-    public void An_order_of_an_earlier_epoch_is_refused()
+    public void A_controller_request_with_an_earlier_leader_epoch_is_refused()
     {
         Assert.Equal(ReplicaError.StaleControllerEpoch,
             Refused(Leader(), new LeaderAndIsrReceived(State(2, 2, All), All, 2000)));

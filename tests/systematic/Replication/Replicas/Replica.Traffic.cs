@@ -20,7 +20,7 @@ public class ReplicaTrafficTests
     }
 
     [Fact, Trait("Rule", "REPL-THROTTLE-1")]
-    public void A_debt_is_paid_at_the_present_rate()
+    public void The_throttle_delay_is_computed_from_the_current_rate()
     {
         var owing = default(Throttle).After(1_000_000, canBeSlowed: true, 1000, 0);
         Assert.Equal(999_000, owing.WaitMs(1000, 1000));
@@ -31,16 +31,17 @@ public class ReplicaTrafficTests
     }
 
     [Fact, Trait("Rule", "REPL-THROTTLE-1")]
-    public void A_debt_that_would_take_months_gives_the_longest_wait() =>
+    public void A_throttle_delay_of_months_is_capped_instead_of_overflowing() =>
         Assert.Equal(int.MaxValue, default(Throttle).After(10_000_000, canBeSlowed: true, 1000, 0).WaitMs(1, 0));
 
     [Theory, Trait("Rule", "REPL-THROTTLE-1")]
     [InlineData(300, 1000, 300), InlineData(300, 200, 200), InlineData(0, 200, 1), InlineData(300, 0, 1)]
-    public void A_transfer_has_at_least_a_byte_and_at_most_a_seconds_worth(int wanted, long rate, int portion) =>
+    public void A_throttled_transfer_has_at_least_one_byte_and_at_most_one_seconds_worth(
+        int wanted, long rate, int portion) =>
         Assert.Equal(portion, Throttle.Portion(wanted, rate));
 
     [Fact, Trait("Rule", "REPL-THROTTLE-2")]
-    public void No_replica_that_producers_wait_for_is_slowed()
+    public void A_replica_in_the_isr_is_never_throttled()
     {
         var leader = Leader(isr: [new(1), new(2)]);
         Assert.Equal((false, true), (Rules.MaySlow(leader, new(2)), Rules.MaySlow(leader, new(3))));
@@ -71,7 +72,7 @@ public class ReplicaTrafficTests
     }
 
     [Fact, Trait("Rule", "REPL-FETCH-4")]
-    public void A_fetch_from_a_log_that_differs_acknowledges_nothing()
+    public void A_fetch_from_a_diverged_log_does_not_advance_the_high_watermark()
     {
         var leader = Leader().After(Fetch(2, 5));
         Assert.Equal(new EpochEnd(new(1), 5), Rules.DivergenceOf(leader, new(2), 4));

@@ -19,7 +19,9 @@ public class ReplicaTransactionsTests
     private static ProduceReceived Marker(long token, short epoch = 0, int coordinator = 0) =>
         new(token, 1, Acks.All, ProducerBatch.Marker(Producer, epoch, commits: false, coordinator));
 
-    /// <summary>A leader whose log ends at 5, and whose request 1 waits for the coordinator.</summary>
+    /// <summary>
+    /// A leader with log end offset 5, whose produce request 1 waits for verification by the transaction coordinator.
+    /// </summary>
     private static ReplicaState Verifying() => Leader().After(new ProducersRead(Producers.None, Write(1, 0)));
 
     private static ReplicaState InTransaction() => Verifying().After(new TransactionVerified(1, ReplicaError.None));
@@ -28,7 +30,7 @@ public class ReplicaTransactionsTests
         s.Take(request).Effects.OfType<AnswerProduce>().SingleOrDefault()?.Error ?? ReplicaError.None;
 
     [Fact, Trait("Rule", "REPL-TXN-3")]
-    public void The_first_batch_waits_for_the_coordinator()
+    public void The_first_batch_of_a_transaction_waits_for_verification_by_the_coordinator()
     {
         var asks = Leader().Take(new ProducersRead(Producers.None, Write(1, 0)));
         Assert.Equal([new VerifyTransaction(1, Producer, 0)], asks.Effects.ToArray());
@@ -41,7 +43,7 @@ public class ReplicaTransactionsTests
     }
 
     [Fact, Trait("Rule", "REPL-TXN-3")]
-    public void The_waiting_batches_fail_together()
+    public void All_batches_that_wait_for_a_transaction_verification_fail_together()
     {
         var waiting = Verifying().After(Write(2, 1));
         Check(new TransactionVerified(1, ReplicaError.InvalidTxnState), ReplicaError.InvalidTxnState);
@@ -57,7 +59,7 @@ public class ReplicaTransactionsTests
     }
 
     [Fact, Trait("Rule", "REPL-TXN-3")]
-    public void The_batches_still_wait_in_the_leaders_next_epoch()
+    public void A_transaction_verification_survives_the_leaders_reelection()
     {
         var again = Verifying().After(new LeaderAndIsrReceived(State(1, 4, All), All, 2000));
         Assert.Equal(6, again.After(new TransactionVerified(1, ReplicaError.None)).Log.End);
@@ -89,7 +91,7 @@ public class ReplicaTransactionsTests
     }
 
     [Fact, Trait("Rule", "REPL-TXN-2")]
-    public void Offsets_in_a_transaction_have_an_epoch_but_no_sequence()
+    public void Transactional_offset_commits_are_checked_by_producer_epoch_but_not_by_sequence()
     {
         var offsets = Write(3, 0) with { IsInternal = true };
         Assert.Equal(7, InTransaction().After(offsets).Log.End);
@@ -151,7 +153,7 @@ public class ReplicaTransactionsTests
     }
 
     [Fact, Trait("Rule", "REPL-IDEM-9")]
-    public void An_idle_producer_with_a_marker_is_kept_longer()
+    public void An_idle_transactional_producer_expires_later_than_an_idempotent_one()
     {
         Assert.Equal([Producer], Known(InTransaction(), new(9, 9)));
         var ended = InTransaction().After(Marker(2), new ProduceReceived(3, 1, Acks.All, new(8, 0, 0, 1, 0)));

@@ -5,7 +5,7 @@ namespace Reference.Systematic.Replication.Replicas;
 public class ReplicaPhaseTests
 {
     [Fact, Trait("Rule", "REPL-PHASE-1")]
-    public void The_table_lists_every_move()
+    public void The_phase_table_lists_every_transition_of_a_replica()
     {
         foreach (var phase in Enum.GetValues<ReplicaPhase>())
         {
@@ -22,6 +22,6 @@ public class ReplicaPhaseTests
     [InlineData(ReplicaPhase.Leading, ReplicaTrigger.LogsAgree)]
     [InlineData(ReplicaPhase.Leading, ReplicaTrigger.LogsDiverge)]
     [InlineData(ReplicaPhase.Offline, ReplicaTrigger.LogsAgree)]
-    public void An_unlisted_move_throws(ReplicaPhase phase, ReplicaTrigger trigger) =>
+    public void A_transition_that_the_phase_table_lacks_throws(ReplicaPhase phase, ReplicaTrigger trigger) =>
         Assert.Throws<InvalidOperationException>(() => ReplicaPhases.After(phase, trigger));
 }

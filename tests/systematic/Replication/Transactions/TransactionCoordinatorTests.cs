@@ -30,7 +30,7 @@ public sealed class TransactionCoordinatorTests
     private static RecordStored Written => new(Epoch, Id);
 
     [Fact, Trait("Rule", "TXN-LOAD-1")]
-    public void Only_a_coordinator_that_has_read_its_log_serves_and_one_that_resigns_answers_everybody()
+    public void A_coordinator_serves_only_after_loading_and_fails_waiting_requests_when_it_resigns()
     {
         Take(Init(), Init() with { Token = 2 }, new TermEnded(Epoch));
         Assert.Equal([(1, NotCoordinator), (2, NotCoordinator)],
@@ -56,7 +56,7 @@ public sealed class TransactionCoordinatorTests
     }
 
     [Fact, Trait("Rule", "TXN-LOG-1"), Trait("Rule", "TXN-ADD-1"), Trait("Rule", "TXN-VERIFY-1")]
-    public void A_partition_belongs_to_the_transaction_from_its_record_to_the_decision()
+    public void Verification_succeeds_from_the_logged_AddPartitionsToTxn_until_the_logged_EndTxn()
     {
         Take(Init(), Written, Add(A, nowMs: 10));
         Assert.IsType<Store>(Assert.Single(_effects));
@@ -97,7 +97,7 @@ public sealed class TransactionCoordinatorTests
     }
 
     [Fact, Trait("Rule", "TXN-HOLD-1")]
-    public void Each_request_is_held_for_its_own_time_and_no_longer()
+    public void Each_delayed_request_gets_CONCURRENT_TRANSACTIONS_after_its_own_timeout()
     {
         Take(Init(), Add(A, nowMs: 1), Add(B, nowMs: 9) with { Token = 2 }, new HoldDue(Id, HoldMs));
         Assert.Equal(new SetHoldAlarm(Id, 1 + HoldMs), Assert.Single(_effects));
@@ -108,7 +108,7 @@ public sealed class TransactionCoordinatorTests
     }
 
     [Fact, Trait("Rule", "TXN-INIT-1"), Trait("Rule", "TXN-FENCE-1")]
-    public void A_new_instance_gets_its_epoch_after_the_abort_of_the_open_transaction()
+    public void A_restarted_producer_gets_its_epoch_after_its_open_transaction_is_aborted()
     {
         Assert.Equal((InvalidTimeout, InvalidTimeout),
             (Ask(Init() with { TimeoutMs = 0 }), Ask(Init() with { TimeoutMs = TimeoutMs + 1 })));
@@ -140,7 +140,7 @@ public sealed class TransactionCoordinatorTests
     }
 
     [Fact, Trait("Rule", "TXN-INIT-3")]
-    public void The_last_epoch_only_fences_and_a_new_producer_id_follows()
+    public void The_maximum_producer_epoch_is_used_only_to_fence_and_then_a_new_producer_id_follows()
     {
         Take(Init(), Written, Init(), Written, Init(), Written, Init(), Written);
         Take(Add(A) with { Producer = new(7, 3) }, Written, new TimeoutsDue(TimeoutMs + 1), Written, Marked(A));
@@ -165,7 +165,7 @@ public sealed class TransactionCoordinatorTests
     }
 
     [Fact, Trait("Rule", "TXN-END-2")]
-    public void With_an_epoch_each_a_late_request_misses_the_next_transaction()
+    public void With_an_epoch_bump_per_transaction_a_late_request_cannot_affect_the_next_one()
     {
         var abort = End(commit: false) with { RaisesEpoch = true };
         Take(Init(), Written);
@@ -196,7 +196,8 @@ public sealed class TransactionCoordinatorTests
 
     [Theory, InlineData(MarkerResult.Written), InlineData(MarkerResult.PartitionDeleted)]
     [InlineData(MarkerResult.Outdated), Trait("Rule", "TXN-MARK-1")]
-    public void Only_a_failed_marker_is_repeated_and_only_this_terms_responses_count(MarkerResult result)
+    public void Only_a_failed_marker_is_retried_and_responses_for_an_old_coordinator_epoch_are_ignored(
+        MarkerResult result)
     {
         Take(Init(), Written, Add(A), Written, Add(B), Written, End(commit: true), Written);
         Take(Marked(A) with { Epoch = Epoch - 1 }, Marked(A) with { Result = MarkerResult.Failed }, new RetryDue(Id));
