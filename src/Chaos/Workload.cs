@@ -57,8 +57,10 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
     /// <summary>Changes the members of the ensemble, if they are to change.</summary>
     internal MemberMover? Members { get; init; }
 
-    /// <summary>Whether no client changes the leaders of the partitions in <see cref="Progresses"/>. Each change gives
-    /// a sick follower a new time to catch up, so CTRL-TIME-1 counts from the last one.</summary>
+    /// <summary>
+    /// Whether the clients must not change the leaders of the partitions in <see cref="Progresses"/>. Each leader
+    /// change gives a faulty follower new time to catch up, which restarts the time limit of CTRL-TIME-1.
+    /// </summary>
     internal bool SparesLeaders { get; set; }
 
     /// <summary>Whether transactional producers also send what no library would. Only for simulated clusters.</summary>
@@ -69,8 +71,10 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
         [.. Enumerable.Range(1, ZnodeWriters)
             .Select(id => new ZnodeWriter(id, access, pace, seed + id, checker.Znodes))];
 
-    /// <summary>What must go on while a majority is healthy. Transactions are left out, because their topic is at times
-    /// moved to two replicas, and then needs both.</summary>
+    /// <summary>
+    /// The write counters that must keep rising while a majority is healthy. Transactions are left out, because their
+    /// topic is sometimes reassigned to two replicas, and then needs both.
+    /// </summary>
     internal IEnumerable<Progress> Progresses =>
     [
         .. _records.Select((writer, i) => new Progress($"producer {i}", false, () => writer.Acknowledged)),

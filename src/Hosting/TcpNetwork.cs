@@ -22,8 +22,10 @@ public sealed class TcpNetwork : INetwork
     private SocketPoller[] _pollers = [];
     private int _lastPoller;
 
-    /// <summary>A thread that serves more sockets sleeps less often. The other half of the cores is for the thread
-    /// pool.</summary>
+    /// <summary>
+    /// Half of the cores poll sockets, and the rest are left to the thread pool. With fewer threads, each sleeps less
+    /// often.
+    /// </summary>
     private static int SocketThreadCount => Math.Max(1, Environment.ProcessorCount / 2);
 
     /// <summary>Returns a network whose readers continue on <see cref="SocketPoller"/>s, which last as long as the
@@ -109,7 +111,10 @@ public sealed class TcpNetwork : INetwork
         }
     }
 
-    /// <summary>Connects as <see cref="PolledSocket"/> requires. Disposing the socket ends the attempt.</summary>
+    /// <summary>
+    /// Connects with a blocking call on a separate thread, because a <see cref="PolledSocket"/> must never use .NET's
+    /// asynchronous methods. Disposing the socket aborts the attempt.
+    /// </summary>
     private static Task ConnectOnOwnThread(Socket socket, EndPoint to) => Task.Factory.StartNew(
         () => socket.Connect(to), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 

@@ -190,7 +190,7 @@ internal sealed class Cluster
         foreach (var other in Brokers.Remove(broker)) Block(broker, other, refuses: false);
     }
 
-    /// <summary>Silences the open connections among some machines for ever. New ones work.</summary>
+    /// <summary>Makes the open connections among some machines drop all data for ever. New connections work.</summary>
     public void Deaden(ImmutableArray<Machine> machines)
     {
         foreach (var one in machines)

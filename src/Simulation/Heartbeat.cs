@@ -16,7 +16,7 @@ internal sealed class Heartbeat
     /// <summary>What late packets, drifting clocks and the replacement itself may add to a timeout.</summary>
     private const int SlackMs = 4000;
 
-    /// <summary>So often, the silent one stays half alive instead.</summary>
+    /// <summary>One run in this many plays a <see cref="HalfDead"/> scenario instead.</summary>
     private const int HalfDeadOneIn = 8;
 
     private readonly Run _run;

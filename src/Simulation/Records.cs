@@ -64,7 +64,10 @@ internal sealed class Records
         foreach (var id in _cluster.Metadata.Partition!.Isr) CheckFiles(_cluster.Brokers[id.Value - 1]);
     }
 
-    /// <summary>Sends a record, and demands that all are acknowledged and consumed in time.</summary>
+    /// <summary>
+    /// Sends one more record, and requires that all records are acknowledged and consumed within
+    /// <paramref name="maxMs"/>.
+    /// </summary>
     public Task PassOneAsync(string rule, string claim, int maxMs)
     {
         var before = _sent;

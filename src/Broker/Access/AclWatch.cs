@@ -137,7 +137,7 @@ internal sealed class AclWatch(BrokerCluster cluster, IClock clock, Cancellation
         }
     }
 
-    /// <summary>The controller deletes old notes, like Kafka's brokers.</summary>
+    /// <summary>On the controller, deletes old ACL change notifications, as Apache Kafka's brokers do.</summary>
     private async Task CleanAsync()
     {
         while (await clock.TryDelay(CleanEveryMs, closing).ConfigureAwait(false))

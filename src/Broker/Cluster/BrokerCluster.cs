@@ -115,8 +115,10 @@ public sealed partial class BrokerCluster : ICluster
     public void UpdateView(UpdateMetadataRequest request, bool replacesAll) =>
         UpdateView(request, isFirst: replacesAll, replacesAll);
 
-    /// <summary>Before a controller's first metadata, the broker may have missed changes, even if that metadata doesn't
-    /// replace all.</summary>
+    /// <summary>
+    /// Applies an UpdateMetadata request. Before a controller's first one (<paramref name="isFirst"/>), the broker may
+    /// have missed changes, even if that request doesn't replace all metadata.
+    /// </summary>
     internal void UpdateView(UpdateMetadataRequest request, bool isFirst, bool replacesAll)
     {
         lock (_gate)

@@ -108,8 +108,10 @@ public sealed record ClusterView(int Controller, ImmutableSortedDictionary<int, 
             Rack = broker.Rack,
         };
 
-    /// <summary>LeaderAndIsr names only one address of a broker. While that stays, so do the others. Kafka's
-    /// controller names no epoch, and has sent all addresses before.</summary>
+    /// <summary>
+    /// LeaderAndIsr has only one endpoint per broker. If that is unchanged, the other known endpoints are kept. An
+    /// Apache Kafka controller sends no broker epoch here, and has already sent all endpoints in UpdateMetadata.
+    /// </summary>
     private BrokerView ViewOf(LiveLeader broker)
     {
         var named = new BrokerView(Bare(broker.Host), broker.Port, new(broker.BrokerEpoch));

@@ -126,7 +126,9 @@ public sealed class KafkaServer(
         foreach (var connection in open) connection.End();
     }
 
-    /// <summary>Breaks all connections and each new one, or ends that.</summary>
+    /// <summary>
+    /// If <paramref name="isOn"/>, aborts all open connections and every new one. Otherwise, accepts connections again.
+    /// </summary>
     internal void TurnAllAway(bool isOn)
     {
         ServerConnection[] open;

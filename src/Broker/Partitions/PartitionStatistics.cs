@@ -23,7 +23,7 @@ internal sealed class PartitionStatistics(HostedPartitions host, RefusedReplicas
 
     public void KeepTrafficOf(HostedPartition deleted) => _trafficOfDeleted += deleted.Snapshot().Traffic;
 
-    /// <summary>Counts the flushes without which records aren't acknowledged.</summary>
+    /// <summary>Counts the running flushes in a log directory that acknowledgements wait for.</summary>
     public void CountAwaitedFlushes(string root, int more) => Volatile.Write(
         ref _awaitedFlushes, _awaitedFlushes.SetItem(root, _awaitedFlushes.GetValueOrDefault(root) + more));
 

@@ -88,7 +88,7 @@ internal sealed class Connection(Network network, int machine, Process process, 
         _changed.Raise();
     }
 
-    /// <summary>Drops all that either end sends from now on.</summary>
+    /// <summary>From now on, silently drops everything that either end sends.</summary>
     public void Deaden() => _isDead = Peer._isDead = true;
 
     private bool HasUnread()

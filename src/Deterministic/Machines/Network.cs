@@ -43,14 +43,19 @@ internal sealed class Network(Scheduler scheduler)
         ResendHeld();
     }
 
-    /// <summary>Lets the open connections between two machines carry nothing more, without telling either. After a long
-    /// cut, TCP waits so long before it tries again that the effect is the same.</summary>
+    /// <summary>
+    /// Silently drops all further data on the open connections between two machines. This simulates TCP after a long
+    /// partition, when its retransmission backoff has grown very large.
+    /// </summary>
     public void Deaden(int one, int other)
     {
         foreach (var connection in OpenedBy(one, other).Concat(OpenedBy(other, one))) connection.Deaden();
     }
 
-    /// <summary>Refuses or drops the connections that one machine opens to another, including the open ones.</summary>
+    /// <summary>
+    /// Adds a firewall rule against the connections from one machine to another, including open ones. It either refuses
+    /// them or drops their packets.
+    /// </summary>
     public void Block(int from, int to, bool refuses)
     {
         _firewalls.Add((from, to, refuses));

@@ -55,7 +55,10 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Ensemble.Storage.SnapshotFile", "Publish", "FlushFolder"),
     ];
 
-    /// <summary>The bugs that need a half-dead server. Each switches off a rule of a host.</summary>
+    /// <summary>
+    /// The bugs that show only if a server or link fails partially. Each disables or shortens one of a server's
+    /// timeouts or checks.
+    /// </summary>
     internal static ImmutableArray<PlantedBug> OfDeadlines { get; } =
     [
         LeftOut("dead-peer-link", "An ensemble server keeps a link on which nothing arrives.",

@@ -110,8 +110,10 @@ public static partial class Substitutes
     {
         private const int StallOneIn = 200, MaxStallUs = 20_000;
 
-        /// <summary>No simulated call can block, so now and then the caller's patience ends at once, and the work is
-        /// done later.</summary>
+        /// <summary>
+        /// Simulates a disk stall. No simulated call can block, so the call sometimes times out at once, and the work
+        /// runs later.
+        /// </summary>
         public static async Task Run(object thread, Action work, int patienceMs)
         {
             var random = ForRandom.Shared;

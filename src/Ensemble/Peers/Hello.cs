@@ -22,7 +22,10 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
     /// <summary>The versions of the protocol between servers that this release speaks.</summary>
     internal static readonly (int Lowest, int Highest) Own = (2, 3);
 
-    /// <summary>The first version in which both servers send something at least twice in <c>syncLimit</c>.</summary>
+    /// <summary>
+    /// The first protocol version in which both servers send a heartbeat or other data at least twice per
+    /// <c>syncLimit</c>.
+    /// </summary>
     internal const int WithBeats = 3;
 
     /// <summary>What to do if two servers have no version in common.</summary>

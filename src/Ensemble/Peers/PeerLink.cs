@@ -27,12 +27,15 @@ public interface ILinkEvents
     void AssertInside();
 }
 
-/// <summary>A connection to another server of the ensemble. It carries the messages of ZAB and of the coordination
-/// service in the order in which they were sent. A snapshot is sent in several frames.</summary>
-/// <remarks>Only the server's event loop sends messages, so they leave in the order in which the protocol created them.
-/// The first byte of each frame is its kind. Kind 1 is a message of ZAB, and kind 2 is a message of the service.
-/// Kind 3 is a part of a snapshot. Kind 4 ends a snapshot, and contains its zxid and any members. Kind 5 is an empty
-/// sign of life.</remarks>
+/// <summary>
+/// A connection to another server of the ensemble. It carries the messages of ZAB and of the coordination service in
+/// the order in which they were sent. A snapshot is sent in several frames.
+/// </summary>
+/// <remarks>
+/// Only the server's event loop sends messages, so they leave in the order in which the protocol created them. The
+/// first byte of each frame is its kind. Kind 1 is a message of ZAB, and kind 2 is a message of the service. Kind 3 is
+/// a part of a snapshot. Kind 4 ends a snapshot, and contains its zxid and any members. Kind 5 is an empty heartbeat.
+/// </remarks>
 public sealed class PeerLink(
     NodeId peer, IConnection connection, FrameReader reader, ILinkEvents events, ILogger logger)
 {
@@ -161,8 +164,10 @@ public sealed class PeerLink(
         events.Ended(this, _closeReason!);
     }
 
-    /// <summary>Sends signs of life, and closes the link if none arrive. Silence counts only while the event loop
-    /// responds, because a long step may hold the thread that would read them.</summary>
+    /// <summary>
+    /// Sends heartbeats, and closes the link if nothing arrives in time. The timeout runs only while our event loop
+    /// responds, because a long step may block the thread that reads the link.
+    /// </summary>
     [Rule("ZAB-LINK-2")]
     internal async Task WatchAsync(IClock clock, long limitMs, Func<Task> pingLoop, CancellationToken ended)
     {
@@ -175,7 +180,7 @@ public sealed class PeerLink(
         }
         Close($"nothing has arrived for {limitMs} ms (syncLimit)");
 
-        // An idle loop runs on the thread that pings it, and the beats must go on meanwhile.
+        // Yield first: an idle event loop would run on this thread, and hold up the heartbeats.
         async Task PingAsync()
         {
             await Task.Yield();

@@ -66,7 +66,8 @@ public sealed class EnsembleStorage : IDisposable
     {
         while (await _inbox.DrainAsync().ConfigureAwait(false) is { } batch)
         {
-            // Even a write into the page cache can hang. The flush needs that thread anyway, so this costs nothing.
+            // Even a write to the page cache can stall, so move to the flush thread. The flush needs that switch
+            // anyway.
             if (SplitDisk.OfLog(_disk) is FileDisk files) await files.OnOwnThread();
             for (var i = 0; i < batch.Count;)
             {

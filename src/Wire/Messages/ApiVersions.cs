@@ -25,7 +25,9 @@ public sealed class ApiVersionsResponse : Message, IMessage<ApiVersionsResponse>
     public SupportedFeature[] SupportedFeatures = [];
     public FinalizedFeature[] FinalizedFeatures = [];
 
-    /// <summary>Our own field, for a controller's probe: the brokers from which this one fails to fetch.</summary>
+    /// <summary>
+    /// Our own extension, in the response to a controller's probe: the leaders that this broker can't fetch from.
+    /// </summary>
     public int[] UnreachedLeaders = [];
 
     public static Layout<ApiVersionsResponse> Layout { get; } = new()

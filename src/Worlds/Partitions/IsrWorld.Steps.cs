@@ -144,7 +144,10 @@ public sealed partial record IsrWorld
         return world.Apply(i, received, Arrow(leader, i));
     }
 
-    /// <summary>Returns what a broker sends in place of its reply if a fetch shows that the logs differ.</summary>
+    /// <summary>
+    /// If a fetch shows that the follower's log has diverged, returns the diverging epoch that the leader sends instead
+    /// of records.
+    /// </summary>
     private EpochEndReply? Divergence(int leader, FollowerFetch fetch, FetchReply? reply) =>
         reply?.Answer.Error is ReplicaError.None or ReplicaError.OffsetOutOfRange
         && Setup.Replicas[leader].DivergenceOf(Broker(leader).State, fetch.LastEpoch, fetch.From) is { } end

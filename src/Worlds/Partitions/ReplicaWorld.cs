@@ -95,7 +95,7 @@ public abstract partial record ReplicaMessage : IFingerprinted
 /// <summary>A follower's request for records.</summary>
 public sealed partial record FollowerFetch(LeaderEpoch Epoch, long From, BrokerEpoch BrokerEpoch) : ReplicaMessage
 {
-    /// <summary>The last epoch of the follower's log, which only Kafka's name.</summary>
+    /// <summary>The last leader epoch in the follower's log. Only Apache Kafka followers send it.</summary>
     internal LeaderEpoch LastEpoch { get; init; } = LeaderEpoch.None;
 
     internal FetchReceived SentBy(BrokerId follower) =>

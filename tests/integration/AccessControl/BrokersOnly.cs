@@ -43,7 +43,7 @@ public sealed class BrokersOnly : GuardedBroker
     }
 
     [Fact]
-    public async Task A_broker_of_a_release_without_the_secret_creates_topics_until_it_is_upgraded()
+    public async Task An_old_broker_without_the_inter_broker_secret_may_create_topics_until_it_is_upgraded()
     {
         await BeginGuarded();
         await Grant(Allow("bob", To.ClusterAction, On.Cluster, Cluster));
@@ -68,7 +68,7 @@ public sealed class BrokersOnly : GuardedBroker
     }
 
     [Fact, Trait("Rule", "SEC-SASL-4")]
-    public async Task An_invented_salt_is_the_same_on_all_brokers_and_follows_from_nothing_public()
+    public async Task The_fake_SCRAM_salt_of_an_unknown_user_is_equal_on_all_brokers_and_not_guessable()
     {
         string[] lines =
             ["listeners=PLAINTEXT://127.0.0.1:0,SASL_PLAINTEXT://127.0.0.1:0", "sasl.enabled.mechanisms=SCRAM-SHA-256"];

@@ -81,7 +81,7 @@ public sealed partial class EveryRequest : GuardedBroker
     /// <summary>The requests name no topic by its true id, because a broker does tell a forbidden id from an unknown
     /// one, like Kafka. Ids can't be guessed.</summary>
     [Fact, Trait("Rule", "SEC-ACL-6")]
-    public async Task A_stranger_gets_the_same_responses_whatever_exists()
+    public async Task A_user_without_ACLs_gets_the_same_responses_whether_or_not_the_resources_exist()
     {
         await BeginGuarded();
         using var eve = await LogIn("eve");

@@ -93,7 +93,7 @@ public sealed class PartialRights : GuardedBroker
     }
 
     [Theory, InlineData(1), InlineData(12)]
-    public async Task Only_who_may_create_a_topic_creates_it_by_asking_for_it(short version)
+    public async Task Topic_auto_creation_needs_the_Create_ACL(short version)
     {
         using var alice = await Alice(Allow("alice", To.Describe, On.Topic, "*"),
             Allow("alice", To.Create, On.Topic, "own"));
@@ -107,7 +107,7 @@ public sealed class PartialRights : GuardedBroker
     }
 
     [Fact]
-    public async Task A_stranger_who_looks_for_no_coordinator_creates_no_internal_topic()
+    public async Task A_FindCoordinator_without_keys_from_an_unauthorized_user_creates_no_internal_topic()
     {
         var admin = await Start(1, Guarding);
         using var eve = await LogIn("eve");
@@ -121,7 +121,7 @@ public sealed class PartialRights : GuardedBroker
 
     /// <summary>CVE-2025-27817 to CVE-2025-27819.</summary>
     [Fact]
-    public async Task Who_may_change_settings_cant_widen_rights_load_code_or_name_a_URL()
+    public async Task AlterConfigs_cannot_change_settings_that_grant_rights_load_code_or_name_a_URL()
     {
         using var alice = await Alice(Allow("alice", To.AlterConfigs, On.Cluster, Cluster));
         (string Key, string Value)[] changes =
@@ -167,7 +167,7 @@ public sealed class PartialRights : GuardedBroker
     }
 
     [Fact]
-    public async Task One_forbidden_topic_adds_none_to_a_transaction()
+    public async Task AddPartitionsToTxn_adds_no_partition_if_one_topic_is_unauthorized()
     {
         using var alice = await Alice(Allow("alice", To.Write, On.Topic, Topic),
             Allow("alice", To.Write, On.TransactionalId, Id));
@@ -186,7 +186,7 @@ public sealed class PartialRights : GuardedBroker
 
     /// <summary>CVE-2018-17196.</summary>
     [Theory, InlineData(null), InlineData(Id), Trait("Rule", "SEC-ACL-8")]
-    public async Task A_transactional_batch_behind_a_plain_one_needs_the_right_to_its_id(string? id)
+    public async Task A_transactional_batch_after_a_plain_one_still_needs_the_TransactionalId_ACL(string? id)
     {
         using var alice = await Alice(Allow("alice", To.Write, On.Topic, "*"));
         var victim = await Init();
@@ -214,7 +214,7 @@ public sealed class PartialRights : GuardedBroker
     }
 
     [Theory, InlineData(12), InlineData(17), Trait("Rule", "SEC-ACL-9")]
-    public async Task A_revocation_ends_the_reading_of_a_session_that_waits(short version)
+    public async Task A_revoked_ACL_also_fails_a_fetch_that_is_already_waiting(short version)
     {
         using var alice = await Alice(Allow("alice", To.Read, On.Topic, Topic));
         var session = await OpenSession(alice, version);

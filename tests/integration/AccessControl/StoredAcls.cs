@@ -23,7 +23,7 @@ public sealed class StoredAcls : GuardedBroker
         """{"version":1,"acls":[{"principal":"User:alice","permissionType":"Allow","operation":"Read","host":"*"}]}""";
 
     [Fact, Trait("Rule", "SEC-ACL-15")]
-    public async Task ACLs_and_their_notes_have_Kafkas_paths_and_data()
+    public async Task ACLs_and_their_change_notifications_have_Kafkas_znode_paths_and_data()
     {
         await BeginGuarded();
         await using var ensemble = await Operator();
@@ -44,7 +44,7 @@ public sealed class StoredAcls : GuardedBroker
     }
 
     [Theory, InlineData("TOPIC:t"), InlineData("nonsense"), Trait("Rule", "SEC-ACL-12")]
-    public async Task A_broker_follows_what_Kafkas_tools_write_even_if_it_cant_read_the_note(string note)
+    public async Task A_broker_applies_ACLs_from_Kafkas_tools_even_if_the_notification_is_unreadable(string note)
     {
         await BeginGuarded();
         await using var ensemble = await Operator();
@@ -57,7 +57,7 @@ public sealed class StoredAcls : GuardedBroker
 
     [Theory, Trait("Rule", "SEC-ACL-4"), Trait("Setting", "allow.everyone.if.no.acl.found")]
     [InlineData(false), InlineData(true)]
-    public async Task A_damaged_znode_closes_its_topic_until_an_operator_repairs_it(bool isDeleted)
+    public async Task An_unreadable_ACL_znode_denies_access_to_its_topic_until_it_is_repaired(bool isDeleted)
     {
         await BeginGuarded("allow.everyone.if.no.acl.found=true");
         await using var ensemble = await Operator();
@@ -101,7 +101,7 @@ public sealed class StoredAcls : GuardedBroker
     }
 
     [Fact]
-    public async Task Filters_select_like_Kafkas_and_a_bad_ACL_spoils_no_other()
+    public async Task ACL_filters_match_as_in_Kafka_and_an_invalid_ACL_does_not_fail_the_others()
     {
         await BeginGuarded();
         AclBinding[] bad =
@@ -131,7 +131,7 @@ public sealed class StoredAcls : GuardedBroker
     }
 
     [Fact]
-    public async Task A_pattern_that_outgrows_its_znode_fails_alone()
+    public async Task ACLs_that_exceed_the_znode_size_limit_fail_without_affecting_other_resources()
     {
         await BeginGuarded();
         var many = Enumerable.Range(0, 300).Select(n => Allow($"{n}".PadRight(3900, 'x'), To.Read, On.Topic, "full"));
@@ -144,7 +144,7 @@ public sealed class StoredAcls : GuardedBroker
     }
 
     [Fact, Trait("Rule", "SEC-ACL-16"), Trait("Rule", "SEC-ACL-10")]
-    public async Task Brokers_that_write_at_once_lose_nothing_and_a_new_one_knows_it_all()
+    public async Task Concurrent_ACL_writes_of_two_brokers_lose_nothing_and_a_new_broker_loads_them_all()
     {
         await BeginGuarded();
         KafkaConnection[] brokers = [Broker, await Start(2, Authorizing)];
@@ -160,7 +160,7 @@ public sealed class StoredAcls : GuardedBroker
     }
 
     [Fact, Trait("Rule", "SEC-ACL-11")]
-    public async Task A_broker_that_was_cut_off_learns_of_a_revocation_whose_note_has_expired()
+    public async Task A_disconnected_broker_learns_of_a_revoked_ACL_whose_notification_has_expired()
     {
         await BeginGuarded();
         await using var ensemble = await Operator();
@@ -249,7 +249,7 @@ public sealed class StoredAcls : GuardedBroker
     }
 
     [InstalledFact(Installed.ApacheZooKeeper), Trait("Tier", "Full"), Trait("Rule", "SEC-ACL-12")]
-    public async Task Brokers_on_Apache_ZooKeeper_follow_each_other_across_deleted_notes_and_its_restart()
+    public async Task ACL_changes_spread_on_Apache_ZooKeeper_despite_deleted_notifications_and_a_restart()
     {
         await using var zooKeeper = await ApacheZooKeeper.StartAsync();
         await using var one = await TestBroker.StartAsync(1, zooKeeper.Connect, ClusterSteps.FromFile(Authorizing));

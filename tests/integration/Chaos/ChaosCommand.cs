@@ -53,7 +53,7 @@ public sealed class ChaosCommandTests
 
     /// <summary>The exit code also depends on the length of pauses, which a test must not judge.</summary>
     [Fact]
-    public async Task Nothing_is_lost_on_a_crooked_network_and_no_device_stays_behind()
+    public async Task Network_faults_lose_no_record_and_leave_no_network_device_behind()
     {
         var devices = Directory.GetFileSystemEntries("/sys/class/net");
         var (_, output) = await RunAsync("--network", "--minutes", "0.1", "--seed", "1");
@@ -64,7 +64,7 @@ public sealed class ChaosCommandTests
     }
 
     [Fact]
-    public async Task A_program_that_network_faults_lack_is_named()
+    public async Task The_network_option_names_the_program_that_it_needs_if_that_is_missing()
     {
         var (exitCode, output) = await RunAsync(["--network"], path: "");
         Assert.Equal(2, exitCode);

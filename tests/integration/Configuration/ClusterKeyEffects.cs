@@ -52,7 +52,7 @@ public sealed class ClusterKeyEffects : ConfiguredCluster
     /// <summary>That nothing happens can't be waited for. The tests of the controller show what it does with these
     /// two.</summary>
     [Fact, Trait("Setting", "auto.leader.rebalance.enable"), Trait("Setting", "leader.imbalance.per.broker.percentage")]
-    public async Task The_controller_runs_with_the_rules_of_balance_from_the_file()
+    public async Task The_controller_gets_its_leader_rebalance_settings_from_the_file()
     {
         var watcher = WatchController();
         await Start(1, "auto.leader.rebalance.enable=false", "leader.imbalance.per.broker.percentage=77");
@@ -101,7 +101,7 @@ public sealed class ClusterKeyEffects : ConfiguredCluster
     }
 
     [Fact, Trait("Rule", "FETCH-READ-4")]
-    public async Task A_follower_fetches_more_only_to_catch_up_on_a_quiet_link_without_a_limit()
+    public async Task A_follower_enlarges_its_fetches_only_to_catch_up_with_no_other_traffic_or_limit()
     {
         var id = new PartitionId("t", 0);
         await using var all = new BrokersOnLoopback();

@@ -16,7 +16,7 @@ public sealed class EveryKeyHasAnEffect
         KnownTopicSetting.All.Where(setting => setting.Row.Treatment == Treatment.Obeyed);
 
     [Fact]
-    public void Every_obeyed_key_has_a_proof()
+    public void Every_supported_setting_has_a_test_of_its_effect()
     {
         var ofBrokers = ObeyedKeys.All.Where(key => key.StandsInFor is null).Select(key => key.Name)
             .Except(OfTopics.Select(setting => setting.BrokerName));
@@ -29,7 +29,7 @@ public sealed class EveryKeyHasAnEffect
     }
 
     [Fact]
-    public void A_topic_takes_its_own_value_or_else_the_dynamic_one_or_else_the_one_in_the_file() =>
+    public void A_topic_override_beats_the_dynamic_broker_setting_which_beats_the_file() =>
         Assert.All(OfTopics, setting =>
         {
             var plain = With();
@@ -43,7 +43,7 @@ public sealed class EveryKeyHasAnEffect
         });
 
     [Fact]
-    public void A_stand_in_gives_its_value_to_a_key_that_is_missing()
+    public void A_fallback_key_such_as_log_roll_hours_applies_only_if_its_main_key_is_missing()
     {
         var expected = new Dictionary<string, string>
         {

@@ -65,7 +65,7 @@ public sealed class ManyPartitions : ConfiguredCluster
         (await Describe(broker, "t")).Partitions.All(partition => partition.Isr.Length == members));
 
     [Fact, Trait("Rule", "FETCH-SESSION-4")]
-    public async Task Idle_partitions_take_no_steps_for_a_busy_one_but_count_its_last_fetch()
+    public async Task A_fetch_session_skips_idle_partitions_but_gives_them_the_latest_fetch_when_they_wake()
     {
         var leader = await Start(1);
         await Start(2);
@@ -85,7 +85,7 @@ public sealed class ManyPartitions : ConfiguredCluster
     }
 
     [Fact, Trait("Rule", "FETCH-SESSION-4")]
-    public async Task A_waiting_consumer_gets_the_record_and_the_deletion_of_a_partition_that_rests()
+    public async Task A_waiting_fetch_session_reports_a_new_record_or_the_deletion_of_an_idle_partition()
     {
         var broker = await Start(1);
         await CreateMany(broker, 20, 1);
@@ -135,7 +135,7 @@ public sealed class ManyPartitions : ConfiguredCluster
     }
 
     [Fact, Trait("Rule", "CTRL-ISR-1"), Trait("Rule", "LOG-JOURNAL-1")]
-    public async Task A_broker_joins_two_thousand_isrs_with_few_notifications_and_no_folder()
+    public async Task Joining_two_thousand_isrs_needs_few_notifications_and_no_folders_for_empty_logs()
     {
         Limits = new() { LogsWithoutJournal = 0 };
         var leader = await Start(1);
@@ -153,7 +153,7 @@ public sealed class ManyPartitions : ConfiguredCluster
     }
 
     [Fact, Trait("Rule", "CTRL-CONFIG-4")]
-    public async Task Of_many_topics_a_broker_reads_the_one_that_a_notification_names_unless_it_has_missed_one()
+    public async Task With_many_topics_a_broker_rereads_only_the_notified_config_unless_it_missed_one()
     {
         Limits = new() { LogsWithoutJournal = 0 };
         var broker = await Start(1);

@@ -54,7 +54,7 @@ public sealed class PropertiesTests : IDisposable
     [InlineData(@"gr\u00fcn", "utf-8", @"gr\u00fcn")]       // an older release knew no escapes
     [InlineData("grün", "iso-8859-1", "gr\ufffdn")]         // and only UTF-8
     [InlineData("grün", "utf-8", "grÃ¼n")]                  // Java knows no UTF-8
-    public void A_folder_that_another_program_made_of_the_same_line_stays_in_use(
+    public void An_existing_folder_whose_name_came_from_another_decoding_of_the_setting_stays_in_use(
         string written, string encoding, string made)
     {
         var bytes = Encoding.GetEncoding(encoding).GetBytes($"dirs={_folder.At("a")}, {_folder.At(written)}");

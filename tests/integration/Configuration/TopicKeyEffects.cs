@@ -50,7 +50,7 @@ public sealed class TopicKeyEffects : ConfiguredCluster
     }
 
     [Fact, Trait("Setting", "segment.bytes"), Trait("Setting", "segment.ms"), Trait("Setting", "index.interval.bytes")]
-    public async Task Segments_and_indexes_are_as_fine_as_the_topic_says()
+    public async Task Segment_rolling_and_the_index_interval_follow_the_topics_settings()
     {
         var broker = await Start(1);
         await Fill(broker, "plain", 5);

@@ -45,7 +45,7 @@ public sealed class EnsembleRemedies : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_log_that_is_out_of_date_a_wrong_id_and_a_foreign_file_can_be_corrected()
+    public async Task The_advice_for_a_stale_log_a_wrong_myid_and_a_foreign_file_lets_the_server_start()
     {
         File.WriteAllText(At("1/version-2/log.7"), "");
         Refusal<UserError>("away from the folder that is out of date");

@@ -93,7 +93,7 @@ public sealed class EnsembleSettingsTests : IDisposable
     }
 
     [Fact]
-    public void Servers_must_not_stand_in_both_files()
+    public void Server_lines_are_refused_in_the_main_config_if_there_is_a_dynamicConfigFile()
     {
         File.WriteAllText(_folder.At("servers"), "server.1=a:1:2;2181\ntickTime=5");
 

@@ -11,7 +11,7 @@ namespace Reference.Integration.Ensemble;
 public sealed class ForwardedTtlTests
 {
     [Fact, Trait("Rule", "COORD-TTL-1")]
-    public void The_times_to_live_of_a_multi_reach_the_leader_behind_all_that_an_older_one_reads()
+    public void A_forwarded_multi_carries_its_TTLs_after_the_bytes_that_an_older_leader_reads()
     {
         MultiRecord multi = new() { Operations = [WithTtl(1), WithTtl(Node.MaxTtlMs)] };
         var frame = RawClient.Request(1, (int)Opcode.Multi, multi);

@@ -121,7 +121,7 @@ public sealed class ImportTests(WrittenByApache apache) : IClassFixture<WrittenB
     }
 
     [ImportFact, Trait("Rule", "COORD-IMPORT-2")]
-    public void What_each_server_of_an_ensemble_writes_at_its_start_makes_no_difference()
+    public void The_import_ignores_the_config_znode_that_each_ZooKeeper_server_rewrites_at_startup()
     {
         var started = ApacheTree.New();
         var config = started.Znodes["/zookeeper/config"];

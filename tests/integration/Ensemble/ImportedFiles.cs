@@ -55,7 +55,8 @@ public sealed class ImportedFiles : IDisposable
     [InlineData(0xff00000000003039, 12345), InlineData(0xff0000ffffffffff, Node.MaxTtlMs)]
     [InlineData(0x8000000000003039, 12345), InlineData(0x800000009a7ec800, 2_592_000_000)]
     [InlineData(0x8000004b7da70000, 0), InlineData(0xff00ab4b7da70000, 0), InlineData(0x0100004b7da70000, 0)]
-    public void An_owner_without_a_session_is_a_time_to_live_only_if_it_looks_like_one(ulong owner, long ttlMs)
+    public void An_ephemeral_owner_without_a_session_is_imported_as_a_TTL_only_if_it_encodes_one(
+        ulong owner, long ttlMs)
     {
         PutSnapshot(0, [], ("/n", (long)owner), ("/container", long.MinValue));
         PutLog(1);
@@ -79,7 +80,7 @@ public sealed class ImportedFiles : IDisposable
     }
 
     [Fact]
-    public void The_options_that_a_refusal_names_let_the_import_go_on()
+    public void A_refused_import_succeeds_with_the_option_that_its_error_message_suggests()
     {
         PutSnapshot(0, [7]);
         Assert.Contains("--without-log", Assert.Throws<UserError>(() => Read()).Message);
@@ -91,7 +92,7 @@ public sealed class ImportedFiles : IDisposable
     }
 
     [Fact, Trait("Rule", "COORD-IMPORT-1")]
-    public void A_standalone_servers_last_zxid_is_told_beside_the_one_that_the_ensemble_goes_on_from()
+    public void Importing_a_standalone_server_reports_its_last_zxid_and_continues_in_epoch_1()
     {
         PutSnapshot(0x55, [7]);
         PutLog(0x56, Transaction(0x56, 7, Create, Ephemeral("/e")));

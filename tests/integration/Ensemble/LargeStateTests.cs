@@ -139,7 +139,7 @@ public sealed class LargeStateTests : IDisposable
     }
 
     [Fact]
-    public async Task A_connection_ends_even_if_more_requests_follow_the_end_of_its_session_than_may_wait()
+    public async Task A_connection_closes_even_if_a_flood_of_requests_follows_closeSession()
     {
         await using var server = new ConfiguredServer(_folder.Path);
         await server.ServingAsync();

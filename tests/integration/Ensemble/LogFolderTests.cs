@@ -65,7 +65,7 @@ public sealed class LogFolderTests : IDisposable
     }
 
     [Fact, Trait("Rule", "ZAB-DISK-9")]
-    public async Task A_server_refuses_the_log_of_another()
+    public async Task A_server_refuses_the_dataLogDir_of_another_server()
     {
         await WriteAsync("fast");
         var second = _folder.At("second");

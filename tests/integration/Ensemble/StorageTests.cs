@@ -209,7 +209,8 @@ public sealed class StorageTests
     }
 
     [Theory, InlineData(true), InlineData(false)]
-    public async Task An_installed_snapshot_is_missed_unless_one_ahead_of_the_log_has_replaced_it(bool isReplaced)
+    public async Task A_missing_snapshot_from_the_leader_counts_as_data_loss_unless_a_later_one_replaced_it(
+        bool isReplaced)
     {
         using var folder = new TemporaryFolder();
         await using var server = new ServerOnDisk(folder);

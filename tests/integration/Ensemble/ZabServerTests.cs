@@ -173,7 +173,7 @@ public sealed class ZabServerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_ensemble_server_gets_no_link()
+    public async Task A_ZabServer_refuses_a_peer_link_from_a_server_that_serves_znodes()
     {
         Start(1);
         using var disk = new FileDisk(_folder.At("2"));

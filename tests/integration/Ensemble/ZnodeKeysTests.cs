@@ -15,7 +15,7 @@ public sealed class ZnodeKeysTests : IDisposable
 
     [Theory, Trait("Setting", "extendedTypesEnabled")]
     [InlineData("false", ErrorCode.Unimplemented), InlineData("true", ErrorCode.Ok)]
-    public async Task A_time_to_live_needs_its_key(string isEnabled, ErrorCode expected)
+    public async Task A_TTL_znode_needs_extendedTypesEnabled(string isEnabled, ErrorCode expected)
     {
         await using var server = new ConfiguredServer(_folder.Path, $"extendedTypesEnabled={isEnabled}");
         await server.ServingAsync();
@@ -34,7 +34,7 @@ public sealed class ZnodeKeysTests : IDisposable
 
     [Fact, Trait("Setting", "znode.container.checkIntervalMs"), Trait("Setting", "znode.container.maxPerMinute")]
     [Trait("Setting", "znode.container.maxNeverUsedIntervalMs")]
-    public async Task Each_check_deletes_its_share_of_the_unused_containers()
+    public async Task Each_container_check_deletes_at_most_its_share_of_maxPerMinute()
     {
         var clock = new ManualClock();
         var settings = SettingsOf(_folder.Path, "znode.container.checkIntervalMs=100",

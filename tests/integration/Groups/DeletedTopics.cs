@@ -61,7 +61,7 @@ public sealed class DeletedTopics : IAsyncLifetime
     [Theory, Trait("Rule", "GROUP-TOPIC-2"), Trait("Tier", "Full")]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task An_offset_goes_if_its_topic_was_created_again_while_the_group_had_no_coordinator(bool isCreated)
+    public async Task An_offset_is_deleted_if_its_topic_was_deleted_while_the_group_had_no_coordinator(bool isCreated)
     {
         await _coordinator.DisposeAsync();
         await Delete();
@@ -71,7 +71,7 @@ public sealed class DeletedTopics : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_offset_in_a_znode_goes_with_its_topic()
+    public async Task An_offset_stored_in_ZooKeeper_is_deleted_with_its_topic()
     {
         var broker = await _client.ConnectionTo(1);
         var commit = new OffsetCommitTopic { Name = Deleted.Topic, Partitions = [new() { Offset = 5 }] };

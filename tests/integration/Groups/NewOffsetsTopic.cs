@@ -9,7 +9,7 @@ namespace Reference.Integration.Groups;
 public sealed class NewOffsetsTopic
 {
     [Fact, Trait("Rule", "GROUP-LOAD-1")]
-    public async Task The_leader_of_the_first_partition_does_not_take_all_groups()
+    public async Task A_broker_that_knows_only_one_offsets_partition_does_not_coordinate_all_groups()
     {
         await using var ensemble = TestEnsemble.Start();
         await using var broker = await TestBroker.StartAsync(1, ensemble.Connect);

@@ -78,7 +78,7 @@ public sealed class ClientMemoryTests : IClock, IDisposable
 
     /// <summary>The closed connections never free their memory here, as when their tasks wait for a thread.</summary>
     [Theory, InlineData("broker"), InlineData("ensemble"), Trait("Rule", "LIMIT-REQUEST-1")]
-    public void A_burst_of_half_requests_exceeds_the_limit_by_one_at_most(string server)
+    public void A_burst_of_incomplete_requests_exceeds_the_memory_limit_by_at_most_one_request(string server)
     {
         const int Claimed = 500_000, Buffer = 512 * 1024;
         var memory = new ClientMemory(4 * Buffer, "the limit", new ManualClock(), _warnings);

@@ -45,7 +45,7 @@ public sealed class Administration
     }
 
     [Fact, Trait("Rule", "CTRL-MOVE-7"), Trait("Rule", "CTRL-LEAD-9")]
-    public async Task A_partition_moves_by_znode_and_librdkafka_elects_its_preferred_leader()
+    public async Task A_partition_is_reassigned_by_znode_and_librdkafka_elects_its_preferred_leader()
     {
         await using var ensemble = TestEnsemble.Start();
         await using var first = await TestBroker.StartAsync(1, ensemble.Connect, Patient);

@@ -8,7 +8,7 @@ public sealed class ControlledShutdowns
 {
     [Fact, Trait("Tier", "Full")]
     [Trait("Setting", "controlled.shutdown.max.retries"), Trait("Setting", "controlled.shutdown.retry.backoff.ms")]
-    public async Task A_broker_that_nobody_can_replace_asks_as_often_as_its_settings_say_and_then_stops()
+    public async Task A_sole_leader_retries_its_controlled_shutdown_as_configured_and_then_stops()
     {
         var clock = new RecordingClock();
         await using var ensemble = TestEnsemble.Start();

@@ -52,7 +52,7 @@ public sealed class DeniedRequests : IAsyncLifetime, IDisposable
     }
 
     [Fact, Trait("Rule", "CTRL-STORE-2")]
-    public async Task A_controller_that_may_not_read_says_so_and_works_again_once_it_may()
+    public async Task A_controller_reports_a_denied_ZooKeeper_read_and_recovers_when_it_is_allowed_again()
     {
         await Deny(Permissions.Read, "/admin/delete_topics");
         await ZooKeeper.CreateAsync("/admin/delete_topics/t", Blob.None);
@@ -81,7 +81,7 @@ public sealed class DeniedRequests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_broker_that_may_not_read_some_settings_stays_the_controller_and_catches_up_once_it_may()
+    public async Task An_unreadable_topic_config_leaves_the_controller_active_and_applies_once_readable()
     {
         await Deny(Permissions.Read, "/config/topics/t");
         await ZooKeeper.MultiAsync(

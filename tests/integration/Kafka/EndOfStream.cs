@@ -52,7 +52,7 @@ public sealed class EndOfStream : ConfiguredCluster
     }
 
     [Fact, Trait("Rule", "LIMIT-CONNECT-3")]
-    public async Task A_long_poll_keeps_no_connection_open_whose_client_has_ended_its_stream()
+    public async Task A_long_fetch_does_not_keep_a_half_closed_connection_open_beyond_the_idle_timeout()
     {
         await Create(await Start(1, "connections.max.idle.ms=3000"), "t", [1]);
         using var client = await Dial(PortOf(1));

@@ -119,7 +119,7 @@ public sealed class JavaExpectations : TransactionalBroker
     }
 
     [Fact, Trait("Setting", "log.cleaner.backoff.ms"), Trait("Setting", "producer.id.expiration.ms")]
-    public async Task A_shorter_period_applies_without_waiting_for_the_longer_one()
+    public async Task A_shortened_cleaner_or_expiry_interval_applies_without_waiting_for_the_old_one()
     {
         await Begin("log.cleaner.backoff.ms=86400000");
         await Create(Broker, "c", [1], "cleanup.policy=compact", "segment.ms=1", "max.compaction.lag.ms=1");

@@ -42,7 +42,7 @@ public sealed class TopicIds
     }
 
     [Fact, Trait("Rule", "CTRL-ID-2")]
-    public async Task Nothing_that_names_a_deleted_topic_by_its_id_reaches_its_successor()
+    public async Task A_request_with_a_deleted_topics_id_does_not_affect_the_recreated_topic()
     {
         await using var ensemble = TestEnsemble.Start();
         await using var broker = await TestBroker.StartAsync(1, ensemble.Connect, Patient);

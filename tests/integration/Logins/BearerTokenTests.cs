@@ -218,7 +218,7 @@ public sealed class BearerTokenTests
     }
 
     [Fact, Trait("Advisory", "CVE-2025-27817")]
-    public async Task A_broker_reaches_no_address_but_that_of_its_own_file()
+    public async Task A_broker_does_not_follow_redirects_from_its_JWKS_endpoint()
     {
         using var port = new LoginPort();
 

@@ -116,7 +116,7 @@ public sealed class Credentials(SaslCluster cluster)
     }
 
     [Theory, InlineData("PLAINTEXT"), InlineData("SASL"), Trait("Rule", "SEC-SASL-2")]
-    public async Task Where_no_login_is_due_its_requests_get_IllegalSaslState(string listener)
+    public async Task SASL_requests_get_IllegalSaslState_after_the_login_or_on_a_listener_without_SASL(string listener)
     {
         using var client = await RawClient.ConnectAsync(PortOf(cluster.Brokers[0], listener));
         if (listener == "SASL") await client.HandshakeAsync("PLAIN");

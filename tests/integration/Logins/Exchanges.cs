@@ -132,7 +132,7 @@ public sealed class Exchanges
     }
 
     [Fact, Trait("Advisory", "CVE-2022-34917")]
-    public async Task A_stranger_cannot_make_the_broker_build_a_large_refusal()
+    public async Task An_unauthenticated_client_cannot_make_the_broker_build_a_large_error_response()
     {
         using var port = await StartAsync();
         using var client = await port.RawAsync();
@@ -144,7 +144,7 @@ public sealed class Exchanges
     }
 
     [Theory, InlineData(true), InlineData(false), Trait("Rule", "SEC-SASL-2")]
-    public async Task After_handshake_0_tokens_are_bare_and_a_failure_has_no_answer(bool isRight)
+    public async Task After_SaslHandshake_v0_tokens_are_raw_and_a_failure_just_closes_the_connection(bool isRight)
     {
         using var port = await StartAsync();
         using var client = await port.RawAsync();
@@ -179,7 +179,7 @@ public sealed class Exchanges
     [Theory, Trait("Rule", "SEC-SASL-5"), Trait("Advisory", "CVE-2024-56128")]
     [InlineData("*", true), InlineData("mine*", true)]
     [InlineData("other*", false), InlineData("minemine*", false), InlineData("*x", false), InlineData("mine", false)]
-    public async Task The_last_token_needs_the_nonce_of_this_exchange(string pattern, bool succeeds)
+    public async Task The_final_SCRAM_message_must_repeat_the_nonce_of_its_own_exchange(string pattern, bool succeeds)
     {
         using var port = await StartAsync();
         using var client = await port.RawAsync();
@@ -191,7 +191,7 @@ public sealed class Exchanges
     }
 
     [Fact, Trait("Rule", "SEC-SASL-5"), Trait("Advisory", "CVE-2024-56128")]
-    public async Task An_overheard_exchange_cannot_be_repeated()
+    public async Task A_SCRAM_proof_cannot_be_replayed_on_another_connection()
     {
         using var port = await StartAsync();
         using var first = await port.RawAsync();
@@ -228,7 +228,7 @@ public sealed class Exchanges
     }
 
     [Fact, Trait("Rule", "SEC-SASL-4")]
-    public async Task A_name_may_have_the_signs_that_SCRAM_escapes()
+    public async Task A_user_name_may_contain_the_characters_that_SCRAM_escapes()
     {
         using var port = await StartAsync();
         using var connection = await port.ConnectAsync(port.Login(Scram, "a,b=ü"));

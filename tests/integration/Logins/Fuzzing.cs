@@ -72,7 +72,7 @@ public sealed class Fuzzing : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "SEC-SASL-11"), Trait("Advisory", "CVE-2022-34917"), Trait("Advisory", "CVE-2023-34455")]
-    public async Task A_claimed_length_allocates_nothing_before_the_login_or_inside_compression()
+    public async Task A_forged_length_before_the_login_or_in_compressed_data_does_not_exhaust_memory()
     {
         List<RawClient> strangers = [];
         for (var i = 0; i < 1000; i++)

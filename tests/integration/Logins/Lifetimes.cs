@@ -136,7 +136,7 @@ public sealed class Lifetimes
 
     [Theory, InlineData(""), InlineData(Prefix), Trait("Rule", "SEC-SASL-11"), Trait("Advisory", "CVE-2022-34917")]
     [Trait("Setting", "sasl.server.max.receive.size"), Trait("Setting", "listener.name.*.sasl.server.max.receive.size")]
-    public async Task A_long_frame_needs_a_login(string prefix)
+    public async Task A_frame_above_sasl_server_max_receive_size_is_accepted_only_after_the_login(string prefix)
     {
         using var port = await StartAsync($"{prefix}sasl.server.max.receive.size=1000");
         using var stranger = await port.RawAsync();

@@ -30,7 +30,7 @@ public sealed class LoginSettingsTests
         "lacks the option username")]
     [InlineData(Scram + Prefix + "connections.max.reauth.ms=soon", "connections.max.reauth.ms=soon is refused")]
     [InlineData(Scram + "java.security.auth.login.config=/no/such/file", "/no/such/file: can't be read")]
-    public void A_protection_that_is_half_there_stops_the_start(string lines, string expected)
+    public void An_incomplete_SASL_configuration_stops_the_start(string lines, string expected)
     {
         var error = Assert.Throws<UserError>(() => Read(lines));
 

@@ -21,7 +21,8 @@ public sealed class ImageTests : IDisposable
     [InlineData("/var/lib/zookeeper/data", "ZOOKEEPER_SERVER_ID=2|ZOOKEEPER_TICK_TIME=700|ZOOKEEPER_SERVERS=a:1;b:1")]
     [InlineData("/bitnami/zookeeper/data", "ZOO_SERVER_ID=2|ZOO_TICK_TIME=700|ZOO_SERVERS=b:1:2::2,a:1:2::1")]
     [InlineData("/data", "ZOO_MY_ID=2|ZOO_TICK_TIME=700|ZOO_SERVERS=a:1:2\nb:1:2")]
-    public void Each_image_of_ZooKeeper_has_its_names_and_its_folder(string folder, string variables)
+    public void The_variables_and_data_folder_of_each_common_ZooKeeper_image_are_recognized(
+        string folder, string variables)
     {
         Assert.False(BrokerImage.IsMeant(Of($"{variables}|KAFKA_JMX_PORT=9|KAFKA_OPTS=")));
         var settings = EnsembleSettings.From(EnsembleImage.Read(Of(variables), out var id), id);
@@ -35,7 +36,7 @@ public sealed class ImageTests : IDisposable
     [Theory]
     [InlineData("/var/lib/kafka/data", $"{Connect}|KAFKA_BROKER_ID=3")]
     [InlineData("/bitnami/kafka/data", "KAFKA_CFG_ZOOKEEPER_CONNECT=zk:2181|KAFKA_BROKER_ID=1|KAFKA_CFG_BROKER_ID=3")]
-    public void Each_image_of_Kafka_has_its_names_and_its_folder(string folder, string variables)
+    public void The_variables_and_data_folder_of_each_common_Kafka_image_are_recognized(string folder, string variables)
     {
         Assert.True(BrokerImage.IsMeant(Of(variables)));
         var settings = BrokerSettings.From(BrokerImage.Read(Of(variables)));
@@ -60,7 +61,8 @@ public sealed class ImageTests : IDisposable
     [Theory]
     [InlineData("kafka", Connect, "meta.properties")]
     [InlineData("zookeeper", "ZOOKEEPER_CLIENT_PORT=1", "version-2/snapshot.0")]
-    public void Data_beats_a_volume_of_the_user_which_beats_the_variables(string server, string given, string data)
+    public void The_container_prefers_a_folder_with_data_to_a_mounted_volume_and_that_to_the_default(
+        string server, string given, string data)
     {
         Mount("proc/self/mountinfo", "1 0 0:1 / / rw -\n2 1 8:1 /volumes/mine/_data /bitnami rw -\n"
             + $"3 1 8:1 /volumes/{new string('a', 64)}/_data /var/lib/{server}/data rw -");
@@ -120,7 +122,7 @@ public sealed class ImageTests : IDisposable
     [InlineData("ZOO_ENABLE_AUTH=yes", "ZOO_ENABLE_AUTH is refused")]
     [InlineData("ZOO_ENABLE_QUORUM_AUTH=yes", "SASL between servers")]
     [InlineData("ZOO_MY_ID=one", "ZOO_MY_ID is refused")]
-    public void What_a_server_lacks_stops_it(string variables, string reason) =>
+    public void An_unsupported_or_invalid_variable_stops_the_start(string variables, string reason) =>
         Assert.Contains(reason, Assert.Throws<UserError>(() => BrokerImage.IsMeant(Of(variables))
             ? BrokerSettings.From(BrokerImage.Read(Of(variables)))
             : (object)EnsembleSettings.From(EnsembleImage.Read(Of(variables), out _))).Message);

@@ -27,7 +27,7 @@ public sealed class LocalClusterFiles : IDisposable
     }
 
     [Fact]
-    public void Edits_stay_while_the_other_lines_follow_the_ports_the_folder_and_security()
+    public void User_edits_to_a_config_file_survive_new_ports_a_moved_folder_and_enabling_security()
     {
         var broker = LocalCluster.Prepare(_folder.At("old"), 1000, 2000).Brokers.First();
         Edit(broker.Configuration, "min.insync.replicas=2", "# mine, é\r\nmin.insync.replicas = 3");
@@ -92,7 +92,7 @@ public sealed class LocalClusterFiles : IDisposable
     }
 
     [Fact]
-    public void Edited_lines_lead_neither_to_the_old_ensemble_nor_to_the_data_of_the_original()
+    public void An_edited_config_is_refused_if_it_points_to_the_old_ensemble_or_the_originals_data()
     {
         var broker = LocalCluster.Prepare(_folder.Path, 1000, 2000).Brokers.First();
         Edit(broker.Configuration, ":2002", ":2002/kafka");

@@ -21,7 +21,7 @@ public sealed class PreflightTests : IDisposable
     private readonly TemporaryFolder _folder = new();
 
     [Fact]
-    public async Task What_a_start_would_repair_passes_and_stays_as_it_is()
+    public async Task Preflight_accepts_damage_that_a_start_would_repair_and_changes_no_file()
     {
         Put(Segment.PathOf("logs/t-0", 0, ".log"), [.. Batch, .. Batch[..30]]);
         Put(Segment.PathOf("logs/u-0", 0, ".log.swap"), Batch);

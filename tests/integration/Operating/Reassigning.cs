@@ -115,7 +115,7 @@ public sealed class Reassigning : IDisposable
     }
 
     [Fact]
-    public async Task A_drain_is_refused_whole_or_taken_back_and_gives_up_a_new_replica_whose_broker_stays_down()
+    public async Task A_drain_can_be_refused_or_cancelled_and_abandons_a_target_broker_that_stays_down()
     {
         await using var cluster = await TestCluster.StartAsync();
         await cluster.Run("topics --create --topic orders --replica-assignment 1");

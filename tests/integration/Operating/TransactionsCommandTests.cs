@@ -13,7 +13,7 @@ public sealed class TransactionsCommandTests
     private const string Search = "transactions find-hanging --topic orders --max-transaction-timeout 0";
 
     [Fact]
-    public async Task A_hanging_transaction_is_told_from_an_ongoing_one_and_its_abort_frees_the_readers()
+    public async Task A_hanging_transaction_is_distinguished_from_an_ongoing_one_and_can_be_aborted()
     {
         await using var cluster = await TestCluster.StartAsync(
             new() { BrokerSettings = { ["transaction.partition.verification.enable"] = "false" } });

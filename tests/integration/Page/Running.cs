@@ -72,7 +72,7 @@ public sealed class Running(BrowserFixture browser) : IClassFixture<BrowserFixtu
     }
 
     [InstalledFact(Installed.Chromium)]
-    public async Task A_pause_has_the_past_behind_it_can_be_shared_and_runs_on_from_any_step()
+    public async Task A_paused_run_can_be_rewound_shared_and_resumed_from_any_step()
     {
         await using var mine = await browser.OpenAsync();
         await mine.Page.ClickAsync("text=4×");

@@ -9,7 +9,8 @@ public sealed class BriefWorkTests
 {
     [Theory, InlineData(Compression.None, 8, true), InlineData(Compression.None, 9, false)]
     [InlineData(Compression.Zstd, 1, false)]
-    public void Producing_is_brief_with_few_partitions_and_no_compression(Compression codec, int count, bool isBrief)
+    public void A_produce_runs_on_the_socket_thread_only_with_few_partitions_and_no_compression(
+        Compression codec, int count, bool isBrief)
     {
         using var batch = new BatchBuilder(0);
         batch.Add(hasKey: false, default, hasValue: true, new byte[1000], 0);
@@ -18,11 +19,11 @@ public sealed class BriefWorkTests
     }
 
     [Theory, InlineData(0), InlineData(20), InlineData(200)]
-    public void Bytes_that_are_no_batch_are_not_brief(int length) =>
+    public void A_produce_with_a_malformed_batch_does_not_run_on_the_socket_thread(int length) =>
         Assert.False(BriefWork.Is(Produce(new byte[length], 1)));
 
     [Theory, InlineData(0, true), InlineData(8, true), InlineData(9, false)]
-    public void Fetching_is_brief_with_few_partitions(int count, bool isBrief)
+    public void A_fetch_runs_on_the_socket_thread_only_with_few_partitions(int count, bool isBrief)
     {
         var topic = new FetchTopic { Partitions = [.. Enumerable.Repeat(new FetchPartition(), count)] };
 
@@ -30,7 +31,7 @@ public sealed class BriefWorkTests
     }
 
     [Fact]
-    public void Other_requests_are_not_brief() => Assert.False(BriefWork.Is(new MetadataRequest()));
+    public void Other_requests_do_not_run_on_the_socket_thread() => Assert.False(BriefWork.Is(new MetadataRequest()));
 
     private static ProduceRequest Produce(ReadOnlyMemory<byte> bytes, int partitions)
     {

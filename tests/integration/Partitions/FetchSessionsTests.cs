@@ -62,7 +62,7 @@ public class FetchSessionsTests
     }
 
     [Fact, Trait("Rule", "FETCH-READ-3")]
-    public void A_partition_that_was_passed_over_between_two_others_comes_first()
+    public void A_partition_that_got_no_records_comes_first_in_the_sessions_next_response()
     {
         var request = Open();
         request.Topics[0].Partitions = [new() { Index = 0 }, new() { Index = 1 }, new() { Index = 2 }];

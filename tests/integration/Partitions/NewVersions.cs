@@ -50,7 +50,7 @@ public sealed class NewVersions : ConfiguredCluster
     }
 
     [Fact, Trait("Rule", "LOG-ID-1")]
-    public async Task A_folder_of_an_earlier_topic_never_serves_its_successor()
+    public async Task A_log_with_a_different_topic_id_is_renamed_as_stray_and_never_served()
     {
         var broker = await Start(1);
         await Create(broker, "t", [1]);

@@ -93,7 +93,7 @@ public sealed class OldFormats : ConfiguredCluster
     }
 
     [Fact, Trait("Rule", "LOG-OLD-2")]
-    public void A_marker_yields_no_message()
+    public void Down_conversion_drops_transaction_markers()
     {
         var marker = ControlBatch.Of(ProducerBatch.Marker(7, 0, commits: true, 0), 1000);
         var conversion = new DownConversion(1, 0, 1000);
@@ -140,7 +140,7 @@ public sealed class OldFormats : ConfiguredCluster
 
     [InstalledTheory(Installed.Kcat), Trait("Tier", "Full")]
     [InlineData("0.8.2.0"), InlineData("0.9.0.1")]
-    public async Task Kcat_works_with_a_broker_that_it_takes_for_old(string release)
+    public async Task Kcat_works_with_an_old_broker_version_fallback(string release)
     {
         await StartWith("t");
         string[] modern = ["-b", $"127.0.0.1:{PortOf(1)}", "-t", "t", "-p", "0"];

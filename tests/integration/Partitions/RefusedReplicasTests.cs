@@ -14,7 +14,7 @@ public sealed class RefusedReplicasTests : ConfiguredCluster
     public RefusedReplicasTests() => Loggers = _log.Factory;
 
     [Fact, Trait("Rule", "REPL-FETCH-6"), Trait("Tier", "Full")]
-    public async Task A_leader_says_once_why_it_refuses_a_replica_and_is_unhealthy_while_that_is_out_of_sync()
+    public async Task A_leader_logs_a_refused_follower_once_and_is_unhealthy_while_it_is_out_of_sync()
     {
         var leader = await Start(1);
         await Start(2);

@@ -59,7 +59,7 @@ public class ReplicationTests
     }
 
     [Fact, Trait("Rule", "FETCH-READ-3")]
-    public async Task A_full_request_lists_the_partition_last_that_got_records_last()
+    public async Task A_followers_full_fetch_puts_the_most_recently_served_partition_last()
     {
         await using var all = await ThreeBrokers();
         PartitionId[] ids = [T0, new("t", 1), new("u", 0)];

@@ -31,7 +31,8 @@ public sealed class UnknownProducers
     [InlineData(50, 50, ErrorCode.UnknownTopicOrPartition)]
     [InlineData(50, 50, ErrorCode.NotEnoughReplicas)]
     [InlineData(50, 51, ErrorCode.UnknownTopicOrPartition)]     // The producer gives up the first batch.
-    public async Task No_batch_overtakes_a_refused_one(int first, int resent, ErrorCode refusal)
+    public async Task An_unknown_producers_later_batches_are_refused_until_it_resends_the_failed_one(
+        int first, int resent, ErrorCode refusal)
     {
         await using var all = new BrokersOnLoopback();
         all.Start(1);

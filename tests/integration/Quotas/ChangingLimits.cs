@@ -15,7 +15,7 @@ public sealed class ChangingLimits : ConfiguredCluster
     private const string PerIp = "max.connections.per.ip", Overrides = "max.connections.per.ip.overrides";
 
     [Fact]
-    public async Task A_change_that_would_let_nobody_in_is_refused()
+    public async Task A_connection_limit_that_would_lock_out_all_clients_is_refused()
     {
         var broker = await Start(1);
         string[][] changes =
@@ -31,7 +31,7 @@ public sealed class ChangingLimits : ConfiguredCluster
     }
 
     [Fact]
-    public async Task Overrides_change_at_once_and_stay_while_they_are_the_only_way_in()
+    public async Task Per_IP_connection_overrides_apply_at_once_and_cannot_be_deleted_if_that_bars_all()
     {
         var broker = await Start(1);
 
@@ -61,7 +61,7 @@ public sealed class ChangingLimits : ConfiguredCluster
     }
 
     [Theory, InlineData(PerIp), InlineData("max.connections")]
-    public async Task A_stored_limit_that_lets_nobody_in_is_ignored(string key)
+    public async Task A_stored_connection_limit_that_would_lock_out_all_clients_is_ignored(string key)
     {
         using var log = new WarningLog();
         Loggers = log.Factory;

@@ -61,7 +61,7 @@ public sealed class ConnectionQuotas
     }
 
     [Fact, Trait("Rule", "SEC-QUOTA-7")]
-    public void A_user_that_invents_client_ids_ends_up_with_one_account_until_they_are_idle()
+    public void A_user_with_too_many_client_ids_shares_one_quota_among_new_ones_until_they_expire()
     {
         var accounts = new QuotaAccounts(new(), _clock, new(NullLoggerFactory.Instance, _clock));
         int Charge(string user, int client) => accounts.Charge(

@@ -64,11 +64,11 @@ public sealed class CompressedFrames
     public static TheoryData<string> BadNames => [.. Bad.Keys];
 
     [Theory, MemberData(nameof(GoodNames))]
-    public void What_consumers_can_read_is_accepted(string name) =>
+    public void A_compressed_frame_that_consumers_can_read_is_accepted(string name) =>
         Assert.Equal(BatchFault.None, Check(Good[name].Codec, Good[name].Bytes));
 
     [Theory, MemberData(nameof(BadNames))]
-    public void What_stops_a_consumer_is_refused(string name) =>
+    public void A_compressed_frame_that_would_break_a_consumer_is_refused(string name) =>
         Assert.Equal(BatchFault.InvalidRecord, Check(Bad[name].Codec, Bad[name].Bytes));
 
     [Theory, InlineData(Gzip), InlineData(Snappy), InlineData(Lz4), InlineData(Zstd)]

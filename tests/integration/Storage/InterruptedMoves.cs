@@ -36,7 +36,7 @@ public sealed class InterruptedMoves : LogOnDisk
     }
 
     [Fact, Trait("Rule", "LOG-MOVE-2")]
-    public async Task A_crash_at_any_step_leaves_one_whole_log()
+    public async Task A_crash_at_any_step_of_a_move_between_log_directories_leaves_one_complete_log()
     {
         var homes = new List<string>();
         for (var (steps, isDone) = (0, false); !isDone; steps++)

@@ -13,7 +13,7 @@ public sealed class LentBatches : LogOnDisk
     private static readonly TcpNetwork Polled = TcpNetwork.WithPollers();
 
     [InstalledFact(Installed.Linux)]
-    public async Task Whole_batches_within_the_limit_arrive_even_if_their_segment_is_deleted()
+    public async Task A_pending_sendfile_delivers_whole_batches_even_if_their_segment_is_deleted()
     {
         using var log = Filled(120);
         var expected = File.ReadAllBytes(log.FileOf(1))[Batch(0, 0).Length..];
@@ -28,7 +28,7 @@ public sealed class LentBatches : LogOnDisk
     }
 
     [InstalledFact(Installed.Linux), Trait("Rule", "LOG-SEND-2")]
-    public async Task Batches_that_replace_truncated_ones_are_never_sent_in_their_place()
+    public async Task A_pending_sendfile_never_sends_the_batches_that_replaced_truncated_ones()
     {
         using var log = Filled(4);
         var slice = log.Lend(1, int.MaxValue, below: 4)!.Value;
@@ -43,7 +43,7 @@ public sealed class LentBatches : LogOnDisk
     }
 
     [InstalledFact(Installed.Linux), Trait("Rule", "LOG-SEND-2")]
-    public async Task A_cut_within_the_first_batch_leaves_the_lent_file_as_it_is()
+    public async Task A_truncation_inside_the_first_batch_does_not_change_what_a_pending_sendfile_sends()
     {
         using var log = Filled(0);
         var old = Batches.Of(0, 0, 1000, new string('x', 140_000), "y");
@@ -57,7 +57,7 @@ public sealed class LentBatches : LogOnDisk
     }
 
     [Fact]
-    public void Few_bytes_hidden_records_and_unverified_batches_are_not_lent()
+    public void Sendfile_is_not_used_for_small_reads_hidden_records_or_unverified_batches()
     {
         using (var log = Filled(4))
         {

@@ -112,7 +112,7 @@ public sealed class LogJournalTests
 
     [Theory, Trait("Rule", "LOG-JOURNAL-3")]
     [InlineData(LogJournal.Name), InlineData(LogLedger.Name)]
-    public void A_lost_folder_does_not_pass_for_an_empty_log_even_if_one_witness_fails(string witness)
+    public void A_lost_partition_folder_is_detected_even_if_the_journal_or_the_ledger_is_wrong(string witness)
     {
         var folder = Open(_disk);
         var log = Lead(folder, T0, 0);
@@ -131,7 +131,7 @@ public sealed class LogJournalTests
     }
 
     [Fact, Trait("Rule", "LOG-JOURNAL-3")]
-    public void An_epoch_of_an_earlier_topic_does_not_count()
+    public void A_journaled_leader_epoch_of_a_deleted_topic_does_not_apply_to_the_recreated_one()
     {
         var folder = Open(_disk);
         Append(Lead(folder, T0, 0));

@@ -18,7 +18,8 @@ public sealed class LogsAfterFaults : LogOnDisk
 
     [Theory, Trait("Rule", "LOG-RECOVER-1")]
     [InlineData(17, 0), InlineData(17, 0xab), InlineData(5, 0), InlineData(4, 0xab)]
-    public void A_lost_page_before_whole_batches_ends_the_log_and_counts_as_a_loss(int batch, byte filling)
+    public void A_page_lost_in_a_power_failure_truncates_the_log_there_and_is_reported_as_data_loss(
+        int batch, byte filling)
     {
         Write(flushed: 3).Abandon();
         Overwrite(batch, filling);
@@ -33,7 +34,8 @@ public sealed class LogsAfterFaults : LogOnDisk
     }
 
     [Theory, Trait("Rule", "LOG-RECOVER-2"), InlineData(Before, 3), InlineData(After, 19)]
-    public void A_lost_page_that_no_power_failure_explains_is_not_cut_off(string boot, int flushed)
+    public void A_corrupt_page_that_no_power_failure_explains_stops_the_start_and_is_not_truncated(
+        string boot, int flushed)
     {
         Write(flushed).Abandon();
         Overwrite(17, 0);
@@ -166,7 +168,7 @@ public sealed class LogsAfterFaults : LogOnDisk
     }
 
     [Fact, Trait("Rule", "LOG-RECOVER-1")]
-    public void A_torn_ledger_does_not_make_a_hole_pass_for_a_compaction_of_Kafkas()
+    public void With_a_corrupt_ledger_an_emptied_segment_still_counts_as_lost_and_not_as_compacted()
     {
         Write(flushed: 3).Abandon();
         File.WriteAllText(FullPath(LogLedger.Name), new string('?', 512));

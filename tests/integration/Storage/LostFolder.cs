@@ -14,7 +14,8 @@ public sealed class LostFolder
     private const int Partitions = 4;
 
     [Theory, Trait("Rule", "LOG-DIR-2"), Trait("Tier", "Full"), InlineData("a,b"), InlineData("b")]
-    public async Task The_last_leader_does_not_lead_what_it_has_lost(string after)
+    public async Task The_last_leader_copies_back_the_partitions_of_a_lost_log_directory_instead_of_leading(
+        string after)
     {
         using var root = new TemporaryFolder();
         await using var ensemble = TestEnsemble.Start();

@@ -110,7 +110,7 @@ public sealed class OtherPeoplesFiles : LogOnDisk
     }
 
     [Theory, Trait("Rule", "LOG-DIR-4"), InlineData("t-0"), InlineData("t-0/holiday.tmp")]
-    public void A_new_log_does_not_move_in_with_somebody_else(string path)
+    public void A_new_log_is_refused_if_foreign_files_occupy_its_folder(string path)
     {
         var folder = OpenFolder();
         Put(path);
@@ -167,7 +167,7 @@ public sealed class OtherPeoplesFiles : LogOnDisk
     }
 
     [Fact]
-    public void Rubbish_in_the_ledger_that_begins_with_a_number_is_damage_and_no_newer_format()
+    public void A_garbled_ledger_that_begins_with_a_number_counts_as_corrupt_and_not_as_a_newer_format()
     {
         Put(LogLedger.Name, "1\nrubbish");
 

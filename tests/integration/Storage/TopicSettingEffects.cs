@@ -80,7 +80,8 @@ public sealed class TopicSettingEffects : LogOnDisk
     [Trait("Setting", "message.timestamp.before.max.ms"), Trait("Setting", "message.timestamp.after.max.ms")]
     [InlineData("before", -100, -101, 1000)]
     [InlineData("after", 100, 101, -1000)]
-    public void Past_and_future_have_their_own_limits(string side, int last, int tooFar, int otherSide)
+    public void Timestamps_in_the_past_and_in_the_future_have_separate_limits(
+        string side, int last, int tooFar, int otherSide)
     {
         var topic = Topic($"message.timestamp.{side}.max.ms=100", "message.timestamp.difference.max.ms=1000");
         Assert.Equal((BatchFault.None, BatchFault.None), (Check(last).Fault, Check(otherSide).Fault));

@@ -19,7 +19,7 @@ public sealed class TornSegments : LogOnDisk
     };
 
     [Theory, MemberData(nameof(Tears))]
-    public void After_a_power_failure_the_log_ends_at_its_first_unflushed_tear(int kept, int zeros)
+    public void After_a_power_failure_the_log_is_truncated_at_its_first_torn_unflushed_batch(int kept, int zeros)
     {
         Write(flushedBatches: 4);
         Tear(kept, zeros);
@@ -39,7 +39,7 @@ public sealed class TornSegments : LogOnDisk
     }
 
     [Theory, InlineData(Before, 4), InlineData(After, 10)]
-    public void A_tear_that_no_power_failure_explains_is_a_loss_and_costs_no_later_segment(string boot, int flushed)
+    public void Recovery_reports_a_corrupt_flushed_segment_and_keeps_the_later_ones(string boot, int flushed)
     {
         Write(flushed);
         Tear(BatchBytes + 100, zeros: 0);
@@ -51,7 +51,7 @@ public sealed class TornSegments : LogOnDisk
     }
 
     [Fact]
-    public void A_gap_that_the_segment_always_had_costs_no_later_segment()
+    public void Recovery_keeps_the_segments_after_an_offset_gap_that_was_always_there()
     {
         var folder = OpenFolder(Before);
         var log = folder.Create(T, Small);

@@ -97,7 +97,7 @@ public class TransactionLogTests : LogOnDisk
     }
 
     [Fact, Trait("Rule", "LOG-TXN-1")]
-    public void What_a_log_knows_equals_a_replay_of_its_batches()
+    public void A_logs_producer_and_transaction_state_equals_a_replay_of_its_batches()
     {
         var runs = 0;
         Gen.Select(Gen.Int[0, 19], Gen.Int[1, 3]).Array[60].Sample(steps =>
@@ -134,7 +134,7 @@ public class TransactionLogTests : LogOnDisk
     }
 
     [Fact, Trait("Rule", "REPL-TXN-8")]
-    public async Task Aborted_and_open_records_replace_no_others()
+    public async Task Compaction_does_not_let_aborted_or_uncommitted_records_replace_committed_ones()
     {
         using var log = Open(Tiny);
         Append(log, Records(7, 0, "a"), Records(7, 1, "b"), Marker(7, true), Records(7, 2, "a"), Marker(7, false));

@@ -50,7 +50,7 @@ public sealed class ClientFaults(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_fetches_of_followers_are_never_hit()
+    public async Task An_injected_fetch_error_hits_consumers_but_never_followers()
     {
         var fault = _cluster.FailNextRequest(KafkaRequest.Fetch, ErrorCode.TopicAuthorizationFailed);
 

@@ -120,7 +120,7 @@ public sealed class ServerFaults(ITestOutputHelper output)
     }
 
     [Fact, Trait("Tier", "Full")]
-    public async Task The_ensemble_outlives_a_killed_an_emptied_and_a_silent_leader()
+    public async Task The_ensemble_survives_a_leader_that_is_killed_wiped_paused_or_cut_off()
     {
         await using var cluster = await TestCluster.StartAsync(new()
         {

@@ -173,7 +173,7 @@ public sealed class Handshakes
     }
 
     [Fact]
-    public async Task Plaintext_is_refused_or_passed_on_whole_and_a_health_check_is_no_refusal()
+    public async Task Plaintext_is_refused_except_on_a_unified_port_and_an_empty_connection_is_no_refusal()
     {
         var (tls, read) = (ContextOf(Server), new byte[3]);
         var (refused, passed, check) = (await PlainAsync(), await PlainAsync(), await PlainAsync());
@@ -223,7 +223,7 @@ public sealed class Handshakes
     }
 
     [Fact, Trait("Rule", "SEC-TLS-1")]
-    public async Task No_address_in_a_certificate_is_called()
+    public async Task TLS_never_fetches_a_URL_from_a_certificate()
     {
         using var named = new TcpListener(IPAddress.Loopback, 0);
         named.Start();

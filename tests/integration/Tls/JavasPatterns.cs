@@ -42,7 +42,8 @@ public sealed class JavasPatterns
     [InlineData("(?<a>b)|(?<a>c)/x/", "two groups"), InlineData("(a*)*/$1/", "can be empty")]
     [InlineData("(?!(a))./$1/", "group 1"), InlineData("(a)/${b}/", "${b}"), InlineData("a/$1/", "$1")]
     [InlineData("(a)/$$/", "$$")]
-    public void What_would_mean_something_else_is_refused_by_name(string rule, string named)
+    public void A_principal_mapping_pattern_that_would_match_differently_than_in_Java_is_refused(
+        string rule, string named)
     {
         var file = Properties.Parse("f",
         [
@@ -56,6 +57,6 @@ public sealed class JavasPatterns
     }
 
     [Fact]
-    public void A_subject_whose_capitals_are_unknown_gets_no_name_from_a_later_rule() =>
+    public void A_subject_that_cannot_be_upper_cased_as_in_Java_gets_no_principal_from_a_later_rule() =>
         Assert.Null(PrincipalRules.Parse("RULE:(.+)/$1/U,DEFAULT")!.NameOf("ﬁ"));
 }

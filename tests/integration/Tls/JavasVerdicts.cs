@@ -50,7 +50,7 @@ public sealed class JavasVerdicts
     }
 
     [Fact, Trait("Rule", "SEC-TLS-1")]
-    public async Task A_server_that_trusts_its_new_root_still_shows_the_way_to_the_old_one()
+    public async Task A_server_sends_its_cross_signed_certificate_even_if_it_trusts_the_new_root()
     {
         var next = Authority("next");
         var bridge = Of("CN=next", Root, [IsAuthority], next.Key);

@@ -13,7 +13,7 @@ namespace Reference.Integration.Tls;
 public sealed class SecuredTestCluster(ITestOutputHelper output)
 {
     [Fact]
-    public async Task Its_settings_log_in_and_its_faults_work()
+    public async Task A_secured_test_cluster_gives_working_client_settings_and_injects_faults()
     {
         var cluster = await TestCluster.StartAsync(new() { Secure = true, Log = output.WriteLine });
         await using (cluster)
@@ -52,7 +52,7 @@ public sealed class SecuredTestCluster(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Its_clock_ends_the_sessions_of_ZooKeeper_clients()
+    public async Task Advancing_a_secured_test_clusters_clock_expires_ZooKeeper_sessions()
     {
         await using var cluster = await TestCluster.StartAsync(new() { Secure = true, Brokers = 0 });
         var network = TlsPair.ContextOf(new ClusterSecrets(cluster.SecretsFolder!).Client).Over(TcpNetwork.Instance);

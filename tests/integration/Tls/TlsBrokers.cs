@@ -200,7 +200,8 @@ public sealed class TlsBrokers : ConfiguredCluster
         "gives that listener PLAINTEXT")]
     [InlineData("admin.forceHttps=true", "needs ssl.keystore.location")]
     [InlineData("admin.needClientAuth=true", "needs admin.forceHttps=true")]
-    public void A_protection_that_would_not_apply_stops_the_start(string lines, string cause) => Assert.Contains(cause,
+    public void A_security_setting_that_would_have_no_effect_stops_the_start(
+        string lines, string cause) => Assert.Contains(cause,
         Assert.Throws<UserError>(() => BrokerSettings.From(TestSettings.Parse("f", [.. FileOf(1), lines]))).Message);
 
     [InstalledFact(Installed.Kcat)]

@@ -61,7 +61,8 @@ public sealed class Trials : ConfiguredCluster
     [InlineData("nothing wrong", $"ssl.cipher.suites={Curve12}\nssl.enabled.protocols=TLSv1.3", "ssl.cipher.suites")]
     [InlineData("SHA-1", "", "keys.pem"), InlineData("only clientAuth", "", "serverAuth")]
     [InlineData("only serverAuth", "security.inter.broker.protocol=SSL", "clientAuth")]
-    public async Task What_fails_in_a_handshake_stops_the_start(string fault, string line, string cause)
+    public async Task A_TLS_configuration_that_fails_a_trial_handshake_stops_the_start(
+        string fault, string line, string cause)
     {
         SecretFile.Write(Keys, KeysWith(fault));
 
@@ -79,7 +80,7 @@ public sealed class Trials : ConfiguredCluster
     [Theory]
     [InlineData("key", "SHA-1"), InlineData("key", "only serverAuth"), InlineData("key", "another host")]
     [InlineData("trust", "another authority")]
-    public async Task A_renewal_that_would_part_the_brokers_is_refused(string store, string fault)
+    public async Task A_certificate_renewal_that_would_break_inter_broker_TLS_is_refused(string store, string fault)
     {
         var broker = await Start(1, BetweenBrokers);
         using var before = await Shake();
@@ -166,7 +167,8 @@ public sealed class Trials : ConfiguredCluster
     [InlineData("admin", "SHA-1", false), InlineData("admin", "another authority", true)]
     [InlineData("link", "only serverAuth", false), InlineData("link", "only clientAuth", true)]
     [InlineData("link", "SHA-1", false), InlineData("link", "another subject", false)]
-    public void A_renewal_must_fit_each_role_of_its_store(string port, string fault, bool isTaken)
+    public void A_renewed_certificate_is_accepted_only_if_it_fits_every_use_of_its_key_store(
+        string port, string fault, bool isTaken)
     {
         var ensemble = TestSettings.Parse("zoo.cfg",
         [

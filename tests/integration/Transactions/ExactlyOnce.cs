@@ -18,7 +18,7 @@ public sealed class ExactlyOnce(LocalClusterFixture fixture, ITestOutputHelper o
     private string Bootstrap => fixture.Cluster.Bootstrap;
 
     [InstalledFact(Installed.Kafkajs)]
-    public async Task Every_input_counts_once_over_ten_kills_of_brokers_and_processors()
+    public async Task Each_input_is_processed_exactly_once_across_ten_kills_of_brokers_and_processors()
     {
         await fixture.EnsureServingAsync();
         var tests = typeof(Processors).Assembly.Location;

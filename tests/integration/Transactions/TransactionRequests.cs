@@ -50,7 +50,7 @@ public sealed class TransactionRequests : TransactionalBroker
     }
 
     [Fact, Trait("Rule", "TXN-ADD-1")]
-    public async Task One_bad_partition_adds_none()
+    public async Task AddPartitionsToTxn_adds_no_partition_if_one_is_invalid()
     {
         await Begin();
         var producer = await Init();

@@ -11,7 +11,7 @@ public sealed class RequestLimitTests
     private readonly ManualClock _clock = new();
 
     [Fact]
-    public void A_limit_covers_only_requests_of_the_lost_size_or_more_and_lapses()
+    public void A_size_limit_inferred_from_lost_connections_spares_smaller_requests_and_expires()
     {
         Lose(5000, 5000, 5000);
 

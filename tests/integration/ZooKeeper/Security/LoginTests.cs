@@ -24,7 +24,7 @@ public sealed class LoginTests : IDisposable
     private readonly Credentials _files = new();
 
     [Fact, Trait("Rule", "SEC-ZK-1"), Trait("Setting", JaasFile.Key), Trait("Setting", "authProvider.*")]
-    public async Task A_znode_of_one_user_is_closed_to_others_and_to_strangers()
+    public async Task One_users_znode_is_denied_to_other_users_and_to_unauthenticated_clients()
     {
         await using var server = Server(Provider);
         await using var ann = await server.ConnectAsync(s => As(s, "ann"));
@@ -116,7 +116,7 @@ public sealed class LoginTests : IDisposable
     }
 
     [Fact, Trait("Setting", "SASLAuthenticationProvider.superPassword")]
-    public async Task The_user_super_passes_the_entries_of_other_users()
+    public async Task The_SASL_user_super_bypasses_the_ACLs_of_other_users()
     {
         await using var server = Server("SASLAuthenticationProvider.superPassword=other");
         await using var super = await server.ConnectAsync(s => As(s, "super", "other"));
@@ -142,7 +142,7 @@ public sealed class LoginTests : IDisposable
     }
 
     [Fact, Trait("Rule", "SEC-ZK-9")]
-    public async Task A_client_has_limited_time_and_room_for_its_login()
+    public async Task An_unauthenticated_client_has_a_time_limit_and_a_frame_size_limit()
     {
         var clock = new ManualClock();
         await using var server = new ConfiguredServer(
@@ -166,7 +166,7 @@ public sealed class LoginTests : IDisposable
 
     /// <summary>CVE-2019-0201 and CVE-2024-23944.</summary>
     [Fact, Trait("Rule", "COORD-ACL-4"), Trait("Rule", "COORD-WATCH-5")]
-    public async Task A_stranger_learns_neither_hashes_nor_hidden_znodes()
+    public async Task An_unauthorized_client_sees_neither_digest_hashes_nor_unreadable_znodes()
     {
         await using var server = Server();
         await using var ann = await server.ConnectAsync(s => As(s, "ann") with { Auth = [("digest", [.. "a:b"u8])] });
@@ -214,7 +214,7 @@ public sealed class LoginTests : IDisposable
     [InlineData("enforce.auth.enabled=true enforce.auth.schemes=,", "a list of sasl")]
     [InlineData("authProvider.1=com.example.Mine", "plug-ins")]
     [InlineData("java.security.auth.login.config=/no/such.jaas", "/no/such.jaas")]
-    public void A_protection_that_is_half_there_stops_the_start(string lines, string advice) =>
+    public void An_incomplete_security_configuration_stops_the_start(string lines, string advice) =>
         Assert.Contains(advice, Refusal(_files.Data, lines.Split(' ')), StringComparison.Ordinal);
 
     [Fact]

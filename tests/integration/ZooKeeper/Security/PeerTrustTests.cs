@@ -118,7 +118,7 @@ public sealed class PeerTrustTests : IDisposable
     }
 
     [Fact, Trait("Rule", "SEC-ZK-9")]
-    public async Task Silent_strangers_are_dropped_and_keep_no_member_out()
+    public async Task Idle_unauthenticated_connections_to_the_peer_port_are_dropped_and_block_no_member()
     {
         await using var server = Server(1, "syncLimit=1000");
         List<IConnection> silent = [];
