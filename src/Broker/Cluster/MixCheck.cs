@@ -16,7 +16,9 @@ internal static class MixCheck
 
     private const string ProtocolKey = "inter.broker.protocol.version";
 
-    /// <summary>Returns why a broker with these settings must not start, one reason a line, or null.</summary>
+    /// <summary>
+    /// Returns the reasons why a broker with these settings must not start, one per line, or null if it may.
+    /// </summary>
     public static async Task<string?> WhyRefusedAsync(ZooKeeperClient client, BrokerSettings settings)
     {
         var tooOld = await WhyTooOldAsync(client, settings).ConfigureAwait(false);

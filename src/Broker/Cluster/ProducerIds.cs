@@ -18,8 +18,10 @@ public sealed class ProducerIds(BrokerCluster cluster) : IDisposable
     private readonly ProducerIdAllocator _allocator = new(ReservedIds.BlockSize);
     private ProducerIdBlock _block;
 
-    /// <summary>Handles the InitProducerId request of a producer without transactions. One that has a transactional id
-    /// must ask its coordinator.</summary>
+    /// <summary>
+    /// Handles InitProducerId for a producer without a transactional id. A transactional producer must ask its
+    /// transaction coordinator instead.
+    /// </summary>
     public async Task<InitProducerIdResponse> AnswerAsync(InitProducerIdRequest request)
     {
         if (request.TransactionalId is { } name)
@@ -71,7 +73,10 @@ public sealed class ProducerIds(BrokerCluster cluster) : IDisposable
         return new ReservationRead(((ReservedIds)ZnodeJson.Read(Key, data.Memory, stat.Version)).Last, stat.Version);
     }
 
-    /// <summary>If the response is lost, the write is repeated. It then fails if the first one has succeeded.</summary>
+    /// <summary>
+    /// Writes a reservation. If the response is lost, the write is retried, and fails with a version conflict if the
+    /// first attempt has succeeded.
+    /// </summary>
     private async Task<ProducerIdInput> WriteAsync(ZooKeeperClient client, WriteReservation write)
     {
         try

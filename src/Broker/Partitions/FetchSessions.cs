@@ -53,8 +53,10 @@ public sealed class FetchSessions(int slots)
         return evicted is not null;
     }
 
-    /// <summary>Ends the sessions that followers have left behind when they were killed. Each can be as large as all
-    /// of the broker's partitions.</summary>
+    /// <summary>
+    /// Closes the fetch sessions that dead followers have left behind. Each can hold an entry for every partition of
+    /// the broker.
+    /// </summary>
     [Rule("FETCH-SESSION-3")]
     internal void CloseAbandoned(long nowMs)
     {

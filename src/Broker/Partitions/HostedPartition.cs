@@ -296,7 +296,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     {
         _traffic.ReplicationBytesIn += _bytes.Length;
         AppendToLog(_bytes, e.End - e.From);
-        // The next fetch acknowledges these records, so the ledger must know them first.
+        // The next fetch acknowledges these records, so first save the new log end in the file log-ledger.
         if (Worker is null) log.UpdateLedger();
     }
 

@@ -49,7 +49,9 @@ public interface ICluster
     /// </summary>
     Task<PartitionState?> ReadState(PartitionId partition, TopicUuid id) => ReadState(partition);
 
-    /// <summary>This broker's settings with the changes made while it runs, or null if there can be none.</summary>
+    /// <summary>
+    /// This broker's settings including dynamic changes, or null if the cluster doesn't support such changes.
+    /// </summary>
     BrokerSettings? Settings => null;
 
     /// <summary>Returns the name of the topic with the given id, or null if the metadata has no such topic.</summary>

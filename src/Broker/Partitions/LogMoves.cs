@@ -66,7 +66,7 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
         return ErrorCode.None;
     }
 
-    /// <summary>Ends a partition's move, if it has one, and deletes the copy.</summary>
+    /// <summary>Cancels a partition's move to another log directory, if any, and deletes the future replica.</summary>
     public void Cancel(HostedPartition partition)
     {
         if (partition.Future is not { } future) return;
@@ -113,7 +113,9 @@ internal sealed class LogMoves(HostedPartitions host, LogFolders folders, RateLi
         ContinueAfter(0);
     }
 
-    /// <summary>Returns true if the copy can replace the log now. Otherwise, it arranges the next step.</summary>
+    /// <summary>
+    /// Returns true if the future replica can replace the log now. Otherwise, schedules the next step of the copy.
+    /// </summary>
     private bool Advance(HostedPartition partition, FutureLog future)
     {
         var waitMs = limit.WaitMs();

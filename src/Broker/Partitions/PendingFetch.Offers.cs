@@ -152,7 +152,9 @@ public sealed partial class PendingFetch
         return result;
     }
 
-    /// <summary>What one partition has for the client. The partition is null if the broker doesn't store it.</summary>
+    /// <summary>
+    /// What a fetch may return for one partition. <c>Partition</c> is null if this broker has no replica of it.
+    /// </summary>
     private readonly record struct Offer(HostedPartition? Partition, Fetchable Fetchable)
     {
         /// <summary>

@@ -188,7 +188,9 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
             new() { Index = asked.Index, Error = error, ErrorMessage = why };
     }
 
-    /// <summary>Replaces an old producer's messages by a batch. Returns the error if that is impossible.</summary>
+    /// <summary>
+    /// Up-converts an old producer's message set to a record batch. Returns the error if that is impossible.
+    /// </summary>
     [Rule("LOG-OLD-1")]
     private BatchVerdict? Convert(ProducePartition asked, LogSettings topic)
     {

@@ -12,7 +12,8 @@ internal sealed class RemoteEffects(HostedPartitions host, ICluster cluster, Log
 {
     public void WriteIsr(HostedPartition partition, WriteIsr order)
     {
-        // A restarted leader must know that it may have changed the ISR (REPL-LEAD-3).
+        // Flush the leader epoch first, so that a restarted leader knows that it may have changed the ISR
+        // (REPL-LEAD-3).
         partition.OnDisk(folders.HomeOf(partition.Id)!.FlushJournal);
         partition.WhenReady(() => host.Watch(WriteIsrAsync(partition, order)));
     }

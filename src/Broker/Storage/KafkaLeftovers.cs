@@ -4,8 +4,10 @@ using Reference.Wire.Batches;
 
 namespace Reference.Broker.Storage;
 
-/// <summary>Finishes what Apache Kafka has left unfinished in a log directory, so that our own recovery finds only what
-/// our brokers leave.</summary>
+/// <summary>
+/// Cleans up what Apache Kafka has left in a log directory, such as an interrupted compaction, so that our own recovery
+/// needs no special cases.
+/// </summary>
 internal static class KafkaLeftovers
 {
     /// <summary>The suffix of a segment that Kafka's log cleaner has finished, but not swapped in yet.</summary>
@@ -73,7 +75,7 @@ internal static class KafkaLeftovers
             ClearIfPreallocated(disk, Segment.PathOf(folder, baseOffset, Segment.TimeIndexSuffix));
             using var file = disk.Open(Segment.PathOf(folder, baseOffset, Segment.LogSuffix), create: false);
 
-            // Most batches end in one zero, which is their last record's number of headers.
+            // Test two bytes, because most batches end in one zero: their last record's header count.
             if (file.Length < 2 || !HasOnlyZeros(file, file.Length - 2)) continue;
             var (size, end) = KafkaLogs.Walk(file, baseOffset);
             var isComplete = index + 1 < bases.Count ? end == bases[index + 1] : end >= recoveryPoint;

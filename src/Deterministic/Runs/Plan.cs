@@ -20,7 +20,9 @@ public enum FaultKind
 /// isolation, a machine that it spares.</param>
 public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, int Other = 0)
 {
-    /// <summary>One of the <see cref="Cues"/>. The fault waits for it briefly, and hits the machine that gave it.
+    /// <summary>
+    /// If set, the fault waits briefly for this protocol event (see <see cref="Cues"/>), and then hits the machine on
+    /// which it occurred.
     /// </summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal string? Cue { get; init; }

@@ -37,8 +37,10 @@ public sealed record RebalanceDue(string Group, long NowMs) : GroupInput;
 /// <summary>The coordinator must now look for expired offsets. This input arrives at regular intervals.</summary>
 public sealed record ExpiryDue(long NowMs) : GroupInput;
 
-/// <summary>These topics have been deleted. The input comes before any request for a new topic with one of these
-/// names.</summary>
+/// <summary>
+/// These topics have been deleted. The coordinator gets this input before any request for a recreated topic with one of
+/// these names.
+/// </summary>
 public sealed record TopicsDeleted(ImmutableSortedSet<string> Topics) : GroupInput;
 
 /// <summary>

@@ -30,7 +30,9 @@ public readonly partial record struct ProducerBatch(long ProducerId, short Epoch
             CoordinatorEpoch = coordinatorEpoch,
         };
 
-    /// <summary>Returns whether this batch has later sequence numbers than the given one of the same producer.
+    /// <summary>
+    /// Returns whether this batch has later sequence numbers than <paramref name="before"/>, from the same producer and
+    /// epoch.
     /// </summary>
     public bool Follows(ProducerBatch? before) => before is { } b && b.ProducerId == ProducerId && b.Epoch == Epoch
         && ((FirstSequence - b.FirstSequence) & int.MaxValue) is > 0 and < int.MaxValue / 2;

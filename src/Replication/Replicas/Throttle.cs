@@ -38,7 +38,9 @@ internal readonly record struct Throttle(double DebtBytes, long AtMs)
         return new(canBeSlowed ? debt + bytes : Math.Max(debt, Math.Min(debt + bytes, Paid(rate, MemoryMs))), nowMs);
     }
 
-    /// <summary>Limits the size of one transfer to a second's worth, so that a low rate isn't met in bursts.</summary>
+    /// <summary>
+    /// Limits one transfer to a second's worth of bytes, so that a low rate doesn't turn into large, rare bursts.
+    /// </summary>
     public static int Portion(int wantedBytes, long rate) => (int)Math.Clamp(rate, 1, Math.Max(wantedBytes, 1));
 
     private double DebtAt(long rate, long nowMs) =>

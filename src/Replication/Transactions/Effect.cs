@@ -1,6 +1,6 @@
 namespace Reference.Replication.Transactions;
 
-/// <summary>An action that a transaction coordinator requests. The broker carries them out in order.</summary>
+/// <summary>An action that a transaction coordinator requests. The broker carries out these actions in order.</summary>
 public abstract partial record TransactionEffect : IFingerprinted;
 
 /// <summary>Read the whole log. Report its records with <see cref="TransactionsRead"/>, and its end with

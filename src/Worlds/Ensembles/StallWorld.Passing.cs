@@ -6,7 +6,7 @@ namespace Reference.Worlds.Ensembles;
 
 internal sealed partial record StallWorld
 {
-    /// <summary>Carries out the events of one move, and keeps the time for alarms and disks.</summary>
+    /// <summary>Carries out the events of one simulation step, and advances the servers' timers and disks.</summary>
     private sealed class Passing(StallWorld world, int order)
     {
         private const int HalvesPerTick = 2, OverdueHalves = SyncLimit * HalvesPerTick, MaxEvents = 2000;
@@ -84,7 +84,9 @@ internal sealed partial record StallWorld
                     Do(i, ensemble => ensemble.After(new(ZabMoves.Fire, i, 0, alarm)), fired: 1 << alarm);
         }
 
-        /// <summary>Lets everything happen that takes no time.</summary>
+        /// <summary>
+        /// Runs all events that take no simulated time, such as message deliveries and writes to healthy disks.
+        /// </summary>
         private void Settle()
         {
             while (Ensemble.Broken is null && _events++ < MaxEvents
@@ -105,7 +107,10 @@ internal sealed partial record StallWorld
             _ => false,
         };
 
-        /// <remarks>The server's other alarms are cleared during the event, to reveal which ones it sets.</remarks>
+        /// <summary>
+        /// Applies one event to a server. Its other timers are cleared during the event, so that the timers that the
+        /// event sets can be recognised and restarted.
+        /// </summary>
         private void Do(int i, Func<ZabWorld, ZabWorld?> take, int fired = 0)
         {
             var before = Ensemble.Servers[i];

@@ -4,22 +4,29 @@ using Reference.Zab;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>A running ensemble with faults that last: a disk hangs, all disks crawl, or a link stays down. A client
-/// writes in every tick, and the healthy majority must go on committing.</summary>
-/// <remarks>Messages and healthy disks take no time, so one move is a whole tick, in one of a few orders.</remarks>
+/// <summary>
+/// Simulates a running ensemble with a lasting fault: one disk hangs, all disks are very slow ("crawl"), or a link
+/// stays down. A client writes in every tick, and the healthy majority must keep committing.
+/// </summary>
+/// <remarks>
+/// Messages and healthy disks take no time, so one step is a whole tick, in one of a few event orders.
+/// </remarks>
 internal sealed partial record StallWorld : IWorld<StallWorld>
 {
     private const int Tick = 0, Hang = 1, Restart = 2, Cut = 3, Crawl = 4, Mend = 5;
     private const int Servers = 3, Orders = 3, MaxTicks = 36, None = -1;
     private const int InitLimit = 4, SyncLimit = 1;
 
-    /// <summary>The stated period of ZAB-TIME-6. If every write is overdue, each server may give way once first.
+    /// <summary>
+    /// The recovery time that ZAB-TIME-6 promises, in ticks. If all disks are slow, each server may first step back
+    /// once because its disk has stalled, so the limit is longer.
     /// </summary>
     private const int Period = InitLimit + SyncLimit + 2, PeriodOfCrawling = (Servers + 1) * Period;
 
     public StallWorld(Func<PeerSettings, Peer> rules, ImmutableArray<string> invariants)
     {
-        // Server 3 wins an election among equals. After its restart it follows, and would win the next one.
+        // Server 3 has the highest id, so it wins a tied election. Restart it, so that it follows now but would win the
+        // next election.
         Ensemble = RunningEnsemble.Of(Servers, 0, 0, 0, 0, 0, rules, invariants).Ensemble;
         var passing = new Passing(this, order: 0);
         passing.Restart(Servers - 1, ticksDown: 1);
@@ -40,12 +47,14 @@ internal sealed partial record StallWorld : IWorld<StallWorld>
 
     private ZabWorld Ensemble { get; init; }
 
-    /// <summary>For each server, the half ticks until each alarm, and then how long its disk has been busy.</summary>
+    /// <summary>
+    /// For each server: the half ticks until each of its timers fires, followed by how long its disk has been busy.
+    /// </summary>
     private ImmutableArray<int> Timers { get; init; }
 
     private int Hung { get; init; } = None;
 
-    /// <summary>The server that the cut link doesn't touch.</summary>
+    /// <summary>Identifies the cut link by the one server that isn't at either end of it.</summary>
     private int Uncut { get; init; } = None;
 
     private bool IsCrawling { get; init; }
