@@ -7,22 +7,19 @@ namespace Reference.Checking.Examples;
 /// <remarks>Source: G. L. Peterson, "Myths about the mutual exclusion problem" (1981).</remarks>
 public sealed class Peterson(bool isPolite = true) : IModel<Peterson.State>
 {
-    /// <summary>The stages through which a process passes in Peterson's lock algorithm.</summary>
+    /// <summary>How far a process has come.</summary>
     public enum At { Outside, Halfway, Waiting, Inside }
 
-    /// <summary>A state of Peterson's lock algorithm for two processes. It says which step each process has reached,
-    /// which processes want the lock, and whose turn it is.</summary>
+    /// <summary>Where both processes are, which of them want the lock, and whose turn it is.</summary>
     public readonly record struct State(At First, At Second, bool FirstWants, bool SecondWants, int Turn)
     {
         /// <summary>Where a process is.</summary>
         public At this[int who] => who == 0 ? First : Second;
 
-        /// <summary>In Peterson's algorithm, each of two processes sets a flag when it wants to enter the critical
-        /// section. Returns the flag of process <c>who</c> (0 or 1).</summary>
+        /// <summary>Whether process 0 or 1 wants the lock.</summary>
         public bool Wants(int who) => who == 0 ? FirstWants : SecondWants;
 
-        /// <summary>Returns a copy of this state with new values for one of the two processes in Peterson's
-        /// algorithm.</summary>
+        /// <summary>Returns a copy with new values for one process.</summary>
         public State With(int who, At at, bool wants) =>
             who == 0 ? this with { First = at, FirstWants = wants } : this with { Second = at, SecondWants = wants };
     }

@@ -107,15 +107,15 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
     }
 
     [Fact]
-    public async Task The_checker_finds_the_lost_increment_and_the_false_suspicion()
+    public async Task The_checker_finds_the_lost_parcel_and_the_false_suspicion()
     {
         var timers = Consumer.Examples("timers.md", "Timers");
-        var program = Consumer.Examples("protocols.md", "Find a lost update").Single();
+        var program = Consumer.Examples("protocols.md", "A first protocol").Single();
 
         var output = await new Consumer(feed, "Checker", "Reference.Checking")
-            .With("Program.cs", program.Replace("new Increments()", timers[1] + "new Increments()") + timers[0]).Run();
+            .With("Program.cs", program.Replace("var courier", timers[1] + "var courier") + timers[0]).Run();
 
-        Assert.Contains("BROKEN  COUNT", output);
+        Assert.Contains("BROKEN  CONFIRMED", output);
         Assert.Contains("BROKEN  ACCURACY", output);
     }
 

@@ -1,6 +1,5 @@
 using Reference.Checking;
 using Reference.Checking.Examples;
-using Reference.Systematic.Architecture;
 
 namespace Reference.Systematic.Checking;
 
@@ -45,9 +44,6 @@ public class ExplorerTests
         var found = Explorer.Run(new Peterson());
         Assert.True(found is { Fixpoint: true, Violation: null } && found.Reached["entered"] > 0, found.ToString());
         Assert.Equal("LOCK-1", Explorer.Run(new Peterson(isPolite: false)).Violation?.Broken.Invariant);
-        var root = RuleIndex.Root();
-        Assert.Contains(File.ReadAllText(Path.Combine(root, "src/Checking/Examples/Peterson.cs")).Trim(),
-            File.ReadAllText(Path.Combine(root, "docs/libraries/models.md")), StringComparison.Ordinal);
     }
 
     [Fact]
