@@ -27,8 +27,9 @@ public class CompiledModelsTests
     public void Each_theorem_of_the_manual_is_among_the_proofs()
     {
         var proofs = string.Concat(Models.SelectMany(model => model.Files).Select(File.ReadAllText));
-        var theorems = File.ReadLines(Path.Combine(RuleIndex.Root(), "docs/check/theorems.md"))
-            .Where(line => line is ['|', ' ', '`', >= 'A' and <= 'Z', ..]).Select(line => line.Split('`')[1]).ToList();
+        var theorems = Directory.GetFiles(Path.Combine(RuleIndex.Root(), "docs/check"), "theorems-*.md")
+            .SelectMany(File.ReadLines).Where(line => line is ['|', ' ', '`', >= 'A' and <= 'Z', ..])
+            .Select(line => line.Split('`')[1]).Where(name => !name.EndsWith(".dfy")).ToList();
         Assert.NotEmpty(theorems);
         Assert.All(theorems, name => Assert.Contains($"lemma {name}(", proofs));
     }
