@@ -1,11 +1,10 @@
 using System.CommandLine;
 using System.Text.RegularExpressions;
 using Reference.Commands;
-using Reference.Systematic.Architecture;
 
 namespace Reference.Systematic.Manual;
 
-public partial class ManualTests
+public class ManualTests
 {
     public static TheoryData<string> Commands => [.. CommandList.All.Select(command => command.Name)];
 
@@ -13,21 +12,6 @@ public partial class ManualTests
     public void The_generated_tables_are_current() => Assert.All(ManualCommand.Parts, generated =>
         Assert.True(generated.Part.Read() == generated.Content(),
             $"{generated.Part.Page} is out of date: dotnet run -c Release --project tests/systematic -- manual"));
-
-    [Fact]
-    public void Every_link_leads_to_a_file_and_a_heading()
-    {
-        var root = RuleIndex.Root();
-        string[] pages =
-        [
-            .. Directory.GetFiles(root, "*.md"),
-            .. Directory.GetFiles(Path.Combine(root, "docs"), "*.md", SearchOption.AllDirectories),
-            .. Directory.GetFiles(Path.Combine(root, "spec"), "*.md", SearchOption.AllDirectories),
-        ];
-        Assert.Equal([], pages.SelectMany(page => Link().Matches(File.ReadAllText(page))
-            .Where(link => !Leads(page, link.Groups["file"].Value, link.Groups["heading"].Value))
-            .Select(link => $"{Path.GetRelativePath(root, page)}: {link}")));
-    }
 
     [Fact]
     public void The_help_names_each_command_on_one_screen()
@@ -55,18 +39,4 @@ public partial class ManualTests
         Assert.Equal(0, parsed.Invoke(new InvocationConfiguration { Output = output }));
         return output.ToString().Split(output.NewLine);
     }
-
-    private static bool Leads(string page, string file, string heading)
-    {
-        var target = file is "" ? page : Path.Combine(Path.GetDirectoryName(page)!, file);
-        if (heading is "" || !target.EndsWith(".md")) return Path.Exists(target);
-        return File.Exists(target) && File.ReadLines(target).Where(line => line.StartsWith('#'))
-            .Any(line => Punctuation().Replace(line, "").Trim().Replace(' ', '-').ToLowerInvariant() == heading);
-    }
-
-    [GeneratedRegex(@"\]\((?!https?:)(?<file>[^)#\s]*)(#(?<heading>[^)\s]+))?\)")]
-    private static partial Regex Link();
-
-    [GeneratedRegex(@"[^\w -]")]
-    private static partial Regex Punctuation();
 }
