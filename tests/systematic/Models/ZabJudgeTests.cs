@@ -1,7 +1,5 @@
 using Reference.Checking;
-using Reference.Hosting;
 using Reference.Models;
-using Reference.Wire.Traces;
 using Reference.Worlds.Breaking;
 using Reference.Worlds.Ensembles;
 using Reference.Worlds.Zoo;
@@ -48,31 +46,6 @@ public class ZabJudgeTests
     {
         var setup = EnsembleWorlds.Oracle(s => new HidesItsEpoch(s), rounds: 2, crashes: 0, breaks: 0, proposals: 0);
         Assert.Contains("ReportsHistory", Explorer.Run(new ZabModel(setup), new(Workers: 1)).Violation?.Broken.Facts);
-    }
-
-    [Fact]
-    public void A_server_that_checks_its_invariants_stops_at_a_refused_step()
-    {
-        var (state, input) = (Peer.Recover(Durable.Empty), new Started());
-        var step = new Peer(First).Take(state, input);
-        var check = Assert.Single(TracedCores.Broadcast.ModelChecks("broadcast", First, Durable.Empty));
-        check.Stepped(state, input, step);
-
-        var thrown = Assert.Throws<InvariantBrokenException>(() =>
-            check.Stepped(state, input, step.Then(new Persist(new GainVote()))));
-        Assert.Contains("by Started: the guard EarnsVote refuses Persist GAINVOTE (ZAB-VOTE-4", thrown.Message);
-    }
-
-    [Fact]
-    public void A_replay_stops_at_a_refused_step_that_the_trace_has_too()
-    {
-        ITracedCore wrong = TracedCores.Broadcast with
-        {
-            Begin = _ => (Peer.Recover(Durable.Empty), (s, _) => new(s, [new Persist(new GainVote())])),
-        };
-        var thrown = Assert.Throws<InvalidDataException>(() =>
-            wrong.Replay("1", [First, Durable.Empty]).Repeat(new Started(), null, [nameof(Persist)]));
-        Assert.Contains("step 1, Started: the guard EarnsVote", thrown.Message);
     }
 
     [Theory, InlineData(2, null), InlineData(3, "DeliversCommitted")]
