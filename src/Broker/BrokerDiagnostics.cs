@@ -1,5 +1,6 @@
 using Reference.Broker.Settings;
 using Reference.Hosting;
+using Reference.Models;
 using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
 using Reference.Wire.Traces;
@@ -52,10 +53,13 @@ public sealed class BrokerDiagnostics : IDisposable
         List<IStepObserver<TState, TInput, TEffect>> observers = [];
         if (_trace is not null) observers.Add(_trace.ObserverFor(core, name, header));
         if (_trace is not null && flushEach) observers.Add(new TraceFlusher<TState, TInput, TEffect>(_trace));
-        if (_checks)
-            observers.Add(new InvariantCheck<TState, TInput, TEffect>(
-                $"{core.Kind} {name}", core.StateInvariants, core.StepInvariants));
-        if (_checks) observers.AddRange(core.ModelChecks($"{core.Kind} {name}", header));
+        if (!_checks) return observers;
+        var rules = core.ModelledCore?.Invoke(header);
+        observers.Add(new InvariantCheck<TState, TInput, TEffect>(
+            $"{core.Kind} {name}", core.StateInvariants, core.StepInvariants)
+        {
+            Model = rules is null ? null : (before, input, step) => ProvedModels.Refuses(rules, before, input, step),
+        });
         return observers;
     }
 

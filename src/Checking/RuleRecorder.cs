@@ -126,7 +126,7 @@ public static class Emitted
 
     /// <summary>Lets emitted classes use an assembly's internal types. <c>InternalsVisibleTo</c> wouldn't do, because
     /// the build of the web page removes it if it names an unknown assembly.</summary>
-    private static void Open(Assembly assembly)
+    internal static void Open(Assembly assembly)
     {
         lock (Opened)
             if (Opened.Add(assembly))

@@ -7,6 +7,9 @@ public sealed class InvariantCheck<TState, TInput, TEffect>(
     IReadOnlyList<Invariant<TState>> ofNodes,
     IReadOnlyList<Invariant<(TState Before, TState After)>> ofSteps) : IStepObserver<TState, TInput, TEffect>
 {
+    /// <summary>Returns why the core's proved model refuses a step, or null if the model allows it.</summary>
+    internal Func<TState, TInput, Step<TState, TEffect>, object?>? Model { get; init; }
+
     /// <inheritdoc/>
     /// <exception cref="InvariantBrokenException">An invariant is broken.</exception>
     public void Stepped(TState before, TInput input, in Step<TState, TEffect> step)
@@ -17,6 +20,8 @@ public sealed class InvariantCheck<TState, TInput, TEffect>(
         foreach (var invariant in ofSteps)
             if (!invariant.Holds((before, step.State)))
                 throw new InvariantBrokenException(core, invariant.ToString(), $"{input}");
+        if (Model?.Invoke(before, input, step) is { } refusal)
+            throw new InvariantBrokenException(core, $"{refusal}", $"{input}");
     }
 }
 

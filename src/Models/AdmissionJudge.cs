@@ -8,8 +8,8 @@ using M = Reference.Models.Compiled.Admission;
 
 namespace Reference.Models;
 
-/// <summary>Lets the proved model of spec/proofs/Admission.dfy judge a broker's registrar and fence, and what a
-/// controller makes of registrations.</summary>
+/// <summary>Checks steps against the model in spec/proofs/Admission.dfy: how a broker registers in ZooKeeper, which
+/// controller requests it accepts, and what the controller concludes from a registration.</summary>
 internal static class AdmissionJudge
 {
     private const int None = -1, Tails = 0;
@@ -38,12 +38,11 @@ internal static class AdmissionJudge
         return Judge(ViewOf(was), "its registration", [heard, .. done, create_Become(ViewOf(step.State))]);
     }
 
-    /// <summary>Takes the arguments and the result of <see cref="ControllerFence.Check"/>.</summary>
-    public static Refusal? OfFence(ControllerSeen was, ControllerRequest request, int correlation, BrokerEpoch mine,
-        int granted, (ErrorCode Error, ControllerSeen Seen) result)
+    public static Refusal? OfFence(ControllerSeen was, FenceCheck input, Step<ControllerSeen, ErrorCode> step)
     {
-        var obeyed = result.Error == ErrorCode.None ? create_Obey(ViewOf(request, correlation), granted) : null;
-        return Judge(After(was), "its answer", [obeyed, create_Become(After(result.Seen))]);
+        var (request, correlation, mine, granted) = input;
+        var obeyed = step.Effects is [ErrorCode.None] ? create_Obey(ViewOf(request, correlation), granted) : null;
+        return Judge(After(was), "its answer", [obeyed, create_Become(After(step.State))]);
 
         M._IBroker After(ControllerSeen seen) =>
             M.Broker.create(None, mine.Value, NoLosses, M.Serial.create(seen.ControllerEpoch, seen.Correlation));
@@ -70,7 +69,7 @@ internal static class AdmissionJudge
         void Take(BrokerId id, M._IRegistration known, M._IDecision decision)
         {
             if (M.__default.JudgeController(known, decision) is { is_Allowed: false } guard)
-                refusal ??= Refusal.Of(guard) with { What = $"a decision about broker {id}" };
+                refusal ??= Guards.Describe(guard) with { What = $"a decision about broker {id}" };
         }
     }
 
@@ -88,7 +87,7 @@ internal static class AdmissionJudge
         {
             if (action is null) continue;
             if (M.__default.Judge(broker, action) is { is_Allowed: false } guard)
-                return Refusal.Of(guard) with { What = what };
+                return Guards.Describe(guard) with { What = what };
             broker = M.__default.After(broker, action);
         }
         return null;
@@ -110,7 +109,8 @@ internal static class AdmissionJudge
     private static M._IRegistration ViewOf(RegisteredBroker? b) => M.Registration.create(b?.Epoch.Value ?? None, None,
         LossesOf(b?.Registration.TailKept ?? false, b?.Registration.Lost ?? LostLogs.None), None);
 
-    /// <summary>A log's number is its name, read as digits.</summary>
+    /// <summary>Converts what a broker may have lost into a set of numbers for the model. A partition's number is its
+    /// name in UTF-8, read as an integer, and <see cref="Tails"/> stands for the unflushed ends of all logs.</summary>
     private static Dafny.ISet<BigInteger> LossesOf(bool tailKept, LostLogs lost) => tailKept && lost.IsNone ? NoLosses
         : Dafny.Set<BigInteger>.FromCollection(lost.Partitions
             .Select(id => new BigInteger(Encoding.UTF8.GetBytes($"{id}"))).Concat(tailKept ? [] : [Tails]));

@@ -6,12 +6,12 @@ using M = Reference.Models.Compiled.Partition;
 
 namespace Reference.Models;
 
-/// <summary>Lets the proved model of spec/proofs/Partition.dfy judge what a controller believes, writes and
-/// commands. Topics that are being deleted promise nothing, and are left out.</summary>
+/// <summary>Checks the controller's cached partition states, its ZooKeeper writes and its requests to brokers against
+/// the model in spec/proofs/Partition.dfy. Topics that are being deleted aren't checked.</summary>
 internal static class ControllerJudge
 {
     public static Refusal? Refuses(
-        this Controller core, ControllerState was, Input input, Step<ControllerState, Effect> step)
+        Controller core, ControllerState was, Input input, Step<ControllerState, Effect> step)
     {
         var s = step.State;
         var refusal = AdmissionJudge.OfController(was, input, step) ?? OfBeliefs(was, input, s);
@@ -23,11 +23,13 @@ internal static class ControllerJudge
         return refusal;
     }
 
-    /// <summary>Judges letting a broker serve again after it has reported a loss of records.</summary>
+    /// <summary>Checks the decision to let a broker host a partition again after the broker has reported lost
+    /// records.</summary>
     public static Refusal? OfReadmission(PartitionState known, BrokerSet replicas, BrokerId broker) =>
         About("the partition", M.__default.JudgeController(ViewOf(known, replicas), create_Readmit(broker.Value)));
 
-    /// <summary>Holds each state that the controller newly believes against what it has just read or stored.</summary>
+    /// <summary>Checks that each partition state that has changed in the controller's cache matches what the controller
+    /// has just read from ZooKeeper or written to it.</summary>
     private static Refusal? OfBeliefs(ControllerState was, Input input, ControllerState s)
     {
         if (ReferenceEquals(was.Partitions, s.Partitions)) return null;
@@ -72,7 +74,8 @@ internal static class ControllerJudge
             _ => null,
         }));
 
-        // Other replicas make another state. The znode may also keep or undo an operator's edit, which means nothing.
+        // The model treats a new replica set as a write of the partition's state. Skip partitions for which this write
+        // only keeps or reverts an operator's manual edit of the topic's znode, because that changes no replicas.
         Refusal? OfAssignment(string topic) => First(
             from old in (s.Topics.GetValueOrDefault(topic)?.Assignment?.Partitions ?? []).Index()
             let id = new PartitionId(topic, old.Index)
@@ -86,7 +89,9 @@ internal static class ControllerJudge
         M._IStored Placed(PartitionId id, PartitionState state) =>
             ViewOf(state, [.. moved?.Partitions[id.Partition] ?? s.Partitions[id].Replicas]);
 
-        // A reason counts only if an earlier step has noted it, or if this one has a cause for it.
+        // Checks the write of a new leader and ISR. The controller's reasons (suspected data loss, a request for an
+        // unclean election) count only if an earlier step has recorded them, or if this step's input or the broker's
+        // registration confirms them.
         Refusal? OfState(PartitionId id, int version, PartitionState next)
         {
             var (why, old) = (noted[id].LastOrDefault(), was.Partitions.GetValueOrDefault(id));
@@ -95,20 +100,20 @@ internal static class ControllerJudge
             var isAsked = old?.WantsUnclean == true || failed[id].Any(change => change.WantsUnclean)
                 || input is HoldElections { Unclean: true } m && (m.All || m.Partitions.Contains(id));
 
-            // Under a leader of Kafka, the promise is that of min.insync.replicas=1 (CTRL-MIX-4).
+            // If the leader is an Apache Kafka broker, we guarantee only what min.insync.replicas=1 does (CTRL-MIX-4).
             var minInSync = Controller.IsKafka(s, next.Leader) ? 1 : core.MinInsyncReplicas(s, id.Topic);
             return Judge(s, id, create_Write(version, Placed(id, next), Set([.. suspects]),
                     minInSync, isAsked || core.AllowsUnclean(s, id.Topic)))
                 ?? OfNote(id, next with { Version = version + 1 });
         }
 
-        // The controller will believe its note once the write is confirmed.
+        // Checks the state that the controller will cache once ZooKeeper confirms the write.
         Refusal? OfNote(PartitionId id, PartitionState written) =>
             noted[id].LastOrDefault().State is { } believed ? OfBelief(id, written, believed) : null;
     }
 
-    /// <summary>To the model, a write that is exactly what the leader has asked for is the leader's own, and the
-    /// controller only its way to the ensemble.</summary>
+    /// <summary>Returns whether the controller only writes an ISR change that the partition's leader has requested
+    /// (AlterPartition). The model treats such a write as the leader's own.</summary>
     private static bool IsRelayed(ControllerState s, SetEntry write, PartitionState next) =>
         s.Partitions.GetValueOrDefault(write.Key.PartitionId)?.State is { } known
         && (known.Leader, known.LeaderEpoch) == (next.Leader, next.LeaderEpoch)
@@ -128,7 +133,8 @@ internal static class ControllerJudge
     private static bool MayHaveLost(RegisteredBroker broker, PartitionId id) =>
         !broker.Registration.TailKept || broker.Registration.Lost.Contains(id);
 
-    /// <summary>Until a state is read, any replica may be electable.</summary>
+    /// <summary>Checks that the controller may clear a broker's report of lost records. If it hasn't read a partition's
+    /// state yet, the check assumes that all replicas are in the ISR.</summary>
     private static Refusal? OfClearing(ControllerState s, RegisteredBroker broker) => First(
         from id in s.Partitions.Keys
         where MayHaveLost(broker, id)
@@ -136,7 +142,8 @@ internal static class ControllerJudge
         select s.Partitions[id].IsLoaded || s.Topics[id.Topic].Deleting ? Judge(s, id, create_Readmit(broker.Id.Value))
             : OfReadmission(new(BrokerId.None, LeaderEpoch.None, all, [], 0, 0), all, broker.Id));
 
-    /// <summary>An outbox is part of the network, so a command counts when it is put there.</summary>
+    /// <summary>Checks the new LeaderAndIsr and StopReplica requests for a broker. The model treats the controller's
+    /// send queue as part of the network, so a request counts as sent once it is queued.</summary>
     private static Refusal? OfCommands(ControllerState s, BrokerId broker, Outbox? old, Outbox outbox)
     {
         var sent = ReferenceEquals(outbox.InFlight, old?.InFlight) ? null : outbox.InFlight;
@@ -162,7 +169,7 @@ internal static class ControllerJudge
             : null;
 
     private static Refusal? About<T>(T partition, M._IGuard guard) =>
-        guard.is_Allowed ? null : Refusal.Of(guard) with { What = $"a decision about {partition}" };
+        guard.is_Allowed ? null : Guards.Describe(guard) with { What = $"a decision about {partition}" };
 
     private static Refusal? First(IEnumerable<Refusal?> refusals) => refusals.FirstOrDefault(one => one is not null);
 }

@@ -8,19 +8,21 @@ using Step =
 
 namespace Reference.Models;
 
-/// <summary>Lets the proved model of spec/proofs/Partition.dfy judge a replica's step. It translates the input and the
-/// effects into the model's actions, which must be allowed, and must lead to the replica's new state.</summary>
+/// <summary>Checks a replica's step against the model in spec/proofs/Partition.dfy. This class translates the input and
+/// the effects into the model's actions. The model must allow each action, and must end in the replica's new
+/// state.</summary>
 [Rule("REPL-INV-30")]
 internal static class PartitionJudge
 {
     public const string Invariant = "REPL-INV-30";
     public const string Claim = "the proved models of a partition and of admission allow each step of a broker";
 
-    public static Refusal? Refuses(this Replica core, ReplicaState was, ReplicaInput input, Step step)
+    public static Refusal? Refuses(Replica core, ReplicaState was, ReplicaInput input, Step step)
     {
         var now = step.State;
         if (ReferenceEquals(was, now) && step.Effects.IsEmpty) return null;
-        // The model knows no offset without an epoch, as at the start of a compacted log whose epochs were rebuilt.
+        // Skip a log whose first offsets have no leader epoch, because the model can't represent it. That happens if
+        // the leader epoch cache of a compacted log was rebuilt.
         if (was.Log.Epochs.Entries is [var oldest, ..] && oldest.StartOffset > was.Log.Start) return null;
         var replica = ViewOf(core.Me, was, isLost: was.IsIncomplete && now.Lead is null);
         Refusal? refusal = null;
@@ -46,7 +48,7 @@ internal static class PartitionJudge
         {
             if (action is null || refusal is not null) return;
             if (M.__default.Judge(replica, action) is { is_Allowed: false } guard)
-                refusal = Refusal.Of(guard) with { What = $"{what}" };
+                refusal = Guards.Describe(guard) with { What = $"{what}" };
             replica = M.__default.After(replica, action);
         }
     }
@@ -78,7 +80,8 @@ internal static class PartitionJudge
                 epochs = M.Epochs.create_Epoch(batch.Epoch.Value, end, epochs);
             end = batch.LastOffset + 1;
         }
-        // The model has no batches, so an empty log that starts within one counts as out of range.
+        // The model knows only offsets, not batches. So if an empty follower's fetch offset lies inside the first
+        // returned batch, the model sees an OffsetOutOfRange response.
         var isWithin = isEmpty && i.LogStart < i.Offset && i.Batches is [var first, ..] && first.BaseOffset < i.Offset;
         return create_Copy(M.Response.create(i.LeaderEpoch.Value, i.Offset,
             i.Error == ReplicaError.None && !isWithin, end, i.HighWatermark, i.LogStart), epochs, highWatermark);
@@ -107,7 +110,8 @@ internal static class PartitionJudge
     private static int MinInSync(ReplicaState s, ReplicaInput input) =>
         ((input as SettingsChanged)?.Settings ?? s.Settings).MinInSync;
 
-    /// <summary>Returns where an acknowledged batch ends, or 0 unless its producer has asked for acks=all.</summary>
+    /// <summary>Returns the end offset of a batch that is acknowledged with acks=all. Returns 0 for other acks
+    /// settings, which promise no commit.</summary>
     private static long PromisedEnd(ReplicaState s, ReplicaInput input, AnswerProduce answer)
     {
         foreach (var waiter in s.Lead?.CommitWaiters ?? [])
@@ -118,8 +122,9 @@ internal static class PartitionJudge
         return request is { Acks: Acks.All } ? answer.BaseOffset + request.Records : 0;
     }
 
-    /// <summary>Answering a question is no step, so the judge asks a leader what consumers could, and what followers
-    /// could whenever its epochs have changed.</summary>
+    /// <summary>Returns the responses that a leader would give to read-only requests, which aren't steps and would
+    /// otherwise go unchecked: the offsets that consumers can see and, after a change of leader epochs, the responses
+    /// to OffsetForLeaderEpoch.</summary>
     private static IEnumerable<M._IAction> Answers(Replica core, ReplicaState was, ReplicaState s)
     {
         yield return create_Show(core.Readable(s, LeaderEpoch.None, s.Log.Start).UpTo);

@@ -5,19 +5,22 @@ using M = Reference.Models.Compiled.Partition;
 
 namespace Reference.Models;
 
-/// <summary>The states of a replica and of its partition, as spec/proofs/Partition.dfy sees them.</summary>
+/// <summary>Converts the states of a replica and its partition for the model in spec/proofs/Partition.dfy.</summary>
 internal static class ReplicaView
 {
     private const int SmallIds = 8;
 
-    /// <summary>Dafny builds a constant anew at each use.</summary>
+    /// <summary>The leader state of a replica that isn't the leader. It is cached, because Dafny's generated code
+    /// rebuilds a constant at each use.</summary>
     public static readonly M._ILead NoLead = M.__default.NoLead;
 
-    /// <summary>Each set of small ids, by its bits, because Dafny's sets are slow to build and to compare.</summary>
+    /// <summary>All sets of small broker ids, indexed by bit mask. They are cached, because Dafny's sets are slow to
+    /// build and to compare.</summary>
     private static readonly Dafny.ISet<BigInteger>[] SmallSets = [.. Enumerable.Range(0, 1 << SmallIds)
         .Select(bits => SetOf(Enumerable.Range(0, SmallIds).Where(id => (bits >> id & 1) != 0)))];
 
-    /// <summary>An incomplete log counts as lost altogether (REPL-DISK-1).</summary>
+    /// <summary>Converts a replica's state. If the log has lost records (<c>isLost</c>), the model sees an empty log
+    /// (REPL-DISK-1).</summary>
     public static M._IReplica ViewOf(BrokerId me, ReplicaState s, bool isLost)
     {
         var (log, epochs) = (isLost ? ReplicaLog.Empty : s.Log, M.Epochs.create_NoEpoch());
@@ -36,8 +39,9 @@ internal static class ReplicaView
             me.Value, s.EnteredEpoch.Value, role, lead, epochs, log.Start, isLost ? 0 : s.HighWatermark, log.End);
     }
 
-    /// <summary>Returns a step's new state with the log that its writes leave, and for a leader the epoch that it would
-    /// restart in. Returns null if the model could see no difference from the new state itself.</summary>
+    /// <summary>Returns the replica's new state as its disk has it: with the log that this step's writes produce and,
+    /// for a leader, the leader epoch that it would recover after a restart. Returns null if the model can't tell that
+    /// state from the state in memory.</summary>
     public static ReplicaState? OnDisk(ReplicaState was, Step<ReplicaState, ReplicaEffect> step)
     {
         var (epochs, end, now) = (was.Log.Epochs, was.Log.End, step.State);

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Reference.Zab;
 using static Reference.Models.Compiled.Zab.__default;
 using static Reference.Models.ZabView;
@@ -5,30 +6,26 @@ using M = Reference.Models.Compiled.Zab;
 
 namespace Reference.Models;
 
-/// <summary>Lets spec/proofs/Zab.dfy judge the steps of one server. The proof trusts this translation of inputs and
-/// effects into the model's events.</summary>
+/// <summary>Checks each step of a ZAB server against the model in spec/proofs/Zab.dfy. This class translates inputs and
+/// effects into the model's events, and the translation itself isn't proved.</summary>
 [Rule("ZAB-INV-30")]
-internal sealed class ZabJudge(PeerSettings settings)
+internal static class ZabJudge
 {
     public const string Invariant = "ZAB-INV-30", Claim = "the proved model of ZAB allows each step of a server";
 
-    private readonly ZabView _view = new(settings, [.. settings.Members, .. settings.Observers]);
+    /// <summary>Caches each server's converter, because building it for each step would be slow.</summary>
+    private static readonly ConditionalWeakTable<Peer, ZabView> Views = [];
 
-    public Refusal? Refuses(NodeState before, Input input, Step<NodeState, Effect> step) =>
-        Refuses(before, input, step, synced: null);
-
-    /// <summary>A host that knows better than a starting core what is on its disk says so in
-    /// <paramref name="synced"/>.</summary>
-    public Refusal? Refuses(NodeState before, Input input, Step<NodeState, Effect> step, History? synced)
+    public static Refusal? Refuses(Peer core, NodeState before, Input input, Step<NodeState, Effect> step)
     {
         var (after, disk) = (step.State, step.State.Durable);
-        var view = settings.AllowsChanges ? _view.Including(before).Including(after) : _view;
-        // To the model, a server has always had the founders that it adopts before its first epoch.
+        var view = Views.GetValue(core, p => new(p.Settings, [.. p.Settings.Members, .. p.Settings.Observers]));
+        if (core.Settings.AllowsChanges) view = view.Including(before).Including(after);
+        // A new server can adopt the ensemble's initial members (Founders) before its first epoch. The model has no
+        // such event, so we present the server as if it had always known them.
         if (before.Durable.AcceptedEpoch == 0 && before.Durable.Founders != disk.Founders)
             before = before with { Durable = before.Durable with { Founders = disk.Founders } };
-        var server = input is Started
-            ? view.AtStart(before.Durable with { History = synced ?? before.Durable.History })
-            : view.Of(before);
+        var server = input is Started ? view.AtStart(before.Durable) : view.Of(before);
         Refusal? refusal = null;
 
         Take(EventOf(input, view, disk), input);
@@ -45,7 +42,7 @@ internal sealed class ZabJudge(PeerSettings settings)
         {
             if (happening is null || refusal is not null) return;
             if (Judge(server, happening) is { is_Allowed: false } guard)
-                refusal = Refusal.Of(guard) with { What = $"{what}" };
+                refusal = Guards.Describe(guard) with { What = $"{what}" };
             server = Next(server, happening);
         }
     }

@@ -4,8 +4,9 @@ using M = Reference.Models.Compiled.Zab;
 
 namespace Reference.Models;
 
-/// <summary>Shows the state of one server as a state of spec/proofs/Zab.dfy. The model compares it with its own after
-/// each step, so a mistake in <see cref="Of"/> can raise a false alarm, but can't hide a wrong step.</summary>
+/// <summary>Converts a ZAB server's state into a state of the model in spec/proofs/Zab.dfy. After each step, the model
+/// compares the converted state with the state that it has computed itself. So a bug in <see cref="Of"/> can raise a
+/// false alarm, but can't hide a wrong step.</summary>
 internal sealed class ZabView
 {
     private static readonly M._IUse Fresh = new M.Use_Fresh(), Spent = new M.Use_Spent();
@@ -18,7 +19,7 @@ internal sealed class ZabView
     private readonly Dafny.ISequence<BigInteger> _listed;
     private readonly M.Roster_Roster _founders;
 
-    /// <summary>The model knows each server by its place in <paramref name="servers"/>.</summary>
+    /// <summary>The model identifies each server by its index in <paramref name="servers"/>.</summary>
     public ZabView(PeerSettings settings, NodeId[] servers)
     {
         (_settings, _servers) = (settings, servers);
@@ -28,8 +29,8 @@ internal sealed class ZabView
 
     private int Self => Array.IndexOf(_servers, _settings.Self);
 
-    /// <summary>Returns a view that also numbers each server to which this state has a link, or that it
-    /// counts.</summary>
+    /// <summary>Returns a converter that also has an index for each peer that the server is connected to, or whose
+    /// acknowledgement it has counted. After a reconfig, such peers can be missing from the settings.</summary>
     public ZabView Including(NodeState s)
     {
         var view = Including(_settings.Self);
@@ -60,14 +61,16 @@ internal sealed class ZabView
         synced: new M.Disk(s.SyncedAcceptedEpoch, s.SyncedCurrentEpoch, new M.History_Oldest(ZxidOf(LastSynced(s))),
             Hidden, s.HasVote),
         mayPromise: s.Following?.Stage == FollowerStage.Promising || (s.Leading?.Epoch > 0 && !HasStood(s)),
-        // The model doesn't count a leader's snapshot as a commit, since it can arrive before the epoch is on disk.
+        // A snapshot from the leader doesn't count as a commit in the model, because it can arrive before the follower
+        // has written the new epoch to disk.
         committed: ZxidOf(s.Committed > s.Durable.History.Base ? s.Committed : Zxid.Zero),
         ZxidOf(s.Delivered), ForEachServer(s, LinkTo), RoleOf(s));
 
     public M._IOption<M._IMembers> ChangeIn(Payload txn) =>
         txn.Members is { } members ? new M.Option_Some<M._IMembers>(MembersOf(members)) : NoChange;
 
-    /// <summary>A snapshot without members stands for the founders that the disk knows.</summary>
+    /// <summary>Converts the membership that a snapshot stores. If it stores none, the ensemble's initial members
+    /// apply.</summary>
     public M._IMembers MembersOf(MemberConfig? snapshot, Durable disk) =>
         snapshot is null ? FoundersOf(disk).dtor_members : MembersOf(snapshot);
 
@@ -76,7 +79,8 @@ internal sealed class ZabView
     private M.Members MembersOf(MemberConfig c) =>
         new(ZxidOf(c.At), NumbersOf(c.IsJoint ? c.Former : c.Voters), NumbersOf(c.Voters));
 
-    /// <summary>A voter that has no part in the step gets a number beyond the links.</summary>
+    /// <summary>Converts voters to the model's indexes. A voter that has no index, because it plays no part in this
+    /// step, gets a unique number above all indexes.</summary>
     private Dafny.ISequence<BigInteger> NumbersOf(ImmutableSortedSet<NodeId> voters) =>
         Dafny.Sequence<BigInteger>.FromArray(
             [.. voters.Select(id => NumberOf(id) ?? _servers.Length + (uint)id.Value)]);
@@ -92,7 +96,8 @@ internal sealed class ZabView
         return new(d.AcceptedEpoch, d.CurrentEpoch, HistoryUpTo(d.History, d.History.Last), roster, d.HasVote);
     }
 
-    /// <summary>Unlike <see cref="History.EpochEnds"/>, this ends even if a wrong core has muddled the zxids.</summary>
+    /// <summary>Converts a history to the last zxid of each epoch. Unlike <see cref="History.EpochEnds"/>, this method
+    /// terminates even if a buggy server has logged zxids out of order.</summary>
     private static M._IHistory HistoryUpTo(History history, Zxid end) =>
         EndBefore(history, end.Epoch) is var earlier && earlier.Epoch < end.Epoch
             ? new M.History_Later(ZxidOf(end), HistoryUpTo(history, earlier))
@@ -103,8 +108,8 @@ internal sealed class ZabView
             ? history.Entries[count - 1].Zxid
             : history.Base;
 
-    /// <summary>Returns the zxid before the oldest unfinished change of the history, or zero if that is no longer
-    /// known.</summary>
+    /// <summary>Returns the last zxid that is safely on disk, which is the zxid before the oldest pending log write.
+    /// Returns zero if the state doesn't tell.</summary>
     private static Zxid LastSynced(NodeState s)
     {
         var (writes, history) = (s.Outstanding.Writes, s.Durable.History);

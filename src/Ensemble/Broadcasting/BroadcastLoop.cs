@@ -3,6 +3,7 @@ using Reference.Ensemble.Peers;
 using Reference.Ensemble.Settings;
 using Reference.Ensemble.Storage;
 using Reference.Hosting;
+using Reference.Models;
 using Reference.Wire.Traces;
 using Reference.Zab;
 
@@ -124,7 +125,11 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
 
     public void Dispose() => _alarms.Dispose();
 
+    /// <summary>Returns the checks that <c>--check-invariants</c> runs after each step of ZAB.</summary>
     [Rule("ZAB-INV-30")]
+    internal static InvariantCheck<NodeState, Input, Effect> ChecksOf(Peer rules) =>
+        new("broadcast", [], NodeState.StepInvariants) { Model = (s, i, t) => ProvedModels.Refuses(rules, s, i, t) };
+
     private List<IStepObserver<NodeState, Input, Effect>> ObserversOf(PeerSettings settings, Durable durable,
         IStepObserver<NodeState, Input, Effect>? observer)
     {
@@ -132,9 +137,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         if (observer is not null) observers.Add(observer);
         if (_trace is not null)
             observers.Add(_trace.ObserverFor(TracedCores.Broadcast, settings.Self.ToString(), settings, durable));
-        if (!_settings.CheckInvariants) return observers;
-        observers.Add(new InvariantCheck<NodeState, Input, Effect>("broadcast", [], NodeState.StepInvariants));
-        observers.AddRange(TracedCores.Broadcast.ModelChecks("broadcast", settings, durable));
+        if (_settings.CheckInvariants) observers.Add(ChecksOf(Rules));
         return observers;
     }
 

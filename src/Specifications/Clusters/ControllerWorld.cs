@@ -126,7 +126,7 @@ public sealed partial class ControllerWorld(Rules rules) : RandomWorld<Controlle
         (_node, var effects) = (step.Node, step.Taken.Effects);
         Pin(input, effects);
         Report(step.Judge([])?.Broken);
-        if (Planted.IsIn(_controller)) Report(step.Judge([PartitionJudge.Invariant])?.Broken);
+        if (_controller is IModelExempt) Report(step.Judge([PartitionJudge.Invariant])?.Broken);
         if (IsCalm) foreach (var goal in ControllerState.Goals) Reach(goal.Name, goal.Reached(_node.State));
 
         var denied = input is Denied { IsWrite: true } ? _writes[0].Write : null;

@@ -15,7 +15,6 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         Ignores = new("ZAB-INV-21", "an input that is stale, out of turn or reported as ignored changes nothing"),
         InTurn = new("ZAB-INV-22", "a server sends a message only on an open link, and only when it is its turn");
 
-    private readonly ZabJudge? _judge = Planted.IsIn(core) ? null : new(core.Settings);
     private PeerNode _node = PeerNode.On(disk);
 
     public NodeId Self => core.Settings.Self;
@@ -65,7 +64,7 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
     }
 
     /// <summary>Lets the proved model judge the last step. That takes peers that obey it too.</summary>
-    public Broken? Refused() => _judge?.Refuses(Last.Before, Last.Input, Last.Step) is { } refusal
+    public Broken? Refused() => ProvedModels.Refuses(core, Last.Before, Last.Input, Last.Step) is { } refusal
         ? new(ZabJudge.Invariant, ZabJudge.Claim, $"server {Self} on {Last.Input}: {refusal}")
         : null;
 

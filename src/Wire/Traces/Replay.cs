@@ -17,6 +17,8 @@ public sealed record ReplayReport(IReadOnlyList<(string Kind, string Name, long 
 
 /// <summary>Repeats the steps of a trace. This class gives the recorded inputs to the protocols' state machines, and
 /// compares the results with the trace. It also checks the invariants.</summary>
+/// <remarks>The proved models check a server's steps too. A program that references no server package must add the
+/// package Reference.Models for that, or the replay throws an <see cref="InvalidOperationException"/>.</remarks>
 public sealed class Replay
 {
     private readonly TraceCodec _codec;
@@ -74,6 +76,10 @@ public sealed class Replay
             or InvalidCastException or ArgumentException)
         {
             throw new InvalidDataException($"an entry doesn't have the format of this build: {e.Message}", e);
+        }
+        catch (IOException e) when (e.Message.Contains("Reference.Models", StringComparison.Ordinal))
+        {
+            throw new InvalidOperationException("Add the package Reference.Models to replay a server's trace.", e);
         }
     }
 

@@ -1,4 +1,4 @@
-using Reference.Models;
+using System.Runtime.CompilerServices;
 
 namespace Reference.Wire.Traces;
 
@@ -31,14 +31,14 @@ internal sealed class ReplayedCore<TState, TInput, TEffect> : IReplayedCore
     private readonly TracedCore<TState, TInput, TEffect> _core;
     private readonly StepHasher<TState, TInput, TEffect> _hasher;
     private readonly Func<TState, TInput, Step<TState, TEffect>> _take;
-    private readonly Judge<TState, TInput, TEffect>? _judge;
+    private readonly object? _modelled;
     private object? _input;
 
     public ReplayedCore(TracedCore<TState, TInput, TEffect> core, string name, IReadOnlyList<object> header)
     {
         (_core, _hasher, Name) = (core, new(core), name);
         (State, _take) = core.Begin(header);
-        _judge = core.JudgeFor?.Invoke(header);
+        _modelled = core.ModelledCore?.Invoke(header);
     }
 
     public string Kind => _core.Kind;
@@ -67,7 +67,8 @@ internal sealed class ReplayedCore<TState, TInput, TEffect> : IReplayedCore
 
         if (_hasher.HashedWholeState) Check(_core.StateInvariants, step.State);
         Check(_core.StepInvariants, (State, step.State));
-        if (_judge?.Invoke(State, (TInput)input, step) is { } refusal) throw Failure($"{refusal}");
+        if (_modelled is not null && ProvedModels.Refuses(null, _modelled, State, (TInput)input, step, []) is { } why)
+            throw Failure($"{why}");
         State = step.State;
     }
 
@@ -92,4 +93,15 @@ internal sealed class ReplayedCore<TState, TInput, TEffect> : IReplayedCore
     }
 
     private InvalidDataException Failure(string what) => new($"{Kind} {Name}, step {Steps}, {_input}: {what}");
+}
+
+/// <summary>Calls the proved models without an assembly reference, so that our clients don't depend on them. The
+/// runtime, or the native compiler, binds the call by name.</summary>
+file static class ProvedModels
+{
+    [UnsafeAccessor(UnsafeAccessorKind.StaticMethod)]
+    [return: UnsafeAccessorType("Reference.Models.Refusal, Reference.Models")]
+    public static extern object? Refuses<TState, TInput, TEffect>(
+        [UnsafeAccessorType("Reference.Models.ProvedModels, Reference.Models")] object? models,
+        object core, TState before, TInput input, Step<TState, TEffect> step, ImmutableArray<string> checks);
 }

@@ -1,6 +1,3 @@
-using Reference.Hosting;
-using Reference.Models;
-
 namespace Reference.Wire.Traces;
 
 /// <summary>Describes a kind of state machine, so that traces can record its steps and replays can repeat
@@ -28,14 +25,9 @@ public sealed record TracedCore<TState, TInput, TEffect>(
     /// now and then, and the cheaper <c>QuickHash</c> in between.</summary>
     public Func<TState, int> CountItems { get; init; } = _ => 0;
 
-    /// <summary>Returns the proved model that judges the state machine with this header, if it has one.</summary>
-    internal Func<IReadOnlyList<object>, Judge<TState, TInput, TEffect>>? JudgeFor { get; init; }
-
-    /// <summary>Returns what lets that model judge a running server.</summary>
-    internal IStepObserver<TState, TInput, TEffect>[] ModelChecks(string name, params object[] header) =>
-        JudgeFor is null || Planted.IsIn(Begin(header).Take.Target!)
-            ? []
-            : [new ModelCheck<TState, TInput, TEffect>(name, JudgeFor(header))];
+    /// <summary>Creates the core from its header, for the proved model that checks the core's steps. Null if this kind
+    /// of core has no proved model.</summary>
+    internal Func<IReadOnlyList<object>, object>? ModelledCore { get; init; }
 
     /// <inheritdoc/>
     IReplayedCore ITracedCore.Replay(string name, IReadOnlyList<object> header) =>

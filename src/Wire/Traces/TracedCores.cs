@@ -1,5 +1,4 @@
 using Reference.Coordination;
-using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Replication.Groups;
@@ -24,7 +23,7 @@ public static class TracedCores
     {
         QuickHash = QuickHash,
         CountItems = s => s.Durable.History.Entries.Count + s.Outstanding.Writes.Count,
-        JudgeFor = header => new ZabJudge((PeerSettings)header[0]).Refuses,
+        ModelledCore = header => new Peer((PeerSettings)header[0]),
     };
 
     /// <summary>Describes how to trace and replay the state machine of the coordination service. A trace stores the
@@ -49,7 +48,7 @@ public static class TracedCores
     {
         QuickHash = QuickHash,
         CountItems = s => s.Lead?.Producers?.States.Count ?? 0,
-        JudgeFor = header => ReplicaOf((ReplicaIdentity)header[0]).Refuses,
+        ModelledCore = header => ReplicaOf((ReplicaIdentity)header[0]),
     };
 
     /// <summary>Describes how to record and replay the controller's state machine. A replay creates a fresh controller
@@ -61,7 +60,7 @@ public static class TracedCores
         {
             QuickHash = QuickHash,
             CountItems = s => s.Partitions.Count / PartitionsPerItem,
-            JudgeFor = header => new Controller((ControllerSettings)header[0]).Refuses,
+            ModelledCore = header => new Controller((ControllerSettings)header[0]),
         };
 
     /// <summary>Describes how to trace and replay the state machine that registers a broker in ZooKeeper. A trace
@@ -71,7 +70,7 @@ public static class TracedCores
             header => ((RegistrarState)header[1], new Registrar((RegistrarSettings)header[0]).Take),
             [], [])
         {
-            JudgeFor = _ => AdmissionJudge.OfRegistrar,
+            ModelledCore = header => new Registrar((RegistrarSettings)header[0]),
         };
 
     /// <summary>Describes how to trace and replay the state machine of a group coordinator. A trace stores the

@@ -4,7 +4,6 @@ using System.Reflection;
 using System.Reflection.Emit;
 using System.Runtime.CompilerServices;
 using Reference.Checking;
-using Reference.Models;
 using Reference.Worlds.Catalog;
 
 namespace Reference.Worlds.Breaking;
@@ -113,7 +112,9 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
 
     private Type Emit(Type parent)
     {
-        var type = Emitted.Class(parent, Planted.NaivePrefix + Core.Name);
+        var type = Emitted.Class(parent, "Naive" + Core.Name);
+        Emitted.Open(typeof(IModelExempt).Assembly);
+        type.AddInterfaceImplementation(typeof(IModelExempt));
         var inherited = parent.GetMethod(Method.Name,
             BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic,
             [.. Method.GetParameters().Select(p => p.ParameterType)])!;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Reference.Checking;
+using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
@@ -327,8 +328,9 @@ public sealed partial record ClusterWorld
         var world = With(i, broker with { Seen = seen with { MetadataEpoch = 0, MetadataBrokerEpoch = default } }) with
         {
             _trail = TrailWith($"→{i + 1} {refused}{request}"),
-            _broken = _broken ?? Breach.Of(ModelVerdicts.Of(
-                CheckedIds, _setup.Fence, Id(i), broker.Seen, request, correlation, mine, granted, (error, seen))),
+            _broken = _broken ?? Breach.Of(Objection.OfModel<ControllerSeen, FenceCheck, ErrorCode>(CheckedIds,
+                _setup.Fence, Id(i), broker.Seen, new(request, correlation, mine, granted), new(seen, [error]),
+                request)),
         };
         if (error == ErrorCode.StaleControllerEpoch) world = world with { _reached = world._reached | Goal(2) };
         if (error == ErrorCode.StaleBrokerEpoch) world = world with { _reached = world._reached | Goal(3) };

@@ -4,7 +4,7 @@ namespace Reference.Worlds.Ensembles;
 
 /// <summary>A deliberate bug: a server keeps its old vote when it joins a later election round, instead of voting for
 /// itself. As a result, servers can keep voting for a dead server forever.</summary>
-public sealed class KeepsOldVote(PeerSettings settings) : Peer(settings)
+public sealed class KeepsOldVote(PeerSettings settings) : Peer(settings), IModelExempt
 {
     private readonly PeerSettings _settings = settings;
 

@@ -151,17 +151,16 @@ public sealed record ZabSetup(
     private static ImmutableSortedSet<NodeId> IdsUpTo(int last) =>
         [.. Enumerable.Range(1, last).Select(i => new NodeId(i))];
 
-    /// <summary>Returns why the proved model refuses a step of server i, if it is among the checks. The page leaves it
-    /// out, which keeps its download small.</summary>
+    /// <summary>Returns why the proved model refuses a step of server i, if the model is among the checks.</summary>
+    /// <param name="synced">The part of the history that is really on disk, if a starting server has read more.</param>
     internal Refusal? Refuses(int i, NodeState before, Input input, Step<NodeState, Effect> step, History? synced)
     {
-        if (OperatingSystem.IsBrowser() || !Checks(ZabJudge.Invariant)) return null;
-        var (judge, isPlanted) = (_judges ??= [.. Peers.Select(p => (new ZabJudge(p.Settings), Planted.IsIn(p)))])[i];
-        return (isPlanted || !SyncsWhatItReads) && Invariants.IsDefaultOrEmpty ? null
-            : judge.Refuses(before, input, step, synced);
+        if (!Checks(ZabJudge.Invariant) || (!SyncsWhatItReads && Invariants.IsDefaultOrEmpty)) return null;
+        if (input is Started && synced is not null)
+            before = before with { Durable = before.Durable with { History = synced } };
+        return ProvedModels.Refuses(Peers[i], before, input, step, Invariants);
     }
 
-    private (ZabJudge Judge, bool IsPlanted)[]? _judges;
     private ImmutableArray<Peer>? _peers;
     private ImmutableSortedSet<NodeId>? _members;
 }

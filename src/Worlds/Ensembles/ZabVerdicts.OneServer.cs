@@ -36,7 +36,7 @@ internal sealed partial class ZabVerdicts
             : new(Headline, AtNode($"Server {Node} has a snapshot of {UpTo(After.Durable.History.Base)}."), applied);
     }
 
-    public Verdict Refused(ZabSetup setup) => Nodes.ModelVerdicts.Explain(
+    public Verdict Refused(ZabSetup setup) => Nodes.Objection.Explain(
         setup.Refuses(Node.Value - 1, Before, Input, seen.Latest!.Value.Step, servers[Node.Value - 1].Synced)!,
         "Server", Node.Value, Input);
 

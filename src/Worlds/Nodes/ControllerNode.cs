@@ -93,7 +93,7 @@ internal sealed class ControllerStep(Controller core, ControllerNode node, Input
     {
         var hasDecided = !ReferenceEquals(Before.Writes, Taken.State.Writes) || Taken.Effects.Any(e => e is Write);
         return Violation(checks, ControllerState.Invariants, hasDecided ? ControllerState.StepInvariants : [], explain)
-            ?? ModelVerdicts.Of(checks, core, Before, Input, Taken);
+            ?? Objection.OfModel(checks, core, core.Settings.Me, Before, Input, Taken);
     }
 
     private void Reconnect(BrokerId id, params ReadOnlySpan<RegisteredBroker> successor)

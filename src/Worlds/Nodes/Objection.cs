@@ -1,4 +1,6 @@
 using Reference.Checking;
+using Reference.Models;
+using Reference.Replication;
 
 namespace Reference.Worlds.Nodes;
 
@@ -6,6 +8,17 @@ namespace Reference.Worlds.Nodes;
 internal sealed record Objection(string Invariant, string Claim, Verdict Verdict)
 {
     public Broken Broken => new(Invariant, Claim, $"{Verdict.First} {Verdict.Second}");
+
+    /// <summary>Asks the proved model about a broker's step. The verdict calls the input <c>shownInput</c>.</summary>
+    public static Objection? OfModel<TState, TInput, TEffect>(ImmutableArray<string> checks, object core, BrokerId me,
+        TState before, TInput input, Step<TState, TEffect> step, object? shownInput = null) =>
+        ProvedModels.Refuses(core, before, input, step, checks) is not { } why ? null
+        : new(PartitionJudge.Invariant, PartitionJudge.Claim, Explain(why, "Broker", me.Value, shownInput ?? input!));
+
+    public static Verdict Explain(Refusal refusal, string kind, int node, object input) =>
+        new("The proved model refuses a step.",
+            new($"The guard {refusal.Guard} stands for {refusal.Rule}: {refusal.Claim}.", Node: node),
+            new($"{kind} {node} breaks it with {refusal.What}, in its step on {input}.", Node: node));
 
     /// <summary>Returns the first violation among the invariants named in <c>checks</c>, or among all if that is empty.
     /// Without <c>explain</c>, the verdict only prints both states.</summary>

@@ -57,5 +57,5 @@ internal sealed class RegistrarStep(Registrar core, RegistrarNode node, Input in
     }
 
     public Objection? Judge(ImmutableArray<string> checks, BrokerId me) =>
-        ModelVerdicts.Of(checks, core, me, Before, Input, Taken);
+        Objection.OfModel(checks, core, me, Before, Input, Taken);
 }

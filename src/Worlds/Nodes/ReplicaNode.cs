@@ -107,7 +107,7 @@ internal sealed class ReplicaStep(Replica core, ReplicaNode node, ReplicaInput i
     public Objection? Judge(ImmutableArray<string> checks) =>
         Violation(checks, ReplicaInvariants.OfState, ReplicaInvariants.OfStep,
             rule => ReplicaVerdicts.Of(rule, core.Me.Value, Before, Taken.State))
-        ?? ModelVerdicts.Of(checks, core, Before, Input, Taken);
+        ?? Objection.OfModel(checks, core, core.Me, Before, Input, Taken);
 
     /// <summary>A flush that began before a truncation is never reported.</summary>
     private void Cut(ReplicaDisk rest) => Node = Node with { Disk = rest, FlushingTo = null };

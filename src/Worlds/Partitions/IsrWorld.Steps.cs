@@ -1,4 +1,5 @@
 using Reference.Checking;
+using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Worlds.Nodes;
@@ -371,9 +372,10 @@ public sealed partial record IsrWorld
     private IsrWorld Readmit(int i, bool keptTail)
     {
         var (world, state) = (this, Setup.Oracle.Readmit(Stored, Id(i), keptTail));
-        if (!keptTail
-            && ModelVerdicts.OfReadmission(Setup.CheckedIds, Setup.Oracle, state, Setup.AllBrokers, Id(i)) is { } no)
-            world = world with { Breach = Breach ?? Breach.Of(no) };
+        if (!keptTail && Objection.OfModel(Setup.CheckedIds, Setup.Oracle, Id(i), Stored,
+                new Readmission(Id(i), Setup.AllBrokers), new Step<PartitionState, ValueTuple>(state, []),
+                "registering") is { } objection)
+            world = world with { Breach = Breach ?? Breach.Of(objection) };
         return world.PublishState(state, $"takes {i + 1} back{(keptTail ? "" : ", which may lack records")}");
     }
 

@@ -9,7 +9,7 @@ namespace Reference.Worlds.Partitions;
 /// A replica that follows the rules of Apache Kafka 3.9 where they differ from ours. The invariants apply to it too,
 /// but only our own replicas are checked against the proved model.
 /// </summary>
-internal sealed class KafkaReplica(BrokerId me) : Replica(me, ReplicaSetup.LagMs)
+internal sealed class KafkaReplica(BrokerId me) : Replica(me, ReplicaSetup.LagMs), IModelExempt
 {
     /// <summary>
     /// Kafka knows no eligible leader replicas (ELR), and ignores a LeaderAndIsr for its current leader epoch.

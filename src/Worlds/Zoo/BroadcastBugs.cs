@@ -6,7 +6,7 @@ namespace Reference.Worlds.Zoo;
 /// <summary>Bug C1: when several transactions are committed at once, a server applies only the last of them, and skips
 /// the others.</summary>
 /// <remarks>Source: phase 3 of the ZAB paper.</remarks>
-public class CommitOutOfOrder(PeerSettings settings) : Peer(settings)
+public class CommitOutOfOrder(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step DeliverCommitted(NodeState s)
@@ -20,7 +20,7 @@ public class CommitOutOfOrder(PeerSettings settings) : Peer(settings)
 /// copies of them, and doesn't wait for a quorum to finish synchronizing. A server that lacks these transactions can
 /// then still become leader.</summary>
 /// <remarks>Source: figure 8 of the Raft paper, which describes the same mistake.</remarks>
-public class CommitOldEpochByCount(PeerSettings settings) : Peer(settings)
+public class CommitOldEpochByCount(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step BeginSynchronization(NodeState s)
@@ -39,7 +39,7 @@ public class CommitOldEpochByCount(PeerSettings settings) : Peer(settings)
 /// <summary>Bug C3: a follower acknowledges a proposal before the proposal is on disk. After a crash, a committed
 /// transaction can be lost.</summary>
 /// <remarks>Source: ZooKeeper's setting <c>forceSync=no</c>.</remarks>
-public class AckBeforeFsync(PeerSettings settings) : Peer(settings)
+public class AckBeforeFsync(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step OnPropose(NodeState s, NodeId from, Propose m)
@@ -55,7 +55,7 @@ public class AckBeforeFsync(PeerSettings settings) : Peer(settings)
 /// crashes, a committed transaction can be lost.</summary>
 /// <remarks>Source: section 10.2.1 of Ongaro's thesis. There, a leader may commit before its own write finishes only if
 /// a quorum of other servers has the proposal.</remarks>
-public class LeaderCountsItselfBeforeFsync(PeerSettings settings) : Peer(settings)
+public class LeaderCountsItselfBeforeFsync(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step OnProposed(NodeState s, Payload txn)
@@ -70,7 +70,7 @@ public class LeaderCountsItselfBeforeFsync(PeerSettings settings) : Peer(setting
 /// <summary>Bug C7: when a leader has used up the zxids of its epoch, the counter overflows into the next epoch. No
 /// leader has been elected for that epoch.</summary>
 /// <remarks>Source: ZOOKEEPER-1277.</remarks>
-public class ZxidOverflow(PeerSettings settings) : Peer(settings)
+public class ZxidOverflow(PeerSettings settings) : Peer(settings), IModelExempt
 {
     private readonly uint _last = settings.LastCounter;
 
@@ -83,7 +83,7 @@ public class ZxidOverflow(PeerSettings settings) : Peer(settings)
 /// <summary>Bug C17: when a proposal is on disk, a follower also acknowledges later proposals that aren't on disk yet.
 /// So a committed transaction can be lost.</summary>
 /// <remarks>This bug does harm only if messages can arrive while a write is in flight.</remarks>
-public class AckOfTheLastReceived(PeerSettings settings) : Peer(settings)
+public class AckOfTheLastReceived(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step OnAppended(NodeState s, Zxid zxid) =>

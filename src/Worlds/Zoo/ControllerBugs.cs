@@ -6,14 +6,14 @@ namespace Reference.Worlds.Zoo;
 /// <summary>Bug E1: after a new controller was elected, the former controller can still write to the ensemble. So the
 /// former controller replaces leaders that the new controller has chosen.</summary>
 /// <remarks>Source: KAFKA-5642, KAFKA-6082.</remarks>
-public class TwoControllers(ControllerSettings settings) : Controller(settings)
+public class TwoControllers(ControllerSettings settings) : Controller(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override ImmutableArray<MetadataOperation> Fence(ControllerState s) => [];
 
     /// <summary>A deliberate bug (a variant of E1): a broker obeys requests from a controller that has been
     /// replaced.</summary>
-    public class Obeyed : ControllerFence
+    public class Obeyed : ControllerFence, IModelExempt
     {
         /// <inheritdoc/>
         protected override bool IsStaleController(ControllerSeen seen, int controllerEpoch) => false;
@@ -23,7 +23,7 @@ public class TwoControllers(ControllerSettings settings) : Controller(settings)
 /// <summary>Bug E2: a controller doesn't notice that a broker has quickly restarted, because the broker's id is the
 /// same. So a broker that has lost acknowledged records stays in the ISR.</summary>
 /// <remarks>Source: KAFKA-7235, KIP-380.</remarks>
-public class BouncedBrokerUnnoticed(ControllerSettings settings) : Controller(settings)
+public class BouncedBrokerUnnoticed(ControllerSettings settings) : Controller(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool IsSameIncarnation(RegisteredBroker known, RegisteredBroker found) => true;
@@ -38,7 +38,7 @@ public class BouncedBrokerUnnoticed(ControllerSettings settings) : Controller(se
 /// <summary>Bug E3: a broker obeys a delayed controller request although it has already received newer ones. An old
 /// request to delete a topic can then erase a new topic with the same name.</summary>
 /// <remarks>Source: KIP-570, KAFKA-9539.</remarks>
-public class StopReplicaLate : ControllerFence
+public class StopReplicaLate : ControllerFence, IModelExempt
 {
     /// <inheritdoc/>
     protected override bool IsLate(ControllerSeen seen, int controllerEpoch, int correlation) => false;
@@ -46,7 +46,7 @@ public class StopReplicaLate : ControllerFence
 
 /// <summary>Bug E4: a controller first reads a znode, and only then sets its watch. If the znode changes between these
 /// two steps, the controller never learns of the change.</summary>
-public class WatchThenRead(ControllerSettings settings) : Controller(settings)
+public class WatchThenRead(ControllerSettings settings) : Controller(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override ImmutableArray<Effect> WatchAndRead(Watch watch, Effect read) => [read, watch];
@@ -55,7 +55,7 @@ public class WatchThenRead(ControllerSettings settings) : Controller(settings)
 /// <summary>Bug E14: a broker obeys a request with a controller epoch that no controller ever had. So a client can
 /// delete a log with a forged request.</summary>
 /// <remarks>Source: Kafka's brokers, which accept any controller epoch that isn't below the last one.</remarks>
-public class InventedEpochObeyed : ControllerFence
+public class InventedEpochObeyed : ControllerFence, IModelExempt
 {
     /// <inheritdoc/>
     public override bool IsNeverGranted(int controllerEpoch, int granted) => false;
@@ -64,7 +64,7 @@ public class InventedEpochObeyed : ControllerFence
 /// <summary>Bug E15: a broker obeys a controller request even if the request names a broker epoch that this broker
 /// never had. So a client can forge a request that deletes a log.</summary>
 /// <remarks>Source: KIP-380.</remarks>
-public class InventedBrokerEpochObeyed : ControllerFence
+public class InventedBrokerEpochObeyed : ControllerFence, IModelExempt
 {
     /// <inheritdoc/>
     protected override bool IsWrongBrokerEpoch(BrokerEpoch named, BrokerEpoch mine) =>
@@ -74,7 +74,7 @@ public class InventedBrokerEpochObeyed : ControllerFence
 /// <summary>Bug E16: a broker doesn't report that logs are missing from its disk. So the broker stays in the ISR,
 /// although it lacks acknowledged records.</summary>
 /// <remarks>Source: KIP-858, KIP-966.</remarks>
-public class MissingLogTakenForEmpty(RegistrarSettings settings) : Registrar(settings)
+public class MissingLogTakenForEmpty(RegistrarSettings settings) : Registrar(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override LostLogs LostOf(RegistrarState s) => LostLogs.None;
@@ -83,7 +83,7 @@ public class MissingLogTakenForEmpty(RegistrarSettings settings) : Registrar(set
 /// <summary>Bug E13: a broker with a new session still uses the registration of its old session. When the old session
 /// ends, the broker is no longer registered.</summary>
 /// <remarks>Source: KAFKA-1387, KAFKA-7165.</remarks>
-public class OldEphemeralTakenForOwn(RegistrarSettings settings) : Registrar(settings)
+public class OldEphemeralTakenForOwn(RegistrarSettings settings) : Registrar(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool IsOwn(RegistrarState s, MetadataNode node) => true;

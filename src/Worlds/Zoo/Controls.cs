@@ -5,7 +5,7 @@ namespace Reference.Worlds.Zoo;
 
 /// <summary>A server that answers every ping twice. This change is harmless, so the checks must not report a
 /// bug.</summary>
-public class SendsPongTwice(PeerSettings settings) : Peer(settings)
+public class SendsPongTwice(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step OnPing(NodeState s, NodeId from)
@@ -17,7 +17,7 @@ public class SendsPongTwice(PeerSettings settings) : Peer(settings)
 
 /// <summary>A follower that writes its accepted epoch to disk twice. This change is harmless, so the checks must not
 /// report a bug.</summary>
-public class PersistsOnceMore(PeerSettings settings) : Peer(settings)
+public class PersistsOnceMore(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step OnNewEpoch(NodeState s, NodeId from, NewEpoch m)
@@ -33,7 +33,7 @@ public class PersistsOnceMore(PeerSettings settings) : Peer(settings)
 /// harmless, so the simulations must not report a bug.</summary>
 /// <remarks>An acknowledgement for another epoch never arrives, because each connection carries only one term
 /// (ZAB-BEAT-5).</remarks>
-public class CountsAcksOfAnyTerm(PeerSettings settings) : Peer(settings)
+public class CountsAcksOfAnyTerm(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool IsOfThisTerm(NodeState s, AckNewLeader m) => true;

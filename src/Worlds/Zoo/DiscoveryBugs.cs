@@ -6,7 +6,7 @@ namespace Reference.Worlds.Zoo;
 /// <summary>Bug A7: a follower acknowledges a leader's new epoch before it has stored the epoch on disk. After a crash,
 /// the follower accepts the same epoch from another leader.</summary>
 /// <remarks>Source: phase 1 of the ZAB paper; ZOOKEEPER-335.</remarks>
-public class AcceptedEpochNotPersisted(PeerSettings settings) : Peer(settings)
+public class AcceptedEpochNotPersisted(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step OnNewEpoch(NodeState s, NodeId from, NewEpoch m)
@@ -21,7 +21,7 @@ public class AcceptedEpochNotPersisted(PeerSettings settings) : Peer(settings)
 /// <summary>Bug A8: a follower accepts a new leader's epoch although it has already accepted the same epoch or a later
 /// one. So two leaders can lead in the same epoch, and use the same transaction numbers.</summary>
 /// <remarks>Source: phase 1 of the ZAB paper. ZooKeeper checks this in <c>registerWithLeader</c>.</remarks>
-public class AcceptsAnOlderEpoch(PeerSettings settings) : Peer(settings)
+public class AcceptsAnOlderEpoch(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step OnNewEpoch(NodeState s, NodeId from, NewEpoch m)
@@ -36,7 +36,7 @@ public class AcceptsAnOlderEpoch(PeerSettings settings) : Peer(settings)
 /// epoch before it records its promise to join that epoch. A crash between the writes leaves the follower in an epoch
 /// that it never promised to join.</summary>
 /// <remarks>Source: ZOOKEEPER-1653, -2033. ZooKeeper refuses to start from such a disk.</remarks>
-public class EpochFilesTear(PeerSettings settings) : Peer(settings)
+public class EpochFilesTear(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step OnNewEpoch(NodeState s, NodeId from, NewEpoch m)
@@ -51,7 +51,7 @@ public class EpochFilesTear(PeerSettings settings) : Peer(settings)
 /// <summary>Bug A11: a new leader assumes that the longer of two histories is the more recent one. So a server may lead
 /// although a follower has more recent, committed transactions.</summary>
 /// <remarks>Source: phase 1 of the ZAB paper; ZooKeeper's <c>waitForEpochAck</c>.</remarks>
-public class InitialHistoryByLength(PeerSettings settings) : Peer(settings)
+public class InitialHistoryByLength(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool IsAhead(NodeState s, AckEpoch m) =>
@@ -64,7 +64,7 @@ public class InitialHistoryByLength(PeerSettings settings) : Peer(settings)
 /// crash can make the server forget its proposal. After the restart, the server can follow a different leader that
 /// proposes the same epoch.</summary>
 /// <remarks>Source: ZOOKEEPER-1291.</remarks>
-public class LeaderPromisesLast(PeerSettings settings) : Peer(settings)
+public class LeaderPromisesLast(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step ChooseEpoch(NodeState s) =>

@@ -6,7 +6,7 @@ namespace Reference.Worlds.Zoo;
 /// <summary>Bug A1: half of the servers count as a quorum, for example two of four. So there can be two leaders in the
 /// same epoch.</summary>
 /// <remarks>Source: a common off-by-one error.</remarks>
-public class HalfIsAQuorum(PeerSettings settings) : Peer(settings)
+public class HalfIsAQuorum(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool HasQuorum(IEnumerable<NodeId> servers) =>
@@ -16,7 +16,7 @@ public class HalfIsAQuorum(PeerSettings settings) : Peer(settings)
 /// <summary>Bug A2: a leader counts acknowledgements instead of servers. If a follower reconnects and acknowledges
 /// again, the leader counts this follower twice, and leads without a quorum.</summary>
 /// <remarks>Source: textbooks, which say that a leader must record which servers have acknowledged.</remarks>
-public class RepeatedVoteCounts(PeerSettings settings) : Peer(settings)
+public class RepeatedVoteCounts(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool HasQuorum(IEnumerable<NodeId> servers) =>
@@ -26,7 +26,7 @@ public class RepeatedVoteCounts(PeerSettings settings) : Peer(settings)
 /// <summary>Bug A3: the server with the greatest id wins the election, even if it lacks transactions. The other servers
 /// then refuse this leader again and again.</summary>
 /// <remarks>Source: the ZAB paper, which demands the most recent history of an elected leader.</remarks>
-public class VoteByIdOnly(PeerSettings settings) : Peer(settings)
+public class VoteByIdOnly(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool IsBetter(Vote vote, Vote other) => vote.Candidate > other.Candidate;
@@ -35,7 +35,7 @@ public class VoteByIdOnly(PeerSettings settings) : Peer(settings)
 /// <summary>Bug A4: servers compare votes only by their last zxid, and ignore the current epoch. So a server with old,
 /// uncommitted transactions wins against servers in a later epoch.</summary>
 /// <remarks>Source: ZOOKEEPER-1082.</remarks>
-public class VoteByZxidAlone(PeerSettings settings) : Peer(settings)
+public class VoteByZxidAlone(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool IsBetter(Vote vote, Vote other) =>
@@ -45,7 +45,7 @@ public class VoteByZxidAlone(PeerSettings settings) : Peer(settings)
 /// <summary>Bug A5: votes from earlier rounds of an election still count. So a server can win with outdated votes,
 /// although a voter has more recent transactions.</summary>
 /// <remarks>Source: ZOOKEEPER-975, -1514.</remarks>
-public class IgnoresRounds(PeerSettings settings) : Peer(settings)
+public class IgnoresRounds(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool CountsInRound(NodeState s, Notification ballot) => ballot.Standing == Standing.Looking;
@@ -54,7 +54,7 @@ public class IgnoresRounds(PeerSettings settings) : Peer(settings)
 /// <summary>Bug A6: a server joins any leader that a quorum claims to follow, even if this leader is dead. So the
 /// former followers of a dead leader join it again and again.</summary>
 /// <remarks>Source: ZOOKEEPER-159, -3537.</remarks>
-public class TrustsVotesFromOutside(PeerSettings settings) : Peer(settings)
+public class TrustsVotesFromOutside(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Notification? LeaderToJoin(NodeState s)
@@ -72,7 +72,7 @@ public class TrustsVotesFromOutside(PeerSettings settings) : Peer(settings)
 /// then waits alone for followers until the timeout <c>initLimit</c> ends.</summary>
 /// <remarks>Source: an earlier version of this implementation, where one in five ensemble starts hit this bug.
 /// ZooKeeper's leader also waits for <c>initLimit</c>.</remarks>
-public class LeadsOnOldVotes(PeerSettings settings) : Peer(settings)
+public class LeadsOnOldVotes(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool IsSupported(NodeState s) => true;
@@ -82,7 +82,7 @@ public class LeadsOnOldVotes(PeerSettings settings) : Peer(settings)
 /// server, the follower waits for a leader that never leads.</summary>
 /// <remarks>Source: an earlier version of this implementation, where one in five ensemble starts hit this bug.
 /// ZooKeeper's followers try to connect for a few seconds.</remarks>
-public class FollowsACandidate(PeerSettings settings) : Peer(settings)
+public class FollowsACandidate(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool HasBegunToLead(NodeState s, NodeId candidate) =>
@@ -92,7 +92,7 @@ public class FollowsACandidate(PeerSettings settings) : Peer(settings)
 /// <summary>Bug A15: a leader that has lost all its followers doesn't step down until the <c>syncLimit</c> timeout
 /// expires. As a result, the servers take too long to agree on a leader again.</summary>
 /// <remarks>Source: an earlier version of this implementation.</remarks>
-public class StaysWithoutFollowers(PeerSettings settings) : Peer(settings)
+public class StaysWithoutFollowers(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool IsSupported(NodeState s) => s.IsEstablished || base.IsSupported(s);

@@ -7,7 +7,7 @@ namespace Reference.Worlds.Zoo;
 /// <summary>Bug C19: a server whose disk hangs still stands for election. It wins again and again, but never gets its
 /// epoch onto the disk.</summary>
 /// <remarks>Source: Gunawi et al., "Fail-Slow at Scale", FAST 2018.</remarks>
-internal class StandsWhileStalled(PeerSettings settings) : Peer(settings)
+internal class StandsWhileStalled(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override Step<NodeState, Zab.Effect> OnWriteOverdue(NodeState s) => new(s, []);
 }
@@ -16,7 +16,7 @@ internal class StandsWhileStalled(PeerSettings settings) : Peer(settings)
 /// Bug C20: a server whose disk hangs stays in its leader's quorum. If that quorum needs it, the leader stays in office
 /// for ever, but commits nothing.
 /// </summary>
-internal class HungServerKeepsItsRole(PeerSettings settings) : Peer(settings)
+internal class HungServerKeepsItsRole(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override Step<NodeState, Zab.Effect> OnWriteHangs(NodeState s) => new(s, []);
 }
@@ -25,7 +25,7 @@ internal class HungServerKeepsItsRole(PeerSettings settings) : Peer(settings)
 /// Bug E20: a broker deposes every controller that refuses its connections, even a controller that it has never
 /// reached. So a single firewall rule can keep the cluster from having a stable controller.
 /// </summary>
-internal class EvictsOnEveryRefusal(ControllerSettings settings) : Controller(settings)
+internal class EvictsOnEveryRefusal(ControllerSettings settings) : Controller(settings), IModelExempt
 {
     protected override bool MayEvict(ControllerState s, BrokerId controller) => true;
 }
@@ -34,7 +34,7 @@ internal class EvictsOnEveryRefusal(ControllerSettings settings) : Controller(se
 /// Bug E21: if all brokers refuse the controller's connections, it treats them all as dead, instead of suspecting that
 /// it is cut off itself.
 /// </summary>
-internal class DoubtsWithoutAWitness(ControllerSettings settings) : Controller(settings)
+internal class DoubtsWithoutAWitness(ControllerSettings settings) : Controller(settings), IModelExempt
 {
     protected override bool NeedsWitness(ControllerState s, BrokerId refusing) => false;
 }
@@ -45,7 +45,7 @@ internal class DoubtsWithoutAWitness(ControllerSettings settings) : Controller(s
 /// <remarks>
 /// Source: Alfatafta et al., "Toward a Generic Fault Tolerance Technique for Partial Network Partitioning", OSDI 2020.
 /// </remarks>
-internal class LonelyControllerStays(ControllerSettings settings) : Controller(settings)
+internal class LonelyControllerStays(ControllerSettings settings) : Controller(settings), IModelExempt
 {
     protected override bool ReachesEnough(ControllerState s) => true;
 }
@@ -53,7 +53,7 @@ internal class LonelyControllerStays(ControllerSettings settings) : Controller(s
 /// <summary>
 /// Bug E23: a registered broker remains the leader of its partitions, even if no other broker can reach it.
 /// </summary>
-internal class SilentLeaderStays(ControllerSettings settings) : Controller(settings)
+internal class SilentLeaderStays(ControllerSettings settings) : Controller(settings), IModelExempt
 {
     protected override BrokerSet PassedOver(ControllerState s, PartitionId id, PartitionView view) => BrokerSet.Empty;
 }
@@ -61,7 +61,7 @@ internal class SilentLeaderStays(ControllerSettings settings) : Controller(setti
 /// <summary>
 /// Bug E24: a broker remains a partition's leader as long as the controller reaches it, even if its followers can't.
 /// </summary>
-internal class StuckLeaderStays(ControllerSettings settings) : Controller(settings)
+internal class StuckLeaderStays(ControllerSettings settings) : Controller(settings), IModelExempt
 {
     protected override bool IsStuck(ControllerState s, PartitionId id, PartitionView view) => false;
 }

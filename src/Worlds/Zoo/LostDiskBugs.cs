@@ -8,7 +8,7 @@ namespace Reference.Worlds.Zoo;
 /// data on its disk, a committed transaction can be lost.</summary>
 /// <remarks>The server also promises and acknowledges at once. Source: ZOOKEEPER-261, and the default value of
 /// <c>zookeeper.db.autocreate</c>.</remarks>
-public class EmptyDiskVotes(PeerSettings settings) : Peer(settings)
+public class EmptyDiskVotes(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool HasVote(NodeState s) => true;
@@ -19,7 +19,7 @@ public class EmptyDiskVotes(PeerSettings settings) : Peer(settings)
 /// transaction too.</summary>
 /// <remarks>Source: the recovery protocol of "Viewstamped Replication Revisited" (2012). Michael and others describe
 /// the mistake in "Recovering shared objects without stable storage" (DISC 2017).</remarks>
-public class VotesOnceUpToDate(PeerSettings settings) : Peer(settings)
+public class VotesOnceUpToDate(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step OnUpToDate(NodeState s, NodeId from, UpToDate m) =>
@@ -32,7 +32,7 @@ public class VotesOnceUpToDate(PeerSettings settings) : Peer(settings)
 /// <summary>Bug G3: servers with empty disks assume that the ensemble is new as soon as they form a quorum. Any
 /// committed transactions that another server still has are then lost.</summary>
 /// <remarks>Source: the common belief that a quorum may decide everything.</remarks>
-public class NewByAQuorum(PeerSettings settings) : Peer(settings)
+public class NewByAQuorum(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool IsNewEnsemble(NodeState s) =>

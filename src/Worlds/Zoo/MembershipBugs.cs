@@ -6,7 +6,7 @@ namespace Reference.Worlds.Zoo;
 /// <summary>Bug R1: a server counts only the new voters as soon as it has a change. Those that lack the change can then
 /// form a second quorum.</summary>
 /// <remarks>Source: Ongaro's dissertation, figure 4.2.</remarks>
-internal class SwitchesAtOnce(PeerSettings settings) : Peer(settings)
+internal class SwitchesAtOnce(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override bool IsQuorumOf(MemberConfig members, IEnumerable<NodeId> servers) =>
         Quorum.Holds(servers, members.Voters);
@@ -15,7 +15,7 @@ internal class SwitchesAtOnce(PeerSettings settings) : Peer(settings)
 /// <summary>Bug R2: a server uses new members only while it knows them to be committed. After a restart, it counts the
 /// old voters again.</summary>
 /// <remarks>Source: the Raft of Zeebe, camunda/camunda#57386.</remarks>
-internal class AwaitsCommitOfMembers(PeerSettings settings) : Peer(settings)
+internal class AwaitsCommitOfMembers(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override MemberConfig? ChangedMembers(NodeState s) => s.Durable.History.MembersAt(s.Committed);
 }
@@ -23,7 +23,7 @@ internal class AwaitsCommitOfMembers(PeerSettings settings) : Peer(settings)
 /// <summary>Bug R3: a leader begins a change before the last one is committed, and so skips the majority of the first
 /// voters.</summary>
 /// <remarks>Source: Ongaro's dissertation, section 4.1, and ZooKeeper's error ReconfigInProgress.</remarks>
-internal class OverlapsChanges(PeerSettings settings) : Peer(settings)
+internal class OverlapsChanges(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override bool IsChanging(NodeState s) => false;
 }
@@ -31,7 +31,7 @@ internal class OverlapsChanges(PeerSettings settings) : Peer(settings)
 /// <summary>Bug R4: a new leader completes a change that it finds in its history before a quorum has that. The new
 /// voters then commit it without the old.</summary>
 /// <remarks>Source: the Raft of Zeebe, camunda/camunda#60086.</remarks>
-internal class CompletesBeforeEstablished(PeerSettings settings) : Peer(settings)
+internal class CompletesBeforeEstablished(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override MemberConfig? ChangedMembers(NodeState s) =>
         s is { Leading: not null, Phase: Phase.Synchronization, Durable.History.Members: { } found }
@@ -41,7 +41,7 @@ internal class CompletesBeforeEstablished(PeerSettings settings) : Peer(settings
 
 /// <summary>Bug R5: a snapshot lacks the members, so a server that gets one counts outdated voters.</summary>
 /// <remarks>Source: ScyllaDB's Raft used outdated members after a snapshot, scylladb/scylladb#9551.</remarks>
-internal class SnapshotWithoutMembers(PeerSettings settings) : Peer(settings)
+internal class SnapshotWithoutMembers(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override MemberConfig? SnapshotMembers(NodeState s, Zxid zxid) => null;
 }
@@ -49,7 +49,7 @@ internal class SnapshotWithoutMembers(PeerSettings settings) : Peer(settings)
 /// <summary>Bug R6: a server never stands for election once its history removes it. If only it has the end of that
 /// change, nobody can win.</summary>
 /// <remarks>Source: Ongaro's dissertation, section 4.2.2.</remarks>
-internal class RetiresBeforeCommit(PeerSettings settings) : Peer(settings)
+internal class RetiresBeforeCommit(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override bool MayLead(NodeState s) => MembersOf(s).Counts(Self);
 }
@@ -57,7 +57,7 @@ internal class RetiresBeforeCommit(PeerSettings settings) : Peer(settings)
 /// <summary>Bug R7: a server votes only if its own history makes it a voter. A candidate that is alone with a change
 /// then waits for ever for the new voters.</summary>
 /// <remarks>Source: the Raft of Zeebe, camunda/camunda#57386.</remarks>
-internal class VotesOnlyAsMember(PeerSettings settings) : Peer(settings)
+internal class VotesOnlyAsMember(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override Step OnAskedToVote(NodeState s, Notification m) => Decide(s);
 }
@@ -65,7 +65,7 @@ internal class VotesOnlyAsMember(PeerSettings settings) : Peer(settings)
 /// <summary>Bug R8: a joiner takes the servers in its own settings for the members. Two joiners can then elect one of
 /// themselves.</summary>
 /// <remarks>Source: ZOOKEEPER-1783, and the warning of ZooKeeper's manual against listing two joiners.</remarks>
-internal class JoinerTrustsItsSettings(PeerSettings settings) : Peer(settings)
+internal class JoinerTrustsItsSettings(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override Step OnMembersHeard(NodeState s, NodeId from, Notification m) => OnNotification(s, from, m);
 }

@@ -9,7 +9,7 @@ namespace Reference.Worlds.Zoo;
 /// <summary>Bug D1: a follower truncates its log to its own high watermark, which may be too low. If this follower
 /// becomes leader, an acknowledged record is lost.</summary>
 /// <remarks>Source: KIP-101.</remarks>
-public class TruncateToHighWatermark(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class TruncateToHighWatermark(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step BeginTruncation(ReplicaState s) => TruncateTo(s, s.HighWatermark).Then(StartFetching);
@@ -17,7 +17,7 @@ public class TruncateToHighWatermark(BrokerId me, long lagTimeMaxMs) : Replica(m
 
 /// <summary>Bug D10: a leader acknowledges a record with <c>acks=all</c> as soon as the record is in its own log. If
 /// another replica becomes leader, the acknowledged record is lost.</summary>
-public class AckBeforeHw(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class AckBeforeHw(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool IsCommitted(ReplicaState s, Waiter waiter) => true;
@@ -25,7 +25,7 @@ public class AckBeforeHw(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMa
 
 /// <summary>Bug D12: consumers can read up to the end of the leader's log, instead of its high watermark. If another
 /// replica becomes leader, a record that was already read is lost.</summary>
-public class ReadsAboveHw(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class ReadsAboveHw(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     public override long ReadableUpTo(ReplicaState s) => s.Log.End;
@@ -35,7 +35,7 @@ public class ReadsAboveHw(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeM
 /// requests can be necessary. Suppose that the follower's last records are from epoch 3, and the leader has no records
 /// from epoch 3. The follower can then keep records that the leader doesn't have.</summary>
 /// <remarks>Source: KIP-279, KAFKA-6361.</remarks>
-public class EpochLookupWithoutTail(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class EpochLookupWithoutTail(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step TruncateBy(ReplicaState s, EpochEnd leaderEnd) =>
@@ -45,7 +45,7 @@ public class EpochLookupWithoutTail(BrokerId me, long lagTimeMaxMs) : Replica(me
 /// <summary>Bug D3: a former leader doesn't know that it was replaced, and still tells followers where to truncate
 /// their logs. So an acknowledged record can be lost.</summary>
 /// <remarks>Source: KIP-320, KAFKA-7395.</remarks>
-public class UnfencedTruncation(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class UnfencedTruncation(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override ReplicaError EpochEndRequestError(ReplicaState s, LeaderEpoch epoch) =>
@@ -55,7 +55,7 @@ public class UnfencedTruncation(BrokerId me, long lagTimeMaxMs) : Replica(me, la
 /// <summary>Bug D4: a leader accepts a fetch request that a follower sent in an earlier leader epoch. So the leader
 /// believes that the follower still has a record that the follower has since deleted.</summary>
 /// <remarks>Source: KIP-320.</remarks>
-public class FetchIgnoresEpoch(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class FetchIgnoresEpoch(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override ReplicaError FetchEpochError(ReplicaState s, LeaderEpoch epoch) =>
@@ -65,7 +65,7 @@ public class FetchIgnoresEpoch(BrokerId me, long lagTimeMaxMs) : Replica(me, lag
 /// <summary>Bug D5: a follower joins the ISR as soon as it has all records up to the leader's high watermark. A new
 /// leader's high watermark may be too low, so the follower may lack committed records.</summary>
 /// <remarks>Source: KAFKA-7128.</remarks>
-public class IsrJoinBeforeEpochStart(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class IsrJoinBeforeEpochStart(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool HasAllCommitted(ReplicaState s, Follower follower) => follower.EndOffset >= s.HighWatermark;
@@ -74,7 +74,7 @@ public class IsrJoinBeforeEpochStart(BrokerId me, long lagTimeMaxMs) : Replica(m
 /// <summary>Bug D6: a leader removes a replica from the ISR, and stops waiting for this replica before ZooKeeper has
 /// stored the new ISR. If the removed replica becomes leader, an acknowledged record is lost.</summary>
 /// <remarks>Source: KIP-497.</remarks>
-public class HwOverShrunkIsrFirst(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class HwOverShrunkIsrFirst(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override BrokerSet MaximalIsr(ReplicaState s) =>
@@ -84,7 +84,7 @@ public class HwOverShrunkIsrFirst(BrokerId me, long lagTimeMaxMs) : Replica(me, 
 /// <summary>Bug D7: a leader adds a replica to the ISR, but still commits records without waiting for this replica. If
 /// this replica becomes leader, an acknowledged record is lost.</summary>
 /// <remarks>Source: KIP-497.</remarks>
-public class HwIgnoresExpandingReplica(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class HwIgnoresExpandingReplica(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override BrokerSet MaximalIsr(ReplicaState s) => s.Partition!.Isr;
@@ -93,7 +93,7 @@ public class HwIgnoresExpandingReplica(BrokerId me, long lagTimeMaxMs) : Replica
 /// <summary>Bug D8: a former leader overwrites a newer partition state in the ensemble. So the leader epoch in the
 /// ensemble goes back to an earlier value.</summary>
 /// <remarks>Source: KAFKA-2729, -3042, which describe the opposite mistake.</remarks>
-public class StaleIsrWrite(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class StaleIsrWrite(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override int ExpectedVersion(ReplicaState s) => -1;
@@ -102,7 +102,7 @@ public class StaleIsrWrite(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTime
 /// <summary>Bug D9: a leader checks <c>min.insync.replicas</c> only when it appends a record. If the ISR then shrinks,
 /// the leader acknowledges a record that has too few copies.</summary>
 /// <remarks>Source: KIP-966.</remarks>
-public class AckBelowMinIsr(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class AckBelowMinIsr(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool HasMinInSync(ReplicaState s) => true;
@@ -111,7 +111,7 @@ public class AckBelowMinIsr(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTim
 /// <summary>Bug D11: a new leader returns its high watermark when a consumer asks for the latest offset. A new leader's
 /// high watermark may be out of date, so the consumer can get a lower offset than before.</summary>
 /// <remarks>Source: KIP-207, KAFKA-2334.</remarks>
-public class HwGoesBack(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class HwGoesBack(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool EndIsKnown(ReplicaState s) => true;
@@ -121,14 +121,14 @@ public class HwGoesBack(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMax
 /// records.</summary>
 /// <remarks>This class is only one half of each bug. The controller must also choose such a broker, and the nested
 /// classes make it do so. Source: KIP-903, KIP-841, KIP-966.</remarks>
-public class LeadsWithoutItsTail(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class LeadsWithoutItsTail(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool MayLead(ReplicaState s, PartitionState state) => true;
 
     /// <summary>Bug D13: the controller keeps a restarted broker in the ISR, although the broker may have lost records.
     /// If this broker becomes leader, an acknowledged record is lost.</summary>
-    public sealed class RebootedReplicaStaysInIsr : Oracle
+    public sealed class RebootedReplicaStaysInIsr : Oracle, IModelExempt
     {
         /// <inheritdoc/>
         public override (BrokerSet Isr, BrokerSet Elr) AfterDataLoss(PartitionState stored, BrokerId broker) =>
@@ -138,7 +138,7 @@ public class LeadsWithoutItsTail(BrokerId me, long lagTimeMaxMs) : Replica(me, l
     /// <summary>Bug D14: the controller never removes the last broker from the ISR, even if that broker may have lost
     /// records in a restart. It ignores the eligible leader replicas (ELR) outside the ISR, which still have the
     /// records.</summary>
-    public sealed class LastReplicaStanding : Oracle
+    public sealed class LastReplicaStanding : Oracle, IModelExempt
     {
         /// <inheritdoc/>
         public override (BrokerSet Isr, BrokerSet Elr) AfterDataLoss(PartitionState stored, BrokerId broker) =>
@@ -149,7 +149,7 @@ public class LeadsWithoutItsTail(BrokerId me, long lagTimeMaxMs) : Replica(me, l
 /// <summary>Bug D15: a new leader doesn't record where its epoch starts until it appends its first record. In the
 /// meantime, a follower can truncate too much of its log and lose an acknowledged record.</summary>
 /// <remarks>Source: KAFKA-7415.</remarks>
-public class EpochKnownFromFirstRecord(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class EpochKnownFromFirstRecord(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override LeaderEpochs EpochsOnElection(ReplicaState s) => s.Log.Epochs;
@@ -176,7 +176,7 @@ public class ProducerStateForgotten : ProducerRules
 /// <summary>Bug D18: a follower counts as caught up only if it has every record that the leader has at this moment.
 /// Under constant load, the leader then removes healthy followers from the ISR.</summary>
 /// <remarks>Source: KAFKA-1546, KAFKA-4485.</remarks>
-public class LagByLogEnd(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class LagByLogEnd(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override long CaughtUpMs(ReplicaState s, Follower before, FetchReceived i) =>
@@ -186,7 +186,7 @@ public class LagByLogEnd(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMa
 /// <summary>Bug D19: a leader accepts a fetch request from any client that uses a follower's id. So the leader can
 /// wrongly believe that the follower has copied a record.</summary>
 /// <remarks>Source: Kafka before KIP-903, where a fetch names only the broker's id.</remarks>
-public class InventedFollowerCounts(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+public class InventedFollowerCounts(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool HasCurrentBrokerEpoch(FetchReceived i) => true;

@@ -6,7 +6,7 @@ namespace Reference.Worlds.Zoo;
 /// <summary>Bug B7: a snapshot claims to contain transactions that the server hasn't applied yet. After a restart, the
 /// server skips these transactions.</summary>
 /// <remarks>Source: ZOOKEEPER-1558.</remarks>
-public class SnapshotOfUncommitted(PeerSettings settings) : Peer(settings)
+public class SnapshotOfUncommitted(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Zxid SnapshotPoint(NodeState s) => s.LastZxid;
@@ -16,7 +16,7 @@ public class SnapshotOfUncommitted(PeerSettings settings) : Peer(settings)
 /// disk writes of these proposals still complete. So the disk ends up with transactions that the next leader doesn't
 /// know.</summary>
 /// <remarks>Source: ZOOKEEPER-4712.</remarks>
-public class OldTailSurvivesShutdown(PeerSettings settings) : Peer(settings)
+public class OldTailSurvivesShutdown(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override NodeState AbandonWrites(NodeState s)
@@ -35,7 +35,7 @@ public class OldTailSurvivesShutdown(PeerSettings settings) : Peer(settings)
 /// <summary>Bug B10: a server puts a new epoch into its votes before it has synchronized with that epoch's leader. As a
 /// result, the server can win an election although it lacks committed transactions.</summary>
 /// <remarks>Source: ZOOKEEPER-790.</remarks>
-public class LastProcessedTooEarly(PeerSettings settings) : Peer(settings)
+public class LastProcessedTooEarly(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override (int CurrentEpoch, Zxid LastZxid) RecencyOf(NodeState s)

@@ -6,7 +6,7 @@ namespace Reference.Worlds.Zoo;
 /// <summary>Bug A9: a follower writes its leader's epoch to disk before it has the leader's transactions. After a
 /// crash, this server can win an election although it lacks committed transactions.</summary>
 /// <remarks>Source: ZOOKEEPER-4643.</remarks>
-public class CurrentEpochBeforeHistory(PeerSettings settings) : Peer(settings)
+public class CurrentEpochBeforeHistory(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step StartReceiving(NodeState s) =>
@@ -16,7 +16,7 @@ public class CurrentEpochBeforeHistory(PeerSettings settings) : Peer(settings)
 /// <summary>Bug B1: a follower applies the transactions of a new leader before a quorum has them. The next leader may
 /// lack these transactions.</summary>
 /// <remarks>Source: ZOOKEEPER-3911, -4394.</remarks>
-public class DiffIsCommittedAtOnce(PeerSettings settings) : Peer(settings)
+public class DiffIsCommittedAtOnce(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step OnNewLeader(NodeState s, NodeId from, NewLeader m)
@@ -31,7 +31,7 @@ public class DiffIsCommittedAtOnce(PeerSettings settings) : Peer(settings)
 /// <summary>Bug B2: a follower acknowledges the transactions of a new leader before they are on disk. After a crash, a
 /// committed transaction can be lost.</summary>
 /// <remarks>Source: ZOOKEEPER-4646, -4785.</remarks>
-public class AckNewLeaderBeforeDisk(PeerSettings settings) : Peer(settings)
+public class AckNewLeaderBeforeDisk(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step OnNewLeader(NodeState s, NodeId from, NewLeader m)
@@ -44,7 +44,7 @@ public class AckNewLeaderBeforeDisk(PeerSettings settings) : Peer(settings)
 /// <summary>Bug B3: a follower keeps transactions that its new leader doesn't have. So the follower writes the leader's
 /// next transactions after these wrong ones.</summary>
 /// <remarks>Source: ZOOKEEPER-2845.</remarks>
-public class NoTruncate(PeerSettings settings) : Peer(settings)
+public class NoTruncate(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step TruncateTo(NodeState s, Zxid zxid) => new(s, []);
@@ -53,7 +53,7 @@ public class NoTruncate(PeerSettings settings) : Peer(settings)
 /// <summary>Bug B4: a follower must remove transactions that its leader doesn't have, but removes one too few. So one
 /// wrong transaction stays in the follower's history.</summary>
 /// <remarks>Source: ZOOKEEPER-1154, where the server read the position after a record instead of before it.</remarks>
-public class TruncateTooLittle(PeerSettings settings) : Peer(settings)
+public class TruncateTooLittle(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step TruncateTo(NodeState s, Zxid zxid)
@@ -66,7 +66,7 @@ public class TruncateTooLittle(PeerSettings settings) : Peer(settings)
 /// <summary>Bug B5: a follower must remove transactions that its leader doesn't have, but removes one too many. The
 /// leader doesn't send this transaction again, so the follower's history has a gap.</summary>
 /// <remarks>Source: ZOOKEEPER-1156.</remarks>
-public class TruncateTooMuch(PeerSettings settings) : Peer(settings)
+public class TruncateTooMuch(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step TruncateTo(NodeState s, Zxid zxid)
@@ -80,7 +80,7 @@ public class TruncateTooMuch(PeerSettings settings) : Peer(settings)
 /// <summary>Bug B6: when the leader tells a follower to truncate its log, the follower truncates only its copy in
 /// memory. The discarded transactions stay on disk, and come back after a restart.</summary>
 /// <remarks>Source: ZOOKEEPER-1489, -3701.</remarks>
-public class TruncateForgottenOnCrash(PeerSettings settings) : Peer(settings)
+public class TruncateForgottenOnCrash(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step TruncateTo(NodeState s, Zxid zxid) =>
@@ -90,7 +90,7 @@ public class TruncateForgottenOnCrash(PeerSettings settings) : Peer(settings)
 /// <summary>Bug B8: a follower loads its leader's snapshot into memory, but doesn't write it to disk. The next leader
 /// sends only newer transactions, so the snapshot's data never reaches the follower's disk.</summary>
 /// <remarks>Source: ZOOKEEPER-3642.</remarks>
-public class DiffAfterHalfSnapshot(PeerSettings settings) : Peer(settings)
+public class DiffAfterHalfSnapshot(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step Install(NodeState s, Snap m) =>
@@ -102,7 +102,7 @@ public class DiffAfterHalfSnapshot(PeerSettings settings) : Peer(settings)
 /// <remarks>Source: phase 2 of the ZAB paper, where an acknowledgement names its epoch. The earlier acknowledgement
 /// can't arrive again, because each link carries only one term (ZAB-BEAT-5). See
 /// <see cref="CountsAcksOfAnyTerm"/>.</remarks>
-public class NewLeaderAckFromOldEpoch(PeerSettings settings) : Peer(settings)
+public class NewLeaderAckFromOldEpoch(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step Synchronize(NodeState s, Learner learner)
@@ -119,7 +119,7 @@ public class NewLeaderAckFromOldEpoch(PeerSettings settings) : Peer(settings)
 /// server with an outdated history can win an election, so a committed transaction can be lost.</summary>
 /// <remarks>Source: ZOOKEEPER-1282. At NEWLEADER, the follower writes its old epoch again. So the acknowledgement still
 /// waits until the history is on disk.</remarks>
-public class CurrentEpochAtUptodate(PeerSettings settings) : Peer(settings)
+public class CurrentEpochAtUptodate(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override Step OnNewLeader(NodeState s, NodeId from, NewLeader m)
@@ -140,7 +140,7 @@ public class CurrentEpochAtUptodate(PeerSettings settings) : Peer(settings)
 /// <summary>Bug B13: a leader sends no new proposals to a joining follower until the follower has acknowledged all
 /// earlier transactions. So the follower misses the proposals that are made while it catches up.</summary>
 /// <remarks>Source: ZOOKEEPER-1264.</remarks>
-public class LostInTheGap(PeerSettings settings) : Peer(settings)
+public class LostInTheGap(PeerSettings settings) : Peer(settings), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool ReceivesProposals(Learner learner) => learner.Stage >= LearnerStage.Synchronized;

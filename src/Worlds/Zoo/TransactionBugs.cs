@@ -22,7 +22,7 @@ internal class EndTxnHitsTheNext(TransactionSettings settings) : TransactionCoor
 /// <summary>Bug F2: a leader takes any transactional batch without asking the coordinator. A batch that arrives after
 /// its marker then opens a transaction that nobody ends.</summary>
 /// <remarks>Source: KIP-890, KAFKA-14402.</remarks>
-internal class LateWriteOpens(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+internal class LateWriteOpens(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool NeedsVerification(ProducerState? state, ProducerBatch batch) => false;
@@ -107,7 +107,7 @@ internal class AnotherTermsMarkers(TransactionSettings settings) : TransactionCo
 /// <summary>Bug F10: a partition forgets an idle producer together with its coordinator's epoch, and then takes the
 /// marker of a deposed coordinator.</summary>
 /// <remarks>Source: KAFKA-9144.</remarks>
-internal class CoordinatorEpochForgotten(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+internal class CoordinatorEpochForgotten(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     protected override bool MayForget(ProducerState state, ProducersIdle idle) =>
@@ -117,7 +117,7 @@ internal class CoordinatorEpochForgotten(BrokerId me, long lagTimeMaxMs) : Repli
 /// <summary>Bug F11: a read that has found no open transaction looks at the high watermark a second time. By then, it
 /// may lie inside one.</summary>
 /// <remarks>Source: KAFKA-9807.</remarks>
-internal class TwoWatermarks(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+internal class TwoWatermarks(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     public override StableRead ResumeRead(ReplicaState s, TransactionIndex transactions, StableRead waiting) =>
@@ -128,7 +128,7 @@ internal class TwoWatermarks(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTi
 
 /// <summary>Bug F12: a fetch that has waited is answered without the list of aborted transactions.</summary>
 /// <remarks>Source: KAFKA-5376.</remarks>
-internal class AbortedListLost(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+internal class AbortedListLost(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     public override ImmutableArray<AbortedTransaction> AbortedIn(TransactionIndex transactions, StableRead read) =>
@@ -138,7 +138,7 @@ internal class AbortedListLost(BrokerId me, long lagTimeMaxMs) : Replica(me, lag
 /// <summary>Bug F13: compaction removes an old marker although its records are still there. The producer's next marker
 /// then decides about them.</summary>
 /// <remarks>Source: KAFKA-14055, KAFKA-13727.</remarks>
-internal class MarkerCleanedFirst(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs)
+internal class MarkerCleanedFirst(BrokerId me, long lagTimeMaxMs) : Replica(me, lagTimeMaxMs), IModelExempt
 {
     /// <inheritdoc/>
     public override bool MayRemoveMarker(bool hasBatches, bool isExpired) => isExpired;

@@ -10,12 +10,12 @@ public class CompiledModelsTests
         ProvedModel.In(Path.Combine(RuleIndex.Root(), ProvedModel.InRepository));
 
     [Fact]
-    public void Each_model_was_compiled_after_its_last_change() => Assert.All(Models, model => Assert.True(
+    public void The_generated_code_of_each_Dafny_model_is_up_to_date() => Assert.All(Models, model => Assert.True(
         File.ReadLines(Path.Combine(RuleIndex.Root(), CompiledModels.InRepository, $"{model.Name}.g.cs"))
             .Contains(CompiledModels.StampOf(model)), "run prove --compile"));
 
     [Fact]
-    public void Each_guard_cites_a_rule_and_has_a_lemma_that_needs_it()
+    public void Each_condition_of_a_Dafny_model_cites_a_spec_rule_and_is_needed_by_a_lemma()
     {
         var rules = EmbeddedSpec.Rules();
         var guards = Models.SelectMany(model => model.Guards(), (model, guard) => (model, guard)).ToList();
@@ -24,7 +24,7 @@ public class CompiledModelsTests
     }
 
     [Fact]
-    public void Each_theorem_of_the_manual_is_among_the_proofs()
+    public void Each_theorem_that_the_manual_lists_exists_as_a_Dafny_lemma()
     {
         var proofs = string.Concat(Models.SelectMany(model => model.Files).Select(File.ReadAllText));
         var theorems = Directory.GetFiles(Path.Combine(RuleIndex.Root(), "docs/check"), "theorems-*.md")

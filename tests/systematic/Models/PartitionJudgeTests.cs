@@ -1,10 +1,8 @@
 using Reference.Checking;
-using Reference.Hosting;
 using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Replicas;
 using Reference.Systematic.Replication.Replicas;
-using Reference.Wire.Traces;
 using Reference.Worlds.Clusters;
 using Reference.Worlds.Partitions;
 using Reference.Worlds.Zoo;
@@ -21,20 +19,20 @@ public class PartitionJudgeTests
     [InlineData("D13", "SuspectHasLeft"), InlineData("E17", "ControllerKeepsEnough")]
     [InlineData("E3", "IsNotOvertaken"), InlineData("E13", "RegistrationIsOwn"), InlineData("E15", "IsForThisLife")]
     [InlineData("E14", "ControllerWasElected"), InlineData("E16", "ReportsItsLosses")]
-    public void A_refusal_names_the_guard_that_a_known_bug_breaks(string id, string guard)
+    public void The_proved_model_names_the_condition_that_a_known_bug_violates(string id, string guard)
     {
         var found = ZooBugs.Find(id)!.JudgedByModel()!.Search(1, Effort.Default with { Workers = 1 }).Found;
         Assert.Contains($"guard {guard}", found?.Broken.Facts);
     }
 
     [Fact]
-    public void A_world_lets_the_model_judge_a_core_without_being_asked() =>
+    public void A_simulation_checks_each_step_against_the_proved_model_by_default() =>
         Assert.Contains("LeaderKeepsEnough", Walk(me => new ForgetsTheEligible(me), [])?.Broken.Facts);
 
     [Theory]
     [InlineData(typeof(ServesSuspects), "AssignsOnlyCleared"), InlineData(typeof(BelievesItsPlans), "SendsOnlyStored")]
     [InlineData(typeof(SuspectsTheDead), "ControllerKeepsEnough")]
-    public void The_models_dont_take_a_controllers_word(Type wrong, string guard)
+    public void The_models_catch_a_controller_whose_cached_state_is_wrong(Type wrong, string guard)
     {
         var setup = ClusterWorlds.Cluster(Reference.Checking.Rules.Correct.With(wrong), [PartitionJudge.Invariant],
             brokers: 2, controllers: 1);
@@ -43,23 +41,22 @@ public class PartitionJudgeTests
     }
 
     [Fact]
-    public void The_model_sees_what_a_replica_leaves_on_its_disk() =>
+    public void The_model_catches_a_follower_that_does_not_write_leader_epochs_to_disk() =>
         Assert.Contains("it has written", Walk(me => new SavesNoEpoch(me), [PartitionJudge.Invariant])?.Broken.Facts);
 
     [Fact]
-    public void The_model_allows_a_replica_that_is_different_but_safe() =>
+    public void The_model_allows_a_leader_that_commits_more_cautiously_than_ours() =>
         Assert.Null(Walk(me => new Cautious(me), [PartitionJudge.Invariant]));
 
     [Fact, Trait("Rule", "REPL-ISR-8")]
-    public void A_server_that_checks_its_invariants_stops_at_a_refused_step()
+    public void The_model_refuses_an_ISR_expansion_to_a_follower_whose_log_was_never_compared()
     {
         var (state, input) = (Leader([new(1), new(2)]).After(Fetch(2, 5), new LogStartMoved(5)), Fetch(3, 5));
-        var check = TracedCores.PartitionReplica.ModelChecks("replica", new ReplicaIdentity(new(1), 50), state)[0];
-        check.Stepped(state, input, state.Take(input));
+        Assert.Null(PartitionJudge.Refuses(Given.Rules, state, input, state.Take(input)));
 
-        var thrown = Assert.Throws<InvariantBrokenException>(() =>
-            check.Stepped(state, input, new TrustsUncomparedLogs(new(1)).Take(state, input)));
-        Assert.Contains("the guard JoinerIsComparable refuses write isr [1,2,3]", thrown.Message);
+        var wrong = new TrustsUncomparedLogs(new(1)).Take(state, input);
+        Assert.Contains("the guard JoinerIsComparable refuses write isr [1,2,3]",
+            $"{PartitionJudge.Refuses(Given.Rules, state, input, wrong)}");
     }
 
     [Fact, Trait("Rule", "REPL-EPOCH-3")]
@@ -67,11 +64,11 @@ public class PartitionJudgeTests
     {
         var state = Recovered(Log(9, At(0, 0), At(1, 3)) with { Start = 5 });
         var input = new LeaderAndIsrReceived(State(1, 3, All), All, 1000);
-        Assert.Null(Given.Rules.Refuses(state, input, state.Take(input)));
+        Assert.Null(PartitionJudge.Refuses(Given.Rules, state, input, state.Take(input)));
     }
 
     [Fact]
-    public void The_model_allows_a_leader_that_knows_a_newer_state_than_its_write_confirms() => Assert.Null(
+    public void The_model_allows_a_late_ISR_write_confirmation_after_a_newer_partition_state() => Assert.Null(
         Reference.Specifications.Catalog.SpecifiedWorlds.All.Single(world => world.Name == "spec-replica")
             .Unguarded(new(Reference.Checking.Rules.Correct, [])).Simulate(1150763216, 20, stepsPerRun: 1000).Found);
 

@@ -11,7 +11,7 @@ public class ProveTests
         [.. ProvedModel.In(Path.Combine(RuleIndex.Root(), ProvedModel.InRepository)).Select(model => model.Name)];
 
     [SolverTheory, MemberData(nameof(Models))]
-    public async Task A_model_is_proved_and_its_compiled_form_is_current(string model)
+    public async Task Dafny_verifies_each_model_and_its_generated_code_is_up_to_date(string model)
     {
         var output = await Prove(0, model);
         Assert.Contains("The compiled models are current.", output);
@@ -20,7 +20,8 @@ public class ProveTests
 
     [SolverTheory, InlineData("HeedReports", 2, "HeedsReports")]
     [InlineData("HeedsReports", 0, "without HeedsReports (CTRL-REBOOT-1), ControllerKeepsInv fails at Admission.")]
-    public async Task A_removed_guard_names_its_lemma_and_a_mistyped_one_its_name(string guard, int code, string why) =>
+    public async Task Prove_names_the_lemma_that_fails_without_a_condition_and_rejects_a_typo(
+        string guard, int code, string why) =>
         Assert.Contains(why, await Prove(code, "--guards", guard));
 
     private static async Task<string> Prove(int exitCode, params string[] arguments)

@@ -1,15 +1,21 @@
+using System.Reflection;
+using System.Runtime.Loader;
 using Reference.Broker;
 using Reference.Broker.Settings;
 using Reference.Checking;
+using Reference.Ensemble.Broadcasting;
 using Reference.Hosting;
 using Reference.Models;
 using Reference.Replication;
 using Reference.Replication.Controllers;
+using Reference.Replication.Groups.Membership;
 using Reference.Replication.Replicas;
 using Reference.Specifications.Catalog;
 using Reference.Specifications.Ensembles;
+using Reference.Systematic.Architecture;
 using Reference.Wire.Traces;
 using Reference.Worlds.Breaking;
+using Reference.Worlds.Catalog;
 using Reference.Worlds.Ensembles;
 using Reference.Worlds.Zoo;
 using Z = Reference.Zab;
@@ -25,13 +31,12 @@ public class ProvedModelsTests
     private static readonly Z.Persist UnearnedVote = new(new Z.GainVote());
 
     [Fact]
-    public void An_ensemble_server_and_a_replay_stop_at_a_refused_ZAB_step() => AssertBothRefuse(
+    public void A_server_and_a_trace_replay_stop_at_a_ZAB_step_that_the_model_refuses() => AssertBothRefuse(
         "the guard EarnsVote refuses Persist GAINVOTE (ZAB-VOTE-4", TracedCores.Broadcast, [First, Z.Durable.Empty],
-        TracedCores.Broadcast.ModelChecks("broadcast", First, Z.Durable.Empty), new Z.Started(),
-        step => step.Then(UnearnedVote));
+        [BroadcastLoop.ChecksOf(new(First))], new Z.Started(), step => step.Then(UnearnedVote));
 
     [Fact]
-    public void A_broker_and_a_replay_stop_at_a_refused_replica_step()
+    public void A_broker_and_a_trace_replay_stop_at_a_replica_step_that_the_model_refuses()
     {
         var state = new Replica(new(1), 50).Recover(ReplicaLog.Empty, new(1), cleanly: true);
         AssertBothRefuse("ActsAsLeader", TracedCores.PartitionReplica, [new ReplicaIdentity(new(1), 50), state],
@@ -40,7 +45,7 @@ public class ProvedModelsTests
     }
 
     [Fact]
-    public void A_broker_and_a_replay_stop_at_a_refused_controller_step()
+    public void A_broker_and_a_trace_replay_stop_at_a_controller_step_that_the_model_refuses()
     {
         var settings = new ControllerSettings(new(1));
         var toUnregistered = new Send(new(2), new LeaderAndIsr(new(1), 1, new(7), [], []));
@@ -50,7 +55,7 @@ public class ProvedModelsTests
     }
 
     [Fact]
-    public void A_broker_and_a_replay_stop_at_a_refused_registrar_step()
+    public void A_broker_and_a_trace_replay_stop_at_a_registration_step_that_the_model_refuses()
     {
         var (settings, state) = (new RegistrarSettings(new(1), [], "d", "c", 1000), RegistrarState.Start(null, true));
         AssertBothRefuse("RemembersItself", TracedCores.Registration, [settings, state],
@@ -62,7 +67,7 @@ public class ProvedModelsTests
     [InlineData("spec-replica", typeof(ReadsAboveHw)), InlineData("spec-catch-up", typeof(TruncateToHighWatermark))]
     [InlineData("spec-controller", typeof(MoveEndsEarly))]
     [InlineData("spec-registrar", typeof(MissingLogTakenForEmpty))]
-    public void The_hostile_worlds_of_a_broker_ask_the_model_even_about_a_known_bug(string name, Type bug)
+    public void Fuzzing_a_broker_uses_the_proved_model_even_for_a_known_bug(string name, Type bug)
     {
         var stage = SpecifiedWorlds.All.Single(w => w.Name == name).Unguarded(new(Rules.Correct.With(bug), []));
         Assert.Contains(PartitionJudge.Invariant, Enumerable.Range(1, 50)
@@ -70,7 +75,7 @@ public class ProvedModelsTests
     }
 
     [Theory, InlineData(typeof(VotesAtOnce), true), InlineData(typeof(KnownBugThatVotesAtOnce), false)]
-    public void The_hostile_worlds_of_ZAB_ask_the_model_about_a_subclass_unless_it_extends_a_known_bug(
+    public void Fuzzing_ZAB_uses_the_proved_model_for_a_subclass_unless_it_extends_a_known_bug(
         Type core, bool isJudged)
     {
         var server = new ObservedServer(Rules.Correct.With(core).New<Z.Peer>(First),
@@ -79,10 +84,10 @@ public class ProvedModelsTests
     }
 
     [Fact]
-    public void Known_and_generated_bugs_are_judged_only_on_request_and_all_other_cores_always()
+    public void The_model_checks_injected_bugs_only_on_request_and_all_other_servers_by_default()
     {
         var generated = NaiveForm.Of("ZAB-SYNC-5")[0].Subclass;
-        Type[] exempt = [typeof(AckBeforeFsync), typeof(KnownBugThatVotesAtOnce), typeof(KeepsOldVote), generated];
+        Type[] exempt = [typeof(AckBeforeFsync), typeof(KnownBugThatVotesAtOnce), typeof(SendsPongTwice), generated];
         foreach (var core in exempt.Append(typeof(Z.Peer)).Append(typeof(VotesAtOnce)))
             foreach (var rules in new[] { Rules.Correct.With(core), Rules.Correct.With(core).WithLog(new()) })
             {
@@ -94,6 +99,54 @@ public class ProvedModelsTests
 
         static bool Refuses(ZabSetup setup) =>
             setup.Refuses(0, Empty, new Z.Started(), new(Empty, [UnearnedVote]), synced: null) is not null;
+    }
+
+    [Fact]
+    public void Each_known_bug_that_a_model_could_stop_early_is_marked_IModelExempt() => Assert.DoesNotContain(
+        ZooBugs.All.SelectMany(bug => bug.Classes).Select(wrong => wrong.Type),
+        type => ModelledBugs.ModelOf(type) is not null && !type.IsAssignableTo(typeof(Recovery))
+            && !type.IsAssignableTo(typeof(IModelExempt)));
+
+    [Theory, InlineData("Clients"), InlineData("Wire")]
+    public void The_client_packages_depend_on_neither_the_package_nor_the_assembly_of_the_models(
+        string project)
+    {
+        // NuGet lists all direct and transitive dependencies of a project in this file.
+        var restored = File.ReadAllText(Path.Combine(RuleIndex.Root(), "src", project, "obj/project.assets.json"));
+        Assert.Contains("Reference.Hosting", restored);
+        Assert.DoesNotContain("Reference.Models", restored);
+        Assert.DoesNotContain("Reference.Models",
+            Assembly.Load($"Reference.{project}").GetReferencedAssemblies().Select(used => used.Name));
+    }
+
+    [Fact]
+    public void Without_the_models_a_clients_trace_replays_and_a_servers_trace_names_the_missing_package()
+    {
+        var replay = new WithoutModels().LoadFromAssemblyPath(typeof(Replay).Assembly.Location)
+            .GetType(typeof(Replay).FullName!)!.GetMethod(nameof(Replay.Run))!.CreateDelegate<Func<Stream, object>>();
+        var member = new ConsumerGroupSettings(["t"], [Assignor.Range]);
+        var ofClient = Trace(TracedCores.GroupMember, new Polled(0), member);
+        var ofServer = Trace(TracedCores.Broadcast, new Z.Started(), First, Z.Durable.Empty);
+
+        Assert.Contains("Conforms = True", $"{replay(new MemoryStream(ofClient))}");
+        Assert.True(Replay.Run(new MemoryStream(ofServer)).Conforms);
+        Assert.Contains("Add the package Reference.Models",
+            Assert.Throws<InvalidOperationException>(() => replay(new MemoryStream(ofServer))).Message);
+    }
+
+    /// <summary>Returns a trace with the first step of a core.</summary>
+    private static byte[] Trace<TState, TInput, TEffect>(
+        TracedCore<TState, TInput, TEffect> kind, TInput input, params object[] header)
+        where TState : IFingerprinted
+        where TInput : class
+        where TEffect : class
+    {
+        var (file, (state, take)) = (Path.GetTempFileName(), kind.Begin(header));
+        using (var trace = TraceWriter.Create(file))
+            trace.ObserverFor(kind, "1", header).Stepped(state, input, take(state, input));
+        var bytes = File.ReadAllBytes(file);
+        File.Delete(file);
+        return bytes;
     }
 
     private static BrokerObservers Broker() => new BrokerDiagnostics(new BrokerSettings
@@ -130,6 +183,13 @@ public class ProvedModelsTests
         {
             foreach (var observer in server) observer.Stepped(state, input, step);
         }
+    }
+
+    /// <summary>Refuses to load the models. After "not found", the test runner would supply them.</summary>
+    private sealed class WithoutModels : AssemblyLoadContext
+    {
+        protected override Assembly? Load(AssemblyName name) =>
+            name.Name == "Reference.Models" ? throw new FileLoadException(null, name.Name) : null;
     }
 
     public class VotesAtOnce(Z.PeerSettings settings) : Z.Peer(settings)

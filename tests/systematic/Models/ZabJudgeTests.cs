@@ -21,7 +21,8 @@ public class ZabJudgeTests
     [Theory]
     [InlineData("B3", "FollowsWhatCame", "ZAB-SYNC-5"), InlineData("G2", "EarnsVote", "ZAB-VOTE-4")]
     [InlineData("C3", "AcksOnDisk", "ACK 1.1")]
-    public void A_saved_refusal_replays_and_names_its_guard_its_rule_and_the_step(string id, string guard, string words)
+    public void A_saved_counterexample_replays_and_names_the_violated_condition_and_the_step(
+        string id, string guard, string words)
     {
         var bug = ZooBugs.Find(id)!.JudgedByModel()!;
         var run = Counterexample.Of(bug.Stage, bug.Search(1, Effort.Default with { Workers = 1 }).Found!, bug.Engine);
@@ -35,37 +36,37 @@ public class ZabJudgeTests
     }
 
     [Theory, InlineData("ZAB-SYNC-5"), InlineData("ZAB-VOTE-4")]
-    public void The_model_refuses_a_simple_wrong_form_whose_harm_is_rare(string rule)
+    public void The_model_catches_a_generated_bug_that_rarely_breaks_an_invariant(string rule)
     {
         var run = RuleBreaking.SearchByModel(rule, "bugs B3, G2", seed: 1)!.Counterexample!;
         Assert.Equal(ZabJudge.Invariant, run.Stage().Replay(run.MovesIn(run.Stage())).Broken!.Invariant);
     }
 
     [Fact]
-    public void A_world_lets_the_model_judge_a_core_without_being_asked()
+    public void A_simulation_checks_each_step_against_the_proved_model_by_default()
     {
         var setup = EnsembleWorlds.Oracle(s => new HidesItsEpoch(s), rounds: 2, crashes: 0, breaks: 0, proposals: 0);
         Assert.Contains("ReportsHistory", Explorer.Run(new ZabModel(setup), new(Workers: 1)).Violation?.Broken.Facts);
     }
 
     [Theory, InlineData(2, null), InlineData(3, "DeliversCommitted")]
-    public void A_commit_beyond_the_log_vouches_for_all_of_it_if_it_has_reached_that_epoch(int epoch, string? guard)
+    public void A_stored_commit_zxid_beyond_the_log_commits_the_log_only_within_its_epoch(int epoch, string? guard)
     {
         var log = History.Empty.Add(Zxid.Of(1, 1), Payload.Empty).Add(Zxid.Of(2, 1), Payload.Empty);
         var state = Peer.Recover(new(3, 2, log));
         var step = new Peer(First).Take(state, new CommitRecalled(Zxid.Of(2, 2)));
 
         Assert.Equal(log.Last, step.State.Delivered);
-        Assert.Equal(guard, new ZabJudge(First).Refuses(state, new CommitRecalled(Zxid.Of(epoch, 2)), step)?.Guard);
+        Assert.Equal(guard, ZabJudge.Refuses(new(First), state, new CommitRecalled(Zxid.Of(epoch, 2)), step)?.Guard);
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-4")]
-    public void A_change_that_leaves_out_the_former_voters_is_refused() =>
+    public void The_model_refuses_a_reconfig_that_skips_joint_consensus() =>
         Assert.Equal("ChangesFromVoters",
             GuardAgainst(Established(Server(3)), Writing(Joint with { IsJoint = false })));
 
     [Fact, Trait("Rule", "ZAB-RECONF-3")]
-    public void A_change_is_completed_only_with_both_majorities_even_if_the_settings_lack_a_voter()
+    public void A_reconfig_needs_the_old_and_the_new_quorum_even_if_the_config_file_lacks_a_voter()
     {
         var (peer, input) = (new Peer(Third), Stranger.Sends(new Ack(Joint.At)));
         var completion = Writing(Joint with { IsJoint = false, At = Z(1, 2) });
@@ -76,22 +77,22 @@ public class ZabJudgeTests
 
         var step = peer.Take(state, input);
         Assert.Contains(completion, step.Effects);
-        Assert.Null(new ZabJudge(Third).Refuses(state, input, step));
+        Assert.Null(ZabJudge.Refuses(new(Third), state, input, step));
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-1")]
-    public void A_snapshot_with_the_members_of_a_later_transaction_is_refused()
+    public void The_model_refuses_a_snapshot_that_contains_the_membership_of_a_later_reconfig()
     {
         Assert.Null(GuardAgainst(Changing(), new TakeSnapshot(Zxid.Zero)));
         Assert.Equal("SnapshotsMembers", GuardAgainst(Changing(), new TakeSnapshot(Zxid.Zero) { Members = Joint }));
     }
 
     [Theory, InlineData(0, null), InlineData(1, "RemembersMembers"), Trait("Rule", "ZAB-RECONF-8")]
-    public void Founders_are_adopted_only_before_the_first_epoch(int accepted, string? guard)
+    public void A_server_may_adopt_initial_members_only_before_it_has_accepted_an_epoch(int accepted, string? guard)
     {
         var (state, write) = (Peer.Recover(Disk(accepted, 0)), new AdoptFounders([Stranger]));
         var next = state with { Durable = state.Durable.After(write) };
-        Assert.Equal(guard, new ZabJudge(Third).Refuses(state, new Started(), new(next, [new Persist(write)]))?.Guard);
+        Assert.Equal(guard, ZabJudge.Refuses(new(Third), state, new Started(), new(next, [new Persist(write)]))?.Guard);
     }
 
     private static Persist Writing(MemberConfig members) =>
@@ -106,7 +107,7 @@ public class ZabJudgeTests
     }
 
     private static string? GuardAgainst(NodeState state, Effect effect) =>
-        new ZabJudge(Third).Refuses(state, new SnapshotWanted(), new(state, [effect]))?.Guard;
+        ZabJudge.Refuses(new(Third), state, new SnapshotWanted(), new(state, [effect]))?.Guard;
 
     private sealed class HidesItsEpoch(PeerSettings settings) : Peer(settings)
     {

@@ -1,0 +1,47 @@
+using Reference.Replication;
+using Reference.Replication.Controllers;
+using Reference.Replication.Replicas;
+
+namespace Reference.Models;
+
+/// <summary>Checks a state machine's step against its proved model. Servers, trace replay and simulations all use this
+/// class.</summary>
+internal static class ProvedModels
+{
+    /// <summary>Returns why the model refuses a step of <c>core</c>, or null if the step is allowed or isn't
+    /// checked.</summary>
+    /// <param name="checks">The ids of the invariants to check. If the list is empty, the model checks every core that
+    /// isn't <see cref="IModelExempt"/>.</param>
+    /// <remarks>Reference.Wire binds to this method by its name and signature, in <c>ReplayedCore.cs</c>.</remarks>
+    public static Refusal? Refuses<TState, TInput, TEffect>(
+        object core, TState before, TInput input, Step<TState, TEffect> step, ImmutableArray<string> checks = default)
+    {
+        // This line lets the trimmer remove the models from the web page's download.
+        if (OperatingSystem.IsBrowser()) return null;
+        var invariant = core is Zab.Peer ? ZabJudge.Invariant : PartitionJudge.Invariant;
+        if (checks.IsDefaultOrEmpty ? core is IModelExempt : !checks.Contains(invariant)) return null;
+        return (core, before, input, step) switch
+        {
+            (Zab.Peer c, Zab.NodeState s, Zab.Input i, Step<Zab.NodeState, Zab.Effect> taken) =>
+                ZabJudge.Refuses(c, s, i, taken),
+            (Replica c, ReplicaState s, ReplicaInput i, Step<ReplicaState, ReplicaEffect> taken) =>
+                PartitionJudge.Refuses(c, s, i, taken),
+            (Controller c, ControllerState s, Input i, Step<ControllerState, Effect> taken) =>
+                ControllerJudge.Refuses(c, s, i, taken),
+            (Registrar, RegistrarState s, Input i, Step<RegistrarState, Effect> taken) =>
+                AdmissionJudge.OfRegistrar(s, i, taken),
+            (ControllerFence, ControllerSeen s, FenceCheck i, Step<ControllerSeen, ErrorCode> taken) =>
+                AdmissionJudge.OfFence(s, i, taken),
+            (_, _, Readmission i, Step<PartitionState, ValueTuple> taken) =>
+                ControllerJudge.OfReadmission(taken.State, i.Replicas, i.Broker),
+            _ => throw new NotSupportedException($"No proved model checks the steps of {core}."),
+        };
+    }
+}
+
+/// <summary>The input of a step of <see cref="ControllerFence.Check"/>, whose only effect is the error code.</summary>
+internal sealed record FenceCheck(ControllerRequest Request, int Correlation, BrokerEpoch Mine, int Granted);
+
+/// <summary>The input of a step in which a simulated controller lets a broker host a partition again after the broker
+/// has lost records. The step has no effects.</summary>
+internal sealed record Readmission(BrokerId Broker, BrokerSet Replicas);
