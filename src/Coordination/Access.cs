@@ -87,7 +87,8 @@ public static class Access
     /// <summary>Returns the user name in a <c>digest</c> identity, which is the part before the first colon.</summary>
     public static string UserOf(string id) => id.IndexOf(':') is >= 0 and var colon ? id[..colon] : id;
 
-    /// <summary>As in ZooKeeper, the SASL user <c>super</c> matches every entry of its scheme.</summary>
+    /// <summary>Returns whether an ACL entry applies to a client's id. As in ZooKeeper, the SASL user <c>super</c>
+    /// matches every <c>sasl</c> entry.</summary>
     private static bool Matches(Acl entry, string id) => entry.Scheme == "ip"
         ? IpPrefix.Contains(entry.Id, id)
         : id == entry.Id || entry.Scheme == "sasl" && id == "super";

@@ -2,9 +2,9 @@ using System.Runtime.InteropServices;
 
 namespace Reference.Coordination;
 
-/// <summary>How a <see cref="ChildMap"/> arranges the pages that it makes. It has no effect on the content.</summary>
+/// <summary>Settings for the pages of a <see cref="ChildMap"/>'s B-tree. They don't affect the map's content.</summary>
 /// <param name="packs">Whether small znodes go into a <see cref="Pack"/>, which saves memory but slows reads.</param>
-/// <param name="width">The most items in a page. Checks pass less, so that a few names make a tall tree.</param>
+/// <param name="width">The maximum number of items in a page. Tests use a small width to get a tall tree.</param>
 internal readonly struct Layout(bool packs, int width = Layout.MaxWidth)
 {
     public const int MaxWidth = 32;
@@ -14,10 +14,10 @@ internal readonly struct Layout(bool packs, int width = Layout.MaxWidth)
     public int Width => width;
 }
 
-/// <summary>This part of the map makes whole pages.</summary>
+/// <summary>The methods that build whole pages of the B-tree.</summary>
 internal sealed partial class ChildMap
 {
-    // For each length, the arrays that all leaves share whose znodes are all packed.
+    // If all znodes of a leaf are packed, its two arrays depend only on its length, so such leaves share them.
     private static readonly (string?[] Names, object[] Items)[] AllPacked =
     [
         .. Enumerable.Range(0, Layout.MaxWidth + 1)
@@ -46,7 +46,8 @@ internal sealed partial class ChildMap
         return new(bounds, items, null);
     }
 
-    /// <summary>Makes a page of some of this page's items. A leaf is packed anew.</summary>
+    /// <summary>Copies a range of this page's items into a new page. If this page is a leaf, the znodes are
+    /// repacked.</summary>
     private ChildMap Part(int from, int to, Layout layout)
     {
         if (_isInner) return new(_names[from..to], _items[from..to], null);
@@ -55,8 +56,8 @@ internal sealed partial class ChildMap
         return Leaf(children, layout);
     }
 
-    /// <summary>Returns whether most of a leaf's znodes could be packed but aren't. So the cost of packing is spread
-    /// over the changes that have made it necessary.</summary>
+    /// <summary>Returns whether most of a leaf's znodes fit into a <see cref="Pack"/> but aren't packed yet. Waiting
+    /// until then spreads the cost of packing over many writes.</summary>
     private bool IsWorthPacking(Layout layout)
     {
         var loose = 0;
@@ -71,7 +72,7 @@ internal sealed partial class ChildMap
         private readonly List<(string Name, Node Node)> _children = [];
         private List<ChildMap> _pages = [];
 
-        /// <summary>The child that was added last. It can still be replaced.</summary>
+        /// <summary>The child that was added last. The caller may still replace it.</summary>
         public (string Name, Node Node) Last
         {
             get => _children[^1];
@@ -84,7 +85,7 @@ internal sealed partial class ChildMap
             _children.Add((name, node));
         }
 
-        /// <summary>Returns the map, after which this builder can't be used.</summary>
+        /// <summary>Returns the finished map. The builder can't be used afterwards.</summary>
         public ChildMap ToMap(Layout layout)
         {
             CompleteLeaf(layout);

@@ -7,15 +7,16 @@ namespace Reference.Coordination;
 
 /// <summary>The children of one znode, sorted by name. A change creates a new map, which shares most of its memory with
 /// the old one.</summary>
-/// <remarks>The map is a B-tree, and each object of this class is one of its pages. A full page splits, and an empty
-/// one goes, but pages never merge: the height still stays logarithmic in the number of insertions (Sen and Tarjan,
+/// <remarks>The map is a B-tree, and each object of this class is one page. A full page splits and an empty page is
+/// removed, but pages never merge. The height is still logarithmic in the number of insertions (Sen and Tarjan,
 /// "Deletion without rebalancing in multiway search trees", 2009).</remarks>
 internal sealed partial class ChildMap : IReadOnlyCollection<string>
 {
     public static readonly ChildMap Empty = new([], [], null);
 
-    // An inner page has pages, each with a lower bound of its names. A search skips the first bound, because all
-    // smaller names belong to that page too. In a leaf, an item is a znode with its name, or an index into the pack.
+    // In an inner page, the items are child pages, and each name is the lower bound of its child page. A search ignores
+    // the first bound, because the first child also holds all smaller names. In a leaf, an item is either a Node with
+    // its name, or the index of a znode in _pack.
     private readonly string?[] _names;
     private readonly object[] _items;
     private readonly Pack? _pack;
@@ -27,8 +28,8 @@ internal sealed partial class ChildMap : IReadOnlyCollection<string>
         foreach (var item in items) (Count, Descendants) = (Count + CountOf(item), Descendants + DescendantsOf(item));
     }
 
-    /// <summary>Makes a page that differs from <paramref name="old"/> in one item, without a visit to the others. The
-    /// item that goes or the one that comes may be <see cref="Empty"/>.</summary>
+    /// <summary>Creates a copy of a page with one item replaced, and updates the counts without visiting the other
+    /// items. For an insertion <c>gone</c> is <see cref="Empty"/>, and for a removal <c>come</c> is.</summary>
     private ChildMap(ChildMap old, string?[] names, object[] items, object gone, object come)
     {
         (_names, _items, _pack, _isInner) = (names, items, old._pack, old._isInner);
@@ -38,7 +39,7 @@ internal sealed partial class ChildMap : IReadOnlyCollection<string>
 
     public int Count { get; }
 
-    /// <summary>The number of children, together with all znodes below them.</summary>
+    /// <summary>The number of all znodes below the parent: children, grandchildren and so on.</summary>
     public int Descendants { get; }
 
     public Node? Find(ReadOnlySpan<char> name)
@@ -80,14 +81,15 @@ internal sealed partial class ChildMap : IReadOnlyCollection<string>
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
 
-    /// <summary>Returns the leaves in ascending order. The methods that take an index are for them.</summary>
+    /// <summary>Returns the B-tree's leaves in ascending order. Only leaves support <see cref="NodeAt"/> and the other
+    /// methods that take an index.</summary>
     public IEnumerable<ChildMap> Leaves() => _isInner ? _items.SelectMany(page => ((ChildMap)page).Leaves()) : [this];
 
     public ReadOnlySpan<char> NameAt(int at) => _names[at] is { } name ? name : _pack!.NameAt((int)_items[at]);
 
     public Node NodeAt(int at) => LooseAt(at) ?? _pack!.NodeAt((int)_items[at]);
 
-    /// <summary>Returns a znode, or null if it is packed.</summary>
+    /// <summary>Returns the znode at this index of a leaf, or null if it is stored in the <see cref="Pack"/>.</summary>
     public Node? LooseAt(int at) => _items[at] as Node;
 
     /// <inheritdoc cref="Pack.PeekAt"/>
@@ -107,7 +109,8 @@ internal sealed partial class ChildMap : IReadOnlyCollection<string>
 
     private (string, Node) EntryAt(int at) => (TextAt(at), NodeAt(at));
 
-    /// <summary>Returns this page with the child in it. The caller splits the page if it has become too wide.</summary>
+    /// <summary>Returns a copy of this page with the child added or replaced. The caller splits the copy if it has too
+    /// many items.</summary>
     private ChildMap Put(ReadOnlySpan<char> name, Node node, Layout layout)
     {
         if (!_isInner) return PutIntoLeaf(name, node, layout);
@@ -134,7 +137,7 @@ internal sealed partial class ChildMap : IReadOnlyCollection<string>
         if (_items[at] is ChildMap { Count: > 1 } page) return Replaced(at, page.Remove(name, layout));
         var rest = new ChildMap(this, [.. _names.AsSpan(0, at), .. _names.AsSpan(at + 1)],
             [.. _items.AsSpan(0, at), .. _items.AsSpan(at + 1)], _items[at], Empty);
-        return _pack?.Count > 2 * rest.Count ? rest.Part(0, rest.Count, layout) : rest;     // frees deleted data
+        return _pack?.Count > 2 * rest.Count ? rest.Part(0, rest.Count, layout) : rest;     // frees deleted znodes
     }
 
     private ChildMap Replaced(int at, object item)
@@ -155,7 +158,7 @@ internal sealed partial class ChildMap : IReadOnlyCollection<string>
 
     private int PageFor(ReadOnlySpan<char> name) => Search(name, 1) is var at && at >= 0 ? at : ~at - 1;
 
-    /// <summary>Returns the index of a name, or the complement of the index at which it belongs.</summary>
+    /// <summary>A binary search. Returns the name's index, or the bitwise complement of its insertion point.</summary>
     private int Search(ReadOnlySpan<char> name, int low)
     {
         for (var high = _names.Length; low < high;)

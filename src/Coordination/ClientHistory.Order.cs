@@ -1,9 +1,11 @@
 namespace Reference.Coordination;
 
-/// <summary>This part checks that a session's new connection doesn't overtake the writes of its old ones.</summary>
+/// <summary>Checks that a client which has reconnected gets no response before its writes on the old connections have
+/// taken effect.</summary>
 public sealed partial record ClientHistory
 {
-    /// <summary>For each session, the last connection on which its client has asked to resume it.</summary>
+    /// <summary>For each session, the connection on which the client most recently asked to resume the
+    /// session.</summary>
     public ImmutableSortedDictionary<SessionId, ConnectionId> Newest { get; init; } =
         ImmutableSortedDictionary<SessionId, ConnectionId>.Empty;
 
@@ -11,8 +13,8 @@ public sealed partial record ClientHistory
     public ImmutableSortedDictionary<SessionId, (ConnectionId Connection, long Zxid)> LastWrites { get; init; } =
         ImmutableSortedDictionary<SessionId, (ConnectionId, long)>.Empty;
 
-    /// <summary>The writes that must never succeed, because a later connection has got a response without
-    /// them.</summary>
+    /// <summary>Pending writes from a client's old connections that must now fail, because the client has already
+    /// received a response on a newer connection.</summary>
     public ImmutableSortedSet<(ConnectionId Connection, int Xid)> Overtaken { get; init; } = [];
 
     private ClientHistory OrderWrite(Delivered d)

@@ -55,7 +55,8 @@ public static class ConnectionPhases
 /// writes.</summary>
 public readonly partial record struct Pending(int Xid, Request Request) : IFingerprinted
 {
-    /// <summary>Whether the server has made the request itself, so that the client expects no response.</summary>
+    /// <summary>Whether the server sent this request on the client's behalf, so the client expects no
+    /// response.</summary>
     internal bool IsUnasked { get; init; }
 
     /// <inheritdoc/>

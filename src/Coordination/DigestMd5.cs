@@ -4,10 +4,10 @@ namespace Reference.Coordination;
 
 /// <summary>The messages of the SASL mechanism DIGEST-MD5 (RFC 2831), as ZooKeeper uses it: for logging in, and not for
 /// protecting later traffic.</summary>
-/// <remarks>The server sends a nonce. The client answers with a hash of that nonce, one of its own and the password,
-/// and the server confirms with a second hash of the same three. In this class a string holds one byte in each
-/// character, unless it is a user's name or password.</remarks>
-/// <param name="md5">Computes an MD5 hash. The host supplies it, because .NET's needs a native library.</param>
+/// <remarks>The server sends a nonce. The client answers with a hash of the server's nonce, its own nonce and the
+/// password. The server confirms with a second hash of the same three values. Except for user names and passwords, the
+/// strings in this class hold one byte in each character.</remarks>
+/// <param name="md5">Computes an MD5 hash. The caller supplies it, because .NET's MD5 needs a native library.</param>
 internal sealed class DigestMd5(Func<byte[], byte[]> md5)
 {
     /// <summary>The RFC's limit for the length of a message, in bytes.</summary>
@@ -16,8 +16,8 @@ internal sealed class DigestMd5(Func<byte[], byte[]> md5)
     private const string Realm = "zk-sasl-md5", Uri = "zookeeper/" + Realm, FirstUse = "00000001", OnlyLogin = "auth";
 
     /// <summary>A client's answer to a challenge.</summary>
-    /// <param name="User">The name whose password the client claims to know.</param>
-    /// <param name="ActsAs">The name that the client wants to have (its authzid), or null.</param>
+    /// <param name="User">The user name with which the client logs in.</param>
+    /// <param name="ActsAs">The authorization id (authzid) that the client asks for, or null.</param>
     /// <param name="Fields">All fields, as they were sent.</param>
     public sealed record Response(string User, string? ActsAs, ImmutableSortedDictionary<string, string> Fields)
     {
@@ -32,8 +32,8 @@ internal sealed class DigestMd5(Func<byte[], byte[]> md5)
     public static Blob Challenge(string nonce) =>
         BlobOf($"realm=\"{Realm}\",nonce=\"{nonce}\",charset=utf-8,algorithm=md5-sess");
 
-    /// <summary>Reads a client's answer. Returns null if it is malformed, is meant for another service, or asks for
-    /// more than a login.</summary>
+    /// <summary>Parses a client's response to a challenge. Returns null if the response is malformed, is meant for
+    /// another service, or asks for integrity protection or encryption.</summary>
     public static Response? ReadResponse(Blob token)
     {
         if (Parse(token) is not { } f) return null;
@@ -44,9 +44,10 @@ internal sealed class DigestMd5(Func<byte[], byte[]> md5)
         return new(TextOf(f["username"]), f.TryGetValue("authzid", out var other) ? TextOf(other) : null, f);
     }
 
-    /// <summary>Returns the server's confirmation if a response proves the password, and otherwise null.</summary>
-    /// <remarks>The RFC and Java hash a name and a password as ISO-8859-1 where that is possible, and Python's library
-    /// always hashes UTF-8. Both prove the password.</remarks>
+    /// <summary>Returns the server's confirmation (<c>rspauth</c>) if the client's response was computed from this
+    /// password, and otherwise null.</summary>
+    /// <remarks>The RFC and Java encode the name and the password as ISO-8859-1 where possible, but Python's library
+    /// always uses UTF-8. This method accepts both encodings.</remarks>
     public Blob? Confirm(Response response, string password)
     {
         foreach (var spell in (Func<string, string>[])[Latin1IfPossible, Utf8])
@@ -59,8 +60,8 @@ internal sealed class DigestMd5(Func<byte[], byte[]> md5)
         return null;
     }
 
-    /// <summary>Returns a client's answer to a challenge, and the confirmation that only a server with the same
-    /// password can send. Returns null if the token is no challenge.</summary>
+    /// <summary>The client's side of a login. Returns the response to a challenge, and the confirmation to expect from
+    /// a server that knows the password. Returns null if the token isn't a valid challenge.</summary>
     public (Blob Response, Blob Confirmation)? Answer(Blob challenge, string user, string password, Blob random,
         string? actsAs = null)
     {

@@ -13,9 +13,9 @@ public enum ErrorCode
     Unimplemented = -6,
     /// <summary>The request contains an invalid path, or an invalid mode for a new znode.</summary>
     BadArguments = -8,
-    /// <summary>No quorum of the new voters is connected and up to date.</summary>
+    /// <summary>The reconfig was refused, because no quorum of the new voters is connected and up to date.</summary>
     NewConfigNoQuorum = -13,
-    /// <summary>The last change of members isn't committed yet.</summary>
+    /// <summary>The previous reconfig isn't committed yet.</summary>
     ReconfigInProgress = -14,
     /// <summary>The znode or its parent doesn't exist.</summary>
     NoNode = -101,
@@ -41,7 +41,7 @@ public enum ErrorCode
     NotReadOnly = -119,
     /// <summary>The client has no watch of this type on this path.</summary>
     NoWatcher = -121,
-    /// <summary>The server isn't set up for changes of members.</summary>
+    /// <summary>Dynamic reconfiguration is turned off (<c>reconfigEnabled</c>).</summary>
     ReconfigDisabled = -123,
     /// <summary>The server serves only clients that have logged in.</summary>
     AuthRequired = -124,

@@ -1,10 +1,10 @@
 namespace Reference.Coordination;
 
-/// <summary>What the users of a server that requires SASL can rely on.</summary>
+/// <summary>The security guarantees of a server that requires SASL authentication.</summary>
 internal static class GateProperties
 {
-    /// <summary>Takes the identities that the service has for a connection, and the user who sits at its other
-    /// end.</summary>
+    /// <summary>Compares a connection's authenticated identities with the user who really opened the
+    /// connection.</summary>
     [Rule("SEC-ZK-INV-1")]
     public static readonly Invariant<(ImmutableArray<Identity> Identities, string User)> NamesAreProved = new(
         "SEC-ZK-INV-1", "a connection gets a SASL name only if its client knows that user's password",

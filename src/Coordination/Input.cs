@@ -54,7 +54,7 @@ public sealed partial record ConnectRequested(
     ConnectionId Connection, string Address, long LastZxidSeen, int TimeoutMs, SessionId Session, Blob Password,
     ulong RandomA, ulong RandomB, Moment At) : Input
 {
-    /// <summary>Whether the client is content with a read-only server.</summary>
+    /// <summary>Whether the client accepts a read-only server (ZooKeeper's <c>canBeReadOnly</c>).</summary>
     public bool AcceptsReadOnly { get; init; }
 
     /// <inheritdoc/>
@@ -97,7 +97,7 @@ public enum Alarm
     /// <summary>Each server tells the leader which clients are active. The leader ends the sessions of clients that
     /// were silent for too long.</summary>
     Heartbeat,
-    /// <summary>The leader deletes empty containers, and znodes whose time to live is over.</summary>
+    /// <summary>The leader deletes empty containers and expired TTL znodes.</summary>
     Containers,
     /// <summary>A server without a leader becomes read-only. After that, it closes the connections of silent
     /// clients.</summary>

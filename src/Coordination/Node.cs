@@ -12,12 +12,12 @@ public sealed partial class Node : IFingerprinted
     /// <summary>The longest time to live that a znode can have, about 34 years.</summary>
     public const long MaxTtlMs = (1L << 40) - 1;
 
-    // A time to live takes the place of the owner, so other znodes don't pay for it. It leaves the lowest bit clear,
-    // which is set in the id of every session that our servers open.
+    // A TTL is stored in the field for the ephemeral owner, so that znodes need no extra field. The encoding leaves the
+    // lowest bit clear. That bit is set in every session id that our servers create, so the two can't be confused.
     private const long TtlMark = -1L << 56, TtlBits = MaxTtlMs << 1;
 
-    // An imported session of Apache's server 255 can have an id that looks like that. As an owner it gets these bits,
-    // which in an id would mean that the server's machine had run for 34 years.
+    // A session imported from an Apache server with the id 255 can have an id that looks like an encoded TTL. As an
+    // owner, such an id is stored with these bits set. A real id has them only after 34 years of uptime.
     private const long SessionMark = ~TtlBits & ~1L;
 
     private readonly ulong _dataHash;
@@ -85,8 +85,8 @@ public sealed partial class Node : IFingerprinted
     /// <see cref="ContainerOwner"/> for a container. It also encodes <see cref="TtlMs"/>.</summary>
     public long EphemeralOwner { get; }
 
-    /// <summary>The names of the znode's children, in sorted order. Each call builds the set anew, so take their number
-    /// from <see cref="Stat"/>.</summary>
+    /// <summary>The names of the znode's children, in sorted order. Each call builds a new set, so use
+    /// <see cref="Stat"/> if you need only the number of children.</summary>
     public ImmutableSortedSet<string> Children => ChildMap.ToImmutableSortedSet(StringComparer.Ordinal);
 
     [NotInFingerprint("each child is a znode of the tree, whose hash counts it with its path")]
@@ -103,8 +103,8 @@ public sealed partial class Node : IFingerprinted
     /// <summary>Whether the leader deletes the znode after its last child is gone.</summary>
     public bool IsContainer => EphemeralOwner == ContainerOwner;
 
-    /// <summary>For how many milliseconds a znode without children may keep the same data before the leader deletes
-    /// it. The value is 0 if there is no limit.</summary>
+    /// <summary>The znode's TTL in milliseconds, or 0 if it has none. The leader deletes a TTL znode that has no
+    /// children and whose data hasn't changed for this long.</summary>
     public long TtlMs => (EphemeralOwner & ~TtlBits) == TtlMark ? (EphemeralOwner & TtlBits) >> 1 : 0;
 
     /// <summary>The znode's metadata, such as its version and the size of its data.</summary>

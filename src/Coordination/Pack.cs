@@ -1,18 +1,18 @@
 namespace Reference.Coordination;
 
-/// <summary>Small znodes without children, stored in a few arrays that they share. As objects of their own they would
-/// take nearly twice the memory, and the garbage collector would have to visit each of them.</summary>
+/// <summary>Stores several small, childless znodes in a few shared arrays. As separate objects, the znodes would take
+/// nearly twice the memory, and the garbage collector would have to visit each of them.</summary>
 internal sealed class Pack
 {
-    /// <summary>The most characters of its name and bytes of its data that a packed znode can have together.</summary>
+    /// <summary>The size limit for a packed znode: the length of its name plus the length of its data.</summary>
     private const int MaxSize = 512;
 
     private readonly Row[] _rows;
     private readonly string _names;
     private readonly byte[] _data;
-    private readonly AclList[] _acls;       // only one if all znodes have the same
+    private readonly AclList[] _acls;       // a single entry if all znodes have the same ACL
 
-    /// <param name="znodes">At most 32 znodes that all fit.</param>
+    /// <param name="znodes">At most 32 znodes, each of which must pass <see cref="Fits"/>.</param>
     public Pack(ReadOnlySpan<(string Name, Node Node)> znodes)
     {
         var (names, size, isAlike) = (new string[znodes.Length], 0, true);
@@ -32,7 +32,8 @@ internal sealed class Pack
 
     public int Count => _rows.Length;
 
-    /// <summary>Returns whether a znode is small, and needs no field that a pack lacks.</summary>
+    /// <summary>Returns whether a znode can be packed. It must be small and persistent, and must never have had a child
+    /// or a change of its ACL, because a pack doesn't store those fields.</summary>
     public static bool Fits(ReadOnlySpan<char> name, Node node) =>
         node is { HasChildren: false, Creations: 0, Aversion: 0, EphemeralOwner: 0 } && node.Pzxid == node.Czxid
         && name.Length + node.Data.Length <= MaxSize;
@@ -40,11 +41,11 @@ internal sealed class Pack
     public ReadOnlySpan<char> NameAt(int index) =>
         _names.AsSpan()[(index == 0 ? 0 : _rows[index - 1].NameEnd).._rows[index].NameEnd];
 
-    /// <summary>Makes a new object for a znode.</summary>
+    /// <summary>Unpacks the znode at this index into a new object.</summary>
     public Node NodeAt(int index) => NodeAt(index, DataAt(index));
 
-    /// <summary>Returns a znode's data without a copy, and a znode whose own data tells only whether it has
-    /// any.</summary>
+    /// <summary>Unpacks a znode without copying its data, which is returned in <c>data</c>. The returned znode's own
+    /// <c>Data</c> is empty, or <see cref="Blob.None"/> if the data is null.</summary>
     public Node PeekAt(int index, out ReadOnlySpan<byte> data)
     {
         data = DataAt(index);
@@ -61,7 +62,8 @@ internal sealed class Pack
             row.Czxid, row.Mzxid, row.Czxid, row.CtimeMs, row.MtimeMs, row.Version, 0, 0, 0, ChildMap.Empty);
     }
 
-    /// <summary>The numbers of one znode, and where its name and its data end.</summary>
+    /// <summary>The metadata of one packed znode, and the end offsets of its name and data in the shared
+    /// arrays.</summary>
     private readonly struct Row(Node node, int nameEnd, int dataEnd)
     {
         public readonly ulong DataHash = node.DataHash;

@@ -34,10 +34,11 @@ public enum RoleTrigger
     /// <summary>The server has replaced its state with a snapshot. The server's role stays the same.</summary>
     TookSnapshot,
 
-    /// <summary>The server has waited for a leader in vain, and its settings allow it to serve reads.</summary>
+    /// <summary>The server has had no leader for some time, and its settings allow read-only mode.</summary>
     StayedAlone,
 
-    /// <summary>A read-only server is about to load a leader's snapshot, or to enter an epoch.</summary>
+    /// <summary>A read-only server has found a leader, and is about to load a snapshot or to serve clients
+    /// normally.</summary>
     CaughtUp,
 }
 

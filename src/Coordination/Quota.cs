@@ -3,15 +3,15 @@ using System.Text;
 
 namespace Reference.Coordination;
 
-/// <summary>A number of znodes and a number of bytes of data. In a limit, −1 means that there is none.</summary>
+/// <summary>A number of znodes and a number of data bytes. In a quota's limit, −1 means unlimited.</summary>
 internal readonly record struct Amount(long Count, long Bytes);
 
-/// <summary>The limits of a subtree, and how much it uses, including its root.</summary>
+/// <summary>The quota of a subtree: its limits and its current usage. The subtree's root counts too.</summary>
 /// <remarks>Clients set the quota of <c>/a</c> by writing the znode <c>/zookeeper/quota/a/zookeeper_limits</c>, and
 /// read the usage in <c>zookeeper_stats</c> beside it.</remarks>
-/// <param name="Soft">The limit beyond which the leader warns.</param>
-/// <param name="Hard">The limit beyond which the leader refuses writes, if its settings say so.</param>
-/// <param name="Used">The znodes of the subtree, and the bytes of their data.</param>
+/// <param name="Soft">The limit above which the leader logs a warning.</param>
+/// <param name="Hard">The limit above which the leader refuses writes, if it enforces quotas.</param>
+/// <param name="Used">The number of znodes in the subtree, and the total size of their data.</param>
 internal sealed record Quota(Amount Soft, Amount Hard, Amount Used)
 {
     public const string Folder = "/zookeeper/quota", Limits = "/zookeeper_limits", Stats = "/zookeeper_stats";
@@ -23,8 +23,8 @@ internal sealed record Quota(Amount Soft, Amount Hard, Amount Used)
     public Blob UsageText => Blob.Wrap(Encoding.ASCII.GetBytes(
         string.Create(CultureInfo.InvariantCulture, $"count={Used.Count},bytes={Used.Bytes}")));
 
-    /// <summary>Returns <c>/a</c> for the path <c>/zookeeper/quota/a</c> with the given ending, and null for a path of
-    /// another form. The root of the tree can't have a quota.</summary>
+    /// <summary>Returns the subtree that a quota znode belongs to, for example <c>/a</c> for <c>/zookeeper/quota/a</c>
+    /// followed by <c>ending</c>. Returns null for any other path. The root znode can't have a quota.</summary>
     public static string? SubtreeOf(string path, string ending) =>
         path.StartsWith(Folder + "/", StringComparison.Ordinal) && path.EndsWith(ending, StringComparison.Ordinal)
         && path.Length > Folder.Length + ending.Length
@@ -47,7 +47,8 @@ internal sealed record Quota(Amount Soft, Amount Hard, Amount Used)
 
     public Quota After(Amount change) => this with { Used = new(Used.Count + change.Count, Used.Bytes + change.Bytes) };
 
-    /// <summary>Returns whether a change would leave a number that it affects above its hard limit.</summary>
+    /// <summary>Returns whether a write would leave the znode count or the byte count above its hard limit. A count
+    /// that the write doesn't change isn't checked.</summary>
     public bool Forbids(Amount change) =>
         (change.Count != 0 && Hard.Count >= 0 && Used.Count + change.Count > Hard.Count)
         || (change.Bytes != 0 && Hard.Bytes >= 0 && Used.Bytes + change.Bytes > Hard.Bytes);

@@ -32,14 +32,14 @@ public enum CreateMode
 
 /// <summary>Creates a znode. The client can also ask for the new znode's metadata.</summary>
 /// <remarks>ZooKeeper's protocol calls this request <c>create</c>, <c>create2</c>, <c>createContainer</c> or
-/// <c>createTTL</c>. All but the first want the metadata.</remarks>
+/// <c>createTTL</c>. All except <c>create</c> return the metadata.</remarks>
 public sealed partial record CreateRequest(string Path, Blob Data, AclList Acl, CreateMode Mode, bool WantsStat)
     : WriteRequest
 {
-    /// <summary>The time to live in milliseconds, if the mode has one.</summary>
+    /// <summary>The TTL in milliseconds. Only the TTL modes use it.</summary>
     public long TtlMs { get; init; }
 
-    /// <summary>Whether the mode is one with a time to live.</summary>
+    /// <summary>Whether the request creates a TTL znode.</summary>
     public bool HasTtl => Mode is CreateMode.PersistentWithTtl or CreateMode.PersistentSequentialWithTtl;
 
     /// <inheritdoc/>

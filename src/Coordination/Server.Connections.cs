@@ -61,14 +61,14 @@ public partial class Server
         return Send(s with { Leadership = l }, from, granted, at);
     }
 
-    /// <summary>Returns whether a session has writes that aren't committed yet. The committed ones reach the session's
-    /// new server before the leader's answer does.</summary>
+    /// <summary>Returns whether a session has proposed writes that aren't committed yet. Committed writes need no
+    /// check, because they reach the client's new server before the leader's <see cref="Revalidated"/> does.</summary>
     [Rule("COORD-ORDER-3")]
     protected virtual bool HasWritesInFlight(Leadership l, SessionId session) =>
         l.Outstanding.Any(proposal => proposal.Transaction.Header.Session == session);
 
-    /// <summary>Makes a new connection wait for the writes of its predecessors, by a <c>sync</c> that the server sends
-    /// in the client's name.</summary>
+    /// <summary>Makes a reconnected client's requests wait for the writes from its previous connections. To do so, the
+    /// server sends a <c>sync</c> on the client's behalf.</summary>
     [Rule("COORD-ORDER-3")]
     private Step AwaitEarlierWrites(ServerState s, Revalidated m, Moment at) =>
         m.HasWritesInFlight && s.Attached.GetValueOrDefault(m.Session) == m.Connection
@@ -96,8 +96,8 @@ public partial class Server
     protected virtual Step OnMoved(ServerState s, ServerId from, Moved m) =>
         new(s, [], "the old connection of a session stays open until it writes");
 
-    /// <summary>Gives a connection the identities that its <see cref="SessionGate"/> has checked, or closes it if the
-    /// gate has turned the client away.</summary>
+    /// <summary>Adds the identities that <see cref="SessionGate"/> has authenticated to a connection, or closes the
+    /// connection if the gate has rejected the client.</summary>
     [Rule("SEC-ZK-6")]
     private Step OnChecked(ServerState s, Connection c, int xid, AuthOutcome outcome)
     {

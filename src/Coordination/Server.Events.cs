@@ -3,14 +3,16 @@ namespace Reference.Coordination;
 public partial class Server
 {
     /// <summary>Fires the watches that a transaction triggers, and returns the remaining watches. A client gets an
-    /// event only if it may read the znode that the event names. The state is the one before the transaction.</summary>
+    /// event only if it has read permission on the event's znode. <c>s</c> is the state before the
+    /// transaction.</summary>
     [Rule("COORD-WATCH-5")]
     protected virtual Watches FireWatches(ServerState s, Operation operation, Applied applied,
         ImmutableArray<Effect>.Builder effects)
     {
         if (s.Watches.Count == 0) return s.Watches;
 
-        // A multi can delete a znode and create it anew with another ACL, so neither tree knows the ACLs in between.
+        // A multi can delete a znode and recreate it with another ACL. The trees before and after the multi don't show
+        // the ACLs in between, so this loop tracks them.
         var (watches, created, step) = (s.Watches, ImmutableDictionary<string, AclList>.Empty, 0);
         foreach (var change in applied.Changes)
         {

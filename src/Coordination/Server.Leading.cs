@@ -30,8 +30,8 @@ public partial class Server
         return Propose(s, l, prepared, header, at);
     }
 
-    /// <summary>Returns an error if the session has ended or has moved. A request to end a session counts from any
-    /// connection, because no later write can be out of order with it.</summary>
+    /// <summary>Returns an error if the session has expired or has moved. A request to close the session is accepted
+    /// from any connection, because no write can follow it, so it can't break the order of writes.</summary>
     private ErrorCode CheckSession(Leadership l, ServerId from, Forward m)
     {
         if (!IsOpen(l.Proposed, m.Session)) return ErrorCode.SessionExpired;
@@ -50,8 +50,8 @@ public partial class Server
     protected virtual bool HasSessionMoved(Leadership l, ServerId from, SessionId session) =>
         l.Owners.TryGetValue(session, out var owner) && owner != from;
 
-    /// <summary>Returns whether a write comes from a connection that the session has since replaced. A follower still
-    /// forwards such writes until it has the leader's answer.</summary>
+    /// <summary>Returns whether a write comes from an old connection of a client that has since reconnected. A follower
+    /// still forwards such writes until the leader has confirmed the new connection.</summary>
     [Rule("COORD-MOVE-3")]
     private static bool IsSuperseded(Leadership l, Forward m) =>
         l.ResumedOn.TryGetValue(m.Session, out var newest) && newest != m.Connection;
@@ -131,8 +131,8 @@ public partial class Server
         return Propose(s, l, new(new CloseSession(), l.Proposed), header, at);
     }
 
-    /// <summary>The leader deletes containers whose last child is gone, and znodes whose time to live is over. It
-    /// judges by the proposed state, so that it deletes no znode that a client has just written.</summary>
+    /// <summary>The leader deletes containers whose last child is gone, and expired TTL znodes. It looks at the state
+    /// that includes uncommitted proposals, so it never deletes a znode that a client has just written.</summary>
     [Rule("COORD-PREP-8"), Rule("COORD-TTL-2")]
     protected virtual Step OnContainers(ServerState s, Moment at)
     {
@@ -157,8 +157,8 @@ public partial class Server
         && (node.Creations > 0
             || (settings.UnusedContainerMs > 0 && at.WallMs - node.MtimeMs > settings.UnusedContainerMs));
 
-    /// <summary>Returns whether a znode has no children, and has had the same data for longer than its time to
-    /// live.</summary>
+    /// <summary>Returns whether a TTL znode has expired: it has no children, and its data is older than its
+    /// TTL.</summary>
     [Rule("COORD-TTL-2")]
     protected virtual bool HasExpired(Node node, Moment at) =>
         node is { TtlMs: > 0, HasChildren: false } && at.WallMs - node.MtimeMs > node.TtlMs;

@@ -97,7 +97,7 @@ public partial class Server
         return new Create(path, r.Data, acl, owner, sequential);
     }
 
-    /// <summary>Returns the error for a znode with this time to live, or Ok.</summary>
+    /// <summary>Validates the TTL of a new znode. Returns Ok if the TTL is allowed.</summary>
     [Rule("COORD-TTL-1")]
     protected virtual ErrorCode CheckTtl(long ttlMs) =>
         !settings.AllowsTtl ? ErrorCode.Unimplemented

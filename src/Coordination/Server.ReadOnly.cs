@@ -1,7 +1,7 @@
 namespace Reference.Coordination;
 
-/// <summary>The rules of read-only mode, in which a server without a leader shows what it last knew to be
-/// committed.</summary>
+/// <summary>The rules of read-only mode, in which a server without a leader serves reads from the last committed state
+/// that it knows.</summary>
 public partial class Server
 {
     private const int IdBits = 56;
@@ -27,8 +27,8 @@ public partial class Server
         return new(s with { Role = role, TouchedSessions = [] }, effects.DrainToImmutable());
     }
 
-    /// <summary>A read-only server admits a client without asking anybody. A new session is a local one, of which no
-    /// server keeps a record.</summary>
+    /// <summary>A read-only server accepts a client without asking a leader. A new client gets a local session, which
+    /// no server stores.</summary>
     [Rule("COORD-RO-2")]
     protected virtual Step ConnectReadOnly(ServerState s, Connection c, ConnectRequested i)
     {
@@ -47,15 +47,17 @@ public partial class Server
         return new(s, [.. effects.Select(e => e is AnswerConnect answer ? answer with { IsReadOnly = true } : e)]);
     }
 
-    /// <summary>Returns whether a read-only server may continue a client's session. The others may have expired it, so
-    /// the owner of an ephemeral znode is refused: it would believe that it still holds its lock.</summary>
+    /// <summary>Returns whether a client may resume its session on a read-only server. The rest of the ensemble may
+    /// have expired the session. So a client that owns an ephemeral znode is refused, because it could wrongly believe
+    /// that it still holds a lock.</summary>
     [Rule("COORD-RO-2")]
     protected virtual bool MayContinueReadOnly(ServerState s, Connection c) =>
         s.Committed.Sessions.TryGetValue(c.Session, out var session)
             ? session.Password.FixedTimeEquals(c.Password) && !s.Committed.Tree.Ephemerals.ContainsKey(c.Session)
             : IsLocal(c);
 
-    /// <summary>A read-only server refuses every write and <c>sync</c>. It can end only a local session.</summary>
+    /// <summary>A read-only server refuses every write and <c>sync</c>. A request to close the session succeeds only
+    /// for a local session.</summary>
     [Rule("COORD-RO-3")]
     protected virtual Step RefuseWrite(ServerState s, Connection c, int xid, WriteRequest request)
     {
@@ -65,16 +67,18 @@ public partial class Server
         return new(Without(s, c), [reply, new Close(c.Id, "the client has given up its session")]);
     }
 
-    /// <summary>A read-only server closes all connections before it enters an epoch or loads a snapshot. Their sessions
-    /// are unconfirmed, and their watches would miss the snapshot's changes.</summary>
+    /// <summary>A read-only server closes all client connections before it joins a quorum or loads a snapshot. No
+    /// leader has confirmed these clients' sessions, and their watches would miss the snapshot's changes.</summary>
     [Rule("COORD-RO-4")]
     protected virtual Step EndReadOnly(ServerState s) => new(
         new() { Role = Roles.After(s.Role, RoleTrigger.CaughtUp), Committed = s.Committed },
         [.. s.Connections.Keys.Select(c => new Close(c, "this server is no longer read-only"))]);
 
-    /// <summary>The id of a local session follows from its password, so every server can recognise it.</summary>
+    /// <summary>Returns whether a read-only server created the session. The id of such a local session is derived from
+    /// its password, so every server can recognise it.</summary>
     private static bool IsLocal(Connection c) => (c.Session.Value & (1L << IdBits) - 1) == LocalIdOf(c.Password);
 
-    /// <summary>Returns an even number that isn't 0. The ids of other sessions are odd.</summary>
+    /// <summary>Derives the id of a local session from its password. The id is even and never 0, while the ids of
+    /// normal sessions are odd.</summary>
     private static long LocalIdOf(Blob password) => (long)(Fingerprint.Of(password) >> 64 - IdBits) & ~1L | 2;
 }

@@ -156,7 +156,8 @@ public partial class Server
             : node;
     }
 
-    /// <summary>Returns the data that this server shows in place of a built-in znode's stored data, or none.</summary>
+    /// <summary>Returns the computed data of <c>/zookeeper/config</c> or of a quota's <c>zookeeper_stats</c>. Returns
+    /// <see cref="Blob.None"/> if the client should get the znode's stored data.</summary>
     [Rule("COORD-CONFIG-1"), Rule("COORD-QUOTA-1")]
     private Blob OwnData(ServerState s, string path)
     {

@@ -47,7 +47,8 @@ public partial class Server
         return new(s, [Reply(s, c, xid, DoneResult.Instance)]);
     }
 
-    /// <summary>Returns an identity, together with that of the superuser if the settings grant it.</summary>
+    /// <summary>Returns a client's identity, plus the superuser's identity if <c>superDigest</c> or <c>skipACL</c>
+    /// grants it.</summary>
     [Rule("COORD-ACL-6")]
     private ImmutableArray<Identity> WithPrivileges(Identity identity) =>
         (identity.Scheme == "ip" ? settings.SkipsAcls : identity.Id == settings.SuperDigest)

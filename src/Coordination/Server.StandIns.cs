@@ -5,13 +5,13 @@ using System.Runtime.CompilerServices;
 
 namespace Reference.Coordination;
 
-/// <summary>This part lets a trace record a client's connection without the password of its session.</summary>
+/// <summary>Replaces session passwords with placeholders, so that a trace file doesn't contain them.</summary>
 public partial class Server
 {
-    /// <summary>Returns an input on which a server decides the same, if all passwords that it knows were replaced
-    /// too.</summary>
-    /// <param name="i">The input, whose random numbers are the password of a new session.</param>
-    /// <param name="standInFor">Returns 16 other bytes for each password.</param>
+    /// <summary>Returns a copy of a connect request with placeholders instead of passwords. A server whose stored
+    /// passwords were replaced in the same way makes the same decisions on this copy.</summary>
+    /// <param name="i">The connect request. Its random numbers become the password of a new session.</param>
+    /// <param name="standInFor">Returns the 16-byte placeholder for a password.</param>
     internal static ConnectRequested WithStandIns(ConnectRequested i, Func<Blob, Blob> standInFor)
     {
         var password = standInFor(i.Password);
@@ -30,7 +30,7 @@ public partial class Server
 
 public sealed partial record ConnectRequested
 {
-    /// <summary>The id of a new session, without its first byte. If it is 0, the id follows from the random
-    /// numbers.</summary>
+    /// <summary>The id of the new session, without its first byte. If this is 0, the server derives the id from
+    /// <c>RandomA</c> and <c>RandomB</c>.</summary>
     public ulong SessionBits { get; init; }
 }

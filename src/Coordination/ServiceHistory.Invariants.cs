@@ -61,7 +61,8 @@ public sealed partial record ServiceHistory
             var due = events.Where(IsDue).ToImmutableArray();
             return step.Effects.Where(IsDue).Take(due.Length).SequenceEqual(due);
 
-            // An event is certainly due if its client may read the znode under each ACL that it had in this step.
+            // A watch event is required only if the client has read permission under every ACL that the znode had
+            // during this transaction.
             bool IsDue(Effect e) => e is not Notify n
                 || MayRead(before, n.Connection, before.Committed.Tree.Find(n.Path)?.Acl)
                 && (d.Transaction.Operation is Multi m ? m.Operations : [d.Transaction.Operation]).OfType<Create>()

@@ -6,14 +6,15 @@ using System.Runtime.CompilerServices;
 
 namespace Reference.Coordination;
 
-/// <summary>The rules by which a client proves who it is. Each connection passes this gate on its way to the
+/// <summary>Authenticates clients. A connection's requests pass through this gate before they reach the
 /// <see cref="Server"/>.</summary>
-/// <remarks>The gate replaces credentials by what they prove, so that the service, its trace and the other servers
-/// never see a password. It also holds back the requests of a client that has to log in and hasn't.</remarks>
+/// <remarks>The gate replaces credentials with the authenticated identities, so that the service, its trace and the
+/// other servers never see a password. If authentication is required, it also rejects clients that haven't logged
+/// in.</remarks>
 internal class SessionGate(GateSettings settings, DigestMd5 digest)
 {
-    /// <summary>Each write carries all identities of its client to the leader, so together they may have only this many
-    /// characters.</summary>
+    /// <summary>The limit for the total length of a client's identities, in characters. It is needed because each write
+    /// carries all of them to the leader.</summary>
     private const int MaxIdentityLength = 32 * 1024;
 
     protected GateSettings Settings => settings;
@@ -25,13 +26,13 @@ internal class SessionGate(GateSettings settings, DigestMd5 digest)
     public GateState Start(string address, string? subject) =>
         With(new([], false), [new("ip", address), .. subject is null ? [] : WithPrivileges(new("x509", subject))]);
 
-    /// <summary>Takes any request but SASL's.</summary>
+    /// <summary>Handles any request except a SASL request.</summary>
     public GateStep Take(GateState s, Request request) =>
         s.IsRefused ? new(s, null)
         : request is AuthRequest auth ? OnCredentials(s, auth)
         : OnRequest(s, request);
 
-    /// <summary>Takes a SASL request.</summary>
+    /// <summary>Handles a SASL request.</summary>
     /// <param name="s">The connection's state.</param>
     /// <param name="token">The client's token.</param>
     /// <param name="random">Bytes that nobody can predict, for the nonce.</param>
@@ -54,8 +55,8 @@ internal class SessionGate(GateSettings settings, DigestMd5 digest)
     protected virtual bool Admits(ImmutableArray<Identity> identities) =>
         settings.RequiredSchemes.IsEmpty || identities.Any(one => settings.RequiredSchemes.Contains(one.Scheme));
 
-    /// <summary>Handles the request <c>auth</c>. For <c>x509</c> it only asks whether the client has shown a
-    /// certificate.</summary>
+    /// <summary>Handles an <c>auth</c> request. For the scheme <c>x509</c>, it only checks that the client has
+    /// presented a TLS certificate.</summary>
     [Rule("SEC-ZK-6")]
     protected virtual GateStep OnCredentials(GateState s, AuthRequest request)
     {
@@ -82,8 +83,8 @@ internal class SessionGate(GateSettings settings, DigestMd5 digest)
         };
     }
 
-    /// <summary>Gives a client its name if it has proved the password. An unknown user costs the same work and gets the
-    /// same response as a wrong password.</summary>
+    /// <summary>Checks the client's response to the SASL challenge, and adds the user's identity if the password is
+    /// correct. An unknown user takes the same time and gets the same error as a wrong password.</summary>
     [Rule("SEC-ZK-1")]
     protected virtual GateStep OnResponse(GateState s, Blob token)
     {
@@ -104,12 +105,13 @@ internal class SessionGate(GateSettings settings, DigestMd5 digest)
     [Rule("SEC-ZK-1")]
     protected virtual bool IsFresh(GateState s, DigestMd5.Response response) => response.Nonce == s.Nonce;
 
-    /// <summary>Returns the name that a client gets, or null if it asks for one that it hasn't proved.</summary>
+    /// <summary>Returns the name of the authenticated user, or null if the client asks to act as another
+    /// user.</summary>
     [Rule("SEC-ZK-2")]
     protected virtual string? NameOf(DigestMd5.Response response) =>
         response.ActsAs is null or "" || response.ActsAs == response.User ? response.User : null;
 
-    /// <summary>Ends a SASL login without an identity, and usually the connection too.</summary>
+    /// <summary>Handles a failed SASL login. The connection is closed, unless the settings keep such clients.</summary>
     [Rule("SEC-ZK-3")]
     protected virtual GateStep Fail(GateState s, string why)
     {
@@ -120,7 +122,8 @@ internal class SessionGate(GateSettings settings, DigestMd5 digest)
             : Refuse(s, ErrorCode.AuthFailed, why);
     }
 
-    /// <summary>As in ZooKeeper, the client gets no token, and may go on without a name.</summary>
+    /// <summary>Handles a SASL request on a server that has no SASL users. As in ZooKeeper, the client gets no token,
+    /// and continues without a SASL identity.</summary>
     private GateStep OnNoUsers(GateState s) =>
         Accept(s, []) with { Complaint = "the client tries SASL, but no JAAS file gives this server users" };
 

@@ -17,8 +17,8 @@ public sealed record Settings(ServerId Me)
     /// be late by one interval, so the leader extends each session's timeout by one interval.</remarks>
     public int HeartbeatMs { get; init; } = 1_000;
 
-    /// <summary>The interval, in milliseconds, at which the leader deletes emptied containers, and znodes whose
-    /// time to live is over.</summary>
+    /// <summary>The interval, in milliseconds, at which the leader deletes emptied containers and expired TTL
+    /// znodes.</summary>
     public int ContainerCheckMs { get; init; } = 60_000;
 
     /// <summary>The <c>digest</c> identity, as <c>user:hash</c>, that has every permission. Null if there is
@@ -28,7 +28,7 @@ public sealed record Settings(ServerId Me)
     /// <summary>Whether every client of this server has every permission.</summary>
     public bool SkipsAcls { get; init; }
 
-    /// <summary>The most znodes that the leader deletes in one <see cref="ContainerCheckMs"/>.</summary>
+    /// <summary>The maximum number of containers and TTL znodes that the leader deletes in one check.</summary>
     public int MaxDeletionsPerCheck { get; init; } = 10_000;
 
     /// <summary>After how many milliseconds the leader deletes a container that has never had a child. With 0, it

@@ -9,7 +9,7 @@ public sealed partial record Specification
     public sealed record Written(Specification After, Result Result,
         params ImmutableArray<(WatchEventType Type, string Path)> Changes)
     {
-        /// <summary>The results of the single operations of a multi that succeeded, and otherwise nothing.</summary>
+        /// <summary>For a successful multi, the result of each operation. Empty for all other writes.</summary>
         internal ImmutableArray<Written> Parts { get; init; } = [];
     }
 

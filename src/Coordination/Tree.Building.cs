@@ -1,6 +1,6 @@
 namespace Reference.Coordination;
 
-/// <summary>This part of the tree builds it from a list of znodes, such as a snapshot.</summary>
+/// <summary>Builds a tree from a list of znodes, for example from a snapshot.</summary>
 public sealed partial class Tree
 {
     /// <summary>Builds a tree from a list of znodes. In this list, each parent must come before its children.</summary>
@@ -27,13 +27,14 @@ public sealed partial class Tree
             Quota.None, hash, size).Recounted();
     }
 
-    /// <summary>Collects the children of each znode, and builds their map in one go. That works as long as the znodes
-    /// come in the order of <see cref="Nodes"/>. From the first that doesn't, they are inserted one by one.</summary>
+    /// <summary>Collects all children of a znode, and then builds their map at once. That works while the znodes arrive
+    /// in the order of <see cref="Nodes"/>. After the first znode that is out of order, the rest are inserted one by
+    /// one.</summary>
     private sealed class Builder
     {
-        private readonly Stack<(string Path, ChildMap.Builder Children)> _parents = [];     // of the last znode
+        private readonly Stack<(string Path, ChildMap.Builder Children)> _parents = [];     // ancestors of _last
         private Node? _root;
-        private string? _last;      // the path of the last znode, as long as all have come in order
+        private string? _last;      // the path of the last znode, or null once a znode was out of order
         private int _count;
 
         private Layout Layout => new(packs: _count > SmallCount);
@@ -55,7 +56,8 @@ public sealed partial class Tree
             return _root ?? throw new ArgumentException("The root must be the first znode.");
         }
 
-        /// <summary>Returns the children of a znode's parent so far, or null if the znode is out of order.</summary>
+        /// <summary>Returns the builder that collects this znode and its siblings, or null if the znode is out of
+        /// order.</summary>
         private ChildMap.Builder? SiblingsOfNext(string path)
         {
             if (_last is null || path == "/") return null;

@@ -1,10 +1,10 @@
 namespace Reference.Coordination;
 
-/// <summary>This part of the tree counts the subtrees that have a quota. The counts follow from the znodes, so neither
-/// transactions nor snapshots contain them.</summary>
+/// <summary>Tracks the usage of each subtree that has a quota. The usage is computed from the znodes, so neither
+/// transactions nor snapshots contain it.</summary>
 public sealed partial class Tree
 {
-    /// <summary>The quota of each subtree that has one, by the path of its root.</summary>
+    /// <summary>All quotas, keyed by the path of the subtree that they limit.</summary>
     [NotInFingerprint("follows from the znodes")]
     internal ImmutableSortedDictionary<string, Quota> Quotas { get; }
 
@@ -15,7 +15,7 @@ public sealed partial class Tree
             if (Quotas.TryGetValue(path, out var quota)) yield return new(path, quota);
     }
 
-    /// <summary>Returns this tree with quotas that include the change which was just made to a znode.</summary>
+    /// <summary>Updates the quotas after a write at <c>path</c> that has added or removed znodes or bytes.</summary>
     [Rule("COORD-QUOTA-1")]
     private Tree Counted(string path, int znodes, int bytes)
     {
@@ -30,7 +30,7 @@ public sealed partial class Tree
         return With(quotas.SetItem(limited, Quota.Of(limits.Data, used)));
     }
 
-    /// <summary>Returns this tree with all its quotas counted anew.</summary>
+    /// <summary>Returns this tree with the usage of all quotas recomputed from scratch.</summary>
     private Tree Recounted()
     {
         var quotas = Quota.None;

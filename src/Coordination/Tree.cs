@@ -7,7 +7,8 @@ namespace Reference.Coordination;
 /// request.</remarks>
 public sealed partial class Tree : IFingerprinted
 {
-    /// <summary>A tree with more znodes than this packs them. A smaller one has more use for speed.</summary>
+    /// <summary>A tree with more znodes than this saves memory by packing them (see <see cref="Pack"/>). A smaller tree
+    /// leaves them unpacked, which is faster.</summary>
     private const int SmallCount = 10_000;
 
     private static readonly ImmutableSortedSet<string> NoPaths =
@@ -81,7 +82,7 @@ public sealed partial class Tree : IFingerprinted
     {
         var above = Paths.Parent(path);
         var parent = Get(above);
-        if (acl.Equals(parent.Acl)) acl = parent.Acl;       // each transaction brings a copy of its own
+        if (acl.Equals(parent.Acl)) acl = parent.Acl;       // share the parent's ACL object to save memory
         created = new Node(data, acl, zxid, zxid, zxid, wallMs, wallMs, 0, 0, 0, owner);
         var grown = parent.WithChild(NameIn(path), created, Layout);
         if (grown.ChildMap.Count == parent.ChildMap.Count || path == "/")

@@ -1,7 +1,7 @@
 namespace Reference.Coordination;
 
-/// <summary>Visits the znodes below one znode, each before its children and siblings in the order of their names. It
-/// copies neither paths nor data, because a snapshot does this for a million znodes while the server works.</summary>
+/// <summary>Walks a subtree depth-first: parents before their children, and siblings sorted by name. It copies neither
+/// paths nor data, because a running server may walk a million znodes to write a snapshot.</summary>
 internal sealed class TreeWalk
 {
     private readonly Stack<Parent> _parents = [];
@@ -16,12 +16,13 @@ internal sealed class TreeWalk
         _parents.Push(new(node, path == "/" ? 0 : path.Length));
     }
 
-    /// <summary>The path of the present znode. It is valid until the next move.</summary>
+    /// <summary>The path of the current znode. It is valid until the next call of <see cref="MoveNext"/>.</summary>
     public ReadOnlySpan<char> Path => _path.AsSpan(0, _length);
 
     public Node Node => _leaf!.NodeAt(_at);
 
-    /// <summary>Returns the present znode, whose own data tells only whether it has any, and its real data.</summary>
+    /// <summary>Returns the current znode without copying its data. Read the data from <c>data</c>, because the
+    /// returned znode may lack it.</summary>
     public Node Peek(out ReadOnlySpan<byte> data) => _leaf!.PeekAt(_at, out data);
 
     public bool MoveNext()
@@ -49,7 +50,7 @@ internal sealed class TreeWalk
         name.CopyTo(_path.AsSpan(parentLength + 1));
     }
 
-    /// <summary>A znode on the way to the present one, and how far the walk has come among its children.</summary>
+    /// <summary>An ancestor of the current znode, and the walk's position among that ancestor's children.</summary>
     private sealed class Parent(Node node, int pathLength)
     {
         private readonly IEnumerator<ChildMap> _leaves = node.ChildMap.Leaves().GetEnumerator();

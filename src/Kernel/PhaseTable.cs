@@ -1,11 +1,12 @@
 namespace Reference.Kernel;
 
-/// <summary>Tries every trigger in every phase of a state machine once, so that a core's step only looks up the result.
-/// Both enums must count from 0 without gaps.</summary>
+/// <summary>Precomputes the transition table of a state machine by firing every trigger in every phase. The values of
+/// both enums must count from 0 without gaps.</summary>
 internal static class PhaseTable<TPhase, TTrigger> where TPhase : struct, Enum where TTrigger : struct, Enum
 {
-    /// <summary>Returns the next phase by phase and trigger, or null where the machine refuses the trigger. The caller
-    /// names the machine's members, because the kernel depends on no library.</summary>
+    /// <summary>Returns a table of the next phase, indexed by phase and trigger. An entry is null if the transition
+    /// isn't allowed. The machine's members are passed as delegates, so that this project needs no state machine
+    /// library.</summary>
     public static TPhase?[,] Of<TMachine>(Func<TPhase, TMachine> startIn, Func<TMachine, Func<TTrigger, bool>> canFire,
         Func<TMachine, Action<TTrigger>> fire, Func<TMachine, TPhase> phaseOf)
     {

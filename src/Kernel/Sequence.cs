@@ -28,8 +28,8 @@ public sealed class Sequence<T> : IReadOnlyList<T>
 
     public static readonly Sequence<T> Empty = new([], Bits, [], 0, 0);
 
-    private readonly object[] _root;    // the trie: nodes of nodes, and at the bottom blocks of 32 items
-    private readonly int _shift;        // how many bits of an index lie below the root's part
+    private readonly object[] _root;    // the trie: nested arrays, with blocks of 32 items as leaves
+    private readonly int _shift;        // index >> _shift selects the child of the root
     private readonly T[] _tail;         // the last block, empty only if the whole sequence is empty
     private readonly int _start;        // how many items at the front of the trie were removed
     private readonly int _end;          // how many items the trie and the tail have, including the removed ones
@@ -69,7 +69,7 @@ public sealed class Sequence<T> : IReadOnlyList<T>
         if (count == Count) return Empty;
         var start = _start + count;
 
-        // Removed items stay in memory until the next copy, and with them all that they refer to.
+        // Removed items, and everything they refer to, stay in memory until the sequence is copied.
         return start > Width && start > _end / 4 ? Copy(start, _end) : new(_root, _shift, _tail, start, _end);
     }
 

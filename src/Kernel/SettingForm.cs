@@ -2,10 +2,10 @@ using System.Globalization;
 
 namespace Reference.Kernel;
 
-/// <summary>The values that a setting allows. Files and requests share these forms, so a value means the same in
-/// both.</summary>
-/// <param name="allowed">Words that complete the sentence "it must be …".</param>
-/// <param name="read">Returns the plain spelling of a trimmed value, or null if the value isn't allowed.</param>
+/// <summary>Validates and normalizes the values of one type of setting. Config files and admin requests use the same
+/// validators, so a value means the same in both.</summary>
+/// <param name="allowed">Describes the valid values, to complete the error message "it must be …".</param>
+/// <param name="read">Normalizes a trimmed value, or returns null if the value is invalid.</param>
 internal sealed class SettingForm(string allowed, Func<string, string?> read)
 {
     public static readonly SettingForm Text = new("text", value => value);
@@ -19,8 +19,8 @@ internal sealed class SettingForm(string allowed, Func<string, string?> read)
 
     public string Allowed => allowed;
 
-    /// <summary>Returns the plain spelling of a value, such as <c>true</c> for <c>" TRUE"</c>, or null if the value
-    /// isn't allowed.</summary>
+    /// <summary>Normalizes a value, for example <c>" TRUE"</c> to <c>true</c>. Returns null if the value is
+    /// invalid.</summary>
     public string? Read(string value) => read(Trim(value));
 
     public static SettingForm Int(int min = int.MinValue, int max = int.MaxValue) => Long(min, max);
@@ -42,7 +42,7 @@ internal sealed class SettingForm(string allowed, Func<string, string?> read)
     public static SettingForm OneOf(params string[] words) =>
         new($"one of {string.Join(", ", words)}", value => Array.IndexOf(words, value) >= 0 ? value : null);
 
-    /// <summary>A list with commas between its items. It may be empty, but none of its items may.</summary>
+    /// <summary>A comma-separated list. The list may be empty, but its items may not.</summary>
     public static SettingForm ListOf(string allowed, Func<string, bool> isItem) => new(allowed, value =>
     {
         var items = value.Split(',').Select(Trim).ToList();
@@ -60,8 +60,8 @@ internal sealed class SettingForm(string allowed, Func<string, string?> read)
         static bool IsBlank(char c) => c <= ' ' || char.IsWhiteSpace(c);
     }
 
-    /// <summary>Java's numbers may have an exponent, and end in <c>d</c> or <c>f</c>. The plain spelling has neither,
-    /// because brokers of older releases read only digits and a point.</summary>
+    /// <summary>A decimal number in a range. As in Java, it may have an exponent, and end in <c>d</c> or <c>f</c>. The
+    /// normalized value has neither, because brokers of older releases read only digits and a decimal point.</summary>
     private static SettingForm Between(string allowed, double min, double max) => new(allowed, value =>
     {
         var digits = value is [.., 'd' or 'D' or 'f' or 'F'] ? value[..^1] : value;

@@ -5,7 +5,7 @@ namespace Reference.Systematic.Coordination;
 public class ChildMapTests
 {
     [Theory, InlineData(true), InlineData(false)]
-    public void Small_znodes_give_up_their_objects_before_their_leaf_is_full_if_the_layout_packs(bool packs)
+    public void With_packing_on_small_znodes_are_packed_before_their_B_tree_leaf_is_full(bool packs)
     {
         var node = new Node(Blob.None, AclList.Open, 1, 1, 1, 0, 0, 0, 0, 0, 0);
 

@@ -6,7 +6,7 @@ namespace Reference.Systematic.Coordination;
 public class ServiceInvariantsTests
 {
     [Fact, Trait("Rule", "COORD-INV-6")]
-    public void An_empty_transaction_of_ZAB_may_take_the_zxid_that_the_leader_has_predicted()
+    public void No_invariant_breaks_if_an_empty_ZAB_transaction_takes_the_zxid_predicted_for_a_write()
     {
         var service = new SmallService().Elect(1);
         var client = new SmallClient(service).Connect(1);
@@ -22,7 +22,7 @@ public class ServiceInvariantsTests
     }
 
     [Fact, Trait("Rule", "COORD-INV-8")]
-    public void A_multi_may_replace_the_parent_of_its_sequential_znode()
+    public void A_multi_may_delete_and_recreate_the_parent_of_a_sequential_znode()
     {
         var service = new SmallService().Elect(1);
         var client = new SmallClient(service).Connect(1);

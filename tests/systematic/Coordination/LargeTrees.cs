@@ -33,7 +33,7 @@ public class LargeTreeTests
     }
 
     [Fact, Trait("Rule", "COORD-APPLY-2")]
-    public void A_tree_is_built_from_any_order_with_parents_first()
+    public void A_tree_can_be_built_from_znodes_in_any_order_if_parents_come_first()
     {
         var tree = Wide(Large).Create("/wide/7/a", Blob.None, AclList.ReadOnly, 0, 1, 1)
             .Create("/wide-b", Blob.None, AclList.Open, 5, 2, 2);
@@ -50,7 +50,7 @@ public class LargeTreeTests
     }
 
     [Fact]
-    public void A_tree_may_be_deeper_than_the_stack()
+    public void A_very_deep_tree_does_not_overflow_the_stack()
     {
         const int Depth = 3000, StackBytes = 128 * 1024;
         var leaf = Tree.Initial.Find("/zookeeper/quota")!;
@@ -68,7 +68,7 @@ public class LargeTreeTests
     }
 
     [Fact]
-    public void A_change_among_ten_times_as_many_siblings_allocates_at_most_half_more()
+    public void Ten_times_as_many_siblings_make_a_write_allocate_at_most_50_percent_more()
     {
         var (tenth, whole) = (BytesForChanges(Wide(Large)), BytesForChanges(Wide(10 * Large)));
 
@@ -84,7 +84,7 @@ public class LargeTreeTests
     }
 
     [Fact]
-    public void A_znode_of_100_bytes_takes_at_most_220_in_a_large_tree()
+    public void A_znode_with_100_bytes_of_data_uses_at_most_220_bytes_in_a_large_tree()
     {
         var (tree, count) = (Wide(Large), 10_000);
         var before = Retained.BytesOf(tree);

@@ -17,7 +17,7 @@ public class QuotaTests
     }
 
     [Fact, Trait("Rule", "COORD-QUOTA-1")]
-    public void The_usage_follows_every_kind_of_change_and_survives_a_snapshot()
+    public void Quota_usage_tracks_every_kind_of_write_and_survives_a_snapshot()
     {
         _client.Create("/a/old", data: "345");
         SetQuota("/a", "count=1,bytes=1");
@@ -35,7 +35,7 @@ public class QuotaTests
     }
 
     [Fact, Trait("Rule", "COORD-QUOTA-2")]
-    public void A_hard_limit_counts_proposed_writes_and_the_earlier_operations_of_a_multi()
+    public void A_hard_quota_counts_uncommitted_writes_and_the_earlier_operations_of_a_multi()
     {
         SetQuota("/a", "count=-1,bytes=-1=;byteHardLimit=-1;countHardLimit=2");
 
@@ -48,7 +48,7 @@ public class QuotaTests
     }
 
     [Fact, Trait("Rule", "COORD-QUOTA-2")]
-    public void A_limit_applies_as_it_was_last_set_and_so_do_those_of_all_ancestors()
+    public void A_write_must_fit_the_current_quotas_of_its_znode_and_of_all_ancestors()
     {
         _client.Create("/a/b");
         SetQuota("/a", "byteHardLimit=4");
@@ -65,7 +65,7 @@ public class QuotaTests
     [Theory, Trait("Rule", "COORD-QUOTA-2")]
     [InlineData(""), InlineData("count=0,bytes=0"), InlineData("countHardLimit=x;=;byteHardLimit=")]
     [InlineData("countHardLimit=99999999999999999999")]
-    public void Soft_and_unreadable_limits_refuse_nothing(string limits)
+    public void Soft_quotas_and_malformed_quotas_never_refuse_a_write(string limits)
     {
         SetQuota("/a", limits);
 
@@ -73,7 +73,7 @@ public class QuotaTests
     }
 
     [Fact, Trait("Rule", "COORD-INV-28")]
-    public void The_usage_is_right_after_random_writes_to_znodes_and_quotas()
+    public void Quota_usage_is_correct_after_random_writes_to_znodes_and_quotas()
     {
         string[] paths =
         [

@@ -27,7 +27,7 @@ public class ServerConnectionsTests
     [InlineData(0)]
     [InlineData(384)]
     [InlineData(int.MaxValue)]
-    public void A_session_id_names_its_server_whatever_number_the_server_has(int id)
+    public void A_session_id_starts_with_the_low_byte_of_any_server_id(int id)
     {
         var (server, at) = (new Server(new(new(id))), new Moment(1, 1));
         var s = server.Take(server.InitialState(ServiceState.Initial), new Activated(1, new(id), at)).State;
@@ -116,7 +116,7 @@ public class ServerConnectionsTests
     [InlineData(2, 1)]
     [InlineData(2, 3)]
     [InlineData(1, 3)]
-    public void A_second_client_can_close_a_session_because_the_first_is_not_made_to_reconnect(int first, int second)
+    public void A_second_client_can_take_over_a_session_and_close_it_while_the_first_is_connected(int first, int second)
     {
         var service = new SmallService().Elect(1);
         var client = new SmallClient(service).Connect(first);
@@ -134,7 +134,7 @@ public class ServerConnectionsTests
     }
 
     [Fact, Trait("Rule", "COORD-MOVE-3")]
-    public void A_session_can_be_closed_through_a_server_that_it_has_left()
+    public void A_session_that_has_moved_can_still_be_closed_through_its_old_server()
     {
         var service = new SmallService().Elect(1);
         var client = new SmallClient(service).Connect(2);
@@ -184,7 +184,7 @@ public class ServerConnectionsTests
     }
 
     [Fact, Trait("Rule", "COORD-ORDER-3")]
-    public void A_session_without_writes_in_flight_reads_at_once_and_costs_no_transaction()
+    public void A_reconnected_client_without_writes_in_flight_reads_at_once_without_a_sync()
     {
         var service = new SmallService().Elect(1);
         var (client, other) = (new SmallClient(service).Connect(2), new SmallClient(service).Connect(1));
@@ -212,7 +212,7 @@ public class ServerConnectionsTests
     }
 
     [Fact, Trait("Rule", "COORD-ROLE-1")]
-    public void A_closed_connection_loses_its_watches_but_its_session_goes_on()
+    public void Closing_a_connection_removes_its_watches_but_keeps_the_session()
     {
         var service = new SmallService().Elect(1);
         var client = new SmallClient(service).Connect(2);

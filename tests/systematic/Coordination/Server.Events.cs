@@ -22,7 +22,7 @@ public class ServerEventsTests
     [InlineData("/", WatchMode.PersistentRecursive)]
     [InlineData("/s", WatchMode.PersistentRecursive)]
     [InlineData("/s", WatchMode.Persistent)]
-    public void A_lasting_watch_reports_only_znodes_that_its_owner_may_read(string path, WatchMode mode)
+    public void A_persistent_watch_reports_only_znodes_that_the_client_may_read(string path, WatchMode mode)
     {
         _stranger.Call(new AddWatchRequest(path, mode));
         _owner.Call(new AddWatchRequest(path, mode));
@@ -38,7 +38,7 @@ public class ServerEventsTests
     }
 
     [Fact, Trait("Rule", "COORD-WATCH-5")]
-    public void The_ACL_of_the_znode_that_an_event_names_decides()
+    public void A_watch_event_needs_read_permission_on_the_znode_in_the_event()
     {
         _stranger.Call(new AddWatchRequest("/", WatchMode.PersistentRecursive));
         _stranger.Call(new GetChildrenRequest("/", true, false));
@@ -50,7 +50,7 @@ public class ServerEventsTests
     }
 
     [Fact, Trait("Rule", "COORD-WATCH-5")]
-    public void Each_step_of_a_multi_is_judged_by_the_ACL_at_that_step()
+    public void Each_watch_event_of_a_multi_is_checked_against_the_ACL_at_that_operation()
     {
         _owner.Create("/a");
         _stranger.Call(new AddWatchRequest("/", WatchMode.PersistentRecursive));
@@ -64,7 +64,7 @@ public class ServerEventsTests
     }
 
     [Fact, Trait("Rule", "COORD-WATCH-5")]
-    public void A_hidden_event_uses_up_a_one_time_watch()
+    public void A_one_time_watch_is_removed_even_if_the_ACL_suppresses_its_event()
     {
         _stranger.Call(new ExistsRequest("/s", true));
 

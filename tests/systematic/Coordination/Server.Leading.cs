@@ -46,7 +46,7 @@ public class ServerLeadingTests
     }
 
     [Fact, Trait("Rule", "COORD-SESSION-2")]
-    public void A_write_after_the_proposed_end_of_its_session_is_refused()
+    public void A_write_is_refused_once_the_leader_has_proposed_to_close_its_session()
     {
         var service = new SmallService().Elect(1);
         var client = new SmallClient(service).Connect(2);
@@ -59,7 +59,7 @@ public class ServerLeadingTests
     }
 
     [Fact, Trait("Rule", "COORD-SESSION-4")]
-    public void The_end_of_a_session_deletes_all_its_ephemeral_znodes_at_one_zxid()
+    public void Ending_a_session_deletes_all_its_ephemeral_znodes_in_one_transaction()
     {
         var service = new SmallService().Elect(1);
         var client = new SmallClient(service).Connect(2);

@@ -15,7 +15,7 @@ public class ServerPreparationTests
     }
 
     [Fact, Trait("Rule", "COORD-PREP-4")]
-    public void A_creation_is_refused_for_the_first_reason_that_applies()
+    public void A_failed_create_returns_the_error_of_the_first_check_that_fails()
     {
         var (service, client) = New();
         client.Create("/a");
@@ -35,7 +35,7 @@ public class ServerPreparationTests
     }
 
     [Fact, Trait("Rule", "COORD-PREP-6")]
-    public void A_deletion_is_refused_for_the_first_reason_that_applies()
+    public void A_failed_delete_returns_the_error_of_the_first_check_that_fails()
     {
         var (service, client) = New();
         client.Create("/a");
@@ -54,7 +54,7 @@ public class ServerPreparationTests
     }
 
     [Fact, Trait("Rule", "COORD-PREP-7")]
-    public void A_change_of_data_or_ACL_is_refused_for_the_first_reason_that_applies()
+    public void A_failed_setData_or_setACL_returns_the_error_of_the_first_check_that_fails()
     {
         var (service, client) = New();
         client.Create("/a");

@@ -45,7 +45,7 @@ public class ServerReadOnlyTests
     }
 
     [Fact, Trait("Rule", "COORD-RO-2")]
-    public void A_session_continues_only_with_its_password_and_without_ephemeral_znodes()
+    public void A_read_only_server_resumes_a_session_only_with_its_password_and_no_ephemeral_znodes()
     {
         var owner = new SmallClient(_service) { AcceptsReadOnly = true }.Connect(2);
         owner.Create("/lock", CreateMode.Ephemeral);
@@ -75,7 +75,7 @@ public class ServerReadOnlyTests
     }
 
     [Fact, Trait("Rule", "COORD-RO-3")]
-    public void Reads_succeed_and_writes_and_syncs_fail()
+    public void A_read_only_server_answers_reads_and_refuses_writes_and_syncs()
     {
         CutOff(2);
         _client.Connect(2);
@@ -89,7 +89,7 @@ public class ServerReadOnlyTests
     [Theory, Trait("Rule", "COORD-INV-30"), Trait("Rule", "COORD-INV-31")]
     [InlineData(nameof(IgnoresWhatClientsSaw), "COORD-INV-3"), InlineData(nameof(ConfirmsWrites), "COORD-INV-30")]
     [InlineData(nameof(KeepsLocks), "COORD-INV-31")]
-    public void The_explorer_finds_a_wrong_rule(string bug, string invariant)
+    public void Model_checking_finds_injected_bugs_in_read_only_mode(string bug, string invariant)
     {
         var model = new WorldModel<ReadOnlyWorld>(() => ReadOnlyWorld.Start(s => bug switch
         {

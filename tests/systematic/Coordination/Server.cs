@@ -8,7 +8,7 @@ public class ServerTests
     private static readonly Moment Now = new(1_000, 2_000);
 
     [Fact, Trait("Rule", "COORD-ROLE-1")]
-    public void A_server_outside_an_epoch_accepts_no_clients()
+    public void A_server_without_a_leader_accepts_no_clients()
     {
         var server = new Server(new(new(1)));
         var step = server.Take(server.InitialState(ServiceState.Initial),
@@ -28,7 +28,7 @@ public class ServerTests
     }
 
     [Fact, Trait("Rule", "COORD-ROLE-2")]
-    public void A_server_that_leaves_its_epoch_closes_its_client_connections()
+    public void A_server_that_stops_leading_or_following_closes_its_client_connections()
     {
         var service = new SmallService().Elect(1);
         var client = new SmallClient(service).Connect(2);
@@ -40,7 +40,7 @@ public class ServerTests
     }
 
     [Fact, Trait("Rule", "COORD-ROLE-2")]
-    public void A_server_in_an_epoch_accepts_no_snapshot() =>
+    public void A_server_refuses_to_load_a_snapshot_while_it_serves_clients() =>
         Assert.Throws<InvalidOperationException>(() => new SmallService().Elect(1)
             .Take(2, new Restored(ServiceState.Initial)));
 
@@ -74,7 +74,7 @@ public class ServerTests
     }
 
     [Fact, Trait("Rule", "COORD-APPLY-1")]
-    public void A_leader_applies_a_transaction_again_if_its_zxid_differs_from_the_prediction()
+    public void A_leader_recomputes_a_transactions_result_if_it_gets_another_zxid_than_predicted()
     {
         var server = new Server(new(new(1)));
         var s = server.Take(server.InitialState(ServiceState.Initial), new Activated(1, new(1), Now)).State;
@@ -88,7 +88,7 @@ public class ServerTests
     }
 
     [Fact, Trait("Rule", "COORD-APPLY-1")]
-    public void ZAB_may_deliver_its_own_transactions_between_those_of_the_leader()
+    public void ZAB_may_deliver_empty_transactions_between_the_writes_that_the_leader_proposed()
     {
         var server = new Server(new(new(1)));
         var s = server.Take(server.InitialState(ServiceState.Initial), new Activated(1, new(1), Now)).State;

@@ -26,7 +26,7 @@ public class SessionGateTests(Xunit.Abstractions.ITestOutputHelper output)
 
     [Fact, Trait("Rule", "SEC-ZK-INV-1"), Trait("Rule", "SEC-ZK-INV-2"), Trait("Rule", "SEC-ZK-INV-3")]
     [Trait("Rule", "SEC-ZK-LIVE-1")]
-    public void A_user_who_overhears_another_breaks_no_property()
+    public void Eavesdropping_on_another_users_SASL_login_breaks_no_security_invariant()
     {
         var result = Explorer.Run(
             new WorldModel<GateWorld>(() => new(Rules.Correct, reconnects: 2, []), 1), new(1_000_000, Workers: 1));
@@ -38,7 +38,7 @@ public class SessionGateTests(Xunit.Abstractions.ITestOutputHelper output)
     }
 
     [Theory, InlineData("H20"), InlineData("H21"), InlineData("H22"), InlineData("H23")]
-    public void A_known_bug_breaks_its_property(string id)
+    public void Each_injected_authentication_bug_breaks_the_expected_invariant(string id)
     {
         var bug = ZooBugs.Find(id)!;
 
@@ -51,7 +51,7 @@ public class SessionGateTests(Xunit.Abstractions.ITestOutputHelper output)
     /// <summary>CVE-2017-12610.</summary>
     [Theory, Trait("Rule", "SEC-ZK-2")]
     [InlineData(null, true), InlineData("", true), InlineData("ann", true), InlineData("super", false)]
-    public void A_user_acts_only_under_her_own_name(string? actsAs, bool isAdmitted)
+    public void A_SASL_user_cannot_ask_for_another_users_authorization_id(string? actsAs, bool isAdmitted)
     {
         var step = Gate.TakeSasl(Challenged.State, ResponseOf("ann", Password, actsAs), Blob.None);
 
@@ -59,7 +59,7 @@ public class SessionGateTests(Xunit.Abstractions.ITestOutputHelper output)
     }
 
     [Fact, Trait("Rule", "SEC-ZK-3")]
-    public void An_unknown_user_gets_the_answer_of_a_wrong_password()
+    public void An_unknown_user_gets_the_same_response_as_a_wrong_password()
     {
         var unknown = Gate.TakeSasl(Challenged.State, ResponseOf("nobody", ""), Blob.None);
         var wrong = Gate.TakeSasl(Challenged.State, ResponseOf("ann", ""), Blob.None);
@@ -70,7 +70,7 @@ public class SessionGateTests(Xunit.Abstractions.ITestOutputHelper output)
 
     /// <summary>A token can stay valid, for example if only its charset is damaged. Otherwise it is refused.</summary>
     [Fact, Trait("Rule", "SEC-ZK-1")]
-    public void A_damaged_token_throws_nothing_and_logs_in_only_with_the_right_proof()
+    public void A_corrupted_SASL_token_never_throws_and_logs_in_only_if_its_digest_is_intact()
     {
         var (dice, refusals) = (new Random(1), new HashSet<string>());
         var right = ResponseOf("ann", Password).Span.ToArray();

@@ -5,7 +5,7 @@ namespace Reference.Systematic.Coordination;
 public class SettingsTests
 {
     [Fact]
-    public void The_defaults_are_those_that_operators_are_told()
+    public void The_default_settings_match_the_documentation()
     {
         var s = new Settings(new(1));
 

@@ -33,7 +33,7 @@ public class TimeToLiveTests
         ErrorCode.Unimplemented, new SmallClient(new SmallService().Elect(1)).Connect(1).Error(Create("/t")));
 
     [Fact, Trait("Rule", "COORD-TTL-1")]
-    public void Such_a_znode_has_no_owner_and_outlives_its_session()
+    public void A_TTL_znode_has_no_ephemeral_owner_and_outlives_its_session()
     {
         var created = (CreatedResult)_client.Call(Create("/t") with { Mode = CreateMode.PersistentSequentialWithTtl });
         _client.Call(new CloseSessionRequest());
@@ -43,7 +43,7 @@ public class TimeToLiveTests
     }
 
     [Fact, Trait("Rule", "COORD-TTL-2")]
-    public void New_data_restarts_the_time_and_the_deletion_fires_watches()
+    public void Setting_data_restarts_the_TTL_and_expiry_fires_watches()
     {
         _client.Call(Create("/t"));
         Assert.True(IsLeftAfter(100, "/t"));
@@ -56,7 +56,7 @@ public class TimeToLiveTests
     }
 
     [Fact, Trait("Rule", "COORD-TTL-2")]
-    public void A_znode_stays_while_it_has_children()
+    public void A_TTL_znode_does_not_expire_while_it_has_children()
     {
         _client.Call(Create("/t"));
         _client.Create("/t/child");
@@ -67,7 +67,7 @@ public class TimeToLiveTests
     }
 
     [Fact, Trait("Rule", "COORD-TTL-2"), Trait("Rule", "COORD-INV-29")]
-    public void A_write_that_is_only_proposed_keeps_the_znode()
+    public void An_uncommitted_write_keeps_a_TTL_znode_from_expiring()
     {
         _client.Call(Create("/t"));
         _service.NowMs += 1000;
@@ -78,7 +78,7 @@ public class TimeToLiveTests
     }
 
     [Fact, Trait("Rule", "COORD-TTL-2")]
-    public void A_new_leader_that_has_loaded_a_snapshot_deletes_a_bounded_number_in_each_check()
+    public void A_new_leader_expires_the_TTL_znodes_of_a_snapshot_in_limited_batches()
     {
         for (var i = 1; i <= 4; i++) _client.Call(Create($"/{i}"));
         _service.Restart(3, replayed: 0);
@@ -90,7 +90,7 @@ public class TimeToLiveTests
     }
 
     [Fact, Trait("Rule", "COORD-PREP-8")]
-    public void A_container_that_is_never_used_ends_if_the_settings_say_so()
+    public void A_container_that_never_had_a_child_is_deleted_if_the_settings_ask_for_it()
     {
         _client.Create("/c", CreateMode.Container);
 

@@ -85,7 +85,7 @@ public class TreeTests
 
     [Theory, InlineData(""), InlineData("zookeeper"), InlineData("//"), InlineData("/zookeeper/")]
     [InlineData("//zookeeper"), InlineData("/zookeeper//quota"), InlineData("/missing/quota")]
-    public void A_tree_finds_nothing_under_a_path_that_is_spelled_differently(string path) =>
+    public void Looking_up_a_malformed_or_missing_path_finds_no_znode(string path) =>
         Assert.Null(New.Find(path));
 
     [Fact, Trait("Rule", "COORD-APPLY-2")]

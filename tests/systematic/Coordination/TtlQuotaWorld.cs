@@ -7,7 +7,7 @@ namespace Reference.Systematic.Coordination;
 public class TtlQuotaWorldTests
 {
     [Fact, Trait("Rule", "COORD-TTL-2"), Trait("Rule", "COORD-QUOTA-2")]
-    public void The_rules_break_no_invariant_and_reach_every_goal()
+    public void Model_checking_of_TTLs_and_quotas_finds_no_violation_and_reaches_every_coverage_goal()
     {
         var found = Explore(settings => new(settings));
 
@@ -17,15 +17,15 @@ public class TtlQuotaWorldTests
     }
 
     [Fact, Trait("Rule", "COORD-INV-29")]
-    public void The_explorer_notices_that_a_write_renews_nothing() =>
+    public void Model_checking_finds_a_server_whose_writes_do_not_restart_the_TTL() =>
         Assert.Equal("COORD-INV-29", Explore(s => new CountsFromCreation(s)).Violation?.Broken.Invariant);
 
     [Fact, Trait("Rule", "COORD-INV-32")]
-    public void The_explorer_notices_that_bytes_are_not_limited() =>
+    public void Model_checking_finds_a_server_that_ignores_byte_quotas() =>
         Assert.Equal("COORD-INV-32", Explore(s => new LimitsOnlyZnodes(s)).Violation?.Broken.Invariant);
 
     [Fact, Trait("Rule", "COORD-INV-33")]
-    public void The_explorer_notices_that_a_znode_must_have_had_children_like_a_container() =>
+    public void Model_checking_finds_a_server_that_expires_only_TTL_znodes_that_have_had_children() =>
         Assert.Equal("COORD-INV-33", Explore(s => new WaitsForChildren(s)).Violation?.Broken.Invariant);
 
     private static Exploration Explore(Func<Settings, Server> make) => Explorer.Run(

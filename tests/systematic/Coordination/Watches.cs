@@ -45,7 +45,7 @@ public class WatchesTests
     }
 
     [Fact, Trait("Rule", "COORD-WATCH-2")]
-    public void A_watch_that_is_set_twice_counts_once_and_ends_with_its_connection()
+    public void A_watch_that_is_set_twice_counts_once_and_is_removed_when_the_connection_closes()
     {
         var watches = Watches.None.Add(WatchKind.Data, "/a", One).Add(WatchKind.Data, "/a", One)
             .Add(WatchKind.Child, "/b", One).Add(WatchKind.Recursive, "/", One).Add(WatchKind.Data, "/a", Two);

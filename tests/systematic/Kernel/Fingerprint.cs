@@ -34,7 +34,7 @@ public class FingerprintTests
         .Where(t => !t.IsGenericTypeDefinition && t.GetInterfaces().Any(IsWorld)).Select(t => t.FullName!)];
 
     [Theory, MemberData(nameof(Types))]
-    public void Changing_any_field_changes_the_fingerprint_unless_the_field_is_marked(string name)
+    public void Changing_any_field_changes_a_states_hash_unless_it_is_marked_NotInFingerprint(string name)
     {
         var type = Fingerprinted[name];
         var marks = ExclusionsOf(type);
@@ -54,7 +54,7 @@ public class FingerprintTests
     }
 
     [Theory, MemberData(nameof(BaseTypes))]
-    public void Two_kinds_of_an_abstract_type_with_the_same_values_have_different_fingerprints(string name)
+    public void Two_subclasses_with_the_same_field_values_have_different_hashes(string name)
     {
         var kinds = Fingerprinted.Values.Where(t => BaseTypesOf(t).Any(a => a.FullName == name));
         var alike = kinds.GroupBy(kind => Sample.Of(kind).Hash).Where(same => same.Count() > 1);
@@ -65,7 +65,7 @@ public class FingerprintTests
     /// the method's compiled code to verify that it reads every field, except those marked
     /// <c>NotInFingerprint</c>.</summary>
     [Theory, MemberData(nameof(Worlds))]
-    public void The_fingerprint_of_a_world_reads_every_field_that_is_not_marked(string name)
+    public void The_hash_of_a_simulation_state_reads_every_field_not_marked_NotInFingerprint(string name)
     {
         var world = typeof(ZabWorld).Assembly.GetType(name)!;
         var read = FieldsReadBy(world.GetMethod(nameof(IWorld<>.Fingerprint), [typeof(ulong)])!);

@@ -26,11 +26,11 @@ public class FingerprintGeneratorTests
     [InlineData("sealed partial class Hidden(int n) : IFingerprinted { public int Next => n + 1; }", "hidden fields")]
     [InlineData("sealed partial record Half([NotInFingerprint(\"\", Part = \"Length\")] string Text) : IFingerprinted;",
         "can be left out, but not Length")]
-    public void The_build_stops_if_a_generated_fingerprint_could_miss_a_field(string type, string error) =>
+    public void The_build_fails_if_a_generated_hash_function_could_miss_a_field(string type, string error) =>
         Assert.Contains(Generate(type).Errors, e => e.Contains(error, StringComparison.Ordinal));
 
     [Fact]
-    public void A_generated_fingerprint_does_not_depend_on_the_order_of_files()
+    public void A_generated_hash_function_does_not_depend_on_the_order_of_source_files()
     {
         const string One = "sealed partial record Pair : IFingerprinted { public int First { get; init; } }";
         const string Other = "partial record Pair { public int Second { get; init; } }";

@@ -35,7 +35,7 @@ public class SequenceTests
         }, iter: 300);
 
     [Fact]
-    public void Two_sequences_that_grow_from_the_same_one_do_not_change_each_other()
+    public void Appending_to_two_copies_of_a_sequence_keeps_them_independent()
     {
         Sequence<int> root = [1, 2, 3];
         var left = root.Add(4);
