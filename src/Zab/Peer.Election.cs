@@ -255,7 +255,7 @@ public partial class Peer
     private Notification BallotOf(NodeState s) => new(s.Vote, s.Round, Abstains(s) ? Standing.Joining : s.Standing)
     {
         HasAcceptedEpoch = s.Durable.HasPast,
-        Members = settings.AllowsChanges ? MembersOf(s) : null,
+        Members = AnnouncedMembers(s),
     };
 
     private bool Abstains(NodeState s) => s.Phase == Phase.Election && s.Vote.Candidate == Self && !MayLead(s);

@@ -7,21 +7,30 @@ public partial class Peer
     [Rule("ZAB-OBS-1")]
     protected virtual bool IsObserver(NodeId server) => settings.Observers.Contains(server);
 
-    /// <summary>Returns whether a server follows without counting: an observer, or one that is yet to be added or has
-    /// been removed.</summary>
+    /// <summary>Returns whether a server is outside every quorum: an observer, a server that a reconfig has yet to add,
+    /// or a server that a reconfig has removed.</summary>
     [Rule("ZAB-RECONF-7")]
-    private bool IsOutsider(NodeState s, NodeId server) =>
-        settings.AllowsChanges ? !MembersOf(s).Counts(server) : IsObserver(server);
+    private bool IsOutsider(NodeState s, NodeId server) => !MembersOf(s).Counts(server);
 
-    /// <summary>Where members can change, every server earns a vote before a change may make it count.</summary>
+    /// <summary>Returns whether a server can never become a voter. With <c>reconfigEnabled</c>, any server can. Without
+    /// it, observers can't, and neither can servers that the config file doesn't list.</summary>
     [Rule("ZAB-RECONF-7")]
-    private bool NeverVotes(NodeId server) => !settings.AllowsChanges && IsObserver(server);
+    private bool NeverVotes(NodeId server) => !settings.AllowsChanges
+        && (IsObserver(server) || !(Members.Contains(server) || settings.Observers.Contains(server)));
 
-    /// <summary>Returns whether this server may have a link to another. Two observers have nothing to tell each
-    /// other.</summary>
+    /// <summary>Returns whether this server accepts a link to a peer. Two permanent observers need no link, because
+    /// they have nothing to tell each other.</summary>
     [Rule("ZAB-OBS-1")]
-    private bool MayLinkTo(NodeId peer) => peer != Self && (settings.AllowsChanges
-        || Members.Contains(peer) || (settings.Observers.Contains(peer) && Members.Contains(Self)));
+    private bool MayLinkTo(NodeId peer) =>
+        peer != Self && (!NeverVotes(peer) || (IsObserver(peer) && !NeverVotes(Self)));
+
+    /// <summary>Decides whether a notification is a vote, or only asks who leads. During an election, any server that
+    /// could be a voter may vote, because this server may have missed the reconfig that added it.</summary>
+    [Rule("ZAB-OBS-2")]
+    private Step OnVoteOrQuestion(NodeState s, NodeId from, Notification m) =>
+        NeverVotes(from) || (s.Phase != Phase.Election && IsOutsider(s, from) && !IsLeader(s, from))
+            ? OnObserverAsks(s, from, m)
+            : OnNotification(s, from, m);
 
     /// <summary>An observer's notification is no vote, but only the question who leads.</summary>
     [Rule("ZAB-OBS-2")]

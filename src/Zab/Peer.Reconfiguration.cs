@@ -19,11 +19,13 @@ public partial class Peer
     [Rule("ZAB-RECONF-1")]
     protected virtual MemberConfig? ChangedMembers(NodeState s) => s.Durable.History.Members;
 
-    [Rule("ZAB-RECONF-2")]
-    protected virtual bool IsQuorumOf(MemberConfig members, IEnumerable<NodeId> servers) => members.HasQuorum(servers);
+    /// <summary>Returns the configuration that this server puts into its notifications. A server without
+    /// <c>reconfigEnabled</c> sends none, which tells its peers that it can't take part in a reconfig.</summary>
+    private MemberConfig? AnnouncedMembers(NodeState s) => settings.AllowsChanges ? MembersOf(s) : null;
 
-    private bool IsQuorum(NodeState s, IEnumerable<NodeId> servers) =>
-        settings.AllowsChanges ? IsQuorumOf(MembersOf(s), servers) : HasQuorum(servers);
+    /// <summary>Returns whether a reconfig is ruled out, because this server or the given peer lacks
+    /// <c>reconfigEnabled</c>.</summary>
+    private bool IsFixed(NodeState s, NodeId peer) => !settings.AllowsChanges || s.FixedPeers.Contains(peer);
 
     /// <summary>Returns why an established leader would refuse these members, or null.</summary>
     /// <param name="s">The leader's state.</param>
@@ -33,10 +35,10 @@ public partial class Peer
     {
         var present = MembersOf(s);
         var ready = Voters(s.Leading!).Where(l => l.Stage == LearnerStage.Serving).Select(l => l.Id);
-        if (!settings.AllowsChanges || !s.FixedPeers.IsEmpty) return Objection.FixedMember;
+        if (IsFixed(s, Self) || !s.FixedPeers.IsEmpty) return Objection.FixedMember;
         if (IsChanging(s)) return Objection.InProgress;
         if (wanted.Version != present.Version) return Objection.OtherVersion;
-        return Quorum.Holds(ready.Append(Self), wanted.Voters) ? null : Objection.NoQuorum;
+        return Among(wanted.Voters).HasQuorum(ready.Append(Self)) ? null : Objection.NoQuorum;
     }
 
     [Rule("ZAB-RECONF-3")]
@@ -81,8 +83,8 @@ public partial class Peer
     /// <summary>A voter that is being removed may be the only one with the whole change. So it can lead, without
     /// counting itself, until it knows that the change is committed.</summary>
     [Rule("ZAB-RECONF-6")]
-    protected virtual bool MayLead(NodeState s) => !settings.AllowsChanges || (MembersOf(s) is var members
-        && (members.Counts(Self) || (members.Former.Contains(Self) && s.Committed < members.At)));
+    protected virtual bool MayLead(NodeState s) => MembersOf(s) is var members
+        && (members.Counts(Self) || (members.Former.Contains(Self) && s.Committed < members.At));
 
     /// <summary>A server that is no voter by its own history votes for a candidate that counts it.</summary>
     [Rule("ZAB-RECONF-7")]
@@ -93,8 +95,7 @@ public partial class Peer
 
     /// <summary>A joiner serves clients only with a vote, so whoever sees it serve can add it.</summary>
     [Rule("ZAB-RECONF-7")]
-    private bool AwaitsVoteToServe(NodeState s) =>
-        settings.AllowsChanges && !HasVote(s) && !s.FixedPeers.Contains(s.Vote.Candidate);
+    private bool AwaitsVoteToServe(NodeState s) => !HasVote(s) && !IsFixed(s, s.Vote.Candidate);
 
     /// <summary>Before it weighs a vote, a server makes sure that the sender is of the same ensemble. One that has no
     /// past joins the sender's.</summary>
@@ -107,9 +108,7 @@ public partial class Peer
             return OnMembersHeard(noted, from, m) with { Ignored = null };
         }
         if (m.Members is null || m.Members.Founders.SetEquals(MembersOf(s).Founders))
-            return s.Phase != Phase.Election && IsOutsider(s, from) && !IsLeader(s, from)
-                ? OnObserverAsks(s, from, m)
-                : OnNotification(s, from, m);
+            return OnVoteOrQuestion(s, from, m);
         if (!m.HasAcceptedEpoch) return OnObserverAsks(s, from, m);
         if (s.Durable.HasPast || s.Phase != Phase.Election) return Ignore(s, "the sender is of another ensemble");
 

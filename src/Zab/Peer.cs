@@ -13,8 +13,9 @@ public partial class Peer(PeerSettings settings)
 
     protected NodeId Self { get; } = settings.Self;
 
-    /// <summary>The voters according to the settings. <see cref="MembersOf"/> also knows of changes.</summary>
-    protected ImmutableSortedSet<NodeId> Members { get; } = settings.Members;
+    /// <summary>The voters in the config file. Inside <see cref="HasQuorum"/>, these are the voters to count, which a
+    /// reconfig may have changed. Elsewhere, <see cref="MembersOf"/> returns the current members.</summary>
+    protected ImmutableSortedSet<NodeId> Members { get; private set; } = settings.Members;
 
     /// <summary>Returns the state of a server that starts with this data on its disk. The server's first input must be
     /// <see cref="Started"/>.</summary>
@@ -57,8 +58,7 @@ public partial class Peer(PeerSettings settings)
         Ping => OnPing(s, from),
         Pong => OnPong(s, from),
         Notification m when settings.AllowsChanges => OnMembersHeard(s, from, m),
-        Notification m when IsObserver(from) => OnObserverAsks(s, from, m),
-        Notification m => OnNotification(s, from, m),
+        Notification m => OnVoteOrQuestion(s, from, m),
         CEpoch m when NeverVotes(from) => OnObserverJoins(s, from, m),
         CEpoch m => OnCEpoch(s, from, m),
         NewEpoch m => OnNewEpoch(s, from, m),
@@ -84,10 +84,28 @@ public partial class Peer(PeerSettings settings)
         _ => throw new ArgumentOutOfRangeException(nameof(alarm), alarm, "no rule sets this alarm"),
     };
 
-    /// <summary>Returns whether these servers are more than half of the ensemble. A server that the list names twice
-    /// counts only once.</summary>
+    /// <summary>Returns whether these servers are more than half of the voters. A server that the list names twice
+    /// counts only once. Every quorum is counted by this rule, before, during and after a reconfig.</summary>
     [Rule("ZAB-QUORUM-1")]
     protected virtual bool HasQuorum(IEnumerable<NodeId> servers) => Quorum.Holds(servers, Members);
+
+    /// <summary>A quorum is a majority of the voters. During a reconfig, it must also be a majority of the old
+    /// voters.</summary>
+    [Rule("ZAB-RECONF-2")]
+    protected virtual bool IsQuorumOf(MemberConfig members, IEnumerable<NodeId> servers) =>
+        Among(members.Voters).HasQuorum(servers) && (!members.IsJoint || Among(members.Former).HasQuorum(servers));
+
+    private bool IsQuorum(NodeState s, IEnumerable<NodeId> servers) => IsQuorumOf(MembersOf(s), servers);
+
+    /// <summary>Returns this object, or a copy of it, with the given voters as its <see cref="Members"/>. So a subclass
+    /// that overrides <see cref="HasQuorum"/> also counts the voters that a reconfig has chosen.</summary>
+    private Peer Among(ImmutableSortedSet<NodeId> voters)
+    {
+        if (ReferenceEquals(voters, Members)) return this;
+        var copy = (Peer)MemberwiseClone();
+        copy.Members = voters;
+        return copy;
+    }
 
     /// <summary>Inserts a server id into a sorted list, even if the list already contains this id.</summary>
     private static ImmutableArray<NodeId> InsertSorted(ImmutableArray<NodeId> ids, NodeId id)
