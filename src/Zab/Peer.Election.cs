@@ -91,26 +91,47 @@ public partial class Peer
         return new Step(looking, [.. NotifyAll(looking), new SetAlarm(Alarm.ElectionResend)]).Then(Decide);
     }
 
-    /// <summary>A server receives the vote of another server. During an election, the receiver changes its own vote if
-    /// the received vote is better.</summary>
+    /// <summary>A server receives the vote of another server. What it does depends on its own role.</summary>
     [Rule("ZAB-ELECT-4"), Rule("ZAB-ELECT-8")]
-    protected virtual Step OnNotification(NodeState s, NodeId from, Notification m)
+    protected virtual Step OnNotification(NodeState s, NodeId from, Notification m) => s switch
     {
-        if (s.Leading is not null) return OnNotificationAsLeader(s, from, m);
-        if (s.Following is not null) return OnNotificationAsFollower(s, from, m);
+        { Leading: not null } => OnNotificationAsLeader(s, from, m),
+        { Following: not null } => OnNotificationAsFollower(s, from, m),
+        _ => OnNotificationInElection(WithBallot(s, from, m), from, m),
+    };
 
-        var unanswered = from == s.Vote.Candidate ? 0 : s.UnansweredVotes;
-        var updated = s with { Ballots = s.Ballots.SetItem(from, m), UnansweredVotes = unanswered };
-        if (OverratesThisServer(s, m)) return StartRound(updated, m.Round + 1);
-        if (HasCandidateLostData(updated)) return StartRound(updated, s.Round + 1);
-        if (m.Standing != Standing.Looking || !HasVote(s) || s.IsStalled) return Decide(updated);
-        if (Abstains(s)) return OnAskedToVote(updated, m);
-        if (m.Round > s.Round) return Adopt(updated, m.Round, BetterOf(updated, OwnVote(s), m.Vote));
-        if (m.Round == s.Round && BetterOf(updated, s.Vote, m.Vote) != s.Vote) return Adopt(updated, m.Round, m.Vote);
-        if (m.Round < s.Round || IsBetter(s.Vote, m.Vote))
-            return new Step(updated, [new Send(from, BallotOf(s))]).Then(Decide);
-        return Decide(updated);
+    /// <summary>A server without a leader begins a new round if the notification shows that a candidate has lost data.
+    /// Otherwise it compares the two votes, provided that both servers are voters without a leader.</summary>
+    [Rule("ZAB-ELECT-4"), Rule("ZAB-ELECT-7")]
+    private Step OnNotificationInElection(NodeState s, NodeId from, Notification m)
+    {
+        if (OverratesThisServer(s, m)) return StartRound(s, m.Round + 1);
+        if (HasCandidateLostData(s)) return StartRound(s, s.Round + 1);
+        if (m.Standing != Standing.Looking || !HasVote(s) || s.IsStalled) return Decide(s);
+
+        return Abstains(s) ? OnAskedToVote(s, m) : CompareVotes(s, from, m);
     }
+
+    /// <summary>A vote of a later round moves this server into that round. In the same round, the server adopts a
+    /// better vote. It answers a worse vote, or a vote of an earlier round, with its own.</summary>
+    [Rule("ZAB-ELECT-4")]
+    private Step CompareVotes(NodeState s, NodeId from, Notification m) => m.Round.CompareTo(s.Round) switch
+    {
+        > 0 => Adopt(s, m.Round, BetterOf(s, OwnVote(s), m.Vote)),
+        0 when BetterOf(s, s.Vote, m.Vote) != s.Vote => Adopt(s, m.Round, m.Vote),
+        0 => IsBetter(s.Vote, m.Vote) ? AnswerVote(s, from) : Decide(s),
+        < 0 => AnswerVote(s, from),
+    };
+
+    private Step AnswerVote(NodeState s, NodeId to) => new Step(s, [new Send(to, BallotOf(s))]).Then(Decide);
+
+    /// <summary>Stores a peer's latest notification. If that peer is our candidate, it has shown that it is
+    /// alive.</summary>
+    private static NodeState WithBallot(NodeState s, NodeId from, Notification m) => s with
+    {
+        Ballots = s.Ballots.SetItem(from, m),
+        UnansweredVotes = from == s.Vote.Candidate ? 0 : s.UnansweredVotes,
+    };
 
     /// <summary>A leader receives another server's vote. If the vote shows that the leader has lost its quorum, the
     /// leader returns to the election.</summary>
