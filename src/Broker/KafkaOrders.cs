@@ -2,20 +2,22 @@ using Reference.Broker.Cluster;
 using Reference.Broker.Partitions;
 using Reference.Clients.ZooKeeper;
 using Reference.Coordination;
+using Reference.Hosting;
 using Reference.Replication;
+using Reference.Replication.Admission;
 using Reference.Replication.Controllers;
-using Reference.Replication.Replicas;
 using Reference.Wire.Messages;
 
 namespace Reference.Broker;
 
-/// <summary>Makes up, with the ensemble's help, for what Kafka's controller leaves out. It gets one request at a time,
-/// and only those that the broker obeys.</summary>
+/// <summary>Reads and writes the znodes that <see cref="KafkaOrderRules"/> asks for while Apache Kafka's controller is
+/// in charge. It gets one controller request at a time, and only requests that the broker obeys.</summary>
 internal sealed class KafkaOrders(BrokerCluster cluster, HostedPartitions? partitions)
 {
-    /// <summary>The registration that is known to report no loss of records.</summary>
-    private BrokerEpoch _clean = BrokerEpoch.Unknown;
+    private readonly Core<KafkaOrderState, KafkaOrderInput, KafkaOrderEffect> _core = new(KafkaOrderState.Initial,
+        new KafkaOrderRules(cluster.Self, partitions?.Replica ?? new(cluster.Self, lagTimeMaxMs: 0)).Take);
 
+    /// <summary>Kafka's UpdateMetadata has no broker epochs. Each is the czxid of the broker's znode.</summary>
     [Rule("CTRL-MIX-10")]
     public async Task AddBrokerEpochsAsync(UpdateMetadataRequest request)
     {
@@ -26,29 +28,38 @@ internal sealed class KafkaOrders(BrokerCluster cluster, HostedPartitions? parti
             broker.BrokerEpoch = stat?.Czxid ?? BrokerEpoch.Unknown.Value;
     }
 
-    /// <summary>A leader must know an ELR to empty it.</summary>
-    [Rule("CTRL-MIX-14")]
-    public Task AddElrsAsync(LeaderAndIsrRequest request) => Task.WhenAll(
-    [
-        .. from topic in request.Topics
-           from order in topic.Partitions
-           where order.Isr.Length < order.Replicas.Length && order.Leader == cluster.Self.Value
-           select AddElrAsync(topic, order),
-    ]);
+    /// <summary>Adds the eligible leader replicas (ELR) that Kafka's LeaderAndIsr lacks.</summary>
+    public async Task AddElrsAsync(LeaderAndIsrRequest request)
+    {
+        var orders = request.Topics.SelectMany(
+            topic => topic.Partitions.Select(wire => (Id: new PartitionId(topic.Name, wire.Index), Wire: wire)));
+        var command = new KafkaCommandArrived([.. orders.Select(order => OrderOf(order.Id, order.Wire))]);
+        if (Take(command) is not ReadCommandStates read) return;
 
-    /// <summary>Takes each partition that no longer counts on lost records out of the registration's report.
-    /// </summary>
-    [Rule("CTRL-MIX-15")]
+        var stored = await ReadStates(read.Orders.Select(order => order.Partition)).ConfigureAwait(false);
+        if (Take(new CommandStatesRead([.. read.Orders.Zip(stored)])) is not AddElrs added) return;
+        foreach (var (wire, elr) in orders.Join(added.Elrs, o => o.Id, e => e.Partition, (o, e) => (o.Wire, e.Elr)))
+            wire.Elr = [.. elr.Select(broker => broker.Value)];
+    }
+
+    /// <summary>Removes the partitions that have recovered from the report of lost records in this broker's
+    /// registration znode.</summary>
     public async Task WithdrawReportAsync()
     {
-        if (partitions is null || _clean == cluster.SelfEpoch) return;
+        if (partitions is null || Take(new KafkaRequestApplied(cluster.SelfEpoch)) is not { } first) return;
         try
         {
-            _clean = await cluster.Retry(client => WithdrawAsync(client, partitions)).ConfigureAwait(false);
+            await cluster.Retry(async client =>
+            {
+                var effect = first;
+                while (effect is not null && await RunAsync(effect, client).ConfigureAwait(false) is { } result)
+                    effect = Take(result);
+                return true;
+            }).ConfigureAwait(false);
         }
         catch (ZooKeeperException e) when (e.Error is ZooKeeperError.NoNode or ZooKeeperError.BadVersion)
         {
-            // The registration has ended, or a controller of ours has removed the report.
+            // The broker's session has expired, or one of our controllers has already cleared the report.
         }
         catch (Exception e) when (EnsembleTroubles.IsDenial(e))
         {
@@ -56,41 +67,42 @@ internal sealed class KafkaOrders(BrokerCluster cluster, HostedPartitions? parti
         }
     }
 
-    private async Task AddElrAsync(LeaderAndIsrTopic topic, LeaderAndIsrPartition order)
-    {
-        var stored = await cluster.ReadState(new(topic.Name, order.Index)).ConfigureAwait(false);
-        if (stored?.LeaderEpoch.Value == order.LeaderEpoch)
-            order.Elr = [.. stored.Elr.Select(broker => broker.Value).Except(order.Isr)];
-    }
+    private KafkaOrderEffect? Take(KafkaOrderInput input) => _core.Take(input).Effects.SingleOrDefault();
 
-    /// <summary>Returns the registration's epoch, or <see cref="BrokerEpoch.Unknown"/> if its report stays.</summary>
-    private async Task<BrokerEpoch> WithdrawAsync(ZooKeeperClient client, HostedPartitions hosted)
+    /// <summary>Carries out an effect, and returns the input that reports its result, if there is one.</summary>
+    private async Task<KafkaOrderInput?> RunAsync(KafkaOrderEffect effect, ZooKeeperClient client)
     {
         var key = MetadataKey.Broker(cluster.Self);
-        var (data, stat) = await client.GetDataAsync(key.Path).ConfigureAwait(false);
-        var (own, epoch) = ((BrokerRegistration)ZnodeJson.Read(key, data.Memory, 0), new BrokerEpoch(stat.Czxid));
-        if (own.ReportsNoLoss || epoch != cluster.SelfEpoch) return epoch;
-
-        var assigned = await cluster.ReadAssigned().ConfigureAwait(false);
-        var reported = await hosted.Ask(() => assigned.Where(id => !own.TailKept || own.Lost.Contains(id))
-            .Select(id => (Id: id, State: hosted.Find(id)?.State ?? WithoutLog(id))).ToList()).ConfigureAwait(false);
-        var kept = await Task.WhenAll([.. reported.Select(IsKeptAsync)]).ConfigureAwait(false);
-        var open = reported.Where((_, i) => kept[i]).Select(replica => replica.Id).ToHashSet();
-
-        var rest = open.Count == 0
-            ? own with { TailKept = true, Lost = LostLogs.None, ClearedFor = epoch }
-            : own with { Lost = new([.. own.Lost.Partitions.Where(open.Contains)]) };
-        if (open.Count == 0 || rest.Lost.Partitions.Length < own.Lost.Partitions.Length)
-            await client.SetDataAsync(key.Path, Blob.Wrap(ZnodeJson.Write(rest, 0)), stat.Version)
-                .ConfigureAwait(false);
-        return open.Count == 0 ? epoch : BrokerEpoch.Unknown;
-
-        ReplicaState WithoutLog(PartitionId id) =>
-            hosted.Replica.Recover(ReplicaLog.Empty, new(1), cleanly: true, isIncomplete: own.Lost.Contains(id));
-
-        // The first question saves a read.
-        async Task<bool> IsKeptAsync((PartitionId Id, ReplicaState State) of) =>
-            hosted.Replica.KeepsReport(of.State, [])
-            || hosted.Replica.KeepsReport(of.State, (await cluster.ReadState(of.Id).ConfigureAwait(false))?.Elr ?? []);
+        switch (effect)
+        {
+            case ReadOwnRegistration:
+                var (data, stat) = await client.GetDataAsync(key.Path).ConfigureAwait(false);
+                var value = (BrokerRegistration)ZnodeJson.Read(key, data.Memory, 0);
+                var own = new RegisteredBroker(cluster.Self, new(stat.Czxid), stat.Version, value);
+                return new OwnRegistrationRead(own, cluster.SelfEpoch);
+            case ReadOwnReplicas e:
+                var assigned = await cluster.ReadAssigned().ConfigureAwait(false);
+                return await partitions!.Ask(() => new OwnReplicasRead(
+                    e.Own, [.. assigned.Select(id => (id, partitions.Find(id)?.State))])).ConfigureAwait(false);
+            case ReadStoredElrs e:
+                var states = await ReadStates(e.Replicas.Select(replica => replica.Id)).ConfigureAwait(false);
+                return new StoredElrsRead(e, [.. states.Select(state => state?.Elr ?? [])]);
+            case RewriteOwnRegistration e:
+                await client.SetDataAsync(key.Path, Blob.Wrap(ZnodeJson.Write(e.Registration, 0)), e.Version)
+                    .ConfigureAwait(false);
+                return null;
+            default:
+                throw new InvalidOperationException($"there is no code for the effect {effect}");
+        }
     }
+
+    private Task<PartitionState?[]> ReadStates(IEnumerable<PartitionId> ids) =>
+        Task.WhenAll([.. ids.Select(id => cluster.ReadState(id))]);
+
+    private static PartitionOrder OrderOf(PartitionId id, LeaderAndIsrPartition wire) => new(id,
+        new(new(wire.Leader), new(wire.LeaderEpoch), SetOf(wire.Isr), SetOf(wire.Elr), wire.ControllerEpoch,
+            wire.ZkVersion),
+        [.. wire.Replicas.Select(broker => new BrokerId(broker))], wire.IsNew);
+
+    private static BrokerSet SetOf(int[] brokers) => BrokerSet.Of(brokers.Select(broker => new BrokerId(broker)));
 }

@@ -1,4 +1,7 @@
 using Reference.Checking;
+using Reference.Replication;
+using Reference.Replication.Admission;
+using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
@@ -32,6 +35,8 @@ public sealed partial record IsrWorld
 {
     private const int Withdrawn = 2, Heeded = 3;        // details of Register
 
+    private static readonly BrokerEpoch BrokerEpochUnderKafka = new(1);
+
     /// <summary>
     /// Whether a report of lost records is still pending. Our controller handles all reports before it elects a leader.
     /// </summary>
@@ -45,7 +50,7 @@ public sealed partial record IsrWorld
             && (Setup.Overlooked == OverlookedLosses.WithLateWrites || !IsAboutToJoin(i)))
             yield return new(Restart, i, 0, ByKafka);
         if (!Reports(broker)) yield break;
-        if (!Setup.Replicas[i].KeepsReport(broker.State, Stored.Elr)) yield return new(Register, i, 0, Withdrawn);
+        if (WithdrawsReport(i, broker)) yield return new(Register, i, 0, Withdrawn);
         if (HasEpochsLeft) yield return new(Register, i, 0, Heeded);
     }
 
@@ -58,9 +63,44 @@ public sealed partial record IsrWorld
             IsUp = true,
             IsRegistered = true,
             BrokerEpoch = NextBrokerEpoch,
-            Orders = [Stored.Leader == Id(i) ? Stored : Stored with { Elr = [] }],      // CTRL-MIX-14
+            Orders = [Stored with { Elr = ElrUnderKafka(i) }],
         }, $"{i + 1} starts, and Kafka's controller overlooks that it may have lost records"),
     };
+
+    /// <summary>Returns whether broker i clears its report of a power failure after a request from Kafka.</summary>
+    private bool WithdrawsReport(int i, IsrBroker broker) =>
+        LastEffectUnderKafka(i, broker, new KafkaRequestApplied(BrokerEpochUnderKafka))
+            is RewriteOwnRegistration { Registration.ReportsNoLoss: true };
+
+    /// <summary>Returns the ELR that broker i adds to a command from Kafka, which has none.</summary>
+    private BrokerSet ElrUnderKafka(int i)
+    {
+        var order = new PartitionOrder(new("t", 0), Stored with { Elr = [] }, [.. Setup.AllBrokers], IsNew: false);
+        return LastEffectUnderKafka(i, Broker(i), new KafkaCommandArrived([order])) is AddElrs added
+            ? added.Elrs[0].Elr
+            : [];
+    }
+
+    /// <summary>Gives the broker's rules an input, and answers all their reads of ZooKeeper at once.</summary>
+    private KafkaOrderEffect? LastEffectUnderKafka(int i, IsrBroker broker, KafkaOrderInput? input)
+    {
+        var (rules, state) = (new KafkaOrderRules(Id(i), Setup.Replicas[i]), KafkaOrderState.Initial);
+        var own = new RegisteredBroker(Id(i), BrokerEpochUnderKafka, 0, new([], broker.KeptTail));
+        KafkaOrderEffect? effect = null;
+        while (input is not null)
+        {
+            (state, var effects, _) = rules.Take(state, input);
+            input = (effect = effects.SingleOrDefault()) switch
+            {
+                ReadCommandStates e => new CommandStatesRead([(e.Orders[0], Stored)]),
+                ReadOwnRegistration => new OwnRegistrationRead(own, own.Epoch),
+                ReadOwnReplicas e => new OwnReplicasRead(e.Own, [(new("t", 0), broker.State)]),
+                ReadStoredElrs e => new StoredElrsRead(e, [.. e.Replicas.Select(_ => Stored.Elr)]),
+                _ => null,
+            };
+        }
+        return effect;
+    }
 
     private bool IsAboutToJoin(int i) =>
         _brokers.Any(b => b.Value.ToStore.OfType<WriteIsr>().Any(write => write.Joiner == Id(i)));

@@ -1,0 +1,72 @@
+using Reference.Replication;
+using Reference.Replication.Admission;
+using Reference.Replication.Controllers;
+using Reference.Replication.Replicas;
+
+namespace Reference.Systematic.Replication.Controllers;
+
+public class KafkaOrderRulesTests
+{
+    private static readonly BrokerId One = new(1), Two = new(2), Three = new(3);
+    private static readonly PartitionId A = new("a", 0), B = new("b", 0), C = new("c", 0);
+    private static readonly BrokerEpoch Mine = new(7);
+    private static readonly Replica Replica = new(One, lagTimeMaxMs: 1000);
+    private static readonly KafkaOrderRules Rules = new(One, Replica);
+
+    [Fact, Trait("Rule", "CTRL-MIX-14")]
+    public void A_broker_reads_the_ELR_only_of_partitions_that_it_leads_with_a_shrunk_ISR()
+    {
+        var command =
+            new KafkaCommandArrived([Order(A, One, [One]), Order(B, Two, [Two]), Order(C, One, [One, Two, Three])]);
+
+        Assert.Equal(A, Assert.Single(Take<ReadCommandStates>(command).Orders).Partition);
+    }
+
+    [Theory, Trait("Rule", "CTRL-MIX-14"), InlineData(5, "[3]"), InlineData(6, "[]")]
+    public void A_leader_takes_the_stored_ELR_only_from_its_own_leader_epoch_and_without_the_ISR(int epoch, string elr)
+    {
+        var order = Order(A, One, [One, Two]);
+        var stored = order.State with { LeaderEpoch = new(epoch), Isr = [One], Elr = [Two, Three] };
+
+        Assert.Equal(elr, $"{Assert.Single(Take<AddElrs>(new CommandStatesRead([(order, stored)])).Elrs).Elr}");
+    }
+
+    [Fact, Trait("Rule", "CTRL-MIX-15")]
+    public void A_lost_log_stays_in_the_report_until_its_replica_has_recovered_and_is_in_no_ELR()
+    {
+        var own = Own(new([]) { Lost = new([A, B, C]) });
+        var recovered = Replica.Recover(ReplicaLog.Empty, new(1), cleanly: true);
+
+        var read = Take<ReadStoredElrs>(new OwnReplicasRead(own, [(A, null), (B, recovered), (C, recovered)]));
+        var written = Take<RewriteOwnRegistration>(new StoredElrsRead(read, [[One], [Two]]));
+
+        Assert.Equal([A, B], written.Registration.Lost.Partitions.ToArray());
+        Assert.Equal(own.Version, written.Version);
+    }
+
+    [Fact, Trait("Rule", "CTRL-MIX-15")]
+    public void A_broker_stops_reading_a_registration_that_reports_no_loss_until_it_registers_again()
+    {
+        var clean = Rules.Take(KafkaOrderState.Initial, new OwnRegistrationRead(Own(new([])), Mine)).State;
+
+        Assert.Empty(Rules.Take(clean, new KafkaRequestApplied(Mine)).Effects);
+        Assert.IsType<ReadOwnRegistration>(Assert.Single(Rules.Take(clean, new KafkaRequestApplied(new(8))).Effects));
+    }
+
+    [Fact, Trait("Rule", "CTRL-MIX-15")]
+    public void A_broker_postpones_the_report_in_a_registration_whose_broker_epoch_it_does_not_know_yet()
+    {
+        var step = Rules.Take(KafkaOrderState.Initial, new OwnRegistrationRead(Own(new([], TailKept: false)), new(6)));
+
+        Assert.Empty(step.Effects);
+        Assert.NotEmpty(Rules.Take(step.State, new KafkaRequestApplied(Mine)).Effects);
+    }
+
+    private static T Take<T>(KafkaOrderInput input) =>
+        Assert.IsType<T>(Assert.Single(Rules.Take(KafkaOrderState.Initial, input).Effects));
+
+    private static RegisteredBroker Own(BrokerRegistration registration) => new(One, Mine, 3, registration);
+
+    private static PartitionOrder Order(PartitionId id, BrokerId leader, BrokerSet isr) =>
+        new(id, new(leader, new(5), isr, [], 1, 0), [One, Two, Three], IsNew: false);
+}
