@@ -5,6 +5,7 @@ using Reference.Ensemble.Broadcasting;
 using Reference.Ensemble.Storage;
 using Reference.Wire.Peers;
 using Reference.Zab;
+using Reference.Zab.Reconfig;
 using Service = Reference.Coordination;
 
 namespace Reference.Ensemble;
@@ -81,11 +82,7 @@ public sealed partial class EnsembleLoop : IReplicatedService
         switch (effect)
         {
             case Service.Propose { Transaction.Operation: Service.Reconfigure asked } e:
-                // A request is a step of its own, so no earlier proposal waits, and ZAB takes this one in this state.
-                var change =
-                    MemberChange.Of(asked.Request, Broadcast.Rules, Broadcast.State, _settings, LacksCertificate);
-                if (change.Wanted is null) _logger.LogWarning("refused a reconfig: {Why}", change.Why);
-                Propose(e.Transaction with { Operation = change.Outcome }, change.Wanted);
+                ProposeReconfig(e.Transaction, asked.Request);
                 break;
             case Service.Propose e:
                 Propose(e.Transaction);
@@ -99,6 +96,22 @@ public sealed partial class EnsembleLoop : IReplicatedService
             default:
                 if (!_clients.Run(effect))
                     throw new InvalidOperationException($"there is no code for the effect {effect}");
+                break;
+        }
+    }
+
+    /// <summary>Each request is a step of its own, so no earlier proposal is queued. ZAB therefore takes the reconfig
+    /// in the very state in which it was checked.</summary>
+    private void ProposeReconfig(Service.Transaction transaction, Service.ReconfigRequest request)
+    {
+        switch (Broadcast.Decide(MemberChange.InputOf(request, Broadcast.State, LacksCertificate)))
+        {
+            case ProposeChange change:
+                Propose(transaction with { Operation = MemberChange.OperationOf(change) }, change.Wanted);
+                break;
+            case RefuseChange refusal:
+                _logger.LogWarning("refused a reconfig: {Why}", refusal.Why);
+                Propose(transaction with { Operation = MemberChange.OperationOf(refusal) });
                 break;
         }
     }

@@ -8,6 +8,7 @@ using Reference.Hosting;
 using Reference.Wire.Peers;
 using Reference.Wire.Traces;
 using Reference.Zab;
+using Reference.Zab.Reconfig;
 using Service = Reference.Coordination;
 
 namespace Reference.Ensemble;

@@ -29,7 +29,7 @@ public sealed class EnsembleServer : IDisposable
         var recovered = folders.Recover(loggers.CreateLogger("storage"));
         try
         {
-            OwnLine.RefuseCopy(settings, recovered.Durable);
+            BroadcastLoop.CheckFolder(settings, recovered.Durable);
         }
         catch (UserError)
         {
@@ -59,8 +59,8 @@ public sealed class EnsembleServer : IDisposable
         }
         _loop.Attach(_loop.Broadcast.Storage, _clients);
         if (_loop.Broadcast.Rules.Settings.AllowsChanges)
-            _loop.Broadcast.MembersSettled =
-                (_ownLine = new(settings, _clients, network, loggers.CreateLogger("ensemble"))).Obey;
+            _loop.Broadcast.ApplyMembers =
+                (_ownLine = new(settings, _clients, network, loggers.CreateLogger("ensemble"))).Run;
         else if (settings.ReconfigEnabled) log.LogWarning("reconfigEnabled has no effect: {Why}", settings.WhyFixed);
         if (_clients.PlainAddress is { } plain) log.LogInformation("listening for clients on {Address}", plain);
         if (SecureClientAddress is { } tls) log.LogInformation("listening for clients with TLS on {Address}", tls);

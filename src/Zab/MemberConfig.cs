@@ -1,32 +1,37 @@
 namespace Reference.Zab;
 
-/// <summary>The members of an ensemble, from one transaction of a history up to the next that names any.</summary>
-/// <param name="Voters">The servers of which a quorum needs a majority.</param>
+/// <summary>An ensemble's configuration: its voters, its observers and their addresses. A reconfig logs a configuration
+/// in a transaction, and it applies until the next one in the log.</summary>
+/// <param name="Voters">The voting servers. A quorum needs a majority of them.</param>
 public sealed partial record MemberConfig(ImmutableSortedSet<NodeId> Voters) : IFingerprinted
 {
     public ImmutableSortedSet<NodeId> Observers { get; init; } = [];
 
-    /// <summary>The voters before the last change.</summary>
+    /// <summary>The voters before the last reconfig.</summary>
     public ImmutableSortedSet<NodeId> Former { get; init; } = [];
 
-    /// <summary>Whether that change is under way, so that a quorum needs a majority of <see cref="Former"/>
-    /// too.</summary>
+    /// <summary>Whether this is the joint configuration of an unfinished reconfig. A quorum then also needs a majority
+    /// of the <see cref="Former"/> voters.</summary>
     public bool IsJoint { get; init; }
 
-    /// <summary>The ensemble's first voters. They never change, and so tell it from other ensembles.</summary>
+    /// <summary>The voters with which the ensemble first started. This set never changes, so servers use it to
+    /// recognize their own ensemble.</summary>
     public ImmutableSortedSet<NodeId> Founders { get; init; } = Voters;
 
-    /// <summary>Where hosts reach the voters, the observers and the former voters. ZAB only passes this on.</summary>
+    /// <summary>The addresses of the voters, the observers and the former voters. ZAB replicates these texts, but
+    /// doesn't interpret them.</summary>
     public ImmutableSortedDictionary<NodeId, string> Addresses { get; init; } =
         ImmutableSortedDictionary<NodeId, string>.Empty;
 
-    /// <summary>The transaction that began the last change, by which clients name these members.</summary>
+    /// <summary>The config version that clients see: the zxid of the transaction that began the last
+    /// reconfig.</summary>
     public Zxid Version { get; init; }
 
-    /// <summary>The transaction that carries this configuration, or zero for that of the founders.</summary>
+    /// <summary>The zxid of the transaction that logged this configuration, or zero for the ensemble's initial
+    /// configuration.</summary>
     public Zxid At { get; init; }
 
-    /// <summary>Returns whether a server can be needed for a quorum.</summary>
+    /// <summary>Returns whether a server's vote counts: it is a voter, or an old voter during a reconfig.</summary>
     public bool Counts(NodeId server) => Voters.Contains(server) || (IsJoint && Former.Contains(server));
 
     public bool HasQuorum(IEnumerable<NodeId> servers) =>
@@ -38,23 +43,26 @@ public sealed partial record MemberConfig(ImmutableSortedSet<NodeId> Voters) : I
     /// <inheritdoc/>
     public override int GetHashCode() => At.GetHashCode();
 
-    /// <summary>Formats the voters as <c>{1,2,3}</c>, and during a change as <c>{1,2,3}→{3,4,5}</c>.</summary>
+    /// <summary>Formats the voters as <c>{1,2,3}</c>, and during a reconfig as <c>{1,2,3}→{3,4,5}</c>.</summary>
     public override string ToString() =>
         (IsJoint ? $"{{{string.Join(',', Former)}}}→" : "") + $"{{{string.Join(',', Voters)}}}";
 }
 
-/// <summary>Why a leader refuses to change the members.</summary>
+/// <summary>Why a leader refuses a reconfig.</summary>
 internal enum Objection
 {
-    /// <summary>A member is of an older release, or isn't set up for changes.</summary>
+    /// <summary>A server runs a release without reconfig, or lacks <c>reconfigEnabled</c>.</summary>
     FixedMember,
 
-    /// <summary>The last change isn't committed yet.</summary>
+    /// <summary>The previous reconfig isn't committed yet.</summary>
     InProgress,
 
-    /// <summary>The change was meant for another version of the members.</summary>
+    /// <summary>The request names a different config version than the current one.</summary>
     OtherVersion,
 
-    /// <summary>No majority of the new voters is up to date and has a vote.</summary>
+    /// <summary>Too few of the new voters are connected, synchronized and allowed to vote to form a quorum.</summary>
     NoQuorum,
+
+    /// <summary>The request is malformed, or its <c>server.N</c> lines can't work together.</summary>
+    BadArguments,
 }

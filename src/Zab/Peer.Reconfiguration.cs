@@ -1,7 +1,8 @@
 namespace Reference.Zab;
 
-/// <summary>The rules for changing the members. A change takes two transactions: from the first on, a quorum needs a
-/// majority of both the old and the new voters, and from the second on only one of the new.</summary>
+/// <summary>The rules for a reconfig, which uses joint consensus and takes two transactions. From the first transaction
+/// on, a quorum needs a majority of both the old and the new voters. From the second on, a majority of the new voters
+/// is enough. Without <c>reconfigEnabled</c>, the first configuration simply stays in force.</summary>
 public partial class Peer
 {
     private readonly MemberConfig _configured = new(settings.Members)
@@ -11,11 +12,13 @@ public partial class Peer
         Version = settings.Version,
     };
 
-    /// <summary>Returns the members by which a server decides.</summary>
+    /// <summary>Returns the configuration by which the server counts quorums: the last one in its history, or else the
+    /// ensemble's initial one.</summary>
     public MemberConfig MembersOf(NodeState s) => ChangedMembers(s)
         ?? (s.Durable.Founders is { } first ? _configured with { Voters = first, Founders = first } : _configured);
 
-    /// <summary>The last configuration in a history is in force, whether or not it is committed.</summary>
+    /// <summary>Returns the last configuration in the server's history, which applies even before it is committed.
+    /// Returns null if there was no reconfig.</summary>
     [Rule("ZAB-RECONF-1")]
     protected virtual MemberConfig? ChangedMembers(NodeState s) => s.Durable.History.Members;
 
@@ -27,9 +30,10 @@ public partial class Peer
     /// <c>reconfigEnabled</c>.</summary>
     private bool IsFixed(NodeState s, NodeId peer) => !settings.AllowsChanges || s.FixedPeers.Contains(peer);
 
-    /// <summary>Returns why an established leader would refuse these members, or null.</summary>
+    /// <summary>Returns why an established leader would refuse a reconfig, or null if it would accept it.</summary>
     /// <param name="s">The leader's state.</param>
-    /// <param name="wanted">The new members, with the version of those that they are to replace.</param>
+    /// <param name="wanted">The requested configuration. Its version is that of the configuration which it should
+    /// replace.</param>
     [Rule("ZAB-RECONF-3")]
     internal Objection? ObjectionTo(NodeState s, MemberConfig wanted)
     {
@@ -44,7 +48,8 @@ public partial class Peer
     [Rule("ZAB-RECONF-3")]
     protected virtual bool IsChanging(NodeState s) => s.Durable.History.Members?.At > s.Committed;
 
-    /// <summary>A leader begins a change, with the transaction that tells its service of it.</summary>
+    /// <summary>A leader begins a reconfig by proposing the joint configuration of the old and the new
+    /// voters.</summary>
     [Rule("ZAB-RECONF-4")]
     protected virtual Step OnChangeProposed(NodeState s, Payload txn, MemberConfig wanted)
     {
@@ -64,12 +69,14 @@ public partial class Peer
         });
     }
 
-    /// <summary>A leader lets the old voters go, once a quorum has the first transaction of a change.</summary>
+    /// <summary>Once a quorum has logged the joint configuration, the leader proposes the final one, which has only the
+    /// new voters.</summary>
     [Rule("ZAB-RECONF-4")]
     protected virtual Step CompleteChange(NodeState s) =>
         ProposeMembers(s, Payload.Empty, s.Durable.History.Members! with { IsJoint = false });
 
-    /// <summary>During a change, a leader commits nothing until a quorum has both transactions.</summary>
+    /// <summary>During a reconfig, the leader commits nothing until a quorum has logged both the joint and the final
+    /// configuration.</summary>
     [Rule("ZAB-RECONF-5")]
     protected virtual Step AdvanceChange(NodeState s, MemberConfig members, Zxid stored)
     {
@@ -80,25 +87,29 @@ public partial class Peer
         return MayLead(committed.State) ? committed : committed.Then(new SetAlarm(Alarm.Heartbeat));
     }
 
-    /// <summary>A voter that is being removed may be the only one with the whole change. So it can lead, without
-    /// counting itself, until it knows that the change is committed.</summary>
+    /// <summary>Returns whether this server may lead. A voter that a reconfig removes may still lead until it knows
+    /// that the reconfig is committed, because no other server may have logged all of it. Its own vote no longer
+    /// counts.</summary>
     [Rule("ZAB-RECONF-6")]
     protected virtual bool MayLead(NodeState s) => MembersOf(s) is var members
         && (members.Counts(Self) || (members.Former.Contains(Self) && s.Committed < members.At));
 
-    /// <summary>A server that is no voter by its own history votes for a candidate that counts it.</summary>
+    /// <summary>A server that isn't a voter in its own configuration still votes if the sender's configuration makes it
+    /// one. It may simply not have received that reconfig yet.</summary>
     [Rule("ZAB-RECONF-7")]
     protected virtual Step OnAskedToVote(NodeState s, Notification m) =>
         m.Members?.Counts(Self) == true && BetterOf(s, s.Vote, m.Vote) != s.Vote
             ? Adopt(s, m.Round, m.Vote)
             : Decide(s);
 
-    /// <summary>A joiner serves clients only with a vote, so whoever sees it serve can add it.</summary>
+    /// <summary>Returns whether this server must earn its right to vote before it serves clients. Then an operator who
+    /// sees a new server serve clients knows that a reconfig can make it a voter.</summary>
     [Rule("ZAB-RECONF-7")]
     private bool AwaitsVoteToServe(NodeState s) => !HasVote(s) && !IsFixed(s, s.Vote.Candidate);
 
-    /// <summary>Before it weighs a vote, a server makes sure that the sender is of the same ensemble. One that has no
-    /// past joins the sender's.</summary>
+    /// <summary>Before a server considers a vote, it checks that the sender belongs to the same ensemble, by comparing
+    /// their initial voters. A server with no history adopts the sender's ensemble. The server also notes whether the
+    /// sender supports reconfig.</summary>
     [Rule("ZAB-RECONF-8")]
     protected virtual Step OnMembersHeard(NodeState s, NodeId from, Notification m)
     {
@@ -116,28 +127,31 @@ public partial class Peer
             .Then(n => StartRound(n, n.Round));
     }
 
-    /// <summary>Returns the addresses of this server and of those to which it needs links.</summary>
+    /// <summary>Returns the addresses of this server and of the peers that it should connect to.</summary>
     [Rule("ZAB-RECONF-9")]
-    internal ImmutableSortedDictionary<NodeId, string> ContactsOf(NodeState s)
+    internal ImmutableSortedDictionary<NodeId, string> ContactsOf(NodeState s, bool fileWins = true)
     {
         var (own, listed) = (MembersOf(s), settings.Addresses);
         var heard = s.Ballots.Values.Where(b => b.HasAcceptedEpoch && b.Members?.At >= own.At).Select(b => b.Members!);
-        // Founders that have left may since have founded another ensemble, which would look like this one.
+        // Skip the initial voters in the config file: a removed one may run a new ensemble that looks like ours.
         var contacts = s.Phase == Phase.Election ? listed.RemoveRange(own.Founders) : listed.Clear();
         foreach (var members in heard.Append(own).OrderBy(known => known.At))
-            contacts = contacts.SetItems(Corrected(members).Addresses.Where(a => members.At == Zxid.Zero
+            contacts = contacts.SetItems(Corrected(members, fileWins).Addresses.Where(a => members.At == Zxid.Zero
                 || members.Counts(a.Key) || members.Observers.Contains(a.Key)
-                || s.Ballots.Values.Any(ballot => ballot.Vote.Candidate == a.Key)));     // A removed server may lead.
+                || s.Ballots.Values.Any(b => b.Vote.Candidate == a.Key)));     // A removed voter may still be leader.
         return contacts;
     }
 
-    /// <summary>Settings with the version of a configuration correct its addresses.</summary>
+    /// <summary>If the config file has the same version as the logged configuration, the file's addresses win. A caller
+    /// that knows the file to be outdated passes false for <c>fileWins</c>.</summary>
     [Rule("ZAB-RECONF-9")]
-    internal MemberConfig Corrected(MemberConfig members) => members.Version == settings.Version
-        ? members with { Addresses = members.Addresses.SetItems(settings.Addresses) }
-        : members;
+    internal MemberConfig Corrected(MemberConfig members, bool fileWins = true) =>
+        fileWins && members.Version == settings.Version
+            ? members with { Addresses = members.Addresses.SetItems(settings.Addresses) }
+            : members;
 
-    /// <summary>Returns the version that a change gets if this leader proposes it next.</summary>
+    /// <summary>Returns the config version that a reconfig would get now, which is the next zxid of this
+    /// leader.</summary>
     internal Zxid NextVersion(NodeState s) => s.IsEstablished ? NextZxid(s).GetValueOrDefault() : default;
 
     private Step ProposeMembers(NodeState s, Payload txn, MemberConfig members) =>

@@ -29,7 +29,7 @@ internal sealed class BroadcastHost : IDisposable
             {
                 PingLoop = loop.PingAsync,
             });
-        loop.LinksChanged = _peers.Follow;
+        loop.KeepLinks = _peers.Follow;
     }
 
     public PeerPort Peers => _peers;

@@ -37,23 +37,10 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         (_service, _settings, _clock, _trace, _logger) = (service, settings, clock, trace, logger);
         _loop = new($"ensemble server {settings.MyId}", Capacity, Handle, Flush) { ExtraItems = 4 };
         _alarms = new(clock, PostAlarm);
-        var peerSettings = new PeerSettings(new(settings.MyId), [.. settings.Servers.Keys.Select(id => new NodeId(id))])
-        {
-            RetainedTransactions = RetainedTransactions,
-            MaxUnansweredVotes = settings.Alarms.MaxUnansweredVotes,
-            Observers = [.. settings.Observers.Keys.Select(id => new NodeId(id))],
-        };
-        var durable = recovered.Durable;
-        if (settings.AllowsChanges || durable.Founders is not null)
-            peerSettings = peerSettings with
-            {
-                AllowsChanges = true,
-                Version = settings.Version,
-                Addresses = peerSettings.Members.Union(peerSettings.Observers)
-                    .ToImmutableSortedDictionary(id => id, id => settings.LineOf(id.Value).Value),
-            };
-        Rules = new(peerSettings);
-        _broadcast = new(Peer.Recover(durable), Rules.Take, ObserversOf(peerSettings, durable, observer));
+        var (durable, reconfigurer) = (recovered.Durable, RulesFor(settings, recovered.Durable));
+        Rules = reconfigurer.Zab;
+        _reconfig = new(reconfigurer.Initial, reconfigurer.Take, []);
+        _broadcast = new(Peer.Recover(durable), Rules.Take, ObserversOf(Rules.Settings, durable, observer));
         _snapshots = new(settings, recovered.SnapshotBytes);
     }
 
@@ -213,7 +200,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
     {
         // A snapshot needs no note, and the proof of ZAB allows none before that snapshot is on disk.
         if (State.Delivered > State.Durable.History.Base) CommitNote?.Advance(State.Delivered);
-        if (Rules.Settings.AllowsChanges) ShowMembers();
+        if (Rules.Settings.AllowsChanges) ReportZab();
         _service.Publish();
         foreach (var link in _links.Values) link.Flush();
         Storage.Start();

@@ -166,7 +166,7 @@ public sealed class FourLetterWords
         var isObserver = status.Members?.Observers.Contains(new(_settings.MyId)) ?? _settings.IsObserver;
         Line(text, $"peerType={(isObserver ? 1 : 0)}");
         Line(text, $"membership: ");
-        Line(text, $"{(status.Members is { } changed ? ServerLine.TextOf(changed) : _settings.Config)}");
+        Line(text, $"{(status.Members is { } changed ? ServerLines.TextOf(changed) : _settings.Config)}");
     }
 
     private void Cons(StringBuilder text, ServerStatus status, ClientConnection caller)

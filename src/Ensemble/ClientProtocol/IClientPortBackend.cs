@@ -70,6 +70,6 @@ public sealed record ServerStatus(
 {
     public bool IsServing => Mode != ServerMode.Looking;
 
-    /// <summary>The committed members, or null if they have never changed.</summary>
+    /// <summary>The last committed configuration, or null if there has never been a reconfig.</summary>
     internal Zab.MemberConfig? Members { get; init; }
 }

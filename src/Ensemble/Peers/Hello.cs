@@ -14,7 +14,7 @@ namespace Reference.Ensemble.Peers;
 /// <param name="From">The server that sends the frame.</param>
 /// <param name="To">The server that the sender wants to reach.</param>
 /// <param name="Incarnation">A number that changes when the sender restarts.</param>
-/// <param name="Members">The ensemble's first voters, as far as the sender knows.</param>
+/// <param name="Members">The ensemble's voters before any reconfig, as far as the sender knows.</param>
 public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSortedSet<NodeId> Members)
 {
     private const string Magic = "reference-peer", MachineMagic = "reference-machine";
@@ -39,7 +39,7 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
     /// <summary>Whether the sender replicates a user's state machine. Its fixed text then differs.</summary>
     internal bool HostsMachine { get; init; }
 
-    /// <summary>Null if the members of the sender are fixed.</summary>
+    /// <summary>The handshake's fields for reconfig. Null if the sender lacks <c>reconfigEnabled</c>.</summary>
     internal Lineage? Lineage { get; init; }
 
     private string ServerList => HostsMachine ? "lists of servers" : "server.N lines";

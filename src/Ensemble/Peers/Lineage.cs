@@ -3,12 +3,13 @@ using Reference.Zab;
 
 namespace Reference.Ensemble.Peers;
 
-/// <summary>What a server whose members can change adds to its <see cref="Hello"/>: the text <c>reconfig</c>, and these
-/// values.</summary>
-/// <param name="HasPast">Whether it is sure of the ensemble's first voters.</param>
-/// <param name="IsAlone">Whether it takes itself for the only voter.</param>
-/// <param name="Settled">The version of its members if they come from a finished change, and otherwise zero.</param>
-/// <param name="Host">The host in its own line.</param>
+/// <summary>The extra fields in the <see cref="Hello"/> handshake of a server with <c>reconfigEnabled</c>. They let
+/// peers detect a server of another ensemble. On the wire, the text <c>reconfig</c> precedes them.</summary>
+/// <param name="HasPast">Whether the sender already belongs to an ensemble, and so knows that ensemble's initial
+/// voters.</param>
+/// <param name="IsAlone">Whether the sender believes that it is the only voter.</param>
+/// <param name="Settled">The sender's config version if its last reconfig is complete, and otherwise zero.</param>
+/// <param name="Host">The host in the sender's own <c>server.N</c> line.</param>
 internal sealed record Lineage(bool HasPast, bool IsAlone, Zxid Settled, string Host)
 {
     private const string Tag = "reconfig";
@@ -31,7 +32,7 @@ internal sealed record Lineage(bool HasPast, bool IsAlone, Zxid Settled, string 
         writer.Write(Host);
     }
 
-    /// <summary>No change finishes without the only voter. So if that one knows of none, it has lost its data, and its
-    /// old <c>zoo.cfg</c> has made it begin a second ensemble.</summary>
+    /// <summary>Returns whether this server has started a second ensemble. A sole voter takes part in every reconfig.
+    /// If a peer knows a later one, the voter has lost its data and restarted from its old <c>zoo.cfg</c>.</summary>
     public bool HasForkedFrom(Lineage other) => IsAlone && Settled < other.Settled;
 }

@@ -72,7 +72,7 @@ public sealed class PeerLink(
     /// propose, as a <see cref="Payload"/>.</summary>
     internal bool HostsMachine { get; init; }
 
-    /// <summary>Whether both servers can take part in a change of members.</summary>
+    /// <summary>Whether both ends of this link support reconfig.</summary>
     internal bool AllowsChanges { get; init; }
 
     private FrameWriter Writer => _writer ??= new(connection, e => Close(e.Message));
@@ -197,8 +197,8 @@ public sealed class PeerLink(
         return false;
     }
 
-    /// <summary>Returns a message that older releases can read. In place of a <c>reconfig</c>, they get a request that
-    /// they refuse as unimplemented, in its turn among the client's writes.</summary>
+    /// <summary>Rewrites a message for a peer that doesn't support reconfig. A forwarded <c>reconfig</c> becomes a
+    /// request that the peer refuses as unimplemented, so the client still gets its responses in order.</summary>
     private static object WithoutChanges(object message) => message switch
     {
         Notification { Members: not null } m => m with { Members = null },

@@ -2,11 +2,13 @@ using Microsoft.Extensions.Logging;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
 using Reference.Zab;
+using Reference.Zab.Reconfig;
 
 namespace Reference.Ensemble.Peers;
 
-/// <summary>This part serves an ensemble whose members can change. Either server of a pair may be the only one that
-/// knows of the other, so both connect, and the one with the higher id keeps only the first connection.</summary>
+/// <summary>This part manages the links to peers when <c>reconfigEnabled</c> is on. After a reconfig, only one server
+/// of a pair may know of the other, so both dial. The server with the higher id keeps the first connection and drops
+/// any second.</summary>
 public sealed partial class PeerPort
 {
     private readonly object _gate = new();
@@ -20,21 +22,20 @@ public sealed partial class PeerPort
     private sealed record View(
         MemberConfig Members, Lineage Lineage, ImmutableSortedDictionary<NodeId, (string Host, int Port)> Contacts);
 
-    /// <summary>Connects to the servers that ZAB wants in this state, and listens where they expect this one.</summary>
+    /// <summary>Dials the listed peers, and listens at this server's own address in the list.</summary>
     [Rule("ZAB-RECONF-9")]
-    internal void Follow(Peer rules, NodeState state)
+    internal void Follow(KeepLinks links, Durable disk)
     {
-        var contacts = rules.ContactsOf(state).Select(ServerLine.Stored).OfType<ServerLine>()
-            .ToImmutableSortedDictionary(line => line.Node, line => (line.Host, line.Port));
-        var (members, own) = (rules.MembersOf(state), contacts.GetValueOrDefault(_self, OwnAddress));
+        var contacts = links.Contacts.ToImmutableSortedDictionary(line => line.Node, line => (line.Host, line.Port));
+        var (members, own) = (links.Members, contacts.GetValueOrDefault(_self, OwnAddress));
         _tls?.Stores.OwnHost = own.Host;
         lock (_gate)
         {
             if (_ended.IsCancellationRequested) return;
             var isFirst = _view is null;
-            _view = new(members, Lineage.Of(_self, members, state.Durable, own.Host), contacts);
+            _view = new(members, Lineage.Of(_self, members, disk, own.Host), contacts);
             if (isFirst) Start(() => AcceptAsync(_listener!));
-            ListenAt(own, isOnly: state.Phase == Phase.Broadcast && members.At <= state.Committed);
+            ListenAt(own, isOnly: links.ClosesOldPort);
             foreach (var peer in contacts.Keys)
                 if (peer != _self && _dialed.Add(peer)) Start(() => DialAsync(peer));
         }
@@ -42,7 +43,8 @@ public sealed partial class PeerPort
 
     private (string Host, int Port) OwnAddress => _settings.AddressOf(_self.Value);
 
-    /// <summary>The old address stays open until the change is committed, since others may not know the new.</summary>
+    /// <summary>Listens at a new quorum address. The old one stays open until the reconfig is committed, because some
+    /// peers may not know the new one yet.</summary>
     private void ListenAt((string Host, int Port) address, bool isOnly)
     {
         if (!_listeners.ContainsKey(address))
@@ -63,7 +65,7 @@ public sealed partial class PeerPort
             if (_listeners.Remove(old, out var listener)) listener.Dispose();
     }
 
-    /// <summary>Returns where to reach a server, or null if this one is to stop trying.</summary>
+    /// <summary>Returns a peer's address, or null if this server no longer needs a link to that peer.</summary>
     private (string Host, int Port)? AddressToDial(NodeId peer)
     {
         if (_view is null) return _settings.Servers[peer.Value];
@@ -81,8 +83,8 @@ public sealed partial class PeerPort
         lock (_gate) return _linked.Exists(claim => claim.Peer == peer);
     }
 
-    /// <summary>Counts a connection as the pair's link, until the result is disposed.</summary>
-    /// <exception cref="IOException">The pair has one, and this one must give way.</exception>
+    /// <summary>Registers a connection as the link to a peer, until the result is disposed.</summary>
+    /// <exception cref="IOException">The two servers already have a link, and <c>givesWay</c> is true.</exception>
     private Claim? ClaimLink(NodeId peer, IConnection connection, bool givesWay)
     {
         if (_view is null) return null;
@@ -94,6 +96,7 @@ public sealed partial class PeerPort
         }
     }
 
+    /// <summary>Returns why this server refuses a link to the sender of a handshake, or null if it accepts.</summary>
     [Rule("ZAB-RECONF-8"), Rule("ZAB-RECONF-10")]
     private string? RefusalOf(Hello hello, View view)
     {
@@ -122,7 +125,7 @@ public sealed partial class PeerPort
         {
             try
             {
-                await Task.Yield();     // off the event loop, and out of the lock
+                await Task.Yield();     // Leave the event loop and the lock.
                 await run().ConfigureAwait(false);
             }
             catch (Exception e)

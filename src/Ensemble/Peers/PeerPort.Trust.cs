@@ -5,6 +5,7 @@ using Reference.Ensemble.Settings;
 using Reference.Hosting;
 using Reference.Hosting.Monitoring;
 using Reference.Hosting.Tls;
+using Reference.Zab.Reconfig;
 
 namespace Reference.Ensemble.Peers;
 
@@ -43,8 +44,8 @@ public sealed partial class PeerPort
             + $"but its certificate {secured.CertificateSubject} doesn't name the host {host}";
     }
 
-    /// <summary>Returns whether a line's server is this one or a linked one, and its certificate doesn't name the
-    /// line's host.</summary>
+    /// <summary>Returns whether the host in a <c>server.N</c> line is missing from that server's TLS certificate. Only
+    /// the certificates of this server and of connected peers can be checked.</summary>
     internal bool LacksCertificate(ServerLine line)
     {
         if (!_settings.Security.DialsWithTls || !_tls!.Settings.ChecksHostName) return false;
@@ -54,7 +55,8 @@ public sealed partial class PeerPort
                 && !secured.PeerIs(line.Host);
     }
 
-    /// <summary>No line names a joiner yet, so its certificate must name the machine that it connects from.</summary>
+    /// <summary>Returns the host that a joining server's certificate must name. No <c>server.N</c> line lists that
+    /// server yet, so the host must be the machine from which it connects.</summary>
     private static string HostOfJoiner(string claimed, IPAddress remote)
     {
         if (remote.IsIPv4MappedToIPv6) remote = remote.MapToIPv4();
@@ -85,8 +87,8 @@ public sealed partial class PeerPort
             : null;
     }
 
-    /// <summary>Makes room by closing the oldest stranger. Refusing the newest would let idle connections keep the
-    /// members out.</summary>
+    /// <summary>Closes the oldest connection that hasn't finished its handshake. Refusing the newest instead would let
+    /// idle connections lock out real peers.</summary>
     [Rule("SEC-ZK-9")]
     private void AddStranger(IConnection connection)
     {

@@ -247,7 +247,7 @@ public sealed partial class PeerPort : IDisposable
         var hello = await ReadHelloAsync(reader).ConfigureAwait(false) ?? throw new IOException("it sent nothing");
         if (RefusalOf(hello) is { } why)
         {
-            // From the answer, a server that wants to join can tell its operator why it may not.
+            // Answer anyway, so that a joining server can work out and log why it was refused.
             if (hello.Lineage is not null) await SendHelloAsync(connection, hello.From).ConfigureAwait(false);
             throw new MalformedFrameException(why);
         }

@@ -1,11 +1,12 @@
 using System.Text;
 using Reference.Hosting;
 using Reference.Zab;
+using Reference.Zab.Reconfig;
 
 namespace Reference.Ensemble.Settings;
 
-/// <summary>Keeps a server's configuration files in step with its members, as ZooKeeper does. The history remains the
-/// authority, but a server that loses its data has only these files to find its ensemble.</summary>
+/// <summary>Rewrites a server's config files after a reconfig, as ZooKeeper does. The log remains the authority, but a
+/// server that loses its data has only these files to find its ensemble.</summary>
 internal static class DynamicFile
 {
     public const string Key = "dynamicConfigFile";
@@ -15,14 +16,14 @@ internal static class DynamicFile
     /// <summary>Returns the version at the end of a dynamic file's name, or null.</summary>
     public static string? VersionIn(string? path) => path?.Split(Infix) is [_, .., var version] ? version : null;
 
-    /// <summary>Writes the members into a new file, and makes <paramref name="zooCfg"/> name it in place of all that
-    /// could contradict it. What earlier lines have said of the <paramref name="client"/> address, and the new one
-    /// doesn't, moves into keys.</summary>
+    /// <summary>Writes the <c>server.N</c> lines into a new dynamic config file. Then points <paramref name="zooCfg"/>
+    /// to that file, and removes the keys that could contradict it. If the server's new line lacks the
+    /// <paramref name="client"/> host or port, <c>clientPortAddress</c> or <c>clientPort</c> preserves it.</summary>
     [Rule("COORD-CONFIG-4")]
     public static void Write(string zooCfg, MemberConfig members, ServerLine own, (string? Host, int Port)? client)
     {
         var name = $"{zooCfg}{Infix}{members.Version.Value:x}";
-        Replace(name, ServerLine.AllOf(members).Select(line => PropertiesSyntax.Line(line.Key, line.Value)));
+        Replace(name, ServerLines.AllOf(members).Select(line => PropertiesSyntax.Line(line.Key, line.Value)));
 
         // Latin-1 keeps the bytes of other lines as they are, unless a byte order mark names another encoding.
         using var reader = new StreamReader(new MemoryStream(File.ReadAllBytes(zooCfg)), Encoding.Latin1);
@@ -41,7 +42,7 @@ internal static class DynamicFile
         {
             var temporary = $"{path}.{own.Id}.tmp";     // Several servers may share one zoo.cfg.
             File.Delete(temporary);
-            File.Copy(zooCfg, temporary);               // for its permissions, since it may hold passwords
+            File.Copy(zooCfg, temporary);               // Inherit the permissions: zoo.cfg may hold passwords.
             using (var file = new FileStream(temporary, FileMode.Truncate))
             using (var writer = new StreamWriter(file, encoding ?? Encoding.Latin1) { AutoFlush = true })
             {
@@ -54,7 +55,7 @@ internal static class DynamicFile
         }
     }
 
-    /// <summary>Returns whether a key says who the members are.</summary>
+    /// <summary>Returns whether a key is <c>server.N</c> or <c>dynamicConfigFile</c>.</summary>
     public static bool NamesMembers(string key) =>
         key == Key || key.StartsWith(ServerLine.Prefix, StringComparison.Ordinal);
 

@@ -2,6 +2,7 @@ using System.Net;
 using Reference.Coordination;
 using Reference.Hosting;
 using Reference.Hosting.Tls;
+using Reference.Zab.Reconfig;
 
 namespace Reference.Ensemble.Settings;
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using Reference.Hosting;
 using Reference.Zab;
+using Reference.Zab.Reconfig;
 
 namespace Reference.Ensemble.Settings;
 
@@ -132,10 +133,12 @@ public sealed record EnsembleSettings
     /// <inheritdoc cref="Coordination.Settings.UnusedContainerMs"/>
     public long ContainerMaxNeverUsedIntervalMs { get; init; }
 
-    /// <summary>Whether other servers may join, and clients may change the members.</summary>
+    /// <summary>The setting <c>reconfigEnabled</c>: whether new servers may join, and clients may send
+    /// <c>reconfig</c>.</summary>
     public bool ReconfigEnabled { get; init; }
 
-    /// <summary>Why the members can't change in spite of <see cref="ReconfigEnabled"/>, or null.</summary>
+    /// <summary>Why a reconfig is impossible even with <see cref="ReconfigEnabled"/>, or null if it is
+    /// possible.</summary>
     internal string? WhyFixed =>
         IsStandalone || AddressOf(MyId).Port == 0
             ? "this server is standalone: give it standaloneEnabled=false and a server.N line"
@@ -143,7 +146,8 @@ public sealed record EnsembleSettings
 
     internal bool AllowsChanges => ReconfigEnabled && WhyFixed is null;
 
-    /// <summary>The file that names the members, or null if anything else does.</summary>
+    /// <summary>The path of the <c>zoo.cfg</c> to rewrite after a reconfig, or null if the <c>server.N</c> lines don't
+    /// come from a file.</summary>
     internal string? File { get; init; }
 
     /// <summary>Whether the operator has given this server its id. A standalone server needs none.</summary>
@@ -156,7 +160,7 @@ public sealed record EnsembleSettings
     /// <summary>For the keys of <see cref="Servers"/>, the ids in the configuration, which may have 63 bits.</summary>
     internal ImmutableDictionary<int, long> ConfiguredIds { get; init; } = [];
 
-    /// <summary>The members' lines in the configuration, or none if the settings weren't read from one.</summary>
+    /// <summary>The <c>server.N</c> lines of the config file. Empty if the settings were built in code.</summary>
     internal IReadOnlyList<ServerLine> Lines { get; init; } = [];
 
     /// <summary>The <c>version</c> of a dynamic configuration file, in hexadecimal.</summary>

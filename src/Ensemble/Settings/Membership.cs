@@ -1,9 +1,10 @@
 using Reference.Hosting;
+using Reference.Zab.Reconfig;
 
 namespace Reference.Ensemble.Settings;
 
-/// <summary>The servers of an ensemble according to a configuration, and which of them this one is.</summary>
-/// <param name="Lines">The lines of all servers. A standalone server needs none.</param>
+/// <summary>The servers that a config file lists, and this server's own id.</summary>
+/// <param name="Lines">The <c>server.N</c> lines. A standalone server needs none.</param>
 /// <param name="MyId">The id of this server.</param>
 /// <param name="HasOwnId">Whether the id comes from <c>myid</c> or <c>--id</c>.</param>
 internal sealed record Membership(IReadOnlyList<ServerLine> Lines, long MyId, bool HasOwnId)
@@ -14,13 +15,13 @@ internal sealed record Membership(IReadOnlyList<ServerLine> Lines, long MyId, bo
     public ServerLine? Own => Lines.FirstOrDefault(line => line.Id == MyId);
 
     /// <summary>Reads the server lines, from the dynamic file if there is one, and the id.</summary>
-    /// <param name="p">The configuration, which gets all faults.</param>
+    /// <param name="p">The config file. Any errors are reported to it.</param>
     /// <param name="dataDir">The folder of <c>myid</c>, or null if the configuration lacks it.</param>
     /// <param name="id">The value of <c>--id</c>.</param>
     public static Membership Read(Properties p, string? dataDir, int? id)
     {
         var isComplete = p.Find(DynamicKey) is not { } file || p.Try(() => Include(p, file), false);
-        var (all, keys) = (ServerLine.ReadAll(p), p.WithPrefix(ServerLine.Prefix).Count);
+        var (all, keys) = (ServerLines.ReadAll(p), p.WithPrefix(ServerLine.Prefix).Count);
         if (id < 0) p.Report(new UserError($"{id} isn't a server id: give --id a whole number of at least 0"));
         var myId = id ?? (dataDir is null ? null : ReadMyId(p, Path.Combine(dataDir, "myid"), isNeeded: keys > 1));
 
@@ -35,9 +36,9 @@ internal sealed record Membership(IReadOnlyList<ServerLine> Lines, long MyId, bo
         return membership;
     }
 
-    /// <summary>Returns the number that stands for each id in the protocol, whose numbers have 32 bits. An id that fits
-    /// is its own number. Larger ids get the highest numbers, in their order, which all servers agree on. Observers
-    /// come last, so that adding one renumbers no voter.</summary>
+    /// <summary>Maps each configured server id to a 32-bit id for the peer protocol. An id that fits stays as it is.
+    /// Larger ids get the highest free numbers in order, so all servers compute the same map. Observers come last, so
+    /// that adding an observer renumbers no voter.</summary>
     public SortedDictionary<long, int> Numbers()
     {
         var numbers = new SortedDictionary<long, int>();
@@ -51,7 +52,8 @@ internal sealed record Membership(IReadOnlyList<ServerLine> Lines, long MyId, bo
         return numbers;
     }
 
-    /// <summary>As in ZooKeeper, the server's own line decides its role, since the others know only that.</summary>
+    /// <summary>Warns if <c>peerType</c> contradicts the server's own <c>server.N</c> line. As in ZooKeeper, the line
+    /// wins, because peers see only the line.</summary>
     private static void CheckPeerType(Properties p, string role)
     {
         const string Key = "peerType";
@@ -77,15 +79,15 @@ internal sealed record Membership(IReadOnlyList<ServerLine> Lines, long MyId, bo
 
     private static bool IsServerKey(string key) => key.StartsWith(ServerLine.Prefix, StringComparison.Ordinal);
 
-    /// <summary>Returns the id in the first line of <c>myid</c>. A server that is alone does without, because Debian's
-    /// sample of that file is a sentence.</summary>
+    /// <summary>Returns the id in the first line of <c>myid</c>. A standalone server tolerates a missing or invalid
+    /// file, because Debian's sample <c>myid</c> contains a sentence instead of a number.</summary>
     private static long? ReadMyId(Properties p, string path, bool isNeeded)
     {
         string fault;
         try
         {
             var text = File.ReadLines(path).FirstOrDefault(line => line.Trim().Length > 0)?.Trim() ?? "";
-            if (ServerLine.IdIn(text) is { } id) return id;
+            if (ServerLines.IdIn(text) is { } id) return id;
             fault = $"has '{Properties.Shown(text)}', which isn't a server id";
         }
         catch (Exception e) when (e is FileNotFoundException or DirectoryNotFoundException)

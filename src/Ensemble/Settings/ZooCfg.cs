@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using Reference.Hosting;
+using Reference.Zab.Reconfig;
 
 namespace Reference.Ensemble.Settings;
 

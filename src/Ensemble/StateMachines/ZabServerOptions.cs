@@ -67,7 +67,7 @@ public sealed class ZabServerOptions
     }
 
     private static (string Host, int Port) AddressOf(string? server) =>
-        ServerLine.AddressIn(server ?? "") ?? throw new ArgumentException(
+        ServerLines.AddressIn(server ?? "") ?? throw new ArgumentException(
             $"Servers has '{server}', but needs host:port, with a port from 1 to 65535 and IPv6 in brackets");
 
     private static void Require(bool holds, string otherwise)

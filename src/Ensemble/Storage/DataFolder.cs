@@ -8,7 +8,8 @@ namespace Reference.Ensemble.Storage;
 /// if the data belongs to another server.</summary>
 public static class DataFolder
 {
-    /// <summary>Follows the members' ids in the folder of a user's state machine.</summary>
+    /// <summary>A marker after the server ids in the file <c>members</c>. It shows that the folder belongs to a user's
+    /// state machine.</summary>
     private const string MachineMark = " (state machine)";
 
     /// <summary>Locks the data folder, so that no other process can use it. The caller unlocks the folder by disposing
@@ -57,7 +58,8 @@ public static class DataFolder
     /// <param name="disk">The locked folder.</param>
     /// <param name="myId">The id, or null for a standalone server that nobody has given one.</param>
     /// <param name="members">The ids of all servers.</param>
-    /// <param name="mayHaveChanged">Whether the ensemble can have changed its members since.</param>
+    /// <param name="mayHaveChanged">Whether a reconfig may have changed the members since the folder was
+    /// created.</param>
     internal static void Claim(IDisk disk, long? myId, long[] members, bool mayHaveChanged = false)
     {
         if (myId is { } id) Check(disk, StorageNames.MyId, Text(id), "server", "dataDir");

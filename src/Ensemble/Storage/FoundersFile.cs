@@ -5,12 +5,12 @@ using Reference.Zab;
 
 namespace Reference.Ensemble.Storage;
 
-/// <summary>The file <c>members</c> from its version 1 on, which a server writes before it stores a change of members.
-/// Its second line has the ensemble's first voters, which needn't be those of <c>zoo.cfg</c>, and its third their
-/// checksum. The version keeps older releases away from a log that they can't read.</summary>
+/// <summary>Version 1 of the file <c>members</c>, which a server writes before it logs its first reconfig. The second
+/// line has the ensemble's initial voters, which may differ from those in <c>zoo.cfg</c>, and the third line has their
+/// checksum. The version stops older releases from opening a log that they can't read.</summary>
 internal static class FoundersFile
 {
-    /// <summary>Returns null if the file has version 0.</summary>
+    /// <summary>Returns the ensemble's initial voters, or null if the file still has version 0.</summary>
     /// <exception cref="CorruptFileException">The file is damaged.</exception>
     public static ImmutableSortedSet<NodeId>? Read(IDisk disk)
     {
@@ -25,8 +25,9 @@ internal static class FoundersFile
     public static void Write(IDisk disk, ImmutableSortedSet<NodeId> founders) =>
         AtomicFile.Write(disk, StorageNames.Members, Encoding.ASCII.GetBytes(TextOf(founders)));
 
-    /// <summary>Lets a server start with other members in its settings than at first: a joiner that hasn't found its
-    /// ensemble yet, or a server that has missed the first change. The only voter can't have missed that.</summary>
+    /// <summary>Lets a server start although its config file lists other voters than its data folder. That is right for
+    /// a new server that hasn't joined yet, and for a server that missed the first reconfig. A sole voter can't have
+    /// missed a reconfig, so its file stays as it is.</summary>
     public static void Reconcile(IDisk disk, IEnumerable<int> listed)
     {
         var stored = IdsIn(ForeignFiles.TextOf(disk, StorageNames.Members).Split('\n')[0]);

@@ -24,7 +24,8 @@ public enum LogRecordKind
     /// <summary>A log record that changes no data. Its presence proves that all earlier records are on disk.</summary>
     Seal = 4,
 
-    /// <summary>Like <see cref="Append"/>, with the new members of the ensemble before the transaction.</summary>
+    /// <summary>Like <see cref="Append"/>, but for a reconfig: the new configuration precedes the
+    /// transaction.</summary>
     AppendMembers = 5,
 }
 

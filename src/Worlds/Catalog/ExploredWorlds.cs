@@ -64,6 +64,9 @@ public static class ExploredWorlds
             "ZAB with elections: 1 voter that adds an empty server or hands over to it, 2 rounds, 2 wins, 1 change or "
             + "proposal, 1 crash",
             EnsembleWorlds.Full(servers: 2).Changing(founders: 1, [1, 2], [2]) with { Wins = 2 }),
+        ExploredWorld.Of("reconfig-files",
+            "the ports and config file of 1 voter: 2 reconfig requests, and 2 times a kill, wiped data or a copy",
+            () => new ConfigFileWorld((zab, settings) => new(zab, settings), requests: 2, faults: 2)),
         ExploredWorld.Of("read-only",
             "a server that becomes read-only: 1 client, 2 connections, 2 requests, 2 faults",
             () => ReadOnlyWorld.Start(settings => new(settings))),

@@ -23,7 +23,8 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     [InlineData("reconfigEnabled=false", ZooKeeperError.ReconfigDisabled)]
     [InlineData("standaloneEnabled=true", ZooKeeperError.Unimplemented)]
     [InlineData("skipACL=no", ZooKeeperError.NoAuth)]
-    public async Task A_change_needs_its_keys_and_the_right(string line, ZooKeeperError expected)
+    public async Task A_reconfig_needs_reconfigEnabled_a_non_standalone_server_and_write_permission(
+        string line, ZooKeeperError expected)
     {
         await using var client = await Start(1, [1], line).ConnectAsync();
 
@@ -31,7 +32,7 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     }
 
     [Fact, Trait("Rule", "COORD-CONFIG-3")]
-    public async Task A_bad_change_is_refused_with_its_reason_and_changes_nothing()
+    public async Task An_invalid_reconfig_fails_with_the_matching_error_and_changes_nothing()
     {
         await using var client = await Start(1, [1]).ConnectAsync();
 
@@ -47,7 +48,7 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     }
 
     [Fact, Trait("Rule", "COORD-CONFIG-3")]
-    public async Task Writes_right_behind_a_change_keep_it_on_all_servers_and_a_watch_sees_it()
+    public async Task A_reconfig_with_writes_pipelined_behind_it_reaches_all_servers_and_fires_a_watch()
     {
         await using var client = await Grow();
         var seen = new TaskCompletionSource();
@@ -63,7 +64,7 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     }
 
     [Fact, Trait("Rule", "COORD-CONFIG-4")]
-    public async Task A_server_moves_its_ports_and_its_files_bring_it_back_without_its_data()
+    public async Task A_reconfig_moves_the_ports_and_the_rewritten_config_file_lets_a_wiped_server_rejoin()
     {
         await using var client = await Grow();
 
@@ -78,7 +79,7 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     }
 
     [Fact, Trait("Rule", "COORD-CONFIG-4")]
-    public async Task A_server_keeps_the_client_address_that_its_new_line_lacks()
+    public async Task A_server_keeps_its_client_address_if_its_new_server_line_has_none()
     {
         await ChangeAlone(Line(1).Split(';')[0], Start(1, [1]));
 
@@ -86,8 +87,24 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
         Assert.Contains("clientPortAddress=127.0.0.1", File.ReadAllLines(CfgOf(1)));
     }
 
+    [Fact, Trait("Rule", "COORD-CONFIG-4"), Trait("Rule", "ZAB-RECONF-9")]
+    public async Task After_its_data_is_wiped_a_server_obeys_a_reconfig_that_gets_the_version_of_its_config_file()
+    {
+        var first = await ChangeAlone(Line(1), Start(1, [1]));
+        Directory.Delete(_folder.At("1"), recursive: true);
+        var moved = Line(2).Replace("server.2", "server.1");
+        await using var client = await Start(1).ConnectAsync();
+
+        var second = await client.ReconfigAsync([moved], [], []);
+
+        Assert.Equal(first.Stat.Mzxid, second.Stat.Mzxid);
+        await UntilAsync(() => _servers[1].Address.Port == _ports + 6);
+        Assert.StartsWith(moved, Text(await client.ReconfigAsync([Line(3, "observer")], [], [])));
+    }
+
     [Theory, Trait("Rule", "COORD-CONFIG-3"), InlineData(5, false), InlineData(6, false), InlineData(5, true)]
-    public async Task A_new_line_opens_no_plain_port_in_place_of_TLS(int securePort, bool hasPlainPort)
+    public async Task A_reconfig_that_would_replace_a_TLS_client_port_by_plaintext_is_refused(
+        int securePort, bool hasPlainPort)
     {
         using var files = new Credentials();
         var server = Start(1, [], [Line(1).Split(';')[0], .. files.SecurePort, "ssl.clientAuth=none",
@@ -100,7 +117,7 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     }
 
     [InstalledFact(Installed.Linux), Trait("Rule", "COORD-CONFIG-3")]
-    public async Task A_server_moves_only_to_a_host_of_its_certificate_and_can_then_drop_the_old_name()
+    public async Task A_reconfig_moves_a_server_only_to_a_host_that_its_current_certificate_names()
     {
         using var files = new Credentials();
         string[] keys = [files.Keys("CN=1", "127.0.0.1", "127.0.0.2"), files.Keys("CN=2", "127.0.0.1")];
@@ -119,7 +136,7 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-9"), Trait("Rule", "ZAB-RECONF-10")]
-    public async Task A_folder_runs_at_other_addresses_only_with_its_version_and_then_keeps_them()
+    public async Task A_data_folder_starts_at_new_addresses_only_if_the_config_file_has_its_config_version()
     {
         var (first, moved) = (await ChangeAlone(Line(1), Start(1, [1])), Line(2).Replace("server.2", "server.1"));
         var version = $"version={first.Stat.Mzxid:x}";
@@ -129,7 +146,7 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     }
 
     [Fact]
-    public async Task A_joiner_that_has_found_nobody_starts_again_with_other_lines()
+    public async Task A_joining_server_that_reached_no_peer_can_restart_with_different_server_lines()
     {
         Start(2, [2, 3]);
         await Stop(2);
@@ -140,7 +157,7 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-1")]
-    public async Task The_members_survive_in_snapshots_whatever_the_files_say()
+    public async Task The_configuration_in_a_snapshot_overrides_an_outdated_config_file()
     {
         await using (var client = await Grow())
         {
@@ -158,7 +175,7 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-9")]
-    public async Task A_server_that_has_missed_a_change_elects_one_that_it_has_never_heard_of()
+    public async Task A_server_that_missed_a_reconfig_can_elect_the_voter_that_the_reconfig_added()
     {
         await using (var client = await Grow())
         {
@@ -175,7 +192,7 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-10")]
-    public async Task A_founder_that_begins_anew_from_its_first_file_is_kept_out()
+    public async Task The_first_server_is_refused_if_it_restarts_empty_with_its_original_one_server_config()
     {
         await (await Grow()).DisposeAsync();
         await UntilAsync(Agree);
@@ -189,7 +206,7 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-8")]
-    public async Task A_server_of_another_ensemble_is_kept_out()
+    public async Task A_link_to_a_server_of_another_ensemble_is_refused()
     {
         await using var client = await Start(1, [1]).ConnectAsync();
         await Ready(Start(2, [2]));

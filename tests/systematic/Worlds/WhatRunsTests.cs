@@ -31,7 +31,7 @@ public static class WhatRunsTests
         "Replicas.Replica.KeepsReport",
 
         // No world uses these.
-        "Coordination.ConnectRequested.set_Certified", "Zab.PeerSettings.set_Version", "Zab.Peer.Corrected",
+        "Coordination.ConnectRequested.set_Certified",
     ];
 
     private static readonly Type[] Types = [.. Protocols.SelectMany(name => Load(name).GetTypes())];

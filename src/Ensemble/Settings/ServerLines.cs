@@ -2,41 +2,15 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Reference.Hosting;
 using Reference.Zab;
+using Reference.Zab.Reconfig;
 
 namespace Reference.Ensemble.Settings;
 
-/// <summary>A line <c>server.N=host:port[:electionPort][:role][;[clientHost:]clientPort]</c>.</summary>
-/// <param name="Key">The key as the file spells it.</param>
-/// <param name="Id">The number N.</param>
-/// <param name="Host">The host, without brackets.</param>
-/// <param name="Port">The first port, which also serves for elections.</param>
-/// <param name="IsObserver">Whether the role is <c>observer</c>.</param>
-/// <param name="Client">Where the server's clients connect, if the line says so.</param>
-internal sealed partial record ServerLine(
-    string Key, long Id, string Host, int Port, bool IsObserver, (string? Host, int Port)? Client)
+/// <summary>Parses the <c>server.N</c> lines of config files, requests and logged configurations.</summary>
+internal static partial class ServerLines
 {
-    public const string Prefix = "server.";
-
+    private const string Prefix = ServerLine.Prefix;
     private const string HostPattern = @"(?:\[(?<host>[^\]]+)\]|(?<host>[^:\[\]]+))";
-
-    /// <summary>The second port, which only clients see.</summary>
-    private int? ElectionPort { get; init; }
-
-    public NodeId Node => new((int)Id);
-
-    /// <summary>What follows the key. A client port without a host gets none, which would open it to all.</summary>
-    public string Value => string.Create(CultureInfo.InvariantCulture,
-        $"{Addresses.Join(Host, Port)}:{ElectionPort ?? Port}:{(IsObserver ? "observer" : "participant")}")
-        + (Client is var (host, port) ? $";{(host is null ? port : Addresses.Join(host, port))}" : "");
-
-    /// <summary>The addresses at which the server listens, as far as the line tells them from another's.</summary>
-    public IEnumerable<string> Endpoints => Client is (_, > 0 and var port)
-        ? [Addresses.Join(Host, Port), Addresses.Join(Host, port)]
-        : [Addresses.Join(Host, Port)];
-
-    /// <summary>Spells the line in full, as ZooKeeper's clients expect it in <c>/zookeeper/config</c>.</summary>
-    public override string ToString() => string.Create(CultureInfo.InvariantCulture,
-        $"{Prefix}{Id}={(Client is (null, var port) ? this with { Client = ("0.0.0.0", port) } : this).Value}");
 
     /// <summary>Reads a line of a <c>reconfig</c> request, where the key may be the id alone.</summary>
     /// <exception cref="UserError">The line has another form.</exception>
@@ -45,7 +19,7 @@ internal sealed partial record ServerLine(
         ? Parse(Properties.Parse("the request", []), key.Replace(Prefix, "", StringComparison.Ordinal), value)
         : throw new UserError($"'{Properties.Shown(text)}' isn't of the form server.N=host:port:port;clientPort");
 
-    /// <summary>Reads one of a configuration's addresses, or returns null if another server has garbled it.</summary>
+    /// <summary>Parses an address from a logged or received configuration. Returns null if it is malformed.</summary>
     public static ServerLine? Stored(KeyValuePair<NodeId, string> address)
     {
         try
@@ -58,14 +32,10 @@ internal sealed partial record ServerLine(
         }
     }
 
-    public static IEnumerable<ServerLine> AllOf(MemberConfig members) => members.Addresses
-        .Where(a => members.Voters.Contains(a.Key) || members.Observers.Contains(a.Key))
-        .Select(Stored).OfType<ServerLine>()
-        .Select(line => line with { IsObserver = !members.Voters.Contains(line.Node) });
+    public static IEnumerable<ServerLine> AllOf(MemberConfig members) => ServerLine.AllOf(members, Stored);
 
     /// <summary>Returns the data of <c>/zookeeper/config</c>.</summary>
-    public static string TextOf(MemberConfig members) =>
-        string.Concat(AllOf(members).Select(line => $"{line}\n")) + $"version={members.Version.Value:x}";
+    public static string TextOf(MemberConfig members) => ServerLine.TextOf(members, Stored);
 
     /// <summary>Returns the valid lines of a file in the order of their ids, and reports the others.</summary>
     public static List<ServerLine> ReadAll(Properties p)
