@@ -4,9 +4,10 @@ using Reference.Hosting;
 
 namespace Reference.Chaos;
 
-/// <summary>An operator who keeps making the ensemble's servers voters, observers or no members at all.</summary>
-/// <param name="addresses">Where each server listens for the others, from server 1 on.</param>
-/// <param name="minVoters">The fewest voters that survive the run's faults.</param>
+/// <summary>Simulates an operator who keeps sending reconfigs that make random servers voters, observers or
+/// non-members.</summary>
+/// <param name="addresses">The servers' quorum addresses, beginning with server 1.</param>
+/// <param name="minVoters">The smallest number of voters that can survive the run's faults.</param>
 internal sealed class MemberMover(IReadOnlyList<string> addresses, int minVoters, int maxPauseMs, int seed)
 {
     private readonly Random _random = new(seed);
@@ -31,7 +32,7 @@ internal sealed class MemberMover(IReadOnlyList<string> addresses, int minVoters
                 await client.SyncAsync("/");
                 if ((await client.GetDataAsync(Coordination.Paths.Config)).Stat.Mzxid < _version)
                     checker.Report(ProblemKind.BrokenInvariant, $"the acknowledged members {_version:x} are gone");
-                // The second change is sent at once, and so usually meets the first.
+                // The second reconfig is sent at once, so it usually arrives while the first is in progress.
                 foreach (var change in (Task[])[ChangeAsync(client), ChangeAsync(client)]) await change;
             }
             catch (ZooKeeperException e) when (IsExpected(e))
@@ -54,7 +55,7 @@ internal sealed class MemberMover(IReadOnlyList<string> addresses, int minVoters
         }
         catch (ZooKeeperException e) when (IsExpected(e))
         {
-            // Refused or not, it must do no harm.
+            // A refused reconfig is fine. The run only checks that it does no harm.
         }
     }
 

@@ -99,11 +99,13 @@ public sealed partial record SyncRequest(string Path) : WriteRequest
     public override string ToString() => $"sync {Path}";
 }
 
-/// <summary>Changes the members of the ensemble. In each list, commas separate the items.</summary>
+/// <summary>ZooKeeper's <c>reconfig</c> request, which changes the ensemble's members. Each list is
+/// comma-separated.</summary>
 /// <param name="Joining">The <c>server.N</c> lines to add or to replace.</param>
 /// <param name="Leaving">The ids to remove.</param>
-/// <param name="Members">The lines of all new members, if the other two lists are empty.</param>
-/// <param name="FromVersion">The version that the members must have, or −1 for any.</param>
+/// <param name="Members">The <c>server.N</c> lines of the complete new membership. The other two lists must then be
+/// empty.</param>
+/// <param name="FromVersion">The config version that the ensemble must currently have, or −1 for any.</param>
 public sealed partial record ReconfigRequest(string Joining, string Leaving, string Members, long FromVersion)
     : WriteRequest
 {

@@ -1,6 +1,6 @@
 namespace Reference.Coordination;
 
-/// <summary>The service's part in a change of the ensemble's members. It decides who may ask, and ZAB decides the
+/// <summary>The coordination service's part of a reconfig. It checks the client's permission, and ZAB decides the
 /// rest.</summary>
 public partial class Server
 {
@@ -19,8 +19,8 @@ public partial class Server
             : new Reconfigure(r);
     }
 
-    /// <summary>A leader learns the outcome of a change only when that is delivered. What it has computed for its later
-    /// proposals lacks the outcome, so it computes them again.</summary>
+    /// <summary>The leader learns whether a reconfig succeeded only when ZAB delivers it. The state that the leader has
+    /// precomputed for its later proposals lacks that result, so it applies those proposals again.</summary>
     [Rule("COORD-CONFIG-3")]
     private (Applied, Leadership) ApplyOutcome(ServerState s, Leadership l, Delivered i)
     {

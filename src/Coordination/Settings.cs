@@ -41,10 +41,10 @@ public sealed record Settings(ServerId Me)
     /// <summary>Whether this server, as leader, refuses writes that exceed a hard quota.</summary>
     public bool EnforcesQuotas { get; init; }
 
-    /// <summary>The ensemble's members, as clients read them in <c>/zookeeper/config</c> until they change.</summary>
+    /// <summary>The data of <c>/zookeeper/config</c> until the first reconfig.</summary>
     public string Config { get; init; } = "";
 
-    /// <summary>Whether clients may ask for other members.</summary>
+    /// <summary>The setting <c>reconfigEnabled</c>: whether clients may send <c>reconfig</c>.</summary>
     public bool AllowsReconfig { get; init; }
 
     /// <summary>After how many milliseconds without a leader the server becomes read-only. With 0, it never

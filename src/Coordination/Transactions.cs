@@ -139,12 +139,12 @@ public sealed partial record Barrier : Operation
     public override string ToString() => "BARRIER";
 }
 
-/// <summary>A permitted request for other members. It is never delivered: the host asks ZAB, and proposes the outcome
-/// under the same header, which is a <see cref="SetData"/> of <c>/zookeeper/config</c> or a <see cref="Fail"/>.
-/// </summary>
+/// <summary>A <c>reconfig</c> request that has passed the ACL check. This operation is never logged. The server checks
+/// it against ZAB's state, and proposes either a <see cref="SetData"/> of <c>/zookeeper/config</c> or a
+/// <see cref="Fail"/> in its place.</summary>
 public sealed partial record Reconfigure(ReconfigRequest Request) : Operation
 {
-    /// <summary>The version of that znode after any change.</summary>
+    /// <summary>The data version of <c>/zookeeper/config</c> after any reconfig.</summary>
     public const int ZnodeVersion = -1;
 
     /// <inheritdoc/>

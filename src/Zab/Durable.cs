@@ -13,10 +13,12 @@ public sealed partial record Durable(int AcceptedEpoch, int CurrentEpoch, Histor
     /// its disk.</summary>
     public bool HasVote { get; init; } = true;
 
-    /// <summary>The ensemble's first voters, or null if they are those of the server's settings.</summary>
+    /// <summary>The voters with which the ensemble first started, or null if they are the voters in the config
+    /// file.</summary>
     public ImmutableSortedSet<NodeId>? Founders { get; init; }
 
-    /// <summary>Whether the server knows that its ensemble isn't new.</summary>
+    /// <summary>Whether the server already belongs to an ensemble: it has accepted an epoch, or has stored the
+    /// ensemble's initial voters.</summary>
     public bool HasPast => AcceptedEpoch > 0 || Founders is not null;
 
     /// <summary>The empty disk of a server in a new ensemble. The server is allowed to vote, because it can't have lost
@@ -43,8 +45,9 @@ public sealed partial record Durable(int AcceptedEpoch, int CurrentEpoch, Histor
         _ => throw new ArgumentOutOfRangeException(nameof(write), write, "unknown kind of write"),
     };
 
-    /// <summary>Returns this disk with a new snapshot. That can be ahead of its log, but not of what is
-    /// <paramref name="written"/>.</summary>
+    /// <summary>Returns the disk's contents after a snapshot at this zxid is stored. The snapshot can be ahead of the
+    /// log on disk. Its configuration then comes from <paramref name="written"/>, which includes the writes in
+    /// flight.</summary>
     internal Durable WithSnapshot(Zxid zxid, Durable written) => this with
     {
         History = zxid > History.Last ? History.Of(zxid, written.History.MembersAt(zxid)) : History.TrimmedTo(zxid),

@@ -18,7 +18,7 @@ public sealed partial record Send(NodeId To, Message Message) : Effect
 /// overtake earlier messages to that follower.</summary>
 public sealed partial record SendSnapshot(NodeId To) : Effect
 {
-    /// <summary>The <see cref="Payload.Members"/> of the snapshot.</summary>
+    /// <summary>The configuration to send with the snapshot, or null if there has never been a reconfig.</summary>
     public MemberConfig? Members { get; init; }
 
     /// <inheritdoc/>
@@ -68,7 +68,8 @@ public sealed partial record Restore(Zxid Zxid, Payload Content) : Effect
 /// disk, the server gets the input <see cref="SnapshotTaken"/>.</summary>
 public sealed partial record TakeSnapshot(Zxid Zxid) : Effect
 {
-    /// <summary>The members to store with the snapshot, for <see cref="History.Of"/> after a restart.</summary>
+    /// <summary>The configuration to store with the snapshot, so that the server still knows it after a
+    /// restart.</summary>
     public MemberConfig? Members { get; init; }
 
     /// <inheritdoc/>

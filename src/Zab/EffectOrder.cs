@@ -1,12 +1,14 @@
 namespace Reference.Zab;
 
-/// <summary>Decides which messages of a long step leave ahead of its deliveries.</summary>
-/// <param name="manyEffects">Up to this length, a step is too short to gain from it.</param>
+/// <summary>Lets a new leader send its messages before it applies a long backlog of transactions. Its followers can
+/// then apply the backlog at the same time.</summary>
+/// <param name="manyEffects">Steps with at most this many effects aren't reordered.</param>
 internal class EffectOrder(int manyEffects)
 {
-    /// <summary>Returns the messages that the host sends at once, and the effects that it carries out then.</summary>
+    /// <summary>Splits the effects into the messages to send immediately, and the effects to carry out
+    /// afterwards.</summary>
     /// <param name="effects">The effects of one step.</param>
-    /// <param name="isActive">Whether the service is active before the step.</param>
+    /// <param name="isActive">Whether the server was already serving clients before the step.</param>
     [Rule("ZAB-SYNC-14")]
     public virtual (ImmutableArray<Effect> Early, ImmutableArray<Effect> Later) Split(
         ImmutableArray<Effect> effects, bool isActive)

@@ -14,7 +14,8 @@ public readonly record struct Delivery(int Position, Entry Entry, bool IsFirst);
 /// read from the disk.</remarks>
 public sealed partial record EnsembleHistory : IFingerprinted
 {
-    /// <summary>The first voters. Later ones are in the histories.</summary>
+    /// <summary>The ensemble's initial voters. The configurations after a reconfig are in the servers'
+    /// histories.</summary>
     [NotInFingerprint("they are the same in every state of a run")]
     public required ImmutableSortedSet<NodeId> Members { get; init; }
 

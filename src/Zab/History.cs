@@ -18,17 +18,19 @@ public sealed partial record History(Zxid Base, Sequence<Entry> Entries) : IFing
     /// snapshot.</summary>
     public Zxid Last => Entries.Count == 0 ? Base : Entries[Entries.Count - 1].Zxid;
 
-    /// <summary>The configuration of the snapshot, if it has one, and then those of the transactions.</summary>
+    /// <summary>The configurations in this history, oldest first: the snapshot's, if it has one, and then those that
+    /// reconfigs have logged.</summary>
     public Sequence<MemberConfig> Configurations { get; init; } = [];
 
-    /// <summary>The last configuration, or null if the members have never changed.</summary>
+    /// <summary>The latest configuration, or null if there has never been a reconfig.</summary>
     public MemberConfig? Members => Configurations.IsEmpty ? null : Configurations[^1];
 
-    /// <summary>Returns the history that consists of a snapshot.</summary>
+    /// <summary>Creates a history that has only a snapshot, and no later transactions.</summary>
     public static History Of(Zxid snapshot, MemberConfig? members) =>
         new(snapshot, []) { Configurations = members is null ? [] : [members] };
 
-    /// <summary>Returns the last configuration up to a zxid that isn't before <see cref="Base"/>.</summary>
+    /// <summary>Returns the configuration that applied at this zxid, or null if there was no reconfig before. The zxid
+    /// must not be before <see cref="Base"/>.</summary>
     public MemberConfig? MembersAt(Zxid zxid) => ConfigurationsUpTo(zxid) is > 0 and var count
         ? Configurations[count - 1]
         : null;

@@ -44,8 +44,8 @@ public sealed partial record Persisted(int Count) : Input
     public override string ToString() => string.Create(CultureInfo.InvariantCulture, $"Persisted {Count}");
 }
 
-/// <summary>The disk has finished none of the server's writes for <c>syncLimit</c>. The input comes again when
-/// that has lasted for <c>initLimit</c>. If it comes too early or too late, no data is lost.</summary>
+/// <summary>The disk is stalled: it has finished none of the server's writes for <c>syncLimit</c>. The input comes a
+/// second time when the stall has lasted for <c>initLimit</c>. Its timing doesn't affect safety.</summary>
 public sealed partial record WriteOverdue : Input
 {
     /// <inheritdoc/>
@@ -81,7 +81,8 @@ public sealed partial record SnapshotTaken(Zxid Zxid) : Input
     public override string ToString() => $"SnapshotTaken {Zxid}";
 }
 
-/// <summary>The server has noted before its restart that this zxid was committed.</summary>
+/// <summary>After a restart, the server has read from its disk that this zxid was committed. Read-only mode uses this
+/// to serve data without a leader.</summary>
 public sealed partial record CommitRecalled(Zxid Zxid) : Input
 {
     /// <inheritdoc/>

@@ -13,7 +13,7 @@ public sealed partial record Notification(Vote Vote, int Round, Standing Standin
     /// yet.</summary>
     public bool HasAcceptedEpoch { get; init; }
 
-    /// <summary>The members by which the sender decides, or null if it can't take part in a change.</summary>
+    /// <summary>The sender's current configuration, or null if the sender doesn't support reconfig.</summary>
     public MemberConfig? Members { get; init; }
 
     /// <inheritdoc/>

@@ -10,8 +10,8 @@ public sealed partial class Payload : IEquatable<Payload>, IFingerprinted
 
     public ReadOnlyMemory<byte> Bytes { get; }
 
-    /// <summary>The members that a transaction puts in force, or that are in force at the end of a snapshot. Null for
-    /// any other transaction, and for a snapshot from before the first change.</summary>
+    /// <summary>For a reconfig transaction, the new configuration. For a snapshot, the configuration at the snapshot's
+    /// zxid. Null for other transactions, and for snapshots from before the first reconfig.</summary>
     public MemberConfig? Members { get; init; }
 
     /// <inheritdoc/>

@@ -28,7 +28,7 @@ public partial class Peer
     protected virtual bool CountsInRound(NodeState s, Notification ballot) => ballot.Round == s.Round;
 
     /// <summary>Returns whether this server is allowed to vote for the candidate. A server can always vote for itself.
-    /// Any other candidate must be connected, and must not have reported that it is a non-voter because of data
+    /// Any other candidate must be connected, and must not have reported that it can't lead, for example after data
     /// loss.</summary>
     [Rule("ZAB-ELECT-7")]
     protected virtual bool MayVoteFor(NodeState s, NodeId candidate) =>
@@ -172,8 +172,7 @@ public partial class Peer
         s.Phase == Phase.Election && s.Connected.Contains(from) ? OnNotification(s, from, m) : new(s, []);
 
     /// <summary>Makes this server stop leading or following, and return to the election. Normally, the server starts a
-    /// new election round. If the server gives up so early that it doesn't know the new epoch yet, it stays in the same
-    /// round.</summary>
+    /// new election round. If it doesn't know the new epoch yet, it stays in the same round.</summary>
     [Rule("ZAB-ELECT-9")]
     private Step ResumeElection(NodeState s, string why) => s.Epoch == 0 ? EndTerm(s, why, s.Round) : Leave(s, why);
 
@@ -231,7 +230,8 @@ public partial class Peer
 
     /// <summary>Returns whether this server's candidate has stopped responding. A live candidate repeats its own vote,
     /// or answers ours. A frozen one does neither, although its operating system keeps the link open.</summary>
-    /// <remarks>The rule counts alarms instead of time, so a server that was paused blames nobody else.</remarks>
+    /// <remarks>The timeout counts resent votes instead of elapsed time. So a server that was paused itself doesn't
+    /// blame its candidate.</remarks>
     [Rule("ZAB-ELECT-7")]
     protected virtual bool IsCandidateSilent(NodeState s) =>
         WatchesCandidate(s) && s.UnansweredVotes >= settings.MaxUnansweredVotes;

@@ -1,7 +1,7 @@
 namespace Reference.Zab;
 
-/// <summary>The rules for observers, which follow a leader like servers that have lost their data, but for ever. The
-/// others never wait for an observer, and decide nothing by what it says.</summary>
+/// <summary>The rules for observers, which follow the leader and apply its commits, but don't vote. Voters never wait
+/// for an observer, and its messages don't affect elections or commits.</summary>
 public partial class Peer
 {
     [Rule("ZAB-OBS-1")]
@@ -32,15 +32,16 @@ public partial class Peer
             ? OnObserverAsks(s, from, m)
             : OnNotification(s, from, m);
 
-    /// <summary>An observer's notification is no vote, but only the question who leads.</summary>
+    /// <summary>A notification from an observer isn't a vote. It only asks who the leader is, and a server that knows
+    /// the leader answers.</summary>
     [Rule("ZAB-OBS-2")]
     protected virtual Step OnObserverAsks(NodeState s, NodeId from, Notification m) =>
         s.Phase != Phase.Election && HasNoLeader(m)
             ? new(s, [new Send(from, BallotOf(s))])
             : Ignore(s, "an observer has no vote");
 
-    /// <summary>A leader takes on an observer, whose accepted epoch neither raises the leader's nor deposes
-    /// it.</summary>
+    /// <summary>A leader accepts an observer's CEPOCH. Unlike a follower's accepted epoch, the observer's neither
+    /// raises the new epoch nor makes the leader step down.</summary>
     [Rule("ZAB-OBS-3")]
     protected virtual Step OnObserverJoins(NodeState s, NodeId from, CEpoch m)
     {
@@ -52,8 +53,8 @@ public partial class Peer
         return AdmitObservers(With(s, observer with { HasVote = false }));
     }
 
-    /// <summary>Observers get NEWEPOCH only from an established leader. So they never accept an epoch that fails, which
-    /// would keep them from joining a leader with a lower one.</summary>
+    /// <summary>A leader sends NEWEPOCH to observers only once it is established. Otherwise an observer could accept
+    /// the epoch of a leader that fails, and then be unable to join a leader with a lower epoch.</summary>
     [Rule("ZAB-OBS-3")]
     protected virtual Step AdmitObservers(NodeState s) =>
         s.IsEstablished ? SendNewEpoch(s, id => IsOutsider(s, id)) : new(s, []);

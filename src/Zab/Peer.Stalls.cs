@@ -1,11 +1,12 @@
 namespace Reference.Zab;
 
-/// <summary>The rules for a server whose disk hangs. Such a server still answers every message that needs no write, so
-/// the others can't tell that it is sick. It has to keep out of their way by itself.</summary>
+/// <summary>The rules for a server whose disk is stalled. Such a server still answers every message that needs no disk
+/// write, so its peers can't detect the stall. The server must therefore withdraw by itself.</summary>
 public partial class Peer
 {
-    /// <summary>A server whose write is overdue neither stands for election nor votes. If it has just been elected, it
-    /// gives way, but only once: otherwise servers whose disks are all slow would take turns for ever.</summary>
+    /// <summary>When a disk write has taken longer than <c>syncLimit</c>, the server stops voting and standing for
+    /// election. A newly elected leader steps down, but only once. Otherwise an ensemble whose disks are all slow would
+    /// change leaders forever.</summary>
     [Rule("ZAB-STALL-1")]
     protected virtual Step OnWriteOverdue(NodeState s)
     {
@@ -19,14 +20,15 @@ public partial class Peer
             : new(stalled, []);
     }
 
-    /// <summary>A server whose write is overdue a second time stops leading or following. It still counts towards its
-    /// leader's quorum, and so could keep a leader in office that can commit nothing.</summary>
+    /// <summary>When a disk write has taken longer than <c>initLimit</c>, the server stops leading or following.
+    /// Otherwise its heartbeats would count towards the leader's quorum, and could keep a leader in office that can't
+    /// commit.</summary>
     [Rule("ZAB-STALL-2")]
     protected virtual Step OnWriteHangs(NodeState s) => s.Phase != Phase.Election && IsDispensable(s)
         ? Leave(s, "this server's disk has finished no write for initLimit")
         : Ignore(s, "this server has no role that another could take");
 
-    /// <summary>A write has finished, so the server takes part in elections again.</summary>
+    /// <summary>A disk write has finished, so the stall is over and the server takes part in elections again.</summary>
     [Rule("ZAB-STALL-1")]
     private Step OnDiskWorks(NodeState s)
     {
@@ -34,5 +36,6 @@ public partial class Peer
         return s is { IsStalled: true, Phase: Phase.Election } ? StartRound(working, s.Round + 1) : new(working, []);
     }
 
+    /// <summary>Returns whether the other voters can form a quorum without this server.</summary>
     private bool IsDispensable(NodeState s) => IsQuorum(s, MembersOf(s).Voters.Union(MembersOf(s).Former).Remove(Self));
 }

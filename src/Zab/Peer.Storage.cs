@@ -39,7 +39,7 @@ public partial class Peer
             if (write is Append append) appended = i < abandoned ? null : append.Zxid;
             else if (write is AcceptEpoch or EnterEpoch)
             {
-                appended = null;        // the message about the epoch also covers the transactions before it
+                appended = null;        // ACKEPOCH and ACKNEWLEADER also cover earlier appends
                 step = OnEpochPersisted(step, write, isWaitedFor: i >= abandoned);
             }
             else if (write is GainVote) step = step.Then(OnVoteGained);
@@ -90,8 +90,9 @@ public partial class Peer
             ? AdvanceCommit(s with { Leading = term with { Position = zxid } })
             : AnswerPropose(s, zxid);
 
-    /// <summary>A restarted server delivers what it knew to be committed, without waiting for a leader. Its log may end
-    /// earlier, and then only transactions of the same epoch are known to precede the commit.</summary>
+    /// <summary>After a restart, a server applies its log up to the last commit that it noted on disk, without waiting
+    /// for a leader. If the log ends before that zxid, the server applies the log only if its last transaction has the
+    /// same epoch.</summary>
     [Rule("ZAB-DISK-10")]
     protected virtual Step OnCommitRecalled(NodeState s, Zxid zxid)
     {

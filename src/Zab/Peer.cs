@@ -5,8 +5,8 @@ namespace Reference.Zab;
 /// <summary>The rules of ZAB for one server. The method <see cref="Take"/> gets the server's state and an input, and
 /// returns the server's next state.</summary>
 /// <remarks>Election, discovery, synchronization and broadcast have a file each. Six more files handle heartbeats,
-/// finished writes, disks that stall or lost data, observers, and changes of the members. Each rule is a small method,
-/// so a test can replace exactly one rule by a wrong form.</remarks>
+/// finished writes, stalled disks, lost data, observers and reconfig. Each rule is a small method, so a test can
+/// replace exactly one rule by a buggy version.</remarks>
 public partial class Peer(PeerSettings settings)
 {
     public PeerSettings Settings => settings;
@@ -19,7 +19,7 @@ public partial class Peer(PeerSettings settings)
 
     /// <summary>Returns the state of a server that starts with this data on its disk. The server's first input must be
     /// <see cref="Started"/>.</summary>
-    /// <remarks>The server's service must already have loaded the snapshot at the base of the history.</remarks>
+    /// <remarks>The application must already have loaded the snapshot at which the history begins.</remarks>
     [Rule("ZAB-DISK-3")]
     public static NodeState Recover(Durable disk) => new()
     {

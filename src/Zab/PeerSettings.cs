@@ -2,8 +2,8 @@ namespace Reference.Zab;
 
 /// <summary>The settings of one server of an ensemble.</summary>
 /// <param name="Self">The id of this server.</param>
-/// <param name="Members">The servers that vote, including this one unless it is an observer. Every server must have
-/// the same list, unless it joins an ensemble that <see cref="AllowsChanges"/>.</param>
+/// <param name="Members">The voters, including this server unless it is an observer. All servers must have the same
+/// list, except for a new server that joins an ensemble with <see cref="AllowsChanges"/>.</param>
 public sealed record PeerSettings(NodeId Self, ImmutableSortedSet<NodeId> Members)
 {
     /// <summary>The maximum value of the transaction counter in a zxid. When a leader has used up all counter values,
@@ -14,21 +14,21 @@ public sealed record PeerSettings(NodeId Self, ImmutableSortedSet<NodeId> Member
     /// send these transactions to a slow follower instead of a whole snapshot.</summary>
     public int RetainedTransactions { get; init; }
 
-    /// <summary>How often a server repeats its vote for a candidate that sends nothing, before it gives up on that
-    /// candidate. With 0, it waits until the link breaks. See <see cref="AlarmTimes.MaxUnansweredVotes"/>.</summary>
+    /// <summary>How many times a server resends its vote for a silent candidate before it gives up on that candidate.
+    /// With 0, the server waits until the link breaks. See <see cref="AlarmTimes.MaxUnansweredVotes"/>.</summary>
     public int MaxUnansweredVotes { get; init; }
 
     /// <summary>The servers that deliver every transaction, but never vote or count in a quorum. None of them is among
     /// the <see cref="Members"/>.</summary>
     public ImmutableSortedSet<NodeId> Observers { get; init; } = [];
 
-    /// <summary>Whether transactions can change the members. Once one has, this must stay true.</summary>
+    /// <summary>The setting <c>reconfigEnabled</c>. After the first reconfig, it must stay true.</summary>
     public bool AllowsChanges { get; init; }
 
-    /// <summary>The <see cref="MemberConfig.Addresses"/> before the first change.</summary>
+    /// <summary>The servers' addresses in the config file. They apply until the first reconfig.</summary>
     public ImmutableSortedDictionary<NodeId, string> Addresses { get; init; } =
         ImmutableSortedDictionary<NodeId, string>.Empty;
 
-    /// <summary>The <see cref="MemberConfig.Version"/> before the first change.</summary>
+    /// <summary>The config version of the config file. It applies until the first reconfig.</summary>
     public Zxid Version { get; init; }
 }

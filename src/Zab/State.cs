@@ -58,17 +58,18 @@ public sealed partial record NodeState : IFingerprinted
     /// <summary>Data that this server needs only while it leads. Null if this server doesn't lead.</summary>
     public Leading? Leading { get; init; }
 
-    /// <summary>How often this server has repeated its vote since it last heard from its candidate.</summary>
+    /// <summary>How many times this server has resent its vote since it last heard from its candidate.</summary>
     public int UnansweredVotes { get; init; }
 
-    /// <summary>Whether a write is overdue. The next one that finishes ends this.</summary>
+    /// <summary>Whether the disk has finished no write for <c>syncLimit</c>. The next finished write clears this
+    /// flag.</summary>
     public bool IsStalled { get; init; }
 
-    /// <summary>Whether this server has given up a won election because of its disk, and has written nothing in an
-    /// established epoch since.</summary>
+    /// <summary>Whether this server has stepped down as a new leader because its disk stalled. While this is true, it
+    /// won't do so again. A write that finishes in the broadcast phase clears the flag.</summary>
     public bool HasGivenWay { get; init; }
 
-    /// <summary>The servers whose last notification showed that they can't take part in a change of members.</summary>
+    /// <summary>The peers that don't support reconfig, according to their last election notification.</summary>
     public ImmutableSortedSet<NodeId> FixedPeers { get; init; } = [];
 
     /// <summary>The zxid of the last transaction in this server's history.</summary>
@@ -184,7 +185,7 @@ public sealed partial record Learner(NodeId Id, LearnerStage Stage, Zxid Positio
 /// itself when its accepted epoch is on disk.</param>
 /// <param name="Acks">The senders of all acknowledgements of NEWLEADER before the leader was established, sorted by id.
 /// The leader adds itself when its epoch is on its own disk.</param>
-/// <param name="Initial">The last zxid of the epoch's initial history, once a quorum has promised the epoch.</param>
+/// <param name="Initial">The leader's last zxid at the moment when a quorum had accepted its epoch.</param>
 /// <param name="Position">The last zxid of the leader's history that is known to be on the leader's own disk.</param>
 public sealed partial record Leading(int Epoch, int MaxAccepted, ImmutableArray<Learner> Learners,
     ImmutableArray<NodeId> Promises, ImmutableArray<NodeId> Acks, Zxid Initial, Zxid Position) : IFingerprinted;

@@ -5,7 +5,7 @@ namespace Reference.Zab;
 /// <param name="Before">The server's state before the step.</param>
 /// <param name="Input">The input that caused the step.</param>
 /// <param name="Step">The server's new state, and the effects of the step.</param>
-/// <param name="Members">The ensemble's first voters.</param>
+/// <param name="Members">The ensemble's voters before any reconfig.</param>
 public readonly record struct TakenStep(NodeId Node, NodeState Before, Input Input, Step<NodeState, Effect> Step,
     ImmutableSortedSet<NodeId> Members)
 {

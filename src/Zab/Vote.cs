@@ -24,7 +24,7 @@ public enum Standing
     /// <summary>The server is the leader, and votes for itself.</summary>
     Leading,
 
-    /// <summary>The server is looking for a leader. It isn't allowed to vote, because its disk may have lost data, or
-    /// stalls.</summary>
+    /// <summary>The server is looking for a leader, but can't be elected. Its disk may have lost data or is stalled, or
+    /// the server isn't a voter.</summary>
     Joining,
 }

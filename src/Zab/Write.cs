@@ -30,8 +30,8 @@ public sealed partial record GainVote : Write
     public override string ToString() => "GAINVOTE";
 }
 
-/// <summary>A disk write that binds a new server to the ensemble with these first voters, whatever its settings
-/// say.</summary>
+/// <summary>A disk write with which a new server joins an existing ensemble. It stores that ensemble's initial voters,
+/// which then override the voters in the config file.</summary>
 public sealed partial record AdoptFounders(ImmutableSortedSet<NodeId> Founders) : Write
 {
     /// <inheritdoc/>

@@ -4,14 +4,15 @@ using static Reference.Worlds.Ensembles.EnsembleWorlds;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>The ensembles whose members change, for random runs and for the zoo.</summary>
+/// <summary>The simulated ensembles with reconfig, for random runs and for the search for known bugs.</summary>
 internal static class MembershipWorlds
 {
     public static WorldEntry Walk => Entries.Ensemble("reconfig",
         new ZabSetup(5, Crashes: 2, Breaks: 2, Proposals: 6, Snapshots: 2, s => new(s)) { LostDisks = 1 }
             .Changing(founders: 3, [1, 2, 3], [3, 4, 5], [1, 2, 3, 4, 5], [4], [1, 2]));
 
-    /// <summary>No disk is lost here, because two voters don't recover from that.</summary>
+    /// <summary>Checks that an ensemble recovers from faults during reconfigs. No disk is lost here, because an
+    /// ensemble of two voters can't recover from that.</summary>
     public static WorldEntry Heal
     {
         get

@@ -74,8 +74,9 @@ public static class EnsembleWorlds
         Disks = [.. Enumerable.Repeat(Durable.New, setup.Servers - 1), Durable.Empty],
     };
 
-    /// <summary>Returns the same settings, in which only the first servers are founders, and a leader may change to any
-    /// of these voters. Except with <see cref="ZabScope.Full"/>, all follow one leader when a run begins.</summary>
+    /// <summary>Turns on reconfig. The first <paramref name="founders"/> servers are the initial voters, and a leader
+    /// may change to any of the given sets of voters. Except with <see cref="ZabScope.Full"/>, a run begins with an
+    /// established leader.</summary>
     internal static ZabSetup Changing(this ZabSetup setup, int founders, params int[][] voters) => setup with
     {
         Observers = setup.Servers - founders,

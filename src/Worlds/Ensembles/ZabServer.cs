@@ -46,8 +46,8 @@ public enum LocalMove
     /// <summary>The server notices that its disk has finished no write for too long.</summary>
     Overdue,
 
-    /// <summary>The server proposes other voters.</summary>
-    /// <remarks><c>number</c> says which of those that the world offers.</remarks>
+    /// <summary>The leader proposes a reconfig.</summary>
+    /// <remarks><c>number</c> is the index of the new voters in the world's list of possible reconfigs.</remarks>
     Change,
 }
 

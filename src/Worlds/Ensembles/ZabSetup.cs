@@ -95,8 +95,8 @@ public sealed record ZabSetup(
     /// <summary>How many of the servers are observers. They have the highest ids.</summary>
     internal int Observers { get; init; }
 
-    /// <summary>The sets of voters among which a leader can choose, each time at the cost of a proposal. The
-    /// <see cref="Observers"/> are then the servers that can join.</summary>
+    /// <summary>The sets of voters that a reconfig may ask for. Each reconfig uses up one of the
+    /// <see cref="Proposals"/>. The <see cref="Observers"/> are then the servers that a reconfig can add.</summary>
     internal ImmutableArray<ImmutableSortedSet<NodeId>> Changes { get; init; } = [];
 
     internal bool AllowsChanges => !Changes.IsEmpty;
@@ -130,7 +130,8 @@ public sealed record ZabSetup(
             Observers = ListsAll(id) ? [] : IdsUpTo(Servers).Except(Members),
         }))];
 
-    /// <summary>Returns what leader i proposes for one of the <see cref="Changes"/>, or null if it wouldn't.</summary>
+    /// <summary>Returns the configuration that leader i proposes for one of the <see cref="Changes"/>. Returns null if
+    /// the leader would refuse it, or if it changes nothing.</summary>
     internal MemberConfig? Wanted(int i, NodeState leader, int change)
     {
         var present = Peers[i].MembersOf(leader);
@@ -142,7 +143,8 @@ public sealed record ZabSetup(
         return present.Voters.SetEquals(wanted.Voters) || Peers[i].ObjectionTo(leader, wanted) is { } ? null : wanted;
     }
 
-    /// <summary>A joiner's settings call all servers voters. Only notifications can correct that.</summary>
+    /// <summary>Returns whether this is a joining server whose config file lists all servers as voters. It must learn
+    /// the real voters from its peers' notifications.</summary>
     private bool ListsAll(int id) => AllowsChanges && Scope != ZabScope.Oracle && id > Members.Count;
 
     private static ImmutableSortedDictionary<NodeId, string> AddressesOf(ImmutableSortedSet<NodeId> servers) =>

@@ -69,7 +69,8 @@ public sealed partial record ZabWorld(
         return world with { Reached = 0, Trail = [] };
     }
 
-    /// <summary>Few runs would get as far as a change of members if they had to find a leader first.</summary>
+    /// <summary>Elects a leader before the run begins. Otherwise few random runs would get as far as a
+    /// reconfig.</summary>
     private ZabWorld Healed() => Healing.Heal(this).World with
     {
         Crashes = Crashes,
@@ -81,7 +82,7 @@ public sealed partial record ZabWorld(
 
     private ZabWorld UnderFirstLeader()
     {
-        // A single voter elects itself, now and after each timeout, so the others may join it once more.
+        // A sole voter needs no appointment. It re-elects itself after a timeout, so the others may join it again.
         var isAlone = Setup.Members.Count == 1;
         var world = isAlone ? this with { Round = 1, Leader = 0 } : After(new(ZabMoves.Appoint, 0))!;
         for (List<Move> moves = []; ; moves.Clear())

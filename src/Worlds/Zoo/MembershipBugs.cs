@@ -3,8 +3,8 @@ using Step = Reference.Kernel.Step<Reference.Zab.NodeState, Reference.Zab.Effect
 
 namespace Reference.Worlds.Zoo;
 
-/// <summary>Bug R1: a server counts only the new voters as soon as it has a change. Those that lack the change can then
-/// form a second quorum.</summary>
+/// <summary>Bug R1: a server counts only the new voters as soon as it has logged a reconfig. Servers that lack the
+/// reconfig can then form a second quorum.</summary>
 /// <remarks>Source: Ongaro's dissertation, figure 4.2.</remarks>
 internal class SwitchesAtOnce(PeerSettings settings) : Peer(settings), IModelExempt
 {
@@ -12,24 +12,24 @@ internal class SwitchesAtOnce(PeerSettings settings) : Peer(settings), IModelExe
         Quorum.Holds(servers, members.Voters);
 }
 
-/// <summary>Bug R2: a server uses new members only while it knows them to be committed. After a restart, it counts the
-/// old voters again.</summary>
+/// <summary>Bug R2: a server uses a new configuration only while it knows that the reconfig is committed. After a
+/// restart, it counts the old voters again.</summary>
 /// <remarks>Source: the Raft of Zeebe, camunda/camunda#57386.</remarks>
 internal class AwaitsCommitOfMembers(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override MemberConfig? ChangedMembers(NodeState s) => s.Durable.History.MembersAt(s.Committed);
 }
 
-/// <summary>Bug R3: a leader begins a change before the last one is committed, and so skips the majority of the first
-/// voters.</summary>
+/// <summary>Bug R3: a leader begins a reconfig before the previous one is committed, and so bypasses the majority of
+/// the original voters.</summary>
 /// <remarks>Source: Ongaro's dissertation, section 4.1, and ZooKeeper's error ReconfigInProgress.</remarks>
 internal class OverlapsChanges(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override bool IsChanging(NodeState s) => false;
 }
 
-/// <summary>Bug R4: a new leader completes a change that it finds in its history before a quorum has that. The new
-/// voters then commit it without the old.</summary>
+/// <summary>Bug R4: a new leader completes an unfinished reconfig in its log before a quorum has the joint
+/// configuration. The new voters then commit it without the old voters.</summary>
 /// <remarks>Source: the Raft of Zeebe, camunda/camunda#60086.</remarks>
 internal class CompletesBeforeEstablished(PeerSettings settings) : Peer(settings), IModelExempt
 {
@@ -39,31 +39,32 @@ internal class CompletesBeforeEstablished(PeerSettings settings) : Peer(settings
             : base.ChangedMembers(s);
 }
 
-/// <summary>Bug R5: a snapshot lacks the members, so a server that gets one counts outdated voters.</summary>
+/// <summary>Bug R5: a snapshot lacks the configuration, so a server that loads the snapshot counts outdated
+/// voters.</summary>
 /// <remarks>Source: ScyllaDB's Raft used outdated members after a snapshot, scylladb/scylladb#9551.</remarks>
 internal class SnapshotWithoutMembers(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override MemberConfig? SnapshotMembers(NodeState s, Zxid zxid) => null;
 }
 
-/// <summary>Bug R6: a server never stands for election once its history removes it. If only it has the end of that
-/// change, nobody can win.</summary>
+/// <summary>Bug R6: a server never stands for election once it has logged its own removal. If no other server has
+/// logged all of that reconfig, nobody can win.</summary>
 /// <remarks>Source: Ongaro's dissertation, section 4.2.2.</remarks>
 internal class RetiresBeforeCommit(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override bool MayLead(NodeState s) => MembersOf(s).Counts(Self);
 }
 
-/// <summary>Bug R7: a server votes only if its own history makes it a voter. A candidate that is alone with a change
-/// then waits for ever for the new voters.</summary>
+/// <summary>Bug R7: a server votes only if its own log makes it a voter. If only the candidate has logged a reconfig,
+/// it waits forever for the votes of the new voters.</summary>
 /// <remarks>Source: the Raft of Zeebe, camunda/camunda#57386.</remarks>
 internal class VotesOnlyAsMember(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override Step OnAskedToVote(NodeState s, Notification m) => Decide(s);
 }
 
-/// <summary>Bug R8: a joiner takes the servers in its own settings for the members. Two joiners can then elect one of
-/// themselves.</summary>
+/// <summary>Bug R8: a joining server treats the servers in its own config file as the voters. Two joining servers can
+/// then elect one of themselves.</summary>
 /// <remarks>Source: ZOOKEEPER-1783, and the warning of ZooKeeper's manual against listing two joiners.</remarks>
 internal class JoinerTrustsItsSettings(PeerSettings settings) : Peer(settings), IModelExempt
 {

@@ -13,7 +13,7 @@ public sealed class MembersTests(Xunit.Abstractions.ITestOutputHelper output)
     private static string Program => ClusterProcess.DefaultProgram;
 
     [InstalledFact(Installed.Kazoo, Installed.ZkCli)]
-    public async Task One_voter_becomes_three_five_and_three_others_and_nothing_is_lost()
+    public async Task Reconfigs_from_one_voter_to_three_to_five_to_three_other_voters_lose_no_write()
     {
         using var folder = new TemporaryFolder();
         var script = Path.Combine(AppContext.BaseDirectory, "ZooKeeper", "OtherClients", "kazoo_members.py");

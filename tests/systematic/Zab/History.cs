@@ -26,7 +26,7 @@ public class HistoryTests
             history.IndexAfter(Z(epoch, counter)) == history.Entries.Count(e => e.Zxid <= Z(epoch, counter)));
 
     [Fact, Trait("Rule", "ZAB-DISC-6")]
-    public void Epoch_ends_are_the_last_zxids_of_all_epochs() => Histories.Sample(history =>
+    public void EpochEnds_returns_the_last_zxid_of_each_epoch() => Histories.Sample(history =>
         history.EpochEnds().SequenceEqual(
             history.Entries.Select(e => e.Zxid).Prepend(history.Base).GroupBy(z => z.Epoch).Select(g => g.Last())));
 

@@ -15,7 +15,7 @@ public class PeerBroadcastTests
         Assert.NotNull(Server(3).After(Leading(Server(3)), new Proposed(Text)).Ignored);
 
     [Fact, Trait("Rule", "ZAB-BCAST-2")]
-    public void A_leader_steps_down_when_the_numbers_of_its_epoch_are_used_up()
+    public void A_leader_steps_down_when_its_zxid_counter_would_overflow()
     {
         var full = Server(3, lastCounter: 2).After(Established(Server(3, lastCounter: 2)),
             new Proposed(Text), new Proposed(Text)).State;
@@ -57,7 +57,7 @@ public class PeerBroadcastTests
     }
 
     [Fact, Trait("Rule", "ZAB-BCAST-5")]
-    public void The_leaders_own_disk_counts_like_the_disk_of_a_follower()
+    public void The_leader_counts_towards_a_commit_only_once_its_own_write_is_on_disk()
     {
         var proposed = Server(3).After(Established(Server(3)), new Proposed(Text), new Proposed(Text),
             One.Sends(new Ack(Z(1, 2))));
@@ -69,7 +69,7 @@ public class PeerBroadcastTests
     }
 
     [Fact, Trait("Rule", "ZAB-BCAST-5")]
-    public void A_follower_that_joins_late_counts_for_every_transaction_that_it_has_copied()
+    public void A_late_follower_counts_as_having_acknowledged_every_transaction_that_it_synced()
     {
         var proposed = Server(3).After(Established(Server(3)),
             new Proposed(Text), new Proposed(Text), new Persisted(2)).State;

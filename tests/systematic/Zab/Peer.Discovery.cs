@@ -98,7 +98,7 @@ public class PeerDiscoveryTests
     }
 
     [Fact, Trait("Rule", "ZAB-DISC-9")]
-    public void A_leader_begins_again_when_a_quorum_answers_without_a_promise()
+    public void A_leader_steps_down_if_its_quorum_had_already_accepted_the_new_epoch()
     {
         var asked = Server(3).After(Leading(Server(3)), One.Sends(new CEpoch(0)), new Persisted(1)).State;
         var step = Server(3).After(asked, One.Sends(Promise with { Promised = false }));
@@ -106,7 +106,7 @@ public class PeerDiscoveryTests
     }
 
     [Fact, Trait("Rule", "ZAB-QUORUM-1")]
-    public void A_promise_repeated_after_a_reconnect_counts_once()
+    public void An_ACKEPOCH_that_is_repeated_after_a_reconnect_counts_once()
     {
         var five = new Peer(new(new(5), [.. Enumerable.Range(1, 5).Select(i => new NodeId(i))]));
         var leading = five.After(Peer.Recover(Durable.New), new Started(), new Connected(One), new Connected(Two),

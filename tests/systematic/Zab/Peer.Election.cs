@@ -108,7 +108,7 @@ public class PeerElectionTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
-    public void A_server_begins_a_new_round_if_a_vote_credits_it_with_lost_transactions()
+    public void A_server_begins_a_new_round_if_a_vote_for_it_names_a_zxid_that_it_has_lost()
     {
         var looking = Looking(Server(3));
         var stale = new Notification(new(Three, 1, Zxid.Zero), 2, Standing.Looking);
@@ -117,7 +117,7 @@ public class PeerElectionTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
-    public void A_server_does_not_vote_for_a_server_without_a_link()
+    public void A_server_does_not_vote_for_a_candidate_that_it_is_not_connected_to()
     {
         var looking = Server(1).After(Looking(Server(1)), new Disconnected(Three)).State;
         Assert.Equal(One, Server(1).After(looking, Two.Votes(Three)).State.Vote.Candidate);
@@ -126,7 +126,7 @@ public class PeerElectionTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-8")]
-    public void A_new_leader_or_follower_reports_this_to_every_connected_server()
+    public void A_new_leader_or_follower_announces_its_role_to_every_connected_server()
     {
         var leads = Server(3).After(Looking(Server(3)), One.Votes(Three), Two.Votes(Three));
         var vote = new Notification(new(Three, 0, Zxid.Zero), 1, Standing.Leading);
@@ -158,7 +158,7 @@ public class PeerElectionTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-9")]
-    public void A_leader_that_loses_its_voter_adopts_the_better_vote_in_the_same_round()
+    public void A_new_leader_whose_supporter_switches_to_a_better_vote_adopts_it_in_the_same_round()
     {
         var alone = Server(2).After(Peer.Recover(Durable.New), new Started(), new Connected(One), One.Votes(Two),
             new Connected(Three)).State;
@@ -191,7 +191,7 @@ public class PeerElectionTests
     }
 
     [Theory, InlineData(3, 1), InlineData(2, 2), Trait("Rule", "ZAB-ELECT-7")]
-    public void The_wait_for_a_candidate_begins_again_with_its_message_or_a_new_round(int sender, int round)
+    public void The_timeout_for_a_silent_candidate_restarts_on_its_next_message_or_in_a_new_round(int sender, int round)
     {
         var waited = Watchful.After(Looking(Watchful), Three.Votes(Three), Resend, Resend).State;
 
@@ -201,11 +201,11 @@ public class PeerElectionTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
-    public void Without_a_limit_a_server_keeps_its_candidate_until_the_link_breaks() => Assert.Equal(Three,
+    public void Without_a_timeout_a_server_votes_for_a_silent_candidate_until_the_link_breaks() => Assert.Equal(Three,
         Server(1).After(Looking(Server(1)), Three.Votes(Three), Resend, Resend, Resend).State.Vote.Candidate);
 
     [Fact, Trait("Rule", "ZAB-ELECT-9")]
-    public void A_leader_that_steps_down_forgets_the_votes_on_the_links_that_it_closes()
+    public void A_leader_that_steps_down_forgets_the_votes_of_the_followers_that_it_disconnects()
     {
         var peer = new Peer(new(Three, [One, Two, Three, new(4), new(5)]));
         var joined = peer.After(Leading(peer), One.Sends(new CEpoch(0))).State;

@@ -68,7 +68,7 @@ public class PeerHeartbeatTests
     }
 
     [Fact, Trait("Rule", "ZAB-BEAT-5")]
-    public void The_end_of_a_term_stops_the_service_and_closes_the_links_to_the_followers()
+    public void A_leader_that_steps_down_stops_serving_clients_and_disconnects_its_followers()
     {
         var step = Server(3).After(Established(Server(3)), new AlarmFired(Alarm.QuorumCheck),
             new AlarmFired(Alarm.QuorumCheck));

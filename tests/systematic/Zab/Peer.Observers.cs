@@ -23,7 +23,7 @@ public class ObserverTests
     }
 
     [Fact, Trait("Rule", "ZAB-OBS-1")]
-    public void Observers_make_no_quorum_with_a_single_voter()
+    public void One_of_three_voters_and_two_observers_are_not_a_quorum()
     {
         var ensemble = new ScriptedEnsemble(observers: 2).Start(1, 2, 3, 4, 5).Run();
         ensemble.Kill(1);
@@ -39,7 +39,7 @@ public class ObserverTests
     }
 
     [Fact, Trait("Rule", "ZAB-OBS-2")]
-    public void An_observer_follows_each_new_leader_and_comes_back_with_an_empty_disk()
+    public void An_observer_follows_each_new_leader_and_catches_up_after_losing_its_disk()
     {
         var ensemble = new ScriptedEnsemble(observers: 1).Start(1, 2, 3).Run();
         ensemble.Propose(3, "a");
@@ -89,7 +89,7 @@ public class ObserverTests
     }
 
     [Fact, Trait("Rule", "ZAB-INV-29")]
-    public void An_observer_that_joins_makes_the_leader_propose_nothing_for_a_server_that_has_lost_its_data()
+    public void A_joining_observer_does_not_make_the_leader_propose_an_empty_transaction()
     {
         var three = Voter(3);
         var proving = three.After(Established(three), Joining(Two)).State;
@@ -118,7 +118,8 @@ public class ObserverTests
 
     [Theory, Trait("Rule", "ZAB-DISK-10")]
     [InlineData(1, 2, 2), InlineData(2, 1, 3), InlineData(2, 9, 4), InlineData(3, 1, 0), InlineData(0, 0, 0)]
-    public void A_restarted_server_delivers_only_what_precedes_a_recalled_commit(int epoch, uint counter, int count)
+    public void A_restarted_server_applies_its_log_only_up_to_the_commit_that_it_noted_on_disk(
+        int epoch, uint counter, int count)
     {
         var one = Server(1);
         var looking = Looking(one, Disk(2, 2, Z(1, 1), Z(1, 2), Z(2, 1), Z(2, 2)));

@@ -5,7 +5,7 @@ namespace Reference.Systematic.Zab;
 public class ReconfigurationTests
 {
     [Fact, Trait("Rule", "ZAB-RECONF-2"), Trait("Rule", "ZAB-RECONF-4")]
-    public void A_change_waits_for_a_majority_of_the_old_voters()
+    public void A_reconfig_waits_for_a_majority_of_the_old_voters()
     {
         var ensemble = new ScriptedEnsemble(servers: 3, founders: 1, [1, 2, 3]);
         ensemble.HoldDisk(1);
@@ -18,7 +18,7 @@ public class ReconfigurationTests
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-5")]
-    public void The_old_voters_can_be_switched_off_as_soon_as_a_change_is_delivered()
+    public void The_old_voters_can_be_shut_down_as_soon_as_a_reconfig_is_committed()
     {
         var ensemble = new ScriptedEnsemble(servers: 3, founders: 1, [2, 3]);
         ensemble.Change();
@@ -44,7 +44,7 @@ public class ReconfigurationTests
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-7")]
-    public void A_joiner_that_lacks_the_change_elects_the_server_that_has_it()
+    public void A_new_voter_that_has_not_logged_the_reconfig_still_elects_the_server_that_has()
     {
         var ensemble = new ScriptedEnsemble(servers: 2, founders: 1, [1, 2]);
         ensemble.HoldDisk(2);
@@ -58,7 +58,7 @@ public class ReconfigurationTests
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-7")]
-    public void A_joiner_begins_to_serve_when_it_has_its_vote()
+    public void A_joining_server_serves_clients_only_once_it_is_allowed_to_vote()
     {
         var ensemble = new ScriptedEnsemble(servers: 2, founders: 1, [1, 2]);
         ensemble.LoseDisk(2);
@@ -70,7 +70,7 @@ public class ReconfigurationTests
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-1")]
-    public void A_change_that_is_truncated_is_no_longer_in_force()
+    public void Truncating_an_uncommitted_reconfig_restores_the_old_voters()
     {
         var ensemble = new ScriptedEnsemble(servers: 3, founders: 3, [[3]]);
         ensemble.Cut(3, 1);
@@ -86,7 +86,7 @@ public class ReconfigurationTests
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-3")]
-    public void A_leader_names_the_first_reason_against_a_change()
+    public void A_leader_refuses_a_reconfig_for_an_old_peer_no_quorum_a_pending_reconfig_or_a_bad_version()
     {
         var ensemble = new ScriptedEnsemble(servers: 3, founders: 1, [1, 2]);
         var (rules, wanted) = (ensemble.RulesOf(1), new MemberConfig([new(1), new(3)]));
@@ -103,7 +103,7 @@ public class ReconfigurationTests
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-8")]
-    public void Joiners_that_list_each_other_elect_nobody()
+    public void Two_joining_servers_that_list_each_other_as_voters_cannot_elect_a_leader()
     {
         var ensemble = new ScriptedEnsemble(servers: 3, founders: 1, [1, 2, 3]);
 

@@ -6,7 +6,7 @@ namespace Reference.Systematic.Zab;
 public class PeerRejoiningTests
 {
     [Fact, Trait("Rule", "ZAB-VOTE-1")]
-    public void A_leader_does_not_count_followers_without_a_vote_when_it_chooses_its_epoch()
+    public void A_leader_does_not_count_followers_that_lost_their_data_when_it_chooses_its_epoch()
     {
         var asked = Server(3).After(Leading(Server(3)), One.Sends(new CEpoch(0) { HasVote = false }));
         Assert.Equal(0, asked.State.Leading!.Epoch);
@@ -14,7 +14,7 @@ public class PeerRejoiningTests
     }
 
     [Fact, Trait("Rule", "ZAB-VOTE-1")]
-    public void A_follower_without_a_vote_promises_and_acknowledges_nothing()
+    public void A_follower_that_lost_its_data_promises_no_epoch_and_acknowledges_no_proposal()
     {
         var joining = Server(1).After(Peer.Recover(Durable.Empty), new Started(), new Connected(Two),
             new Connected(Three), Two.Votes(Three, standing: Standing.Following),
@@ -44,7 +44,7 @@ public class PeerRejoiningTests
     }
 
     [Fact, Trait("Rule", "ZAB-VOTE-1")]
-    public void A_server_that_gains_its_vote_late_still_completes_a_quorum()
+    public void A_new_server_that_is_slow_to_store_its_right_to_vote_still_completes_a_quorum()
     {
         var ensemble = new ScriptedEnsemble();
         foreach (var id in (int[])[1, 2, 3]) ensemble.LoseDisk(id);
@@ -79,7 +79,7 @@ public class PeerRejoiningTests
 
     [Theory, InlineData(1), InlineData(2), InlineData(3)]
     [Trait("Rule", "ZAB-VOTE-3"), Trait("Rule", "ZAB-VOTE-4")]
-    public void A_server_that_lost_its_disk_copies_the_history_and_gains_its_vote_again(int emptied)
+    public void A_server_that_lost_its_disk_syncs_with_the_leader_and_may_then_vote_again(int emptied)
     {
         var ensemble = new ScriptedEnsemble().Start(1, 2, 3).Run();
         ensemble.Propose(ensemble.Leader, "a");
@@ -98,7 +98,7 @@ public class PeerRejoiningTests
     }
 
     [Fact, Trait("Rule", "ZAB-VOTE-3")]
-    public void A_leader_proposes_an_empty_transaction_for_a_follower_that_waits_for_its_vote()
+    public void A_leader_proposes_an_empty_transaction_so_that_a_wiped_follower_may_vote_again()
     {
         var filled = Server(3).After(Established(Server(3)), Two.Sends(new CEpoch(0) { HasVote = false }),
             Two.Sends(new AckEpoch(false, 0, Zxid.Zero, [Zxid.Zero])), Two.Sends(new AckNewLeader(1, Zxid.Zero)));
@@ -112,7 +112,7 @@ public class PeerRejoiningTests
     }
 
     [Fact, Trait("Rule", "ZAB-VOTE-4")]
-    public void A_follower_gains_no_vote_from_a_transaction_that_was_proposed_before_it_joined()
+    public void A_wiped_follower_may_not_vote_until_a_transaction_proposed_after_its_sync_commits()
     {
         var joined = Server(1).After(Peer.Recover(Durable.Empty), new Started(), new Connected(Two),
             new Connected(Three), Two.Votes(Three, standing: Standing.Following),

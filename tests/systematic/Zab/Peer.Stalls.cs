@@ -7,14 +7,14 @@ public class PeerStallTests
 {
     private static readonly Input Overdue = new WriteOverdue();
 
-    /// <summary>Server 3 has won, and waits for its disk to accept the new epoch.</summary>
+    /// <summary>Server 3 has won the election, and is writing its new epoch to disk.</summary>
     private static NodeState Winner => Server(3).After(Leading(Server(3)), One.Sends(new CEpoch(0))).State;
 
     private static NodeState BusyFollower =>
         Server(1).After(Serving(Server(1)), Three.Sends(new Propose(Z(9, 1), Text))).State;
 
     [Fact, Trait("Rule", "ZAB-STALL-1")]
-    public void A_winner_whose_write_is_overdue_gives_way_and_counts_for_no_vote()
+    public void A_new_leader_whose_disk_stalls_steps_down_and_cannot_be_elected_during_the_stall()
     {
         var left = Server(3).After(Winner, Overdue).State;
         Assert.Equal((Phase.Election, Standing.Joining), (left.Phase, left.Standing));
@@ -25,7 +25,7 @@ public class PeerStallTests
     }
 
     [Fact, Trait("Rule", "ZAB-STALL-1")]
-    public void A_server_stands_again_when_its_write_ends_and_does_not_give_way_twice()
+    public void A_server_that_is_reelected_after_a_disk_stall_does_not_step_down_for_a_second_stall()
     {
         var back = Server(3).After(Winner, Overdue, new Connected(One), new Persisted(1)).State;
         Assert.Equal(Standing.Looking, back.Standing);
@@ -36,11 +36,11 @@ public class PeerStallTests
     }
 
     [Fact, Trait("Rule", "ZAB-STALL-1")]
-    public void A_server_may_give_way_again_once_it_has_written_in_an_established_epoch() =>
+    public void A_write_in_the_broadcast_phase_lets_a_server_step_down_for_a_disk_stall_again() =>
         Assert.False(Server(1).After(BusyFollower with { HasGivenWay = true }, new Persisted(1)).State.HasGivenWay);
 
     [Fact, Trait("Rule", "ZAB-STALL-1")]
-    public void A_slow_disk_changes_no_role_in_an_established_epoch()
+    public void A_short_disk_stall_in_the_broadcast_phase_leaves_leader_and_follower_in_their_roles()
     {
         Assert.Equal(Standing.Following, Server(1).After(BusyFollower, Overdue).State.Standing);
         Assert.Equal(Standing.Following, Server(1).After(BusyFollower, Overdue, new Persisted(1),
@@ -49,11 +49,11 @@ public class PeerStallTests
     }
 
     [Fact, Trait("Rule", "ZAB-STALL-1")]
-    public void A_deadline_that_comes_after_the_write_is_ignored() =>
+    public void A_disk_timeout_that_fires_after_the_write_has_finished_is_ignored() =>
         Assert.NotNull(Server(1).After(BusyFollower, new Persisted(1), Overdue).Ignored);
 
     [Fact, Trait("Rule", "ZAB-STALL-2")]
-    public void A_write_that_is_overdue_twice_ends_any_role()
+    public void A_disk_stall_of_initLimit_makes_a_server_stop_leading_or_following()
     {
         Assert.Equal(Standing.Joining, Server(1).After(BusyFollower, Overdue, Overdue).State.Standing);
         Assert.Equal(Standing.Joining,
@@ -61,7 +61,7 @@ public class PeerStallTests
     }
 
     [Fact, Trait("Rule", "ZAB-STALL-2")]
-    public void A_server_that_each_quorum_needs_keeps_its_role()
+    public void A_leader_that_every_quorum_needs_keeps_leading_during_a_disk_stall()
     {
         var alone = new Peer(new(One, [One]));
         var leading = alone.After(Peer.Recover(Durable.New), new Started(), Overdue, Overdue).State;

@@ -16,7 +16,7 @@ public class PeerStorageTests
     }
 
     [Fact, Trait("Rule", "ZAB-DISK-2")]
-    public void A_write_of_an_ended_term_stays_in_the_history_but_is_not_acknowledged()
+    public void A_write_that_finishes_after_a_follower_left_its_leader_is_kept_but_not_acknowledged()
     {
         var left = Server(1).After(Serving(Server(1)), Three.Sends(new Propose(Z(9, 1), Text)), new Disconnected(Three),
             new Connected(Three)).State;
@@ -27,7 +27,7 @@ public class PeerStorageTests
     }
 
     [Fact, Trait("Rule", "ZAB-DISK-2")]
-    public void A_follower_that_rejoins_an_epoch_acknowledges_only_the_writes_of_its_new_term()
+    public void A_follower_that_rejoins_an_epoch_acknowledges_only_writes_begun_since_it_rejoined()
     {
         var entering = Server(1).After(AwaitsHistory(Server(1)), Three.Sends(new Diff(Zxid.Zero)),
             Three.Sends(new NewLeader(9, Zxid.Zero))).State;
@@ -67,7 +67,7 @@ public class PeerStorageTests
     [InlineData(0, 2u)]
     [InlineData(1, 1u)]
     [InlineData(9, 0u)]
-    public void A_snapshot_removes_all_but_the_last_covered_transactions_from_memory(int retained, uint counter)
+    public void After_a_snapshot_only_the_last_few_of_its_transactions_stay_in_memory(int retained, uint counter)
     {
         var delivered = Server(1).After(Serving(Server(1)), Three.Sends(new Propose(Z(9, 1), Text)),
             Three.Sends(new Propose(Z(9, 2), Text)), Three.Sends(new Propose(Z(9, 3), Text)),

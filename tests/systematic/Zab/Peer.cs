@@ -128,7 +128,7 @@ public class PeerTests
     }
 
     [Fact, Trait("Rule", "ZAB-BCAST-2")]
-    public void A_leader_whose_numbers_are_used_up_begins_a_new_epoch()
+    public void A_new_epoch_begins_when_the_zxid_counter_would_overflow()
     {
         var run = new ScriptedEnsemble(lastCounter: 2).Start(1, 2, 3).Run();
         for (var i = 0; i < 3; i++) run.Propose(3, "x");

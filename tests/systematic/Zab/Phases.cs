@@ -14,6 +14,6 @@ public class PhasesTests
     }
 
     [Fact]
-    public void A_move_that_the_protocol_does_not_allow_throws() =>
+    public void A_phase_transition_that_ZAB_does_not_allow_throws() =>
         Assert.Throws<InvalidOperationException>(() => Phases.After(Phase.Election, Trigger.QuorumSynchronized));
 }

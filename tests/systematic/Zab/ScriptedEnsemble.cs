@@ -27,7 +27,8 @@ internal sealed class ScriptedEnsemble
             Disks = [.. Enumerable.Repeat(Durable.New, voters), .. Enumerable.Repeat(Durable.Empty, observers)],
         });
 
-    /// <summary>All servers run under one leader, which can <see cref="Change"/> to any of these voters.</summary>
+    /// <summary>Starts all servers under one leader. <see cref="Change"/> then reconfigures to one of the given sets of
+    /// voters.</summary>
     public ScriptedEnsemble(int servers, int founders, params int[][] changes)
     {
         var setup = new ZabSetup(servers, Plenty, Plenty, Plenty, Plenty, settings => new(settings));
