@@ -88,8 +88,8 @@ public partial class Peer
     }
 
     /// <summary>Returns whether this server may lead. A voter that a reconfig removes may still lead until it knows
-    /// that the reconfig is committed, because no other server may have logged all of it. Its own vote no longer
-    /// counts.</summary>
+    /// that the reconfig is committed, because it may be the only server with the most recent history. But it no
+    /// longer counts toward a quorum.</summary>
     [Rule("ZAB-RECONF-6")]
     protected virtual bool MayLead(NodeState s) => MembersOf(s) is var members
         && (members.Counts(Self) || (members.Former.Contains(Self) && s.Committed < members.At));

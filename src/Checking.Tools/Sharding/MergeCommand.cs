@@ -20,8 +20,9 @@ internal static class MergeCommand
             Arity = ArgumentArity.OneOrMore,
         };
         var json = new Option<string?>("--json") { Description = "Write the result as the command itself would." };
-        var command = new Command("merge", $"Join the shards of {Words.List(commands.Select(c => c.Name))}. The result "
-            + "and the exit code are those of one run. Example: merge shard-0.json shard-1.json")
+        var command = new Command("merge", $"Merge the shards of {Words.List(commands.Select(c => c.Name))}. "
+            + "The result and the exit code are those of an unsharded run. "
+            + "Example: merge shard-0.json shard-1.json")
         {
             files, json,
         };

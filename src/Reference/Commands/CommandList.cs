@@ -18,7 +18,7 @@ internal static class CommandList
         [
             new("demo", "Kill two leaders of a real cluster, and lose no record.", DemoCommand.Make),
             new("page", "Play with the protocols in a browser.", PageCommand.Make),
-            new("lab", "Write a part of a protocol, and have it judged.", LabCommand.Make),
+            new("lab", "Write a part of a protocol, and model-check it.", LabCommand.Make),
             new("zoo", "Find historical bugs again, and draw them.", ZooCommand.Make),
             new("break", "Break one rule, and see what goes wrong.",
                 () => RuntimeFeature.IsDynamicCodeSupported ? BreakCommand.Make() : NeedsCompiler("break")),

@@ -1,7 +1,8 @@
 namespace Reference.Replication.Access;
 
 /// <summary>
-/// The guarantees of ACLs to operators and clients, stated against the history of the ACLs in ZooKeeper.
+/// What operators and clients can rely on when ACLs change. The properties compare the ACLs that a broker enforces
+/// with the versions that ZooKeeper has stored over time.
 /// </summary>
 internal static class AccessProperties
 {

@@ -72,8 +72,8 @@ public static class ChaosCommand
         };
         var command = new Command("chaos", "Run a cluster, and kill and pause its processes at random while clients "
             + "write. Then check that nothing acknowledged is lost, and replay the traces of all processes. "
-            + "Example: chaos --minutes 15 --seed 1. Exit code 0: the cluster kept all its promises. 1: the cluster "
-            + "broke a promise, or the replay failed.")
+            + "Example: chaos --minutes 15 --seed 1. Exit code 0: the cluster kept all its guarantees. 1: the cluster "
+            + "violated a guarantee, or the replay failed.")
         {
             minutes, seed, rate, acks, lose, dir, logDirs, secure, partitions, znodes, network, reconfig,
         };

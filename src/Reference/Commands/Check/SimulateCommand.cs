@@ -53,7 +53,7 @@ public static class SimulateCommand
         var shard = new ShardOption(seed, json);
         var command = new Command("simulate", "Run real servers and clients in one process, with a simulated network, "
             + "disks and clocks, and with random faults. Example: simulate --seed 1 --minutes 100. Exit code 0: the "
-            + "cluster kept all its promises. 1: the cluster broke a promise.")
+            + "cluster kept all its guarantees. 1: it violated a guarantee.")
         {
             seed, minutes, shard, json, bug, only, seconds,
         };

@@ -45,8 +45,8 @@ internal static class SoakCommand
                 + "files of --json.",
         };
         var json = new Option<string?>("--json") { Description = "Write the result to this file as JSON." };
-        var command = new Command(Name, "Share the time among every walk, simulate, coyote and storage, with a fresh "
-            + "seed. Example: soak --minutes 30. Exit code 0: no run failed. 1: one did.")
+        var command = new Command(Name, "Run the random checks walk, simulate, coyote and storage for a given time, "
+            + "with a fresh seed. Example: soak --minutes 30. Exit code 0: no run failed. 1: one did.")
         {
             minutes, seed, only, folder, shard, json,
         };

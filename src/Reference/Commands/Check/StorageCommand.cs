@@ -45,8 +45,8 @@ internal sealed class StorageCommand
         var it = new StorageCommand();
         var command = new Command(StorageReport.Name, "Run the storage of a broker or an ensemble server on a "
             + "simulated disk, while its threads overlap, its process is killed and its power fails. What it reads "
-            + "afterwards must agree with a model. Example: storage --bug missed-write. Exit code 0: no run broke a "
-            + "property. 1: one did.")
+            + "afterwards must agree with what was written. Example: storage --bug missed-write. Exit code 0: no run "
+            + "broke a property. 1: one did.")
         {
             it._seed, it._runs, it._seconds, it._bug, it._json,
         };

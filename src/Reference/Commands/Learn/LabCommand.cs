@@ -25,7 +25,7 @@ internal static class LabCommand
             HelpName = "folder",
         };
         var json = new Option<bool>("--json") { Description = "Print the labs and their tasks as JSON." };
-        var command = new Command("lab", "Write a missing part of a protocol, and have it judged.")
+        var command = new Command("lab", "Write a missing part of a protocol, and run a model checker on it.")
         {
             name, dir, packages, json,
         };

@@ -39,8 +39,9 @@ internal static class MembersCommand
         {
             Description = "A file with the keys zookeeper.ssl.* or a JAAS login, as in a broker's settings.",
         };
-        var command = new Command("members", "Show the servers of an ensemble, or change them while it runs. Commas "
-            + "separate several. Example: members --add 'server.4=zk4:2888:3888;2181' --remove 1")
+        var command = new Command("members", "Show the servers of an ensemble, or change them while it runs. Separate "
+            + "several servers with commas. "
+            + "Example: members --add 'server.4=zk4:2888:3888;2181' --remove 1")
         {
             connect, add, remove, all, version, auth, file,
         };

@@ -36,8 +36,8 @@ internal static class SecurityMigrationCommand
         var sessionMs = Timeout("--zookeeper.session.timeout", "The session timeout, in milliseconds.");
         var connectMs = Timeout("--zookeeper.connection.timeout", "How long to wait for a server, in milliseconds.");
         var command = new Command("protect",
-            "Give the znodes of a cluster the ACLs that brokers with zookeeper.set.acl give to new ones. Log in as the "
-            + "brokers do, because only that identity keeps its rights. Example: protect "
+            "Give the znodes of a cluster the ACLs that brokers with zookeeper.set.acl give to new ones. Log in with "
+            + "the brokers' identity, because only that identity keeps its rights. Example: protect "
             + "--zookeeper.acl secure --zookeeper.connect localhost:2181 --command-config server.properties")
         {
             acl, connect, file, checksPath, sessionMs, connectMs,

@@ -76,7 +76,7 @@ public static class ServerCommands
             Arity = ArgumentArity.ZeroOrOne,
         }.AcceptOnlyFromAmong("broker", "ensemble");
         var command = new Command("container", "Run a broker or an ensemble server from the variables KAFKA_*, ZOO_* "
-            + "or ZOOKEEPER_* of the usual images. Our image runs this unless it is given another command.")
+            + "or ZOOKEEPER_* that common Docker images use. Our image runs this command by default.")
         {
             role, Override, Trace, CheckInvariants, UntilStdinEnds,
         };

@@ -47,7 +47,7 @@ public class ControllerReachTests
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-3")]
-    public void A_controller_resigns_after_three_probe_rounds_without_any_answer()
+    public void A_controller_resigns_if_no_broker_answers_its_probes_for_three_rounds()
     {
         Rounds(2);
         Assert.Equal(One, _cluster.Active.Id);

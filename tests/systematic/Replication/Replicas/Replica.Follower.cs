@@ -51,7 +51,7 @@ public class ReplicaFollowerTests
     }
 
     [Fact, Trait("Rule", "REPL-TRUNC-2")]
-    public void An_epoch_without_records_is_removed_from_the_history()
+    public void An_epoch_without_records_is_removed_from_the_leader_epoch_cache()
     {
         var deposed = Leader().After(new LeaderAndIsrReceived(State(2, 4, All), All, 2000));
         Assert.Equal(LeaderEpochs.Of(At(1, 0), At(3, 5)), deposed.Log.Epochs);

@@ -25,7 +25,8 @@ internal static class ProveCommand
         };
         var compile = new Option<bool>("--compile") { Description = "Instead, renew the compiled form of all models." };
         var command = new Command("prove", "Verify the proofs with Dafny, and check that they assume nothing and that "
-            + "the compiled models are current. Needs the source code and Z3. Exit code 0: all holds. 1: it doesn't.")
+            + "the compiled models are current. Needs the source code and Z3. Exit code 0: all checks pass. "
+            + "1: a check fails.")
         {
             names, seed, guards, compile,
         };

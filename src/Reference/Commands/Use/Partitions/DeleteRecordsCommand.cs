@@ -17,8 +17,8 @@ internal sealed class DeleteRecordsCommand
     public static Command Make() => new DeleteRecordsCommand().Build();
 
     private Command Build() => ClientCommands.Make("delete-records",
-        "Delete the oldest records of partitions. As with Kafka's tool, a partition's error shows in its line, and not "
-            + "in the exit code. Example: delete-records --offset-json-file offsets.json",
+        "Delete the oldest records of partitions. As with Kafka's tool, a partition's error is printed, but "
+            + "doesn't change the exit code. Example: delete-records --offset-json-file offsets.json",
         [.. _cluster.Options, _file], RunAsync);
 
     private Task<int> RunAsync(ParseResult parsed)

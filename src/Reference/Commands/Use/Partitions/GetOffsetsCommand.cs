@@ -34,8 +34,9 @@ internal sealed class GetOffsetsCommand
     public static Command Make() => new GetOffsetsCommand().Build();
 
     private Command Build() => ClientCommands.Make("get-offsets",
-        "Print topic:partition:offset for the ends of partitions, or for their first records since a time. A "
-            + "partition with an error is skipped, and named. Example: get-offsets --topic orders --time earliest",
+        "Print topic:partition:offset with the end offset of each partition, or its first offset since a given "
+            + "time. A partition with an error is reported and skipped. "
+            + "Example: get-offsets --topic orders --time earliest",
         [.. _cluster.Options, _topic, _partitions, _patterns, _time, _excludeInternal], RunAsync);
 
     private Task<int> RunAsync(ParseResult parsed)

@@ -27,7 +27,8 @@ internal sealed class AclsCommand
     public static Command Make() => new AclsCommand().Build();
 
     private Command Build() => ClientCommands.Make("acls",
-        "Grant, list and revoke rights. You can repeat each option that names something. "
+        "Add, list and remove ACLs. You can repeat each option that names a principal, host, operation or "
+            + "resource. "
             + "Example: acls --add --allow-principal User:alice --producer --topic orders",
         [
             .. _cluster.Options, _list, _add, _remove, .. _acls.ForResources, .. _acls.ForEntries, _principals, _force,

@@ -26,7 +26,7 @@ internal sealed class ConfigsCommand
     public static Command Make() => new ConfigsCommand().Build();
 
     private Command Build() => ClientCommands.Make("configs",
-        "Show and change the settings of topics, brokers and their loggers, and all that the command users sets. "
+        "Show and change the settings of topics, brokers and their loggers, and also passwords and quotas. "
             + "Example: configs --alter --topic orders --add-config retention.ms=3600000",
         [.. _options.Options, _controllers], RunAsync);
 
