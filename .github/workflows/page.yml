@@ -24,6 +24,8 @@ jobs:
         with:
           dotnet-version: 10.0.x
       - run: dotnet run -c Release --project src/Reference -- page --export "$RUNNER_TEMP/site"
+        env:
+          SmallPage: "true"
       - uses: actions/upload-pages-artifact@v3
         with:
           path: ${{ runner.temp }}/site

@@ -10,11 +10,10 @@ public static class SitePack
 {
     private const int Window = 24;
 
-    public static void Write(string site, string pack)
+    public static void Write(string site, string pack, int quality)
     {
-        var cache = Directory.CreateDirectory(pack + ".cache").FullName;
         var files = Directory.EnumerateFiles(site, "*", SearchOption.AllDirectories).AsParallel()
-            .Select(file => Read(site, Path.GetRelativePath(site, file).Replace('\\', '/'), cache));
+            .Select(file => Read(site, Path.GetRelativePath(site, file).Replace('\\', '/'), quality));
         using var all = new MemoryStream();
         using var writer = new BinaryWriter(all);
         foreach (var (name, bytes) in files.OrderBy(file => file.Name, StringComparer.Ordinal))
@@ -26,20 +25,11 @@ public static class SitePack
         File.WriteAllBytes(pack, Compress(all.ToArray(), quality: 9));
     }
 
-    private static (string Name, byte[] Bytes) Read(string site, string name, string cache)
+    private static (string Name, byte[] Bytes) Read(string site, string name, int quality)
     {
         var bytes = File.ReadAllBytes(Path.Combine(site, name));
-        if (name.StartsWith("spec/", StringComparison.Ordinal)) return (name, bytes);
-
-        // Strong compression is slow, so compress a file again only if it has changed since the last build.
-        var last = Path.Combine(cache, name.Replace('/', '-'));
-        if (!File.Exists(last) || !File.ReadAllBytes(last).AsSpan().SequenceEqual(bytes))
-        {
-            File.Delete(last);
-            File.WriteAllBytes(last + ".br", Compress(bytes, quality: 11));
-            File.WriteAllBytes(last, bytes);
-        }
-        return (name + ".br", File.ReadAllBytes(last + ".br"));
+        return name.StartsWith("spec/", StringComparison.Ordinal) ? (name, bytes)
+            : (name + ".br", Compress(bytes, quality));
     }
 
     private static byte[] Compress(byte[] bytes, int quality)

@@ -15,7 +15,21 @@ public sealed class PageServer : HttpPort
 
     private readonly Func<HttpContext, Task>? _live;
 
-    private PageServer(int port, Func<HttpContext, Task>? live) : base(new(IPAddress.Loopback, port)) => _live = live;
+    private readonly Lazy<Task> _build;
+
+    private PageServer(int port, Func<HttpContext, Task>? live) : base(new(IPAddress.Loopback, port))
+    {
+        _live = live;
+        _build = new(() =>
+        {
+            var build = SiteFiles.LoadAsync();
+            _ = WhileBuilding?.Invoke(build);
+            return build;
+        });
+    }
+
+    /// <summary>Is called when a request starts the build of the page, and gets the build's task.</summary>
+    internal Func<Task, Task>? WhileBuilding { get; set; }
 
     /// <param name="port">The port on the loopback address, or 0 for any free port.</param>
     /// <param name="live">Answers the requests for paths below <c>/live/</c>. Null if no cluster runs.</param>
@@ -42,7 +56,8 @@ public sealed class PageServer : HttpPort
         if (_live is not null && path.StartsWith("/live/", StringComparison.Ordinal)) return _live(context);
         if (request.Method is not ("GET" or "HEAD"))
             return SendText(context, 405, "these files can only be read: use GET");
-        return SendFile(context, (path.EndsWith('/') ? path + "index.html" : path).TrimStart('/'));
+        var name = (path.EndsWith('/') ? path + "index.html" : path).TrimStart('/');
+        return SiteFiles.NeedsBuild ? SendFileOnceBuilt(context, name) : SendFile(context, name);
     }
 
     /// <inheritdoc/>
@@ -51,6 +66,21 @@ public sealed class PageServer : HttpPort
         if (exception is null) return;
         // A path is shown with percent escapes, and a JSON string has no raw control characters.
         Console.Error.WriteLine($"{context.Request.Path} has failed: {JsonEncodedText.Encode(exception.Message)}");
+    }
+
+    /// <summary>A browser is told why it waits, and asks again. Other clients just wait.</summary>
+    private async Task SendFileOnceBuilt(HttpContext context, string name)
+    {
+        if (!_build.Value.IsCompleted && context.Request.Headers["Sec-Fetch-Mode"] == "navigate")
+        {
+            context.Response.Headers["Refresh"] = "2";
+            await SendText(context, 503, $"{PageBuild.Announcement} It will appear here.");
+            return;
+        }
+        await _build.Value.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await (_build.Value.Exception?.InnerException is { } failure
+            ? SendText(context, 500, failure.Message)
+            : SendFile(context, name));
     }
 
     private static Task SendFile(HttpContext context, string name)

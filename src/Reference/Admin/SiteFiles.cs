@@ -4,17 +4,21 @@ using Reference.Hosting;
 
 namespace Reference.Admin;
 
-/// <summary>The static files of the web page. The build embeds them in this program (see <c>eng/Site</c>).</summary>
+/// <summary>The static files of the web page. The build embeds them in this program (see <c>eng/Site</c>). If it
+/// hasn't, they are built when the first one is needed.</summary>
 public static class SiteFiles
 {
-    private const string Brotli = ".br";
+    private const string Brotli = ".br", Pack = "site.pack";
 
-    private static Lazy<Dictionary<string, byte[]>> All { get; set; } = new(() => Unpack(
-        typeof(SiteFiles).Assembly.GetManifestResourceStream("site.pack")
-        ?? throw new UserError("this program has no page: build it again without -p:BuildPage=false")));
+    private static Lazy<Dictionary<string, byte[]>> All { get; set; } = new(() =>
+        Unpack(typeof(SiteFiles).Assembly.GetManifestResourceStream(Pack) ?? File.OpenRead(PageBuild.Run())));
+
+    /// <summary>Whether the next request for a file has to wait until the page is built.</summary>
+    internal static bool NeedsBuild =>
+        !All.IsValueCreated && typeof(SiteFiles).Assembly.GetManifestResourceInfo(Pack) is null;
 
     /// <summary>Returns the content of a file, or null if the site has no such file.</summary>
-    /// <exception cref="UserError">This program was built without the web page.</exception>
+    /// <exception cref="UserError">This program has no web page, and can't build it.</exception>
     public static byte[]? Plain(string name) =>
         Compressed(name) is { } packed ? Decompress(packed) : All.Value.GetValueOrDefault(name);
 
@@ -36,6 +40,9 @@ public static class SiteFiles
         // Without this file, GitHub Pages would hide the folder _framework.
         File.WriteAllText(Path.Combine(folder, ".nojekyll"), "");
     }
+
+    internal static Task LoadAsync() => Task.Factory.StartNew(
+        () => All.Value, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
 
     /// <summary>Replaces the embedded site with one that was built later.</summary>
     internal static void Use(Stream pack) => All = new(Unpack(pack));

@@ -52,6 +52,12 @@ public sealed class LiveCluster(IEnumerable<ILocalServer> ensemble, IEnumerable<
         _ => Send(context, 404, "the live view has only GET state, GET continue, POST kill and POST restart"),
     };
 
+    /// <summary>Keeps the cluster's history for a browser that still waits for the page.</summary>
+    internal async Task WatchUntilAsync(Task end)
+    {
+        while (!await FromHistory(() => end.IsCompleted)) await Task.Delay(2 * MinPollIntervalMs);
+    }
+
     private async Task State(HttpContext context)
     {
         var report = await FromHistory(() => _history.Report(Number(context, "at") ?? long.MaxValue,

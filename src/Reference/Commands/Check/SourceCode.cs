@@ -1,3 +1,4 @@
+using Reference.Admin;
 using Reference.Hosting;
 
 namespace Reference.Commands;
@@ -8,11 +9,7 @@ internal static class SourceCode
     public const string MutationTool = "eng/Mutation/Mutation.csproj";
 
     /// <exception cref="UserError">The program runs outside a clone of the repository.</exception>
-    public static string Find(string command)
-    {
-        for (var folder = AppContext.BaseDirectory; folder is not null; folder = Path.GetDirectoryName(folder))
-            if (File.Exists(Path.Combine(folder, MutationTool))) return folder;
-        throw new UserError($"The command {command} needs the source code. In a clone of the repository, "
+    public static string Find(string command) => Clone.Around(AppContext.BaseDirectory)
+        ?? throw new UserError($"The command {command} needs the source code. In a clone of the repository, "
             + $"use: dotnet run -c Release --project src/Reference -- {command}");
-    }
 }

@@ -47,6 +47,7 @@ public static class DemoCommand
         using var stop = new StopSignal(untilStdinEnds: false);
         var live = new LiveCluster(cluster.Ensemble, cluster.Brokers, mayKill: false);
         using var page = await PageServer.OpenAsync(0, live.RespondAsync);
+        page.WhileBuilding = live.WatchUntilAsync;
         Screen.Line($"live view: {page.Url}/{live.Fragment}", "bold");
         try
         {
