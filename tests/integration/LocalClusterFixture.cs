@@ -83,8 +83,10 @@ public sealed class OwnProcesses : ICollectionFixture<OwnProcesses.NativeServers
     {
         public async Task InitializeAsync()
         {
-            // No test can run until the native compiler ends, and it keeps only one processor busy.
-            if (!NativeBuild.Ended.IsCompleted) await Release.ReleasedBuild.PrepareAllAsync();
+            // No test can run until the native compiler ends, and it keeps only one processor busy. If the release
+            // can't be built, the tests that need it will say so.
+            if (!NativeBuild.Ended.IsCompleted)
+                await ((Task)Release.ReleasedBuild.Last).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await NativeBuild.UseForServersAsync();
         }
 

@@ -1,5 +1,6 @@
 using Reference.Integration.Clients.Groups;
 using Reference.Integration.Platforms;
+using Reference.Integration.Release;
 using Reference.Integration.Transactions;
 
 return args switch
@@ -9,6 +10,6 @@ return args switch
     [Processors.Streamiz, var bootstrap, var name, var instance] =>
         await Processors.RunStreamizAsync(bootstrap, name, instance),
     [OwnRunner.Command, .. var classes] => OwnRunner.Run(typeof(OwnRunner).Assembly, classes),
-    _ => throw new ArgumentException(
-        $"{ConfluentMember.Command} BOOTSTRAP GROUP TOPIC; the tests themselves are run by dotnet test"),
+    [Recording.Command, var commit] => await Recording.MakeAsync(commit),
+    _ => throw new ArgumentException($"{Recording.Command} COMMIT; the tests themselves are run by dotnet test"),
 };

@@ -25,7 +25,8 @@ internal static class ClusterContent
     public static async Task Write(LocalCluster cluster)
     {
         await CreateTopic(cluster, "plain", Partitions, new() { ["retention.ms"] = "-1" });
-        await CreateTopic(cluster, "segmented", Partitions, new() { ["segment.bytes"] = "2000" });
+        await CreateTopic(cluster, "segmented", Partitions,
+            new() { ["retention.ms"] = "-1", ["segment.bytes"] = "2000" });
         foreach (var codec in Codecs) await Produce(cluster, codec);
         using (var consumer = Consumer(cluster))
             await Operating.Operator.Until(() => Task.FromResult(Commits(consumer)));

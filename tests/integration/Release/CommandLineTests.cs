@@ -50,7 +50,7 @@ public sealed class CommandLineTests
     [Fact]
     public async Task Every_JSON_key_that_the_released_source_writes_is_still_written()
     {
-        var released = await KeysInSource((await ReleasedBuild.Last).Commit);
+        var released = await KeysInSource(ReleasedBuild.LastCommit);
         Assert.Contains("bugs", released);
         Assert.Empty(released.Except(await KeysInSource()));
 

@@ -10,31 +10,27 @@ namespace Reference.Integration.Release;
 internal sealed record ReleasedBuild(string Commit, string Folder, string Program)
 {
     /// <summary>The release that wrote data format 1. It kept its commands in <c>src/Broker</c>.</summary>
-    private const string FormatOne = "a8fe47f2a3283874933296d6a81549cce5bdfc15";
+    public const string FormatOne = "a8fe47f2a3283874933296d6a81549cce5bdfc15";
 
     /// <summary>The release that wrote data format 2, and the oldest that upgrades one process at a time.</summary>
-    private const string FormatTwo = "a29dc141e3ce5623cd507a6e7629baed4257ed6b";
+    public const string FormatTwo = "a29dc141e3ce5623cd507a6e7629baed4257ed6b";
 
     private static readonly ConcurrentDictionary<string, Lazy<Task<ReleasedBuild>>> Builds = [];
 
-    /// <summary>The commit that the file <c>eng/released-commit</c> names.</summary>
-    public static Task<ReleasedBuild> Last => Of(
-        File.ReadAllText(Installed.InRepository("eng/released-commit")).Trim(),
-        program: "Reference", projects: ["Reference", "Testing", "Coyote"]);
+    public static string LastCommit => File.ReadAllText(Installed.InRepository("eng/released-commit")).Trim();
 
-    public static Task<ReleasedBuild> Named(string name) => name switch
-    {
-        "first" => Of(FormatOne, program: "Reference.Broker", projects: ["Broker"]),
-        "second" => Of(FormatTwo, program: "Reference", projects: ["Reference"]),
-        _ => Last,
-    };
+    public static Task<ReleasedBuild> Last => Of(LastCommit);
 
-    /// <summary>Builds all releases. A failure is left to the tests that need that release.</summary>
-    public static async Task PrepareAllAsync()
+    public static Task<ReleasedBuild> Of(string commit) => Builds.GetOrAdd(commit, _ => new(async () =>
     {
-        foreach (var name in (string[])["last", "second", "first"])
-            await ((Task)Named(name)).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
+        var folder = Installed.InRepository($"artifacts/releases/{commit}");
+        // The guard compares the public types of the last release's libraries too.
+        string[] projects = commit == FormatOne ? ["Broker"]
+            : commit == LastCommit ? ["Reference", "Testing", "Coyote"]
+            : ["Reference"];
+        if (!Directory.Exists(folder)) await Build(commit, projects, folder);
+        return new(commit, folder, Path.Combine(folder, commit == FormatOne ? "Reference.Broker" : "Reference"));
+    })).Value;
 
     /// <summary>Prepares a cluster whose processes run this release.</summary>
     public LocalCluster ClusterIn(TemporaryFolder folder, bool trace = false)
@@ -52,14 +48,6 @@ internal sealed record ReleasedBuild(string Commit, string Folder, string Progra
         }
         return cluster;
     }
-
-    private static Task<ReleasedBuild> Of(string commit, string program, string[] projects) =>
-        Builds.GetOrAdd(commit, _ => new(async () =>
-        {
-            var folder = Installed.InRepository($"artifacts/releases/{commit}");
-            if (!Directory.Exists(folder)) await Build(commit, projects, folder);
-            return new(commit, folder, Path.Combine(folder, program));
-        })).Value;
 
     private static async Task Build(string commit, string[] projects, string folder)
     {

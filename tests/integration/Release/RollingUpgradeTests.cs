@@ -7,7 +7,7 @@ using Reference.Integration.Operating;
 
 namespace Reference.Integration.Release;
 
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name)]
 public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper output)
 {
     private const string Topic = "upgraded";
@@ -18,12 +18,19 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
 
     /// <summary>The first order keeps old leaders over new followers for as long as it can. The second order upgrades
     /// the brokers under an old ensemble, and the leaders first.</summary>
-    [Theory, InlineData("last", "ensemble first, leaders last"), InlineData("last", "brokers first, leaders first")]
-    [InlineData("second", "ensemble first, leaders last")]
-    public async Task A_cluster_upgrades_one_process_at_a_time_and_no_write_fails(string release, string order)
+    [Theory, InlineData("ensemble first, leaders last"), InlineData("brokers first, leaders first")]
+    [Trait("Tier", "Full")]
+    public Task A_cluster_of_the_last_release_upgrades_one_process_at_a_time_and_no_write_fails(string order) =>
+        Upgrade(ReleasedBuild.LastCommit, order);
+
+    [Fact, Trait("Tier", "Nightly")]
+    public Task A_cluster_of_the_oldest_release_that_can_upgrade_without_a_stop_does() =>
+        Upgrade(ReleasedBuild.FormatTwo, "ensemble first, leaders last");
+
+    private async Task Upgrade(string release, string order)
     {
         using var folder = new TemporaryFolder();
-        await using var cluster = (await ReleasedBuild.Named(release)).ClusterIn(folder);
+        await using var cluster = (await ReleasedBuild.Of(release)).ClusterIn(folder);
         cluster.Start();
         await ClusterProbe.WaitUntilServing(cluster, default);
         await ClusterContent.CreateTopic(cluster, Topic, Partitions);

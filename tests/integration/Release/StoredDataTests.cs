@@ -6,27 +6,31 @@ namespace Reference.Integration.Release;
 [Collection(OwnProcesses.Name), Trait("Tier", "Full")]
 public sealed class StoredDataTests
 {
-    [Theory]
-    [InlineData("last", "clean stop"), InlineData("last", "kill -9")]
-    [InlineData("second", "clean stop"), InlineData("second", "kill -9")]
-    [InlineData("first", "clean stop"), InlineData("first", "kill -9")]
+    public static IEnumerable<object[]> Recordings =>
+        Recording.Releases.SelectMany(_ => Recording.Ends, object[] (release, end) => [release, end]);
+
+    [Fact]
+    public void The_last_release_is_recorded() =>
+        Assert.Contains(Recording.NameOf(ReleasedBuild.LastCommit), Recording.Releases);
+
+    [Theory, MemberData(nameof(Recordings))]
     public async Task The_data_of_a_release_opens_whole(string release, string end)
     {
-        using var folder = new TemporaryFolder();
-        var build = await ReleasedBuild.Named(release);
-        await using var cluster = build.ClusterIn(folder);
-        cluster.Start();
-        await ClusterProbe.WaitUntilServing(cluster, default);
-        await ClusterContent.Write(cluster);
-        var written = await ClusterContent.Read(cluster);
+        using var recording = await Recording.UnpackAsync(release);
+        var written = File.ReadAllLines(recording.At($"{end}/{Recording.Content}"));
         Assert.Equal(2 * ClusterContent.RecordsPerTopic, written.Count(line => line.StartsWith("record ")));
         Assert.Equal(4, written.Count(line => line.StartsWith("committed ") && line.Contains("@42")));
-        var wasClean = await End(cluster, kill: end == "kill -9");
+        // With another boot id, a broker would take kill -9 for a power failure.
+        foreach (var file in Directory.GetFiles(recording.Path, ".boot-id", SearchOption.AllDirectories))
+            File.WriteAllText(file, $"{Broker.Cluster.BootId.Read()}\n");
+        await using var cluster = LocalCluster.OnFreePorts(recording.At(end));
+        // The recorded offsets get older every day.
+        cluster.Override($"offsets.retention.minutes={int.MaxValue}");
 
         await Restart(cluster, ClusterProcess.DefaultProgram);
 
         Assert.Equal(written, await ClusterContent.Read(cluster));
-        AssertNoComplaint(cluster, wasClean);
+        AssertNoComplaint(cluster, wasClean: end == Recording.Stopped);
     }
 
     /// <summary>A format that changes needs a new version, by which older servers refuse it.</summary>
@@ -39,7 +43,8 @@ public sealed class StoredDataTests
         await Restart(cluster, ClusterProcess.DefaultProgram);
         await ClusterContent.Write(cluster);
         var written = await ClusterContent.Read(cluster);
-        var wasClean = await End(cluster, kill: false);
+        await cluster.StopAsync();
+        var wasClean = (await Task.WhenAll(cluster.Processes.Select(process => process.Ended))).All(code => code == 0);
 
         await Restart(cluster, release.Program);
 
@@ -52,13 +57,6 @@ public sealed class StoredDataTests
         cluster.Processes.SelectMany(process => process.LastLines(int.MaxValue)),
         line => Assert.False(
             line.Contains(" fail: ") || line.Contains("no vote") || wasClean && line.Contains(" warn: log"), line));
-
-    private static async Task<bool> End(LocalCluster cluster, bool kill)
-    {
-        if (kill) foreach (var process in cluster.Processes) process.Kill();
-        else await cluster.StopAsync();
-        return (await Task.WhenAll(cluster.Processes.Select(process => process.Ended))).All(exitCode => exitCode == 0);
-    }
 
     private static async Task Restart(LocalCluster cluster, string program)
     {
