@@ -12,13 +12,18 @@ permissions:
 jobs:
   nightly-tier:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    container: debian:12 # .ci/run installs Debian's packages
+    timeout-minutes: 120
     steps:
+      - run: apt-get update && apt-get install -y --no-install-recommends bzip2 ca-certificates curl git libicu72
       - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # the release guard builds earlier commits
       - uses: actions/setup-dotnet@v4
         with:
           dotnet-version: 10.0.x
-      - run: dotnet test Reference.sln -c Release --filter Tier=Nightly
+      - uses: mamba-org/setup-micromamba@v2
+      - run: git config --global safe.directory "$PWD" && .ci/run nightly
   soak:
     runs-on: ubuntu-latest
     timeout-minutes: 100

@@ -9,7 +9,7 @@ namespace Reference.Integration.Operating;
 
 /// <summary>Gives the manifests to a real Kubernetes API server, which knows more rules than the schemas do. No node
 /// joins it, so no container starts.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class ApiServer
 {
     private const string Tools = "artifacts/kubernetes", Token = "test";

@@ -6,12 +6,12 @@ using Reference.Integration.Hosting;
 
 namespace Reference.Integration.Operating;
 
-[Collection(NativeBuild.Name), Trait("Tier", "Full")]
+[Collection(NativeBuild.Name)]
 public sealed class NativeExecutable(NativeBuild build) : IDisposable
 {
     private readonly TemporaryFolder _folder = new();
 
-    [InstalledFact(Installed.Gcc)]
+    [InstalledFact(Installed.Gcc), Trait("Tier", "Full")]
     public async Task The_demo_loses_nothing_and_its_traces_replay_in_the_other_build()
     {
         Operator.AssertSuccess(await Run("demo", "--dir", _folder.Path));
@@ -19,7 +19,7 @@ public sealed class NativeExecutable(NativeBuild build) : IDisposable
             _folder.At("broker-1/trace.1"), _folder.At("ensemble-1/trace.1")));
     }
 
-    [InstalledFact(Installed.Gcc, Installed.Kcat, Installed.ZkCli)]
+    [InstalledFact(Installed.Gcc, Installed.Kcat, Installed.ZkCli), Trait("Tier", "Full")]
     public async Task A_native_cluster_serves_kcat_zkCli_and_metrics_without_dotnet_or_OpenSSL()
     {
         var layout = LocalCluster.OnFreePorts(_folder.Path);
@@ -48,11 +48,12 @@ public sealed class NativeExecutable(NativeBuild build) : IDisposable
         }
     }
 
-    [InstalledFact(Installed.Gcc, Installed.Kcat)]
+    [InstalledFact(Installed.Gcc, Installed.Kcat), Trait("Tier", "Full")]
     public async Task A_native_cluster_is_secured_by_the_OpenSSL_of_the_system() =>
         Assert.Contains("libssl", await Tls.SecuredLocalCluster.ServesAsync(await build.FileAsync(), _folder.Path));
 
     [InstalledFact(Installed.Gcc, Installed.Cmake, Installed.StaticOpenSsl, Installed.Kcat)]
+    [Trait("Tier", "Nightly")]
     public async Task A_static_cluster_is_secured_without_any_shared_library()
     {
         var program = await build.StaticFileAsync(_folder.At("static"));
@@ -61,21 +62,21 @@ public sealed class NativeExecutable(NativeBuild build) : IDisposable
         Assert.DoesNotMatch(@"\.so\b", mapped);
     }
 
-    [InstalledFact(Installed.Gcc)]
+    [InstalledFact(Installed.Gcc), Trait("Tier", "Full")]
     public async Task The_explorer_reaches_a_fixpoint()
     {
         Operator.AssertSuccess(await Run("explore", "oracle-1", "--json", _folder.At("result.json")));
         Assert.True((bool)JsonNode.Parse(File.ReadAllText(_folder.At("result.json")))!["fixpoint"]!);
     }
 
-    [InstalledFact(Installed.Gcc)]
+    [InstalledFact(Installed.Gcc), Trait("Tier", "Full")]
     public async Task Known_bugs_are_found_saved_and_replayed()
     {
         Operator.AssertSuccess(await Run("zoo", "A1", "D1", "E1", "--folder", _folder.Path));
         Assert.Contains("the run still breaks", (await Run("replay", _folder.At("A1.json"))).StandardOutput);
     }
 
-    [InstalledFact(Installed.Gcc)]
+    [InstalledFact(Installed.Gcc), Trait("Tier", "Full")]
     public async Task A_command_that_needs_a_compiler_says_how_to_run_it() =>
         Assert.Contains("dotnet run", (await Run("break", "ZAB-SYNC-9", "--naive")).StandardError);
 

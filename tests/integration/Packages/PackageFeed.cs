@@ -6,7 +6,7 @@ using Reference.Integration.Operating;
 namespace Reference.Integration.Packages;
 
 /// <summary>A folder outside the checkout, with freshly packed packages and room for their users.</summary>
-public sealed class PackageFeed : IAsyncLifetime
+public class PackageFeed : IAsyncLifetime
 {
     private readonly TemporaryFolder _folder = new();
 
@@ -25,13 +25,16 @@ public sealed class PackageFeed : IAsyncLifetime
     /// <summary>The path of the tool, which the first caller installs.</summary>
     public Task<string> Tool => field ??= InstallTool();
 
+    /// <summary>Leaves out what only a release needs.</summary>
+    protected virtual string[] PackOptions => ["-p:PrecompileFor=none", "-p:SmallPage=false"];
+
     public string At(string name) => _folder.At(name);
 
     public async Task InitializeAsync()
     {
         // Both builds restore src/Reference, each in its own way.
         await NativeBuild.Ended;
-        Log = await Checkout.Run("dotnet", "pack", "Reference.sln", "-c", "Release", "-o", Packages);
+        Log = await Checkout.Run("dotnet", ["pack", "Reference.sln", "-c", "Release", "-o", Packages, .. PackOptions]);
     }
 
     public Task DisposeAsync()

@@ -46,8 +46,6 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
         await using var cluster = new BackgroundProcess(tool, "cluster", "--dir", layout.Folder,
             "--ports", $"{layout.Brokers.First().Port}", "--ensemble-ports", $"{layout.Ensemble.First().Port}");
         await cluster.UntilItPrints("^bootstrap: ");
-        var pid = File.ReadAllText(Path.Combine(layout.Brokers.First().Folder, "pid")).Trim();
-        if (OperatingSystem.IsLinux()) Assert.Contains("Reference.Precompiled.", File.ReadAllText($"/proc/{pid}/maps"));
         await layout.Run("produce --topic numbers", Operator.Lines(3));
         Assert.Equal(Operator.Lines(3), await layout.Run("consume --topic numbers --from-beginning --max-messages 3"));
     }
@@ -91,20 +89,6 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
         await AssertClusterTestsPass("WithNUnit", "NUnit.Framework", Consumer.NUnit, Regex.Replace(
             ClusterTests.Replace("[Fact]", "[Test]").Replace("Theory, ", "").Replace("InlineData", "TestCase"),
             @"Assert\.Equal\((\w+), (.+)\);", "Assert.That($2, Is.EqualTo($1));"));
-
-    [Fact]
-    public async Task A_cluster_starts_from_precompiled_code_and_without_it_on_another_platform()
-    {
-        var compiled = await new Consumer(feed, "Cold", "Reference.Testing").With("Program.cs", """
-            await using var cluster = await Reference.Testing.TestCluster.StartAsync();
-            Console.Write(System.Runtime.JitInfo.GetCompiledMethodCount());
-            """).Run();
-        var program = feed.At("Cold/bin/Debug/net10.0/Cold");
-        File.WriteAllText($"{program}.deps.json",
-            File.ReadAllText($"{program}.deps.json").Replace("\"rid\": \"", "\"rid\": \"other-"));
-
-        Assert.InRange(int.Parse(compiled), 0, int.Parse(await feed.Run("dotnet", $"{program}.dll")) / 4);
-    }
 
     [Fact]
     public async Task The_checker_finds_the_lost_parcel_and_the_false_suspicion()

@@ -3,7 +3,7 @@ using Xunit.Abstractions;
 
 namespace Reference.Integration.Platforms;
 
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name), Trait("Tier", "Nightly")]
 public sealed class EmulatedTests(ITestOutputHelper output)
 {
     [InstalledFact(Installed.Wine)]

@@ -8,7 +8,7 @@ namespace Reference.Systematic.Checking;
 /// <summary>Explores every listed world, and compares the results with docs/reference/states.md.</summary>
 public class ExploredWorldTests
 {
-    private const long Small = 10_000, Medium = 200_000, Large = 1_000_000, Beginning = 5_000;
+    private const long Small = 10_000, Medium = 75_000, Large = 1_000_000, Beginning = 5_000;
     private const string Advice = "if the change is meant: dotnet run -c Release --project tests/systematic -- states";
 
     private static readonly Dictionary<string, StateCount> Published = StateCounts.Read();
@@ -37,7 +37,7 @@ public class ExploredWorldTests
     public void A_small_world_has_its_published_number_of_states(string name) => Assert.True(FixpointOf(name).Fixpoint);
 
     [Theory, MemberData(nameof(Between), Small, Medium), Trait("Tier", "Full")]
-    [InlineData("full-1"), InlineData("lost-disk"), InlineData("reconfig")]
+    [InlineData("full-1")]
     public void A_larger_world_has_its_published_number_of_states(string name) =>
         A_small_world_has_its_published_number_of_states(name);
 

@@ -18,12 +18,16 @@ public class CoreTests
         }
     }
 
-    [Theory, MemberData(nameof(All))]
-    [Trait("Tier", "Full")]
-    public void No_strategy_of_Coyote_breaks_an_invariant_of_the_cores(string world, string strategy)
+    [Theory, MemberData(nameof(All)), Trait("Tier", "Full")]
+    public void No_strategy_of_Coyote_breaks_an_invariant_of_the_cores(string world, string strategy) =>
+        AssertClean(world, strategy, schedules: 10);
+
+    [Theory, MemberData(nameof(All)), Trait("Tier", "Nightly")]
+    public void No_strategy_of_Coyote_breaks_an_invariant_in_a_longer_search(string world, string strategy) =>
+        AssertClean(world, strategy, schedules: 50);
+
+    private static void AssertClean(string world, string strategy, uint schedules)
     {
-        // The explorer already visits every state of these three simulations, so they need fewer schedules.
-        var schedules = world is "isr" or "producer" or "group" ? 20u : 50u;
         var report = CoreWorlds.Explore(world, strategy, schedules, seed: 1);
         Assert.True(report.Bugs == 0, report.Bug);
         Assert.Empty(report.Uncontrolled);

@@ -5,9 +5,13 @@ namespace Reference.Systematic.Coyote;
 
 /// <summary>Runs brokers, controller and ensemble together under Coyote. All tests share one search, because each new
 /// one compiles the servers again.</summary>
-public class ClusterScenarioTests
+public class ClusterScenarioTests(Xunit.Abstractions.ITestOutputHelper output)
 {
     private const int MaxSchedules = 200;
+
+    /// <summary>The batch of schedules that finds a bug, if the first doesn't. The search begins there, and still tries
+    /// all others, so a stale entry only costs time. Each test prints the batch that has found its bug.</summary>
+    private static readonly Dictionary<string, int> LuckyBatches = new() { };
 
     private static readonly Lazy<ScheduleSearch> Shared =
         new(() => new([.. PlantedBug.All, .. PlantedBug.OfStorage, .. PlantedBug.OfDeadlines]));
@@ -36,7 +40,10 @@ public class ClusterScenarioTests
     public void A_scenario_finds_a_bug_and_replays_it(
         string scenario, string bug, string strategy, params string[] rules)
     {
-        var found = Search(new(scenario, bug), strategy, MaxSchedules);
+        var first = LuckyBatches.GetValueOrDefault(bug);
+        var found = Search(new(scenario, bug), strategy, MaxSchedules, firstBatch: first);
+        var batch = (first + (found.Schedules - 1) / ScheduleSearch.PerBatch) % BatchesOf(MaxSchedules);
+        output.WriteLine($"found in batch {batch}, after {found.Schedules} schedules");
 
         Assert.Contains(bug, Scenario.All.Single(s => s.Name == scenario).Bugs);
         Assert.Contains(found.Failure?.Broken.Invariant, rules);
@@ -113,13 +120,18 @@ public class ClusterScenarioTests
 
     /// <summary>Runs one batch at a time, because a second processor would finish a needless one after a failure.
     /// </summary>
-    internal static Tally Search(Trial trial, string strategy, int schedules, uint seed = 1)
+    internal static Tally Search(Trial trial, string strategy, int schedules, uint seed = 1, int firstBatch = 0)
     {
-        var (total, batches) = (Tally.None, (schedules + ScheduleSearch.PerBatch - 1) / ScheduleSearch.PerBatch);
-        for (var batch = 0; batch < batches && total.Failure is null; batch++)
+        var (total, batches) = (Tally.None, BatchesOf(schedules));
+        for (var tried = 0; tried < batches && total.Failure is null; tried++)
+        {
+            var batch = (firstBatch + tried) % batches;
             total = total.Then(Shared.Value.Search(trial, strategy, seed, schedules, new(batch, batches))[batch]);
+        }
         return total;
     }
+
+    private static int BatchesOf(int schedules) => (schedules + ScheduleSearch.PerBatch - 1) / ScheduleSearch.PerBatch;
 
     internal static void AssertClean(Tally result, int schedules)
     {

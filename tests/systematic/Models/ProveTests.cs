@@ -4,13 +4,15 @@ using Reference.Systematic.Architecture;
 
 namespace Reference.Systematic.Models;
 
-[Trait("Tier", "Full")]
 public class ProveTests
 {
+    /// <summary>The solver with which the last release was proved.</summary>
+    private const string ReleasedSolver = "Z3 version 4.8.12 ";
+
     public static TheoryData<string> Models =>
         [.. ProvedModel.In(Path.Combine(RuleIndex.Root(), ProvedModel.InRepository)).Select(model => model.Name)];
 
-    [SolverTheory, MemberData(nameof(Models))]
+    [SolverTheory, MemberData(nameof(Models)), Trait("Tier", "Nightly")]
     public async Task Dafny_verifies_each_model_and_its_generated_code_is_up_to_date(string model)
     {
         var output = await Prove(0, model);
@@ -18,23 +20,53 @@ public class ProveTests
         Assert.Contains($"{model} is proved", output);
     }
 
-    [SolverTheory, InlineData("HeedReports", 2, "HeedsReports")]
+    [SolverTheory, MemberData(nameof(Models)), Trait("Tier", "Full")]
+    public async Task A_model_is_proved_unless_its_files_and_tools_equal_those_of_the_last_release(string model)
+    {
+        var isReleased = (await Run(0, "z3", "--version")).StartsWith(ReleasedSolver)
+            && await ChangedSinceRelease($"{ProvedModel.InRepository}/{model}.*", ".config/dotnet-tools.json",
+                "src/Reference/Commands/Check/Proofs") == "";
+        if (isReleased) Assert.Equal("", await ChangedSinceRelease($"{CompiledModels.InRepository}/{model}.g.cs"));
+        else await Dafny_verifies_each_model_and_its_generated_code_is_up_to_date(model);
+    }
+
+    /// <summary>Otherwise a change to one model could break the proof of another, which then isn't run.</summary>
+    [Theory, MemberData(nameof(Models))]
+    public void A_proof_includes_only_files_of_its_own_model(string model) => Assert.All(
+        Directory.GetFiles(Path.Combine(RuleIndex.Root(), ProvedModel.InRepository), $"{model}.*")
+            .SelectMany(File.ReadLines).Where(line => line.TrimStart().StartsWith("include ")),
+        line => Assert.StartsWith($"include \"{model}.", line));
+
+    [SolverTheory, Trait("Tier", "Full")]
+    [InlineData("HeedReports", 2, "HeedsReports")]
     [InlineData("HeedsReports", 0, "without HeedsReports (CTRL-REBOOT-1), ControllerKeepsInv fails at Admission.")]
     public async Task Prove_names_the_lemma_that_fails_without_a_condition_and_rejects_a_typo(
         string guard, int code, string why) =>
         Assert.Contains(why, await Prove(code, "--guards", guard));
 
-    private static async Task<string> Prove(int exitCode, params string[] arguments)
+    /// <summary>Lists the files that differ from the release's, also those that Git doesn't know yet.</summary>
+    private static async Task<string> ChangedSinceRelease(params string[] paths)
     {
-        var start = new ProcessStartInfo("dotnet", [typeof(ProveCommand).Assembly.Location, "prove", .. arguments])
+        var release = File.ReadAllText(Path.Combine(RuleIndex.Root(), "eng/released-commit")).Trim();
+        return await Run(0, "git", ["diff", "--name-only", release, "--", .. paths])
+            + await Run(0, "git", ["ls-files", "--others", "--", .. paths]);
+    }
+
+    private static Task<string> Prove(int exitCode, params string[] arguments) =>
+        Run(exitCode, "dotnet", [typeof(ProveCommand).Assembly.Location, "prove", .. arguments]);
+
+    private static async Task<string> Run(int exitCode, string program, params string[] arguments)
+    {
+        using var process = Process.Start(new ProcessStartInfo(program, arguments)
         {
+            WorkingDirectory = RuleIndex.Root(),
             RedirectStandardOutput = true,
             RedirectStandardError = true,
-        };
-        using var prove = Process.Start(start)!;
-        var output = await Task.WhenAll(prove.StandardOutput.ReadToEndAsync(), prove.StandardError.ReadToEndAsync());
-        await prove.WaitForExitAsync();
-        Assert.True(prove.ExitCode == exitCode, string.Concat(output));
+        })!;
+        var output =
+            await Task.WhenAll(process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
+        await process.WaitForExitAsync();
+        Assert.True(process.ExitCode == exitCode, string.Concat(output));
         return string.Concat(output);
     }
 

@@ -7,8 +7,15 @@ public class SpecifiedWorldTests
 {
     public static TheoryData<string> Names => [.. SpecifiedWorlds.All.Select(world => world.Name)];
 
-    [Theory, MemberData(nameof(Names))]
-    [Trait("Tier", "Full")]
+    [Theory, MemberData(nameof(Names)), Trait("Tier", "Full")]
+    public void The_protocol_follows_its_specification(string name)
+    {
+        var result = Simulation(name).Simulate(seed: 1, runs: 75);
+
+        Assert.True(result.Found is null, $"{result}");
+    }
+
+    [Theory, MemberData(nameof(Names)), Trait("Tier", "Nightly")]
     public void The_protocol_follows_its_specification_and_the_runs_reach_every_goal(string name)
     {
         var result = Simulation(name).Simulate(seed: 1, runs: 300);

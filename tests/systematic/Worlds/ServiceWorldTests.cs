@@ -78,6 +78,14 @@ public class ServiceWorldTests
         "a sequential znode was created", "a read waited for a write", "transactions were replayed")]
     [InlineData("service1r",
         "transactions were replayed", "a proposal was lost", "a proposal outlived its leader", "a multi succeeded")]
+    [Trait("Tier", "Full")]
+    public void No_state_of_a_small_world_breaks_an_invariant(string name, params string[] goals)
+    {
+        var found = Checking.ExploredWorldTests.FixpointOf(name);
+        foreach (var goal in goals) Assert.True(found.Reached[goal] > 0, $"no run reached '{goal}'");
+    }
+
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData("service2",
         "a client had seen newer data than its server", "a reconnected client got a missed event", "a watch fired",
         "a session closed", "a session moved", "a server caught up by a snapshot",
@@ -85,12 +93,8 @@ public class ServiceWorldTests
     [InlineData("service3",
         "a server was left behind", "a sync was answered", "a leader had several outstanding transactions",
         "a proposal was lost")]
-    [Trait("Tier", "Full")]
-    public void No_state_of_a_small_world_breaks_an_invariant(string name, params string[] goals)
-    {
-        var found = Checking.ExploredWorldTests.FixpointOf(name);
-        foreach (var goal in goals) Assert.True(found.Reached[goal] > 0, $"no run reached '{goal}'");
-    }
+    public void No_state_of_a_world_with_several_servers_breaks_an_invariant(string name, params string[] goals) =>
+        No_state_of_a_small_world_breaks_an_invariant(name, goals);
 
     /// <summary>Covers the invariants for which the zoo has no bug of their own.</summary>
     [Theory, Trait("Tier", "Full")]

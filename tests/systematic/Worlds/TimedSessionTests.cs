@@ -36,7 +36,7 @@ public class TimedSessionTests
         Assert.Equal(invariant, result.Found?.Broken.Invariant);
     }
 
-    [Theory, InlineData(1, 1, 0, 13, 26_257), InlineData(1, 1, 0, 32, 78_564), InlineData(2, 0, 1, 11, 750_819)]
+    [Theory, InlineData(1, 1, 0, 13, 26_257), InlineData(1, 1, 0, 32, 78_564)]
     [Trait("Rule", "COORD-TIME-1"), Trait("Rule", "COORD-TIME-2")]
     [Trait("Tier", "Full")]
     public void No_state_of_a_small_world_with_clocks_breaks_an_invariant(
@@ -47,6 +47,10 @@ public class TimedSessionTests
         Assert.True(explored.Fixpoint, explored.ToString());
         Assert.Equal(states, explored.States);
     }
+
+    [Fact, Trait("Tier", "Nightly")]
+    public void No_state_of_a_world_with_clocks_and_two_clients_breaks_an_invariant() =>
+        No_state_of_a_small_world_with_clocks_breaks_an_invariant(2, elections: 0, deaths: 1, horizon: 11, 750_819);
 
     [Fact, Trait("Rule", "COORD-TIME-1")]
     public void A_timeout_below_the_minimum_expires_an_active_session()

@@ -32,6 +32,12 @@ public class ZooTests
         Assert.Contains(shrunk.Broken.Invariant, Assert.Single(report.BugReports));
 
         Assert.Null(bug.Simulation.Unguarded(new(Rules.Correct, bug.Invariants)).Replay(shrunk.Moves).Broken);
+    }
+
+    [Theory, MemberData(nameof(Ids)), Trait("Tier", "Nightly")]
+    public void The_search_for_a_bug_finds_nothing_in_the_correct_code(string id)
+    {
+        var bug = ZooBugs.All.Single(a => a.Id == id);
         var unchanged = bug.SearchWithoutBug(3, new(200, 10_000, Workers: 1));
         Assert.True(unchanged.Found is null, $"the correct rules break an invariant in {bug.World}: {unchanged.Found}");
     }

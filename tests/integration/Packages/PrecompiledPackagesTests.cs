@@ -1,0 +1,47 @@
+using Reference.Commands;
+using Reference.Integration.Clients;
+using Reference.Integration.Operating;
+
+namespace Reference.Integration.Packages;
+
+/// <summary>Tests the packages as a release packs them, with native code for this platform.</summary>
+[Collection(NativeBuild.Name), Trait("Tier", "Nightly")]
+public sealed class PrecompiledPackagesTests(PrecompiledPackagesTests.Feed feed)
+    : IClassFixture<PrecompiledPackagesTests.Feed>
+{
+    [Fact]
+    public void Packing_prints_no_warning() => Assert.DoesNotContain("warning", feed.Log);
+
+    [Fact]
+    public async Task A_cluster_starts_from_precompiled_code_and_without_it_on_another_platform()
+    {
+        var compiled = await new Consumer(feed, "Cold", "Reference.Testing").With("Program.cs", """
+            await using var cluster = await Reference.Testing.TestCluster.StartAsync();
+            Console.Write(System.Runtime.JitInfo.GetCompiledMethodCount());
+            """).Run();
+        var program = feed.At("Cold/bin/Debug/net10.0/Cold");
+        File.WriteAllText($"{program}.deps.json",
+            File.ReadAllText($"{program}.deps.json").Replace("\"rid\": \"", "\"rid\": \"other-"));
+
+        Assert.InRange(int.Parse(compiled), 0, int.Parse(await feed.Run("dotnet", $"{program}.dll")) / 4);
+    }
+
+    [InstalledFact(Installed.Linux)]
+    public async Task The_brokers_of_the_installed_tool_serve_from_precompiled_code()
+    {
+        var layout = LocalCluster.OnFreePorts(feed.At("cluster"));
+        await using var cluster = new BackgroundProcess(await feed.Tool, "cluster", "--dir", layout.Folder,
+            "--ports", $"{layout.Brokers.First().Port}", "--ensemble-ports", $"{layout.Ensemble.First().Port}");
+        await cluster.UntilItPrints("^bootstrap: ");
+
+        var pid = File.ReadAllText(Path.Combine(layout.Brokers.First().Folder, "pid")).Trim();
+        Assert.Contains("Reference.Precompiled.", File.ReadAllText($"/proc/{pid}/maps"));
+        await layout.Run("produce --topic numbers", Operator.Lines(3));
+        Assert.Equal(Operator.Lines(3), await layout.Run("consume --topic numbers --from-beginning --max-messages 3"));
+    }
+
+    public sealed class Feed : PackageFeed
+    {
+        protected override string[] PackOptions => [];
+    }
+}
