@@ -13,12 +13,14 @@ public sealed record ReplayReport(IReadOnlyList<(string Kind, string Name, long 
 {
     /// <summary>Whether every step has the same result as in the trace, and violates no invariant.</summary>
     public bool Conforms => Difference is null;
+
+    /// <summary>Whether the proved models couldn't check a server's steps, because the program references neither a
+    /// server's package nor Reference.Models.</summary>
+    public bool LacksModels { get; init; }
 }
 
 /// <summary>Repeats the steps of a trace. This class gives the recorded inputs to the protocols' state machines, and
 /// compares the results with the trace. It also checks the invariants.</summary>
-/// <remarks>The proved models check a server's steps too. A program that references no server package must add the
-/// package Reference.Models for that, or the replay throws an <see cref="InvalidOperationException"/>.</remarks>
 public sealed class Replay
 {
     private readonly TraceCodec _codec;
@@ -64,7 +66,10 @@ public sealed class Replay
     }
 
     private ReplayReport Report(long tornBytes, string? difference) =>
-        new([.. _cores.Select(core => (core.Kind, core.Name, core.Steps))], tornBytes, difference);
+        new([.. _cores.Select(core => (core.Kind, core.Name, core.Steps))], tornBytes, difference)
+        {
+            LacksModels = _cores.Exists(core => core.LacksModel),
+        };
 
     private void ReadAll(TraceFrames frames)
     {
@@ -76,10 +81,6 @@ public sealed class Replay
             or InvalidCastException or ArgumentException)
         {
             throw new InvalidDataException($"an entry doesn't have the format of this build: {e.Message}", e);
-        }
-        catch (IOException e) when (e.Message.Contains("Reference.Models", StringComparison.Ordinal))
-        {
-            throw new InvalidOperationException("Add the package Reference.Models to replay a server's trace.", e);
         }
     }
 

@@ -11,6 +11,9 @@ internal interface IReplayedCore
 
     long Steps { get; }
 
+    /// <inheritdoc cref="ReplayReport.LacksModels"/>
+    bool LacksModel => false;
+
     /// <summary>Repeats a step from a trace. The resulting state and effects must match the hashes that the trace
     /// stores for this step. Without hashes, only the types of the effects must match.</summary>
     /// <exception cref="InvalidDataException">The step's result differs from the trace, or violates an
@@ -43,6 +46,8 @@ internal sealed class ReplayedCore<TState, TInput, TEffect> : IReplayedCore
 
     public string Kind => _core.Kind;
 
+    public bool LacksModel { get; private set; }
+
     public string Name { get; }
 
     public long Steps { get; private set; }
@@ -67,8 +72,7 @@ internal sealed class ReplayedCore<TState, TInput, TEffect> : IReplayedCore
 
         if (_hasher.HashedWholeState) Check(_core.StateInvariants, step.State);
         Check(_core.StepInvariants, (State, step.State));
-        if (_modelled is not null && ProvedModels.Refuses(null, _modelled, State, (TInput)input, step, []) is { } why)
-            throw Failure($"{why}");
+        if (RefusalOf((TInput)input, step) is { } refusal) throw Failure($"{refusal}");
         State = step.State;
     }
 
@@ -90,6 +94,20 @@ internal sealed class ReplayedCore<TState, TInput, TEffect> : IReplayedCore
     {
         foreach (var invariant in invariants)
             if (!invariant.Holds(value)) throw Failure($"violates {invariant}");
+    }
+
+    private object? RefusalOf(TInput input, Step<TState, TEffect> step)
+    {
+        try
+        {
+            return _modelled is null || LacksModel ? null
+                : ProvedModels.Refuses(null, _modelled, State, input, step, []);
+        }
+        catch (IOException e) when (e.Message.Contains("Reference.Models", StringComparison.Ordinal))
+        {
+            LacksModel = true;
+            return null;
+        }
     }
 
     private InvalidDataException Failure(string what) => new($"{Kind} {Name}, step {Steps}, {_input}: {what}");

@@ -120,7 +120,7 @@ public class ProvedModelsTests
     }
 
     [Fact]
-    public void Without_the_models_a_clients_trace_replays_and_a_servers_trace_names_the_missing_package()
+    public void Without_the_models_traces_replay_and_the_report_on_a_server_says_that_the_models_are_missing()
     {
         var replay = new WithoutModels().LoadFromAssemblyPath(typeof(Replay).Assembly.Location)
             .GetType(typeof(Replay).FullName!)!.GetMethod(nameof(Replay.Run))!.CreateDelegate<Func<Stream, object>>();
@@ -128,10 +128,9 @@ public class ProvedModelsTests
         var ofClient = Trace(TracedCores.GroupMember, new Polled(0), member);
         var ofServer = Trace(TracedCores.Broadcast, new Z.Started(), First, Z.Durable.Empty);
 
-        Assert.Contains("Conforms = True", $"{replay(new MemoryStream(ofClient))}");
-        Assert.True(Replay.Run(new MemoryStream(ofServer)).Conforms);
-        Assert.Contains("Add the package Reference.Models",
-            Assert.Throws<InvalidOperationException>(() => replay(new MemoryStream(ofServer))).Message);
+        Assert.Contains("Conforms = True, LacksModels = False", $"{replay(new MemoryStream(ofClient))}");
+        Assert.Contains("Conforms = True, LacksModels = True", $"{replay(new MemoryStream(ofServer))}");
+        Assert.True(Replay.Run(new MemoryStream(ofServer)) is { Conforms: true, LacksModels: false });
     }
 
     /// <summary>Returns a trace with the first step of a core.</summary>
