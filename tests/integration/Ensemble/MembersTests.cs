@@ -7,12 +7,14 @@ using Reference.Integration.Release;
 namespace Reference.Integration.Ensemble;
 
 /// <summary>Changes the members of real processes, with the tools that operators have.</summary>
-[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+[Collection(OwnProcesses.Name)]
 public sealed class MembersTests(Xunit.Abstractions.ITestOutputHelper output)
 {
+    private const string TwoMembers = @"^server\.1=.*\nserver\.2=.*\nversion=\w+\s*$";
+
     private static string Program => ClusterProcess.DefaultProgram;
 
-    [InstalledFact(Installed.Kazoo, Installed.ZkCli)]
+    [InstalledFact(Installed.Kazoo, Installed.ZkCli), Trait("Tier", "Full")]
     public async Task Reconfigs_from_one_voter_to_three_to_five_to_three_other_voters_lose_no_write()
     {
         using var folder = new TemporaryFolder();
@@ -25,17 +27,29 @@ public sealed class MembersTests(Xunit.Abstractions.ITestOutputHelper output)
         output.WriteLine(printed);
     }
 
-    [Fact, Trait("Rule", "ZAB-RECONF-3")]
-    public async Task The_members_change_only_when_the_last_server_of_the_release_is_upgraded()
+    [Fact, Trait("Rule", "ZAB-RECONF-3"), Trait("Tier", "Nightly")]
+    public async Task The_members_change_only_when_the_last_server_without_reconfig_is_upgraded()
+    {
+        var answers = await RemoveThirdAfterEachUpgrade(ReleasedBuild.WithFixedMembers, upgrades: 3);
+
+        Assert.All(answers[..2], answer => Assert.Contains("older release", answer));
+        Assert.Matches(TwoMembers, answers[2]);
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task The_members_change_beside_servers_of_the_last_release() =>
+        Assert.Matches(TwoMembers, (await RemoveThirdAfterEachUpgrade(ReleasedBuild.LastCommit, upgrades: 1))[0]);
+
+    private static async Task<List<string>> RemoveThirdAfterEachUpgrade(string release, int upgrades)
     {
         using var folder = new TemporaryFolder();
-        await using var cluster = (await ReleasedBuild.Last).ClusterIn(folder);
+        await using var cluster = (await ReleasedBuild.Of(release)).ClusterIn(folder);
         cluster.Override("reconfigEnabled=true");
         cluster.Override("skipACL=yes");
         foreach (var server in cluster.Ensemble) server.Start();
         List<string> answers = [];
 
-        foreach (var server in cluster.Ensemble)
+        foreach (var server in cluster.Ensemble.Take(upgrades))
         {
             await Operator.UntilReady(cluster.Ensemble.Select(one => one.AdminUrl));
             await server.StopAsync();
@@ -45,8 +59,6 @@ public sealed class MembersTests(Xunit.Abstractions.ITestOutputHelper output)
             var ran = await Installed.Run(Program, "", "members", "--ensemble", server.Address, "--remove", "3");
             answers.Add(ran.StandardOutput + ran.StandardError);
         }
-
-        Assert.All(answers[..2], answer => Assert.Contains("older release", answer));
-        Assert.Matches(@"^server\.1=.*\nserver\.2=.*\nversion=\w+\s*$", answers[2]);
+        return answers;
     }
 }

@@ -93,8 +93,7 @@ internal static class Recording
     private static List<string> AddressesOf(ReleasedBuild release)
     {
         var code = new AssemblyLoadContext("release");
-        foreach (var name in "Kernel Zab Coordination Replication Checking Worlds".Split(' '))
-            code.LoadFromAssemblyPath(Path.Combine(release.Folder, $"Reference.{name}.dll"));
+        foreach (var file in Directory.GetFiles(release.Folder, "Reference.*.dll")) code.LoadFromAssemblyPath(file);
 
         var runs = (IEnumerable<dynamic>)Old(typeof(SavedRuns)).GetProperty(nameof(SavedRuns.All))!.GetValue(null)!;
         return [.. runs.Select(string (run) =>

@@ -15,6 +15,9 @@ internal sealed record ReleasedBuild(string Commit, string Folder, string Progra
     /// <summary>The release that wrote data format 2, and the oldest that upgrades one process at a time.</summary>
     public const string FormatTwo = "a29dc141e3ce5623cd507a6e7629baed4257ed6b";
 
+    /// <summary>The last release without <c>reconfig</c>.</summary>
+    public const string WithFixedMembers = "6711c172543be54b2270500297fc23f1a09ec35f";
+
     private static readonly ConcurrentDictionary<string, Lazy<Task<ReleasedBuild>>> Builds = [];
 
     public static string LastCommit => File.ReadAllText(Installed.InRepository("eng/released-commit")).Trim();
