@@ -10,7 +10,7 @@ public partial class Peer
     /// <summary>Returns whether a server is outside every quorum: an observer, a server that a reconfig has yet to add,
     /// or a server that a reconfig has removed.</summary>
     [Rule("ZAB-RECONF-7")]
-    private bool IsOutsider(NodeState s, NodeId server) => !MembersOf(s).Counts(server);
+    private bool IsOutsider(NodeState s, NodeId server) => NeverVotes(server) || !MembersOf(s).Counts(server);
 
     /// <summary>Returns whether a server can never become a voter. With <c>reconfigEnabled</c>, any server can. Without
     /// it, observers can't, and neither can servers that the config file doesn't list.</summary>

@@ -84,8 +84,9 @@ public partial class Peer(PeerSettings settings)
         _ => throw new ArgumentOutOfRangeException(nameof(alarm), alarm, "no rule sets this alarm"),
     };
 
-    /// <summary>Returns whether these servers are more than half of the voters. A server that the list names twice
-    /// counts only once. Every quorum is counted by this rule, before, during and after a reconfig.</summary>
+    /// <summary>Returns whether these servers include more than half of the <see cref="Members"/>. Other servers don't
+    /// count, and a server that the list names twice counts only once. Every quorum is counted by this rule, before,
+    /// during and after a reconfig.</summary>
     [Rule("ZAB-QUORUM-1")]
     protected virtual bool HasQuorum(IEnumerable<NodeId> servers) => Quorum.Holds(servers, Members);
 

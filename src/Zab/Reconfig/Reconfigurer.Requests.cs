@@ -19,9 +19,17 @@ internal partial class Reconfigurer
         var wanted = ConfigOf(lines) with { Version = r.FromVersion == -1 ? present.Version : new(r.FromVersion) };
         return zab.ObjectionTo(r.Leader, wanted) is { } objection
             ? new RefuseChange(objection, Explain(objection, r.Leader, wanted))
-            : new ProposeChange(wanted,
+            : new ProposeChange(WithLeavers(wanted, present),
                 ServerLine.TextOf(wanted with { Version = zab.NextVersion(r.Leader) }, settings.Parse));
     }
+
+    /// <summary>Adds the addresses of the voters that leave. Otherwise ZAB would take them from the config file, which
+    /// may be outdated in spite of its version.</summary>
+    private static MemberConfig WithLeavers(MemberConfig wanted, MemberConfig present) => wanted with
+    {
+        Addresses = wanted.Addresses.AddRange(
+            present.Addresses.Where(a => present.Counts(a.Key) && !wanted.Addresses.ContainsKey(a.Key))),
+    };
 
     /// <summary>Returns the lines that the request asks for. A line that a client has copied from
     /// <c>/zookeeper/config</c> stays as it was, so the 0.0.0.0 shown there doesn't open a port on all

@@ -70,11 +70,11 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
     }
 
     /// <summary>Returns whether the config file was written for this logged configuration. Equal versions aren't
-    /// enough, because an ensemble whose data was wiped uses the same zxids again. So the configuration must also be
-    /// the first that the server sees committed.</summary>
+    /// enough, because an ensemble whose data was wiped uses the same zxids again. So the server must also have seen
+    /// no other version committed. The joint and the final configuration of a reconfig share a version.</summary>
     [Rule("ZAB-RECONF-9")]
     protected virtual bool IsDescribedByFile(ReconfigState s, MemberConfig members) =>
-        s.Committed is null && members.At != Zxid.Zero && members.Version == zab.Settings.Version;
+        s.FileWins && members.At != Zxid.Zero && members.Version == zab.Settings.Version;
 
     /// <summary>Moves the client port to the address in the server's new line, and rewrites the config files. A server
     /// that has only a TLS port opens no plaintext port while it runs.</summary>

@@ -88,6 +88,16 @@ public class ObserverTests
         Assert.Empty(step.Effects);
     }
 
+    [Fact, Trait("Rule", "ZAB-OBS-3")]
+    public void A_leader_admits_a_server_that_an_override_of_IsObserver_makes_an_observer()
+    {
+        var three = new TwoObserves(Server(3).Settings);
+
+        var step = three.After(Established(Server(3)), Two.Sends(new CEpoch(0)));
+
+        Assert.Contains(new Send(Two, new NewEpoch(1)), step.Effects);
+    }
+
     [Fact, Trait("Rule", "ZAB-INV-29")]
     public void A_joining_observer_does_not_make_the_leader_propose_an_empty_transaction()
     {
@@ -130,6 +140,11 @@ public class ObserverTests
     }
 
     private static Peer Voter(int id) => new(new(new(id), [One, Two, Three]) { Observers = [Four] });
+
+    private sealed class TwoObserves(PeerSettings settings) : Peer(settings)
+    {
+        protected override bool IsObserver(NodeId server) => server == Two;
+    }
 
     private sealed class Votes(PeerSettings settings) : Peer(settings)
     {

@@ -2,6 +2,7 @@ using Reference.Checking;
 using Reference.Worlds.Ensembles;
 using Reference.Zab;
 using Reference.Zab.Reconfig;
+using static Reference.Systematic.Zab.Given;
 using Step = Reference.Kernel.Step<Reference.Zab.Reconfig.ReconfigState, Reference.Zab.Reconfig.ReconfigEffect>;
 
 namespace Reference.Systematic.Zab;
@@ -38,6 +39,66 @@ public class ReconfigurerTests
     [Fact, Trait("Rule", "COORD-CONFIG-3")]
     public void A_leader_that_skips_the_check_of_TLS_adds_a_plaintext_port() =>
         Assert.Equal("COORD-INV-36", BrokenBy((zab, settings) => new IgnoresTls(zab, settings)));
+
+    /// <summary>A follower sees the joint configuration committed if a new leader has inherited it.</summary>
+    [Fact, Trait("Rule", "ZAB-RECONF-9")]
+    public void The_addresses_in_the_config_file_still_win_when_an_interrupted_reconfig_completes()
+    {
+        var rules = WithFile();
+        var joint = MembersAt("logged") with { IsJoint = true, Former = [One, Two] };
+        var state = rules.Take(rules.Initial, CommitOf(joint)).State;
+
+        var effects = rules.Take(state, CommitOf(joint with { IsJoint = false, At = Z(2, 1) })).Effects;
+
+        Assert.Empty(effects.OfType<WriteConfigFiles>());
+        Assert.All(effects.OfType<KeepLinks>().Single().Contacts, line => Assert.Equal("file", line.Host));
+    }
+
+    [Fact, Trait("Rule", "ZAB-RECONF-9")]
+    public void A_leaving_voter_keeps_its_logged_address_if_the_config_file_is_outdated()
+    {
+        var (rules, logged) = (WithFile(), MembersAt("logged"));
+        var leader = Established(Server(3)) with
+        {
+            Durable = new(1, 1, History.Of(logged.At, logged)),
+            Committed = logged.At,
+            Delivered = logged.At,
+        };
+        var request = new ReconfigRequested(leader, [], [2], null, -1);
+
+        var decision = rules.Take(new ReconfigState(null, logged, FileWins: false), request).Effects.Single();
+        var txn = new Payload(Given.Text.Bytes) { Members = Assert.IsType<ProposeChange>(decision).Wanted };
+
+        var joint = rules.Zab.MembersOf(rules.Zab.Take(leader, new Proposed(txn)).State);
+        Assert.True(joint.IsJoint);
+        Assert.Equal("logged", joint.Addresses[Two]);
+    }
+
+    /// <summary>Returns three voters in version 1:1. Each address is only a host name.</summary>
+    private static MemberConfig MembersAt(string host) => new([One, Two, Three])
+    {
+        Addresses = ImmutableSortedDictionary<NodeId, string>.Empty.Add(One, host).Add(Two, host).Add(Three, host),
+        Version = Z(1, 1),
+        At = Z(1, 1),
+    };
+
+    /// <summary>Returns the rules of server 3, whose config file has version 1:1 and the host "file".</summary>
+    private static Reconfigurer WithFile()
+    {
+        var file = MembersAt("file");
+        var zab = new PeerSettings(Three, file.Voters)
+        {
+            AllowsChanges = true,
+            Addresses = file.Addresses,
+            Version = file.Version,
+        };
+        return new(new Peer(zab), new ReconfigSettings([],
+            a => new ServerLine($"server.{a.Key}", a.Key.Value, a.Value, a.Key.Value, IsObserver: false, null)));
+    }
+
+    private static ZabChanged CommitOf(MemberConfig members) => new(
+        Peer.Recover(new(2, 2, History.Of(members.At, members))) with { Phase = Phase.Broadcast },
+        IsServing: true, HasStoredFounders: true);
 
     private static string? BrokenBy(Func<Peer, ReconfigSettings, Reconfigurer> rules) =>
         Explore(rules).Violation?.Broken.Invariant;
