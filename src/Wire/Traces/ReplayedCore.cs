@@ -12,7 +12,7 @@ internal interface IReplayedCore
     long Steps { get; }
 
     /// <inheritdoc cref="ReplayReport.LacksModels"/>
-    bool LacksModel => false;
+    bool LacksModel { get; }
 
     /// <summary>Repeats a step from a trace. The resulting state and effects must match the hashes that the trace
     /// stores for this step. Without hashes, only the types of the effects must match.</summary>
