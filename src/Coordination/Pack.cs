@@ -4,7 +4,8 @@ namespace Reference.Coordination;
 /// nearly twice the memory, and the garbage collector would have to visit each of them.</summary>
 internal sealed class Pack
 {
-    /// <summary>The size limit for a packed znode: the length of its name plus the length of its data.</summary>
+    /// <summary>A znode goes into the shared arrays only if the length of its name plus the length of its data is at
+    /// most this.</summary>
     private const int MaxSize = 512;
 
     private readonly Row[] _rows;

@@ -14,10 +14,9 @@ internal static class AccessProperties
         "a broker that serves enforces exactly the ACLs that the ensemble had at one moment",
         moments => moments.Count > 0);
 
-    /// <summary>
-    /// <c>Moments</c> are the points in ZooKeeper's history at which the ACLs equalled the broker's cache. <c>Floor</c>
-    /// is the point at which the broker started, or of the newest ACLs that it has enforced since.
-    /// </summary>
+    /// <summary><c>Moments</c> are the points in ZooKeeper's history at which the ACLs equalled the broker's cache.
+    /// <c>Floor</c> is the earliest point allowed: the broker's start, or the point of the newest ACLs that it has
+    /// enforced since.</summary>
     [Rule("SEC-ACL-INV-2")]
     public static readonly Invariant<(IReadOnlyList<int> Moments, int Floor)> RevokedRightsStayRevoked = new(
         "SEC-ACL-INV-2", "a broker never enforces ACLs older than those of its start, or than it has enforced before",
@@ -29,10 +28,8 @@ internal static class AccessProperties
         at => at.After.Acls.Except(at.Before.Acls).All(at.Edit.Added.Contains)
             && at.Before.Acls.Except(at.After.Acls).All(acl => at.Edit.Filters.Any(filter => filter.Selects(acl))));
 
-    /// <summary>
-    /// <c>Changes</c> counts the edit's effective writes. <c>HasHeld</c> is true if the ACLs matched the requested
-    /// result at some time after the request began.
-    /// </summary>
+    /// <summary><c>Changes</c> counts how often one CreateAcls or DeleteAcls request has changed the stored ACLs.
+    /// <c>HasHeld</c> is true if the ACLs matched the requested result at some time after the request began.</summary>
     [Rule("SEC-ACL-INV-4")]
     public static readonly Invariant<(int Changes, bool IsConfirmed, bool HasHeld)> EditsTakeEffectOnce = new(
         "SEC-ACL-INV-4", "an edit changes the ACLs at most once, and is confirmed only if they have been as it asks",

@@ -89,5 +89,5 @@ internal sealed partial record ReadNotes(NoteCount? After, bool Syncs) : CacheEf
 /// <see cref="CacheReadFailed"/>.</summary>
 internal sealed partial record ReadAcls(ImmutableSortedSet<ResourcePattern>? Resources) : CacheEffect;
 
-/// <summary>The ACLs are loaded, so the host may open the broker's listeners.</summary>
+/// <summary>The ACLs are loaded, so the broker may open its listeners.</summary>
 internal sealed partial record StartServing : CacheEffect;

@@ -1,6 +1,7 @@
 namespace Reference.Replication.Admission;
 
-/// <summary>What others can observe of the way in which a broker admits requests and ensembles.</summary>
+/// <summary>The guarantees of the checks that a broker makes before it obeys a controller request or joins a ZooKeeper
+/// ensemble.</summary>
 internal static class AdmissionProperties
 {
     /// <summary>Compares the controller epoch and the correlation id of two requests that took effect one after the
@@ -11,7 +12,8 @@ internal static class AdmissionProperties
             at => at.Later.Epoch > at.Earlier.Epoch
                 || (at.Later.Epoch == at.Earlier.Epoch && at.Later.Number > at.Earlier.Number));
 
-    /// <summary>Compares the topic for which a broker acts with the one that now has its name.</summary>
+    /// <summary>Compares the id of the topic that a broker writes or serves with the id of the topic that now has that
+    /// name. They differ if the topic was deleted and recreated.</summary>
     [Rule("CTRL-INV-20")]
     public static readonly Invariant<(TopicUuid Meant, TopicUuid Present)> NothingReachesASuccessor =
         new("CTRL-INV-20", "a broker neither writes nor serves for a topic that has a successor",

@@ -12,14 +12,16 @@ public static class ClusterProgress
             p => p.Stored is { } stored && stored.Leader != BrokerId.None
                 && p.Known.All(known => known?.Leader == stored.Leader && known.LeaderEpoch == stored.LeaderEpoch));
 
-    /// <summary><c>Rounds</c> counts the rounds of probes in which a partition could have committed, but hasn't.
-    /// </summary>
+    /// <summary><c>Rounds</c> counts the controller's rounds of health probes in which a partition had enough working
+    /// replicas to commit a record, but committed none.</summary>
     [Rule("CTRL-TIME-1")]
     public static readonly Invariant<(int Rounds, int MaxRounds)> HealthyReplicasCommit = new("CTRL-TIME-1",
         "while enough replicas of a partition reach each other and their disks, writes resume within the stated period",
         wait => wait.Rounds <= wait.MaxRounds);
 
-    /// <summary><c>Had</c> and <c>Has</c> are the brokers in a role before and after a write to the ensemble.</summary>
+    /// <summary><c>Had</c> and <c>Has</c> are the members of an ISR, or the broker that is controller, before and after
+    /// a write to ZooKeeper by a broker that isn't <c>Healthy</c>. A healthy broker reaches a majority of the
+    /// brokers.</summary>
     [Rule("CTRL-TIME-2")]
     public static readonly Invariant<(BrokerSet Had, BrokerSet Has, BrokerSet Healthy)> HealthyBrokersKeepTheirRoles =
         new("CTRL-TIME-2", "no broker that reaches a majority loses its role to one that doesn't",

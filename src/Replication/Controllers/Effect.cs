@@ -42,9 +42,9 @@ public sealed partial record Write(ImmutableArray<MetadataOperation> Operations)
 
 /// <summary>The controller sends a request to a broker. The result arrives as the input <see cref="Answered"/>, or as
 /// <see cref="Unanswered"/> if the broker doesn't respond.</summary>
-/// <remarks>The host sends the request to the address in the last <see cref="ConnectBroker"/>. Over all connections to
-/// a broker, the correlation ids rise during a controller epoch (CTRL-FENCE-2). After <see cref="Unanswered"/>, the
-/// host reports nothing more about the request.</remarks>
+/// <remarks>The caller sends the request to the address in the last <see cref="ConnectBroker"/>. Over all connections
+/// to a broker, the correlation ids rise during a controller epoch (CTRL-FENCE-2). After <see cref="Unanswered"/>, the
+/// caller reports nothing more about the request.</remarks>
 public sealed partial record Send(BrokerId To, ControllerRequest Request) : Effect
 {
     /// <inheritdoc/>

@@ -49,7 +49,7 @@ public sealed partial record Endpoint(string Listener, string Protocol, string H
 /// <param name="Directory">The random name of the broker's data folder, or an empty string. The extra key
 /// <c>directory</c> stores this name.</param>
 /// <param name="JmxPort">The port for JMX, or −1.</param>
-/// <param name="TimestampMs">The time of the registration in milliseconds since 1970. The host sets this time, and
+/// <param name="TimestampMs">The time of the registration in milliseconds since 1970. The caller sets this time, and
 /// nothing depends on it.</param>
 public sealed partial record BrokerRegistration(
     ImmutableArray<Endpoint> Endpoints, bool TailKept = true, string Directory = "", int JmxPort = -1,

@@ -12,7 +12,7 @@ internal enum LoginError : short
 
 internal abstract record LoginEffect;
 
-/// <summary>The host serves the request as the authenticated user.</summary>
+/// <summary>The broker serves the request as the authenticated user.</summary>
 internal sealed record Pass(string User) : LoginEffect;
 
 /// <summary>The host answers ApiVersions, which needs no login.</summary>

@@ -8,7 +8,7 @@ public abstract partial record ReplicaEffect : IFingerprinted;
 /// the log.</summary>
 /// <param name="Token">The host's number for the bytes of the batch.</param>
 /// <param name="Batch">The leader epoch and the offsets of the batch.</param>
-/// <remarks>The batch need not reach the disk yet. If the write fails, the host stops the replica as in a
+/// <remarks>The batch need not reach the disk yet. If the write fails, the broker stops the replica as in a
 /// crash.</remarks>
 public sealed partial record Append(long Token, Batch Batch) : ReplicaEffect
 {

@@ -6,7 +6,7 @@ public abstract partial record ReplicaInput : IFingerprinted;
 /// <summary>The controller has sent a partition state in a LeaderAndIsr request.</summary>
 /// <param name="State">The partition state. The leader may be this replica, another replica or none.</param>
 /// <param name="Replicas">The brokers that store the partition.</param>
-/// <param name="NowMs">The host's clock, in milliseconds.</param>
+/// <param name="NowMs">The broker's clock, in milliseconds.</param>
 /// <remarks>The host refuses requests of an earlier controller, and requests for an earlier incarnation of this broker.
 /// The replica never sees them.</remarks>
 public sealed partial record LeaderAndIsrReceived(PartitionState State, BrokerSet Replicas, long NowMs) : ReplicaInput
@@ -102,7 +102,7 @@ public sealed partial record LogStartMoved(long Offset) : ReplicaInput
 /// <param name="BrokerEpoch">The follower's broker epoch, according to the fetch request.</param>
 /// <param name="LeaderEpoch">The leader epoch that the follower is in.</param>
 /// <param name="Offset">The end of the follower's log, where it needs the next records.</param>
-/// <param name="NowMs">The host's clock, in milliseconds.</param>
+/// <param name="NowMs">The broker's clock, in milliseconds.</param>
 /// <remarks>The replica responds with <see cref="AnswerFetch"/>.</remarks>
 public sealed partial record FetchReceived(
     BrokerId Replica, BrokerEpoch BrokerEpoch, LeaderEpoch LeaderEpoch, long Offset, long NowMs) : ReplicaInput
@@ -190,7 +190,7 @@ public sealed partial record StateRead(LeaderEpoch LeaderEpoch, PartitionState? 
 
 /// <summary>A timer of the replica has fired. The reason for setting the timer may have passed by now.</summary>
 /// <param name="Alarm">The purpose of the timer.</param>
-/// <param name="NowMs">The host's clock, in milliseconds.</param>
+/// <param name="NowMs">The broker's clock, in milliseconds.</param>
 public sealed partial record AlarmFired(ReplicaAlarm Alarm, long NowMs) : ReplicaInput
 {
     /// <inheritdoc/>

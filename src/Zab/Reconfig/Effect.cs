@@ -2,36 +2,38 @@ namespace Reference.Zab.Reconfig;
 
 internal abstract partial record ReconfigEffect : IFingerprinted;
 
-/// <summary>The host exits, and tells the operator why the data folder doesn't fit the config file.</summary>
+/// <summary>The server exits, and tells the operator why the data folder doesn't fit the config file.</summary>
 internal sealed partial record RefuseStart(string Why) : ReconfigEffect;
 
-/// <summary>The host proposes a transaction that carries the new members and writes <c>Text</c> to
-/// <c>/zookeeper/config</c>. ZAB must take this proposal before any other input.</summary>
+/// <summary>The caller proposes a transaction that carries the new members and writes <c>Text</c> to
+/// <c>/zookeeper/config</c>. It must pass this proposal to ZAB before any other input.</summary>
 internal sealed partial record ProposeChange(MemberConfig Wanted, string Text) : ReconfigEffect;
 
-/// <summary>The host fails the request. It logs <c>Why</c>, because ZooKeeper's response has only an error
+/// <summary>The caller fails the request. It logs <c>Why</c>, because ZooKeeper's response has only an error
 /// code.</summary>
 internal sealed partial record RefuseChange(Objection Objection, string? Why) : ReconfigEffect;
 
-/// <summary>The host connects to these peers, and listens for peers at its own address among them.</summary>
+/// <summary>The server connects to the peers in <c>Contacts</c>, and listens on the quorum port of its own line
+/// there.</summary>
 /// <param name="Members">The configuration by which ZAB counts quorums.</param>
-/// <param name="Contacts">The lines of this server and of its peers.</param>
+/// <param name="Contacts">The <c>server.N</c> lines of this server and of its peers.</param>
 /// <param name="ClosesOldPort">Whether the configuration is committed, so that no peer needs the server's old quorum
 /// port any more.</param>
 internal sealed partial record KeepLinks(MemberConfig Members, ImmutableArray<ServerLine> Contacts, bool ClosesOldPort)
     : ReconfigEffect;
 
-/// <summary>The host logs that this configuration is committed.</summary>
+/// <summary>The server logs that this configuration is committed.</summary>
 internal sealed partial record AnnounceMembers(MemberConfig Members) : ReconfigEffect;
 
-/// <summary>The host moves the plaintext client port. If <c>Host</c> is null, the port stays on its current
+/// <summary>The server moves the plaintext client port. If <c>Host</c> is null, the port stays on its current
 /// interface.</summary>
 internal sealed partial record MoveClientPort(string? Host, int Port) : ReconfigEffect;
 
-/// <summary>The host writes the members into a dynamic config file, and points <c>zoo.cfg</c> to that file.</summary>
+/// <summary>The server writes the members into a dynamic config file, and points <c>zoo.cfg</c> to that file.</summary>
 /// <param name="Members">The committed configuration.</param>
 /// <param name="Own">This server's line in the configuration.</param>
-/// <param name="Client">The client address. What <c>Own</c> lacks of it goes into keys of <c>zoo.cfg</c>.</param>
+/// <param name="Client">The client address. If <c>Own</c> omits its host or port, that part is written to
+/// <c>zoo.cfg</c>.</param>
 internal sealed partial record WriteConfigFiles(MemberConfig Members, ServerLine Own, (string? Host, int Port)? Client)
     : ReconfigEffect;
 

@@ -3,8 +3,8 @@ namespace Reference.Zab.Reconfig;
 /// <summary>What clients and operators can observe of a reconfig.</summary>
 internal static class ReconfigInvariants
 {
-    /// <summary>Compares the lines that the operator has asked for with those in a response or a config file, or with
-    /// the ports that a server has open.</summary>
+    /// <summary>Compares the <c>server.N</c> lines that the operator has asked for with those in a response or a config
+    /// file, or with the ports that a server has open.</summary>
     [Rule("COORD-INV-35")]
     public static readonly Invariant<(string Asked, string Found)> ServersFollowTheirLines = new("COORD-INV-35",
         "the response to a reconfig, and soon the ports and config files, show the lines that the operator asked for",

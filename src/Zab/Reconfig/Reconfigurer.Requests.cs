@@ -3,7 +3,8 @@ namespace Reference.Zab.Reconfig;
 /// <summary>The leader's rules for a client's <c>reconfig</c> request.</summary>
 internal partial class Reconfigurer
 {
-    /// <summary>The leader proposes a reconfig if the new lines are valid, and ZAB has no objection.</summary>
+    /// <summary>The leader proposes a reconfig if the new <c>server.N</c> lines are valid, and ZAB allows the change:
+    /// for example, no other reconfig may be in progress.</summary>
     [Rule("COORD-CONFIG-3")]
     protected virtual ReconfigEffect OnRequested(ReconfigState s, ReconfigRequested r)
     {
@@ -23,17 +24,17 @@ internal partial class Reconfigurer
                 ServerLine.TextOf(wanted with { Version = zab.NextVersion(r.Leader) }, settings.Parse));
     }
 
-    /// <summary>Adds the addresses of the voters that leave. Otherwise ZAB would take them from the config file, which
-    /// may be outdated in spite of its version.</summary>
+    /// <summary>Adds the addresses of the voters that leave. Otherwise ZAB would take them from the config file, whose
+    /// addresses may be outdated even if its version is current.</summary>
     private static MemberConfig WithLeavers(MemberConfig wanted, MemberConfig present) => wanted with
     {
         Addresses = wanted.Addresses.AddRange(
             present.Addresses.Where(a => present.Counts(a.Key) && !wanted.Addresses.ContainsKey(a.Key))),
     };
 
-    /// <summary>Returns the lines that the request asks for. A line that a client has copied from
-    /// <c>/zookeeper/config</c> stays as it was, so the 0.0.0.0 shown there doesn't open a port on all
-    /// interfaces.</summary>
+    /// <summary>Returns the <c>server.N</c> lines after the requested change. If a client sends a line back as it read
+    /// it from <c>/zookeeper/config</c>, the old line is kept. Otherwise the 0.0.0.0 shown there for an omitted client
+    /// host would open the port on all interfaces.</summary>
     private static List<ServerLine> LinesAfter(ReconfigRequested r, List<ServerLine> before) =>
     [
         .. (r.All ?? [.. before.ExceptBy(NamedIds(r), line => line.Id), .. r.Joining])

@@ -20,8 +20,9 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
         _ => throw new ArgumentOutOfRangeException(nameof(input), input, "no rule handles this input"),
     };
 
-    /// <summary>A server refuses to start from a data folder that was copied to other addresses. Otherwise the logged
-    /// addresses would make the copy join the original ensemble.</summary>
+    /// <summary>A server refuses to start if its config file has none of the addresses in its log, because the data
+    /// folder is then probably a copy. Otherwise the logged addresses would make the copy join the original
+    /// ensemble.</summary>
     [Rule("ZAB-RECONF-10")]
     protected virtual ReconfigStep OnFolderRead(ReconfigState s, Durable disk)
     {
@@ -36,8 +37,9 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
             + $"ids, and version={stored.Version.Value:x}")]);
     }
 
-    /// <summary>A server adjusts its links to each new configuration, but its client port and its files only to a
-    /// committed one. While it copies a leader's history, it skips the configurations that go by.</summary>
+    /// <summary>A server updates its peer connections for each new configuration, but its client port and its config
+    /// files only for a committed one. While it synchronizes with a leader, it ignores the old configurations that it
+    /// receives.</summary>
     [Rule("ZAB-RECONF-9"), Rule("COORD-CONFIG-4")]
     protected virtual ReconfigStep OnZabChanged(ReconfigState s, ZabChanged i)
     {
@@ -52,8 +54,8 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
         return step.Then(new KeepLinks(members, [.. contacts], ClosesOldPort: isCommitted));
     }
 
-    /// <summary>A member obeys its line in a committed configuration, unless its config file already describes that
-    /// configuration.</summary>
+    /// <summary>A member applies its <c>server.N</c> line from a committed configuration, unless its config file was
+    /// already written for that configuration.</summary>
     [Rule("COORD-CONFIG-4")]
     protected virtual ReconfigStep OnCommitted(ReconfigState s, MemberConfig members)
     {

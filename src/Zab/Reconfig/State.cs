@@ -18,8 +18,8 @@ internal sealed record ReconfigSettings(ImmutableArray<ServerLine> Lines, LinePa
 }
 
 /// <summary>What a server remembers of the configurations that were committed since it started.</summary>
-/// <param name="Client">The client address from the server's own <c>server.N</c> lines so far. It stays in use if a
-/// later line has none.</param>
+/// <param name="Client">The latest client address that the server's own <c>server.N</c> line has had. It stays in use
+/// if a later line has none.</param>
 /// <param name="Committed">The last committed configuration that the server has acted on.</param>
 /// <param name="FileWins">Whether the config file's addresses still override those of a logged configuration with the
 /// same version.</param>

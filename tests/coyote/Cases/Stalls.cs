@@ -3,7 +3,7 @@ namespace Cases;
 public class Stalls
 {
     [Fact]
-    public void A_delay_is_no_synchronization_unless_stalls_are_forbidden()
+    public void A_delay_can_expire_before_a_ready_task_runs_unless_stalls_are_forbidden()
     {
         Explains(Sleep, ":slow", "expires at 200 ms, in a stall", "A task was stalled", "WithLongestStall");
         CoyoteTest.Run(Sleep, runs: 40, coyote => coyote.WithLongestStall(TimeSpan.Zero));
@@ -17,7 +17,7 @@ public class Stalls
     }
 
     [Fact]
-    public void A_reply_races_with_a_delay_unless_that_is_generous()
+    public void A_reply_can_lose_the_race_against_a_short_timeout_but_not_against_a_long_one()
     {
         Fails("final state", () => Call(1000));
         CoyoteTest.Run(() => Call(5000), runs: 100);
@@ -46,7 +46,7 @@ public class Stalls
     });
 
     [Fact]
-    public void Delays_keep_their_order() => CoyoteTest.Run(async () =>
+    public void The_shortest_of_several_delays_expires_first() => CoyoteTest.Run(async () =>
     {
         Assert.Equal(1000, await await Task.WhenAny(After(3_600_000), After(2000), After(1000)));
 
@@ -58,7 +58,7 @@ public class Stalls
     }, runs: 100);
 
     [Fact]
-    public void Ready_work_misses_a_blocking_timeout_only_on_request()
+    public void A_blocking_Wait_for_a_ready_task_times_out_only_if_the_test_configures_stalls()
     {
         CoyoteTest.Run(Wait, runs: 40);
         Assert.Contains("in a stall", Assert.Throws<InvalidOperationException>(() => CoyoteTest.Run(

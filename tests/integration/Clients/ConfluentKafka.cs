@@ -87,7 +87,7 @@ public sealed class ConfluentKafka(LocalClusterFixture fixture)
 
     [Fact]
     [Trait("Tier", "Full")]
-    public Task A_group_of_three_survives_the_loss_of_a_member_and_of_its_coordinator() =>
+    public Task A_group_of_three_consumers_survives_the_loss_of_a_member_and_of_its_coordinator() =>
         GroupScenario.RunAsync(fixture, "confluent", ConfluentMember.Start);
 
     [Fact]

@@ -73,7 +73,7 @@ public sealed class KafkaPython(LocalClusterFixture fixture)
     }
 
     [InstalledFact(Installed.KafkaPython)]
-    public Task A_group_of_three_survives_the_loss_of_a_member_and_of_its_coordinator() =>
+    public Task A_group_of_three_consumers_survives_the_loss_of_a_member_and_of_its_coordinator() =>
         GroupScenario.RunAsync(fixture, "python", (bootstrap, group, topic) => GroupMember.Start(Installed.Python,
             Path.Combine(AppContext.BaseDirectory, "Clients/Groups/member.py"), bootstrap, group, topic));
 

@@ -100,7 +100,7 @@ public sealed class Kcat(LocalClusterFixture fixture)
     }
 
     [InstalledFact(Installed.Kcat)]
-    public Task A_group_of_three_survives_the_loss_of_a_member_and_of_its_coordinator() =>
+    public Task A_group_of_three_consumers_survives_the_loss_of_a_member_and_of_its_coordinator() =>
         GroupScenario.RunAsync(fixture, "kcat", (bootstrap, group, topic) =>
             GroupMember.Start(Installed.Kcat, "-b", bootstrap, "-G", group, "-u", "-f", "%p %o %s\\n",
                 "-X", "session.timeout.ms=6000", "-X", "auto.offset.reset=earliest",

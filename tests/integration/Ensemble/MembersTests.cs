@@ -28,7 +28,7 @@ public sealed class MembersTests(Xunit.Abstractions.ITestOutputHelper output)
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-3"), Trait("Tier", "Nightly")]
-    public async Task The_members_change_only_when_the_last_server_without_reconfig_is_upgraded()
+    public async Task A_reconfig_is_refused_until_the_last_server_without_reconfig_support_is_upgraded()
     {
         var answers = await RemoveThirdAfterEachUpgrade(ReleasedBuild.WithFixedMembers, upgrades: 3);
 
@@ -37,7 +37,7 @@ public sealed class MembersTests(Xunit.Abstractions.ITestOutputHelper output)
     }
 
     [Fact, Trait("Tier", "Full")]
-    public async Task The_members_change_beside_servers_of_the_last_release() =>
+    public async Task A_reconfig_succeeds_while_some_servers_still_run_the_previous_release() =>
         Assert.Matches(TwoMembers, (await RemoveThirdAfterEachUpgrade(ReleasedBuild.LastCommit, upgrades: 1))[0]);
 
     private static async Task<List<string>> RemoveThirdAfterEachUpgrade(string release, int upgrades)

@@ -88,7 +88,7 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     }
 
     [Fact, Trait("Rule", "COORD-CONFIG-4"), Trait("Rule", "ZAB-RECONF-9")]
-    public async Task After_its_data_is_wiped_a_server_obeys_a_reconfig_that_gets_the_version_of_its_config_file()
+    public async Task A_wiped_server_applies_a_reconfig_whose_zxid_equals_the_version_in_its_config_file()
     {
         var first = await ChangeAlone(Line(1), Start(1, [1]));
         Directory.Delete(_folder.At("1"), recursive: true);
@@ -136,7 +136,7 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-9"), Trait("Rule", "ZAB-RECONF-10")]
-    public async Task A_data_folder_starts_at_new_addresses_only_if_the_config_file_has_its_config_version()
+    public async Task A_server_restarts_at_a_new_address_only_if_its_config_file_has_the_logged_version()
     {
         var (first, moved) = (await ChangeAlone(Line(1), Start(1, [1])), Line(2).Replace("server.2", "server.1"));
         var version = $"version={first.Stat.Mzxid:x}";

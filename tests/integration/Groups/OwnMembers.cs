@@ -38,7 +38,8 @@ public sealed class OwnMembers(LocalClusterFixture fixture)
     [Theory]
     [InlineData("range")]
     [InlineData("cooperative-sticky")]
-    public async Task A_group_of_three_survives_the_loss_of_a_member_and_of_its_coordinator(string strategy) =>
+    public async Task A_group_of_three_consumers_survives_the_loss_of_a_member_and_of_its_coordinator(
+        string strategy) =>
         await GroupScenario.RunAsync(fixture, $"own-{strategy}", (bootstrap, group, topic) => GroupMember.Start(
             "dotnet", typeof(ConsumeCommand).Assembly.Location, "consume", "--bootstrap-server", bootstrap,
             "--topic", topic, "--group", group, "--from-beginning", "--print-offset",

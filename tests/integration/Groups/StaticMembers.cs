@@ -11,7 +11,7 @@ public sealed class StaticMembers(OneBrokerFixture broker) : IClassFixture<OneBr
     private readonly int[] _rebalances = new int[2];
 
     [Fact, Trait("Rule", "GROUP-STATIC-1")]
-    public async Task Each_member_gets_its_partitions_back_without_a_rebalance()
+    public async Task A_restarted_static_member_gets_its_partitions_back_without_a_rebalance()
     {
         using var admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = broker.Bootstrap }).Build();
         await admin.CreateTopicsAsync([new() { Name = "t", NumPartitions = 4, ReplicationFactor = 1 }]);

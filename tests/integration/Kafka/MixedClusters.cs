@@ -131,7 +131,7 @@ public sealed class MixedClusters : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "CTRL-MIX-11"), Trait("Rule", "CTRL-MIX-12")]
-    public async Task Kafkas_request_for_a_future_broker_epoch_is_dropped_until_the_broker_has_that_epoch()
+    public async Task A_Kafka_controllers_request_with_a_future_broker_epoch_closes_the_connection()
     {
         await using var ours = await StartUnderKafka();
         var before = await _kafka.EpochAsync(1);

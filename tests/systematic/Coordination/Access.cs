@@ -28,7 +28,7 @@ public class AccessTests
     }
 
     [Fact, Trait("Rule", "COORD-ACL-2")]
-    public void An_auth_entry_stands_for_the_identities_that_the_client_has_proved()
+    public void An_ACL_with_the_auth_scheme_expands_to_the_clients_authenticated_identities()
     {
         var auth = List(new Acl(Permissions.All, "auth", ""));
         Assert.Equal(List(new Acl(Permissions.All, "digest", Alice.Id)),
@@ -77,7 +77,7 @@ public class AccessTests
     [InlineData("127.0.0.1", "::ffff:127.0.0.1", true)]
     [InlineData("127.0.0.1", "::1", false)]
     [InlineData("10.1.2.3", "nobody", false)]
-    public void An_address_prefix_contains_the_addresses_that_begin_with_it(
+    public void An_IP_prefix_in_CIDR_notation_matches_only_the_addresses_in_its_range(
         string prefix, string address, bool holds) =>
         Assert.Equal(holds, IpPrefix.Contains(prefix, address));
 

@@ -5,7 +5,7 @@ namespace Reference.Systematic.Coordination;
 public class ChildMapTests
 {
     [Theory, InlineData(true), InlineData(false)]
-    public void With_packing_on_small_znodes_are_packed_before_their_B_tree_leaf_is_full(bool packs)
+    public void Small_znodes_move_into_shared_arrays_before_their_B_tree_leaf_is_full_if_enabled(bool packs)
     {
         var node = new Node(Blob.None, AclList.Open, 1, 1, 1, 0, 0, 0, 0, 0, 0);
 

@@ -77,7 +77,7 @@ public class ServerPreparationTests
     }
 
     [Fact, Trait("Rule", "COORD-PREP-5")]
-    public void A_sequence_number_counts_all_earlier_children()
+    public void A_sequential_znodes_number_counts_all_children_ever_created_under_its_parent()
     {
         var (service, client) = New();
         client.Create("/a");

@@ -59,7 +59,7 @@ public class ServerReadOnlyTests
     }
 
     [Fact, Trait("Rule", "COORD-RO-2"), Trait("Rule", "COORD-RO-4")]
-    public void A_local_session_moves_between_read_only_servers_and_ends_when_there_is_a_leader()
+    public void A_read_only_session_can_move_between_read_only_servers_and_ends_once_a_leader_exists()
     {
         CutOff(2);
         CutOff(3);

@@ -29,7 +29,7 @@ public class TimeToLiveTests
     }
 
     [Fact, Trait("Rule", "COORD-TTL-1")]
-    public void The_default_settings_allow_no_time_to_live() => Assert.Equal(
+    public void Creating_a_TTL_znode_fails_with_Unimplemented_under_the_default_settings() => Assert.Equal(
         ErrorCode.Unimplemented, new SmallClient(new SmallService().Elect(1)).Connect(1).Error(Create("/t")));
 
     [Fact, Trait("Rule", "COORD-TTL-1")]

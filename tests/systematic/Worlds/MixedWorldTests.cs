@@ -47,7 +47,7 @@ public class MixedWorldTests
     }
 
     [Theory, InlineData(true, true), InlineData(true, false), InlineData(false, true), Trait("Rule", "CTRL-MIX-15")]
-    public void A_report_of_lost_records_must_stay_for_both_the_ISR_and_the_ELR(bool forIsr, bool forElr)
+    public void A_broker_must_report_lost_records_while_it_is_in_the_ISR_or_the_ELR(bool forIsr, bool forElr)
     {
         var setup = PartitionWorlds.Overlooking(epochs: 2, me => new Reporting(me, forIsr, forElr));
 

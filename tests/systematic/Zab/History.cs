@@ -31,7 +31,7 @@ public class HistoryTests
             history.Entries.Select(e => e.Zxid).Prepend(history.Base).GroupBy(z => z.Epoch).Select(g => g.Last())));
 
     [Fact]
-    public void Truncation_keeps_the_history_up_to_a_zxid_and_trimming_keeps_the_rest() =>
+    public void Truncating_the_log_at_a_zxid_keeps_the_prefix_and_trimming_keeps_the_suffix() =>
         Gen.Select(Histories, Gen.Int[0, 20]).Sample((history, n) =>
         {
             if (history.Entries.IsEmpty) return;

@@ -50,7 +50,7 @@ public class PeerDiscoveryTests
     }
 
     [Fact, Trait("Rule", "ZAB-DISC-5")]
-    public void A_follower_joins_an_epoch_that_it_accepted_before_but_does_not_promise_it_again()
+    public void A_follower_that_already_accepted_the_new_epoch_marks_its_ACKEPOCH_as_not_counting()
     {
         var step = Server(1).After(AwaitsEpoch(Server(1), Disk(9, 0)), Three.Sends(new NewEpoch(9)));
         Assert.Contains(new Send(Three, Promise with { Promised = false }), step.Effects);

@@ -101,7 +101,7 @@ public class PeerElectionTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
-    public void A_server_that_loses_its_candidate_begins_the_next_round()
+    public void A_server_that_is_disconnected_from_its_candidate_begins_a_new_election_round()
     {
         var step = Server(1).After(Looking(Server(1)), Three.Votes(Three), new Disconnected(Three));
         Assert.Equal((2, One), (step.State.Round, step.State.Vote.Candidate));

@@ -89,7 +89,7 @@ public class ObserverTests
     }
 
     [Fact, Trait("Rule", "ZAB-OBS-3")]
-    public void A_leader_admits_a_server_that_an_override_of_IsObserver_makes_an_observer()
+    public void A_leader_sends_NEWEPOCH_to_a_peer_that_a_subclass_treats_as_an_observer()
     {
         var three = new TwoObserves(Server(3).Settings);
 
@@ -128,7 +128,7 @@ public class ObserverTests
 
     [Theory, Trait("Rule", "ZAB-DISK-10")]
     [InlineData(1, 2, 2), InlineData(2, 1, 3), InlineData(2, 9, 4), InlineData(3, 1, 0), InlineData(0, 0, 0)]
-    public void A_restarted_server_applies_its_log_only_up_to_the_commit_that_it_noted_on_disk(
+    public void A_restarted_server_applies_its_log_only_up_to_the_committed_zxid_stored_on_its_disk(
         int epoch, uint counter, int count)
     {
         var one = Server(1);

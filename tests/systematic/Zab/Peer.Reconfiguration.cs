@@ -44,7 +44,7 @@ public class ReconfigurationTests
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-7")]
-    public void A_new_voter_that_has_not_logged_the_reconfig_still_elects_the_server_that_has()
+    public void A_new_voter_without_the_reconfig_in_its_log_can_elect_a_server_that_has_logged_it()
     {
         var ensemble = new ScriptedEnsemble(servers: 2, founders: 1, [1, 2]);
         ensemble.HoldDisk(2);
@@ -86,7 +86,7 @@ public class ReconfigurationTests
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-3")]
-    public void A_leader_refuses_a_reconfig_for_an_old_peer_no_quorum_a_pending_reconfig_or_a_bad_version()
+    public void A_reconfig_is_refused_for_an_old_release_a_missing_quorum_a_pending_reconfig_or_a_bad_version()
     {
         var ensemble = new ScriptedEnsemble(servers: 3, founders: 1, [1, 2]);
         var (rules, wanted) = (ensemble.RulesOf(1), new MemberConfig([new(1), new(3)]));

@@ -44,7 +44,7 @@ public class PeerRejoiningTests
     }
 
     [Fact, Trait("Rule", "ZAB-VOTE-1")]
-    public void A_new_server_that_is_slow_to_store_its_right_to_vote_still_completes_a_quorum()
+    public void A_new_ensemble_elects_a_leader_although_one_servers_first_disk_write_is_slow()
     {
         var ensemble = new ScriptedEnsemble();
         foreach (var id in (int[])[1, 2, 3]) ensemble.LoseDisk(id);

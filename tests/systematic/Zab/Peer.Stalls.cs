@@ -36,7 +36,7 @@ public class PeerStallTests
     }
 
     [Fact, Trait("Rule", "ZAB-STALL-1")]
-    public void A_write_in_the_broadcast_phase_lets_a_server_step_down_for_a_disk_stall_again() =>
+    public void After_a_write_completes_in_the_broadcast_phase_a_disk_stall_can_cause_a_step_down_again() =>
         Assert.False(Server(1).After(BusyFollower with { HasGivenWay = true }, new Persisted(1)).State.HasGivenWay);
 
     [Fact, Trait("Rule", "ZAB-STALL-1")]

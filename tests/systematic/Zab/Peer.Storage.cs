@@ -42,7 +42,7 @@ public class PeerStorageTests
     }
 
     [Fact, Trait("Rule", "ZAB-DISK-3")]
-    public void A_restarted_server_counts_its_snapshot_as_delivered()
+    public void A_restarted_server_treats_the_transactions_in_its_snapshot_as_already_delivered()
     {
         var recovered = Peer.Recover(new(3, 2, new(Z(2, 5), [new(Z(2, 6), Text)])));
         Assert.Equal((Z(2, 5), Z(2, 6), 2), (recovered.Delivered, recovered.LastZxid, recovered.SyncedCurrentEpoch));

@@ -117,13 +117,13 @@ public class PeerSynchronizationTests
     }
 
     [Fact, Trait("Rule", "ZAB-SYNC-8")]
-    public void A_follower_leaves_its_leader_if_NEWLEADER_names_another_history() =>
+    public void A_follower_leaves_its_leader_if_the_zxid_in_NEWLEADER_is_not_its_own_last_zxid() =>
         Assert.Equal(Phase.Election,
             Server(1).After(AwaitsHistory(Server(1)),
                 Three.Sends(new Diff(Zxid.Zero)), Three.Sends(new NewLeader(9, Z(1, 1)))).State.Phase);
 
     [Fact, Trait("Rule", "ZAB-SYNC-10")]
-    public void The_leader_counts_itself_only_after_its_epoch_is_on_its_own_disk()
+    public void A_leader_counts_towards_the_NEWLEADER_quorum_only_once_its_epoch_is_on_its_own_disk()
     {
         var synchronizing = Server(3).After(Leading(Server(3)), One.Sends(new CEpoch(0)), new Persisted(1),
             One.Sends(new AckEpoch(true, 0, Zxid.Zero, [Zxid.Zero])), One.Sends(new AckNewLeader(1, Zxid.Zero))).State;
@@ -132,7 +132,7 @@ public class PeerSynchronizationTests
     }
 
     [Fact, Trait("Rule", "ZAB-SYNC-10")]
-    public void An_acknowledgement_of_another_epoch_does_not_count()
+    public void A_leader_ignores_an_acknowledgement_of_NEWLEADER_for_another_epoch()
     {
         var synchronizing = Server(3).After(Leading(Server(3), Disk(4, 4)), One.Sends(new CEpoch(4)), new Persisted(1),
             One.Sends(new AckEpoch(true, 0, Zxid.Zero, [Zxid.Zero])), new Persisted(1)).State;

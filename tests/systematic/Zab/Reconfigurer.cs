@@ -42,7 +42,7 @@ public class ReconfigurerTests
 
     /// <summary>A follower sees the joint configuration committed if a new leader has inherited it.</summary>
     [Fact, Trait("Rule", "ZAB-RECONF-9")]
-    public void The_addresses_in_the_config_file_still_win_when_an_interrupted_reconfig_completes()
+    public void The_config_files_addresses_still_override_logged_ones_after_an_interrupted_reconfig_ends()
     {
         var rules = WithFile();
         var joint = MembersAt("logged") with { IsJoint = true, Former = [One, Two] };

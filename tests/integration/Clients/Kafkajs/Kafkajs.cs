@@ -19,7 +19,7 @@ public sealed class Kafkajs(LocalClusterFixture fixture)
     }
 
     [InstalledFact(Installed.Kafkajs)]
-    public Task A_group_of_three_survives_the_loss_of_a_member_and_of_its_coordinator() =>
+    public Task A_group_of_three_consumers_survives_the_loss_of_a_member_and_of_its_coordinator() =>
         GroupScenario.RunAsync(fixture, "kafkajs", (bootstrap, group, topic) =>
             GroupMember.Start(Installed.Node, Installed.KafkajsScript("member.js"), bootstrap, group, topic));
 }

@@ -17,7 +17,7 @@ public class AclWorldTests(Xunit.Abstractions.ITestOutputHelper output)
         SimulatedRuns.Run("acls", () => AclWorld.Start(AclSetup.TwoWriters(faults: 8), Rules.Correct), 1, 2000).Found);
 
     [Fact, Trait("Rule", "SEC-ACL-INV-5")]
-    public void A_client_gets_only_the_right_that_it_was_given() =>
+    public void Model_checking_finds_no_request_that_succeeds_without_the_ACL_that_it_needs() =>
         Assert.True(Explore(AclSetup.Requests).Reached[AclWorld.Goals[^1]] > 0);
 
     [Theory, InlineData("SEC-ACL-2"), InlineData("SEC-ACL-3"), InlineData("SEC-ACL-4"), InlineData("SEC-ACL-13")]
@@ -25,14 +25,14 @@ public class AclWorldTests(Xunit.Abstractions.ITestOutputHelper output)
         Assert.NotNull(RuleBreaking.Search(rule, "", 1, 300, tryKnownBugs: false, goalIsEnough: true));
 
     [Theory, InlineData("H10"), InlineData("H12"), InlineData("H19")]
-    public void A_known_bugs_scenario_still_starts_with_any_one_rule_toggled(string id)
+    public void The_scenario_of_each_known_ACL_bug_can_start_with_any_single_rule_switched_on_or_off(string id)
     {
         var scenario = Scenario.OfBug(id);
         Assert.All(scenario.Rules, rule => Assert.True(scenario.Toggle(rule).CanStart(), rule));
     }
 
     [Theory, MemberData(nameof(Bugs))]
-    public void A_known_bug_breaks_its_property(string id)
+    public void Model_checking_finds_the_expected_violation_for_each_known_ACL_bug(string id)
     {
         var bug = ZooBugs.Find(id)!;
         var found = bug.Search(1, Effort.Default with { Workers = 1 }).Found;

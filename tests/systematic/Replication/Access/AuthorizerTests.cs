@@ -14,11 +14,11 @@ public class AuthorizerTests
         Prefix = new(ResourceType.Topic, PatternType.Prefixed, "or");
 
     [Theory, InlineData(Alice, true), InlineData("U:a:b", true), InlineData(":a", false), InlineData("a", false)]
-    public void A_principal_has_a_type_before_its_name(string text, bool isPrincipal) =>
+    public void A_principal_is_valid_only_in_the_form_type_colon_name(string text, bool isPrincipal) =>
         Assert.Equal(isPrincipal, AclEntry.IsPrincipal(text));
 
     [Fact, Trait("Rule", "SEC-ACL-1")]
-    public void A_denial_beats_a_permission_but_not_a_super_user()
+    public void A_Deny_ACL_overrides_an_Allow_ACL_but_does_not_apply_to_a_super_user()
     {
         var acls = Table(On(Orders, Alice, Read, Allow), On(Prefix, AclEntry.Everyone, All, Deny));
 
@@ -27,7 +27,7 @@ public class AuthorizerTests
     }
 
     [Fact, Trait("Rule", "SEC-ACL-1")]
-    public void The_first_ACL_on_a_resource_ends_allow_everyone_if_no_acl_found()
+    public void The_setting_allow_everyone_if_no_acl_found_applies_only_to_resources_without_any_ACL()
     {
         Assert.Equal(NoAclFound, Judge(Closed, AclTable.Empty, Alice, Read));
         Assert.Equal(Allowed, Judge(Open, AclTable.Empty, Alice, Read));
@@ -63,7 +63,7 @@ public class AuthorizerTests
     }
 
     [Fact]
-    public void An_Allow_ACL_that_a_prefixed_Deny_covers_grants_no_topic()
+    public void An_Allow_ACL_covered_by_a_prefixed_Deny_does_not_count_as_access_to_any_topic()
     {
         var acls = Table(On(Orders, Alice, Write, Allow), On(Prefix, Alice, Write, Deny), On(Prefix, Bob, Write, Allow),
             On(Orders with { Name = "or" }, Bob, Write, Deny));

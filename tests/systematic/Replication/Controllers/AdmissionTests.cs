@@ -11,7 +11,7 @@ namespace Reference.Systematic.Replication.Controllers;
 public class AdmissionTests
 {
     [Fact]
-    public void The_correct_rules_reach_a_fixpoint_and_every_goal()
+    public void Exhaustive_model_checking_finds_no_violation_and_reaches_every_coverage_goal()
     {
         Assert.All([Explore(new OrderGate(new())), Explore(new EnsembleCheck())], result =>
         {
@@ -26,7 +26,7 @@ public class AdmissionTests
         Assert.Equal("CTRL-INV-19", Explore(new SideBySide()).Violation?.Broken.Invariant);
 
     [Fact, Trait("Rule", "CTRL-FENCE-6")]
-    public void A_broker_that_does_not_read_the_epoch_again_refuses_the_real_controller() =>
+    public void A_broker_that_never_reread_the_controller_epoch_would_refuse_the_real_controller() =>
         Assert.Equal("CTRL-LIVE-3", Explore(new NeverReads()).Violation?.Broken.Invariant);
 
     [Fact, Trait("Rule", "CTRL-DELETE-4")]

@@ -57,7 +57,7 @@ public class ConfigChangesTests
         Assert.Equal(plain, Apply(Change(name, ConfigOperation.Set, value)).Settings.Values[name]);
 
     [Fact, Trait("Rule", "CTRL-TOPIC-6")]
-    public void The_shortest_compaction_lag_cannot_exceed_the_longest() =>
+    public void The_min_compaction_lag_ms_cannot_exceed_the_max_compaction_lag_ms() =>
         Assert.Equal(ErrorCode.InvalidConfig, Apply(
             Change("min.compaction.lag.ms", ConfigOperation.Set, "2"),
             Change("max.compaction.lag.ms", ConfigOperation.Set, "1")).Error);
@@ -72,7 +72,7 @@ public class ConfigChangesTests
     [InlineData("remote.storage.enable", (sbyte)0, "true", ErrorCode.InvalidConfig)]
     [InlineData("retention.ms", (sbyte)0, null, ErrorCode.InvalidRequest)]
     [InlineData("retention.ms", (sbyte)4, "5", ErrorCode.InvalidRequest)]
-    public void If_one_change_is_not_allowed_nothing_changes(
+    public void One_invalid_config_change_fails_the_whole_request(
         string name, sbyte operation, string? value, ErrorCode error) =>
         Assert.Equal(error, Apply(
             Change("flush.messages", ConfigOperation.Set, "1"),

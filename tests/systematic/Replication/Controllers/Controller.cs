@@ -117,7 +117,7 @@ public class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-SEAT-5")]
-    public void A_controller_stays_when_another_broker_refuses_connections()
+    public void The_controller_is_not_replaced_when_another_broker_refuses_connections()
     {
         var cluster = Started();
         var (epoch, other) = (cluster.Active.State.Epoch, cluster.Nodes.Keys.First(id => id != cluster.Active.Id));
@@ -237,7 +237,7 @@ public class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-LOAD-2"), Trait("Rule", "CTRL-TOPIC-2")]
-    public void A_new_controller_finishes_the_work_of_a_dead_one()
+    public void A_controller_crash_at_any_step_of_creating_and_deleting_topics_leaves_a_healthy_cluster()
     {
         var steps = 0;
         for (var isIdle = false; !isIdle; steps++)
@@ -407,7 +407,7 @@ public class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-REBOOT-2")]
-    public void A_rebooted_broker_follows_only_after_its_registration_is_updated()
+    public void A_rebooted_broker_gets_LeaderAndIsr_only_after_its_data_loss_flag_in_ZooKeeper_is_cleared()
     {
         var cluster = WithTopic(3, 2, 1);
         cluster.Kill(Three);
@@ -423,7 +423,7 @@ public class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-REBOOT-2")]
-    public void A_later_controller_does_not_remove_a_rebooted_replica_again()
+    public void A_new_controller_does_not_remove_a_rebooted_replica_that_has_rejoined_the_ISR()
     {
         var cluster = WithTopic(3, 2, 1);
         Assert.NotEqual(Three, cluster.Active.Id);
@@ -437,7 +437,7 @@ public class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-REBOOT-3")]
-    public void A_replica_that_refuses_to_lead_leaves_the_isr()
+    public void A_new_leader_that_answers_LeaderAndIsr_with_a_storage_error_is_removed_from_the_ISR()
     {
         var cluster = WithTopic(3, 2, 1);
         var controller = cluster.Active;
@@ -451,7 +451,7 @@ public class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-REBOOT-3")]
-    public void The_last_replica_that_can_lead_stays_although_it_refuses_to_lead()
+    public void The_last_electable_replica_stays_in_the_ISR_or_ELR_despite_a_storage_error()
     {
         var cluster = WithTopic(3, 2, 1);
         var controller = cluster.Active;
@@ -613,7 +613,7 @@ public class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-LEAD-6"), Trait("Rule", "CTRL-LEAD-7")]
-    public void The_controller_decides_again_if_the_partition_state_was_outdated()
+    public void The_controller_redoes_a_leader_election_if_its_cached_partition_state_was_outdated()
     {
         var cluster = WithTopic(3, 2, 1);
         Assert.True(cluster.WriteIsr(new("t", 0), [One, Three], BrokerSet.Empty));
@@ -624,7 +624,7 @@ public class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-ELR-1")]
-    public void A_replica_that_leaves_a_small_isr_stays_eligible()
+    public void A_dead_replica_joins_the_ELR_if_the_ISR_falls_below_min_insync_replicas()
     {
         var cluster = WithTopic(3, 2, 1);
         KillAndExpire(cluster, Three);
@@ -648,7 +648,7 @@ public class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-SHUTDOWN-1")]
-    public void A_broker_hands_over_its_partitions_before_a_planned_stop()
+    public void A_controlled_shutdown_moves_leadership_to_other_in_sync_replicas()
     {
         var cluster = WithTopic(3, 2, 1);
         cluster.Create(SmallCluster.Topic("alone", NoSettings, 3));
@@ -675,7 +675,7 @@ public class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-REBOOT-2")]
-    public void A_rebooted_broker_serves_again_although_a_deletion_waits_for_another_broker()
+    public void A_pending_topic_deletion_does_not_delay_clearing_a_rebooted_brokers_data_loss_flag()
     {
         var cluster = WithDeletionThatWaitsForBrokerThree();
         KillAndExpire(cluster, Two);
@@ -693,7 +693,7 @@ public class ControllerTests
     }
 
     [Fact, Trait("Rule", "CTRL-TOPIC-1")]
-    public void A_similar_name_is_refused_right_after_a_topic_was_written()
+    public void A_topic_name_that_collides_with_a_topic_created_a_moment_ago_is_refused()
     {
         var cluster = Started();
         cluster.Call(c => new CreateTopics(c, [SmallCluster.Topic("a.b", 1, 1)], 30_000, false));
@@ -704,7 +704,7 @@ public class ControllerTests
     // — requests —
 
     [Fact, Trait("Rule", "CTRL-META-2")]
-    public void A_broker_that_missed_its_first_metadata_gets_it_before_any_command()
+    public void A_broker_that_missed_its_first_UpdateMetadata_gets_it_again_before_any_other_request()
     {
         var cluster = WithTopic(3, 2, 1);
         KillAndExpire(cluster, Three);

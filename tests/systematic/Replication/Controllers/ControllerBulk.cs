@@ -145,7 +145,7 @@ public class ControllerBulkTests
     }
 
     [Fact, Trait("Rule", "CTRL-LEAD-10"), Trait("Rule", "CTRL-SEND-5")]
-    public void The_controller_finishes_its_postponed_work_after_random_crashes_and_power_failures()
+    public void The_cluster_recovers_fully_after_random_broker_crashes_and_power_failures()
     {
         for (var seed = 0; seed < 20; seed++)
         {

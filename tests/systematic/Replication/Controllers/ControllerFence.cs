@@ -34,7 +34,7 @@ public class ControllerFenceTests
     }
 
     [Fact, Trait("Rule", "CTRL-FENCE-6")]
-    public void A_broker_refuses_and_forgets_an_invented_controller_epoch()
+    public void A_broker_refuses_a_controller_epoch_above_ZooKeepers_and_still_obeys_the_real_controller()
     {
         var (error, seen) = Fence.Check(Seen, new StopReplica(new(1), int.MaxValue, Mine, []), 11, Mine, StoredEpoch);
         Assert.Equal(ErrorCode.NotController, error);
@@ -43,7 +43,7 @@ public class ControllerFenceTests
     }
 
     [Fact, Trait("Rule", "CTRL-FENCE-2")]
-    public void A_broker_refuses_a_request_that_arrives_after_a_later_one()
+    public void A_broker_refuses_a_controller_request_that_arrives_out_of_order()
     {
         Assert.Equal(ErrorCode.StaleControllerEpoch, ErrorOf(3, 10, 50));
         Assert.Equal(ErrorCode.None, ErrorOf(4, 1, 50));

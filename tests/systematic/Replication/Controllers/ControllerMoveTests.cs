@@ -114,7 +114,7 @@ public class ControllerMoveTests
     }
 
     [Fact, Trait("Rule", "CTRL-MOVE-6")]
-    public void A_replica_reassigned_off_a_dead_broker_is_deleted_when_it_returns_after_a_failover()
+    public void A_broker_that_was_down_during_a_reassignment_and_a_failover_deletes_its_old_replica()
     {
         var cluster = WithTopic(2, 3);
         cluster.Lose(2);

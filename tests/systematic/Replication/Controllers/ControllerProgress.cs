@@ -32,7 +32,7 @@ public class ControllerProgressTests
     }
 
     [Fact, Trait("Rule", "CTRL-LIVE-3")]
-    public void A_broker_learns_a_new_isr()
+    public void An_ISR_change_eventually_reaches_a_brokers_metadata_cache()
     {
         _cluster.WriteIsr(new("t", 0), [Two], []);
         var commands = Second.Replicas.ToDictionary(replica => replica.Key, replica => replica.Value.LeaderEpoch);
@@ -41,21 +41,21 @@ public class ControllerProgressTests
     }
 
     [Fact, Trait("Rule", "CTRL-LIVE-4")]
-    public void A_deletion_ends()
+    public void A_topic_marked_for_deletion_is_eventually_deleted()
     {
         _cluster.Write(0, new CreateEntry(MetadataKey.Deletion("t"), EmptyEntry.Instance));
         AssertBecomesTrue(ControllerProgress.DeletionsEnd, () => _cluster.Store);
     }
 
     [Fact, Trait("Rule", "CTRL-LIVE-5")]
-    public void A_client_gets_a_response()
+    public void A_DeleteTopics_request_eventually_gets_a_response()
     {
         var call = _cluster.Call(id => new DeleteTopics(id, ["t"], 30_000));
         AssertBecomesTrue(ControllerProgress.ClientsAreAnswered, () => _cluster.Answers.ContainsKey(call) ? 0 : 1);
     }
 
     [Fact, Trait("Rule", "CTRL-LIVE-6")]
-    public void A_report_of_lost_records_is_cleared()
+    public void A_rebooted_brokers_data_loss_flag_in_ZooKeeper_is_eventually_cleared()
     {
         _cluster.Kill(Two);
         _cluster.EndSession(Two);
@@ -65,7 +65,7 @@ public class ControllerProgressTests
     }
 
     [Fact, Trait("Rule", "CTRL-LIVE-7")]
-    public void A_broker_registers_again()
+    public void A_broker_whose_znode_was_deleted_eventually_registers_again()
     {
         _cluster.Write(0, new RemoveEntry(MetadataKey.Broker(Two)));
         AssertBecomesTrue(ControllerProgress.BrokersRegister, () => (Second.Registration, Registration()));

@@ -14,7 +14,7 @@ public class ControllerReachTests
     private PartitionState State => _cluster.StateOf("t")!;
 
     [Fact, Trait("Rule", "CTRL-REACH-1")]
-    public void A_refused_connection_deposes_the_controller_only_if_the_broker_has_reached_it_before()
+    public void A_broker_replaces_a_controller_that_refuses_connections_only_if_it_once_reached_it()
     {
         Give(Three, new ProbeRefused(One, BrokerEpoch.Unknown));
         Assert.Equal(1, _cluster.Active.State.Epoch);

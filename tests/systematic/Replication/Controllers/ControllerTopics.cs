@@ -29,7 +29,7 @@ public class ControllerTopicsTests
     }
 
     [Fact, Trait("Rule", "CTRL-TOPIC-2")]
-    public void A_topic_is_created_once_and_validation_writes_nothing()
+    public void Creating_a_topic_twice_fails_and_validateOnly_creates_nothing()
     {
         var cluster = Started();
         var validated =
@@ -44,7 +44,7 @@ public class ControllerTopicsTests
     }
 
     [Fact, Trait("Rule", "CTRL-TOPIC-2")]
-    public void A_client_learns_that_a_tool_has_created_its_topic_first()
+    public void CreateTopics_fails_with_TopicAlreadyExists_if_a_tool_creates_the_topic_znode_first()
     {
         var cluster = Started();
         var call = cluster.Call(c => new CreateTopics(c, [SmallCluster.Topic("t", 1, 1)], 1000, false));
@@ -96,7 +96,7 @@ public class ControllerTopicsTests
     }
 
     [Fact, Trait("Rule", "CTRL-TOPIC-2")]
-    public void A_new_topic_does_not_inherit_the_settings_of_an_earlier_one()
+    public void A_new_topic_does_not_inherit_a_leftover_config_znode_with_its_name()
     {
         var cluster = Started();
         cluster.Write(0, new CreateEntry(
@@ -175,7 +175,7 @@ public class ControllerTopicsTests
     }
 
     [Fact, Trait("Rule", "CTRL-DELETE-2")]
-    public void A_deletion_waits_for_a_dead_broker()
+    public void A_topic_deletion_waits_until_a_dead_broker_with_a_replica_returns()
     {
         var cluster = Started();
         cluster.Create(SmallCluster.Topic("t", 1, 3));
@@ -194,7 +194,7 @@ public class ControllerTopicsTests
     }
 
     [Fact, Trait("Rule", "CTRL-DELETE-2")]
-    public void A_deletion_includes_partitions_that_are_added_meanwhile()
+    public void A_topic_deletion_includes_partitions_that_are_added_while_it_waits()
     {
         var cluster = Started();
         cluster.Create(SmallCluster.Topic("t", 1, 3));
@@ -226,7 +226,7 @@ public class ControllerTopicsTests
     }
 
     [Fact, Trait("Rule", "CTRL-DELETE-3")]
-    public void A_deletion_continues_after_the_controller_has_died()
+    public void A_topic_deletion_continues_after_a_controller_failover()
     {
         var cluster = Started();
         cluster.Create(SmallCluster.Topic("t", 1, 3));
@@ -243,7 +243,7 @@ public class ControllerTopicsTests
     }
 
     [Fact, Trait("Rule", "CTRL-DELETE-3")]
-    public void A_request_for_an_impossible_deletion_is_removed()
+    public void A_delete_topics_znode_is_removed_if_deletion_is_disabled_or_the_topic_does_not_exist()
     {
         var cluster = Started(s => s with { DeleteTopics = false });
         cluster.Create(SmallCluster.Topic("t", 1, 3));

@@ -23,7 +23,8 @@ public class KafkaOrderRulesTests
     }
 
     [Theory, Trait("Rule", "CTRL-MIX-14"), InlineData(5, "[3]"), InlineData(6, "[]")]
-    public void A_leader_takes_the_stored_ELR_only_from_its_own_leader_epoch_and_without_the_ISR(int epoch, string elr)
+    public void A_leader_adopts_the_ELR_in_ZooKeeper_minus_the_ISR_only_if_the_leader_epoch_matches(
+        int epoch, string elr)
     {
         var order = Order(A, One, [One, Two]);
         var stored = order.State with { LeaderEpoch = new(epoch), Isr = [One], Elr = [Two, Three] };
@@ -32,7 +33,7 @@ public class KafkaOrderRulesTests
     }
 
     [Fact, Trait("Rule", "CTRL-MIX-15")]
-    public void A_lost_log_stays_in_the_report_until_its_replica_has_recovered_and_is_in_no_ELR()
+    public void A_broker_reports_a_lost_log_until_the_replica_has_recovered_and_left_the_ELR()
     {
         var own = Own(new([]) { Lost = new([A, B, C]) });
         var recovered = Replica.Recover(ReplicaLog.Empty, new(1), cleanly: true);
@@ -45,7 +46,7 @@ public class KafkaOrderRulesTests
     }
 
     [Fact, Trait("Rule", "CTRL-MIX-15")]
-    public void A_broker_stops_reading_a_registration_that_reports_no_loss_until_it_registers_again()
+    public void A_broker_whose_znode_reports_no_data_loss_rereads_it_only_in_a_new_broker_epoch()
     {
         var clean = Rules.Take(KafkaOrderState.Initial, new OwnRegistrationRead(Own(new([])), Mine)).State;
 
@@ -54,7 +55,7 @@ public class KafkaOrderRulesTests
     }
 
     [Fact, Trait("Rule", "CTRL-MIX-15")]
-    public void A_broker_postpones_the_report_in_a_registration_whose_broker_epoch_it_does_not_know_yet()
+    public void A_broker_handles_the_data_loss_flag_in_its_znode_only_once_it_knows_its_broker_epoch()
     {
         var step = Rules.Take(KafkaOrderState.Initial, new OwnRegistrationRead(Own(new([], TailKept: false)), new(6)));
 

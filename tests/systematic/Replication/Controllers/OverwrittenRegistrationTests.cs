@@ -11,7 +11,7 @@ public class OverwrittenRegistrationTests
     private static readonly BrokerId Leader = new(3);
 
     [Fact, Trait("Rule", "CTRL-REBOOT-4")]
-    public void A_late_write_of_the_controller_does_not_hide_a_power_failure()
+    public void A_delayed_controller_write_does_not_erase_the_data_loss_flag_of_a_rebooted_broker()
     {
         var cluster = AfterLateWrite(settings => new Controller(settings));
 
@@ -21,7 +21,7 @@ public class OverwrittenRegistrationTests
     }
 
     [Fact, Trait("Rule", "CTRL-REBOOT-4")]
-    public void A_late_write_without_the_broker_epoch_would_hide_a_power_failure() =>
+    public void A_delayed_controller_write_without_the_broker_epoch_would_erase_a_data_loss_flag() =>
         Assert.Contains(Leader, AfterLateWrite(settings => new OmitsBrokerEpoch(settings)).StateOf("t")!.Isr);
 
     private static SmallCluster AfterLateWrite(Func<ControllerSettings, Controller> newController)

@@ -34,7 +34,7 @@ public class RegistrarTests
     }
 
     [Theory, InlineData("mine", 7), InlineData("other", 6), Trait("Rule", "CTRL-REG-5")]
-    public void A_broker_registers_if_the_second_of_two_reads_finds_no_registration(string directory, long session)
+    public void A_broker_registers_if_the_znode_with_its_id_disappears_between_two_reads(string directory, long session)
     {
         var readsTwice = Registrar.Take(Looking(), new Changed(Own)).State;
         var afterFirst = Registrar.Take(readsTwice, new Found([Cluster, Entry(directory, session)])).State;
@@ -43,7 +43,7 @@ public class RegistrarTests
     }
 
     [Fact, Trait("Rule", "CTRL-REG-4")]
-    public void The_registration_timeout_does_not_stop_a_broker_that_is_rechecking_its_taken_id()
+    public void The_registration_timeout_does_not_stop_a_broker_while_it_rereads_the_znode_with_its_id()
     {
         var waiting = Registrar.Take(Looking(), new Found([Cluster, Entry("other", session: 6)])).State;
         var rereading = Registrar.Take(waiting, new Changed(Own)).State;
@@ -53,7 +53,7 @@ public class RegistrarTests
     }
 
     [Fact, Trait("Rule", "CTRL-REG-2"), Trait("Rule", "CTRL-REG-3")]
-    public void A_broker_does_not_rely_on_the_registration_of_an_earlier_session()
+    public void A_broker_does_not_count_as_registered_by_a_znode_from_its_earlier_session()
     {
         var former = Registrar.Take(Looking(), new Found([Cluster, Entry("mine", session: 6)]));
         Assert.Equal(RegistrarPhase.Clearing, former.State.Phase);

@@ -45,7 +45,7 @@ public class TopicRulesTests
                 ?? ErrorCode.None);
 
     [Fact, Trait("Rule", "CTRL-TOPIC-2")]
-    public void An_assignment_in_a_request_must_be_complete()
+    public void A_manual_replica_assignment_with_missing_partitions_or_repeated_brokers_is_refused()
     {
         ErrorCode Refused(int partitions, params (int Partition, int[] Replicas)[] chosen)
         {
@@ -134,7 +134,7 @@ public class TopicRulesTests
         });
 
     [Fact, Trait("Rule", "CTRL-SPREAD-1")]
-    public void An_assignment_is_the_same_as_in_Kafka() => Assert.Equal(
+    public void Replicas_are_assigned_to_brokers_in_the_same_order_as_in_Kafka() => Assert.Equal(
         "0:[1,2,3] 1:[2,3,1] 2:[3,1,2] 3:[1,3,2] 4:[2,1,3]",
         new TopicAssignment(ReplicaPlacement.Of(Live, 5, 3, new(0, 0))).ToString());
 }

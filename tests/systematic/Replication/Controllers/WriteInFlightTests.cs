@@ -42,7 +42,7 @@ public class WriteInFlightTests
     }
 
     [Fact, Trait("Rule", "CTRL-REBOOT-4")]
-    public void The_controller_forgets_a_registration_that_it_has_overwritten()
+    public void The_controller_drops_its_cached_copy_of_a_broker_znode_after_writing_to_that_znode()
     {
         var writing = IdleController() with { Writes = [new ClearLossReport(Follower, new(0))] };
 

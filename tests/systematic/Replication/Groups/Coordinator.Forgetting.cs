@@ -54,7 +54,7 @@ public class CoordinatorForgettingTests
     }
 
     [Fact, Trait("Rule", "GROUP-TOPIC-1")]
-    public void A_coordinator_that_is_loading_remembers_a_deletion()
+    public void A_topic_deleted_while_the_coordinator_loads_its_log_loses_its_offsets_after_loading()
     {
         var g = WithOffsets(null);
         g.Take(new Elected(2));

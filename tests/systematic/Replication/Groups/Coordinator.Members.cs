@@ -53,7 +53,7 @@ public class CoordinatorMembersTests
     }
 
     [Fact, Trait("Rule", "GROUP-JOIN-3")]
-    public void A_new_member_first_gets_its_id()
+    public void A_first_JoinGroup_gets_MEMBER_ID_REQUIRED_and_the_id_to_join_with()
     {
         var g = SmallGroup.Active();
         var answer = g.Joined(g.Join("a", mustKnowId: true));
@@ -76,7 +76,7 @@ public class CoordinatorMembersTests
     }
 
     [Fact, Trait("Rule", "GROUP-JOIN-5")]
-    public void A_repeated_join_gets_the_current_generation()
+    public void A_repeated_JoinGroup_starts_a_rebalance_if_it_comes_from_the_leader_but_not_a_follower()
     {
         var g = SmallGroup.Stable("a", "b");
         var generation = g.Group.Generation;
@@ -142,7 +142,7 @@ public class CoordinatorMembersTests
     }
 
     [Fact, Trait("Rule", "GROUP-REBALANCE-1")]
-    public void An_empty_group_waits_for_more_members()
+    public void The_first_rebalance_of_an_empty_group_waits_for_the_initial_rebalance_delay()
     {
         var g = SmallGroup.Active(new(InitialDelayMs: 3_000));
         var start = g.Now;
@@ -279,7 +279,7 @@ public class CoordinatorMembersTests
     }
 
     [Fact, Trait("Rule", "GROUP-BEAT-2")]
-    public void A_member_has_a_full_session_after_a_rebalance_interrupts_its_sync()
+    public void A_members_session_timeout_restarts_when_a_rebalance_interrupts_its_SyncGroup()
     {
         var g = SmallGroup.Stable("a", "b");
         g.Join("", "a");
@@ -318,7 +318,7 @@ public class CoordinatorMembersTests
     }
 
     [Fact, Trait("Rule", "GROUP-BEAT-2"), Trait("Rule", "GROUP-SYNC-2")]
-    public void A_member_has_a_full_session_after_it_gets_its_partitions()
+    public void A_members_session_timeout_restarts_when_it_gets_its_assignment()
     {
         var g = SmallGroup.Active();
         g.Join("a");
@@ -355,7 +355,7 @@ public class CoordinatorMembersTests
     }
 
     [Fact, Trait("Rule", "GROUP-STATIC-1")]
-    public void A_restarted_static_member_joins_a_group_that_has_changed_in_the_meantime()
+    public void A_restarted_static_member_joins_a_rebalance_that_began_while_its_new_id_was_written()
     {
         var g = SmallGroup.Active();
         g.Join("a", instance: "i");
@@ -387,7 +387,7 @@ public class CoordinatorMembersTests
     }
 
     [Fact, Trait("Rule", "GROUP-REBALANCE-5"), Trait("Rule", "GROUP-APPEND-2")]
-    public void A_coordinator_tries_again_until_an_empty_group_is_stored()
+    public void A_coordinator_retries_a_failed_write_of_an_empty_groups_metadata()
     {
         var g = SmallGroup.Stable("a");
         g.Leave(("a", null));

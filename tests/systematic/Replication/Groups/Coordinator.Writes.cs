@@ -7,7 +7,7 @@ namespace Reference.Systematic.Replication.Groups;
 public class CoordinatorWritesTests
 {
     [Fact, Trait("Rule", "GROUP-STATIC-1")]
-    public void The_next_coordinator_knows_two_static_members_that_restarted_at_the_same_time()
+    public void The_new_ids_of_two_static_members_that_restart_together_survive_a_coordinator_failover()
     {
         var g = TwoStaticMembers();
         g.Join("a2", instance: "i");

@@ -18,7 +18,7 @@ public class CoordinatorTests
     }
 
     [Fact, Trait("Rule", "GROUP-LOAD-2")]
-    public void The_last_record_of_each_key_counts()
+    public void A_coordinator_that_loads_its_log_keeps_only_the_latest_record_of_each_key()
     {
         var g = new SmallGroup();
         g.Store(
@@ -37,7 +37,7 @@ public class CoordinatorTests
     }
 
     [Fact, Trait("Rule", "GROUP-LOAD-3"), Trait("Rule", "GROUP-LOAD-2")]
-    public void After_a_failover_every_member_has_a_full_session()
+    public void A_coordinator_failover_keeps_the_generation_and_restarts_the_session_timeouts()
     {
         var g = SmallGroup.Stable("a", "b");
         var generation = g.Group.Generation;
@@ -68,7 +68,7 @@ public class CoordinatorTests
     }
 
     [Fact, Trait("Rule", "GROUP-APPEND-1"), Trait("Rule", "GROUP-COMMIT-2")]
-    public void A_commit_gets_its_response_when_its_record_is_committed()
+    public void An_OffsetCommit_is_answered_only_once_its_record_is_committed_in_the_log()
     {
         var g = SmallGroup.Stable("a");
         var commit = g.Commit("a", g.Group.Generation, 5);
@@ -113,7 +113,7 @@ public class CoordinatorTests
     }
 
     [Fact, Trait("Rule", "GROUP-COMMIT-1")]
-    public void An_empty_group_accepts_every_commit_and_a_generation_without_assignment_accepts_none()
+    public void OffsetCommit_needs_no_generation_in_an_empty_group_and_is_refused_before_SyncGroup()
     {
         var g = SmallGroup.Active();
         Assert.Equal(GroupError.IllegalGeneration, g.Error(g.Commit("a", 1, 5)));

@@ -189,7 +189,7 @@ public class MembershipTests
     }
 
     [Fact, Trait("Rule", "GROUP-MEMBER-9")]
-    public void A_member_that_closes_leaves_at_once()
+    public void A_closing_consumer_sends_LeaveGroup_unless_it_is_a_static_member()
     {
         var closed = new Consumer(Eager).Stable(0, 0).Take(new Closing(5));
         Assert.Equal("a", Assert.IsType<SendLeave>(Assert.Single(closed.Effects)).Member);
@@ -261,7 +261,7 @@ public class MembershipTests
     [InlineData("0000 7fffffff 0001 74 ffffffff", null)]
     [InlineData("0001 00000001 0001 74 ffffffff", null)]
     [InlineData("00", null)]
-    public void Subscriptions_of_other_clients_can_be_decoded(string hex, string? subscription)
+    public void Subscriptions_encoded_by_other_Kafka_client_libraries_can_be_decoded(string hex, string? subscription)
     {
         var read = ConsumerProtocol.ReadSubscription(
             new([.. Convert.FromHexString(hex.Replace(" ", "", StringComparison.Ordinal))]));

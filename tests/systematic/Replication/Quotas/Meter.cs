@@ -43,7 +43,7 @@ public sealed class MeterTests
     }
 
     [Fact, Trait("Rule", "SEC-QUOTA-5")]
-    public void Excess_usage_in_a_leaky_bucket_outlasts_the_quota_windows_and_a_refund_earns_no_credit()
+    public void Usage_above_the_quota_is_throttled_until_paid_off_and_a_refund_adds_no_extra_allowance()
     {
         var debt = default(Debt).After(111, rate: 1, nowMs: 0);
 

@@ -32,7 +32,7 @@ public class CompactionTests
     }
 
     [Fact, Trait("Rule", "LOG-COMPACT-1")]
-    public void Young_records_are_not_compacted()
+    public void Records_younger_than_min_compaction_lag_ms_are_not_compacted()
     {
         Assert.Equal(2, Cleanable(Log(500, 300, 100, 0), lagMs: 200));
         Assert.Equal(0, Cleanable(Log(100, 300, 300), lagMs: 200));

@@ -29,7 +29,7 @@ public class LeaderEpochsTests
         });
 
     [Fact, Trait("Rule", "REPL-EPOCH-3")]
-    public void An_epoch_history_describes_the_remaining_records() =>
+    public void The_leader_epoch_cache_matches_the_log_after_truncation_at_either_end() =>
         Gen.Select(Gen.Int[0, 2].Array[1, 20], Gen.Int[0, 20], Gen.Int[0, 20]).Sample((rises, cut, start) =>
         {
             // Each offset has one record, whose epoch is the sum of the random increments up to that offset.
@@ -45,7 +45,7 @@ public class LeaderEpochsTests
         });
 
     [Fact, Trait("Rule", "REPL-TRUNC-2")]
-    public void The_floor_of_an_epoch_is_the_latest_known_epoch_that_is_not_later()
+    public void Looking_up_a_leader_epoch_finds_the_latest_cached_epoch_at_or_below_it()
     {
         Assert.Equal(new EpochEnd(new(2), 9), History.Floor(new(4), 12));
         Assert.Equal(new EpochEnd(new(5), 12), History.Floor(new(7), 12));

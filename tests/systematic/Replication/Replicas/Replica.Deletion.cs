@@ -54,11 +54,11 @@ public class ReplicaDeletionTests
     /// deleted topic.
     /// </summary>
     [Fact, Trait("Rule", "CTRL-ID-1")]
-    public void Every_release_derives_the_same_topic_id() =>
+    public void The_topic_id_derived_from_a_name_czxid_and_ctime_never_changes_between_releases() =>
         Assert.Equal("LM_D0_G9hXGAAAAAAAAABQ", $"{TopicUuid.Derive("orders", czxid: 5, createdMs: 1_700_000_000_000)}");
 
     [Fact, Trait("Rule", "LOG-ID-1")]
-    public void A_different_topic_id_marks_a_log_as_stale_unless_an_old_controller_dropped_Kafkas_id()
+    public void A_topic_id_mismatch_marks_a_log_as_stale_unless_a_derived_id_replaced_Kafkas_random_id()
     {
         TopicUuid kafkas = new(1, 2), first = TopicUuid.Derive("t", 5, 0), second = TopicUuid.Derive("t", 9, 0);
         Assert.True(Rules.IsOfEarlierTopic(first, second, isNew: false));

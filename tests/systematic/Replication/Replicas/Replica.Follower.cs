@@ -39,7 +39,7 @@ public class ReplicaFollowerTests
     }
 
     [Fact, Trait("Rule", "REPL-TRUNC-2")]
-    public void A_follower_asks_again_until_the_last_epochs_agree()
+    public void A_follower_repeats_OffsetsForLeaderEpoch_until_its_last_epoch_matches_the_leaders()
     {
         // The follower has epochs 0, 1 and 3. The leader has no records of epoch 3, and fewer records of epoch 1.
         var follower = Truncating(log: Log(8, At(0, 0), At(1, 2), At(3, 5)));
@@ -82,7 +82,7 @@ public class ReplicaFollowerTests
     }
 
     [Fact, Trait("Rule", "REPL-TRUNC-4")]
-    public void A_follower_that_was_away_too_long_starts_a_new_log()
+    public void A_follower_behind_the_leaders_log_start_offset_discards_its_log_and_fetches_from_there()
     {
         var away = Follower().Take(new FetchAnswered(new(3), 5, ReplicaError.OffsetOutOfRange, 90, 80, []));
         Assert.Equal([new TruncateFully(80), new Fetch(new(2), new(3), 80)], away.Effects.ToArray());
@@ -125,7 +125,7 @@ public class ReplicaFollowerTests
     }
 
     [Fact, Trait("Rule", "REPL-FETCH-2")]
-    public void A_gap_from_compaction_belongs_to_the_later_epoch()
+    public void A_follower_starts_a_new_leader_epoch_at_the_beginning_of_an_offset_gap_left_by_compaction()
     {
         var step = Follower().Take(Fetched(5, 6, new Batch(new(3), 9, 9)));
         Assert.Equal(new WriteEpoch(new(3), 5), step.Effects[0]);
@@ -144,7 +144,7 @@ public class ReplicaFollowerTests
     }
 
     [Fact, Trait("Rule", "REPL-FETCH-3")]
-    public void A_follower_repeats_a_request_without_a_response()
+    public void A_follower_retries_a_request_if_the_leader_is_unreachable_or_returns_an_error()
     {
         Assert.Equal([new SetAlarm(ReplicaAlarm.Retry)],
             Truncating().Take(new LeaderUnreachable(new(3))).Effects.ToArray());

@@ -66,7 +66,7 @@ public class ReplicaIsrTests
     }
 
     [Fact, Trait("Rule", "REPL-ISR-4")]
-    public void Under_constant_load_a_follower_counts_as_caught_up()
+    public void A_follower_that_reaches_the_log_end_of_its_previous_fetch_stays_in_the_ISR()
     {
         // Each fetch reaches the log end of the previous fetch, but never the current log end.
         var leader = Leader([new(1), new(2)]).After(Fetch(2, 5));
@@ -81,7 +81,7 @@ public class ReplicaIsrTests
     }
 
     [Fact, Trait("Rule", "REPL-ISR-5")]
-    public void An_isr_write_names_the_version_that_the_leader_knows()
+    public void A_leaders_ISR_write_is_conditional_on_the_last_znode_version_that_it_knows()
     {
         var leader = Leader().After(new AlarmFired(ReplicaAlarm.LagCheck, 2000), new IsrWritten(new(3), 12));
         var join = leader.Take(Fetch(2, 5)).Effects.OfType<WriteIsr>().Single();
@@ -90,7 +90,7 @@ public class ReplicaIsrTests
     }
 
     [Fact, Trait("Rule", "REPL-ISR-6")]
-    public void A_replica_that_leaves_a_too_small_isr_stays_eligible()
+    public void A_lagging_follower_joins_the_ELR_if_the_ISR_falls_below_min_insync_replicas()
     {
         var alone = Leader([new(1), new(2)]).Take(new AlarmFired(ReplicaAlarm.LagCheck, 2000));
         Assert.Equal([new(2)], alone.Effects.OfType<WriteIsr>().Single().Elr);
@@ -103,7 +103,7 @@ public class ReplicaIsrTests
     }
 
     [Fact, Trait("Rule", "REPL-ISR-6")]
-    public void The_list_of_eligible_replicas_is_emptied_before_the_next_commit()
+    public void After_min_insync_replicas_is_lowered_the_high_watermark_waits_until_the_ELR_is_cleared()
     {
         var step = Leader([new(1)], [new(2)], highWatermark: 2).Take(new SettingsChanged(new(1)));
         Assert.Equal(([new(1)], []),

@@ -44,7 +44,7 @@ public class ReplicaLeaderTests
     }
 
     [Fact, Trait("Rule", "REPL-ACK-2")]
-    public void Nothing_is_committed_while_a_replica_outside_the_isr_is_eligible()
+    public void The_high_watermark_does_not_advance_while_the_ELR_is_not_empty()
     {
         var leader = Leader([new(1), new(2)], [new(3)]);
         var fetched = leader.Take(Fetch(2, 5));

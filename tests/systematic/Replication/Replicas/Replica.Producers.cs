@@ -19,7 +19,7 @@ public class ReplicaProducersTests
     }
 
     [Fact, Trait("Rule", "REPL-IDEM-6")]
-    public void A_new_leader_first_reads_the_producers_from_its_log()
+    public void A_new_leader_rebuilds_the_producer_state_from_its_log_before_it_appends_a_batch()
     {
         var asks = Leader().Take(Numbered(9, 3));
         Assert.Equal([new ReadProducers(Numbered(9, 3))], asks.Effects.ToArray());
@@ -33,7 +33,7 @@ public class ReplicaProducersTests
     }
 
     [Fact, Trait("Rule", "REPL-IDEM-6")]
-    public void A_leader_that_steps_down_forgets_the_producers()
+    public void A_leader_that_steps_down_discards_its_producer_state()
     {
         var leader = LeaderAfter(2);
         Assert.NotNull(leader.After(new LeaderAndIsrReceived(State(1, 4, All), All, 2000)).Lead!.Producers);

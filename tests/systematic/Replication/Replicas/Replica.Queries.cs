@@ -18,7 +18,7 @@ public class ReplicaQueriesTests
     }
 
     [Fact, Trait("Rule", "REPL-READ-2")]
-    public void A_new_leader_reports_the_end_offset_only_when_it_is_known()
+    public void A_new_leader_returns_OFFSET_NOT_AVAILABLE_until_its_high_watermark_has_caught_up()
     {
         var leader = Leader(highWatermark: 2);
         Assert.Equal(ReplicaError.OffsetNotAvailable, Rules.LatestOffset(leader, LeaderEpoch.None).Error);
@@ -36,7 +36,7 @@ public class ReplicaQueriesTests
     }
 
     [Fact, Trait("Rule", "REPL-FENCE-2")]
-    public void A_request_for_an_epoch_end_is_refused_in_another_leader_epoch()
+    public void OffsetsForLeaderEpoch_is_refused_if_its_current_leader_epoch_is_not_the_leaders()
     {
         Assert.Equal(ReplicaError.UnknownLeaderEpoch, Rules.EpochEndOffset(Leader(), new(4), new(1)).Error);
         Assert.Equal(ReplicaError.FencedLeaderEpoch, Rules.EpochEndOffset(Leader(), new(2), new(1)).Error);

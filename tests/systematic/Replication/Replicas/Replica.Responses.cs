@@ -46,7 +46,7 @@ public class ReplicaResponsesTests
     }
 
     [Fact, Trait("Rule", "REPL-ACK-5")]
-    public void An_expired_request_gets_one_response()
+    public void A_produce_request_that_times_out_gets_exactly_one_response()
     {
         var step = Leader().After(new ProduceReceived(9, 1, Acks.All)).Take(new ProduceExpired(9));
         Assert.Equal([new AnswerProduce(9, ReplicaError.RequestTimedOut, -1)], step.Effects.ToArray());

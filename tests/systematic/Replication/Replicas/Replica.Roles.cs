@@ -7,7 +7,7 @@ namespace Reference.Systematic.Replication.Replicas;
 public class ReplicaRolesTests
 {
     [Fact, Trait("Rule", "REPL-ROLE-1")]
-    public void A_partition_state_of_the_same_epoch_counts_only_if_it_is_newer()
+    public void A_LeaderAndIsr_for_the_same_leader_epoch_applies_only_with_a_higher_partition_epoch()
     {
         var leader = Leader().After(Fetch(2, 5));
         Assert.NotNull(leader.Take(new LeaderAndIsrReceived(State(1, 3, [new(1)], version: 7), All, 2000)).Ignored);
@@ -28,7 +28,7 @@ public class ReplicaRolesTests
     }
 
     [Fact, Trait("Rule", "REPL-ROLE-4")]
-    public void A_replica_that_must_delete_its_log_forgets_everything()
+    public void StopReplica_with_delete_removes_the_log_and_resets_the_leader_epoch()
     {
         var step = Leader().Take(new StopReplicaReceived(new(3), Delete: true));
         Assert.Equal([new StopFetching(), new DeleteLog()], step.Effects.ToArray());
@@ -42,7 +42,7 @@ public class ReplicaRolesTests
     }
 
     [Fact, Trait("Rule", "REPL-LEAD-1")]
-    public void A_new_leader_writes_its_epoch_at_once()
+    public void A_new_leader_adds_its_epoch_to_the_leader_epoch_cache_before_any_record_arrives()
     {
         var step = Recovered(Log(5, At(1, 0))).Take(new LeaderAndIsrReceived(State(1, 3, All), All, 1000));
         Assert.Equal(
@@ -77,7 +77,7 @@ public class ReplicaRolesTests
     }
 
     [Fact, Trait("Rule", "REPL-LEAD-2")]
-    public void A_replica_remembers_its_last_epoch_even_without_its_records()
+    public void A_replica_that_lost_the_records_of_its_last_epoch_refuses_to_lead_in_that_epoch()
     {
         var back = Recovered(Log(4, At(1, 0), At(3, 5)), cleanly: false);
         Assert.Equal(new(1), back.Log.Epochs.Last);
@@ -86,7 +86,7 @@ public class ReplicaRolesTests
     }
 
     [Fact, Trait("Rule", "REPL-LEAD-3")]
-    public void A_leader_that_restarts_in_its_epoch_first_reads_the_state()
+    public void A_leader_that_restarts_in_the_same_epoch_commits_nothing_until_it_rereads_the_ISR()
     {
         var step = Recovered(Log(5, At(3, 0))).Take(new LeaderAndIsrReceived(State(1, 3, [new(1), new(2)]), All, 1000));
         Assert.Equal(new ReadState(new(3)), step.Effects[^1]);
@@ -99,7 +99,7 @@ public class ReplicaRolesTests
     }
 
     [Fact, Trait("Rule", "REPL-ROLE-3")]
-    public void A_replica_without_a_leader_waits()
+    public void A_follower_stops_fetching_while_its_partition_has_no_leader()
     {
         var step = Follower().Take(new LeaderAndIsrReceived(State(-1, 4, All), All, 2000));
         Assert.Equal([new StopFetching()], step.Effects.ToArray());

@@ -62,7 +62,7 @@ public class ReplicaTrafficTests
     }
 
     [Fact, Trait("Rule", "REPL-READ-7")]
-    public void A_follower_serves_committed_records_once_its_log_agrees()
+    public void A_follower_serves_committed_records_to_consumers_only_after_its_truncation_is_done()
     {
         var follower = Follower().After(Fetched(5, highWatermark: 3));
         Assert.Equal(new(ReplicaError.None, 3, 3, 0), Rules.ReadableOnFollower(follower, LeaderEpoch.None, 5));

@@ -66,7 +66,7 @@ public class ReplicaTransactionsTests
     }
 
     [Fact, Trait("Rule", "REPL-TXN-3")]
-    public void A_batch_after_the_marker_is_verified_unless_it_is_a_duplicate()
+    public void A_batch_after_a_transaction_marker_needs_a_new_verification_unless_it_is_a_duplicate()
     {
         var ended = InTransaction().After(Marker(2));
         Assert.Equal([new VerifyTransaction(3, Producer, 0)], ended.Take(Write(3, 1)).Effects.ToArray());
@@ -75,7 +75,7 @@ public class ReplicaTransactionsTests
     }
 
     [Fact, Trait("Rule", "REPL-TXN-4")]
-    public void A_marker_during_the_verification_makes_the_leader_ask_again()
+    public void A_transaction_marker_during_a_verification_makes_the_leader_ask_the_coordinator_again()
     {
         var step = Verifying().After(Marker(2)).Take(new TransactionVerified(1, ReplicaError.None));
         Assert.Equal([new VerifyTransaction(1, Producer, 0)], step.Effects.ToArray());

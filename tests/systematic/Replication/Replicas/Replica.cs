@@ -11,7 +11,7 @@ public class ReplicaTests
     [Theory, Trait("Tier", "Full"), Trait("Rule", "REPL-INV-10")]
     [InlineData(AcknowledgementPoint.Appended)]
     [InlineData(AcknowledgementPoint.Flushed)]
-    public void Long_runs_keep_every_invariant_reach_every_goal_and_recover(AcknowledgementPoint acknowledges)
+    public void Long_random_runs_break_no_invariant_and_recover_once_faults_stop(AcknowledgementPoint acknowledges)
     {
         var result = SimulatedRuns.Run("long", () => LongRun(Rules.Correct, acknowledges), 1, Runs / 2,
             stepsPerRun: Steps);

@@ -56,7 +56,7 @@ public sealed class TransactionCoordinatorTests
     }
 
     [Fact, Trait("Rule", "TXN-LOG-1"), Trait("Rule", "TXN-ADD-1"), Trait("Rule", "TXN-VERIFY-1")]
-    public void Verification_succeeds_from_the_logged_AddPartitionsToTxn_until_the_logged_EndTxn()
+    public void A_partition_passes_verification_only_between_AddPartitionsToTxn_and_EndTxn()
     {
         Take(Init(), Written, Add(A, nowMs: 10));
         Assert.IsType<Store>(Assert.Single(_effects));
@@ -71,7 +71,7 @@ public sealed class TransactionCoordinatorTests
     }
 
     [Fact, Trait("Rule", "TXN-LOG-2")]
-    public void A_failed_write_is_repeated_unless_new_partitions_make_it_too_large()
+    public void A_failed_write_to_the_transaction_log_is_retried_unless_added_partitions_made_it_too_large()
     {
         Take(Init(), Written, Add(A), new StoreFailed(Epoch, Id, RecordTooLarge));
         Assert.Equal((RecordTooLarge, null), (Replied.Error, _state.Of(Id).Writing));
@@ -84,7 +84,7 @@ public sealed class TransactionCoordinatorTests
     }
 
     [Fact, Trait("Rule", "TXN-HOLD-1"), Trait("Rule", "TXN-MARK-2")]
-    public void The_next_transaction_waits_for_the_markers_and_is_logged_together_with_the_completion()
+    public void AddPartitionsToTxn_waits_until_the_previous_transactions_markers_are_written()
     {
         Take(Init(), Written, Add(A), Written, End(commit: true), Written, Add(B, nowMs: 5));
         Assert.Equal(new SetHoldAlarm(Id, 5 + HoldMs), Assert.Single(_effects));
@@ -126,7 +126,7 @@ public sealed class TransactionCoordinatorTests
     }
 
     [Fact, Trait("Rule", "TXN-INIT-2")]
-    public void A_running_producer_gets_one_new_epoch_however_often_it_asks_and_a_zombie_gets_none()
+    public void A_retried_InitProducerId_bumps_the_epoch_only_once_and_a_fenced_producer_is_refused()
     {
         Take(Init(), Written, Init(First), Written, Init(First));
         Assert.Equal(new Reply(1, None, new(7, 1)), Assert.Single(_effects));
