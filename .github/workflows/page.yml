@@ -23,9 +23,7 @@ jobs:
       - uses: actions/setup-dotnet@v4
         with:
           dotnet-version: 10.0.x
-      - run: dotnet run -c Release --project src/Reference -- page --export "$RUNNER_TEMP/site"
-        env:
-          SmallPage: "true"
+      - run: dotnet run -c Release --project src/Reference -p:SmallPage=true -- page --export "$RUNNER_TEMP/site"
       - uses: actions/upload-pages-artifact@v3
         with:
           path: ${{ runner.temp }}/site

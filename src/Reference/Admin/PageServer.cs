@@ -1,3 +1,4 @@
+using System.IO.Hashing;
 using System.Net;
 using System.Net.Sockets;
 using System.Text.Json;
@@ -9,12 +10,7 @@ namespace Reference.Admin;
 /// <summary>Serves this project's interactive web page to browsers on this machine.</summary>
 public sealed class PageServer : HttpPort
 {
-    /// <summary>The one HTTP ETag that this server sends with every static file. It changes only with a new build, so
-    /// browsers can cache the files.</summary>
-    private static readonly string ETag = $"W/\"{typeof(PageServer).Module.ModuleVersionId:N}\"";
-
     private readonly Func<HttpContext, Task>? _live;
-
     private readonly Lazy<Task> _build;
 
     private PageServer(int port, Func<HttpContext, Task>? live) : base(new(IPAddress.Loopback, port))
@@ -90,8 +86,9 @@ public sealed class PageServer : HttpPort
         var packed = takesBrotli ? SiteFiles.Compressed(name) : null;
         if ((packed ?? SiteFiles.Plain(name)) is not { } bytes)
             return SendText(context, 404, "this page doesn't exist");
-        (response.Headers.ETag, response.Headers.CacheControl) = (ETag, "no-cache");
-        if (headers.IfNoneMatch == ETag)
+        var tag = $"W/\"{XxHash64.HashToUInt64(bytes):x}\"";
+        (response.Headers.ETag, response.Headers.CacheControl) = (tag, "no-cache");
+        if (headers.IfNoneMatch == tag)
         {
             response.StatusCode = StatusCodes.Status304NotModified;
             return Task.CompletedTask;

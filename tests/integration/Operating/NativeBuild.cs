@@ -64,7 +64,7 @@ public sealed class NativeBuild : IDisposable
         return await Cli.Wrap("nice").WithArguments(
             [
                 "-n", "2", "dotnet", "publish", Installed.InRepository("src/Reference"),
-                "--disable-build-servers", "-p:RunAnalyzers=false", "-o", folder, .. options,
+                "--disable-build-servers", "-p:RunAnalyzers=false", "-p:SmallPage=false", "-o", folder, .. options,
             ])
             // Beside other tests, the threads of the compiler's own garbage collector would mostly wait for each other.
             .WithEnvironmentVariables(variables => variables

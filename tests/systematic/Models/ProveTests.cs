@@ -23,11 +23,14 @@ public class ProveTests
     [SolverTheory, MemberData(nameof(Models)), Trait("Tier", "Full")]
     public async Task A_model_is_proved_unless_its_files_and_tools_equal_those_of_the_last_release(string model)
     {
-        var isReleased = (await Run(0, "z3", "--version")).StartsWith(ReleasedSolver)
-            && await ChangedSinceRelease($"{ProvedModel.InRepository}/{model}.*", ".config/dotnet-tools.json",
-                "src/Reference/Commands/Check/Proofs") == "";
-        if (isReleased) Assert.Equal("", await ChangedSinceRelease($"{CompiledModels.InRepository}/{model}.g.cs"));
-        else await Dafny_verifies_each_model_and_its_generated_code_is_up_to_date(model);
+        var source = $"{ProvedModel.InRepository}/{model}.*";
+        Assert.Contains($"/{model}.dfy", await Run(0, "git", "ls-files", "--cached", "--others", "--", source));
+
+        var changed = await ChangedSinceRelease(source, $"{CompiledModels.InRepository}/{model}.g.cs",
+            ".config/dotnet-tools.json", "src/Reference/Commands/Check/Proofs");
+
+        if (changed != "" || !(await Run(0, "z3", "--version")).StartsWith(ReleasedSolver))
+            await Dafny_verifies_each_model_and_its_generated_code_is_up_to_date(model);
     }
 
     /// <summary>Otherwise a change to one model could break the proof of another, which then isn't run.</summary>

@@ -46,7 +46,10 @@ public static class PageCommand
     private static async Task ServeAsync(int? port)
     {
         using var stop = new StopSignal(untilStdinEnds: false);
-        SiteFiles.Plain("index.html"); // unpacks the web site now, so that the first request is fast
+        var loading = SiteFiles.LoadAsync(); // now, so that the first request is fast
+        await loading.WaitAsync(stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (stop.Token.IsCancellationRequested) return;
+        await loading;
         using var server = await OpenAsync(port);
         Screen.Line($"Open {server.Url}/ in a browser. Ctrl-C stops the page.");
         await Task.Delay(Timeout.Infinite, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
