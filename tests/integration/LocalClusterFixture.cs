@@ -24,7 +24,6 @@ public sealed class LocalClusterFixture : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        await NativeBuild.UseForServersAsync();
         _cluster = LocalCluster.OnFreePorts(_folder);
         Cluster.Start();
         await EnsureServingAsync();

@@ -11,7 +11,7 @@ namespace Reference.Systematic;
 /// their servers need enough CPU time to answer heartbeats promptly.</summary>
 public sealed class LowPriority : Supervision
 {
-    private const int SingleProcess = 0, Niceness = 10, BatchPolicy = 3;
+    private const int SingleProcess = 0, Niceness = 14, BatchPolicy = 3;
 
     public LowPriority(IMessageSink messages) : base(messages)
     {

@@ -63,7 +63,7 @@ public sealed class NativeBuild : IDisposable
         await Page.CurrentPage.BuildAsync();
         return await Cli.Wrap("nice").WithArguments(
             [
-                "-n", "2", "dotnet", "publish", Installed.InRepository("src/Reference"),
+                "-n", "6", "dotnet", "publish", Installed.InRepository("src/Reference"),
                 "--disable-build-servers", "-p:RunAnalyzers=false", "-p:SmallPage=false", "-o", folder, .. options,
             ])
             // Beside other tests, the threads of the compiler's own garbage collector would mostly wait for each other.
@@ -74,13 +74,15 @@ public sealed class NativeBuild : IDisposable
 }
 
 /// <summary>Runs the tests of the native executable after all other tests. Compiling the executable takes minutes, so
-/// the compiler runs in the background during the other tests.</summary>
+/// the compiler runs in the background during the other tests. The tests of the shared cluster come first, because they
+/// mostly wait for timeouts, and don't need the executable.</summary>
 [CollectionDefinition(NativeBuild.Name, DisableParallelization = true)]
 public sealed class NativeTestsLast : ITestCollectionOrderer, ICollectionFixture<NativeBuild>
 {
     public IEnumerable<ITestCollection> OrderTestCollections(IEnumerable<ITestCollection> testCollections)
     {
-        var ordered = testCollections.OrderBy(collection => collection.DisplayName == NativeBuild.Name).ToList();
+        var ordered = testCollections.OrderBy(collection => collection.DisplayName == NativeBuild.Name)
+            .ThenBy(collection => collection.DisplayName != SharedCluster.Name).ToList();
         if (ordered is [.., { DisplayName: NativeBuild.Name }] && Installed.SkipReason(Installed.Gcc) is null)
             _ = NativeBuild.Start();
         return ordered;

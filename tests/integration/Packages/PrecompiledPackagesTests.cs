@@ -1,13 +1,14 @@
 using Reference.Commands;
 using Reference.Integration.Clients;
 using Reference.Integration.Operating;
+using Reference.Integration.Page;
 
 namespace Reference.Integration.Packages;
 
 /// <summary>Tests the packages as a release packs them, with native code for this platform.</summary>
 [Collection(NativeBuild.Name), Trait("Tier", "Nightly")]
-public sealed class PrecompiledPackagesTests(PrecompiledPackagesTests.Feed feed)
-    : IClassFixture<PrecompiledPackagesTests.Feed>
+public sealed class PrecompiledPackagesTests(PrecompiledPackagesTests.Feed feed, BrowserFixture browser)
+    : IClassFixture<PrecompiledPackagesTests.Feed>, IClassFixture<BrowserFixture>
 {
     [Fact]
     public void Packing_prints_no_warning() => Assert.DoesNotContain("warning", feed.Log);
@@ -38,6 +39,15 @@ public sealed class PrecompiledPackagesTests(PrecompiledPackagesTests.Feed feed)
         Assert.Contains("Reference.Precompiled.", File.ReadAllText($"/proc/{pid}/maps"));
         await layout.Run("produce --topic numbers", Operator.Lines(3));
         Assert.Equal(Operator.Lines(3), await layout.Run("consume --topic numbers --from-beginning --max-messages 3"));
+    }
+
+    [InstalledFact(Installed.Chromium)]
+    public async Task The_first_lesson_of_the_installed_tools_page_needs_at_most_3_MB()
+    {
+        await using var page = new BackgroundProcess(await feed.Tool, "page", "--port", "0");
+        await using var tab = await browser.OpenAsync(await page.UntilItPrints(@"http://\S+"), isPhone: true);
+
+        Assert.InRange(await Running.BytesUntilFirstLesson(tab), 1, 3_000_000);
     }
 
     public sealed class Feed : PackageFeed

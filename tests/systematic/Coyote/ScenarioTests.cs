@@ -53,12 +53,17 @@ public class ClusterScenarioTests(Xunit.Abstractions.ITestOutputHelper output)
     }
 
     [Theory, Trait("Tier", "Full")]
+    [InlineData("failover"), InlineData("epoch"), InlineData("heartbeat"), InlineData("half-dead")]
+    public void Without_a_bug_a_scenario_is_clean(string scenario) =>
+        AssertClean(Search(new(scenario), "pct", 5).Then(Search(new(scenario), "delay", 5, seed: 2)), schedules: 10);
+
+    [Theory, Trait("Tier", "Nightly")]
     [InlineData("failover", "failed over")]
     [InlineData("epoch", "stale leader", "late ISR write", "stale controller", "stale ensemble leader")]
     [InlineData("heartbeat", "busy member", "stuck member", "dead member", "silent broker", "silent ensemble leader")]
     [InlineData("half-dead", "stalled server", "stalled broker", "refused broker", "severed leader", "hidden leader",
         "dead links between servers", "dead links between brokers")]
-    public void Without_a_bug_a_scenario_is_clean(string scenario, params string[] goals)
+    public void Without_a_bug_a_scenario_is_clean_and_reaches_its_goals(string scenario, params string[] goals)
     {
         var result = Search(new(scenario), "pct", 20).Then(Search(new(scenario), "delay", 20, seed: 2));
 

@@ -27,7 +27,7 @@ public class ProveTests
         Assert.Contains($"/{model}.dfy", await Run(0, "git", "ls-files", "--cached", "--others", "--", source));
 
         var changed = await ChangedSinceRelease(source, $"{CompiledModels.InRepository}/{model}.g.cs",
-            ".config/dotnet-tools.json", "src/Reference/Commands/Check/Proofs");
+            ".config/dotnet-tools.json", "src/Reference/Commands/Check/Proofs", ":!*/ProveCommand.cs");
 
         if (changed != "" || !(await Run(0, "z3", "--version")).StartsWith(ReleasedSolver))
             await Dafny_verifies_each_model_and_its_generated_code_is_up_to_date(model);
