@@ -57,9 +57,8 @@ internal class AclEditor
     protected virtual int FenceOf(EditState s) => s.Fence;
 
     /// <summary>
-    /// Returns whether an unanswered write may have succeeded, which is possible if the fence's version has changed.
-    /// Retrying that write could restore an ACL that somebody has revoked since.
-    /// </summary>
+    /// Returns whether an unanswered write may have succeeded. Every ACL write raises the version of one shared
+    /// znode, the fence, so success is possible only if that version has changed.</summary>
     [Rule("SEC-ACL-17")]
     protected virtual bool MayHaveTakenEffect(EditState s, int fence) => s.IsInDoubt && fence != s.Fence;
 

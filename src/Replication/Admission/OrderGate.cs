@@ -66,7 +66,8 @@ internal class OrderGate(ControllerFence fence)
         return new(next, [new CarryOut(order, replacesAll, orphans) { IsComplete = isComplete }]);
     }
 
-    /// <summary>Kafka's controller numbers its requests from 0 for each registration.</summary>
+    /// <summary>Forgets the last correlation id if Kafka's controller sends a newer broker epoch, because that
+    /// controller restarts its correlation ids at 0 whenever the broker registers.</summary>
     [Rule("CTRL-MIX-11")]
     protected virtual ControllerSeen SeenBefore(GateState s, ArrivedOrder order) =>
         order.IsFromKafka && order.Request.BrokerEpoch > s.KafkaKnows ? s.Seen with { Correlation = -1 } : s.Seen;

@@ -36,7 +36,7 @@ public class PeerStallTests
     }
 
     [Fact, Trait("Rule", "ZAB-STALL-1")]
-    public void After_a_write_completes_in_the_broadcast_phase_a_disk_stall_can_cause_a_step_down_again() =>
+    public void A_disk_write_that_finishes_in_the_broadcast_phase_resets_the_limit_of_one_step_down_for_disk_stalls() =>
         Assert.False(Server(1).After(BusyFollower with { HasGivenWay = true }, new Persisted(1)).State.HasGivenWay);
 
     [Fact, Trait("Rule", "ZAB-STALL-1")]

@@ -23,7 +23,7 @@ public class ControllerBulkTests
         Enumerable.Range(0, Partitions).Select(p => cluster.StateOf("t", p)!);
 
     [Fact, Trait("Rule", "CTRL-LEAD-10")]
-    public void With_many_partitions_new_leaders_are_announced_before_the_other_isrs_shrink()
+    public void With_many_partitions_a_dead_brokers_leaderships_move_before_it_leaves_the_ISRs_where_it_follows()
     {
         var cluster = Started();
         var dead = cluster.Nodes.Keys.First(id => id != cluster.Active.Id);

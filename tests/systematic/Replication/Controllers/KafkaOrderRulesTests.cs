@@ -46,7 +46,7 @@ public class KafkaOrderRulesTests
     }
 
     [Fact, Trait("Rule", "CTRL-MIX-15")]
-    public void A_broker_whose_znode_reports_no_data_loss_rereads_it_only_in_a_new_broker_epoch()
+    public void Once_its_registration_lists_no_lost_records_a_broker_rereads_that_znode_only_in_a_new_broker_epoch()
     {
         var clean = Rules.Take(KafkaOrderState.Initial, new OwnRegistrationRead(Own(new([])), Mine)).State;
 
