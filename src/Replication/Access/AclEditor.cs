@@ -58,7 +58,9 @@ internal class AclEditor
 
     /// <summary>
     /// Returns whether an unanswered write may have succeeded. Every ACL write raises the version of one shared
-    /// znode, the fence, so success is possible only if that version has changed.</summary>
+    /// znode, the fence, so success is possible only if that version has changed. Retrying that write could restore an
+    /// ACL that somebody has revoked since.
+    /// </summary>
     [Rule("SEC-ACL-17")]
     protected virtual bool MayHaveTakenEffect(EditState s, int fence) => s.IsInDoubt && fence != s.Fence;
 
