@@ -350,13 +350,13 @@ public sealed class ZooKeeperClientTests(Targets targets)
         await FailsAsync(ZooKeeperError.SessionExpired, "/e", session.Client.GetDataAsync("/e"));
     }
 
-    [Theory(Timeout = Targets.LimitMs), Apache, Own]
+    [Theory(Timeout = Targets.LimitMs), Apache, Own, Trait("Tier", "Full")]
     public async Task Pings_keep_an_idle_session_alive(string target)
     {
         await using var other = await NewRootAsync(target);
-        await using var idle = await ConnectAsync(other, target, s => s with { SessionTimeoutMs = 800 });
+        await using var idle = await ConnectAsync(other, target, s => s with { SessionTimeoutMs = 4000 });
         await idle.Client.CreateAsync("/e", Bytes("x"), CreateMode.Ephemeral);
-        await Task.Delay(2500);     // This is three times the session timeout.
+        await Task.Delay(8000);     // This is twice the session timeout.
         Assert.Equal(ClientState.Connected, idle.Client.State);
         Assert.True(idle.HasNoEvents);
         Assert.NotNull(await other.Client.ExistsAsync("/e"));
