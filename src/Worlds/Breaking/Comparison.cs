@@ -125,6 +125,7 @@ public sealed record ComparedWorld(
         Zab("zab-epochs", rounds: 2, crashes: 0, proposals: 1),
         OfSearch("zab-symmetry", EnsembleWorlds.Oracle(rounds: 1, crashes: 0, proposals: 1)),
         OfSearch("zab-votes", EnsembleWorlds.Election(crashes: 0) with { Wins = 2 }),
+        OfSearch("zab-newer-votes", EnsembleWorlds.Election(crashes: 0) with { Wins = 2, ReplacesVotes = true }),
         OfSearch("zab-orders", EnsembleWorlds.WithObserver(EnsembleWorlds.Full(rounds: 1)) with { Wins = 2 }),
         Failover("zab-failover", new([Failure.Crash | Failure.Freeze], Repair.AfterDeadline, Deadline: 2)),
         Isr("isr-changes", shrinks: 1, expands: 1, crashes: 0),
@@ -148,7 +149,8 @@ public sealed record ComparedWorld(
         Exploration Explore(Rules rules, ImmutableArray<string> invariants, bool reduced, Bounds bounds)
         {
             var setup = world with { Rules = s => rules.New<Peer>(s), Invariants = invariants };
-            return reduced ? ZabModel.Explore(setup, seed: 0, bounds) : Explorer.Run(new ZabModel(setup), bounds);
+            return reduced ? ZabModel.Explore(setup, seed: 0, bounds)
+                : Explorer.Run(new ZabModel(setup with { ReplacesVotes = false }), bounds);
         }
     }
 

@@ -34,7 +34,7 @@ internal sealed partial record FailoverWorld(
         {
             Invariants = running.Setup.Invariants,
             Reduced = reduced,
-            ReplacesVotes = reduced,
+            ReplacesVotes = true,
         };
         return new(rules, running with { Setup = setup, Snapshots = 0 }, Failover.ClocksOf(running));
     }

@@ -58,6 +58,13 @@ public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortA
     public static RunningEnsemble Starting(int servers, Func<PeerSettings, Peer>? rules = null) =>
         new(EnsembleWorlds.Zab(rules, servers, crashes: 0, breaks: 0, proposals: 0, snapshots: 0), 0, 0);
 
+    /// <summary>Turns on two reductions of the failover worlds: a vote replaces one that still waits, and a group of
+    /// servers may go first once no fault is left. A run ends when a server goes beyond a round.</summary>
+    internal RunningEnsemble Reducing(int rounds) => this with
+    {
+        Ensemble = Ensemble with { Setup = Ensemble.Setup with { ReplacesVotes = true, Rounds = rounds } },
+    };
+
     /// <summary>Creates a model that demands recovery from each state.</summary>
     internal static WorldModel<RunningEnsemble> Recovering(Func<RunningEnsemble> start, ulong seed = 0)
     {
@@ -68,10 +75,15 @@ public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortA
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
     {
+        if (Ensemble.Servers.Any(server => server.State?.Round > Ensemble.Setup.Rounds)) return;
         Ensemble.Moves(moves);
         moves.RemoveAll(m =>
             m.Kind == Fire && (ShortAlarms == 0 || m.Detail == (int)Alarm.Heartbeat)
             || m.Kind == TimeOut && TimeOuts == 0);
+        if (!Ensemble.Setup.ReplacesVotes || (TimeOuts, ShortAlarms, Ensemble.Breaks, Ensemble.Crashes) != default)
+            return;
+        var group = ZabModel.FirstToMove(moves, Ensemble.Servers.Length, (i, j) => i != j);
+        moves.RemoveAll(move => (group >> move.Owner & 1) == 0);
     }
 
     /// <inheritdoc/>

@@ -53,25 +53,9 @@ public sealed partial class ZabModel
             }
         }
 
-        /// <summary>Returns the smallest group of servers that has a move, and to which the others can send nothing
-        /// that it could take first. spec/exploration.md says why its moves are enough.</summary>
-        private int FirstToMove(in FailoverClocks c, List<Move> moves)
-        {
-            if (c.FaultCount < _rules.Faults.Length || c.IsWriteWanted) return All;
-            Span<int> awaited = stackalloc int[Failover.Servers];
-            for (var i = 0; i < Failover.Servers; i++)
-                for (var j = 0; j < Failover.Servers; j++)
-                    if (Failover.Reach(c, i, j)) awaited[i] |= 1 << j;
-            var active = 0;
-            foreach (var move in moves)
-            {
-                if (move.Kind >= Failover.Tick || move.Kind == ZabMoves.Fire) return All;
-                if (move.Kind == ZabMoves.Deliver) awaited[move.Owner] &= ~(1 << move.Other);
-                active |= 1 << move.Owner;
-            }
-            foreach (var group in (ReadOnlySpan<int>)[1, 2, 4, 3, 5, 6])
-                if ((group & active) != 0 && AwaitsNobodyElse(group, awaited)) return group;
-            return All;
-        }
+        private int FirstToMove(FailoverClocks c, List<Move> moves) =>
+            c.FaultCount < _rules.Faults.Length || c.IsWriteWanted || moves.Exists(move => move.Kind >= Failover.Tick)
+                ? All
+                : ZabModel.FirstToMove(moves, Failover.Servers, (i, j) => Failover.Reach(c, i, j));
     }
 }

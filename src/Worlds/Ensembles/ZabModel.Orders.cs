@@ -24,6 +24,26 @@ public sealed partial class ZabModel
         return all;
     }
 
+    /// <summary>Returns the smallest group of up to three servers that has a move, and to which the others can send
+    /// nothing that it could take first.</summary>
+    internal static int FirstToMove(List<Move> moves, int servers, Func<int, int, bool> reach)
+    {
+        Span<int> awaited = stackalloc int[servers];
+        for (var i = 0; i < servers; i++)
+            for (var j = 0; j < servers; j++)
+                if (reach(i, j)) awaited[i] |= 1 << j;
+        var (all, active) = ((1 << servers) - 1, 0);
+        foreach (var move in moves)
+        {
+            if (move.Kind == ZabMoves.Fire) return all;
+            if (move.Kind == ZabMoves.Deliver) awaited[move.Owner] &= ~(1 << move.Other);
+            active |= 1 << move.Owner;
+        }
+        foreach (var group in (ReadOnlySpan<int>)[1, 2, 4, 3, 5, 6])
+            if ((group & active) != 0 && AwaitsNobodyElse(group, awaited)) return group;
+        return all;
+    }
+
     /// <summary>If a packet waits on each link into a group, the others can only add to the ends of its queues.
     /// </summary>
     private static bool AwaitsNobodyElse(int group, ReadOnlySpan<int> awaited)

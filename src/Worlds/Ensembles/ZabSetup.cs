@@ -110,13 +110,13 @@ public sealed record ZabSetup(
     public bool FirstLeaderIsFixed { get; init; }
 
     /// <summary>Whether a notification takes the place of an earlier one with the same role, if that waits at the
-    /// end of the same link.</summary>
+    /// end of the same link. That is a reduction, so it needs <see cref="Reduced"/>.</summary>
     internal bool ReplacesVotes { get; init; }
 
     internal Link Send(Link link, int end, IFingerprinted message)
     {
         var sent = link.Send(end, message);
-        if (!ReplacesVotes || ReferenceEquals(sent, link) || message is not Notification vote
+        if (!ReplacesVotes || !Reduced || ReferenceEquals(sent, link) || message is not Notification vote
             || link.Queue(1 - end) is not [.., Packet.Carries { Message: Notification older }]
             || older.Standing != vote.Standing)
             return sent;

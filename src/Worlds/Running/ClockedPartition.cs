@@ -112,7 +112,8 @@ internal sealed partial class ClockedPartition : ClockedCluster
     {
         if (this[node].State.Lead is not null)
             return new("lag check", Left(DueMs(node, ReplicaAlarm.LagCheck), atMs, LagMs / 2),
-                "When the bar is empty, the leader drops from the ISR the followers whose lag timeout has passed.");
+                "When the bar is empty, the leader drops from the ISR the followers that lack records and whose lag "
+                + "timeout has passed.");
         if (Stored is not { } stored || stored.Leader == BrokerId.None || !stored.Isr.Contains(IdOf(node))) return null;
         var leader = this[NodeOf(stored.Leader)].State;
         if (!IsUp(NodeOf(stored.Leader)) || leader.Lead is not { } lead) return null;
