@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.SystematicTesting;
+using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Reports;
 using Reference.Coyote.Runs;
 
@@ -11,6 +12,7 @@ namespace Reference.Coyote;
 public static class CoyoteTest
 {
     private const string ReplayVariable = "COYOTE_REPLAY";
+    private const int DefaultExploredRuns = 10_000;
 
     private static readonly string[] TestAttributes = ["Fact", "Theory", "Test", "TestCase", "TestMethod"];
 
@@ -24,32 +26,102 @@ public static class CoyoteTest
     /// called something that Coyote can't control. The message shows the shortest interleaving found, and how to
     /// replay it.</exception>
     public static void Run(Func<Task> test, int runs = 1000, Action<Configuration>? configure = null) =>
-        Explore(test, runs, configure, configuration => TestingEngine.Create(configuration, test));
+        Sample(test, runs, configure, configuration => TestingEngine.Create(configuration, test));
 
     /// <inheritdoc cref="Run(Func{Task}, int, Action{Configuration})"/>
     public static void Run(Action test, int runs = 1000, Action<Configuration>? configure = null) =>
-        Explore(test, runs, configure, configuration => TestingEngine.Create(configuration, test));
+        Sample(test, runs, configure, configuration => TestingEngine.Create(configuration, test));
 
-    private static void Explore(
+    /// <summary>Runs <paramref name="test"/> in every schedule, except those that only swap independent steps. If that
+    /// takes too many runs, it tries all schedules with no preemption, then all with one, and so on.</summary>
+    /// <param name="test">One run. It must create the state that it changes, and do the same in the same schedule.
+    /// </param>
+    /// <param name="runs">The search stops after this many runs.</param>
+    /// <param name="preemptions">If given, the search tries only the schedules with up to this many preemptions, and
+    /// fails if <paramref name="runs"/> aren't enough for that.</param>
+    /// <param name="configure">Changes Coyote's settings, except the strategy, the seed and the number of runs.</param>
+    /// <returns>What holds, which is less than all schedules if the search has stopped.</returns>
+    /// <exception cref="InvalidOperationException">A run failed, as in
+    /// <see cref="Run(Func{Task}, int, Action{Configuration})"/>. The message shows one with the fewest preemptions.
+    /// </exception>
+    public static ExplorationResult Explore(Func<Task> test, int runs = DefaultExploredRuns, int? preemptions = null,
+        Action<Configuration>? configure = null)
+    {
+        RequireRewritten(test);
+        return Explore(test, configure, new(runs, preemptions));
+    }
+
+    /// <inheritdoc cref="Explore(Func{Task}, int, int?, Action{Configuration})"/>
+    public static ExplorationResult Explore(Action test, int runs = DefaultExploredRuns, int? preemptions = null,
+        Action<Configuration>? configure = null)
+    {
+        RequireRewritten(test);
+        return Explore(() =>
+        {
+            test();
+            return Task.CompletedTask;
+        }, configure, new(runs, preemptions));
+    }
+
+    /// <summary>Lets <c>Explore</c> end a run at a state that it has seen before, so that a test with cycles ends too.
+    /// Call it inside the test, before it starts tasks. <c>Run</c> doesn't call <paramref name="state"/>.</summary>
+    /// <param name="state">Returns an immutable value or a hash, which is compared with <c>Equals</c>. It must cover
+    /// all that tasks share, the results of completed tasks, and the local variables that a round of a loop uses but
+    /// hasn't set. The search knows where each task stands, and which timers are set.</param>
+    public static void DescribeState(Func<object> state)
+    {
+        ArgumentNullException.ThrowIfNull(state);
+        Hooks.Thread?.Execution.State = state;
+    }
+
+    internal static ExplorationResult Explore(Func<Task> test, Action<Configuration>? configure, SearchLimits limits)
+    {
+        var search = new Search(configure, configuration => TestingEngine.Create(configuration, () =>
+        {
+            var thread = Hooks.Thread;
+            var task = Internals.Adopt(test());
+            thread?.Finish(task);
+            return task;
+        }));
+        if (ReplayedPlan() is { } plan)
+        {
+            ThrowIfFailed(search.Replay(plan));
+            return new(1, null, null, $"{ReplayVariable} names this one schedule");
+        }
+        var deepening = new Deepening(search, limits);
+        if (deepening.Run() is { } failure) ThrowIfFailed(search.WithReport(failure), deepening.Remark);
+        return deepening.Result;
+    }
+
+    private static void Sample(
         Delegate test, int runs, Action<Configuration>? configure, Func<Configuration, TestingEngine> create)
     {
-        ArgumentNullException.ThrowIfNull(test);
+        RequireRewritten(test);
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(runs);
+        var search = new Search(configure, create);
+        ThrowIfFailed(ReplayedPlan() is { } plan ? search.Replay(plan)
+            : search.Sample((uint)runs) is { } first ? search.WithReport(search.Shrink(first)) : null);
+    }
+
+    private static void RequireRewritten(Delegate test)
+    {
+        ArgumentNullException.ThrowIfNull(test);
         var assembly = test.Method.Module.Assembly;
         if (!RewritingEngine.IsAssemblyRewritten(assembly))
         {
             throw new InvalidOperationException($"{assembly.GetName().Name} isn't rewritten, so Coyote can't control "
                 + "it. Reference the package Reference.Coyote in the test project itself, and build again.");
         }
+    }
 
-        var replay = Environment.GetEnvironmentVariable(ReplayVariable);
-        var search = new Search(configure, create);
-        var failure = !string.IsNullOrEmpty(replay) ? search.Replay(Plan.Parse(replay))
-            : search.Sample((uint)runs) is { } first ? search.WithReport(search.Shrink(first)) : null;
+    private static Plan? ReplayedPlan() =>
+        Environment.GetEnvironmentVariable(ReplayVariable) is { Length: > 0 } name ? Plan.Parse(name) : null;
+
+    private static void ThrowIfFailed(Failure? failure, string remark = "")
+    {
         if (failure is null) return;
-
         var filter = RunningTest() is { } name ? $" --filter \"FullyQualifiedName~{name}\"" : "";
-        throw new InvalidOperationException($"Coyote's run {failure.Plan} failed. To replay it:\n"
+        throw new InvalidOperationException($"Coyote's run {failure.Plan} failed{remark}. To replay it:\n"
             + $"  dotnet test -e {ReplayVariable}={failure.Plan}{filter}\n\n"
             + (failure.Run?.Report ?? Report.Tidy(failure.Bug)));
     }

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Logging;
 using Microsoft.Coyote.SystematicTesting;
+using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Races;
 using Reference.Coyote.Runs;
 
@@ -57,7 +58,13 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         return failure;
     }
 
-    public Failure? Replay(Plan plan) => Try(plan, mostLines: long.MaxValue);
+    public Failure? Replay(Plan plan) =>
+        Try(plan, mostLines: long.MaxValue, decider: plan.IsExhaustive ? () => new Replay(plan.Detours!) : null);
+
+    /// <summary>Makes runs of an exhaustive search, until one fails or <paramref name="goesOn"/> returns false after
+    /// one.</summary>
+    public Failure? Explore(Plan plan, Func<IDecider> decider, Func<Execution, bool> goesOn) =>
+        Try(plan, uint.MaxValue, decider: decider, goesOn: goesOn);
 
     /// <summary>Repeats a run that was too long to be recorded during the search.</summary>
     public Failure WithReport(Failure failure) =>
@@ -75,23 +82,29 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
                 yield return [.. detours[..at], detours[at].Shifted(steps), .. detours[(at + 2)..]];
     }
 
-    private Failure? Try(
-        Plan first, uint runs = 1, bool isSample = false, uint? mostSteps = null, long mostLines = LinesWhileSearching)
+    private Failure? Try(Plan first, uint runs = 1, bool isSample = false, uint? mostSteps = null,
+        long mostLines = LinesWhileSearching, Func<IDecider>? decider = null, Func<Execution, bool>? goesOn = null)
     {
         var configuration = Strict().WithMemoryAccessRaceCheckingEnabled(first.LooksForRaces);
         configure?.Invoke(configuration);
         if (mostSteps is { } most) configuration.WithMaxSchedulingSteps(most, most);
-        Accesses.Enable(configuration, first.LooksForRaces);
+        var switches = Accesses.Enable(configuration, first.LooksForRaces);
+        if (decider is not null) WithoutCoyotesSwitches(configuration);
 
         var (plan, stall) = (first, ClockSettings.LongestStallOf(configuration));
-        Run.StartWith(configuration, runtime => _last = new(runtime, plan, stall, new(mostLines)));
+        Run.StartWith(configuration, runtime => _last = new(runtime, plan, stall, new(mostLines),
+            decider is null ? null : run => new(run, decider(), switches.Memory)));
         using var engine = create(first.ApplyTo(configuration, runs));
-        Steering.Install(engine);
+        Steering.Install(engine, drawsValues: decider is not null);
         if (configuration.VerbosityLevel <= VerbosityLevel.Error
             && Internals.Member(configuration, "IsConsoleLoggingEnabled") is false)
             engine.SetLogger(new TextWriterLogger(TextWriter.Null, VerbosityLevel.None));
         engine.RegisterStartIterationCallBack(index => (plan, _last) =
             (isSample ? Informed(first with { Seed = first.Seed + index }) : first, null));
+        engine.RegisterEndIterationCallBack(_ =>
+        {
+            if (_last?.Execution is { HasPassed: true } run && goesOn?.Invoke(run) == false) engine.Stop();
+        });
         engine.Run();
         return engine.TestReport.BugReports.FirstOrDefault() is { } bug ? new(_last?.Plan ?? plan, bug, _last) : null;
     }
@@ -101,6 +114,14 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     {
         _isTimed |= _last?.Clock?.Stalls.IsTimed == true;
         return plan with { IsSlow = plan.MayBeSlow && !_isTimed, Spins = _last?.Clock?.Pace.Spins ?? [] };
+    }
+
+    /// <summary>An exhaustive search has its own switches before these calls.</summary>
+    private static void WithoutCoyotesSwitches(Configuration configuration)
+    {
+        Hooks.HasSearched = true;
+        configuration.WithLockAccessRaceCheckingEnabled(false).WithAtomicOperationRaceCheckingEnabled(false)
+            .WithVolatileOperationRaceCheckingEnabled(false);
     }
 
     /// <summary>By default, Coyote lets a run pass that it couldn't control or that didn't end.</summary>

@@ -33,27 +33,36 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
     /// <summary>The caller's run, if another of its tasks could interrupt the caller.</summary>
     public static Accesses? Current => OfThread is { HasTasks: true } run && _initializers == 0 ? run : null;
 
+    /// <summary>Whether the caller is in a static constructor, which only the first run executes.</summary>
+    public static bool IsInInitializer => _initializers > 0;
+
     public Wanted Checks => wanted;
+
+    public bool SwitchesAtCalls => owner.SwitchesAtCalls && wanted.Memory;
 
     public Overlaps Overlaps { get; } = new();
 
     public static Accesses? OfThread => _isThreadKnown ? _ofThread : FindRun();
 
+    private bool SamplesMemory => wanted.Memory && owner.Execution is null;
+
     private bool HasTasks => Internals.NextIdOf(owner.Runtime) > 1;
 
     /// <summary>In runs that look for races, our switches follow Coyote's two settings for them, and replace its own.
     /// </summary>
-    public static void Enable(Configuration configuration, bool looksForRaces)
+    public static Wanted Enable(Configuration configuration, bool looksForRaces)
     {
-        Configured.Add(configuration,
-            new(looksForRaces && ChecksMemory(configuration), looksForRaces && ChecksCollections(configuration)));
+        var wanted = new Wanted(
+            looksForRaces && ChecksMemory(configuration), looksForRaces && ChecksCollections(configuration));
+        Configured.Add(configuration, wanted);
         if (looksForRaces) configuration.WithMemoryAccessRaceCheckingEnabled(false);
+        return wanted;
     }
 
     /// <summary>Rewritten code calls this before it reads or writes memory that other tasks may see.</summary>
     public static void Before(int site, string? intent = null)
     {
-        if (Current is not { } run || run.Chooses(site, run.Checks.Memory) is null) return;
+        if (Current is not { } run || run.Chooses(site, run.SamplesMemory) is null) return;
         Notes.Intends(intent);
         Operation.ScheduleNext();
         Notes.Intends(null);

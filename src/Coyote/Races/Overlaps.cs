@@ -6,6 +6,7 @@ using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.Runtime;
 using Microsoft.Coyote.Specifications;
+using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Races;
@@ -20,7 +21,10 @@ internal sealed class Overlaps
     private ImmutableList<Visit> _paused = [];
     private ImmutableDictionary<Delegate, Delegate> _watched = ImmutableDictionary<Delegate, Delegate>.Empty;
 
-    private sealed record Visit(object Collection, string Call, bool Writes, StackTrace Stack);
+    private sealed record Visit(object Collection, string Call, bool Writes, StackTrace? Stack)
+    {
+        public Thread Thread { get; } = Thread.CurrentThread;
+    }
 
     /// <summary>Rewritten code calls this before it calls a method of a collection, or passes one to .NET.</summary>
     public static void Before(object? target, string call, bool writes, int site)
@@ -55,12 +59,22 @@ internal sealed class Overlaps
         // A Hashtable allows readers beside one writer.
         if (collection is Hashtable && !writes) return;
         foreach (var other in run.Overlaps._paused)
-            if (other.Collection == collection && (writes || other.Writes) && !Internals.IsInsideCoyote)
-                Fail(other, new(collection, call, writes, new()));
-        if (run.Chooses(site, isWanted: true) is not { } stack) return;
+        {
+            if (other.Collection == collection && (writes || other.Writes) && other.Thread != Thread.CurrentThread
+                && !Internals.IsInsideCoyote) Fail(other, new(collection, call, writes, new()));
+        }
+        var explored = Hooks.Thread;
+        var stack = explored is null ? run.Chooses(site, isWanted: true) : null;
+        if (explored is null && stack is null) return;
 
         var visit = new Visit(collection, call, writes, stack);
         ImmutableInterlocked.Update(ref run.Overlaps._paused, all => all.Add(visit));
+        if (explored is not null)
+        {
+            // An exhaustive search stops before each call anyway, which is too often for a stack trace.
+            explored.Leaving += Leave;
+            return;
+        }
         try
         {
             Notes.Intends($"finishes {call}");
@@ -69,8 +83,11 @@ internal sealed class Overlaps
         }
         finally
         {
-            ImmutableInterlocked.Update(ref run.Overlaps._paused, all => all.RemoveAll(it => it.Stack == stack));
+            Leave();
         }
+
+        void Leave() => ImmutableInterlocked.Update(ref run.Overlaps._paused,
+            all => all.Remove(visit, ReferenceEqualityComparer.Instance));
     }
 
     /// <summary>Tasks may fill different places of a list, as they may those of an array.</summary>
@@ -83,6 +100,7 @@ internal sealed class Overlaps
 
     private static string Describe(Visit visit)
     {
+        if (visit.Stack is null) return $"{visit.Call} in the interrupted task";
         var caller = visit.Stack.GetFrames().Select(frame => frame.GetMethod()).FirstOrDefault(method =>
             method is not null && RewritingEngine.IsAssemblyRewritten(method.Module.Assembly));
         return $"{visit.Call} in {caller?.DeclaringType}.{caller?.Name}";

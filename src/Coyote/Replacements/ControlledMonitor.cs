@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Runs;
 using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
 
@@ -25,6 +26,7 @@ internal sealed class ControlledMonitor
     public bool TryEnter(int timeoutMs)
     {
         var me = Thread.CurrentThread;
+        if (!IsMine && Hooks.Thread?.Take(this, IsFree, timeoutMs) == false) return false;
         Notes.Intends("takes the lock");
         if (_holder is null && Control.SwitchesAtLocks) Operation.ScheduleNext();
         if ((_holder ??= me) != me)
@@ -44,27 +46,48 @@ internal sealed class ControlledMonitor
     public void Exit()
     {
         RequireHolder();
+        if (_depth == 1) Hooks.Thread?.Release(this);
         if (--_depth == 0) Release();
     }
 
     public bool Wait(int timeoutMs)
     {
         RequireHolder();
+        Hooks.Thread?.Release(this);
         using var deadline = new Deadline(timeoutMs);
         var (me, depth, ticket) = (Thread.CurrentThread, _depth, ++_tickets);
         _waiting.Add((me, ticket));
         Release();
         Notes.Wants("Monitor.Pulse");
-        deadline.Await(() => _holder == me);
+        var hasTimedOut = Hooks.Thread is { } explored ? Compete(explored, deadline, ticket) : Queue(deadline, ticket);
+        _depth = depth;
+        Notes.Takes(this);
+        return !hasTimedOut;
+    }
 
+    /// <summary>Waits until the monitor is handed over, and returns whether the time was up before a pulse.</summary>
+    private bool Queue(Deadline deadline, int ticket)
+    {
+        var me = Thread.CurrentThread;
+        deadline.Await(() => _holder == me);
         var hasTimedOut = _waiting.Remove((me, ticket));
         if (hasTimedOut) _entering.Add(me);
         HandOver();
         Notes.Wants(this);
         Internals.PauseUntil(() => _holder == me);
-        _depth = depth;
-        Notes.Takes(this);
-        return !hasTimedOut;
+        return hasTimedOut;
+    }
+
+    /// <summary>The same in an exhaustive search, where a woken thread takes the lock like any other.</summary>
+    private bool Compete(ExploredThread thread, Deadline deadline, int ticket)
+    {
+        var (me, waiters) = (Thread.CurrentThread, thread.Execution.LocationOf(_waiting));
+        thread.WaitOn(waiters, () => deadline.Await(() => !_waiting.Contains((me, ticket))));
+        var hasTimedOut = _waiting.Remove((me, ticket));
+        if (hasTimedOut) thread.Execution.Touch(waiters, Use.Write);
+        thread.Take(this, IsFree, Timeout.Infinite);
+        _holder = me;
+        return hasTimedOut;
     }
 
     /// <summary>A task of its own delivers the pulses, so that others can get the lock before those who are woken.
@@ -72,6 +95,12 @@ internal sealed class ControlledMonitor
     public void Pulse(int count)
     {
         RequireHolder();
+        if (Hooks.Thread is { } explored)
+        {
+            explored.Access(explored.Execution.LocationOf(_waiting), writes: true, "pulses");
+            _waiting.RemoveRange(0, Math.Min(count, _waiting.Count));
+            return;
+        }
         if (!Control.SwitchesAtLocks)
         {
             Wake(count, _tickets);
@@ -98,6 +127,8 @@ internal sealed class ControlledMonitor
         _waiting.RemoveRange(0, woken.Count);
         HandOver();
     }
+
+    private bool IsFree() => _holder is null;
 
     private void Release()
     {

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Runs;
 using static Reference.Coyote.Replacements.Control;
 using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
@@ -15,7 +16,7 @@ internal static class Tasks
     public static Task WhenAll(Task[] tasks) => WhenAll(tasks.AsEnumerable());
 
     public static Task WhenAll(IEnumerable<Task> tasks) => IsOn && tasks?.ToArray() is { } all
-        ? Notes.Combines(CoyoteTask.WhenAll(all.Select(OffPool)), all)
+        ? AllOf(CoyoteTask.WhenAll(all.Select(OffPool)), all)
         : CoyoteTask.WhenAll(tasks);
 
     public static Task<T[]> WhenAll<T>(ReadOnlySpan<Task<T>> tasks) => WhenAll(tasks.ToArray());
@@ -23,7 +24,7 @@ internal static class Tasks
     public static Task<T[]> WhenAll<T>(Task<T>[] tasks) => WhenAll(tasks.AsEnumerable());
 
     public static Task<T[]> WhenAll<T>(IEnumerable<Task<T>> tasks) => IsOn && tasks?.ToArray() is { } all
-        ? Notes.Combines(CoyoteTask.WhenAll(all.Select(OffPool)), all)
+        ? AllOf(CoyoteTask.WhenAll(all.Select(OffPool)), all)
         : CoyoteTask.WhenAll(tasks);
 
     public static Task<Task> WhenAny(Task task1, Task task2) => WhenAny(new[] { task1, task2 });
@@ -33,7 +34,7 @@ internal static class Tasks
     public static Task<Task> WhenAny(IEnumerable<Task> tasks) => WhenAny(tasks?.ToArray()!);
 
     public static Task<Task> WhenAny(Task[] tasks) =>
-        Notes.Combines(NeedsOwnWait(tasks) ? First(tasks) : CoyoteTask.WhenAny(tasks), tasks, needsAll: false);
+        AnyOf(NeedsOwnWait(tasks) ? First(tasks) : CoyoteTask.WhenAny(tasks), tasks);
 
     public static Task<Task<T>> WhenAny<T>(Task<T> task1, Task<T> task2) => WhenAny(new[] { task1, task2 });
 
@@ -42,7 +43,7 @@ internal static class Tasks
     public static Task<Task<T>> WhenAny<T>(IEnumerable<Task<T>> tasks) => WhenAny(tasks?.ToArray()!);
 
     public static Task<Task<T>> WhenAny<T>(Task<T>[] tasks) =>
-        Notes.Combines(NeedsOwnWait(tasks) ? First(tasks) : CoyoteTask.WhenAny(tasks), tasks, needsAll: false);
+        AnyOf(NeedsOwnWait(tasks) ? First(tasks) : CoyoteTask.WhenAny(tasks), tasks);
 
     public static IAsyncEnumerable<Task> WhenEach(ReadOnlySpan<Task> tasks) => WhenEach(tasks.ToArray());
 
@@ -70,6 +71,18 @@ internal static class Tasks
 
     /// <summary>Invalid arguments go to the original method, which throws the right exception.</summary>
     internal static bool AreValid(Task[] tasks) => tasks is not null && tasks.All(task => task is not null);
+
+    private static TTask AllOf<TTask>(TTask all, Task[] parts) where TTask : Task
+    {
+        Hooks.Thread?.Execution.Tasks.Combine(all, parts);
+        return Notes.Combines(all, parts);
+    }
+
+    private static TTask AnyOf<TTask>(TTask any, Task[] parts) where TTask : Task
+    {
+        if (Hooks.Thread?.Execution is { } run) run.Tasks.Contest(run, any, parts);
+        return Notes.Combines(any, parts, needsAll: false);
+    }
 
     private static bool NeedsOwnWait(Task[] tasks) =>
         IsOn && AreValid(tasks) && tasks.Any(NotifiesOnPool) && !tasks.Any(task => task.IsCompleted);

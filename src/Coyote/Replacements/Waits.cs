@@ -1,5 +1,6 @@
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Reports;
+using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Runs;
 using static Reference.Coyote.Replacements.Deadline;
 using Theirs = Microsoft.Coyote.Rewriting.Types.Threading;
@@ -24,7 +25,11 @@ internal static class TaskWaits
 
     public static void WaitAll(ReadOnlySpan<Task> tasks) => WaitAll(tasks.ToArray());
 
-    public static void WaitAll(Task[] tasks) => WaitAll(tasks, -1, default);
+    public static void WaitAll(Task[] tasks)
+    {
+        WaitAll(tasks, -1, default);
+        foreach (var task in tasks) Hooks.Thread?.Join(task);
+    }
 
     public static void WaitAll(IEnumerable<Task> tasks, CancellationToken cancellation) =>
         WaitAll(tasks?.ToArray()!, cancellation);

@@ -1,18 +1,27 @@
 using Mono.Cecil;
 using Mono.Cecil.Cil;
 using Mono.Cecil.Rocks;
+using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Races;
 using Reference.Coyote.Replacements;
 using static Mono.Cecil.Cil.Instruction;
 
 namespace Reference.Coyote.Rewriter;
 
-/// <summary>Announces each access of one method to memory or to a collection that other tasks may share.</summary>
+/// <summary>Announces each access of one method to state that other tasks may share: to memory, to a collection, or
+/// through a call into another assembly.</summary>
 /// <remarks>Coyote has such a pass, but it leaves out properties, async methods, static fields and arrays.</remarks>
-internal sealed class AccessPass(MethodBody body, ReplacementTable replacements)
+internal sealed partial class AccessPass(MethodBody body, ReplacementTable replacements)
 {
     private readonly MethodDefinition _method = body.Method;
-    private int _site = (int)body.Method.MetadataToken.RID * 61;
+    private readonly Dictionary<(string Type, int Position), VariableDefinition> _operands = [];
+
+    // Calls are numbered apart, because the names of saved runs depend on the numbers of the other sites.
+    private int _site = (int)body.Method.MetadataToken.RID * 61, _callSite = (int)body.Method.MetadataToken.RID * -61;
+    private VariableDefinition? _frame;
+
+    private VariableDefinition Frame =>
+        _frame ??= body.AddVariable(Import(typeof(Hooks), nameof(Hooks.Enter)).ReturnType);
 
     public void Run()
     {
@@ -24,18 +33,31 @@ internal sealed class AccessPass(MethodBody body, ReplacementTable replacements)
         }
         else
         {
+            var loops = LoopStarts();
             foreach (var instruction in body.Instructions.ToArray()) Announce(instruction);
+            foreach (var start in _frame is null ? [] : loops)
+                body.Prepend(start, Create(OpCodes.Ldloc, Frame), CallTo(typeof(Hooks), nameof(Hooks.Loops)));
             if (_method.IsSynchronized) TakeMonitorExplicitly();
+            if (_frame is not null) AnnounceFrame();
         }
         body.OptimizeMacros();
     }
 
+    /// <summary>Returns the targets of backward jumps.</summary>
+    private HashSet<Instruction> LoopStarts()
+    {
+        HashSet<Instruction> passed = [];
+        return [.. body.Instructions.Select(it => passed.Add(it) ? it.Operand as Instruction : null)
+            .OfType<Instruction>().Where(passed.Contains)];
+    }
+
     private void Announce(Instruction instruction)
     {
-        if (IsAccess(instruction))
-            body.Prepend(instruction, Site(), IntentOf(instruction), CallTo(typeof(Accesses), nameof(Accesses.Before)));
-        else if (instruction.Operand is not MethodReference call) return;
-        else if (instruction.OpCode.FlowControl == FlowControl.Call) AnnounceCollections(instruction, call);
+        if (instruction.Operand is not MethodReference call)
+        {
+            if (IsAccess(instruction) || instruction.OpCode.Code is Code.Initobj) AnnounceAccess(instruction);
+        }
+        else if (instruction.OpCode.FlowControl == FlowControl.Call) AnnounceCall(instruction, call);
         else if (CollectionCalls.UsesTarget(call) && instruction.Next.OpCode == OpCodes.Newobj)
         {
             body.Append(instruction.Next, [.. Details(call, CollectionCalls.ChangesTarget(call)),
@@ -44,13 +66,86 @@ internal sealed class AccessPass(MethodBody body, ReplacementTable replacements)
         }
     }
 
+    /// <summary>Moves the operands into variables, to get at the object below them.</summary>
+    private void AnnounceAccess(Instruction access)
+    {
+        var (name, field) = (access.OpCode.Name.Split('.')[0], access.Operand as FieldReference);
+        var writes = name.StartsWith("st", StringComparison.Ordinal) || name == "initobj";
+        var (isAddress, isStatic) = (name[^1] == 'a', name[2] == 's');
+        var owner = field is null ? null : Resolved(field.DeclaringType);
+        if (name == "initobj" && access.Previous?.OpCode.Code is Code.Ldloca) return;
+        _ = Frame;
+
+        Instruction[] details = [name == "initobj" ? Number(0) : Site(), IntentOf(access)];
+        if (field is null ? !name.Contains("elem", StringComparison.Ordinal) : !isStatic && owner?.IsValueType != false)
+        {
+            body.Prepend(access, isAddress
+                ? [.. details, CallTo(typeof(Accesses), nameof(Accesses.Before))]
+                : [Number(writes ? 1 : 0), .. details, CallTo(typeof(Hooks), nameof(Hooks.AccessReference))]);
+            return;
+        }
+
+        var index = field is null ? Operand(_method.Module.TypeSystem.IntPtr, 1) : null;
+        var value = writes && !isStatic ? Operand(ValueOf(access), 0) : null;
+        VariableDefinition[] operands = [.. new[] { index, value }.OfType<VariableDefinition>()];
+        var isInLibrary = field is null || field.DeclaringType.Namespace.Split('.')[0] == "System";
+        body.Prepend(access,
+        [
+            .. operands.Select(operand => Create(OpCodes.Stloc, operand)).Reverse(),
+            Create(isStatic ? OpCodes.Ldnull : OpCodes.Dup),
+            .. index is null
+                ? [Number(HashOf(field!))]
+                : new[] { Create(OpCodes.Ldloc, index), Create(OpCodes.Conv_I4) },
+            Number(isInLibrary ? 1 : 0), .. isAddress ? [] : new[] { Number(writes ? 1 : 0) }, .. details,
+            CallTo(typeof(Hooks), isAddress ? nameof(Hooks.Refer) : nameof(Hooks.Access)),
+            .. operands.Select(operand => Create(OpCodes.Ldloc, operand)),
+        ]);
+    }
+
+    /// <summary>Returns the type of the value that an instruction stores.</summary>
+    private TypeReference ValueOf(Instruction store) => (store.Operand, _method.Module.TypeSystem) switch
+    {
+        (FieldReference field, _) => field.FieldType.WithArgumentsOf(field),
+        (TypeReference type, _) => type,
+        (_, var types) => store.OpCode.Code switch
+        {
+            Code.Stelem_Ref => types.Object,
+            Code.Stelem_I => types.IntPtr,
+            Code.Stelem_I8 => types.Int64,
+            Code.Stelem_R4 => types.Single,
+            Code.Stelem_R8 => types.Double,
+            _ => types.Int32,
+        },
+    };
+
+    private static int HashOf(FieldReference field) => $"{field.DeclaringType.GetElementType().FullName}.{field.Name}"
+        .Aggregate(0, (hash, letter) => unchecked(hash * 31 + letter));
+
+    /// <summary>Tells <see cref="Hooks"/> when the method begins and returns.</summary>
+    private void AnnounceFrame()
+    {
+        // A struct may hold a ref, and so may one that the method got by reference.
+        var passesReference = _method.ReturnType is { IsValueType: true, IsPrimitive: false }
+            or ByReferenceType or IModifierType or GenericParameter
+            || _method.DeclaringType.CustomAttributes.Any(it => it.AttributeType.Name == "IsByRefLikeAttribute")
+            || _method.Parameters.Any(parameter => parameter.ParameterType.IsByReference);
+        foreach (var exit in body.Instructions.Where(it => it.OpCode == OpCodes.Ret).ToList())
+        {
+            if (exit.Previous?.Previous?.OpCode == OpCodes.Tail) continue;
+            body.Prepend(exit, Create(OpCodes.Ldloc, Frame), Number(passesReference ? 1 : 0),
+                CallTo(typeof(Hooks), nameof(Hooks.Return)));
+        }
+        body.Instructions.Insert(0, CallTo(typeof(Hooks), nameof(Hooks.Enter)));
+        body.Instructions.Insert(1, Create(OpCodes.Stloc, Frame));
+    }
+
     /// <summary>The compiler names the field of a property or parameter <c>&lt;Name&gt;…</c>.</summary>
     private static Instruction IntentOf(Instruction access)
     {
-        var verb = access.OpCode.Name.StartsWith("st", StringComparison.Ordinal) ? "writes" : "reads";
+        var verb = access.OpCode.Name[0] is 's' or 'i' ? "writes" : "reads";
         return access.Operand is FieldReference field && !field.Name.Contains('$')
             ? Create(OpCodes.Ldstr, $"{verb} {field.Name.TrimStart('<').Split('>')[0]}")
-            : access.Operand is MethodReference ? Create(OpCodes.Ldnull) : Create(OpCodes.Ldstr, verb);
+            : Create(OpCodes.Ldstr, verb);
     }
 
     private static bool IsAccess(Instruction instruction) => instruction.OpCode.Code switch
@@ -59,8 +154,6 @@ internal sealed class AccessPass(MethodBody body, ReplacementTable replacements)
         Code.Ldfld or Code.Ldflda or Code.Stfld or Code.Ldsfld or Code.Ldsflda or Code.Stsfld =>
             MayChangeWhileShared((FieldReference)instruction.Operand),
         Code.Ldobj or Code.Stobj => true,
-        Code.Call or Code.Callvirt => instruction.Operand is MethodReference call
-            && (call.DeclaringType.IsArray || CollectionCalls.IsPlainAccess(call)),
         _ => instruction.OpCode.Name.Split('.')[0] is "ldind" or "stind" or "ldelem" or "ldelema" or "stelem",
     };
 
@@ -71,47 +164,28 @@ internal sealed class AccessPass(MethodBody body, ReplacementTable replacements)
         var owner = field.DeclaringType.GetElementType();
         if (field.Name.Contains("<>", StringComparison.Ordinal)) return false;
         if (owner.Name.StartsWith('<') && !owner.Name.StartsWith("<>c__", StringComparison.Ordinal)) return false;
+        return Resolved(owner)?.Fields.FirstOrDefault(it => it.Name == field.Name) is not { IsInitOnly: true };
+    }
+
+    private static TypeDefinition? Resolved(TypeReference type)
+    {
         try
         {
-            return field.Resolve() is not { IsInitOnly: true };
+            return type.Resolve();
         }
         catch (AssemblyResolutionException)
         {
-            return true;
+            return null;
         }
     }
 
-    /// <summary>Moves the arguments into variables, to get at the target below them and at those that are collections.
-    /// </summary>
-    private void AnnounceCollections(Instruction instruction, MethodReference call)
-    {
-        var (usesTarget, passed) = (CollectionCalls.UsesTarget(call), CollectionCalls.UsedArguments(call));
-        if (!usesTarget && passed.Count == 0) return;
+    /// <summary>Returns a variable that holds an operand while its instruction is announced.</summary>
+    private VariableDefinition Operand(TypeReference type, int position) =>
+        _operands.TryGetValue((type.FullName, position), out var variable)
+            ? variable
+            : _operands[(type.FullName, position)] = body.AddVariable(type);
 
-        var arguments = call.Parameters.Select(p => body.AddVariable(p.ParameterType.WithArgumentsOf(call))).ToList();
-        List<Instruction> code = [.. arguments.Select(argument => Create(OpCodes.Stloc, argument)).Reverse()];
-        foreach (var (index, writes) in passed)
-            code.AddRange([Create(OpCodes.Ldloc, arguments[index]), .. Details(call, writes), Before(null)]);
-        if (usesTarget)
-        {
-            var generic = instruction.Previous is { OpCode.Code: Code.Constrained, Operand: TypeReference type }
-                ? type
-                : null;
-            var writes = CollectionCalls.ChangesTarget(call);
-            code.AddRange([Create(OpCodes.Dup), .. Details(call, writes), Before(generic)]);
-        }
-        body.Prepend(instruction, [.. code, .. arguments.Select(argument => Create(OpCodes.Ldloc, argument))]);
-    }
-
-    private Instruction Before(TypeReference? generic) => generic is null
-        ? CallTo(typeof(Overlaps), nameof(Overlaps.Before))
-        : Create(OpCodes.Call, new GenericInstanceMethod(Import(typeof(Overlaps), nameof(Overlaps.BeforeGeneric)))
-        {
-            GenericArguments = { generic },
-        });
-
-    private Instruction[] Details(MethodReference call, bool writes) =>
-        [Create(OpCodes.Ldstr, CollectionCalls.NameOf(call)), Create(OpCodes.Ldc_I4, writes ? 1 : 0), Site()];
+    private static Instruction Number(int value) => Create(OpCodes.Ldc_I4, value);
 
     /// <summary>The runtime would take the monitor of a synchronized method unseen by Coyote.</summary>
     private void TakeMonitorExplicitly()

@@ -54,8 +54,8 @@ internal static class Editing
         return body.Variables[^1];
     }
 
-    /// <summary>Fills the type arguments of a call into a type from its signature.</summary>
-    public static TypeReference WithArgumentsOf(this TypeReference type, MethodReference call) => type switch
+    /// <summary>Fills the type arguments of a call or a field into a type from its signature.</summary>
+    public static TypeReference WithArgumentsOf(this TypeReference type, MemberReference call) => type switch
     {
         GenericParameter { Type: GenericParameterType.Method } parameter =>
             ((GenericInstanceMethod)call).GenericArguments[parameter.Position],

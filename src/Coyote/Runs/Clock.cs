@@ -1,5 +1,6 @@
 using System.Collections;
 using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Reports;
 using static Reference.Coyote.Runs.Internals;
 
@@ -37,6 +38,10 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Stal
 
     /// <summary>Whether the run would have been another without the clock.</summary>
     public bool IsUsed { get; private set; }
+
+    /// <summary>All that decides when the timers can expire.</summary>
+    public ulong Hash => Positions.Sum(_timers.Where(timer => !timer.IsDisposed).Select(timer => Positions.Mix(
+        Positions.Mix((ulong)(timer.Due - Now).Ticks, (ulong)timer.Length.Ticks), (ulong)stalls.BusyFor(Now).Ticks)));
 
     private bool AllWait => !_operations.Values.Cast<object>().Any(it => IdOf(it) != OperationId && CanGoOn(it));
 
@@ -103,6 +108,7 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Stal
             while (true)
             {
                 PauseUntil(() => NextMove() is not null);
+                Hooks.ChangesTimers();
                 if (NextMove() is var (time, reason)) Move(time, reason);
                 Operation.ScheduleNext();
             }

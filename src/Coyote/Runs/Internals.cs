@@ -12,7 +12,7 @@ internal static class Internals
 {
     private const string Runtime = "Microsoft.Coyote.Runtime.CoyoteRuntime, Microsoft.Coyote";
     private const string Op = "Microsoft.Coyote.Runtime.ControlledOperation, Microsoft.Coyote";
-    private const BindingFlags Any =
+    public const BindingFlags Any =
         BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
     private const int PausedOnDelay = 3, Completed = 7;
 
@@ -49,6 +49,14 @@ internal static class Internals
     {
         RegisterKnownControlledTask(RuntimeProvider.Current, task);
         return task;
+    }
+
+    /// <summary>Ends a run as if it had passed. This throws, unless the caller's operation has ended.</summary>
+    public static void Abandon(ICoyoteRuntime runtime)
+    {
+        var detach = runtime.GetType().GetMethod("Detach", Any)!;
+        var status = Enum.Parse(detach.GetParameters()[0].ParameterType, "PathExplored");
+        detach.Invoke(runtime, BindingFlags.DoNotWrapExceptions, null, [status], null);
     }
 
     public static bool IsRunning(ICoyoteRuntime runtime) => (bool)Member(runtime, "IsRunning")!;

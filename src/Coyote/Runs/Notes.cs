@@ -1,9 +1,10 @@
+using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Reports;
 
 namespace Reference.Coyote.Runs;
 
-/// <summary>Rewritten code and the replacements tell the run's <see cref="Story"/> here what they do. No note is a
-/// step, so none changes the order.</summary>
+/// <summary>Rewritten code and the replacements tell the run's <see cref="Story"/> here what they do, and an exhaustive
+/// search what they await. No note is a step, so none changes the order.</summary>
 internal static class Notes
 {
     [ThreadStatic] public static bool IsTimerThread;
@@ -42,11 +43,16 @@ internal static class Notes
     /// <summary>Says what the caller is about to do, in case it is interrupted first.</summary>
     public static void Intends(string? action) => Caller?.Intent = action;
 
-    public static void CallsAsync() => _callerOfAsync = Caller;
+    public static void CallsAsync()
+    {
+        Hooks.Thread?.CallsAsync();
+        _callerOfAsync = Caller;
+    }
 
     /// <summary>An async method starts or resumes.</summary>
     public static void Enters()
     {
+        Hooks.Thread?.EntersAsync();
         if (Story is not { } story) return;
         if (_callerOfAsync is { } caller) (Flowing.Value, _callerOfAsync) = (story.Call(caller), null);
         else if (Flowing.Value is { IsSuspended: true } activity) story.Resume(activity, Operation);
@@ -54,6 +60,7 @@ internal static class Notes
 
     public static void Suspends()
     {
+        Hooks.Thread?.Suspends();
         if (Caller is { } caller) Story?.Suspend(caller);
     }
 
@@ -67,7 +74,11 @@ internal static class Notes
             story.Throw(thrower, error);
     }
 
-    public static void Leaves() => Caller?.Place = default;
+    public static void Leaves()
+    {
+        Hooks.Thread?.LeavesAsync();
+        Caller?.Place = default;
+    }
 
     public static void Spawns() => Caller?.Spawned = (ulong)Internals.NextIdOf(Run.Current!.Runtime);
 
@@ -78,6 +89,7 @@ internal static class Notes
     /// <summary>Says what completes a task, unless that is known: see <see cref="Activity.Wanted"/>.</summary>
     public static void Promises(Task? task, object? cause)
     {
+        if (task is not null && Hooks.Thread?.Execution is { } run) run.Tasks.Watch(run, task);
         if (task is not { IsCompleted: false } || cause is null || Caller is not { } caller) return;
         Story?.Causes.TryAdd(task, cause);
         caller.Wanted = task;
@@ -90,7 +102,11 @@ internal static class Notes
         return task;
     }
 
-    public static void Wants(object? wanted) => Caller?.Wanted = wanted;
+    public static void Wants(object? wanted)
+    {
+        if (wanted is Task task) Hooks.Thread?.Wants(task);
+        Caller?.Wanted = wanted;
+    }
 
     /// <param name="gate">A lock or a semaphore.</param>
     /// <param name="taking">The asynchronous wait that must succeed first.</param>

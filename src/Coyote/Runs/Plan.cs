@@ -9,7 +9,7 @@ namespace Reference.Coyote.Runs;
 /// <c>probabilistic</c> mostly stays with one, and so lets it get far ahead.</remarks>
 internal sealed partial record Plan(string Strategy, uint Seed)
 {
-    private const string Random = "random", Probabilistic = "probabilistic";
+    private const string Random = "random", Probabilistic = "probabilistic", All = "all";
 
     /// <summary>Runs with a higher seed also switch tasks at accesses to memory and collections. The others switch only
     /// where code synchronizes, so they have fewer orders, and are likelier to hit a rare one among them.</summary>
@@ -17,6 +17,10 @@ internal sealed partial record Plan(string Strategy, uint Seed)
 
     /// <summary>Without our clock, delays and timeouts are Coyote's own, which saved names rely on.</summary>
     public bool HasClock { get; init; } = true;
+
+    /// <summary>Whether a run that looks for races also switches at calls into code that isn't rewritten. Saved names
+    /// without it don't.</summary>
+    public bool SwitchesAtCalls { get; init; } = true;
 
     /// <summary>The lengths of the timers for which the test is known to spin. Zero stands for the clock itself.
     /// </summary>
@@ -30,6 +34,11 @@ internal sealed partial record Plan(string Strategy, uint Seed)
 
     /// <summary>If set, these take the place of the strategy.</summary>
     public IReadOnlyList<Detour>? Detours { get; init; }
+
+    /// <summary>The runs of an exhaustive search, whose detours are their decisions.</summary>
+    public static Plan Exhaustive { get; } = new(All, LastCoarseSeed + 1);
+
+    public bool IsExhaustive => Strategy == All;
 
     public bool LooksForRaces => Seed > LastCoarseSeed;
 
@@ -51,7 +60,8 @@ internal sealed partial record Plan(string Strategy, uint Seed)
     {
         var parts = Name().Match(name).Groups;
         var dice = 0;
-        if (!uint.TryParse(parts["seed"].Value, out var seed)
+        var (isExhaustive, seed) = (parts["strategy"].Value == All, Exhaustive.Seed);
+        if (!(isExhaustive || uint.TryParse(parts["seed"].Value, out seed))
             || (parts["dice"].Success && !int.TryParse(parts["dice"].Value, out dice)))
         {
             throw new InvalidOperationException($"COYOTE_REPLAY is '{name}', which names no run. "
@@ -61,24 +71,28 @@ internal sealed partial record Plan(string Strategy, uint Seed)
             (step, to) => new Detour(int.Parse(step.Value), ulong.Parse(to.Value)));
         return new(parts["strategy"].Value, seed)
         {
-            HasClock = parts["time"].Success,
+            HasClock = parts["time"].Success || isExhaustive,
+            SwitchesAtCalls = parts["calls"].Success,
             IsSlow = parts["time"].Value == "slow",
             Spins = [.. parts["spin"].Captures.Select(length => TimeSpan.FromMilliseconds(long.Parse(length.Value)))],
             Dice = parts["dice"].Success ? dice : null,
-            Detours = parts["short"].Success ? [.. detours] : null,
+            Detours = parts["short"].Success || isExhaustive ? [.. detours] : null,
         };
     }
 
-    public override string ToString() => $"{Strategy}:{Seed}" + (!HasClock ? "" : IsSlow ? ":slow" : ":clock")
-        + string.Concat(Spins.Select(length => $":spin{(long)length.TotalMilliseconds}"))
-        + (Detours is null ? "" : $":short{Dice}{string.Concat(Detours.Select(it => $"-{it.Step}.{it.To}"))}");
+    public override string ToString() => (IsExhaustive ? All + (IsSlow ? ":slow" : "")
+        : $"{Strategy}:{Seed}" + (SwitchesAtCalls && LooksForRaces ? ":calls" : "")
+            + (!HasClock ? "" : IsSlow ? ":slow" : ":clock")
+            + string.Concat(Spins.Select(length => $":spin{(long)length.TotalMilliseconds}"))
+            + (Detours is null ? "" : $":short{Dice}"))
+        + string.Concat(Detours?.Select(it => $"-{it.Step}.{it.To}") ?? []);
 
     public Configuration ApplyTo(Configuration configuration, uint runs) =>
-        (Strategy == Random ? configuration.WithRandomStrategy() : configuration.WithProbabilisticStrategy())
+        (Strategy == Probabilistic ? configuration.WithProbabilisticStrategy() : configuration.WithRandomStrategy())
         .WithRandomGeneratorSeed(Seed).WithTestingIterations(runs).WithTestIterationsRunToCompletion(false);
 
-    [GeneratedRegex("^(?<strategy>random|probabilistic):(?<seed>[0-9]+)(:(?<time>clock|slow))?"
-        + "(:spin(?<spin>[0-9]{1,10}))*"
-        + @"(?<short>:short(?<dice>[0-9]+)?(-(?<step>[0-9]{1,9})\.(?<to>[0-9]{1,9}))*)?$")]
+    [GeneratedRegex("^((?<strategy>random|probabilistic):(?<seed>[0-9]+)(?<calls>:calls)?(:(?<time>clock|slow))?"
+        + "(:spin(?<spin>[0-9]{1,10}))*(?<short>:short(?<dice>[0-9]+)?)?|(?<strategy>all)(:(?<time>slow))?)"
+        + @"(-(?<step>[0-9]{1,9})\.(?<to>[0-9]{1,9}))*$")]
     private static partial Regex Name();
 }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Reports;
 using static Reference.Coyote.Runs.Internals;
 
@@ -19,9 +20,11 @@ internal sealed class Run
     private readonly Plan _plan;
     private int? _dice;
 
-    public Run(ICoyoteRuntime runtime, Plan plan, TimeSpan? longestStall, Story story)
+    public Run(ICoyoteRuntime runtime, Plan plan, TimeSpan? longestStall, Story story,
+        Func<Run, Execution>? explore = null)
     {
-        (Runtime, _plan, Route, Story) = (runtime, plan, new(plan.Detours), story);
+        (Runtime, _plan, Story, Execution) = (runtime, plan, story, explore?.Invoke(this));
+        Route = new(Execution is null ? plan.Detours : null);
 
         // Beside threads that Coyote doesn't control, nobody knows when all tasks wait.
         if (plan.HasClock && !IsSet("IsPartiallyControlledConcurrencyAllowed"))
@@ -42,13 +45,18 @@ internal sealed class Run
 
     public Story Story { get; }
 
+    /// <summary>Null unless the run belongs to an exhaustive search.</summary>
+    public Execution? Execution { get; }
+
+    public bool SwitchesAtCalls => _plan.SwitchesAtCalls;
+
     public Clock? Clock { get; }
 
     /// <summary>Null unless the run has failed, and its story is complete.</summary>
     public string? Report { get; private set; }
 
     /// <summary>The plan that repeats this run.</summary>
-    public Plan Plan => _plan with
+    public Plan Plan => Execution is not null ? _plan with { Detours = Execution.Detours } : _plan with
     {
         HasClock = Clock is { IsUsed: true },
         Dice = _plan.Detours is null ? null : _dice,
@@ -67,16 +75,17 @@ internal sealed class Run
     }
 
     /// <inheritdoc cref="Route.Choose"/>
-    public object? Step(IEnumerable<object> enabled, object current)
+    public object? Step(List<object> enabled, object current)
     {
         Story.Step(current, canGoOn: enabled.Contains(current), HasEnded(current));
         Clock?.Pace.Spend(HasEnded(current) ? Pace.OfOperation : Pace.OfStep);
-        return Route.Choose(enabled, current, Clock?.OperationId);
+        return Route.Choose(enabled, current, Clock?.OperationId) ?? Execution?.Choose(enabled, current);
     }
 
     /// <summary>Writes the report at once, because Coyote then unwinds the tasks, which frees their locks.</summary>
     private void Fail(string bug)
     {
+        Execution?.Fail();
         if (OperationOfThread is { } operation)
         {
             Route.Arrive(operation);

@@ -19,6 +19,9 @@ internal sealed class Stalls(TimeSpan? longest, bool isSlow)
     /// </summary>
     public bool IsTimed { get; set; }
 
+    /// <summary>Returns how long the tasks have been busy, as far as that limits a stall.</summary>
+    public TimeSpan BusyFor(TimeSpan now) => new(Math.Min((now - BusySince).Ticks, (longest ?? Short).Ticks + 1));
+
     public void Expired(VirtualTimer timer)
     {
         IsTimed |= timer.Purpose == Purpose.Timeout;

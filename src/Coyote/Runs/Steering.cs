@@ -8,16 +8,25 @@ namespace Reference.Coyote.Runs;
 /// the choice. Their interface is internal, so only a proxy can implement it.</summary>
 internal class Steering : DispatchProxy
 {
-    public static void Install(TestingEngine engine)
+    /// <param name="drawsValues">Whether the run also takes the place of the strategy's random numbers.</param>
+    public static void Install(TestingEngine engine, bool drawsValues)
     {
-        var reducers = (IList)Internals.Member(Internals.Member(engine, "Scheduler")!, "Reducers")!;
+        var scheduler = Internals.Member(engine, "Scheduler")!;
+        var reducers = (IList)Internals.Member(scheduler, "Reducers")!;
         reducers.Add(Create(reducers.GetType().GenericTypeArguments[0], typeof(Steering)));
+        if (!drawsValues) return;
+
+        var strategy = Internals.Member(scheduler, "Strategy")!;
+        var generator = strategy.GetType().GetProperty("RandomValueGenerator", Internals.Any)!;
+        generator.SetValue(strategy, Create(generator.PropertyType, typeof(Steering)));
     }
 
     protected override object? Invoke(MethodInfo? targetMethod, object?[]? args)
     {
+        if (args is [int count]) return Run.Current?.Execution?.Draw(count) ?? 0;
+        if (targetMethod?.Name == "get_Seed") return 0u;
         if (args is not [IEnumerable<object> enabled, { } current]) return null;
-        if (Run.Current?.Step(enabled, current) is not { } next) return enabled;
+        if (Run.Current?.Step([.. enabled], current) is not { } next) return enabled;
 
         var only = Array.CreateInstance(Internals.OperationType, 1);
         only.SetValue(next, 0);

@@ -1,3 +1,4 @@
+using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Reports;
 
 namespace Reference.Coyote.Runs;
@@ -54,6 +55,7 @@ internal sealed class VirtualTimer(Clock clock, Action? callback, Purpose purpos
     {
         (dueTime, period) = (Checked(dueTime, nameof(dueTime)), Checked(period, nameof(period)));
         if (IsDisposed) return false;
+        Hooks.ChangesTimers();
         clock.Remove(this);
         (SetAt, Due, Length, _period) = (clock.Now, clock.Now + dueTime, dueTime, period);
         if (dueTime != Timeout.InfiniteTimeSpan) clock.Add(this);
@@ -80,6 +82,7 @@ internal sealed class VirtualTimer(Clock clock, Action? callback, Purpose purpos
 
     public void Dispose()
     {
+        Hooks.ChangesTimers();
         _isDisposed = true;
         Handle?.Dispose();
     }

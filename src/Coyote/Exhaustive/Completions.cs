@@ -1,0 +1,73 @@
+namespace Reference.Coyote.Exhaustive;
+
+/// <summary>The tasks of one run. .NET completes a task unseen, so they are polled after each step.</summary>
+internal sealed class Completions
+{
+    private const int NoStep = -1;
+
+    private readonly Dictionary<Task, int> _completedIn = [];
+    private readonly Dictionary<Task, Task[]> _parts = [];
+    private readonly List<Task> _pending = [];
+    private readonly List<(Task Part, Task Any)> _contests = [];
+
+    /// <summary>How a completion uses .NET's objects, once a call such as <c>WaitAny</c> has tied them to tasks.
+    /// </summary>
+    public Use? LibraryUse { get; private set; }
+
+    public void Tie(Use use) => LibraryUse = LibraryUse == Use.Write ? Use.Write : use;
+
+    public void Watch(Execution run, Task task)
+    {
+        if (_parts.ContainsKey(task) || !_completedIn.TryAdd(task, NoStep) || task.IsCompleted) return;
+        _ = run.LocationOf(task);
+        _pending.Add(task);
+    }
+
+    /// <summary>The task of <c>WhenAll</c> stands for its parts, so that they can complete in any order.</summary>
+    public void Combine(Task all, Task[] parts)
+    {
+        if (!parts.Contains(all)) _parts[all] = parts;
+    }
+
+    /// <summary>The task of <c>WhenAny</c> depends on which of its parts completes first.</summary>
+    public void Contest(Execution run, Task any, IEnumerable<Task> parts)
+    {
+        foreach (var part in parts)
+        {
+            Read(run, part, Use.Read);
+            if (_parts.TryGetValue(part, out var inner)) Contest(run, any, inner);
+            else if (_completedIn.ContainsKey(part)) _contests.Add((part, any));
+            else Tie(Use.Write);
+        }
+    }
+
+    public void NoteCompleted(Execution run) => _pending.RemoveAll(task =>
+    {
+        if (!task.IsCompleted) return false;
+        _completedIn[task] = run.Steps.Count - 1;
+        run.Touch(run.LocationOf(task), Use.Write);
+        foreach (var (_, any) in _contests.Where(contest => contest.Part == task))
+            run.Touch(run.LocationOf(any, part: 1), Use.Write);
+
+        // WhenAll throws the exception that came first.
+        if (!task.IsCompletedSuccessfully) run.Touch(Location.Progress, Use.Write);
+        return true;
+    });
+
+    /// <summary>Records a look at whether a task has completed.</summary>
+    public void Read(Execution run, Task? task, Use use)
+    {
+        if (task is not null && _parts.TryGetValue(task, out var parts))
+            foreach (var part in parts) Read(run, part, use);
+        else if (task is not null && _completedIn.ContainsKey(task)) run.Touch(run.LocationOf(task), use);
+        else
+        {
+            run.Touch(Location.Library, Use.Scan);
+            run.Touch(Location.Progress, Use.Write);
+        }
+    }
+
+    /// <summary>Returns the steps that have completed a task or its parts.</summary>
+    public IEnumerable<int> CausesOf(Task task) => _parts.TryGetValue(task, out var parts) ? parts.SelectMany(CausesOf)
+        : _completedIn.GetValueOrDefault(task, NoStep) is not NoStep and var step ? [step] : [];
+}

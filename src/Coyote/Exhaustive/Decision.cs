@@ -1,0 +1,30 @@
+namespace Reference.Coyote.Exhaustive;
+
+/// <summary>A point at which a run has <paramref name="Count"/> options. The first is the plain one.</summary>
+/// <param name="Threads">The threads that can take the next step, or null if the test draws a value.</param>
+/// <param name="CanGoOn">Whether the first thread is the running one, so that any other option preempts it.</param>
+internal readonly record struct Decision(int Count, ExploredThread[]? Threads = null, bool CanGoOn = false)
+{
+    public int CostOf(int option) => CanGoOn && option > 0 ? 1 : 0;
+}
+
+/// <summary>Makes the decisions of one run after another.</summary>
+internal interface IDecider
+{
+    /// <summary>Returns an option, or null to end a run that can show nothing new.</summary>
+    int? Decide(Execution run, Decision decision);
+
+    /// <summary>Learns from a run that has passed, and returns whether another is needed.</summary>
+    bool PrepareNext(Execution run);
+}
+
+/// <summary>Repeats one run. Its detours are the decisions that didn't take the first option.</summary>
+internal sealed class Replay(IEnumerable<Runs.Detour> detours) : IDecider
+{
+    private readonly ILookup<int, ulong> _options = detours.ToLookup(detour => detour.Step, detour => detour.To);
+
+    public int? Decide(Execution run, Decision decision) =>
+        Math.Min((int)_options[run.Decisions].FirstOrDefault(), decision.Count - 1);
+
+    public bool PrepareNext(Execution run) => false;
+}

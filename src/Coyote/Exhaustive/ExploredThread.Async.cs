@@ -1,0 +1,64 @@
+namespace Reference.Coyote.Exhaustive;
+
+/// <summary>Follows an async method from the thread on which it awaits to the one on which it goes on.</summary>
+internal sealed partial class ExploredThread
+{
+    /// <summary>.NET carries this across an <c>await</c>, and restores the caller's when the method returns.</summary>
+    private static readonly AsyncLocal<AsyncMethod?> Flowing = new();
+
+    private bool _callsAsync;
+    private Task? _awaitable;
+    private (Task? Task, int Step) _awaited;
+
+    private sealed class AsyncMethod(ulong name, ExploredThread thread, int firstRead)
+    {
+        public ulong Name => name;
+
+        public ExploredThread Thread { get; set; } = thread;
+
+        /// <summary>Where the method's own reads begin among those of its thread.</summary>
+        public int FirstRead { get; set; } = firstRead;
+
+        public (int Step, Task? Awaited, Polling Polling, ulong Reads)? Suspension { get; set; }
+    }
+
+    public void CallsAsync() => _callsAsync = true;
+
+    /// <summary>An async method starts or resumes.</summary>
+    public void EntersAsync()
+    {
+        if (_callsAsync) Flowing.Value = new(run.Positions?.Add(CurrentName) ?? 0, this, _reads.Count);
+        _callsAsync = false;
+        if (Flowing.Value is not { Suspension: var (step, awaited, polling, reads) } method) return;
+
+        (method.Thread, method.Suspension, method.FirstRead, _polling) = (this, null, _reads.Count, polling);
+        if (reads != 0) _reads.Add(reads);
+        run.Positions?.Move(method.Name, 0);
+        Causes.Add(step);
+        if (awaited is not null) Join(awaited);
+    }
+
+    public void Suspends()
+    {
+        if (Flowing.Value is not { } method) return;
+        var (awaited, reads) = (_awaited.Step == run.Steps.Count ? _awaited.Task : null, Forget(method.FirstRead));
+        (method.Suspension, _awaited) = ((run.Steps.Count - 1, awaited, _polling, reads), default);
+        run.Positions?.Move(method.Name, Positions.Mix(reads, (ulong)Site));
+    }
+
+    public void LeavesAsync()
+    {
+        if (Flowing.Value is { } method) run.Positions?.Remove(method.Name);
+    }
+
+    /// <summary>The thread asks a task for its awaiter.</summary>
+    public void Wants(Task task) => _awaitable = task;
+
+    /// <summary>If the task completes later, the rest of the method can still run before or after anything else. But it
+    /// then runs on another thread, which matters if this one holds a lock.</summary>
+    private void Await(Task? task)
+    {
+        run.Tasks.Read(run, task, task is { IsCompleted: false } && _locks == 0 ? Use.Await : Use.Read);
+        _awaited = (task, run.Steps.Count);
+    }
+}

@@ -1,0 +1,287 @@
+using System.Diagnostics;
+using Reference.Coyote.Races;
+using Reference.Coyote.Replacements;
+using Reference.Coyote.Runs;
+using CoyoteOperation = Microsoft.Coyote.Runtime.Operation;
+
+namespace Reference.Coyote.Exhaustive;
+
+/// <summary>What a rewritten method restores when it returns.</summary>
+/// <param name="IsCallback">Whether it was called by code that isn't rewritten.</param>
+internal readonly record struct Frame(int Calls, int References, int Reads, bool IsCallback, bool MayHoldRealLock);
+
+/// <summary>One of Coyote's operations in an exhaustive search. It stops at a <i>point</i> before each access to shared
+/// state, where the search may switch, and then records the access.</summary>
+/// <param name="background">What the thread touches outside rewritten code. For example, the thread that waits on
+/// behalf of <c>WaitAsync</c> touches the semaphore.</param>
+internal sealed partial class ExploredThread(Execution run, object operation, Touch[] background)
+{
+    public const int AtEndOfTest = 1;
+
+    /// <summary>The unfinished calls into code that isn't rewritten, which has called back or waits.</summary>
+    private readonly List<Call> _calls = [];
+
+    /// <summary>What this thread's <c>ref</c>s may point at. No <c>ref</c> can come from another thread.</summary>
+    private readonly List<(Location Location, bool IsInLibrary)> _references = [];
+
+    private bool _isOutside = true, _isReturning, _mayHoldRealLock;
+    private int _locks;
+    private Polling _polling = new();
+
+    private sealed record Call(Reach Reach, Touch[] Touches, object? Joined = null);
+
+    public object Operation => operation;
+
+    public int Id { get; } = (int)Internals.IdOf(operation);
+
+    public Execution Execution => run;
+
+    /// <summary>The place in the code that the thread has reached.</summary>
+    private int Site { get; set; }
+
+    public bool IsAtPoint { get; private set; }
+
+    /// <summary>.NET's thread-safe types act as if each call were atomic, so Coyote's own switches in them add nothing.
+    /// </summary>
+    public bool IsInAtomicCall =>
+        !IsAtPoint && _isOutside && _calls is [.., var call] && !call.Reach.HasFlag(Reach.Anything);
+
+    /// <summary>What the code outside touches, and so also a thread that it starts.</summary>
+    public Touch[] Inheritance => !_isOutside ? [] : _calls is [.., var call] ? call.Touches : background;
+
+    /// <summary>The <see cref="Step.Causes"/> of the next step.</summary>
+    public List<int> Causes { get; } = [];
+
+    public object? WantedLock { get; private set; }
+
+    public Func<bool>? IsLockFree { get; private set; }
+
+    /// <summary>Zero, or the thread's place in the queue of those that let all others go first.</summary>
+    public int YieldsSince { get; private set; }
+
+    /// <summary>Runs when the thread leaves the point at which it stands.</summary>
+    public Action? Leaving { get; set; }
+
+    public Frame Enter()
+    {
+        var frame = new Frame(_calls.Count, _references.Count, _reads.Count, _isOutside, _mayHoldRealLock);
+        if (_isOutside && _calls.Exists(call => !call.Reach.HasFlag(Reach.Completes)))
+            _mayHoldRealLock = RealLocks.MayBeHeldBy(new StackTrace());
+        _isOutside = false;
+        return frame;
+    }
+
+    /// <summary>After a callback, a new step begins. Otherwise no other task could see the last write of a task that
+    /// hasn't completed.</summary>
+    public void Return(Frame frame, bool returnsReference)
+    {
+        Returned(frame);
+        if (!returnsReference) _references.RemoveRange(frame.References, _references.Count - frame.References);
+        if (!frame.IsCallback) return;
+        _isReturning = true;
+        if (run.Steps[^1].Touches.Count > 0) Point();
+        (_isOutside, _isReturning, _mayHoldRealLock) = (true, false, frame.MayHoldRealLock);
+        TouchOutside();
+    }
+
+    public void Access(Location location, bool isInLibrary, bool writes, int site, string? intent)
+    {
+        _polling.Access(location, writes);
+        if (run.SwitchesAtMemory) Point(site, intent);
+        foreach (var (touched, use) in TouchesOf(location, isInLibrary, writes)) run.Touch(touched, use);
+        if (!writes && run.Positions is { } positions
+            && (positions.HasChanged(location) || (isInLibrary && positions.HasChanged(Location.Library)))) Reads();
+    }
+
+    /// <summary>A replacement's own access, inside the call that was announced last.</summary>
+    public void Access(Location location, bool writes, string intent)
+    {
+        Point(Site, intent);
+        run.Touch(location, writes ? Use.Write : Use.Read);
+    }
+
+    public void Refer(Location location, bool isInLibrary)
+    {
+        _polling.Access(location, writes: false);
+        if (!_references.Contains((location, isInLibrary))) _references.Add((location, isInLibrary));
+    }
+
+    public void AccessReference(bool writes, int site, string? intent)
+    {
+        if (_references is []) return;
+        if (writes) _polling.Advance();
+        if (run.SwitchesAtMemory) Point(site, intent);
+        foreach (var (touched, use) in ReferenceTouches(writes)) run.Touch(touched, use);
+        if (!writes) Reads();
+    }
+
+    public void Begin(object? target, Reach reach, int site)
+    {
+        Site = site;
+        if (reach.HasFlag(Reach.ReturnsReference)) Refer(Location.Library, isInLibrary: false);
+        if (reach.HasFlag(Reach.Advances)) _polling.Advance();
+        var touches = TouchesOf(target, reach).ToArray();
+        if (touches is [] && (reach & (Reach.Starts | Reach.Completes | Reach.Awaits | Reach.Joins)) == 0) return;
+
+        var awaitable = _awaitable;
+        Point(site);
+        if ((reach & (Reach.WatchesTasks | Reach.OrdersTasks)) != 0)
+        {
+            run.Tasks.Tie(reach.HasFlag(Reach.OrdersTasks) ? Use.Write : Use.Read);
+            run.Touch(Location.Progress, Use.Write);
+        }
+        _calls.Add(new(reach, touches, reach.HasFlag(Reach.Joins) ? target : null));
+        _isOutside = true;
+        foreach (var (location, use) in touches) run.Touch(location, use);
+        if (touches is [_, ..]) Reads();
+        if (reach.HasFlag(Reach.Completes)) TouchOutside();
+        if (reach == Reach.Awaits) Await(awaitable);
+        if (reach.HasFlag(Reach.ReadsTarget) && target is Task task) run.Tasks.Read(run, task, Use.Read);
+    }
+
+    /// <summary>Also forgets the calls that an exception has ended.</summary>
+    public void Returned(Frame frame)
+    {
+        if (_calls.Count == frame.Calls + 1 && _calls[^1].Joined is { } task) Join(task);
+        _calls.RemoveRange(frame.Calls, _calls.Count - frame.Calls);
+        _isOutside = false;
+    }
+
+    /// <summary>The thread has waited for a task or another thread.</summary>
+    public void Join(object ended)
+    {
+        if (ended is Task task) Causes.AddRange(run.Tasks.CausesOf(task));
+        else if (Internals.OperationOn(run.Run.Runtime, (Thread)ended) is { } other)
+            Causes.Add(run.Steps.FindLastIndex(step => (ulong)step.Thread == Internals.IdOf(other)));
+    }
+
+    /// <summary>Waits until a lock is free or the time is up, and returns whether the caller may take it.</summary>
+    public bool Take(object gate, Func<bool> isFree, int timeoutMs)
+    {
+        Notes.Wants(gate);
+        if (timeoutMs == Timeout.Infinite)
+        {
+            (WantedLock, IsLockFree) = (gate, isFree);
+            Point(Site, "takes the lock", waits: isFree);
+            (WantedLock, IsLockFree) = (null, null);
+        }
+        else
+        {
+            Point(Site, "tries the lock");
+            if (timeoutMs > 0 && !isFree()) WaitOn(run.LocationOf(gate), () => Deadline.Await(isFree, timeoutMs));
+        }
+        var isTaken = isFree();
+        run.Touch(run.LocationOf(gate), !isTaken ? Use.Read : timeoutMs == Timeout.Infinite ? Use.Take : Use.Write);
+        if (isTaken) _locks++;
+        if (timeoutMs != Timeout.Infinite) Reads(isTaken ? 1 : 0);
+        return isTaken;
+    }
+
+    public void Release(object gate)
+    {
+        Point(Site, "releases the lock");
+        run.Touch(run.LocationOf(gate), Use.Release);
+        _locks--;
+
+        // A release races with the timeout of whoever waits for it.
+        if (run.Run.Clock?.OperationId is not null) run.Touch(Location.Progress, Use.Read);
+    }
+
+    /// <summary>Runs a wait that looks at a location whenever it wakes up.</summary>
+    public void WaitOn(Location location, Action wait)
+    {
+        var wasOutside = _isOutside;
+        _calls.Add(new(Reach.Locks, [new(location, Use.Read)]));
+        _isOutside = true;
+        wait();
+        _calls.RemoveAt(_calls.Count - 1);
+        _isOutside = wasOutside;
+    }
+
+    /// <summary>The test's own thread waits here for the test, and then for the other threads.</summary>
+    public void Finish(Task test)
+    {
+        Internals.PauseUntil(() => test.IsCompleted);
+        if (!test.IsCompletedSuccessfully) return;
+        YieldsSince = AtEndOfTest;
+        Point();
+        run.End();
+    }
+
+    /// <summary>The step has ended at no point of ours: the thread waits, has ended, or Coyote switches.</summary>
+    public void Stop(bool hasEnded)
+    {
+        TouchOutside();
+        Leave();
+        if (hasEnded) run.Positions?.Remove(Name);
+    }
+
+    /// <summary>The search has chosen this thread for a step.</summary>
+    public void Resume(Step step)
+    {
+        step.Causes.AddRange(Causes);
+        Causes.Clear();
+        YieldsSince = 0;
+        Leave();
+        if (IsAtPoint) return;
+        TouchOutside();
+        if (Inheritance is [_, ..]) Reads();
+    }
+
+    private void Leave()
+    {
+        Leaving?.Invoke();
+        Leaving = null;
+    }
+
+    private void Point(int site, string? intent = null, Func<bool>? waits = null)
+    {
+        Site = site;
+        if (_polling.Passes(site) && run.Positions is null) YieldsSince = AtEndOfTest + run.Steps.Count;
+        Notes.Intends(intent);
+        Point(waits);
+        Notes.Intends(null);
+    }
+
+    private void Point(Func<bool>? waits = null)
+    {
+        (IsAtPoint, _awaitable) = (true, null);
+        if (!_mayHoldRealLock && Internals.NextIdOf(run.Run.Runtime) > 1) CoyoteOperation.ScheduleNext();
+        else Leave();
+        if (waits is not null) Internals.PauseUntil(waits);
+        IsAtPoint = false;
+        if (_isOutside && _calls is [_, ..]) TouchOutside();
+    }
+
+    /// <summary>Records what .NET may do on this thread: go on with a call, or start and complete a task.</summary>
+    private void TouchOutside()
+    {
+        foreach (var (location, use) in Inheritance) run.Touch(location, use);
+        run.Touch(Location.Progress, Use.Read);
+        if (run.Tasks.LibraryUse is { } tied) run.Touch(Location.Library, tied);
+        run.Steps[^1].IsTail = _isOutside && _calls.TrueForAll(call => call.Reach == Reach.Completes)
+            && run.Steps[^1].Touches.All(touch => touch.Use == Use.Read);
+    }
+
+    private IEnumerable<Touch> TouchesOf(object? target, Reach reach)
+    {
+        var writes = reach.HasFlag(Reach.WritesTarget);
+        IEnumerable<Touch> touches =
+            reach.HasFlag(Reach.Anything) ? [new(Location.Anything, Use.Write)]
+            : reach.HasFlag(Reach.Library) ? [new(Location.Library, Use.Write)]
+            : reach.HasFlag(Reach.Scans) ? [new(Location.Library, Use.Scan)]
+            : !writes && !reach.HasFlag(Reach.ReadsTarget) ? []
+            : target is null or Task ? [new(Location.Library, writes ? Use.Change : Use.Read)]
+            : TouchesOf(run.LocationOf(target), isInLibrary: true, writes);
+        return (reach & (Reach.ReadsReference | Reach.WritesReference)) == 0 ? touches
+            : touches.Concat(ReferenceTouches(reach.HasFlag(Reach.WritesReference)));
+    }
+
+    private IEnumerable<Touch> ReferenceTouches(bool writes) => _references.SelectMany(reference =>
+        reference.Location == Location.Library ? [new(Location.Library, writes ? Use.Write : Use.Scan)]
+            : TouchesOf(reference.Location, reference.IsInLibrary, writes));
+
+    private static Touch[] TouchesOf(Location location, bool isInLibrary, bool writes) => isInLibrary
+        ? [new(location, writes ? Use.Write : Use.Read), new(Location.Library, writes ? Use.Change : Use.Read)]
+        : [new(location, writes ? Use.Write : Use.Read)];
+}

@@ -1,0 +1,114 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Microsoft.Coyote.Rewriting;
+using Reference.Coyote.Races;
+using Reference.Coyote.Runs;
+
+namespace Reference.Coyote.Exhaustive;
+
+/// <summary>Rewritten code announces here what it is about to touch. An exhaustive search records that, and a sampled
+/// run may switch tasks.</summary>
+internal static class Hooks
+{
+    private static readonly ConcurrentDictionary<Type, bool> Rewritten = new();
+
+    [ThreadStatic] private static ExploredThread? _thread;
+
+    /// <summary>Until a search has begun in this process, the hooks that only it needs cost one comparison.</summary>
+    public static bool HasSearched { get; set; }
+
+    /// <summary>The caller, if it belongs to an exhaustive search and can be interrupted.</summary>
+    public static ExploredThread? Thread
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => HasSearched ? FindThread() : null;
+    }
+
+    public static Frame Enter() => Thread?.Enter() ?? default;
+
+    public static void Return(Frame frame, bool returnsReference) => Thread?.Return(frame, returnsReference);
+
+    /// <summary>The caller begins a round of a loop.</summary>
+    public static void Loops(Frame frame) => Thread?.Forget(frame.Reads);
+
+    /// <param name="owner">An object, or null for a static field.</param>
+    /// <param name="part">An array's index, or the hash of a field's name.</param>
+    /// <param name="isInLibrary">Whether .NET's own code may touch it too.</param>
+    public static void Access(object? owner, int part, bool isInLibrary, bool writes, int site, string? intent)
+    {
+        if (Thread is { } thread) thread.Access(LocationOf(thread, owner, part), isInLibrary, writes, site, intent);
+        Accesses.Before(site, intent);
+    }
+
+    /// <summary>The caller takes the address of a field or an element.</summary>
+    public static void Refer(object? owner, int part, bool isInLibrary, int site, string? intent)
+    {
+        if (Thread is { } thread) thread.Refer(LocationOf(thread, owner, part), isInLibrary);
+        Accesses.Before(site, intent);
+    }
+
+    /// <param name="site">Zero if sampled runs don't switch here.</param>
+    public static void AccessReference(bool writes, int site, string? intent)
+    {
+        Thread?.AccessReference(writes, site, intent);
+        if (site != 0) Accesses.Before(site, intent);
+    }
+
+    /// <summary>The caller calls code that may not be rewritten.</summary>
+    public static void Call(object? target, Reach reach, int site)
+    {
+        if (Thread is { } thread)
+        {
+            if (!IsRewritten(target, reach)) thread.Begin(target, OfTarget(target, reach), site);
+        }
+        else if (reach.HasFlag(Reach.NeedsSwitch) && Accesses.Current is { SwitchesAtCalls: true }
+            && !IsRewritten(target, reach))
+        {
+            Accesses.Before(site);
+        }
+    }
+
+    public static void Returned(Frame frame) => Thread?.Returned(frame);
+
+    /// <summary>A timer is set, stopped or expires.</summary>
+    public static void ChangesTimers()
+    {
+        Thread?.Execution.Touch(Location.Library, Use.Write);
+        Thread?.Execution.Touch(Location.Progress, Use.Write);
+    }
+
+    private static ExploredThread? FindThread()
+    {
+        if (Run.Current?.Execution is not { IsOver: false } run || Accesses.IsInInitializer) return null;
+        if (!Internals.IsInsideCoyote) return _thread ??= run.ThreadOf(Internals.OperationOfThread!);
+
+        // Coyote evaluates a condition of the test after each step, so any step may be the one that ends the wait.
+        if (!run.IsDeciding) run.Touch(Location.Anything, Use.Write);
+        return null;
+    }
+
+    private static Location LocationOf(ExploredThread thread, object? owner, int part) =>
+        owner is null ? new(Location.Statics, part) : thread.Execution.LocationOf(owner, part);
+
+    /// <summary>An interface may hide any object, and only a collection of .NET keeps to itself.</summary>
+    private static Reach OfTarget(object? target, Reach reach) =>
+        (reach & (Reach.ReadsTarget | Reach.WritesTarget)) == 0
+        || target is null or Task or SemaphoreSlim or CancellationTokenSource
+        || target.GetType().Namespace is "System.Threading.Tasks" or "System.Collections.Concurrent"
+        || UnsafeCollections.Behind(target) == target
+            ? reach
+            : reach | (reach.HasFlag(Reach.WritesTarget) ? Reach.Library : Reach.Scans);
+
+    private static bool IsRewritten(object? target, Reach reach) => target switch
+    {
+        Type type when reach.HasFlag(Reach.NamesType) => IsRewritten(type),
+        Delegate { HasSingleTarget: true, Method.DeclaringType: { } type } => IsRewritten(type),
+        _ => target is not null && IsWhollyRewritten(target.GetType()),
+    };
+
+    private static bool IsWhollyRewritten(Type type) =>
+        IsRewritten(type) && (type.BaseType is not { BaseType: not null } parent || IsWhollyRewritten(parent));
+
+    private static bool IsRewritten(Type type) =>
+        Rewritten.GetOrAdd(type, static type => RewritingEngine.IsAssemblyRewritten(type.Assembly));
+}

@@ -1,0 +1,71 @@
+using Reference.Coyote.Runs;
+
+namespace Reference.Coyote.Exhaustive;
+
+/// <summary>Lets each thread take its step once from each state, for a test that describes its state. The runs come in
+/// the order of their preemptions, as the paths do in Dijkstra's algorithm.</summary>
+/// <remarks>No order is left out here, because a run that ends at a known state doesn't show its later races.</remarks>
+internal sealed class StateSearch : IDecider
+{
+    private const int Taken = -1;
+
+    private readonly Dictionary<object, int> _descriptions = [];
+
+    /// <summary>The fewest preemptions with which each step is queued.</summary>
+    private readonly Dictionary<ulong, int> _steps = [];
+
+    private readonly PriorityQueue<Branch, (int Preemptions, int Order)> _queue = new();
+    private Replay _replay = new([]);
+    private Branch? _branch;
+    private int _queued;
+
+    /// <summary>A run that follows its parent up to a detour.</summary>
+    private sealed record Branch(Branch? Parent, Detour Detour, ulong? Step);
+
+    public int States => _descriptions.Count;
+
+    /// <summary>All runs with fewer preemptions have been made.</summary>
+    public int Preemptions { get; private set; }
+
+    public int NumberOf(object description) => _descriptions.TryGetValue(description, out var number)
+        ? number
+        : _descriptions[description] = _descriptions.Count;
+
+    public int? Decide(Execution run, Decision decision)
+    {
+        if (run.Decisions <= _branch?.Detour.Step) return _replay.Decide(run, decision);
+        for (var option = 1; option < decision.Count; option++)
+        {
+            var (step, cost) = (StepOf(option), Preemptions + decision.CostOf(option));
+            if (step is { } known && _steps.GetValueOrDefault(known, int.MaxValue) <= cost) continue;
+            if (step is { } queued) _steps[queued] = cost;
+            _queue.Enqueue(new(_branch, new(run.Decisions, (ulong)option), step), (cost, _queued++));
+        }
+        return Take(StepOf(0)) ? 0 : null;
+
+        ulong? StepOf(int option) => decision.Threads is { } threads && run.Positions!.Hash is { } state
+            ? Positions.Mix(state, threads[option].Name)
+            : null;
+    }
+
+    public bool PrepareNext(Execution run)
+    {
+        while (_queue.TryDequeue(out _branch, out var rank))
+        {
+            if (!Take(_branch.Step)) continue;
+            List<Detour> detours = [];
+            for (var branch = _branch; branch is not null; branch = branch.Parent) detours.Add(branch.Detour);
+            (_replay, Preemptions) = (new(detours), rank.Preemptions);
+            return true;
+        }
+        return false;
+    }
+
+    private bool Take(ulong? step)
+    {
+        if (step is not { } key) return true;
+        if (_steps.GetValueOrDefault(key) == Taken) return false;
+        _steps[key] = Taken;
+        return true;
+    }
+}

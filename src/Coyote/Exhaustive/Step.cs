@@ -1,0 +1,67 @@
+namespace Reference.Coyote.Exhaustive;
+
+/// <summary>How a step uses a location.</summary>
+internal enum Use
+{
+    Read,
+    Write,
+
+    /// <summary>Changes one array or collection, of all that <see cref="Location.Library"/> stands for.</summary>
+    Change,
+
+    /// <summary>Reads any array or collection.</summary>
+    Scan,
+
+    /// <summary>Awaits a task that hasn't completed.</summary>
+    Await,
+
+    /// <summary>Takes a lock, after waiting until it is free.</summary>
+    Take,
+    Release,
+}
+
+/// <summary>A field, an element, or a whole object such as a lock.</summary>
+/// <param name="Owner">A run numbers objects as it meets them, so two runs agree only until their orders part.</param>
+internal readonly record struct Location(int Owner, int Part = 0)
+{
+    public const int Statics = 3, FirstObject = 4;
+
+    /// <summary>Nearly every step reads this, so a call that might do anything writes it.</summary>
+    public static readonly Location Anything = new(0);
+
+    /// <summary>All arrays, and all objects of .NET itself.</summary>
+    public static readonly Location Library = new(1);
+
+    /// <summary>Which threads and tasks have started, wait or have ended. A step that changes this reads the location,
+    /// since such steps commute. One that depends on it, as a timeout does, writes it.</summary>
+    public static readonly Location Progress = new(2);
+}
+
+internal readonly record struct Touch(Location Location, Use Use)
+{
+    /// <summary>Whether the order of two uses of one location can matter.</summary>
+    public static bool Conflict(Use one, Use other) =>
+        one is Use.Write or Use.Take or Use.Release || other is Use.Write or Use.Take or Use.Release
+        || (one, other) is (Use.Change, Use.Scan) or (Use.Scan, Use.Change);
+}
+
+/// <summary>What one thread does between two decisions.</summary>
+/// <param name="decision">The number of the decision that has chosen the thread, or -1 at the start.</param>
+/// <param name="knownOwners">The objects with smaller numbers were met before the step.</param>
+internal sealed class Step(int thread, int decision, int knownOwners)
+{
+    public int Thread => thread;
+
+    public int Decision => decision;
+
+    public int KnownOwners => knownOwners;
+
+    public HashSet<Touch> Touches { get; } = [];
+
+    /// <summary>The steps of other threads that have started this one, woken it, or completed what it waited for.
+    /// </summary>
+    public List<int> Causes { get; } = [];
+
+    /// <summary>Whether the thread has nothing left to do but complete tasks, and run their continuations.</summary>
+    public bool IsTail { get; set; }
+}

@@ -1,0 +1,85 @@
+using Mono.Cecil;
+using Mono.Cecil.Cil;
+using Reference.Coyote.Exhaustive;
+using Reference.Coyote.Races;
+using Reference.Coyote.Replacements;
+using static Mono.Cecil.Cil.Instruction;
+
+namespace Reference.Coyote.Rewriter;
+
+/// <summary>Announces the calls.</summary>
+internal sealed partial class AccessPass
+{
+    /// <summary>Moves the arguments into variables, to get at the target below them and at those that are collections.
+    /// </summary>
+    private void AnnounceCall(Instruction instruction, MethodReference call)
+    {
+        var isPlain = instruction.OpCode != OpCodes.Newobj
+            && (call.DeclaringType.IsArray || CollectionCalls.IsPlainAccess(call));
+        var usesTarget = !isPlain && CollectionCalls.UsesTarget(call);
+        var passed = isPlain ? [] : CollectionCalls.UsedArguments(call);
+        var generic = instruction.Previous is { OpCode.Code: Code.Constrained, Operand: TypeReference type }
+            ? type
+            : null;
+        var (reach, hasTarget) = ReachOf(instruction, call, generic);
+        if (isPlain || usesTarget) reach &= ~Reach.NeedsSwitch;
+
+        List<Instruction> code = isPlain
+            ? [Site(), Create(OpCodes.Ldnull), CallTo(typeof(Accesses), nameof(Accesses.Before))]
+            : [];
+        List<VariableDefinition> arguments = hasTarget || usesTarget || passed.Count > 0
+            ? [.. call.Parameters.Select(it => Operand(it.ParameterType.WithArgumentsOf(call), it.Index))]
+            : [];
+        code.AddRange(arguments.Select(argument => Create(OpCodes.Stloc, argument)).Reverse());
+        foreach (var (index, writes) in passed)
+            code.AddRange([Create(OpCodes.Ldloc, arguments[index]), .. Details(call, writes), Before(null)]);
+        var changesTarget = CollectionCalls.ChangesTarget(call);
+        if (usesTarget) code.AddRange([Create(OpCodes.Dup), .. Details(call, changesTarget), Before(generic)]);
+        if (reach != Reach.None)
+        {
+            code.AddRange(reach.HasFlag(Reach.NamesType)
+                ? [Create(OpCodes.Ldtoken, call.DeclaringType), CallTo(typeof(Monitors), nameof(Monitors.OfType))]
+                : [Create(hasTarget ? OpCodes.Dup : OpCodes.Ldnull)]);
+            code.AddRange([Number((int)reach), Number(--_callSite), CallTo(typeof(Hooks), nameof(Hooks.Call))]);
+            if (instruction.Previous?.OpCode != OpCodes.Tail)
+                body.Append(instruction, Create(OpCodes.Ldloc, Frame), CallTo(typeof(Hooks), nameof(Hooks.Returned)));
+        }
+        if (code is [_, ..]) body.Prepend(instruction, [.. code, .. arguments.Select(it => Create(OpCodes.Ldloc, it))]);
+    }
+
+    /// <summary>Also returns whether the target is an object that decides what the call touches.</summary>
+    private (Reach Reach, bool HasTarget) ReachOf(Instruction instruction, MethodReference call, TypeReference? generic)
+    {
+        var owner = call.DeclaringType;
+        var isOwn = owner.GetElementType().Scope == _method.Module && !owner.IsArray;
+
+        // A delegate of the test's own type may still call anything.
+        if (isOwn) return call.Name == "Invoke" && Resolved(owner)?.BaseType?.Name == nameof(MulticastDelegate)
+            ? (Reach.Library | Reach.NeedsSwitch, true) : (Reach.None, false);
+        if (owner.Scope.Name == typeof(Hooks).Assembly.GetName().Name) return (Reach.None, false);
+
+        var isOnValue = generic is not null || (!owner.IsArray && Resolved(owner)?.IsValueType != false);
+        var reach = generic is { IsGenericParameter: false } && call.HasThis
+            ? CallReach.Of(call, generic)
+            : CallReach.Of(call, isOnValue && instruction.OpCode != OpCodes.Newobj);
+        const Reach Wide = Reach.Library | Reach.Scans | Reach.Anything;
+        var hasTarget = call.HasThis && call.Name != ".ctor" && !isOnValue && !reach.HasFlag(Reach.NamesType)
+            && (instruction.OpCode == OpCodes.Callvirt || (reach & Wide) == 0);
+
+        // The address of a struct is no target, and a base class's method isn't rewritten although its target is.
+        if (!hasTarget && reach.HasFlag(Reach.WritesTarget) && !reach.HasFlag(Reach.Completes)) reach |= Reach.Library;
+        if (!hasTarget && reach.HasFlag(Reach.ReadsTarget) && owner.Name != nameof(CancellationToken))
+            reach |= Reach.Scans;
+        return (reach, hasTarget && reach != Reach.None);
+    }
+
+    private Instruction Before(TypeReference? generic) => generic is null
+        ? CallTo(typeof(Overlaps), nameof(Overlaps.Before))
+        : Create(OpCodes.Call, new GenericInstanceMethod(Import(typeof(Overlaps), nameof(Overlaps.BeforeGeneric)))
+        {
+            GenericArguments = { generic },
+        });
+
+    private Instruction[] Details(MethodReference call, bool writes) =>
+        [Create(OpCodes.Ldstr, CollectionCalls.NameOf(call)), Create(OpCodes.Ldc_I4, writes ? 1 : 0), Site()];
+}

@@ -1,0 +1,269 @@
+using Microsoft.Coyote.Random;
+
+namespace Cases;
+
+public class Exhaustive
+{
+    [Theory, InlineData("fields"), InlineData("elements"), InlineData("atomics"), InlineData("locks")]
+    public void Two_tasks_with_five_independent_steps_take_one_schedule(string kind)
+    {
+        var result = CoyoteTest.Explore(async () =>
+        {
+            var (cells, counts) = (new[] { new Cell(), new Cell() }, new int[2]);
+            await Task.WhenAll(Task.Run(() => Count(0)), Task.Run(() => Count(1)));
+            Assert.Equal(10, counts.Sum() + cells.Sum(cell => cell.Value));
+
+            void Count(int own)
+            {
+                for (var step = 0; step < 5; step++)
+                {
+                    if (kind == "fields") cells[own].Value++;
+                    else if (kind == "elements") counts[own]++;
+                    else if (kind == "atomics") Interlocked.Increment(ref cells[own].Value);
+                    else lock (cells[own]) cells[own].Value++;
+                }
+            }
+        });
+        Assert.Equal("The test passes in every schedule (1 schedule).", $"{result}");
+    }
+
+    [Fact]
+    public void Threads_that_are_joined_take_one_schedule_for_each_order_of_their_lock()
+    {
+        var result = CoyoteTest.Explore(() =>
+        {
+            var cell = new Cell();
+            Thread[] threads = [new(Add), new(Add), new(Add)];
+            foreach (var thread in threads) thread.Start();
+            foreach (var thread in threads) thread.Join();
+            Assert.Equal(3, cell.Value);
+
+            void Add()
+            {
+                lock (cell) cell.Value++;
+            }
+        });
+        Assert.Equal((true, 6), (result.IsComplete, result.Schedules));
+    }
+
+    [Fact]
+    public void A_bounded_queue_takes_one_schedule_for_each_order_of_its_lock() => Assert.Equal(
+        "The test passes in every schedule (16 schedules).", $"{CoyoteTest.Explore(() => UseQueue(true, each: 1))}");
+
+    [Fact]
+    public void A_lost_wake_up_is_found_with_the_fewest_preemptions() => Assert.Matches(
+        @"failed with 0 preemptions\.[\s\S]*Deadlock[\s\S]*waits for Monitor.Pulse", Failure(() => UseQueue(false, 2)));
+
+    [Fact]
+    public void A_lost_update_needs_one_preemption()
+    {
+        var report = Failure(LoseUpdate);
+        Assert.Matches(@"1 preemption, the fewest[\s\S]*interrupted before it writes Value", report);
+        Assert.Matches(@"COYOTE_REPLAY=all(:slow)?-\d+\.\d+", report);
+    }
+
+    [Fact]
+    public void A_bound_on_preemptions_is_exact()
+    {
+        Assert.Equal(2, CoyoteTest.Explore(AlternateTwice, preemptions: 2).Preemptions);
+        Assert.Contains("3 preemptions, the fewest", Failure(AlternateTwice));
+
+        static async Task AlternateTwice()
+        {
+            var (cell, seen) = (new Cell(), "");
+            await Task.WhenAll(Task.Run(() => { cell.Value = 1; cell.Value = 2; cell.Value = 3; }),
+                Task.Run(() => seen = $"{cell.Value}{cell.Value}"));
+            Assert.NotEqual("12", seen);
+        }
+    }
+
+    [Fact]
+    public void A_search_that_stops_says_what_holds_and_why()
+    {
+        Assert.Matches(@"with up to \d preemptions? \(\d+ schedules\)\. But the search has stopped after 100 runs",
+            $"{CoyoteTest.Explore(Contend, runs: 100)}");
+        Assert.Contains("hasn't tried all schedules with 9 preemptions", Assert.Throws<InvalidOperationException>(
+            () => CoyoteTest.Explore(Contend, runs: 100, preemptions: 9)).Message);
+
+        static Task Contend()
+        {
+            var cell = new Cell();
+            return Twice(() =>
+            {
+                for (var step = 0; step < 8; step++) Interlocked.Increment(ref cell.Value);
+            });
+        }
+    }
+
+    [Fact]
+    public void Each_of_the_tests_own_choices_is_tried()
+    {
+        var drawn = 0;
+        var result = CoyoteTest.Explore(() =>
+        {
+            var generator = Generator.Create();
+            drawn |= 1 << (generator.NextInteger(3) + (generator.NextBoolean() ? 3 : 0));
+        });
+        Assert.Equal((63, 6), (drawn, result.Schedules));
+    }
+
+    [Fact]
+    public void A_short_timer_races_with_work_and_a_long_one_does_not()
+    {
+        Assert.Contains("in a stall", Failure(() => Race(50)));
+        Assert.True(CoyoteTest.Explore(() => Race(60_000)).IsComplete);
+
+        static async Task Race(int timeoutMs)
+        {
+            var work = Task.Run(() => { });
+            Assert.Same(work, await Task.WhenAny(work, Task.Delay(timeoutMs)));
+        }
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_loop_that_polls_ends_and_the_result_names_it(bool awaits)
+    {
+        var result = CoyoteTest.Explore(async () =>
+        {
+            var cell = new Cell();
+            var setter = Task.Run(() => cell.Value = 1);
+            while (Volatile.Read(ref cell.Value) == 0)
+                if (awaits) await Task.Yield();
+            await setter;
+        }, runs: 500);
+        Assert.Matches("But a task that passed one place 16 times [^.]* first\\.$", $"{result}");
+    }
+
+    [Fact]
+    public void A_test_with_a_cycle_ends_if_it_describes_its_state()
+    {
+        var result = CoyoteTest.Explore(() => Peterson(givesWay: true));
+        Assert.True(result is { IsComplete: true, States: > 5 }, $"{result}");
+        Assert.Contains("both are inside", Failure(() => Peterson(givesWay: false)));
+
+        static Task Peterson(bool givesWay)
+        {
+            var (wants, turn, inside) = (new bool[2], 0, 0);
+            CoyoteTest.DescribeState(() => (wants[0], wants[1], turn, inside));
+            return Task.WhenAll(Task.Run(() => Loop(0)), Task.Run(() => Loop(1)));
+
+            void Loop(int me)
+            {
+                while (true)
+                {
+                    wants[me] = true;
+                    turn = givesWay ? 1 - me : me;
+                    while (wants[1 - me] && turn != me) Thread.Yield();
+                    Assert.True(Interlocked.Increment(ref inside) == 1, "both are inside");
+                    Interlocked.Decrement(ref inside);
+                    wants[me] = false;
+                    Thread.Yield();
+                }
+            }
+        }
+    }
+
+    [Fact]
+    public void A_described_state_need_not_cover_what_a_task_has_just_read() => Assert.Contains("Assert.Equal", Failure(
+        async () =>
+        {
+            var (cell, done) = (new Cell(), 0);
+            CoyoteTest.DescribeState(() => (cell.Value, done));
+            await Task.WhenAll(Task.Run(Add), Task.Run(Add));
+            Assert.Equal(2, cell.Value);
+
+            async Task Add()
+            {
+                int seen;
+                lock (cell) seen = cell.Value;
+                await Task.Yield();
+                lock (cell) (cell.Value, done) = (seen + 1, done + 1);
+            }
+        }));
+
+    [Fact]
+    public void A_race_on_a_collection_and_a_task_that_is_seen_too_early_are_found()
+    {
+        Assert.Contains("Race on a List", Failure(() =>
+        {
+            List<int> list = [];
+            return Twice(() => list.Add(1));
+        }));
+        Assert.Contains("Assert.True", Failure(() =>
+        {
+            var cell = new Cell();
+            var task = Task.Run(() => { cell.Value = 1; });
+            Assert.True(cell.Value == 0 || task.IsCompleted);
+            return task;
+        }));
+    }
+
+    [Fact]
+    public void A_test_that_changes_from_run_to_run_is_refused()
+    {
+        var runs = 0;
+        Assert.Contains("doesn't do the same in the same schedule", Failure(() =>
+        {
+            var cell = new Cell();
+            return Task.WhenAll(Enumerable.Range(0, 2 + ++runs % 7).Select(_ => Task.Run(() => cell.Value = 1)));
+        }));
+    }
+
+    private static string Failure(Func<Task> test) =>
+        Assert.Throws<InvalidOperationException>(() => CoyoteTest.Explore(test)).Message;
+
+    private static async Task LoseUpdate()
+    {
+        var cell = new Cell();
+        await Twice(() => cell.Value++);
+        Assert.Equal(2, cell.Value);
+    }
+
+    private static Task UseQueue(bool wakesAll, int each)
+    {
+        var queue = new BoundedQueue(wakesAll);
+        return Task.WhenAll(Repeat(each, () => queue.Put(1)), Repeat(each, () => queue.Put(2)),
+            Repeat(2 * each, () => Assert.InRange(queue.Take(), 1, 2)));
+
+        static Task Repeat(int times, Action action) => Task.Run(() =>
+        {
+            for (var time = 0; time < times; time++) action();
+        });
+    }
+
+    private sealed class Cell
+    {
+        public int Value;
+    }
+
+    private sealed class BoundedQueue(bool wakesAll)
+    {
+        private readonly Queue<int> _items = new();
+
+        public void Put(int item)
+        {
+            lock (_items)
+            {
+                while (_items.Count == 1) Monitor.Wait(_items);
+                _items.Enqueue(item);
+                Wake();
+            }
+        }
+
+        public int Take()
+        {
+            lock (_items)
+            {
+                while (_items.Count == 0) Monitor.Wait(_items);
+                Wake();
+                return _items.Dequeue();
+            }
+        }
+
+        private void Wake()
+        {
+            if (wakesAll) Monitor.PulseAll(_items);
+            else Monitor.Pulse(_items);
+        }
+    }
+}

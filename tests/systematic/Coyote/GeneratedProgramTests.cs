@@ -1,0 +1,25 @@
+using System.Diagnostics;
+using Reference.Systematic.Architecture;
+
+namespace Reference.Systematic.Coyote;
+
+/// <summary>Runs <c>tests/schedules</c>, which tests the exhaustive search on generated programs.</summary>
+public class GeneratedProgramTests
+{
+    [Fact, Trait("Tier", "Full")]
+    public Task The_exhaustive_search_finds_every_outcome_of_a_few_programs() => AssertNoDifference(1, count: 12);
+
+    [Fact, Trait("Tier", "Nightly")]
+    public Task The_exhaustive_search_finds_every_outcome_of_more_programs() => AssertNoDifference(13, count: 200);
+
+    private static async Task AssertNoDifference(int first, int count)
+    {
+        var build = Path.GetRelativePath(Path.Combine(RuleIndex.Root(), "tests/systematic"), AppContext.BaseDirectory);
+        var program = Path.Combine(RuleIndex.Root(), "tests/schedules", build, "Reference.Schedules.dll");
+        using var dotnet = Process.Start(
+            new ProcessStartInfo("dotnet", [program, $"{first}", $"{count}"]) { RedirectStandardOutput = true })!;
+        var output = await dotnet.StandardOutput.ReadToEndAsync();
+        await dotnet.WaitForExitAsync();
+        Assert.Matches($"^{count} programs, 0 differences. [1-9]", output);
+    }
+}
