@@ -20,9 +20,9 @@ public static class CoyoteTest
     /// </param>
     /// <param name="runs">How many orders to try.</param>
     /// <param name="configure">Changes Coyote's settings, except the strategy, the seed and the number of runs.</param>
-    /// <exception cref="InvalidOperationException">A run threw, deadlocked, didn't end, raced on a collection, or
-    /// called something that Coyote can't control. The message shows the shortest interleaving found, and how to
-    /// replay it.</exception>
+    /// <exception cref="InvalidOperationException">A run threw, deadlocked, didn't end, raced on a collection, left
+    /// an exception unobserved, or called something that Coyote can't control. The message shows the shortest
+    /// interleaving found, and how to replay it.</exception>
     public static void Run(Func<Task> test, int runs = 1000, Action<Configuration>? configure = null) =>
         Explore(test, runs, configure, configuration => TestingEngine.Create(configuration, test));
 

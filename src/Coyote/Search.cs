@@ -57,7 +57,9 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         return failure;
     }
 
-    public Failure? Replay(Plan plan) => Try(plan, mostLines: long.MaxValue);
+    /// <summary>A package's first call fills its static caches, and so takes other steps than in the search.</summary>
+    public Failure? Replay(Plan plan) => Try(plan, mostLines: long.MaxValue)
+        ?? (RewrittenPackageAttribute.IsOnAny ? Try(plan, mostLines: long.MaxValue) : null);
 
     /// <summary>Repeats a run that was too long to be recorded during the search.</summary>
     public Failure WithReport(Failure failure) =>

@@ -30,11 +30,13 @@ internal static class Clocks
 
     public static long BaseGetTimestamp(this TimeProvider _) => (Clock.Use() ?? TimeProvider.System).GetTimestamp();
 
-    /// <summary>Returns the run's clock. Without one, it reports the call, and returns the system's.</summary>
+    /// <summary>Returns the run's clock. Without one, it returns the system's, and reports the call unless a package
+    /// makes it.</summary>
     internal static TimeProvider For(string type, [CallerMemberName] string method = "")
     {
         if (Clock.Use() is { } clock) return clock;
-        if (Internals.OperationOfThread is not null) Control.ReportData($"System.{type}.{method}");
+        if (Internals.OperationOfThread is not null && !RewrittenPackageAttribute.IsOnCaller)
+            Control.ReportData($"System.{type}.{method}");
         return TimeProvider.System;
     }
 

@@ -67,8 +67,13 @@ internal static class Control
         if (!IsOn) return;
         var type = valueTask.GetType();
         var source = type.GetField("_obj", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(valueTask);
+        Faults.Watch(source as Task);
         if (source is null or Task) return;
-        var assembly = source.GetType().Assembly;
+
+        // The source of an async method with a pooling builder is .NET's, and has the method's type as an argument.
+        var owner = source.GetType().GenericTypeArguments.FirstOrDefault(
+            argument => argument.IsAssignableTo(typeof(IAsyncStateMachine)), source.GetType());
+        var assembly = owner.Assembly;
         if (assembly == typeof(Control).Assembly || RewritingEngine.IsAssemblyRewritten(assembly)) return;
         if (type.GetProperty(nameof(ValueTask.IsCompleted))!.GetValue(valueTask) is false)
             ExceptionProvider.ThrowUncontrolledInvocationException(call);
@@ -87,7 +92,7 @@ internal static class Control
     public static bool Inherits(TimeProvider? clock, string method) =>
         clock?.GetType().GetMethod(method)!.DeclaringType == typeof(TimeProvider);
 
-    public static void Trust(Task task) => Internals.Adopt(task);
+    public static void Trust(Task task) => Faults.Watch(Internals.Adopt(task));
 
     public static void ReportConcurrency(string call) => ExceptionProvider.ThrowUncontrolledInvocationException(call);
 

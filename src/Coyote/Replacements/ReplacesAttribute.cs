@@ -9,4 +9,7 @@ namespace Reference.Coyote.Replacements;
 internal sealed class ReplacesAttribute(Type type) : Attribute
 {
     public Type Type => type;
+
+    /// <summary>The same calls in the code of projects fail the test, or have another replacement.</summary>
+    public bool OnlyInPackages { get; set; }
 }

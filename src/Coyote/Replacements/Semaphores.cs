@@ -23,7 +23,7 @@ internal static class Semaphores
     public static bool Wait(this SemaphoreSlim self, int timeout, CancellationToken cancellation)
     {
         Notes.Wants(self);
-        var isTaken = MayEndEarly(timeout, cancellation)
+        var isTaken = NeedsOwnWait(self, timeout, cancellation)
             ? Take(self, new(timeout), cancellation)
             : CoyoteSemaphore.Wait(self, timeout, cancellation);
         if (isTaken) Notes.Takes(self);
@@ -45,7 +45,7 @@ internal static class Semaphores
 
     public static Task<bool> WaitAsync(this SemaphoreSlim self, int timeout, CancellationToken cancellation)
     {
-        var taking = MayEndEarly(timeout, cancellation)
+        var taking = NeedsOwnWait(self, timeout, cancellation)
             ? TakeAsync(self, timeout, cancellation)
             : CoyoteSemaphore.WaitAsync(self, timeout, cancellation);
         Notes.Promises(taking, self);
@@ -61,6 +61,11 @@ internal static class Semaphores
         Notes.Releases(self, count);
         return before;
     }
+
+    /// <summary>Coyote would really block on a semaphore that it hasn't made.</summary>
+    private static bool NeedsOwnWait(SemaphoreSlim semaphore, int timeout, CancellationToken cancellation) =>
+        MayEndEarly(timeout, cancellation) || (timeout == Timeout.Infinite && semaphore.CurrentCount == 0
+            && semaphore.GetType() == typeof(SemaphoreSlim) && Clock.Current is not null);
 
     private static bool MayEndEarly(int timeout, CancellationToken cancellation) =>
         timeout == Timeout.Infinite ? cancellation.CanBeCanceled && Control.IsOn : timeout > 0 && Applies(timeout);

@@ -10,8 +10,7 @@ internal sealed class Report(Story story)
 
     private static readonly (string Pattern, string Replacement)[] Tidyings =
     [
-        // Coyote's advice on a command line that our users don't run, and its frames.
-        (" As a workaround, .*", " Replace it in this test."),
+        // The frames of Coyote and of the test framework.
         (@"\n(--- End of stack trace| +at ((Microsoft|Reference)\.Coyote|Xunit\.|System\.Threading\S*Exec)).*", ""),
 
         // An async method appears a second time, without a line.
@@ -35,7 +34,7 @@ internal sealed class Report(Story story)
         // The interleaving comes first here, so that tasks are numbered as they appear in it.
         var interleaving = Table(Interleaving());
         var verdict = bug.StartsWith("Deadlock detected", StringComparison.Ordinal)
-            ? $"Deadlock detected. Every task waits, and no timer is set:\n{Waits()}"
+            ? $"Deadlock detected. Every task waits, and no timer is set:\n{Waits()}{Remedy.ForDeadlock()}"
             : bug.StartsWith("Scheduling steps bound", StringComparison.Ordinal)
                 ? $"{bug} The test doesn't end: a loop is endless, or timers tick beside a deadlock.\n{Waits()}"
                 : Tidy(bug);
@@ -45,7 +44,7 @@ internal sealed class Report(Story story)
     }
 
     public static string Tidy(string bug) =>
-        Tidyings.Aggregate(bug, (text, it) => Regex.Replace(text, it.Pattern, it.Replacement)).TrimEnd();
+        Tidyings.Aggregate(Remedy.AddTo(bug), (text, it) => Regex.Replace(text, it.Pattern, it.Replacement)).TrimEnd();
 
     private List<string[]> Interleaving()
     {

@@ -7,7 +7,8 @@ namespace Reference.Coyote.Rewriter;
 /// <summary>Prepares an assembly for Coyote's rewriter, which knows .NET only up to version 8.</summary>
 internal static class AssemblyPass
 {
-    public static void Rewrite(string path, ReplacementTable replacements)
+    /// <summary>Returns false if it is rewritten already.</summary>
+    public static bool Rewrite(string path, ReplacementTable replacements, bool isPackage)
     {
         var symbols = Path.ChangeExtension(path, "pdb");
         var hasSymbols = File.Exists(symbols);
@@ -19,13 +20,14 @@ internal static class AssemblyPass
             ReadSymbols = hasSymbols,
             SymbolStream = hasSymbols ? new MemoryStream(File.ReadAllBytes(symbols)) : null,
         });
-        if (module.Assembly.CustomAttributes.Any(a => a.AttributeType.Name == nameof(RewritingSignatureAttribute)))
-            return;
+        if (IsRewritten(module)) return false;
 
         foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(method => method.HasBody))
         {
             new LinePass(method.Body, replacements).Run();
             new AccessPass(method.Body, replacements).Run();
+            new TaskPass(method.Body, replacements).Run();
+            if (isPackage) new PackagePass(method.Body, replacements).Run();
             new MethodPass(method.Body, replacements).Run();
         }
         AllowAccessToReplacements(module);
@@ -34,7 +36,11 @@ internal static class AssemblyPass
         if (module.Attributes.HasFlag(ModuleAttributes.ILLibrary))
             (module.Attributes, module.Architecture) = (ModuleAttributes.ILOnly, TargetArchitecture.I386);
         module.Write(path, new WriterParameters { WriteSymbols = hasSymbols });
+        return true;
     }
+
+    public static bool IsRewritten(ModuleDefinition module) =>
+        module.Assembly.CustomAttributes.Any(a => a.AttributeType.Name == nameof(RewritingSignatureAttribute));
 
     /// <summary>The replacements are internal. The runtime lets an assembly call them if it has this attribute, which
     /// each assembly must declare for itself.</summary>

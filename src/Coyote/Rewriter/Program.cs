@@ -1,23 +1,23 @@
-using System.Reflection;
-using System.Text.Json;
-using Microsoft.Coyote;
-using Microsoft.Coyote.Rewriting;
-
 namespace Reference.Coyote.Rewriter;
 
-/// <summary>The build step. It rewrites the named assemblies of the current folder in place, first with our pass and
-/// then with Coyote's.</summary>
+/// <summary>The build step. It rewrites the named assemblies of the current folder in place. With
+/// <c>--manifest=FILE --cache=FOLDER</c> it also rewrites the <see cref="Packages"/> that they use, except for each
+/// <c>--skip=NAME</c>.</summary>
 internal static class Program
 {
-    private const string OptionsFile = "rewritten.json";
-
-    private static int Main(string[] names)
+    private static int Main(string[] arguments)
     {
+        var options = arguments.Select(argument => argument.Split('=', 2))
+            .ToLookup(parts => parts.Length == 2 ? parts[0] : "", parts => parts[^1]);
+        var names = options[""].ToHashSet();
         try
         {
-            using var replacements = new ReplacementTable();
-            foreach (var name in names.Distinct()) AssemblyPass.Rewrite(Path.GetFullPath(name), replacements);
-            RewriteWithCoyote(names);
+            using var rewriting = new Rewriting();
+            if (options["--manifest"].SingleOrDefault(File.Exists) is { } path)
+                RewriteWithPackages(rewriting, names, new(path), options["--cache"].Single(), options["--skip"]);
+            else
+                foreach (var name in Uses.InOrder(names, name => names.Contains(name) ? name : null))
+                    rewriting.Rewrite(name, isPackage: false);
             return 0;
         }
         catch (Exception error)
@@ -28,21 +28,17 @@ internal static class Program
         }
     }
 
-    /// <summary>Coyote's rewriter is internal to its library. Its only public entry is a tool for .NET 8, which a
-    /// package can't depend on.</summary>
-    private static void RewriteWithCoyote(string[] names)
+    private static void RewriteWithPackages(
+        Rewriting rewriting, HashSet<string> names, Manifest manifest, string folder, IEnumerable<string> skipped)
     {
-        const BindingFlags Static = BindingFlags.Static | BindingFlags.NonPublic | BindingFlags.DoNotWrapExceptions;
-        const BindingFlags Instance = BindingFlags.Instance | BindingFlags.NonPublic | BindingFlags.Public;
-
-        File.WriteAllText(OptionsFile, JsonSerializer.Serialize(new { AssembliesPath = ".", Assemblies = names }));
-        var run = typeof(RewritingEngine).GetMethod("Run", Static)!;
-        var types = run.GetParameters().Select(parameter => parameter.ParameterType).ToArray();
-        var options = types[0].GetMethod("ParseFromJSON", Static, [typeof(string)])!
-            .Invoke(null, Static, null, [Path.GetFullPath(OptionsFile)], null);
-        var configuration = Configuration.Create().WithTelemetryEnabled(false);
-        var log = Activator.CreateInstance(types[2], Instance, null, [configuration, true], null);
-        var profiler = Activator.CreateInstance(types[3], nonPublic: true);
-        run.Invoke(null, Static, null, [options, configuration, log, profiler], null);
+        var packages = new Packages(manifest, names, skipped);
+        var cache = new PackageCache(folder, rewriting);
+        foreach (var name in Uses.InOrder(names, it => packages.OriginalOf(it) ?? (names.Contains(it) ? it : null)))
+        {
+            if (packages.OriginalOf(name) is { } original) cache.Provide(name, original, names.Contains(name));
+            else rewriting.Rewrite(name, isPackage: false);
+        }
+        cache.DropUnused();
+        manifest.Prefer(cache.Provided.Where(Frameworks.Contain), folder);
     }
 }

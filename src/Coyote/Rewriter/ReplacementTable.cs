@@ -7,6 +7,9 @@ namespace Reference.Coyote.Rewriter;
 /// <summary>Finds the method that replaces a call, by the rules of <see cref="ReplacesAttribute"/>.</summary>
 internal sealed class ReplacementTable : IDisposable
 {
+    /// <summary>The prefix that finds the replacements for packages.</summary>
+    public const string InPackages = nameof(ReplacesAttribute.OnlyInPackages);
+
     private readonly ModuleDefinition _module = ModuleDefinition.ReadModule(typeof(Control).Assembly.Location);
     private readonly Dictionary<string, MethodDefinition> _bySignature = [];
 
@@ -15,13 +18,14 @@ internal sealed class ReplacementTable : IDisposable
         foreach (var type in _module.Types)
         {
             if (Find(type, nameof(ReplacesAttribute)) is not { } replaces) continue;
-            foreach (var method in type.Methods.Where(method => method.IsPublic))
+            var prefix = replaces.Properties.Any(property => property.Name == InPackages) ? InPackages : "";
+            foreach (var method in type.Methods.Where(method => method is { IsPublic: true, IsStatic: true }))
             {
                 var parameters = method.Parameters.Select(parameter => parameter.ParameterType).ToList();
                 var (owner, own) = Find(method, nameof(ExtensionAttribute)) is null
                     ? ((TypeReference)replaces.ConstructorArguments[0].Value, parameters)
                     : (parameters[0], parameters[1..]);
-                _bySignature.Add(Signature(owner, method.Name, method.GenericParameters.Count, own), method);
+                _bySignature.Add(Signature(owner, prefix + method.Name, method.GenericParameters.Count, own), method);
             }
         }
     }
@@ -39,7 +43,7 @@ internal sealed class ReplacementTable : IDisposable
             .. (call.DeclaringType as GenericInstanceType)?.GenericArguments ?? [],
             .. (call as GenericInstanceMethod)?.GenericArguments ?? [],
         ];
-        var name = call.Name == ".ctor" ? "New" : prefix + call.Name;
+        var name = prefix + (call.Name == ".ctor" ? "New" : call.Name);
         var signature = Signature(call.DeclaringType, name, arguments.Length,
             call.Parameters.Select(parameter => parameter.ParameterType),
             (call.DeclaringType as GenericInstanceType)?.GenericArguments.Count ?? 0);

@@ -20,12 +20,12 @@ internal static class UncontrolledCalls
         ("System.Threading.CancellationTokenSource", ".ctor") => call.HasParameters,
         ("System.Threading.Barrier", "SignalAndWait") => true,
         ("System.Threading.CountdownEvent", "Wait") => true,
-        ("System.Threading.Tasks.Task", "Start") => !call.HasParameters,
         // Coyote's versions use one task, so they never race. Only the forms with a partitioner have no replacement.
         ("System.Threading.Tasks.Parallel", "ForEach") => true,
         ("System.Collections.Concurrent.BlockingCollection", ".ctor") => true,
         ("System.Linq.ParallelEnumerable", "AsParallel") => true,
-        (_, ".ctor") => call.DeclaringType.Namespace == "System.Threading.Tasks.Dataflow",
+        (_, ".ctor") => call.DeclaringType.Namespace == "System.Threading.Tasks.Dataflow"
+            && !AssemblyPass.IsRewritten(call.DeclaringType.Resolve().Module),
         _ => false,
     };
 

@@ -69,6 +69,10 @@ internal static class Internals
     public static extern void Schedule(
         [UnsafeAccessorType(Runtime)] object runtime, Action action, Action? before = null, Action? after = null);
 
+    /// <summary>Has the operation call back as its last act, unless it throws.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "SetContinuationCallback")]
+    public static extern void WhenBodyEnds([UnsafeAccessorType(Op)] object operation, Action callback);
+
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "OperationIdCounter")]
     public static extern ref long NextIdOf([UnsafeAccessorType(Runtime)] object runtime);
 

@@ -29,6 +29,7 @@ internal sealed class Run
             Clock = new(runtime, Story, new(plan.Spins), new(plan.Stalls ? longestStall : TimeSpan.Zero, plan.IsSlow),
                 IsSet("IsPartiallyControlledDataNondeterminismAllowed") ? DateTimeOffset.UtcNow : Clock.FixedStart);
         }
+        Faults = new(this);
         runtime.OnFailure += failure => Fail(failure.Message);
 
         bool IsSet(string setting) => Member(ConfigurationOf(runtime), setting) is true;
@@ -43,6 +44,8 @@ internal sealed class Run
     public Story Story { get; }
 
     public Clock? Clock { get; }
+
+    public Faults Faults { get; }
 
     /// <summary>Null unless the run has failed, and its story is complete.</summary>
     public string? Report { get; private set; }

@@ -13,8 +13,14 @@ public class Uncontrolled
     }
 
     [Fact]
-    public void The_thread_pool_fails_by_name() =>
-        Fails("QueueUserWorkItem", () => Task.FromResult(ThreadPool.QueueUserWorkItem(_ => { })));
+    public void A_scheduler_with_its_own_threads_fails_with_the_setting_that_allows_it() => Explains(
+        () => Task.Delay(1).ContinueWith(_ => { }, new ConcurrentExclusiveSchedulerPair().ExclusiveScheduler),
+        "Task.ContinueWith", @"\n  configure: c => c.WithPartiallyControlledConcurrencyAllowed\(\)");
+
+    [Fact]
+    public void A_skipped_library_fails_with_the_line_that_rewrites_it() => Explains(
+        async () => await Channel.CreateUnbounded<int>().Reader.ReadAllAsync().FirstAsync(),
+        "AsyncEnumerable.FirstAsync", "\n  <CoyoteRewrite Include=\"System.Linq.AsyncEnumerable.dll\" />\n");
 
     [Fact]
     public void A_scheduler_for_an_asynchronous_loop_fails_by_name()
@@ -33,7 +39,7 @@ public class Uncontrolled
     [Fact]
     public void Random_numbers_fail_by_name_unless_they_are_allowed()
     {
-        Fails("Guid.CreateVersion7", () => Task.FromResult(Guid.CreateVersion7()));
+        Explains(() => Task.FromResult(Guid.CreateVersion7()), "Guid.CreateVersion7", "DataNondeterminismAllowed");
         CoyoteTest.Run(() => Assert.NotEqual(Guid.Empty, Guid.CreateVersion7()), runs: 2,
             configure: coyote => coyote.WithPartiallyControlledDataNondeterminismAllowed());
     }

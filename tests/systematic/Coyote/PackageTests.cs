@@ -6,7 +6,6 @@ namespace Reference.Systematic.Coyote;
 
 /// <summary>Uses the package Reference.Coyote as a stranger does, on a copy of <c>tests/coyote</c> outside the
 /// checkout.</summary>
-[Trait("Tier", "Full")]
 public sealed class PackageTests : IDisposable
 {
     private readonly string _folder = Directory.CreateTempSubdirectory("coyote-package").FullName;
@@ -14,7 +13,7 @@ public sealed class PackageTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    [Fact]
+    [Fact, Trait("Tier", "Full")]
     public async Task A_new_test_project_gets_the_right_verdicts_and_replays_a_failure()
     {
         await Pack();
@@ -32,6 +31,34 @@ public sealed class PackageTests : IDisposable
         Assert.True(replayed.Contains("the balance is 2 in run 1.", StringComparison.Ordinal), replayed);
         Assert.Matches("Failed: +1, Passed: +0", replayed);
         Assert.True(File.Exists(stamp) && File.GetLastWriteTimeUtc(stamp) == rewritten, "it was rewritten again");
+    }
+
+    [Fact, Trait("Tier", "Nightly")]
+    public async Task Libraries_are_rewritten_once_and_their_failures_replay()
+    {
+        await Pack();
+        CopyCases();
+        var libraries = Path.Combine(_folder, "Libraries");
+
+        var verdicts = await Dotnet(libraries, "test");
+        Assert.True(Regex.IsMatch(verdicts, @"Failed: +1, Passed: +\d\d+, Skipped: +0"), verdicts);
+
+        var cached = Path.Combine(libraries, "obj/Debug/net10.0/rewritten-packages/Polly.Core.dll");
+        var rewritten = File.GetLastWriteTimeUtc(cached);
+        await File.WriteAllTextAsync(Path.Combine(libraries, "Added.cs"), "internal sealed class Added;");
+        var replayed = await Dotnet(libraries, Regex.Match(verdicts, "dotnet (test -e .*\")").Groups[1].Value);
+        Assert.True(replayed.Contains("a call is lost", StringComparison.Ordinal), replayed);
+        Assert.True(File.Exists(cached) && File.GetLastWriteTimeUtc(cached) == rewritten, "it was rewritten again");
+    }
+
+    [Fact, Trait("Tier", "Nightly")]
+    public async Task A_skipped_project_works_and_is_named_where_it_is_in_the_way()
+    {
+        await Pack();
+        CopyCases();
+
+        var verdicts = await Dotnet(Path.Combine(_folder, "Skipping"), "test");
+        Assert.True(Regex.IsMatch(verdicts, "Failed: +0, Passed: +2, Skipped: +0"), verdicts);
     }
 
     private async Task Pack()

@@ -1,0 +1,82 @@
+using Microsoft.Coyote.Rewriting;
+using Reference.Coyote.Runs;
+using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
+
+namespace Reference.Coyote.Replacements;
+
+/// <summary>The optional arguments of <c>ContinueWith</c>, with Coyote's scheduler in place of the thread pool's.
+/// </summary>
+internal sealed record Continuing(CancellationToken Token, TaskContinuationOptions Options, TaskScheduler Scheduler)
+{
+    public static Continuing Default() => WithTaskScheduler(TaskScheduler.Current);
+
+    public static Continuing WithCancellationToken(CancellationToken token) => Default() with { Token = token };
+
+    public static Continuing WithTaskContinuationOptions(TaskContinuationOptions options) =>
+        WithAll(default, options, TaskScheduler.Current);
+
+    public static Continuing WithTaskScheduler(TaskScheduler scheduler) => WithAll(default, default, scheduler);
+
+    public static Continuing WithAll(CancellationToken token, TaskContinuationOptions options, TaskScheduler scheduler)
+    {
+        var own = Continuations.Controlled(scheduler, nameof(Task.ContinueWith));
+        return new(token, own == scheduler ? options : options | TaskContinuationOptions.HideScheduler, own);
+    }
+}
+
+/// <summary>The calls that hand a task to a scheduler.</summary>
+[Replaces(typeof(Task))]
+internal static class Continuations
+{
+    public static Task ContinueWith(this Task self, Action<Task> next, Continuing how) =>
+        Internals.Adopt(self.ContinueWith(next, how.Token, how.Options, how.Scheduler));
+
+    public static Task ContinueWith(this Task self, Action<Task, object?> next, object? state, Continuing how) =>
+        Internals.Adopt(self.ContinueWith(next, state, how.Token, how.Options, how.Scheduler));
+
+    public static Task<TNew> ContinueWith<TNew>(this Task self, Func<Task, TNew> next, Continuing how) =>
+        Internals.Adopt(self.ContinueWith(next, how.Token, how.Options, how.Scheduler));
+
+    public static Task<TNew> ContinueWith<TNew>(
+        this Task self, Func<Task, object?, TNew> next, object? state, Continuing how) =>
+        Internals.Adopt(self.ContinueWith(next, state, how.Token, how.Options, how.Scheduler));
+
+    public static Task ContinueWith<T>(this Task<T> self, Action<Task<T>> next, Continuing how) =>
+        Internals.Adopt(self.ContinueWith(next, how.Token, how.Options, how.Scheduler));
+
+    public static Task ContinueWith<T>(
+        this Task<T> self, Action<Task<T>, object?> next, object? state, Continuing how) =>
+        Internals.Adopt(self.ContinueWith(next, state, how.Token, how.Options, how.Scheduler));
+
+    public static Task<TNew> ContinueWith<T, TNew>(this Task<T> self, Func<Task<T>, TNew> next, Continuing how) =>
+        Internals.Adopt(self.ContinueWith(next, how.Token, how.Options, how.Scheduler));
+
+    public static Task<TNew> ContinueWith<T, TNew>(
+        this Task<T> self, Func<Task<T>, object?, TNew> next, object? state, Continuing how) =>
+        Internals.Adopt(self.ContinueWith(next, state, how.Token, how.Options, how.Scheduler));
+
+    /// <summary>Dataflow's joins use this overload.</summary>
+    public static Task ContinueWhenAll(this TaskFactory self, Task[] tasks, Action<Task[]> next,
+        CancellationToken token, TaskContinuationOptions options, TaskScheduler scheduler)
+    {
+        var how = Continuing.WithAll(token, options, scheduler);
+        return Internals.Adopt(self.ContinueWhenAll(tasks, next, token, how.Options, how.Scheduler));
+    }
+
+    public static void Start(this Task self) => Start(self, TaskScheduler.Current);
+
+    public static void Start(this Task self, TaskScheduler scheduler) =>
+        self.Start(Controlled(scheduler, nameof(Start)));
+
+    /// <summary>Reports a scheduler whose threads Coyote doesn't know.</summary>
+    internal static TaskScheduler Controlled(TaskScheduler scheduler, string call)
+    {
+        if (!Control.IsOn || scheduler is null) return scheduler!;
+        var own = CoyoteTask.Factory.Scheduler!;
+        if (scheduler == TaskScheduler.Default || scheduler == own) return own;
+        var type = scheduler.GetType();
+        if (type.Name != "SynchronizationContextTaskScheduler" && !RewritingEngine.IsAssemblyRewritten(type.Assembly))
+            Control.ReportConcurrency($"System.Threading.Tasks.Task.{call} on {type.FullName}");
+        return scheduler;
+    }
+}

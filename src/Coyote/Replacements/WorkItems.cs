@@ -1,0 +1,33 @@
+using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Runs;
+
+namespace Reference.Coyote.Replacements;
+
+/// <summary>Each work item is an operation. As on the thread pool, nobody can catch its exception.</summary>
+[Replaces(typeof(ThreadPool))]
+internal static class WorkItems
+{
+    public static bool QueueUserWorkItem(WaitCallback work) => QueueUserWorkItem(work, null);
+
+    public static bool QueueUserWorkItem(WaitCallback work, object? state) =>
+        TryStart(work, () => work(state)) || ThreadPool.QueueUserWorkItem(work, state);
+
+    public static bool QueueUserWorkItem<T>(Action<T> work, T state, bool preferLocal) =>
+        TryStart(work, () => work(state)) || ThreadPool.QueueUserWorkItem(work, state, preferLocal);
+
+    public static bool UnsafeQueueUserWorkItem(WaitCallback work, object? state) =>
+        TryStart(work, () => work(state)) || ThreadPool.UnsafeQueueUserWorkItem(work, state);
+
+    public static bool UnsafeQueueUserWorkItem<T>(Action<T> work, T state, bool preferLocal) =>
+        TryStart(work, () => work(state)) || ThreadPool.UnsafeQueueUserWorkItem(work, state, preferLocal);
+
+    public static bool UnsafeQueueUserWorkItem(IThreadPoolWorkItem work, bool preferLocal) =>
+        TryStart(work, () => work.Execute()) || ThreadPool.UnsafeQueueUserWorkItem(work, preferLocal);
+
+    private static bool TryStart(object? work, Action action)
+    {
+        if (work is null || !Control.IsOn) return false;
+        Internals.Schedule(RuntimeProvider.Current, action);
+        return true;
+    }
+}

@@ -1,0 +1,96 @@
+using System.Collections;
+using System.Reflection;
+using Microsoft.Coyote;
+using Microsoft.Coyote.Rewriting;
+using Mono.Cecil;
+using Reference.Coyote.Runs;
+
+namespace Reference.Coyote.Rewriter;
+
+/// <summary>Rewrites assemblies of the current folder in place, first with our passes and then with Coyote's. Each must
+/// come after those that it uses, because Coyote changes the types of awaiters in their signatures.</summary>
+/// <remarks>Coyote's rewriter is internal to its library. Its only public entry is a tool for .NET 8, which a package
+/// can't depend on.</remarks>
+internal sealed class Rewriting : IDisposable
+{
+    private const BindingFlags Any = BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public
+        | BindingFlags.NonPublic | BindingFlags.DoNotWrapExceptions;
+
+    private static readonly Assembly Theirs = typeof(RewritingEngine).Assembly;
+    private static readonly Type InfoType = Theirs.GetType("Microsoft.Coyote.Rewriting.AssemblyInfo", true)!;
+
+    private readonly ReplacementTable _replacements = new();
+    private readonly IList _rewritten = NewList();
+    private readonly string _scratch = Directory.CreateDirectory("being-rewritten").FullName;
+    private readonly object _options;
+    private readonly object[] _passes;
+
+    public Rewriting()
+    {
+        var types = typeof(RewritingEngine).GetConstructors(Any).Single(it => !it.IsStatic).GetParameters()
+            .Select(parameter => parameter.ParameterType).ToArray();
+        _options = types[0].GetMethod("Create", Any)!.Invoke(null, null)!;
+        Set("AssembliesDirectory", Environment.CurrentDirectory);
+        Set("OutputDirectory", Environment.CurrentDirectory);
+        Set("AssemblyPaths", new HashSet<string> { "" });
+        var configuration = Configuration.Create().WithTelemetryEnabled(false);
+        var engine = New(
+            typeof(RewritingEngine), _options, configuration, New(types[2], configuration, true), New(types[3]));
+        Call(engine, "InitializePasses", _rewritten);
+        _passes = [.. (IEnumerable<object>)Internals.Member(engine, "Passes")!];
+
+        // A call into a rewritten assembly must be checked too, because other code may implement its interfaces.
+        var checks = _passes.Single(pass => pass.GetType().Name == "InterAssemblyInvocationRewritingPass");
+        Theirs.GetType("Microsoft.Coyote.Rewriting.Pass")!.GetProperty("VisitedAssemblies", Any)!
+            .SetValue(checks, NewList());
+
+        void Set(string option, object value) => types[0].GetProperty(option, Any)!.SetValue(_options, value);
+    }
+
+    public void Rewrite(string name, bool isPackage)
+    {
+        if (AssemblyPass.Rewrite(Path.GetFullPath(name), _replacements, isPackage)) RewriteWithCoyote(name, isPackage);
+        Include(name);
+    }
+
+    /// <summary>Takes note of an assembly that is rewritten already.</summary>
+    public void Include(string name)
+    {
+        using var info = Open(name);
+        _rewritten.Add(info);
+    }
+
+    public void Dispose()
+    {
+        _replacements.Dispose();
+        Directory.Delete(_scratch, recursive: true);
+    }
+
+    private void RewriteWithCoyote(string name, bool isPackage)
+    {
+        using (var info = Open(name))
+        {
+            foreach (var pass in _passes.Where(pass => !isPackage || SuitsPackages(pass))) Call(info, "Invoke", pass);
+            if (isPackage) PackagePass.Finish((AssemblyDefinition)Internals.Member(info, "Definition")!, _replacements);
+            Call(info, "ApplyRewritingSignatureAttribute", Theirs.GetName().Version);
+            Call(info, "Write", Path.Join(_scratch, name));
+        }
+        foreach (var file in (string[])[name, Path.ChangeExtension(name, "pdb")])
+            if (File.Exists(file)) File.Move(Path.Join(_scratch, file), file, overwrite: true);
+    }
+
+    /// <summary>The others serve features of Coyote that are off by default, but slow down each call.</summary>
+    private static bool SuitsPackages(object pass) =>
+        pass.GetType().Name is not ("CallSiteExtractionRewritingPass" or "MemoryAccessRewritingPass");
+
+    /// <summary>Coyote knows an assembly by its path, which must be spelled as Cecil finds it.</summary>
+    private IDisposable Open(string name) => (IDisposable)New(InfoType, name, Path.Join(".", name), _options, null);
+
+    private static IList NewList() => (IList)New(typeof(List<>).MakeGenericType(InfoType));
+
+    private static object New(Type type, params object?[] arguments) =>
+        Activator.CreateInstance(type, Any & ~BindingFlags.Static, null, arguments, null)!;
+
+    private static void Call(object target, string method, object? argument) =>
+        target.GetType().GetMethod(method, Any)!.Invoke(target, Any, null, [argument], null);
+}

@@ -1,0 +1,30 @@
+using Mono.Cecil;
+
+namespace Reference.Coyote.Rewriter;
+
+/// <summary>Which assemblies use which. Each goes by the name of its file.</summary>
+internal static class Uses
+{
+    public static List<string> Of(string path)
+    {
+        using var module = ModuleDefinition.ReadModule(path);
+        return [.. module.AssemblyReferences.Select(reference => $"{reference.Name}.dll")];
+    }
+
+    /// <summary>Lists the roots and all that they use, each after those that it uses.</summary>
+    /// <param name="pathOf">Returns null for an assembly that is to be left out.</param>
+    public static List<string> InOrder(IEnumerable<string> roots, Func<string, string?> pathOf)
+    {
+        List<string> order = [];
+        HashSet<string> seen = [];
+        foreach (var root in roots) Visit(root);
+        return order;
+
+        void Visit(string name)
+        {
+            if (!seen.Add(name) || pathOf(name) is not { } path) return;
+            foreach (var used in Of(path)) Visit(used);
+            order.Add(name);
+        }
+    }
+}

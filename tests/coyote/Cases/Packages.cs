@@ -1,0 +1,62 @@
+using System.Threading.Tasks.Dataflow;
+using Microsoft.Extensions.Caching.Memory;
+using Microsoft.Extensions.Hosting;
+
+namespace Cases;
+
+/// <summary>The project names none of these assemblies for rewriting.</summary>
+public class Packages
+{
+    [Fact]
+    public void An_update_of_a_cache_gets_lost() => Fails("Assert.Equal", async () =>
+    {
+        using var cache = new MemoryCache(new MemoryCacheOptions());
+        await Twice(() => cache.Set("hits", cache.Get<int>("hits") + 1));
+        Assert.Equal(2, cache.Get<int>("hits"));
+    });
+
+    [Fact]
+    public void A_cache_sees_the_virtual_clock() => CoyoteTest.Run(async () =>
+    {
+        using var cache = new MemoryCache(new MemoryCacheOptions());
+        cache.Set("key", 1, TimeSpan.FromHours(1));
+        await Task.Delay(TimeSpan.FromMinutes(59));
+        Assert.True(cache.TryGetValue("key", out _));
+        await Task.Delay(TimeSpan.FromMinutes(2));
+        Assert.False(cache.TryGetValue("key", out _));
+    }, runs: 30);
+
+    [Fact]
+    public Task A_background_service_starts_and_stops() => Passes(async () =>
+    {
+        using var service = new Service();
+        await service.StartAsync(default);
+        await service.HasStarted.Task;
+        await service.StopAsync(default);
+        Assert.True(service.ExecuteTask!.IsCanceled);
+    });
+
+    [Fact]
+    public Task A_library_of_the_shared_framework_is_controlled() => Passes(async () =>
+    {
+        var twice = new TransformBlock<int, int>(number => 2 * number);
+        await twice.SendAsync(1);
+        Assert.Equal(2, await twice.ReceiveAsync());
+    });
+
+    [Fact]
+    public void The_test_framework_and_Coyote_stay_as_they_are() => Assert.All(
+        [typeof(Assert), typeof(FactAttribute), typeof(CoyoteTest), typeof(Microsoft.Coyote.Configuration)],
+        type => Assert.False(Microsoft.Coyote.Rewriting.RewritingEngine.IsAssemblyRewritten(type.Assembly)));
+
+    private sealed class Service : BackgroundService
+    {
+        public TaskCompletionSource HasStarted { get; } = new();
+
+        protected override async Task ExecuteAsync(CancellationToken stopping)
+        {
+            HasStarted.SetResult();
+            while (true) await Task.Delay(1000, stopping);
+        }
+    }
+}
