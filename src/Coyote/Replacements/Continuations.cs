@@ -24,6 +24,28 @@ internal sealed record Continuing(CancellationToken Token, TaskContinuationOptio
     }
 }
 
+/// <summary>The original would go on on the thread pool if the inner task <see cref="Control.NotifiesOnPool"/>.
+/// </summary>
+[Replaces(typeof(TaskExtensions))]
+internal static class Unwrappings
+{
+    public static Task Unwrap(Task<Task> task) => Internals.Adopt(With(task, Control.OffPool).Unwrap());
+
+    public static Task<T> Unwrap<T>(Task<Task<T>> task) => Internals.Adopt(With(task, Control.OffPool).Unwrap());
+
+    private static Task<TInner> With<TInner>(Task<TInner> task, Func<TInner, TInner> change)
+    {
+        if (task is null || !Control.IsOn) return task!;
+        var changed = new TaskCompletionSource<TInner>();
+        Control.WhenDone(task, () =>
+        {
+            if (task.IsCompletedSuccessfully) changed.SetResult(change(task.Result));
+            else changed.SetFromTask(task);
+        });
+        return changed.Task;
+    }
+}
+
 /// <summary>The calls that hand a task to a scheduler.</summary>
 [Replaces(typeof(Task))]
 internal static class Continuations

@@ -65,9 +65,7 @@ internal static class Control
     public static void CheckValueTask(object valueTask, string call)
     {
         if (!IsOn) return;
-        var type = valueTask.GetType();
-        var source = type.GetField("_obj", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(valueTask);
-        Faults.Watch(source as Task);
+        var source = Unboxed(valueTask);
         if (source is null or Task) return;
 
         // The source of an async method with a pooling builder is .NET's, and has the method's type as an argument.
@@ -75,9 +73,13 @@ internal static class Control
             argument => argument.IsAssignableTo(typeof(IAsyncStateMachine)), source.GetType());
         var assembly = owner.Assembly;
         if (assembly == typeof(Control).Assembly || RewritingEngine.IsAssemblyRewritten(assembly)) return;
-        if (type.GetProperty(nameof(ValueTask.IsCompleted))!.GetValue(valueTask) is false)
+        if (valueTask.GetType().GetProperty(nameof(ValueTask.IsCompleted))!.GetValue(valueTask) is false)
             ExceptionProvider.ThrowUncontrolledInvocationException(call);
     }
+
+    /// <summary>Returns a task as it is, and for a <c>ValueTask</c> the task or source that it wraps.</summary>
+    public static object? Unboxed(object? task) => task is null or Task ? task
+        : task.GetType().GetField("_obj", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(task);
 
     /// <summary>Returns the run's clock in place of one with the system's timers. Without one, it reports the call.
     /// </summary>
@@ -92,7 +94,13 @@ internal static class Control
     public static bool Inherits(TimeProvider? clock, string method) =>
         clock?.GetType().GetMethod(method)!.DeclaringType == typeof(TimeProvider);
 
-    public static void Trust(Task task) => Faults.Watch(Internals.Adopt(task));
+    public static void Trust(Task task) => Internals.Adopt(task);
+
+    /// <summary>A run that allows uncontrolled threads has no clock, and must go on doubting.</summary>
+    public static void TrustIfAllIsControlled(object task)
+    {
+        if (Unboxed(task) is Task { IsCompleted: false } own && Clock.Use() is not null) Trust(own);
+    }
 
     public static void ReportConcurrency(string call) => ExceptionProvider.ThrowUncontrolledInvocationException(call);
 

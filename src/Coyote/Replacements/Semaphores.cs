@@ -65,7 +65,7 @@ internal static class Semaphores
     /// <summary>Coyote would really block on a semaphore that it hasn't made.</summary>
     private static bool NeedsOwnWait(SemaphoreSlim semaphore, int timeout, CancellationToken cancellation) =>
         MayEndEarly(timeout, cancellation) || (timeout == Timeout.Infinite && semaphore.CurrentCount == 0
-            && semaphore.GetType() == typeof(SemaphoreSlim) && Clock.Current is not null);
+            && semaphore.GetType() == typeof(SemaphoreSlim) && Clock.Use() is not null);
 
     private static bool MayEndEarly(int timeout, CancellationToken cancellation) =>
         timeout == Timeout.Infinite ? cancellation.CanBeCanceled && Control.IsOn : timeout > 0 && Applies(timeout);

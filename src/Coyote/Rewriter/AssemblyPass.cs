@@ -26,7 +26,7 @@ internal static class AssemblyPass
         {
             new LinePass(method.Body, replacements).Run();
             new AccessPass(method.Body, replacements).Run();
-            new TaskPass(method.Body, replacements).Run();
+            new TaskPass(method.Body, replacements, isPackage).Run();
             if (isPackage) new PackagePass(method.Body, replacements).Run();
             new MethodPass(method.Body, replacements).Run();
         }

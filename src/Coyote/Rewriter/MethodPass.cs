@@ -60,7 +60,7 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
         if (instruction.OpCode == OpCodes.Call && IsValueTask(call.ReturnType)) CheckResult(instruction, call);
     }
 
-    private static bool IsValueTask(TypeReference type) => type is not ByReferenceType and not ArrayType
+    public static bool IsValueTask(TypeReference type) => type is not ByReferenceType and not ArrayType
         && type.GetElementType() is { Namespace: "System.Threading.Tasks", Name: "ValueTask" or "ValueTask`1" };
 
     /// <summary>These assertions resume in their caller's context, so they are under control as they are.</summary>

@@ -9,7 +9,7 @@ namespace Reference.Coyote.Rewriter;
 
 /// <summary>Shows <see cref="Faults"/> the tasks that one method gets from other assemblies, which is where all tasks
 /// come from, and leads its calls of <c>ContinueWith</c> to <see cref="Continuations"/>.</summary>
-internal sealed class TaskPass(MethodBody body, ReplacementTable replacements)
+internal sealed class TaskPass(MethodBody body, ReplacementTable replacements, bool isPackage)
 {
     private const string Tasks = "System.Threading.Tasks";
 
@@ -22,8 +22,9 @@ internal sealed class TaskPass(MethodBody body, ReplacementTable replacements)
         {
             if (instruction is not { OpCode.FlowControl: FlowControl.Call, Operand: MethodReference call }
                 || call.DeclaringType.Scope == _module || instruction.Previous?.OpCode == OpCodes.Tail) continue;
-            if (IsTask(instruction.OpCode == OpCodes.Newobj ? call.DeclaringType : call.ReturnType))
-                body.Append(instruction, Create(OpCodes.Dup), CallTo(typeof(Faults), nameof(Faults.Watch)));
+            var result = instruction.OpCode == OpCodes.Newobj ? call.DeclaringType : call.ReturnType;
+            if (IsTask(result) || (MethodPass.IsValueTask(result) && instruction.OpCode != OpCodes.Newobj))
+                body.Append(instruction, Watch(result, call));
             if (!IsTask(call.DeclaringType)) continue;
             if (call.Name is "get_IsFaulted" or "get_Status" or "get_Exception")
                 body.Prepend(instruction, Create(OpCodes.Dup), CallTo(typeof(Faults), nameof(Faults.Inspects)));
@@ -33,6 +34,26 @@ internal sealed class TaskPass(MethodBody body, ReplacementTable replacements)
     }
 
     private static bool IsTask(TypeReference type) => type is { Namespace: Tasks, Name: "Task" or "Task`1" };
+
+    private Instruction[] Watch(TypeReference result, MethodReference call)
+    {
+        Instruction[] watch =
+            [.. Copy(), Create(OpCodes.Ldc_I4, isPackage ? 1 : 0), CallTo(typeof(Faults), nameof(Faults.Watch))];
+        return call.DeclaringType.Name.Contains("MethodBuilder") && HasOwnAwaiter()
+            ? [.. watch, .. Copy(), CallTo(typeof(Control), nameof(Control.TrustIfAllIsControlled))]
+            : watch;
+
+        Instruction[] Copy() => IsTask(result)
+            ? [Create(OpCodes.Dup)]
+            : [Create(OpCodes.Dup), Create(OpCodes.Box, result.WithArgumentsOf(call))];
+    }
+
+    /// <summary>Coyote trusts the task of an async method only if the method waits with an awaiter of .NET.</summary>
+    private bool HasOwnAwaiter() =>
+        body.Method.CustomAttributes.FirstOrDefault(it => it.AttributeType.Name == "AsyncStateMachineAttribute")
+            is { ConstructorArguments: [{ Value: TypeReference machine }] }
+        && machine.Resolve().Fields.Any(field => field.Name.StartsWith("<>u__", StringComparison.Ordinal)
+            && !field.FieldType.FullName.StartsWith("System.Runtime.CompilerServices.", StringComparison.Ordinal));
 
     /// <summary>Packs the optional arguments into one, so that eight replacements serve all forty overloads.</summary>
     private void Continue(Instruction instruction, MethodReference call)

@@ -14,7 +14,7 @@ internal sealed class Faults
     private const int StepsToObserve = 5000;
 
     private readonly Run _run;
-    private readonly List<Task> _tasks = [];
+    private readonly List<(Task Task, bool IsInPackage)> _tasks = [];
     private readonly HashSet<ExceptionDispatchInfo> _inspected = [];
 
     public Faults(Run run)
@@ -25,11 +25,13 @@ internal sealed class Faults
         if (run.Clock is not null) WhenBodyEnds(OperationsOf(run.Runtime)[0UL]!, Check);
     }
 
-    public static void Watch(Task? task)
+    /// <param name="value">A task or a boxed <c>ValueTask</c>.</param>
+    public static void Watch(object? value, bool isInPackage)
     {
-        if (task is not { IsCompletedSuccessfully: false } || Run.Current?.Faults._tasks is not { } tasks) return;
-        if (tasks.Count == tasks.Capacity) Prune(tasks);
-        tasks.Add(task);
+        if (Run.Current?.Faults is not { } faults) return;
+        if (Control.Unboxed(value) is not Task { IsCompletedSuccessfully: false } task) return;
+        if (faults._tasks.Count == faults._tasks.Capacity) faults.Prune();
+        faults._tasks.Add((task, isInPackage));
     }
 
     /// <summary>Whoever is told that a task has failed knows it, even though .NET doesn't count that.</summary>
@@ -39,18 +41,18 @@ internal sealed class Faults
     }
 
     /// <summary>Leaves room for as many again, so that a long run prunes ever more rarely.</summary>
-    private static void Prune(List<Task> tasks)
+    private void Prune()
     {
-        List<Task> open = [.. tasks.Where(task => !task.IsCompleted || task.IsFaulted).Distinct()];
-        tasks.Clear();
-        tasks.EnsureCapacity(2 * open.Count);
-        tasks.AddRange(open);
+        var open = _tasks.Where(it => !it.Task.IsCompleted || it.Task.IsFaulted).Distinct().ToList();
+        _tasks.Clear();
+        _tasks.EnsureCapacity(2 * open.Count);
+        _tasks.AddRange(open);
     }
 
     /// <summary>The observer may be a task that has yet to run or to wake up, so it gets the time for that.</summary>
     private void Check()
     {
-        var failed = _tasks.FindAll(task => Unobserved(task) is not null);
+        var failed = _tasks.FindAll(it => Unobserved(it) is not null);
         if (failed.Count == 0) return;
 
         var last = _run.Route.Steps + StepsToObserve;
@@ -66,12 +68,19 @@ internal sealed class Faults
 
     /// <summary>A combination such as <c>WhenAll</c> shares the faults of its parts, and either may be observed.
     /// </summary>
-    private Exception? Unobserved(Task task)
+    private Exception? Unobserved((Task Task, bool IsInPackage) watched)
     {
+        var task = watched.Task;
         if (!task.IsFaulted || Member(HolderOf(task), "m_isHandled") is true) return null;
         return FaultsIn(HolderOf(task)).Where(fault => !_inspected.Contains(fault) && !WasThrownAgain(fault))
-            .Select(fault => fault.SourceException).FirstOrDefault(error => !IsCancellation(error));
+            .Select(fault => fault.SourceException)
+            .FirstOrDefault(error => !IsCancellation(error) && (!watched.IsInPackage || IsFromProject(error)));
     }
+
+    /// <summary>Users can do nothing about a task that a package keeps to itself, unless their code has thrown.
+    /// </summary>
+    private static bool IsFromProject(Exception? error) => error is not null
+        && (RewrittenPackageAttribute.IsMissingIn(new(error)) || IsFromProject(error.InnerException));
 
     /// <summary>Reading <see cref="Task.Exception"/> would be an observation.</summary>
     private static object HolderOf(Task task) => Member(Member(task, "m_contingentProperties")!, "m_exceptionsHolder")!;

@@ -23,6 +23,22 @@ public class Continuations
     });
 
     [Fact]
+    public Task A_task_that_continues_asynchronously_can_be_unwrapped() => Passes(async () =>
+    {
+        var signal = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = Task.Run(() => signal.SetResult(1));
+        Assert.Equal(1, await Task.Factory.StartNew(() => signal.Task).Unwrap());
+    });
+
+    [Fact]
+    public Task Another_assembly_may_have_awaitables_of_its_own() => Passes(async () =>
+    {
+        await new Bank.Teller();
+        await Bank.Teller.Queue();
+        await Bank.Teller.QueueAsValue();
+    });
+
+    [Fact]
     public Task A_thread_may_have_a_name() => Passes(() =>
     {
         string? name = null;

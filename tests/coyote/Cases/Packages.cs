@@ -37,6 +37,19 @@ public class Packages
     });
 
     [Fact]
+    public void An_exception_that_a_package_keeps_to_itself_counts_only_if_our_code_has_thrown_it()
+    {
+        Fails("Unobserved exception", () => Use(block => block.Post(1)));
+        CoyoteTest.Run(() => Use(block => ((IDataflowBlock)block).Fault(new IOException())), runs: 10);
+
+        static Task Use(Action<ActionBlock<int>> use)
+        {
+            use(new(_ => Assert.Fail("lost")));
+            return Task.Delay(10_000);
+        }
+    }
+
+    [Fact]
     public Task A_library_of_the_shared_framework_is_controlled() => Passes(async () =>
     {
         var twice = new TransformBlock<int, int>(number => 2 * number);
