@@ -58,8 +58,8 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         return failure;
     }
 
-    public Failure? Replay(Plan plan) =>
-        Try(plan, mostLines: long.MaxValue, decider: plan.IsExhaustive ? () => new Replay(plan.Detours!) : null);
+    /// <summary>A package's first call fills its static caches, and so takes other steps than in the search.</summary>
+    public Failure? Replay(Plan plan) => Repeat(plan) ?? (RewrittenPackageAttribute.IsOnAny ? Repeat(plan) : null);
 
     /// <summary>Makes runs of an exhaustive search, until one fails or <paramref name="goesOn"/> returns false after
     /// one.</summary>
@@ -70,6 +70,9 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     public Failure WithReport(Failure failure) =>
         failure is { Run.Report: null, IsUncontrolled: false } && Replay(failure.Plan) is { } again
             && again.Kind == failure.Kind ? again : failure;
+
+    private Failure? Repeat(Plan plan) =>
+        Try(plan, mostLines: long.MaxValue, decider: plan.IsExhaustive ? () => new Replay(plan.Detours!) : null);
 
     /// <summary>Leaves out ever smaller groups of detours, and then lets one take the place of two.</summary>
     private static IEnumerable<Detour[]> Simpler(List<Detour> detours)

@@ -32,6 +32,7 @@ internal sealed class Run
             Clock = new(runtime, Story, new(plan.Spins), new(plan.Stalls ? longestStall : TimeSpan.Zero, plan.IsSlow),
                 IsSet("IsPartiallyControlledDataNondeterminismAllowed") ? DateTimeOffset.UtcNow : Clock.FixedStart);
         }
+        Faults = new(this);
         runtime.OnFailure += failure => Fail(failure.Message);
 
         bool IsSet(string setting) => Member(ConfigurationOf(runtime), setting) is true;
@@ -51,6 +52,8 @@ internal sealed class Run
     public bool SwitchesAtCalls => _plan.SwitchesAtCalls;
 
     public Clock? Clock { get; }
+
+    public Faults Faults { get; }
 
     /// <summary>Null unless the run has failed, and its story is complete.</summary>
     public string? Report { get; private set; }
