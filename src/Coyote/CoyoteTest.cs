@@ -2,7 +2,6 @@ using System.Diagnostics;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.SystematicTesting;
-using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Reports;
 using Reference.Coyote.Runs;
 
@@ -71,14 +70,14 @@ public static class CoyoteTest
     public static void DescribeState(Func<object> state)
     {
         ArgumentNullException.ThrowIfNull(state);
-        Hooks.Thread?.Execution.State = state;
+        ExploredThread.Current?.Execution.State = state;
     }
 
     internal static ExplorationResult Explore(Func<Task> test, Action<Configuration>? configure, SearchLimits limits)
     {
         var search = new Search(configure, configuration => TestingEngine.Create(configuration, () =>
         {
-            var thread = Hooks.Thread;
+            var thread = ExploredThread.Current;
             var task = Internals.Adopt(test());
             thread?.Finish(task);
             return task;

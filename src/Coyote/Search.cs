@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Logging;
 using Microsoft.Coyote.SystematicTesting;
-using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Races;
 using Reference.Coyote.Runs;
 
@@ -122,7 +121,7 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     /// <summary>An exhaustive search has its own switches before these calls.</summary>
     private static void WithoutCoyotesSwitches(Configuration configuration)
     {
-        Hooks.HasSearched = true;
+        ExploredThread.HasSearched = true;
         configuration.WithLockAccessRaceCheckingEnabled(false).WithAtomicOperationRaceCheckingEnabled(false)
             .WithVolatileOperationRaceCheckingEnabled(false);
     }

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Microsoft.Coyote;
 using Reference.Coyote;
-using Reference.Coyote.Exhaustive;
 
 namespace Reference.Schedules;
 

@@ -1,3 +1,5 @@
+using Reference.Coyote.Steps;
+
 namespace Reference.Coyote.Exhaustive;
 
 /// <summary>Orders the steps of a run by vector clocks, and finds its <i>races</i>: two steps of different threads

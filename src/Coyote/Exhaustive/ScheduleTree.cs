@@ -1,3 +1,6 @@
+using Reference.Coyote.Runs;
+using Reference.Coyote.Steps;
+
 namespace Reference.Coyote.Exhaustive;
 
 /// <summary>Searches the schedules depth first, and tries another thread only where a race shows that it may matter.

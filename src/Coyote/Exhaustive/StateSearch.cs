@@ -1,4 +1,5 @@
 using Reference.Coyote.Runs;
+using Reference.Coyote.Steps;
 
 namespace Reference.Coyote.Exhaustive;
 
@@ -27,9 +28,8 @@ internal sealed class StateSearch : IDecider
     /// <summary>All runs with fewer preemptions have been made.</summary>
     public int Preemptions { get; private set; }
 
-    public int NumberOf(object description) => _descriptions.TryGetValue(description, out var number)
-        ? number
-        : _descriptions[description] = _descriptions.Count;
+    public Func<object, int> NumberOfState => description =>
+        _descriptions.TryGetValue(description, out var number) ? number : _descriptions[description] = States;
 
     public int? Decide(Execution run, Decision decision)
     {

@@ -22,7 +22,6 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
 
     [ThreadStatic] private static Accesses? _ofThread;
     [ThreadStatic] private static bool _isThreadKnown;
-    [ThreadStatic] private static int _initializers;
 
     private readonly uint[] _accesses = new uint[Sites];
     private int _switches;
@@ -31,10 +30,8 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
     public sealed record Wanted(bool Memory, bool Collections);
 
     /// <summary>The caller's run, if another of its tasks could interrupt the caller.</summary>
-    public static Accesses? Current => OfThread is { HasTasks: true } run && _initializers == 0 ? run : null;
-
-    /// <summary>Whether the caller is in a static constructor, which only the first run executes.</summary>
-    public static bool IsInInitializer => _initializers > 0;
+    public static Accesses? Current =>
+        OfThread is { HasTasks: true } run && ExploredThread.Initializers == 0 ? run : null;
 
     public Wanted Checks => wanted;
 
@@ -71,12 +68,12 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
     /// <summary>A static constructor holds a lock of the runtime, so nothing may interrupt it.</summary>
     public static void EnterInitializer()
     {
-        if (_initializers++ == 0 && OfThread is not null) SchedulingPoint.Suppress();
+        if (ExploredThread.Initializers++ == 0 && OfThread is not null) SchedulingPoint.Suppress();
     }
 
     public static void ExitInitializer()
     {
-        if (--_initializers == 0 && OfThread is not null) SchedulingPoint.Resume();
+        if (--ExploredThread.Initializers == 0 && OfThread is not null) SchedulingPoint.Resume();
     }
 
     /// <summary>Decides whether to switch at this access, and if so returns the caller's stack.</summary>

@@ -6,7 +6,6 @@ using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.Runtime;
 using Microsoft.Coyote.Specifications;
-using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Races;
@@ -63,7 +62,7 @@ internal sealed class Overlaps
             if (other.Collection == collection && (writes || other.Writes) && other.Thread != Thread.CurrentThread
                 && !Internals.IsInsideCoyote) Fail(other, new(collection, call, writes, new()));
         }
-        var explored = Hooks.Thread;
+        var explored = ExploredThread.Current;
         var stack = explored is null ? run.Chooses(site, isWanted: true) : null;
         if (explored is null && stack is null) return;
 

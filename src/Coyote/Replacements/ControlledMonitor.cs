@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
-using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Runs;
+using Reference.Coyote.Steps;
 using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
 
 namespace Reference.Coyote.Replacements;
@@ -26,7 +26,7 @@ internal sealed class ControlledMonitor
     public bool TryEnter(int timeoutMs)
     {
         var me = Thread.CurrentThread;
-        if (!IsMine && Hooks.Thread?.Take(this, IsFree, timeoutMs) == false) return false;
+        if (!IsMine && ExploredThread.Current?.Take(this, IsFree, timeoutMs) == false) return false;
         Notes.Intends("takes the lock");
         if (_holder is null && Control.SwitchesAtLocks) Operation.ScheduleNext();
         if ((_holder ??= me) != me)
@@ -46,20 +46,22 @@ internal sealed class ControlledMonitor
     public void Exit()
     {
         RequireHolder();
-        if (_depth == 1) Hooks.Thread?.Release(this);
+        if (_depth == 1) ExploredThread.Current?.Release(this);
         if (--_depth == 0) Release();
     }
 
     public bool Wait(int timeoutMs)
     {
         RequireHolder();
-        Hooks.Thread?.Release(this);
+        ExploredThread.Current?.Release(this);
         using var deadline = new Deadline(timeoutMs);
         var (me, depth, ticket) = (Thread.CurrentThread, _depth, ++_tickets);
         _waiting.Add((me, ticket));
         Release();
         Notes.Wants("Monitor.Pulse");
-        var hasTimedOut = Hooks.Thread is { } explored ? Compete(explored, deadline, ticket) : Queue(deadline, ticket);
+        var hasTimedOut = ExploredThread.Current is { } explored
+            ? Compete(explored, deadline, ticket)
+            : Queue(deadline, ticket);
         _depth = depth;
         Notes.Takes(this);
         return !hasTimedOut;
@@ -95,7 +97,7 @@ internal sealed class ControlledMonitor
     public void Pulse(int count)
     {
         RequireHolder();
-        if (Hooks.Thread is { } explored)
+        if (ExploredThread.Current is { } explored)
         {
             explored.Access(explored.Execution.LocationOf(_waiting), writes: true, "pulses");
             _waiting.RemoveRange(0, Math.Min(count, _waiting.Count));

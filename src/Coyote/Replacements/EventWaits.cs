@@ -2,7 +2,7 @@ using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
-using static Reference.Coyote.Replacements.Deadline;
+using static Reference.Coyote.Runs.Deadline;
 using Theirs = Microsoft.Coyote.Rewriting.Types.Threading.WaitHandle;
 
 namespace Reference.Coyote.Replacements;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
-using static Reference.Coyote.Replacements.Deadline;
+using static Reference.Coyote.Runs.Deadline;
 using CoyoteSemaphore = Microsoft.Coyote.Rewriting.Types.Threading.SemaphoreSlim;
 
 namespace Reference.Coyote.Replacements;

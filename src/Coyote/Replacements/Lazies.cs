@@ -11,7 +11,7 @@ internal static class Lazies
 {
     private const int Site = -1;
 
-    /// <remarks><see cref="RealLocks"/> looks for this method on the stack.</remarks>
+    /// <remarks><see cref="Runs.RealLocks"/> looks for this method on the stack.</remarks>
     [MethodImpl(MethodImplOptions.NoInlining)]
     public static T get_Value<T>(this Lazy<T> self)
     {

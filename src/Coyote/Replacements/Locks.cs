@@ -1,6 +1,5 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
-using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Replacements;
@@ -71,7 +70,7 @@ internal static class Locks
 
         public bool TryEnter(int timeoutMs)
         {
-            if (!IsMine && Hooks.Thread?.Take(this, () => _holder is null, timeoutMs) == false) return false;
+            if (!IsMine && ExploredThread.Current?.Take(this, () => _holder is null, timeoutMs) == false) return false;
             Notes.Intends("takes the lock");
             if (Control.SwitchesAtLocks) Operation.ScheduleNext();
             if (timeoutMs > 0 && !IsAvailable)
@@ -105,7 +104,7 @@ internal static class Locks
         public void Exit()
         {
             if (!IsMine) throw new SynchronizationLockException("The calling thread does not hold the lock.");
-            if (_depth == 1) Hooks.Thread?.Release(this);
+            if (_depth == 1) ExploredThread.Current?.Release(this);
             Notes.Intends("releases the lock");
 
             // Without a switch while the lock is held, no TryEnter would ever fail.

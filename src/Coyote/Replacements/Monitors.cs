@@ -1,4 +1,4 @@
-using static Reference.Coyote.Replacements.Deadline;
+using static Reference.Coyote.Runs.Deadline;
 using CoyoteMonitor = Microsoft.Coyote.Rewriting.Types.Threading.Monitor;
 
 namespace Reference.Coyote.Replacements;

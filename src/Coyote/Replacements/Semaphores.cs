@@ -1,5 +1,5 @@
 using Reference.Coyote.Runs;
-using static Reference.Coyote.Replacements.Deadline;
+using static Reference.Coyote.Runs.Deadline;
 using CoyoteSemaphore = Microsoft.Coyote.Rewriting.Types.Threading.SemaphoreSlim;
 using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
 

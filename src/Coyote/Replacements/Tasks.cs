@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Runs;
 using static Reference.Coyote.Replacements.Control;
 using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
@@ -74,13 +73,13 @@ internal static class Tasks
 
     private static TTask AllOf<TTask>(TTask all, Task[] parts) where TTask : Task
     {
-        Hooks.Thread?.Execution.Tasks.Combine(all, parts);
+        ExploredThread.Current?.Execution.Tasks.Combine(all, parts);
         return Notes.Combines(all, parts);
     }
 
     private static TTask AnyOf<TTask>(TTask any, Task[] parts) where TTask : Task
     {
-        if (Hooks.Thread?.Execution is { } run) run.Tasks.Contest(run, any, parts);
+        if (ExploredThread.Current?.Execution is { } run) run.Tasks.Contest(run, any, parts);
         return Notes.Combines(any, parts, needsAll: false);
     }
 

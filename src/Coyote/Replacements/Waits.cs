@@ -1,8 +1,7 @@
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Reports;
-using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Runs;
-using static Reference.Coyote.Replacements.Deadline;
+using static Reference.Coyote.Runs.Deadline;
 using Theirs = Microsoft.Coyote.Rewriting.Types.Threading;
 
 namespace Reference.Coyote.Replacements;
@@ -28,7 +27,7 @@ internal static class TaskWaits
     public static void WaitAll(Task[] tasks)
     {
         WaitAll(tasks, -1, default);
-        foreach (var task in tasks) Hooks.Thread?.Join(task);
+        foreach (var task in tasks) ExploredThread.Current?.Join(task);
     }
 
     public static void WaitAll(IEnumerable<Task> tasks, CancellationToken cancellation) =>

@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Microsoft.Coyote.Rewriting;
-using Reference.Coyote.Rewriter;
+using Reference.Coyote.Assemblies;
 
 namespace Reference.Coyote.Reports;
 

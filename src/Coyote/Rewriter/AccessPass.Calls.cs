@@ -1,8 +1,9 @@
 using Mono.Cecil;
 using Mono.Cecil.Cil;
-using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Races;
 using Reference.Coyote.Replacements;
+using Reference.Coyote.Runs;
+using Reference.Coyote.Steps;
 using static Mono.Cecil.Cil.Instruction;
 
 namespace Reference.Coyote.Rewriter;

@@ -1,9 +1,9 @@
 using Mono.Cecil;
 using Mono.Cecil.Cil;
 using Mono.Cecil.Rocks;
-using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Races;
 using Reference.Coyote.Replacements;
+using Reference.Coyote.Runs;
 using static Mono.Cecil.Cil.Instruction;
 
 namespace Reference.Coyote.Rewriter;

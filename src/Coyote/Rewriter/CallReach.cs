@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Mono.Cecil;
-using Reference.Coyote.Exhaustive;
+using Reference.Coyote.Steps;
 
 namespace Reference.Coyote.Rewriter;
 

@@ -3,6 +3,7 @@ using System.Reflection;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
 using Mono.Cecil;
+using Reference.Coyote.Assemblies;
 using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Rewriter;

@@ -1,6 +1,5 @@
 using System.Collections;
 using Microsoft.Coyote.Runtime;
-using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Reports;
 using static Reference.Coyote.Runs.Internals;
 
@@ -108,7 +107,7 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Stal
             while (true)
             {
                 PauseUntil(() => NextMove() is not null);
-                Hooks.ChangesTimers();
+                ExploredThread.ChangesTimers();
                 if (NextMove() is var (time, reason)) Move(time, reason);
                 Operation.ScheduleNext();
             }

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Microsoft.Coyote.Specifications;
-using Reference.Coyote.Replacements;
 using static Reference.Coyote.Runs.Internals;
 
 namespace Reference.Coyote.Runs;
@@ -29,7 +28,7 @@ internal sealed class Faults
     public static void Watch(object? value, bool isInPackage)
     {
         if (Run.Current?.Faults is not { } faults) return;
-        if (Control.Unboxed(value) is not Task { IsCompletedSuccessfully: false } task) return;
+        if (Unboxed(value) is not Task { IsCompletedSuccessfully: false } task) return;
         if (faults._tasks.Count == faults._tasks.Capacity) faults.Prune();
         faults._tasks.Add((task, isInPackage));
     }

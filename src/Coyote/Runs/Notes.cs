@@ -1,4 +1,3 @@
-using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Reports;
 
 namespace Reference.Coyote.Runs;
@@ -45,14 +44,14 @@ internal static class Notes
 
     public static void CallsAsync()
     {
-        Hooks.Thread?.CallsAsync();
+        ExploredThread.Current?.CallsAsync();
         _callerOfAsync = Caller;
     }
 
     /// <summary>An async method starts or resumes.</summary>
     public static void Enters()
     {
-        Hooks.Thread?.EntersAsync();
+        ExploredThread.Current?.EntersAsync();
         if (Story is not { } story) return;
         if (_callerOfAsync is { } caller) (Flowing.Value, _callerOfAsync) = (story.Call(caller), null);
         else if (Flowing.Value is { IsSuspended: true } activity) story.Resume(activity, Operation);
@@ -60,7 +59,7 @@ internal static class Notes
 
     public static void Suspends()
     {
-        Hooks.Thread?.Suspends();
+        ExploredThread.Current?.Suspends();
         if (Caller is { } caller) Story?.Suspend(caller);
     }
 
@@ -76,7 +75,7 @@ internal static class Notes
 
     public static void Leaves()
     {
-        Hooks.Thread?.LeavesAsync();
+        ExploredThread.Current?.LeavesAsync();
         Caller?.Place = default;
     }
 
@@ -89,7 +88,7 @@ internal static class Notes
     /// <summary>Says what completes a task, unless that is known: see <see cref="Activity.Wanted"/>.</summary>
     public static void Promises(Task? task, object? cause)
     {
-        if (task is not null && Hooks.Thread?.Execution is { } run) run.Tasks.Watch(run, task);
+        if (task is not null && ExploredThread.Current?.Execution is { } run) run.Tasks.Watch(run, task);
         if (task is not { IsCompleted: false } || cause is null || Caller is not { } caller) return;
         Story?.Causes.TryAdd(task, cause);
         caller.Wanted = task;
@@ -104,7 +103,7 @@ internal static class Notes
 
     public static void Wants(object? wanted)
     {
-        if (wanted is Task task) Hooks.Thread?.Wants(task);
+        if (wanted is Task task) ExploredThread.Current?.Wants(task);
         Caller?.Wanted = wanted;
     }
 

@@ -1,3 +1,4 @@
+using Reference.Coyote.Steps;
 using static Reference.Coyote.Runs.Internals;
 
 namespace Reference.Coyote.Runs;

@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Runtime;
-using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Reports;
 using static Reference.Coyote.Runs.Internals;
 

@@ -1,4 +1,3 @@
-using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Reports;
 
 namespace Reference.Coyote.Runs;
@@ -55,7 +54,7 @@ internal sealed class VirtualTimer(Clock clock, Action? callback, Purpose purpos
     {
         (dueTime, period) = (Checked(dueTime, nameof(dueTime)), Checked(period, nameof(period)));
         if (IsDisposed) return false;
-        Hooks.ChangesTimers();
+        ExploredThread.ChangesTimers();
         clock.Remove(this);
         (SetAt, Due, Length, _period) = (clock.Now, clock.Now + dueTime, dueTime, period);
         if (dueTime != Timeout.InfiniteTimeSpan) clock.Add(this);
@@ -82,7 +81,7 @@ internal sealed class VirtualTimer(Clock clock, Action? callback, Purpose purpos
 
     public void Dispose()
     {
-        Hooks.ChangesTimers();
+        ExploredThread.ChangesTimers();
         _isDisposed = true;
         Handle?.Dispose();
     }

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Mono.Cecil;
 
-namespace Reference.Coyote.Rewriter;
+namespace Reference.Coyote.Assemblies;
 
 /// <summary>Decides which assemblies from packages and shared frameworks are rewritten if a test uses them.</summary>
 internal sealed partial class Packages

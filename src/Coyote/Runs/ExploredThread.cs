@@ -1,10 +1,8 @@
 using System.Diagnostics;
-using Reference.Coyote.Races;
-using Reference.Coyote.Replacements;
-using Reference.Coyote.Runs;
+using Reference.Coyote.Steps;
 using CoyoteOperation = Microsoft.Coyote.Runtime.Operation;
 
-namespace Reference.Coyote.Exhaustive;
+namespace Reference.Coyote.Runs;
 
 /// <summary>What a rewritten method restores when it returns.</summary>
 /// <param name="IsCallback">Whether it was called by code that isn't rewritten.</param>

@@ -1,10 +1,9 @@
 using System.Collections.Concurrent;
-using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Rewriting;
-using Reference.Coyote.Races;
 using Reference.Coyote.Runs;
+using Reference.Coyote.Steps;
 
-namespace Reference.Coyote.Exhaustive;
+namespace Reference.Coyote.Races;
 
 /// <summary>Rewritten code announces here what it is about to touch. An exhaustive search records that, and a sampled
 /// run may switch tasks.</summary>
@@ -12,17 +11,7 @@ internal static class Hooks
 {
     private static readonly ConcurrentDictionary<Type, bool> Rewritten = new();
 
-    [ThreadStatic] private static ExploredThread? _thread;
-
-    /// <summary>Until a search has begun in this process, the hooks that only it needs cost one comparison.</summary>
-    public static bool HasSearched { get; set; }
-
-    /// <summary>The caller, if it belongs to an exhaustive search and can be interrupted.</summary>
-    public static ExploredThread? Thread
-    {
-        [MethodImpl(MethodImplOptions.AggressiveInlining)]
-        get => HasSearched ? FindThread() : null;
-    }
+    private static ExploredThread? Thread => ExploredThread.Current;
 
     public static Frame Enter() => Thread?.Enter() ?? default;
 
@@ -69,23 +58,6 @@ internal static class Hooks
     }
 
     public static void Returned(Frame frame) => Thread?.Returned(frame);
-
-    /// <summary>A timer is set, stopped or expires.</summary>
-    public static void ChangesTimers()
-    {
-        Thread?.Execution.Touch(Location.Library, Use.Write);
-        Thread?.Execution.Touch(Location.Progress, Use.Write);
-    }
-
-    private static ExploredThread? FindThread()
-    {
-        if (Run.Current?.Execution is not { IsOver: false } run || Accesses.IsInInitializer) return null;
-        if (!Internals.IsInsideCoyote) return _thread ??= run.ThreadOf(Internals.OperationOfThread!);
-
-        // Coyote evaluates a condition of the test after each step, so any step may be the one that ends the wait.
-        if (!run.IsDeciding) run.Touch(Location.Anything, Use.Write);
-        return null;
-    }
 
     private static Location LocationOf(ExploredThread thread, object? owner, int part) =>
         owner is null ? new(Location.Statics, part) : thread.Execution.LocationOf(owner, part);

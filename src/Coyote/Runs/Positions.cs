@@ -1,4 +1,6 @@
-namespace Reference.Coyote.Exhaustive;
+using Reference.Coyote.Steps;
+
+namespace Reference.Coyote.Runs;
 
 /// <summary>The part of a run's state that a test can't describe: where its threads and async methods stand, and what
 /// they may have read into local variables.</summary>

@@ -1,6 +1,6 @@
-using static Reference.Coyote.Exhaustive.Positions;
+using static Reference.Coyote.Runs.Positions;
 
-namespace Reference.Coyote.Exhaustive;
+namespace Reference.Coyote.Runs;
 
 /// <summary>Keeps a thread's part of the <see cref="Positions"/>.</summary>
 internal sealed partial class ExploredThread

@@ -1,4 +1,4 @@
-namespace Reference.Coyote.Exhaustive;
+namespace Reference.Coyote.Steps;
 
 /// <summary>What a call into code that isn't rewritten may do to state that other tasks see.</summary>
 [Flags]

@@ -1,4 +1,6 @@
-namespace Reference.Coyote.Exhaustive;
+using Reference.Coyote.Steps;
+
+namespace Reference.Coyote.Runs;
 
 /// <summary>The tasks of one run. .NET completes a task unseen, so they are polled after each step.</summary>
 internal sealed class Completions

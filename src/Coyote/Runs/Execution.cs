@@ -1,6 +1,6 @@
-using Reference.Coyote.Runs;
+using Reference.Coyote.Steps;
 
-namespace Reference.Coyote.Exhaustive;
+namespace Reference.Coyote.Runs;
 
 /// <summary>One run of an exhaustive search. It cuts the run into steps, asks its decider who takes each, and records
 /// what they touch.</summary>
@@ -21,7 +21,7 @@ internal sealed class Execution(Run run, IDecider decider, bool switchesAtMemory
 
     public Completions Tasks { get; } = new();
 
-    public Positions? Positions { get; } = decider is StateSearch search ? new(search.NumberOf) : null;
+    public Positions? Positions { get; } = decider.NumberOfState is { } numberOf ? new(numberOf) : null;
 
     /// <summary>The test's description of its state, if it gives one.</summary>
     public Func<object>? State { get; set; }

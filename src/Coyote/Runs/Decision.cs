@@ -1,4 +1,4 @@
-namespace Reference.Coyote.Exhaustive;
+namespace Reference.Coyote.Runs;
 
 /// <summary>A point at which a run has <paramref name="Count"/> options. The first is the plain one.</summary>
 /// <param name="Threads">The threads that can take the next step, or null if the test draws a value.</param>
@@ -11,6 +11,9 @@ internal readonly record struct Decision(int Count, ExploredThread[]? Threads = 
 /// <summary>Makes the decisions of one run after another.</summary>
 internal interface IDecider
 {
+    /// <summary>Numbers the test's descriptions of its state, if the search compares them.</summary>
+    Func<object, int>? NumberOfState => null;
+
     /// <summary>Returns an option, or null to end a run that can show nothing new.</summary>
     int? Decide(Execution run, Decision decision);
 
@@ -19,7 +22,7 @@ internal interface IDecider
 }
 
 /// <summary>Repeats one run. Its detours are the decisions that didn't take the first option.</summary>
-internal sealed class Replay(IEnumerable<Runs.Detour> detours) : IDecider
+internal sealed class Replay(IEnumerable<Detour> detours) : IDecider
 {
     private readonly ILookup<int, ulong> _options = detours.ToLookup(detour => detour.Step, detour => detour.To);
 

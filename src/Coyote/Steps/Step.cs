@@ -1,4 +1,4 @@
-namespace Reference.Coyote.Exhaustive;
+namespace Reference.Coyote.Steps;
 
 /// <summary>How a step uses a location.</summary>
 internal enum Use

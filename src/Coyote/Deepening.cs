@@ -1,6 +1,8 @@
+using Reference.Coyote.Exhaustive;
 using Reference.Coyote.Runs;
+using Reference.Coyote.Steps;
 
-namespace Reference.Coyote.Exhaustive;
+namespace Reference.Coyote;
 
 /// <param name="Reduces">See <see cref="ScheduleTree"/>.</param>
 /// <param name="Trees">Our tests try each tree alone.</param>

@@ -1,4 +1,6 @@
-namespace Reference.Coyote.Exhaustive;
+using Reference.Coyote.Steps;
+
+namespace Reference.Coyote.Runs;
 
 /// <summary>Follows an async method from the thread on which it awaits to the one on which it goes on.</summary>
 internal sealed partial class ExploredThread

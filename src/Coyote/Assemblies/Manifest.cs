@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Text.Json.Nodes;
 
-namespace Reference.Coyote.Rewriter;
+namespace Reference.Coyote.Assemblies;
 
 /// <summary>The test project's <c>deps.json</c>, which tells .NET the files of its assemblies.</summary>
 internal sealed class Manifest

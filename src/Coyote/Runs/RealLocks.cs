@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Reflection;
 using Microsoft.Coyote.Rewriting;
 
-namespace Reference.Coyote.Races;
+namespace Reference.Coyote.Runs;
 
 /// <summary>Code that isn't rewritten may call back while it holds a lock, as a concurrent dictionary does with the
 /// <c>Equals</c> of its keys. If we switched there, the next task could wait for that lock unseen by Coyote, and hang.

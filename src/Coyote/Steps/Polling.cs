@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace Reference.Coyote.Exhaustive;
+namespace Reference.Coyote.Steps;
 
 /// <summary>Notices that a thread or an async method polls. A loop that polls has infinitely many schedules, of which
 /// the first never ends.</summary>

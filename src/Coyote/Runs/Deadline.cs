@@ -1,6 +1,4 @@
-using Reference.Coyote.Runs;
-
-namespace Reference.Coyote.Replacements;
+namespace Reference.Coyote.Runs;
 
 /// <summary>The timeout of a blocking call. If the run has no clock, only one of zero expires.</summary>
 internal sealed class Deadline : IDisposable

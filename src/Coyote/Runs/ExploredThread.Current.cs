@@ -1,0 +1,40 @@
+using System.Runtime.CompilerServices;
+using Reference.Coyote.Steps;
+
+namespace Reference.Coyote.Runs;
+
+/// <summary>Finds the thread of the caller.</summary>
+internal sealed partial class ExploredThread
+{
+    /// <summary>How many static constructors the caller is in. Only the first run executes them.</summary>
+    [ThreadStatic] public static int Initializers;
+
+    [ThreadStatic] private static ExploredThread? _current;
+
+    /// <summary>Until a search has begun in this process, the hooks that only it needs cost one comparison.</summary>
+    public static bool HasSearched { get; set; }
+
+    /// <summary>The caller, if it belongs to an exhaustive search and can be interrupted.</summary>
+    public static ExploredThread? Current
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => HasSearched ? Find() : null;
+    }
+
+    /// <summary>A timer is set, stopped or expires.</summary>
+    public static void ChangesTimers()
+    {
+        Current?.Execution.Touch(Location.Library, Use.Write);
+        Current?.Execution.Touch(Location.Progress, Use.Write);
+    }
+
+    private static ExploredThread? Find()
+    {
+        if (Run.Current?.Execution is not { IsOver: false } run || Initializers > 0) return null;
+        if (!Internals.IsInsideCoyote) return _current ??= run.ThreadOf(Internals.OperationOfThread!);
+
+        // Coyote evaluates a condition of the test after each step, so any step may be the one that ends the wait.
+        if (!run.IsDeciding) run.Touch(Location.Anything, Use.Write);
+        return null;
+    }
+}
