@@ -65,8 +65,8 @@ public static class CoyoteTest
     /// <summary>Lets <c>Explore</c> end a run at a state that it has seen before, so that a test with cycles ends too.
     /// Call it inside the test, before it starts tasks. <c>Run</c> doesn't call <paramref name="state"/>.</summary>
     /// <param name="state">Returns an immutable value or a hash, which is compared with <c>Equals</c>. It must cover
-    /// all that tasks share, the results of completed tasks, and the local variables that a round of a loop uses but
-    /// hasn't set. The search knows where each task stands, and which timers are set.</param>
+    /// all that tasks share, the results of completed tasks, and the local variables that one round of a loop hands
+    /// to the next. The search knows where each task stands, and which timers are set.</param>
     public static void DescribeState(Func<object> state)
     {
         ArgumentNullException.ThrowIfNull(state);

@@ -26,7 +26,7 @@ internal sealed class Deepening
     private (int Preemptions, int Schedules)? _finished;
     private int? _allSchedules;
     private int _runs;
-    private bool _hasCutLoop, _hasDiverged, _mustRestart;
+    private bool _hasCutLoop, _hasMissedPoints, _hasDiverged, _mustRestart;
 
     public Deepening(Search search, SearchLimits limits)
     {
@@ -51,7 +51,9 @@ internal sealed class Deepening
 
             var loop = $"a task that passed one place {Polling.MostIdlePasses} times without a change, or "
                 + $"{Polling.MostPasses} times at all, let the others go first";
-            var why = !_hasCutLoop ? stop : stop is null ? loop : $"{loop}, and {stop}";
+            const string Callback = "tasks couldn't switch in a callback that ran under a lock of .NET";
+            string?[] reasons = [_hasCutLoop ? loop : null, _hasMissedPoints ? Callback : null, stop];
+            var why = string.Join(", and ", reasons.OfType<string>()) is [_, ..] all ? all : null;
             return new(_allSchedules ?? _finished?.Schedules ?? _runs, stop is null ? null : _finished?.Preemptions,
                 _states?.States, why);
         }
@@ -79,8 +81,8 @@ internal sealed class Deepening
             failure = Explore(goesOn: () => Bound < preemptions) ?? failure;
             preemptions = failure.Run!.Execution!.Preemptions;
         }
-        Remark = $" with {Count(preemptions)}"
-            + (preemptions > 0 && (_states is not null || preemptions <= Bound) ? ", the fewest that any needs" : "");
+        Remark = $" with {Count(preemptions)}" + (failure.Run!.Execution!.HasCutLoop ? ", besides one in a long loop"
+            : preemptions > 0 && (_states is not null || preemptions <= Bound) ? ", the fewest that any needs" : "");
         return failure;
     }
 
@@ -113,6 +115,7 @@ internal sealed class Deepening
         var decider = Next;
         var hasMore = decider.PrepareNext(run);
         (_runs, _hasCutLoop) = (_runs + 1, _hasCutLoop || run.HasCutLoop);
+        _hasMissedPoints |= (decider as ScheduleTree)?.HasMissedPoints ?? run.Steps.Exists(it => it.MissedPoints > 0);
         if (HasDiverged)
         {
             // The first run may differ because it has filled a static cache.

@@ -62,6 +62,9 @@ internal sealed class ScheduleTree(int? bound, bool reduces) : IDecider
     /// <summary>Whether a run has failed to repeat the beginning of an earlier one.</summary>
     public bool HasDiverged { get; private set; }
 
+    /// <summary>Whether a step has raced that is really several, between which no thread could come.</summary>
+    public bool HasMissedPoints { get; private set; }
+
     public int? Decide(Execution run, Decision decision)
     {
         if (_repeatsOthers || HasDiverged) return 0;
@@ -102,6 +105,7 @@ internal sealed class ScheduleTree(int? bound, bool reduces) : IDecider
         var order = new HappensBefore(steps, countsPreemptions: bound is not null);
         foreach (var (first, second, past) in order.Races)
         {
+            HasMissedPoints |= steps[first].MissedPoints + steps[second].MissedPoints > 0;
             if (NodeOf(steps[first]) is not { } node) continue;
             if (bound is null) WantOneOf(node, order.ThreadsThatSwap(first, second, past));
             else WantAll(steps, first);

@@ -1,3 +1,4 @@
+using System.Collections;
 using System.Collections.Concurrent;
 using Microsoft.Coyote.Rewriting;
 using Reference.Coyote.Runs;
@@ -18,7 +19,7 @@ internal static class Hooks
     public static void Return(Frame frame, bool returnsReference) => Thread?.Return(frame, returnsReference);
 
     /// <summary>The caller begins a round of a loop.</summary>
-    public static void Loops(Frame frame) => Thread?.Forget(frame.Reads);
+    public static void Loops(Frame frame, int loop) => Thread?.Loops(frame.Reads, loop);
 
     /// <param name="owner">An object, or null for a static field.</param>
     /// <param name="part">An array's index, or the hash of a field's name.</param>
@@ -26,21 +27,20 @@ internal static class Hooks
     public static void Access(object? owner, int part, bool isInLibrary, bool writes, int site, string? intent)
     {
         if (Thread is { } thread) thread.Access(LocationOf(thread, owner, part), isInLibrary, writes, site, intent);
-        Accesses.Before(site, intent);
+        Switch(site, intent);
     }
 
     /// <summary>The caller takes the address of a field or an element.</summary>
     public static void Refer(object? owner, int part, bool isInLibrary, int site, string? intent)
     {
         if (Thread is { } thread) thread.Refer(LocationOf(thread, owner, part), isInLibrary);
-        Accesses.Before(site, intent);
+        Switch(site, intent);
     }
 
-    /// <param name="site">Zero if sampled runs don't switch here.</param>
     public static void AccessReference(bool writes, int site, string? intent)
     {
         Thread?.AccessReference(writes, site, intent);
-        if (site != 0) Accesses.Before(site, intent);
+        Switch(site, intent);
     }
 
     /// <summary>The caller calls code that may not be rewritten.</summary>
@@ -62,14 +62,21 @@ internal static class Hooks
     private static Location LocationOf(ExploredThread thread, object? owner, int part) =>
         owner is null ? new(Location.Statics, part) : thread.Execution.LocationOf(owner, part);
 
+    /// <summary>Sites below zero are those at which the runs of older saved names don't switch.</summary>
+    private static void Switch(int site, string? intent)
+    {
+        if (site > 0 || Accesses.Current is { SwitchesAtCalls: true }) Accesses.Before(site, intent);
+    }
+
     /// <summary>An interface may hide any object, and only a collection of .NET keeps to itself.</summary>
     private static Reach OfTarget(object? target, Reach reach) =>
-        (reach & (Reach.ReadsTarget | Reach.WritesTarget)) == 0
+        (reach & (Reach.ReadsTarget | Reach.WritesTarget)) == 0 || reach.HasFlag(Reach.Scans)
         || target is null or Task or SemaphoreSlim or CancellationTokenSource
         || target.GetType().Namespace is "System.Threading.Tasks" or "System.Collections.Concurrent"
         || UnsafeCollections.Behind(target) == target
             ? reach
-            : reach | (reach.HasFlag(Reach.WritesTarget) ? Reach.Library : Reach.Scans);
+            : reach.HasFlag(Reach.WritesTarget) ? reach | Reach.Library
+            : target is IEnumerator ? reach : reach | Reach.Scans;
 
     private static bool IsRewritten(object? target, Reach reach) => target switch
     {

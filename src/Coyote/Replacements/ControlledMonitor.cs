@@ -84,6 +84,10 @@ internal sealed class ControlledMonitor
     private bool Compete(ExploredThread thread, Deadline deadline, int ticket)
     {
         var (me, waiters) = (Thread.CurrentThread, thread.Execution.LocationOf(_waiting));
+
+        // A pulse is for the first in the queue, so the queue's order is a part of the state.
+        if (_waiting is [.., var (ahead, _), _] && Internals.OperationOn(RuntimeProvider.Current, ahead) is { } other)
+            thread.Reads(thread.Execution.ThreadOf(other).Name);
         thread.WaitOn(waiters, () => deadline.Await(() => !_waiting.Contains((me, ticket))));
         var hasTimedOut = _waiting.Remove((me, ticket));
         if (hasTimedOut) thread.Execution.Touch(waiters, Use.Write);

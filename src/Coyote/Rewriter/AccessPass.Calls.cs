@@ -41,7 +41,7 @@ internal sealed partial class AccessPass
             code.AddRange(reach.HasFlag(Reach.NamesType)
                 ? [Create(OpCodes.Ldtoken, call.DeclaringType), CallTo(typeof(Monitors), nameof(Monitors.OfType))]
                 : [Create(hasTarget ? OpCodes.Dup : OpCodes.Ldnull)]);
-            code.AddRange([Number((int)reach), Number(--_callSite), CallTo(typeof(Hooks), nameof(Hooks.Call))]);
+            code.AddRange([Number((int)reach), LaterSite(), CallTo(typeof(Hooks), nameof(Hooks.Call))]);
             if (instruction.Previous?.OpCode != OpCodes.Tail)
                 body.Append(instruction, Create(OpCodes.Ldloc, Frame), CallTo(typeof(Hooks), nameof(Hooks.Returned)));
         }

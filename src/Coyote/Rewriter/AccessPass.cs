@@ -16,8 +16,7 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
     private readonly MethodDefinition _method = body.Method;
     private readonly Dictionary<(string Type, int Position), VariableDefinition> _operands = [];
 
-    // Calls are numbered apart, because the names of saved runs depend on the numbers of the other sites.
-    private int _site = (int)body.Method.MetadataToken.RID * 61, _callSite = (int)body.Method.MetadataToken.RID * -61;
+    private int _site = (int)body.Method.MetadataToken.RID * 61, _laterSite = (int)body.Method.MetadataToken.RID * -61;
     private VariableDefinition? _frame;
 
     private VariableDefinition Frame =>
@@ -35,10 +34,8 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
         {
             var loops = LoopStarts();
             foreach (var instruction in body.Instructions.ToArray()) Announce(instruction);
-            foreach (var start in _frame is null ? [] : loops)
-                body.Prepend(start, Create(OpCodes.Ldloc, Frame), CallTo(typeof(Hooks), nameof(Hooks.Loops)));
             if (_method.IsSynchronized) TakeMonitorExplicitly();
-            if (_frame is not null) AnnounceFrame();
+            if (_frame is not null) AnnounceFrame(loops);
         }
         body.OptimizeMacros();
     }
@@ -76,9 +73,11 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
         if (name == "initobj" && access.Previous?.OpCode.Code is Code.Ldloca) return;
         _ = Frame;
 
-        Instruction[] details = [name == "initobj" ? Number(0) : Site(), IntentOf(access)];
+        var isLater = name == "initobj" || (field is not null && IsFileLocal(field.DeclaringType.GetElementType()));
+        Instruction[] details = [isLater ? LaterSite() : Site(), IntentOf(access)];
         if (field is null ? !name.Contains("elem", StringComparison.Ordinal) : !isStatic && owner?.IsValueType != false)
         {
+            if (isAddress && isLater) return;
             body.Prepend(access, isAddress
                 ? [.. details, CallTo(typeof(Accesses), nameof(Accesses.Before))]
                 : [Number(writes ? 1 : 0), .. details, CallTo(typeof(Hooks), nameof(Hooks.AccessReference))]);
@@ -121,9 +120,18 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
     private static int HashOf(FieldReference field) => $"{field.DeclaringType.GetElementType().FullName}.{field.Name}"
         .Aggregate(0, (hash, letter) => unchecked(hash * 31 + letter));
 
-    /// <summary>Tells <see cref="Hooks"/> when the method begins and returns.</summary>
-    private void AnnounceFrame()
+    /// <summary>Tells <see cref="Hooks"/> when the method begins, loops, catches and returns.</summary>
+    private void AnnounceFrame(HashSet<Instruction> loops)
     {
+        foreach (var start in loops)
+            body.Prepend(start, Create(OpCodes.Ldloc, Frame), LaterSite(), CallTo(typeof(Hooks), nameof(Hooks.Loops)));
+        foreach (var handler in body.ExceptionHandlers)
+        {
+            if (handler.HandlerType is not (ExceptionHandlerType.Catch or ExceptionHandlerType.Filter)) continue;
+            body.Prepend(handler.HandlerStart,
+                Create(OpCodes.Ldloc, Frame), CallTo(typeof(Hooks), nameof(Hooks.Returned)));
+        }
+
         // A struct may hold a ref, and so may one that the method got by reference.
         var passesReference = _method.ReturnType is { IsValueType: true, IsPrimitive: false }
             or ByReferenceType or IModifierType or GenericParameter
@@ -163,9 +171,13 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
     {
         var owner = field.DeclaringType.GetElementType();
         if (field.Name.Contains("<>", StringComparison.Ordinal)) return false;
-        if (owner.Name.StartsWith('<') && !owner.Name.StartsWith("<>c__", StringComparison.Ordinal)) return false;
+        if (owner.Name[0] == '<' && !owner.Name.StartsWith("<>c__", StringComparison.Ordinal) && !IsFileLocal(owner))
+            return false;
         return Resolved(owner)?.Fields.FirstOrDefault(it => it.Name == field.Name) is not { IsInitOnly: true };
     }
+
+    /// <summary>The compiler names a <c>file</c> type <c>&lt;File&gt;F…__Name</c>.</summary>
+    private static bool IsFileLocal(TypeReference type) => type.Name.Split('>') is [['<', _, ..], ['F', ..]];
 
     private static TypeDefinition? Resolved(TypeReference type)
     {
@@ -202,6 +214,10 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
     }
 
     private Instruction Site() => Create(OpCodes.Ldc_I4, _site++);
+
+    /// <summary>Saved names without <c>:calls</c> switch at none of these, and rely on the numbers of the others.
+    /// </summary>
+    private Instruction LaterSite() => Create(OpCodes.Ldc_I4, --_laterSite);
 
     private Instruction CallTo(Type type, string name) => Create(OpCodes.Call, Import(type, name));
 

@@ -131,7 +131,10 @@ internal static partial class CallReach
             return call.Name == "CopyTo" ? Library : takesCollection ? Scans : Reach.None;
         if (call.Name == ".ctor") return takesCollection ? Scans : Reach.None;
         if (type is "Enumerator" or "IEnumerator")
-            return call.Name == "MoveNext" || type[0] == 'I' ? Scans : Reach.None;
+        {
+            return call.Name is "MoveNext" or "Reset" ? Scans | (type[0] == 'I' ? Writes : Reach.None)
+                : type[0] == 'I' ? Reads : Reach.None;
+        }
         if (!call.HasThis || takesCollection || type.StartsWith("IAsync", StringComparison.Ordinal)) return Library;
         return ReadsCollection().IsMatch(call.Name) && type != "Random" ? Reads
             : call.Name.StartsWith("Try", StringComparison.Ordinal) ? Writes : Writes | Reach.Advances;
@@ -156,7 +159,8 @@ internal static partial class CallReach
             if (type is not ("Unsafe" or "String" or "RuntimeHelpers") && (parameters.Exists(it => it is ArrayType)
                 || (call.HasThis ? !IsReference(call.DeclaringType) : !IsReference(parameters.FirstOrDefault()))))
                 return Reach.ReturnsReference;
-            if (type is "Unsafe" or "MemoryMarshal" or "Span" or "ReadOnlySpan") return Reach.None;
+            if (type is "Unsafe" or "MemoryMarshal") return Reach.MovesReference;
+            if (type is "Span" or "ReadOnlySpan") return Reach.None;
         }
         if (parameters.Exists(it => IsReference(it) && NameOf(it).Type != "ReadOnlySpan")) return Reach.WritesReference;
         if (!isOnReference) return parameters.Exists(IsReference) ? Reach.ReadsReference : Reach.None;

@@ -62,6 +62,7 @@ internal static class Editing
         GenericParameter parameter => ((GenericInstanceType)call.DeclaringType).GenericArguments[parameter.Position],
         ArrayType array => new ArrayType(array.ElementType.WithArgumentsOf(call), array.Rank),
         ByReferenceType reference => new ByReferenceType(reference.ElementType.WithArgumentsOf(call)),
+        PointerType or FunctionPointerType => call.Module.TypeSystem.IntPtr,
         IModifierType modified => modified.ElementType.WithArgumentsOf(call),
         GenericInstanceType generic =>
             generic.ElementType.Of(generic.GenericArguments.Select(argument => argument.WithArgumentsOf(call))),

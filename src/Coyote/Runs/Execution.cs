@@ -98,7 +98,7 @@ internal sealed class Execution(Run run, IDecider decider, bool switchesAtMemory
     {
         if (count < 2 || IsOver) return 0;
         var value = Decide(new(count));
-        _running?.Reads(value);
+        _running?.Reads((ulong)value);
         return value;
     }
 

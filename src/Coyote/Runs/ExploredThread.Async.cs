@@ -21,7 +21,7 @@ internal sealed partial class ExploredThread
         /// <summary>Where the method's own reads begin among those of its thread.</summary>
         public int FirstRead { get; set; } = firstRead;
 
-        public (int Step, Task? Awaited, Polling Polling, ulong Reads)? Suspension { get; set; }
+        public (int Step, Task? Awaited, Polling Polling, List<ulong> Reads)? Suspension { get; set; }
     }
 
     public void CallsAsync() => _callsAsync = true;
@@ -34,7 +34,7 @@ internal sealed partial class ExploredThread
         if (Flowing.Value is not { Suspension: var (step, awaited, polling, reads) } method) return;
 
         (method.Thread, method.Suspension, method.FirstRead, _polling) = (this, null, _reads.Count, polling);
-        if (reads != 0) _reads.Add(reads);
+        _reads.AddRange(reads);
         run.Positions?.Move(method.Name, 0);
         Causes.Add(step);
         if (awaited is not null) Join(awaited);
@@ -43,9 +43,9 @@ internal sealed partial class ExploredThread
     public void Suspends()
     {
         if (Flowing.Value is not { } method) return;
-        var (awaited, reads) = (_awaited.Step == run.Steps.Count ? _awaited.Task : null, Forget(method.FirstRead));
+        var (awaited, reads) = (_awaited.Step == run.Steps.Count ? _awaited.Task : null, TakeReads(method.FirstRead));
         (method.Suspension, _awaited) = ((run.Steps.Count - 1, awaited, _polling, reads), default);
-        run.Positions?.Move(method.Name, Positions.Mix(reads, (ulong)Site));
+        run.Positions?.Move(method.Name, reads.Aggregate((ulong)Site, Positions.Mix));
     }
 
     public void LeavesAsync()

@@ -5,7 +5,8 @@ namespace Reference.Coyote.Runs;
 /// <summary>Keeps a thread's part of the <see cref="Positions"/>.</summary>
 internal sealed partial class ExploredThread
 {
-    /// <summary>The states in which the thread has read something. They stand for its local variables.</summary>
+    /// <summary>The places that the thread has passed, and the states in which it has read something. They stand for
+    /// its stack and its local variables.</summary>
     private readonly List<ulong> _reads = [];
 
     public ulong Name { get; set; }
@@ -13,7 +14,7 @@ internal sealed partial class ExploredThread
     /// <summary>The name of the async method that runs on this thread, or else the thread's own.</summary>
     public ulong CurrentName => Flowing.Value is { } method && method.Thread == this ? method.Name : Name;
 
-    public ulong Position => Mix(Mix(Sum(_reads), (ulong)Site), Mix(CurrentName, Stage));
+    public ulong Position => Mix(Mix(_reads.Aggregate(0ul, Mix), (ulong)Site), Mix(CurrentName, Stage));
 
     /// <summary>Tells apart the places at which a thread can stop at one site: before, inside and after a call.
     /// </summary>
@@ -21,18 +22,26 @@ internal sealed partial class ExploredThread
         | (WantedLock is null ? 0 : 1));
 
     /// <param name="value">A result that the state doesn't decide.</param>
-    public void Reads(int value = 0)
+    public void Reads(ulong value = 0) => Remember(Mix(Mix(run.Positions?.Visible ?? 0, (ulong)Site), value));
+
+    /// <summary>Forgets the last round of a loop. Otherwise no cycle would ever close.</summary>
+    /// <param name="firstRead">Where the reads of the loop's method begin.</param>
+    public void Loops(int firstRead, int loop)
     {
-        if (run.Positions is { } positions) _reads.Add(Mix(Mix(positions.Visible, (ulong)Site), (ulong)value));
+        var start = Mix((ulong)loop, ulong.MaxValue);
+        if (_reads.LastIndexOf(start) is var at && at >= firstRead) _ = TakeReads(at);
+        Remember(start);
     }
 
-    /// <summary>Drops the reads of a method that awaits or begins another round of a loop, and returns their hash.
-    /// Otherwise no cycle would ever close.</summary>
-    public ulong Forget(int firstRead)
+    private void Remember(ulong hash)
     {
-        if (firstRead >= _reads.Count) return 0;
-        var hash = Sum(_reads.Skip(firstRead));
-        _reads.RemoveRange(firstRead, _reads.Count - firstRead);
-        return hash;
+        if (run.Positions is not null) _reads.Add(hash);
+    }
+
+    private List<ulong> TakeReads(int first)
+    {
+        var taken = _reads[Math.Min(first, _reads.Count)..];
+        _reads.RemoveRange(_reads.Count - taken.Count, taken.Count);
+        return taken;
     }
 }

@@ -6,7 +6,8 @@ namespace Reference.Coyote.Runs;
 
 /// <summary>What a rewritten method restores when it returns.</summary>
 /// <param name="IsCallback">Whether it was called by code that isn't rewritten.</param>
-internal readonly record struct Frame(int Calls, int References, int Reads, bool IsCallback, bool MayHoldRealLock);
+internal readonly record struct Frame(
+    int Calls, int References, int Reads, bool IsCallback, bool CallerMayHoldRealLock, bool MayHoldRealLock);
 
 /// <summary>One of Coyote's operations in an exhaustive search. It stops at a <i>point</i> before each access to shared
 /// state, where the search may switch, and then records the access.</summary>
@@ -62,10 +63,12 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
 
     public Frame Enter()
     {
-        var frame = new Frame(_calls.Count, _references.Count, _reads.Count, _isOutside, _mayHoldRealLock);
-        if (_isOutside && _calls.Exists(call => !call.Reach.HasFlag(Reach.Completes)))
-            _mayHoldRealLock = RealLocks.MayBeHeldBy(new StackTrace());
-        _isOutside = false;
+        var mayHoldRealLock = _isOutside && _calls.Exists(call => !call.Reach.HasFlag(Reach.Completes))
+            ? RealLocks.MayBeHeldBy(new StackTrace(), countsCancel: false)
+            : _mayHoldRealLock;
+        var frame = new Frame(
+            _calls.Count, _references.Count, _reads.Count, _isOutside, _mayHoldRealLock, mayHoldRealLock);
+        (_isOutside, _mayHoldRealLock) = (false, mayHoldRealLock);
         return frame;
     }
 
@@ -74,11 +77,12 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
     public void Return(Frame frame, bool returnsReference)
     {
         Returned(frame);
-        if (!returnsReference) _references.RemoveRange(frame.References, _references.Count - frame.References);
+        if (!returnsReference && _references.Count > frame.References)
+            _references.RemoveRange(frame.References, _references.Count - frame.References);
         if (!frame.IsCallback) return;
         _isReturning = true;
         if (run.Steps[^1].Touches.Count > 0) Point();
-        (_isOutside, _isReturning, _mayHoldRealLock) = (true, false, frame.MayHoldRealLock);
+        (_isOutside, _isReturning, _mayHoldRealLock) = (true, false, frame.CallerMayHoldRealLock);
         TouchOutside();
     }
 
@@ -116,7 +120,9 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
     public void Begin(object? target, Reach reach, int site)
     {
         Site = site;
-        if (reach.HasFlag(Reach.ReturnsReference)) Refer(Location.Library, isInLibrary: false);
+        if (reach.HasFlag(Reach.ReturnsReference)
+            || (reach.HasFlag(Reach.MovesReference) && _references.Exists(reference => reference.IsInLibrary)))
+            Refer(Location.Library, isInLibrary: false);
         if (reach.HasFlag(Reach.Advances)) _polling.Advance();
         var touches = TouchesOf(target, reach).ToArray();
         if (touches is [] && (reach & (Reach.Starts | Reach.Completes | Reach.Awaits | Reach.Joins)) == 0) return;
@@ -137,12 +143,12 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
         if (reach.HasFlag(Reach.ReadsTarget) && target is Task task) run.Tasks.Read(run, task, Use.Read);
     }
 
-    /// <summary>Also forgets the calls that an exception has ended.</summary>
+    /// <summary>A call has returned, or an exception is caught, which may have ended several.</summary>
     public void Returned(Frame frame)
     {
         if (_calls.Count == frame.Calls + 1 && _calls[^1].Joined is { } task) Join(task);
-        _calls.RemoveRange(frame.Calls, _calls.Count - frame.Calls);
-        _isOutside = false;
+        if (_calls.Count > frame.Calls) _calls.RemoveRange(frame.Calls, _calls.Count - frame.Calls);
+        (_isOutside, _mayHoldRealLock) = (false, frame.MayHoldRealLock);
     }
 
     /// <summary>The thread has waited for a task or another thread.</summary>
@@ -171,7 +177,7 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
         var isTaken = isFree();
         run.Touch(run.LocationOf(gate), !isTaken ? Use.Read : timeoutMs == Timeout.Infinite ? Use.Take : Use.Write);
         if (isTaken) _locks++;
-        if (timeoutMs != Timeout.Infinite) Reads(isTaken ? 1 : 0);
+        if (timeoutMs != Timeout.Infinite) Reads(isTaken ? 1u : 0);
         return isTaken;
     }
 
@@ -239,13 +245,16 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
         Notes.Intends(intent);
         Point(waits);
         Notes.Intends(null);
+        Remember((ulong)site);
     }
 
     private void Point(Func<bool>? waits = null)
     {
         (IsAtPoint, _awaitable) = (true, null);
-        if (!_mayHoldRealLock && Internals.NextIdOf(run.Run.Runtime) > 1) CoyoteOperation.ScheduleNext();
+        var hasOthers = Internals.NextIdOf(run.Run.Runtime) > 1;
+        if (hasOthers && !_mayHoldRealLock) CoyoteOperation.ScheduleNext();
         else Leave();
+        run.Steps[^1].MissedPoints += hasOthers && _mayHoldRealLock ? 1 : 0;
         if (waits is not null) Internals.PauseUntil(waits);
         IsAtPoint = false;
         if (_isOutside && _calls is [_, ..]) TouchOutside();
@@ -267,6 +276,8 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
         IEnumerable<Touch> touches =
             reach.HasFlag(Reach.Anything) ? [new(Location.Anything, Use.Write)]
             : reach.HasFlag(Reach.Library) ? [new(Location.Library, Use.Write)]
+            : reach.HasFlag(Reach.Scans) && writes
+                ? [new(Location.Library, Use.Scan), new(run.LocationOf(target!), Use.Write)]
             : reach.HasFlag(Reach.Scans) ? [new(Location.Library, Use.Scan)]
             : !writes && !reach.HasFlag(Reach.ReadsTarget) ? []
             : target is null or Task ? [new(Location.Library, writes ? Use.Change : Use.Read)]

@@ -17,7 +17,8 @@ internal static class RealLocks
 
     private static readonly ConcurrentDictionary<MethodBase, bool> Locking = new();
 
-    public static bool MayBeHeldBy(StackTrace stack)
+    /// <param name="countsCancel">Sampled runs don't switch in a token's callbacks, which saved names rely on.</param>
+    public static bool MayBeHeldBy(StackTrace stack, bool countsCancel = true)
     {
         var isInLazy = false;
         for (var at = 0; at < stack.FrameCount; at++)
@@ -25,6 +26,7 @@ internal static class RealLocks
             if (stack.GetFrame(at)!.GetMethod() is not { DeclaringType: { } type } method) continue;
             if (type.Name == LazyControl && type.Assembly == typeof(RealLocks).Assembly) isInLazy = false;
             else if (type is { Namespace: "System", Name: "Lazy`1" }) isInLazy = true;
+            else if (type == typeof(CancellationTokenSource) && !countsCancel) continue;
             else if (Locking.GetOrAdd(method, TakesRealLock)) return true;
         }
         return isInLazy;

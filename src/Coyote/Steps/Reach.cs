@@ -34,27 +34,30 @@ internal enum Reach
     /// <summary>Returns a <c>ref</c> or a span that points into an array or an object of .NET.</summary>
     ReturnsReference = 1 << 9,
 
+    /// <summary>Returns a <c>ref</c> or a span that reaches the neighbours of its argument.</summary>
+    MovesReference = 1 << 10,
+
     /// <summary>Reads any array or collection.</summary>
-    Scans = 1 << 10,
+    Scans = 1 << 11,
 
     /// <summary>Changes any array, or any object of .NET.</summary>
-    Library = 1 << 11,
+    Library = 1 << 12,
 
     /// <summary>Lets a task's completion race with something else, such as a token.</summary>
-    WatchesTasks = 1 << 12,
+    WatchesTasks = 1 << 13,
 
     /// <summary>Makes the order in which tasks complete matter, as <c>WaitAny</c> does.</summary>
-    OrdersTasks = 1 << 13,
+    OrdersTasks = 1 << 14,
 
     /// <summary>May change anything, also the fields of the test's own objects.</summary>
-    Anything = 1 << 14,
+    Anything = 1 << 15,
 
     /// <summary>Changes something each time, so a loop around it doesn't poll.</summary>
-    Advances = 1 << 15,
+    Advances = 1 << 16,
 
     /// <summary>The target is the type that declares the method. Only the run knows whether it is rewritten.</summary>
-    NamesType = 1 << 16,
+    NamesType = 1 << 17,
 
     /// <summary>A sampled run has no other switch at this call.</summary>
-    NeedsSwitch = 1 << 17,
+    NeedsSwitch = 1 << 18,
 }

@@ -62,6 +62,9 @@ internal sealed class Step(int thread, int decision, int knownOwners)
     /// </summary>
     public List<int> Causes { get; } = [];
 
+    /// <summary>The accesses before which the thread couldn't stop, because it may have held a real lock.</summary>
+    public int MissedPoints { get; set; }
+
     /// <summary>Whether the thread has nothing left to do but complete tasks, and run their continuations.</summary>
     public bool IsTail { get; set; }
 }

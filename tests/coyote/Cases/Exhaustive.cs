@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Random;
 
 namespace Cases;
@@ -182,6 +183,74 @@ public class Exhaustive
         }));
 
     [Fact]
+    public void A_described_state_keeps_callers_and_earlier_reads_apart()
+    {
+        Assert.Contains("reached", Failure(() =>
+        {
+            var cell = new Cell();
+            CoyoteTest.DescribeState(() => cell.Value);
+            return Task.Run(() =>
+            {
+                Clear();
+                Clear();
+                Assert.Fail("reached");
+            });
+
+            void Clear() => cell.Value = 0;
+        }));
+        Assert.Contains("Assert.Equal", Failure(() =>
+        {
+            var (x, go) = (0, false);
+            CoyoteTest.DescribeState(() => (x, go));
+            return Task.WhenAll(Task.Run(() => { x = 1; x = 0; go = true; }), Task.Run(() =>
+            {
+                var seen = x;
+                do Thread.Yield(); while (!go);
+                Assert.Equal(0, seen);
+            }));
+        }));
+    }
+
+    [Theory, InlineData("file class"), InlineData("callback"), InlineData("after a callback throws")]
+    [InlineData("neighbour")]
+    public void A_lost_update_is_found_in(string place) => Assert.Contains("Assert.Equal", Failure(async () =>
+    {
+        var (box, cells, turn) = (new Box(), new int[2], 0);
+        await Twice(() =>
+        {
+            using var source = new CancellationTokenSource();
+            source.Token.Register(() => cells[1] += place == "callback" ? 1 : throw new InvalidDataException());
+            if (place is "callback" or "after a callback throws") _ = Record.Exception(source.Cancel);
+            if (place == "file class") box.Value++;
+            else if (place == "neighbour" && Interlocked.Increment(ref turn) == 1) Unsafe.Add(ref cells[0], 1)++;
+            else if (place != "callback") cells[1]++;
+        });
+        Assert.Equal(2, box.Value + cells[1]);
+    }));
+
+    [Fact]
+    public void Either_task_can_get_the_item_of_a_shared_enumerator() => Assert.Contains("Assert.True", Failure(
+        async () =>
+        {
+            IEnumerator<int> items = new List<int> { 1 }.GetEnumerator();
+            Assert.True((await Task.WhenAll(Task.Run(() => items.MoveNext()), Task.Run(() => items.MoveNext())))[0]);
+        }));
+
+    [Fact]
+    public void An_exception_filter_runs_before_a_callback_releases_its_lock() => Assert.True(CoyoteTest.Explore(() =>
+    {
+        var (token, gate) = (new CancellationToken(canceled: true), new object());
+        try
+        {
+            new List<int> { 1 }.ForEach(_ => { lock (gate) token.ThrowIfCancellationRequested(); });
+            Assert.Fail("it didn't throw");
+        }
+        catch (OperationCanceledException) when (token.IsCancellationRequested)
+        {
+        }
+    }).IsComplete);
+
+    [Fact]
     public void A_race_on_a_collection_and_a_task_that_is_seen_too_early_are_found()
     {
         Assert.Contains("Race on a List", Failure(() =>
@@ -266,4 +335,9 @@ public class Exhaustive
             else Monitor.Pulse(_items);
         }
     }
+}
+
+file sealed class Box
+{
+    public int Value;
 }
