@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Logging;
 using Microsoft.Coyote.SystematicTesting;
+using Reference.Coyote.Assemblies;
 using Reference.Coyote.Races;
 using Reference.Coyote.Runs;
 

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
+using Reference.Coyote.Assemblies;
 using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Replacements;

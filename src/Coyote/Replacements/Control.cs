@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
@@ -65,7 +64,7 @@ internal static class Control
     public static void CheckValueTask(object valueTask, string call)
     {
         if (!IsOn) return;
-        var source = Unboxed(valueTask);
+        var source = Internals.Unboxed(valueTask);
         if (source is null or Task) return;
 
         // The source of an async method with a pooling builder is .NET's, and has the method's type as an argument.
@@ -76,10 +75,6 @@ internal static class Control
         if (valueTask.GetType().GetProperty(nameof(ValueTask.IsCompleted))!.GetValue(valueTask) is false)
             ExceptionProvider.ThrowUncontrolledInvocationException(call);
     }
-
-    /// <summary>Returns a task as it is, and for a <c>ValueTask</c> the task or source that it wraps.</summary>
-    public static object? Unboxed(object? task) => task is null or Task ? task
-        : task.GetType().GetField("_obj", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(task);
 
     /// <summary>Returns the run's clock in place of one with the system's timers. Without one, it reports the call.
     /// </summary>
@@ -99,7 +94,7 @@ internal static class Control
     /// <summary>A run that allows uncontrolled threads has no clock, and must go on doubting.</summary>
     public static void TrustIfAllIsControlled(object task)
     {
-        if (Unboxed(task) is Task { IsCompleted: false } own && Clock.Use() is not null) Trust(own);
+        if (Internals.Unboxed(task) is Task { IsCompleted: false } own && Clock.Use() is not null) Trust(own);
     }
 
     public static void ReportConcurrency(string call) => ExceptionProvider.ThrowUncontrolledInvocationException(call);

@@ -1,7 +1,7 @@
 using System.Reflection;
 using System.Text.RegularExpressions;
 using Microsoft.Coyote.Rewriting;
-using Reference.Coyote.Rewriter;
+using Reference.Coyote.Assemblies;
 
 namespace Reference.Coyote.Reports;
 
@@ -15,10 +15,10 @@ internal static partial class Remedy
 
     /// <summary>The loaded assemblies that aren't rewritten, but could be.</summary>
     private static IEnumerable<Assembly> LeftOut => Loaded.Where(it => !RewritingEngine.IsAssemblyRewritten(it)
-        && !Packages.IsHarness(FileOf(it)) && !Frameworks.IsBasic(FileOf(it)));
+        && !Tools.IsHarness(FileOf(it)) && !Frameworks.IsBasic(FileOf(it)));
 
     /// <summary>Our guess if nothing points at an assembly.</summary>
-    private static IEnumerable<Assembly> LeftOutButUsed => LeftOut.Where(it => !Packages.IsHelper(FileOf(it)))
+    private static IEnumerable<Assembly> LeftOutButUsed => LeftOut.Where(it => !Tools.IsHelper(FileOf(it)))
         .IntersectBy(
             Loaded.Where(RewritingEngine.IsAssemblyRewritten).SelectMany(it => it.GetReferencedAssemblies())
                 .Select(it => it.Name),

@@ -2,8 +2,8 @@ using System.Text.RegularExpressions;
 using Mono.Cecil;
 using Mono.Cecil.Cil;
 using Mono.Cecil.Rocks;
+using Reference.Coyote.Assemblies;
 using Reference.Coyote.Replacements;
-using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Rewriter;
 

@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
 using Mono.Cecil;
+using Reference.Coyote.Assemblies;
 
 namespace Reference.Coyote.Rewriter;
 
@@ -16,17 +17,12 @@ internal sealed partial class Packages
         foreach (var name in skipped) Keep(name);
     }
 
-    /// <summary>Whether this runs tests or is a part of Coyote, and so must never be under its control.</summary>
-    public static bool IsHarness(string name) => Harness().IsMatch(name);
-
-    /// <summary>Whether this is rewritten only if the project names it.</summary>
-    public static bool IsHelper(string name) => Helper().IsMatch(name);
-
     /// <summary>Returns the file to rewrite, or null if the assembly stays as it is or comes from a project.</summary>
     public string? OriginalOf(string name)
     {
-        var isWanted = _named.Contains(name) || !(_kept.Contains(name) || IsHarness(name) || IsHelper(name));
-        if (!isWanted || Frameworks.IsBasic(name) || _manifest.Projects.Contains(name)) return null;
+        var isLeftOut = _kept.Contains(name) || Tools.IsHarness(name) || Tools.IsHelper(name);
+        if (isLeftOut && !_named.Contains(name)) return null;
+        if (Frameworks.IsBasic(name) || _manifest.Projects.Contains(name)) return null;
         if (_manifest.Packages.Contains(name))
             return _named.Contains(name) || (File.Exists(name) && !_manifest.PerPlatform.Contains(name)) ? name : null;
         return _named.Contains(name) || Frameworks.IsLibrary(name) ? Frameworks.PathOf(name) : null;
@@ -42,17 +38,6 @@ internal sealed partial class Packages
             if (member.DeclaringType.Scope is AssemblyNameReference owner && !member.DeclaringType.IsArray)
                 Keep($"{owner.Name}.dll");
     }
-
-    [GeneratedRegex(@"^(xunit|nunit|TUnit|MSTest|testhost|coverlet|Mono\.Cecil|Reference\.Coyote|Microsoft\.(Coyote"
-        + @"|Testing|TestPlatform|VisualStudio\.(Test\w+|CodeCoverage)|ApplicationInsights"
-        + @"|Extensions\.DependencyModel))\d*\.", RegexOptions.IgnoreCase)]
-    private static partial Regex Harness();
-
-    /// <summary>Mocks, assertions, test data, serializers and compilers, in which switches would only cost time. Our
-    /// own packages would lose their precompiled code.</summary>
-    [GeneratedRegex(@"^(Moq|NSubstitute|FakeItEasy|Castle\.Core|FluentAssertions|AwesomeAssertions|Shouldly|Verify"
-        + @"|FsCheck|CsCheck|AutoFixture|Bogus|Newtonsoft\.Json|Microsoft\.CodeAnalysis|Reference)\.")]
-    private static partial Regex Helper();
 
     [GeneratedRegex(@"System\.Runtime\.CompilerServices\.((Configured)?(Value)?Task|Yield)Await")]
     private static partial Regex Awaiter();

@@ -1,3 +1,5 @@
+using Reference.Coyote.Assemblies;
+
 namespace Reference.Coyote.Rewriter;
 
 /// <summary>The build step. It rewrites the named assemblies of the current folder in place. With

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Microsoft.Coyote.Specifications;
-using Reference.Coyote.Replacements;
+using Reference.Coyote.Assemblies;
 using static Reference.Coyote.Runs.Internals;
 
 namespace Reference.Coyote.Runs;
@@ -12,6 +12,9 @@ internal sealed class Faults
 {
     /// <summary>How long the other tasks may go on after the test, if they never all wait.</summary>
     private const int StepsToObserve = 5000;
+
+    /// <summary>About the longest that a timer takes, so the clock gets there only after all other timers.</summary>
+    private static readonly TimeSpan TimeToObserve = TimeSpan.FromDays(49);
 
     private readonly Run _run;
     private readonly List<(Task Task, bool IsInPackage)> _tasks = [];
@@ -29,7 +32,7 @@ internal sealed class Faults
     public static void Watch(object? value, bool isInPackage)
     {
         if (Run.Current?.Faults is not { } faults) return;
-        if (Control.Unboxed(value) is not Task { IsCompletedSuccessfully: false } task) return;
+        if (Unboxed(value) is not Task { IsCompletedSuccessfully: false } task) return;
         if (faults._tasks.Count == faults._tasks.Capacity) faults.Prune();
         faults._tasks.Add((task, isInPackage));
     }
@@ -56,7 +59,9 @@ internal sealed class Faults
         if (failed.Count == 0) return;
 
         var last = _run.Route.Steps + StepsToObserve;
-        Deadline.Await(() => _run.Route.Steps >= last || First() is null, int.MaxValue);
+        using var end = new VirtualTimer(Clock.Use()!, null, Purpose.Timeout);
+        end.Change(TimeToObserve, Timeout.InfiniteTimeSpan);
+        PauseUntil(() => end.HasExpired || _run.Route.Steps >= last || First() is null);
         if (First() is { } error)
         {
             Specification.Assert(false, "{0}", $"Unobserved exception. {error}\n\n"

@@ -51,6 +51,10 @@ internal static class Internals
         return task;
     }
 
+    /// <summary>Returns a task as it is, and for a <c>ValueTask</c> the task or source that it wraps.</summary>
+    public static object? Unboxed(object? task) => task is null or Task ? task
+        : task.GetType().GetField("_obj", Any)!.GetValue(task);
+
     public static bool IsRunning(ICoyoteRuntime runtime) => (bool)Member(runtime, "IsRunning")!;
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Id")]

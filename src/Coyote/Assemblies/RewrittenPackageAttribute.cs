@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Reflection;
 using Microsoft.Coyote.Rewriting;
 
-namespace Reference.Coyote.Runs;
+namespace Reference.Coyote.Assemblies;
 
 /// <summary>Marks a rewritten assembly that comes from a package or a shared framework.</summary>
 [AttributeUsage(AttributeTargets.Assembly)]

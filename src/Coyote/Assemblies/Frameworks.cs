@@ -1,4 +1,4 @@
-namespace Reference.Coyote.Rewriter;
+namespace Reference.Coyote.Assemblies;
 
 /// <summary>The assemblies of the shared frameworks on which this process runs: .NET's, and perhaps ASP.NET Core's.
 /// </summary>
