@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
 using Microsoft.Coyote.Specifications;
+using Reference.Coyote.Assemblies;
 using static Reference.Coyote.Runs.Internals;
 
 namespace Reference.Coyote.Runs;
@@ -11,6 +12,9 @@ internal sealed class Faults
 {
     /// <summary>How long the other tasks may go on after the test, if they never all wait.</summary>
     private const int StepsToObserve = 5000;
+
+    /// <summary>About the longest that a timer takes, so the clock gets there only after all other timers.</summary>
+    private static readonly TimeSpan TimeToObserve = TimeSpan.FromDays(49);
 
     private readonly Run _run;
     private readonly List<(Task Task, bool IsInPackage)> _tasks = [];
@@ -55,7 +59,9 @@ internal sealed class Faults
         if (failed.Count == 0) return;
 
         var last = _run.Route.Steps + StepsToObserve;
-        Deadline.Await(() => _run.Route.Steps >= last || First() is null, int.MaxValue);
+        using var end = new VirtualTimer(Clock.Use()!, null, Purpose.Timeout);
+        end.Change(TimeToObserve, Timeout.InfiniteTimeSpan);
+        PauseUntil(() => end.HasExpired || _run.Route.Steps >= last || First() is null);
         if (First() is { } error)
         {
             Specification.Assert(false, "{0}", $"Unobserved exception. {error}\n\n"
