@@ -19,14 +19,23 @@ internal static class Hooks
     public static void Return(Frame frame, bool returnsReference) => Thread?.Return(frame, returnsReference);
 
     /// <summary>The caller begins a round of a loop.</summary>
-    public static void Loops(Frame frame, int loop) => Thread?.Loops(frame.Reads, loop);
+    public static void Loops(Frame frame, int loop)
+    {
+        if (Thread is { } thread) thread.Loops(frame.Reads, loop);
+        else if (ExploredThread.HasOutlivedRun) throw new ThreadInterruptedException();
+    }
 
     /// <param name="owner">An object, or null for a static field.</param>
     /// <param name="part">An array's index, or the hash of a field's name.</param>
     /// <param name="isInLibrary">Whether .NET's own code may touch it too.</param>
     public static void Access(object? owner, int part, bool isInLibrary, bool writes, int site, string? intent)
     {
-        if (Thread is { } thread) thread.Access(LocationOf(thread, owner, part), isInLibrary, writes, site, intent);
+        if (Thread is { } thread)
+        {
+            var location = LocationOf(thread, owner, part);
+            thread.Access(location, isInLibrary, writes, site, intent);
+            if (!writes) thread.Reads(owner, location, intent);
+        }
         Switch(site, intent);
     }
 

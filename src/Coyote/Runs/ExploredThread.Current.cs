@@ -21,6 +21,11 @@ internal sealed partial class ExploredThread
         get => HasSearched ? Find() : null;
     }
 
+    /// <summary>Coyote interrupts the threads of a run that has ended, but one that never waits again would loop on.
+    /// </summary>
+    public static bool HasOutlivedRun => HasSearched && Initializers == 0
+        && Run.Current is { Execution.IsOver: true } run && !Internals.IsRunning(run.Runtime);
+
     /// <summary>A timer is set, stopped or expires.</summary>
     public static void ChangesTimers()
     {

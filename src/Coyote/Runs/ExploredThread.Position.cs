@@ -1,3 +1,4 @@
+using Reference.Coyote.Steps;
 using static Reference.Coyote.Runs.Positions;
 
 namespace Reference.Coyote.Runs;
@@ -23,6 +24,22 @@ internal sealed partial class ExploredThread
 
     /// <param name="value">A result that the state doesn't decide.</param>
     public void Reads(ulong value = 0) => Remember(Mix(Mix(run.Positions?.Visible ?? 0, (ulong)Site), value));
+
+    /// <summary>The thread reads a field or an element. If that holds a number, it says less than the whole state.
+    /// </summary>
+    /// <param name="intent">Ends with the name of the field.</param>
+    public void Reads(object? owner, Location location, string? intent)
+    {
+        if (run.Positions is not { } positions) return;
+        var value = owner is Array { Rank: 1 } array
+            ? (uint)location.Part < array.Length ? array.GetValue(location.Part) : null
+            : owner?.GetType() is { BaseType.BaseType: null } type && intent?.Split(' ') is [_, var name]
+                ? (type.GetField(name, Internals.Any) ?? type.GetField($"<{name}>k__BackingField", Internals.Any))
+                    ?.GetValue(owner)
+                : null;
+        if (value is bool or int or long) Remember((ulong)Convert.ToInt64(value, provider: null));
+        else if (positions.HasChanged(location) || (owner is Array && positions.HasChanged(Location.Library))) Reads();
+    }
 
     /// <summary>Forgets the last round of a loop. Otherwise no cycle would ever close.</summary>
     /// <param name="firstRead">Where the reads of the loop's method begin.</param>

@@ -91,8 +91,6 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
         _polling.Access(location, writes);
         if (run.SwitchesAtMemory) Point(site, intent);
         foreach (var (touched, use) in TouchesOf(location, isInLibrary, writes)) run.Touch(touched, use);
-        if (!writes && run.Positions is { } positions
-            && (positions.HasChanged(location) || (isInLibrary && positions.HasChanged(Location.Library)))) Reads();
     }
 
     /// <summary>A replacement's own access, inside the call that was announced last.</summary>
