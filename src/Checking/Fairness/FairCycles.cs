@@ -17,17 +17,19 @@ public static class FairCycles
         ? Search(new AuditedModel<TState>(model), property, state => property.Holds(state.State), bounds)
         : Search(model, property, property.Holds, bounds);
 
-    private static Exploration Search<TState, TOriginal>(IModel<TState> model, ProgressProperty<TOriginal> property,
-        Func<TState, bool> holds, Bounds? bounds)
+    /// <param name="mustStay">Whether a run also fails if it reaches the goal, but leaves it again and again.</param>
+    internal static Exploration Search<TState, TOriginal>(IModel<TState> model, ProgressProperty<TOriginal> property,
+        Func<TState, bool> holds, Bounds? bounds, bool mustStay = false)
     {
         var graph = new StateGraph<TState>(model, holds);
         var explored = Explorer.Run(graph, (bounds ?? new()).ForModelWithMemory());
         if (explored.Violation is not null) return explored;
 
-        var trap = Components.Of(graph.Waiting).Where(IsFair).MinBy(states => states.Min(s => s.Number));
-        if (trap is null) return explored;
+        var (trap, entry) = Components.Of(graph.Expanded.FindAll(state => mustStay || state.IsWaiting)).Where(IsFair)
+            .SelectMany(states => states.Where(state => state.IsWaiting).Select(state => (states, Entry: state)))
+            .OrderBy(found => found.Entry.Number).FirstOrDefault();
+        if (entry is null) return explored;
 
-        var entry = trap.MinBy(s => s.Number)!;
         var (initial, prefix) = entry.PathFromStart();
         var cycle = CycleThrough(entry, trap);
         var broken = new Broken(property.Rule, property.Claim, Describe(cycle.Count));

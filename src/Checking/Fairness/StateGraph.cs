@@ -21,6 +21,9 @@ internal sealed class Vertex(int number)
     /// <summary>The transitions that leave this state, except for those that inject a fault.</summary>
     public List<Edge> Edges { get; } = [];
 
+    /// <summary>Whether the desired result, such as the election of a leader, is missing in this state.</summary>
+    public bool IsWaiting { get; set; }
+
     public bool Allows(Move move) => Edges.Exists(edge => edge.Move == move);
 
     /// <summary>Returns a shortest run that leads to this state.</summary>
@@ -44,10 +47,9 @@ internal sealed class StateGraph<TState>(IModel<TState> model, Func<TState, bool
 
     internal sealed record Visit(TState State, ulong Fingerprint);
 
-    /// <summary>The states in which the system is still waiting for a desired result, such as the election of a leader.
-    /// Some events are forbidden because they would exceed a limit, such as a maximum number of crashes. A forbidden
-    /// event might have brought the result, so the list includes only states in which no event was forbidden.</summary>
-    public List<Vertex> Waiting { get; } = [];
+    /// <summary>The states whose events are all known. A state is missing if a limit, such as a maximum number of
+    /// crashes, forbade one of its events, because that event might have brought the desired result.</summary>
+    public List<Vertex> Expanded { get; } = [];
 
     public IReadOnlyList<string> Kinds => model.Kinds;
 
@@ -65,7 +67,9 @@ internal sealed class StateGraph<TState>(IModel<TState> model, Func<TState, bool
     {
         (_from, _explorer, _isLimited) = (_vertices[visit.Fingerprint], to, false);
         model.Expand(visit.State, this);
-        if (!_isLimited && !hasArrived(visit.State)) Waiting.Add(_from);
+        if (_isLimited) return;
+        _from.IsWaiting = !hasArrived(visit.State);
+        Expanded.Add(_from);
     }
 
     public override void Add(Move move, in TState next, Broken? broken = null, ulong reached = 0)

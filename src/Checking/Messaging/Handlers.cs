@@ -14,28 +14,32 @@ internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notn
         + "compares by reference. Sort the items, use records, and compare collections by SequenceEqual or SetEquals.";
 
     private readonly Protocol<TState, TMessage> _protocol;
-    private readonly Func<IReadOnlyList<TState>, bool>[] _sometimes, _eventually;
+    private readonly Func<IReadOnlyList<TState>, bool>[] _sometimes, _meets, _begins;
     private readonly SequentialObject<TMessage>? _object;
     private readonly ulong _seed, _surroundings;
-    private readonly UserCode _code = new();
+    private readonly Slips _slips = new();
+    private readonly UserCode _code;
+    private readonly MadeEffects _effects = new();
     private readonly Dictionary<ulong, Known> _known = [];
     private readonly Dictionary<Call, Outcome> _outcomes = [];
     private readonly HashSet<ulong> _judged = [];
     private readonly Queue<Action> _due = [];
     private readonly Lock _lock = new();
 
-    private readonly record struct Call(Handler Handler, int Node, Known? State, int From, Known? Message);
+    private sealed record Goal(ProgressKind Kind, Broken Property, Func<IReadOnlyList<TState>, bool> Begins,
+        Func<IReadOnlyList<TState>, bool> Meets);
 
     public Handlers(Protocol<TState, TMessage> protocol, ulong seed = 0)
     {
         if (!UserCode.IsReadable)
             throw new RefusalException("a native program can't read its own states. Run it with dotnet.");
-        (_protocol, _seed) = (protocol, seed);
-        var (sometimes, eventually) = (protocol.Sometimes, protocol.Eventually);
+        (_protocol, _seed, _code) = (protocol, seed, new(_slips.Review));
+        var (sometimes, progress) = (protocol.Sometimes, ProgressOf(protocol));
         Sometimes = Named(nameof(Sometimes), [.. sometimes.Select(goal => new Broken("SOMETIMES", goal.Name, ""))]);
-        Eventually = Named(nameof(Eventually), [.. eventually.Select(goal => new Broken(goal.Rule, goal.Claim, ""))]);
+        Progress = [.. progress.Select(goal => goal.Kind).Zip(
+            Named(Words.List(Enum.GetNames<ProgressKind>()), [.. progress.Select(goal => goal.Property)]))];
         _sometimes = [.. sometimes.Select(goal => (Func<IReadOnlyList<TState>, bool>)goal.Reached)];
-        _eventually = [.. eventually.Select(goal => (Func<IReadOnlyList<TState>, bool>)goal.Holds)];
+        (_begins, _meets) = ([.. progress.Select(goal => goal.Begins)], [.. progress.Select(goal => goal.Meets)]);
         _object = protocol.Linearizable;
         FirstValue = _object is null ? null : Intern(_object.First, "value");
         _surroundings = HashOf(ReadSurroundings());
@@ -51,13 +55,19 @@ internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notn
 
     public IReadOnlyList<int> SymmetricNodes => _protocol.SymmetricNodes;
 
+    public IReadOnlyList<int> IdleNodes => _protocol.IdleNodes;
+
     public IEnumerable<Broken> Always => _protocol.Invariants.Select(each => new Broken(each.Rule, each.Claim, ""));
 
     public IReadOnlyList<Broken> Sometimes { get; }
 
-    public IReadOnlyList<Broken> Eventually { get; }
+    public IReadOnlyList<(ProgressKind Kind, Broken Property)> Progress { get; }
 
     public Known? FirstValue { get; }
+
+    public IEnumerable<(Call Call, Outcome Outcome)> Steps => _outcomes.Select(step => (step.Key, step.Value));
+
+    public string? DroppedEffect => _slips.TakesStepsApart ? null : _effects.Dropped;
 
     /// <summary>Whether each step is taken anew and unchecked. That is sound for one run that is never repeated.
     /// </summary>
@@ -70,6 +80,8 @@ internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notn
         Handlers<TState, TMessage>? shared = null;
         return () => shared is { } old && old.IsReusable() ? old : shared = new(protocol);
     }
+
+    public string NameOf(int node) => $"node {node}";
 
     public Outcome Take(Handler handler, int node, Known? state = null, int from = 0, Known? message = null)
     {
@@ -108,13 +120,23 @@ internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notn
         }
     }
 
+    private static Goal[] ProgressOf(Protocol<TState, TMessage> protocol) =>
+    [
+        .. protocol.Eventually.Select(goal =>
+            new Goal(ProgressKind.Eventually, new(goal.Rule, goal.Claim, ""), _ => false, goal.Holds)),
+        .. protocol.LeadsTo.Select(goal =>
+            new Goal(ProgressKind.LeadsTo, new(goal.Rule, goal.Claim, ""), goal.Begins, goal.Ends)),
+        .. protocol.EventuallyAlways.Select(goal =>
+            new Goal(ProgressKind.EventuallyAlways, new(goal.Rule, goal.Claim, ""), _ => true, goal.Holds)),
+    ];
+
     private static Broken[] Named(string list, Broken[] properties) =>
         properties.Length <= MostProperties && properties.Distinct().Count() == properties.Length ? properties
-        : throw new RefusalException($"{list} takes at most {MostProperties} properties, each with a name of its own.");
+        : throw new RefusalException($"list at most {MostProperties} properties in {list}, each with its own name.");
 
     private Outcome Learn(Call call)
     {
-        var outcome = _outcomes[call] = Run(call, call.State?.Value, call.Message?.Value);
+        var outcome = _outcomes[call] = _effects.During(() => Run(call, call.State?.Value, call.Message?.Value));
         call.State?.ForEachTwin(twin => Confirm(call, twin, call.Message?.Value, ByTwin), _due);
         call.Message?.ForEachTwin(twin => Confirm(call, call.State?.Value, twin, ByTwin), _due);
         return outcome;
@@ -202,8 +224,8 @@ internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notn
     private Judgement Evaluate(TState[] states)
     {
         foreach (var invariant in _protocol.Invariants)
-            if (!invariant.Holds(states)) return new(new(invariant.Rule, invariant.Claim, ""), 0, 0);
-        return new(null, Bits(_sometimes), Bits(_eventually));
+            if (!invariant.Holds(states)) return new(new(invariant.Rule, invariant.Claim, ""), 0, 0, 0);
+        return new(null, Bits(_sometimes), Bits(_meets), Bits(_begins));
 
         ulong Bits(Func<IReadOnlyList<TState>, bool>[] conditions)
         {

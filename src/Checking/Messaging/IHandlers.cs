@@ -11,15 +11,25 @@ internal interface IHandlers
 
     IReadOnlyList<int> SymmetricNodes { get; }
 
+    IReadOnlyList<int> IdleNodes { get; }
+
     /// <summary>The invariants. Here and in the other properties, the facts are empty.</summary>
     IEnumerable<Broken> Always { get; }
 
     IReadOnlyList<Broken> Sometimes { get; }
 
-    IReadOnlyList<Broken> Eventually { get; }
+    IReadOnlyList<(ProgressKind Kind, Broken Property)> Progress { get; }
 
     /// <summary>The first value of the linearizable object, or null if there is none.</summary>
     Known? FirstValue { get; }
+
+    /// <summary>Each distinct step so far.</summary>
+    IEnumerable<(Call Call, Outcome Outcome)> Steps { get; }
+
+    /// <summary>Names an effect that those steps make but never return, or is null.</summary>
+    string? DroppedEffect { get; }
+
+    string NameOf(int node);
 
     Outcome Take(Handler handler, int node, Known? state = null, int from = 0, Known? message = null);
 
@@ -31,6 +41,11 @@ internal interface IHandlers
 /// <summary>The members of a protocol that take a step. <c>Linearizable</c> applies an operation to a value, and its
 /// only effect is the result.</summary>
 internal enum Handler { Start, Receive, AfterCrash, Restart, Linearizable }
+
+internal readonly record struct Call(Handler Handler, int Node, Known? State, int From, Known? Message);
+
+/// <summary>The members of a protocol that list progress properties.</summary>
+internal enum ProgressKind { Eventually, LeadsTo, EventuallyAlways }
 
 internal enum EffectKind { Message, Timer, BeginOperation, EndOperation }
 
@@ -59,17 +74,20 @@ internal sealed class Outcome(Known state, Effect[] effects)
 
 /// <summary>The first invariant that the nodes' states break, and a bit for each other property that they meet.
 /// </summary>
-internal readonly record struct Judgement(Broken? Broken, ulong Sometimes, ulong Eventually)
+/// <param name="Begun">The progress properties for which these states begin a wait, unless they also meet them.</param>
+internal readonly record struct Judgement(Broken? Broken, ulong Sometimes, ulong Met, ulong Begun)
 {
     /// <summary>Names a property on which two judgements differ.</summary>
     public string DifferenceTo(Judgement other, IHandlers of) =>
         Broken != other.Broken ? $"the invariant {(other.Broken ?? Broken)!.Invariant}"
         : Sometimes != other.Sometimes ? $"\"{of.Sometimes[LowestBit(Sometimes ^ other.Sometimes)].Claim}\""
-        : $"the property {of.Eventually[LowestBit(Eventually ^ other.Eventually)].Invariant}";
+        : $"the property {of.Progress[LowestBit(Met ^ other.Met | Begun ^ other.Begun)].Property.Invariant}";
 
     public bool Reaches(int sometimes) => (Sometimes >> sometimes & 1) != 0;
 
-    public bool Meets(int eventually) => (Eventually >> eventually & 1) != 0;
+    public bool Meets(int progress) => (Met >> progress & 1) != 0;
+
+    public bool Begins(int progress) => (Begun >> progress & 1) != 0;
 
     private static int LowestBit(ulong bits) => (int)ulong.TrailingZeroCount(bits);
 }

@@ -49,6 +49,8 @@ internal sealed class Linearizations
         : effect.Kind == EffectKind.BeginOperation ? Begin(node, effect.Message)
         : End(node, effect.Message);
 
+    public Known? OperationOf(int node) => OpenAt(node)?.Operation;
+
     public Linearizations AfterCrash(int node) => OpenAt(node) is not { } open ? this
         : new(_handlers, _open.Replace(open, open with { HasCrashed = true }), _ways);
 

@@ -25,11 +25,12 @@ internal sealed class NetworkRun
             ? new(Thrown.InvariantId, "no step throws an exception", $"{Sentence(End, Moves[^1])}, and throws "
                 + $"{thrown.GetType().Name}: {thrown.Message.ReplaceLineEndings(" ")}")
             : End.Broken;
-        for (var at = 0; at < start.Handlers.Eventually.Count && Broken is null; at++)
+        for (var at = 0; at < start.Handlers.Progress.Count && Broken is null; at++)
         {
             if (new Waiting(start, at).CycleOf(States, Moves) is not { } length) continue;
             CycleLength = length;
-            Broken = start.Handlers.Eventually[at] with { Facts = Fairness.FairCycles.Describe(length) };
+            var (kind, property) = start.Handlers.Progress[at];
+            Broken = property with { Facts = Fairness.FairCycles.Describe(length) + DescribeWait(kind, at) };
         }
     }
 
@@ -77,7 +78,7 @@ internal sealed class NetworkRun
         if (step > 0) yield return Describe(step);
         if (after.Exception is { } thrown)
             yield return Fault(step, Moves[^1].Owner + 1, $"throws {thrown.GetType().Name}");
-        foreach (var (node, (kind, _, message, _)) in after.Operations)
+        foreach (var (node, (kind, _, message, _), _) in after.Operations)
             yield return Note(step, node, $"{(kind == EffectKind.BeginOperation ? "begins" : "ends with")} {message}");
         var stopped = Timers(PendingBefore(step)).Where(timer => timer != _subjects[step] && !after.IsDown(timer.Node))
             .ExceptBy(Timers(after.Pending).Select(timer => timer.Number), timer => timer.Number);
@@ -87,6 +88,15 @@ internal sealed class NetworkRun
     }
 
     public IEnumerable<Pending> CausedBy(int step) => States[step].Pending.Except(PendingBefore(step));
+
+    private string DescribeWait(ProgressKind kind, int property) => kind switch
+    {
+        ProgressKind.LeadsTo => States.FindLastIndex(state => !state.Awaits(property)) is >= 0 and var before
+            ? $", and has been waiting since step {before + 1}"
+            : ", and has been waiting since the start",
+        ProgressKind.EventuallyAlways when CycleLength > 0 => ", and each repetition ends in the states below",
+        _ => "",
+    };
 
     private List<Pending> PendingBefore(int step) => step == 0 ? [] : States[step - 1].Pending;
 

@@ -4,13 +4,15 @@ using Reference.Checking.Purity;
 namespace Reference.Checking.Messaging;
 
 /// <summary>Checks all properties of a protocol, and tells the user why that takes long. One search visits all states,
-/// and then each "eventually" property gets a search of its own.</summary>
+/// and then each progress property gets a search of its own.</summary>
 /// <param name="start">Returns the first state of a new simulation, which is reduced if the argument says so.</param>
 internal sealed class NetworkSearch(
     string name, Func<bool, NetworkState> start, ExplorationRequest request, TextWriter output)
 {
     private readonly Dictionary<string, long> _reached = [];
-    private bool _hasEndedOperation;
+
+    /// <summary>Why a pass would mean nothing. The search goes on, because a failing run would tell more.</summary>
+    private string? _vacuity;
 
     public double SecondsBetweenReports { get; init; } = 5;
 
@@ -23,10 +25,12 @@ internal sealed class NetworkSearch(
     public Exploration Run()
     {
         var first = start(request.Reduced);
+        if (Vacuity.OfStart(first) is { } reason) throw new RefusalException(reason);
         var explored = VisitAll(first);
-        for (var at = 0; at < first.Handlers.Eventually.Count && explored.Violation is null; at++)
+        for (var at = 0; at < first.Handlers.Progress.Count && explored.Violation is null; at++)
             if (Await(at) is { Fixpoint: false } open)
                 explored = explored with { Fixpoint = false, Stopped = open.Stopped, Violation = open.Violation };
+        if (explored.Violation is null && _vacuity is not null) throw new RefusalException(_vacuity);
         if (explored.Violation is not { Broken.Invariant: Thrown.InvariantId } thrown) return explored;
 
         var told = new NetworkRun(start(false), thrown.Moves).Broken ?? thrown.Broken;
@@ -35,9 +39,9 @@ internal sealed class NetworkSearch(
 
     private Exploration VisitAll(NetworkState first)
     {
-        var (growth, handlers) = (new Growth(first), first.Handlers);
+        var (growth, vacuity, handlers) = (new Growth(first), new Vacuity(first.Handlers), first.Handlers);
         foreach (var goal in handlers.Sometimes) _reached[goal.Claim] = 0;
-        var model = new Model(this, first, growth, request.Seed);
+        var model = new Model(this, first, growth, vacuity, request.Seed);
         var explored = Watched(name, growth, bounds => Explorer.Run(model, bounds));
         explored = explored with { Reached = explored.Reached.AddRange(_reached) };
         if (explored.Violation is { } found)
@@ -47,12 +51,10 @@ internal sealed class NetworkSearch(
             Print($"{name}: sometimes {goal.Claim}: " + (Examples.TryGetValue(goal, out var run)
                 ? $"after {Words.Count(run.Length, "step")}" : "not reached"));
         if (!explored.Fixpoint) return explored;
-        if (handlers.FirstValue is not null && !_hasEndedOperation)
-            throw new RefusalException("no operation ever ends, so Linearizable would hold whatever the nodes do. "
-                + "Let the clients return BeginOperation and EndOperation among their effects.");
 
-        Proved.UnionWith([.. handlers.Always, Linearizations.Property]);
-        if (handlers.FirstValue is not null) Print($"{name}: every run is linearizable");
+        _vacuity = vacuity.OfSteps();
+        if (_vacuity is null) Proved.UnionWith([.. handlers.Always, Linearizations.Property]);
+        if (_vacuity is null && handlers.FirstValue is not null) Print($"{name}: every run is linearizable");
         if (handlers.Sometimes.Except(Examples.Keys).FirstOrDefault() is not { } missed) return explored;
 
         var never = missed with { Facts = $"no run reaches this, in {Words.Count(explored.States, "state")}" };
@@ -62,13 +64,23 @@ internal sealed class NetworkSearch(
     private Exploration Await(int index)
     {
         var first = start(false);
-        var (growth, property) = (new Growth(first), first.Handlers.Eventually[index]);
-        var title = $"{name}: eventually {property.Claim}";
-        var explored = Watched(title, growth, new Waiting(first, index, request.Seed, growth.Visit).Explore);
+        var (growth, (kind, property)) = (new Growth(first), first.Handlers.Progress[index]);
+        var (title, hasBegun, hasWaited) = ($"{name}: {Waiting.Label(kind)} {property.Claim}", false, false);
+        var explored = Watched(title, growth, new Waiting(first, index, request.Seed, Visit).Explore);
         if (explored.Stopped is { } why) return explored with { Stopped = $"{property.Invariant} is undecided, {why}" };
-        if (explored.Fixpoint && Proved.Add(property))
-            Print($"{title}: in every fair run ({Words.Count(explored.States, "state")})");
+        if (!explored.Fixpoint) return explored;
+
+        if (kind == ProgressKind.LeadsTo && !hasWaited) _vacuity ??= Vacuity.OfLeadsTo(property, hasBegun);
+        if (_vacuity is null && Proved.Add(property))
+            Print($"{title}: in every fair run ({Words.Count(explored.States, "state")})"
+                + (hasWaited ? "" : ", but only because it is never false"));
         return explored;
+
+        void Visit(NetworkState state)
+        {
+            growth.Visit(state);
+            (hasBegun, hasWaited) = (hasBegun || state.Judgement.Begins(index), hasWaited || state.Awaits(index));
+        }
     }
 
     private Exploration Watched(string title, Growth growth, Func<Bounds, Exploration> explore)
@@ -105,18 +117,12 @@ internal sealed class NetworkSearch(
                 Examples[goal] = state.Simplified(state.Path);
     }
 
-    private NetworkState NoteOperations(NetworkState state)
-    {
-        _hasEndedOperation |= state.Operations.Any(each => each.Effect.Kind == EffectKind.EndOperation);
-        return state;
-    }
-
-    private sealed class Model(NetworkSearch search, NetworkState first, Growth growth, ulong seed)
+    private sealed class Model(NetworkSearch search, NetworkState first, Growth growth, Vacuity vacuity, ulong seed)
         : IModel<NetworkState>
     {
         public IReadOnlyList<string> Kinds => NetworkState.Kinds;
 
-        public IEnumerable<NetworkState> Initial => [search.NoteOperations(first)];
+        public IEnumerable<NetworkState> Initial => [Noted(first)];
 
         public ulong Fingerprint(in NetworkState state) => state.Fingerprint(seed);
 
@@ -124,7 +130,7 @@ internal sealed class NetworkSearch(
         {
             foreach (var move in state.Moves())
             {
-                var next = search.NoteOperations(state.Try(move)!);
+                var next = Noted(state.Try(move)!);
                 to.Add(move, next, next.Broken);
             }
         }
@@ -134,6 +140,12 @@ internal sealed class NetworkSearch(
             growth.Visit(state);
             search.NoteGoals(state);
             return state.Broken;
+        }
+
+        private NetworkState Noted(NetworkState state)
+        {
+            vacuity.NoteOperations(state);
+            return state;
         }
     }
 }

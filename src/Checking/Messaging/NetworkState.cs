@@ -10,18 +10,25 @@ internal abstract class NetworkState
     private readonly Known[] _nodes;
     private Linearizations? _history;
 
+    /// <summary>A bit for each progress property. It is no part of the fingerprint, since no invariant sees it.
+    /// </summary>
+    private ulong _awaited;
+
     /// <param name="isReduced">Whether the simulation is for one search, which skips what no invariant can see.</param>
     protected NetworkState(IHandlers handlers, bool isReduced)
     {
         (Handlers, Numbers, _nodes, Pending) = (handlers, [], new Known[handlers.Nodes], []);
         _symmetry = isReduced && handlers.SymmetricNodes.Count > 0 ? new(handlers) : null;
         _history = handlers.FirstValue is { } value ? new(handlers, value) : null;
+        foreach (var (at, (kind, _)) in handlers.Progress.Index())
+            _awaited |= kind == ProgressKind.Eventually ? 1ul << at : 0;
     }
 
     protected NetworkState(NetworkState before, Move move)
     {
         (Handlers, Numbers, _symmetry, _history) = (before.Handlers, before.Numbers, before._symmetry, before._history);
         (_nodes, Pending, _path) = ([.. before._nodes], [.. before.Pending], before._path.Push(move));
+        _awaited = before._awaited;
     }
 
     /// <summary>The names of <see cref="NetworkMove"/>.</summary>
@@ -40,7 +47,7 @@ internal abstract class NetworkState
     public List<Pending> Pending { get; }
 
     /// <summary>The operations that the last step began or ended.</summary>
-    public ImmutableArray<(int Node, Effect Effect)> Operations { get; private set; } = [];
+    public ImmutableArray<(int Node, Effect Effect, Known Operation)> Operations { get; private set; } = [];
 
     public Judgement Judgement { get; private set; }
 
@@ -73,6 +80,9 @@ internal abstract class NetworkState
     public static bool IsFault(Move move) => move.Kind >= (int)NetworkMove.Crash;
 
     public bool IsDown(int node) => Pending.Exists(p => p.Kind == NetworkMove.Restart && p.Node == node);
+
+    /// <summary>Whether the run that led here is waiting for a progress property.</summary>
+    public bool Awaits(int progress) => (_awaited >> progress & 1) != 0;
 
     public abstract void Moves(List<Move> moves);
 
@@ -130,7 +140,11 @@ internal abstract class NetworkState
         foreach (var effect in step.Effects)
         {
             if (effect.IsOperation)
-                (_history, Operations) = (_history!.After(node, effect), Operations.Add((node, effect)));
+            {
+                Operations = Operations.Add((node, effect, _history!.OperationOf(node) is { } open
+                    && effect.Kind == EffectKind.EndOperation ? open : effect.Message));
+                _history = _history.After(node, effect);
+            }
             else if (effect.Kind == EffectKind.Message && (effect.To < 1 || effect.To > _nodes.Length))
                 throw new InvalidOperationException(
                     $"node {node} sends {effect.Message} to node {effect.To}, which doesn't exist");
@@ -147,6 +161,7 @@ internal abstract class NetworkState
             Judgement = Handlers.Judge(_nodes);
             _symmetry?.CheckProperties(_nodes, Judgement);
         }
+        _awaited = (_awaited | Judgement.Begun) & ~Judgement.Met;
         if ((_history?.Contradiction is null ? Judgement.Broken : Linearizations.Property) is { } broken)
             Broken = broken with { Facts = string.Join("; ", Facts) };
     }

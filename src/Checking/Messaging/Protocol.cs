@@ -11,12 +11,36 @@ namespace Reference.Checking.Messaging;
 public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnull where TMessage : notnull
 {
     /// <summary>Asks the network to carry a message to a node.</summary>
-    public sealed record Send(int To, TMessage Message)
+    /// <remarks>Like every effect, it does nothing unless a step returns it.</remarks>
+    public sealed record Send
     {
-        internal EffectKind Kind { get; init; }
+        private readonly TMessage _message;
+
+        public Send(int To, TMessage Message) : this(EffectKind.Message, Message) => this.To = To;
+
+        internal Send(EffectKind kind, TMessage message)
+        {
+            (Kind, _message) = (kind, message);
+            MadeEffects.Current?.NoteMade(kind, message);
+        }
+
+        public int To { get => Read(field); init; }
+
+        public TMessage Message { get => Read(_message); init => _message = Read(value); }
+
+        internal EffectKind Kind { get; }
 
         /// <summary>The time to which the timer is set, or null to cancel it.</summary>
         internal TimeSpan? Duration { get; init; }
+
+        public void Deconstruct(out int To, out TMessage Message) => (To, Message) = (this.To, this.Message);
+
+        /// <summary>Code that looks at an effect, for example to filter or wrap it, hasn't forgotten it.</summary>
+        private T Read<T>(T part)
+        {
+            MadeEffects.Current?.NoteRead(Kind, _message);
+            return part;
+        }
     }
 
     public int Nodes => nodes;
@@ -35,6 +59,13 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
     /// each message that isn't lost arrives, and each timer that isn't stopped fires.</summary>
     public virtual IReadOnlyList<ProgressProperty<IReadOnlyList<TState>>> Eventually => [];
 
+    /// <summary>Pairs of conditions. Whenever the first is true in a fair run, the second must be true then or later.
+    /// </summary>
+    public virtual IReadOnlyList<LeadsToProperty<IReadOnlyList<TState>>> LeadsTo => [];
+
+    /// <summary>The conditions that must be true in every fair run from some time on, and then stay true.</summary>
+    public virtual IReadOnlyList<ProgressProperty<IReadOnlyList<TState>>> EventuallyAlways => [];
+
     /// <summary>The conditions that at least one run must meet.</summary>
     public virtual IReadOnlyList<Reachable<IReadOnlyList<TState>>> Sometimes => [];
 
@@ -45,6 +76,10 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
     /// <summary>Up to six nodes that are interchangeable. A search visits only one of the states that differ in which
     /// of them is which, and refuses a protocol that treats them differently.</summary>
     public virtual IReadOnlyList<int> SymmetricNodes => [];
+
+    /// <summary>The nodes that are meant to do nothing, such as one that stands for a dead server. A search refuses any
+    /// other node that never has an effect and never changes its state.</summary>
+    public virtual IReadOnlyList<int> IdleNodes => [];
 
     /// <summary>Returns the first state of a node, and the first messages that the node sends.</summary>
     public abstract Step<TState, Send> Start(int node);
@@ -64,8 +99,8 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
     /// an exception, the method draws a shortest run that ends in this failure.</summary>
     /// <remarks>A long search prints its progress every five seconds. It also says what keeps growing, as does a search
     /// that a bound has stopped.</remarks>
-    /// <exception cref="InvalidOperationException">The protocol changes something in place, or isn't deterministic.
-    /// </exception>
+    /// <exception cref="InvalidOperationException">The protocol changes something in place or isn't deterministic, or
+    /// it would pass only because the check is empty, as when a node never acts.</exception>
     public Exploration Explore(TextWriter output, Bounds? bounds = null)
     {
         var world = ToWorld(GetType().Name);
@@ -118,10 +153,10 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
 
     /// <summary>Returns the effect by which a client reports that it begins an operation of <see cref="Linearizable"/>.
     /// It sends nothing. A node has one operation at a time.</summary>
-    protected static Send BeginOperation(TMessage operation) => new(0, operation) { Kind = EffectKind.BeginOperation };
+    protected static Send BeginOperation(TMessage operation) => new(EffectKind.BeginOperation, operation);
 
     /// <summary>Returns the effect by which a client reports the result of its operation.</summary>
-    protected static Send EndOperation(TMessage result) => new(0, result) { Kind = EffectKind.EndOperation };
+    protected static Send EndOperation(TMessage result) => new(EffectKind.EndOperation, result);
 
     /// <summary>Addresses a message to every node, including its sender.</summary>
     protected ImmutableArray<Send> ToAll(TMessage message) =>

@@ -17,7 +17,8 @@ internal sealed record SearchPanel(IHandlers Protocol)
         return $"""
             <section id="search" aria-busy="{(Result is null && Refusal is null ? "true" : "false")}">
             <h2>In all runs</h2>{Summary()}<ul class="properties">{Rows("Always", always)}
-            {Rows("Eventually", Protocol.Eventually)}{Rows("Sometimes", Protocol.Sometimes)}</ul></section>
+            {Protocol.Progress.Select(each => Row(Words.Capital(Waiting.Label(each.Kind)), each.Property))}
+            {Rows("Sometimes", Protocol.Sometimes)}</ul></section>
             """;
     }
 
@@ -36,7 +37,10 @@ internal sealed record SearchPanel(IHandlers Protocol)
     };
 
     private IEnumerable<Html> Rows(string when, IEnumerable<Broken> properties) =>
-        properties.Select(each => Html.Of($"<li><span><b>{when}</b> {each.Claim}</span> {Status(each)}</li>"));
+        properties.Select(property => Row(when, property));
+
+    private Html Row(string when, Broken property) =>
+        $"<li><span><b>{when}</b> {property.Claim}</span> {Status(property)}</li>";
 
     private Html Status(Broken property)
     {

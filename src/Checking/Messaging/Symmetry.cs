@@ -54,7 +54,8 @@ internal sealed class Symmetry
             for (var node = 1; node <= nodes.Length; node++) renamed[by.Node(node) - 1] = by.State(nodes[node - 1]);
 
             // The search for progress uses no symmetry, so its properties may single out a node.
-            var other = WithoutException(by, () => _handlers.Judge(renamed)) with { Eventually = judgement.Eventually };
+            var other = WithoutException(by, () => _handlers.Judge(renamed));
+            other = other with { Met = judgement.Met, Begun = judgement.Begun };
             if (other != judgement)
                 throw Refusal(by, $"{judgement.DifferenceTo(other, _handlers)} tells "
                     + $"[{string.Join<Known>("; ", nodes)}] from [{string.Join<Known>("; ", renamed)}]");

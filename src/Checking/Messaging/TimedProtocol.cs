@@ -50,12 +50,12 @@ public abstract class TimedProtocol<TState, TMessage>(int nodes) : Protocol<TSta
     /// <param name="message">What the node receives, and the name of the timer.</param>
     /// <param name="duration">The time until the timer fires, by the node's own clock.</param>
     protected static Send SetTimer(TMessage message, TimeSpan duration) => IsInRange(duration)
-        ? new(0, message) { Kind = EffectKind.Timer, Duration = duration }
+        ? new(EffectKind.Timer, message) { Duration = duration }
         : throw new ArgumentOutOfRangeException(nameof(duration), duration,
             $"Set the timer {message} to between 0 and 365 days, or stop it with CancelTimer.");
 
     /// <summary>Returns the effect that stops the node's timer with an equal message, if one is running.</summary>
-    protected static Send CancelTimer(TMessage message) => new(0, message) { Kind = EffectKind.Timer };
+    protected static Send CancelTimer(TMessage message) => new(EffectKind.Timer, message);
 
     private protected override Stage MakeStage(string name)
     {

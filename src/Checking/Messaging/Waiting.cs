@@ -2,17 +2,28 @@ using Reference.Checking.Fairness;
 
 namespace Reference.Checking.Messaging;
 
-/// <summary>The runs of a protocol up to the first state that meets one of its "eventually" properties.</summary>
+/// <summary>The runs of a protocol, in which each state also says whether the run waits for one progress property. For
+/// <c>Eventually</c>, a run ends at the first state that meets the property.</summary>
 /// <remarks>Fairness follows one event through a cycle. So this model names events by their content, where a simulation
 /// counts them, and it uses no reduction: under symmetry, a cycle could serve another node's event.</remarks>
 internal sealed class Waiting(NetworkState start, int property, ulong seed = 0, Action<NetworkState>? visit = null)
     : IModel<NetworkState>
 {
+    private readonly ProgressKind _kind = start.Handlers.Progress[property].Kind;
+
     public IReadOnlyList<string> Kinds => NetworkState.Kinds;
 
     public IEnumerable<NetworkState> Initial => [start];
 
-    public ulong Fingerprint(in NetworkState state) => state.Fingerprint(seed);
+    /// <summary>The words before a property's claim.</summary>
+    public static string Label(ProgressKind kind) => kind switch
+    {
+        ProgressKind.Eventually => "eventually",
+        ProgressKind.LeadsTo => "each time",
+        _ => "eventually always",
+    };
+
+    public ulong Fingerprint(in NetworkState state) => state.Fingerprint(seed) + (state.Awaits(property) ? 0ul : 1);
 
     public void Expand(in NetworkState state, Successors<NetworkState> to)
     {
@@ -20,22 +31,24 @@ internal sealed class Waiting(NetworkState start, int property, ulong seed = 0, 
         foreach (var (name, _, next) in StepsFrom(state)) to.Add(name, next, next.Broken);
     }
 
-    /// <summary>Searches for a fair run that never meets the property.</summary>
+    /// <summary>Searches for a fair run that waits for ever, or for <c>EventuallyAlways</c> again and again.
+    /// </summary>
     public Exploration Explore(Bounds bounds)
     {
-        var (rule, claim, _) = start.Handlers.Eventually[property];
-        var explored = FairCycles.Explore(this, new(rule, claim, IsMetBy), bounds);
+        var (rule, claim, _) = start.Handlers.Progress[property].Property;
+        var goal = new ProgressProperty<NetworkState>(rule, claim, state => !state.Awaits(property));
+        var explored = FairCycles.Search(this, goal, goal.Holds, bounds, _kind == ProgressKind.EventuallyAlways);
         return explored with { Violation = explored.Violation is { } run ? run with { Moves = MovesOf(run) } : null };
     }
 
-    /// <summary>Returns how many of its last steps a run can repeat fairly and for ever without meeting the property,
-    /// which is 0 at a dead end. Returns null if the run isn't stuck.</summary>
+    /// <summary>Returns how many of its last steps a run can repeat fairly and for ever, and so break the property.
+    /// That is 0 at a dead end. Returns null if the run isn't stuck.</summary>
     public int? CycleOf(List<NetworkState> states, ImmutableArray<Move> moves)
     {
-        if (states.Exists(IsMetBy)) return null;
+        if (!states[^1].Awaits(property)) return null;
         var (due, end) = (DueIn(states[^1]).ToHashSet(), Fingerprint(states[^1]));
         if (due.Count == 0) return 0;
-        for (var at = moves.Length - 1; at >= 0 && !NetworkState.IsFault(moves[at]); at--)
+        for (var at = moves.Length - 1; at >= 0 && !NetworkState.IsFault(moves[at]) && MayRecur(states[at]); at--)
         {
             if (due.Count > 0) due.IntersectWith(DueIn(states[at]));
             due.ExceptWith(NamesOf(states[at], moves[at], states[at + 1]));
@@ -44,14 +57,15 @@ internal sealed class Waiting(NetworkState start, int property, ulong seed = 0, 
         return null;
     }
 
-    private bool IsMetBy(NetworkState state) => state.Judgement.Meets(property);
+    /// <summary>Whether a cycle through this state can break the property.</summary>
+    private bool MayRecur(NetworkState state) => _kind == ProgressKind.EventuallyAlways || state.Awaits(property);
 
     private IEnumerable<Move> DueIn(NetworkState state) =>
         StepsFrom(state).Select(step => step.Name).Where(name => !NetworkState.IsFault(name));
 
     private IEnumerable<(Move Name, Move Move, NetworkState Next)> StepsFrom(NetworkState state)
     {
-        if (IsMetBy(state) || state.Broken is not null) yield break;
+        if ((_kind == ProgressKind.Eventually && !state.Awaits(property)) || state.Broken is not null) yield break;
         foreach (var move in state.Moves())
         {
             var next = state.Try(move)!;
@@ -80,7 +94,7 @@ internal sealed class Waiting(NetworkState start, int property, ulong seed = 0, 
         {
             var longer = runs.SelectMany(run => StepsFrom(run.States[^1]).Where(step => step.Name == name)
                 .Select(step => (States: run.States.Append(step.Next).ToList(), Moves: run.Moves.Add(step.Move))));
-            runs = [.. longer.DistinctBy(run => Summary(run.States))];
+            runs = [.. longer.DistinctBy(run => (Summary(run.States), run.States.Skip(entry).All(MayRecur)))];
         }
         return runs.MaxBy(run =>
         {

@@ -1,25 +1,21 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Reflection;
-using System.Reflection.Emit;
 
 namespace Reference.Checking.Purity;
 
 /// <summary>Reads all of the user's compiled code that a check can reach. It refuses clocks and random numbers, which
 /// may agree with themselves however often a step is repeated, and it finds the static fields in use.</summary>
-[UnconditionalSuppressMessage("Trimming", "IL2026", Justification = Layout.Reason)]
+/// <param name="review">Is shown each method that is read.</param>
 [UnconditionalSuppressMessage("Trimming", "IL2070", Justification = Layout.Reason)]
-internal sealed class UserCode
+internal sealed class UserCode(Action<MethodBase, List<Instruction>>? review = null)
 {
     public const string Advice = "A step must be deterministic, so let a message or a timer make the choice.";
-
-    private static readonly Dictionary<short, OperandType> Operands = typeof(OpCodes).GetFields()
-        .Select(field => (OpCode)field.GetValue(null)!).ToDictionary(code => code.Value, code => code.OperandType);
 
     private readonly HashSet<MemberInfo> _met = [];
     private readonly List<FieldInfo> _statics = [];
 
     /// <summary>False in a native program, which has neither this code nor a list of each type's fields.</summary>
-    public static bool IsReadable { get; } = CodeOf(new Func<Type, bool>(Owners.IsUsers).Method).Length > 0;
+    public static bool IsReadable { get; } = Instruction.Of(new Func<Type, bool>(Owners.IsUsers).Method).Count > 0;
 
     public IReadOnlyList<FieldInfo> Statics => _statics;
 
@@ -47,7 +43,9 @@ internal sealed class UserCode
     private void Meet(MethodBase method)
     {
         if (method.DeclaringType?.IsUsers() != true || !_met.Add(method)) return;
-        foreach (var member in MembersUsedBy(method))
+        var code = Instruction.Of(method);
+        review?.Invoke(method, code);
+        foreach (var (_, member, _) in code)
         {
             if (member is not { DeclaringType: { } owner }) continue;
             if (member is FieldInfo field && IsStaticState(field) && _met.Add(field)) _statics.Add(field);
@@ -79,7 +77,7 @@ internal sealed class UserCode
     };
 
     /// <summary>For a lambda, this is the method in which it was written.</summary>
-    private static string NameOf(MethodBase method)
+    public static string NameOf(MethodBase method)
     {
         var (owner, name) = (method.DeclaringType!, method.Name);
         while (owner is { Name: ['<', ..], DeclaringType: { } outer }) owner = outer;
@@ -88,39 +86,6 @@ internal sealed class UserCode
             : $"{owner.Name}.{name}";
     }
 
-    private static IEnumerable<MemberInfo?> MembersUsedBy(MethodBase method)
-    {
-        var code = CodeOf(method);
-        for (var at = 0; at < code.Length;)
-        {
-            var operand = Operands[code[at] == 0xFE ? (short)(code[at++] << 8 | code[at++]) : code[at++]];
-            if (operand is OperandType.InlineMethod or OperandType.InlineField)
-            {
-                yield return method.Module.ResolveMember(BitConverter.ToInt32(code, at),
-                    method.DeclaringType!.GetGenericArguments(),
-                    method.IsGenericMethod ? method.GetGenericArguments() : null);
-            }
-            at += operand switch
-            {
-                OperandType.InlineNone => 0,
-                OperandType.ShortInlineBrTarget or OperandType.ShortInlineI or OperandType.ShortInlineVar => 1,
-                OperandType.InlineVar => 2,
-                OperandType.InlineI8 or OperandType.InlineR => 8,
-                OperandType.InlineSwitch => 4 + 4 * BitConverter.ToInt32(code, at),
-                _ => 4,
-            };
-        }
-    }
-
-    private static byte[] CodeOf(MethodBase method)
-    {
-        try
-        {
-            return method.GetMethodBody()?.GetILAsByteArray() ?? [];
-        }
-        catch (PlatformNotSupportedException)
-        {
-            return [];
-        }
-    }
+    /// <summary>For a local function, this is the name that its author gave it.</summary>
+    public static string ShortName(MethodBase method) => method.Name.Split(">g__")[^1].Split('|')[0];
 }

@@ -13,6 +13,8 @@ internal sealed class LambdaProtocol(Func<int, Effect[]> start, Func<int, string
     public override IReadOnlyList<Invariant<IReadOnlyList<string>>> Invariants =>
         [new("NEVER", "the wanted state never occurs", nodes => !_isWanted(nodes))];
 
+    public override IReadOnlyList<int> IdleNodes => [1, 2, 3];
+
     public static Effect Timer(string message, double seconds) => SetTimer(message, Seconds(seconds));
 
     public static Effect Cancel(string message) => CancelTimer(message);

@@ -100,7 +100,7 @@ public class PurityTests
         var (log, lazy) = (new StringWriter(), new Lazy<int>(() => 1));
 
         Assert.True(Explore(new Voting<int>(0, (_, from, _) => new Random(from).Next(3) + lazy.Value)).Fixpoint);
-        Assert.True(Explore(new Voting<int>(0, (s, from, _) => After(s, () => log.Write(from)))).Fixpoint);
+        Assert.True(Explore(new Voting<int>(0, (_, from, _) => After(1, () => log.Write(from)))).Fixpoint);
         Assert.True(Explore(new Counting()).Fixpoint);
     }
 
@@ -178,7 +178,7 @@ public class PurityTests
             After(base.Receive(node, state, from, message), () => _stored.Add(from));
     }
 
-    private sealed class Counting() : Voting<int>(0, (s, _, _) => s)
+    private sealed class Counting() : Voting<int>(0, (_, _, _) => 1)
     {
         [NotInFingerprint("only statistics")]
         public int Calls { get; private set; }

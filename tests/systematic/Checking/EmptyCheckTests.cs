@@ -1,0 +1,175 @@
+using Reference.Checking.Messaging;
+using Effect = Reference.Checking.Messaging.Protocol<int, string>.Send;
+using Step = Reference.Kernel.Step<int, Reference.Checking.Messaging.Protocol<int, string>.Send>;
+
+namespace Reference.Systematic.Checking;
+
+/// <summary>Tests that a check which would pass without testing anything is refused, and no other.</summary>
+public class EmptyCheckTests
+{
+    private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
+
+    [Fact]
+    public void A_property_that_the_first_state_decides_is_refused()
+    {
+        Refuses("DONE .* first state.* EventuallyAlways.* LeadsTo", new Goals(eventually: n => n[1] == 0));
+        Refuses("\"seen\" .* first state", new Goals(sometimes: n => n[1] == 0));
+        Passes(new Goals(eventually: n => n[1] == 1, sometimes: n => n[1] == 1));
+    }
+
+    [Theory]
+    [InlineData("never ends a read", "node 2's read never ends")]
+    [InlineData("node 3 never ends a read", "node 3's read never ends")]
+    [InlineData("never answers a read", "node 2's read never ends")]
+    [InlineData("reports no read", "no result depends on")]
+    public void Operations_that_check_nothing_are_refused(string flaw, string reason) =>
+        Refuses(reason, new Register(flaw));
+
+    [Fact]
+    public void An_operation_may_stay_open_in_some_runs() =>
+        Passes(new Register("") { LosesMessages = true, MaxCrashes = 1 });
+
+    [Fact]
+    public void An_effect_that_a_statement_drops_is_refused_although_other_steps_return_it()
+    {
+        Refuses("drops the result of Timer", Ticking(_ => { Pair.Timer("t"); return new(1, []); }));
+        Refuses("drops the result of CancelTimer", new Cancelling());
+        Refuses("drops the result of new Send", Ticking(_ => { new Effect(2, "m"); return new(1, []); }));
+        Refuses("drops the result of Then", Ticking(step => { step.Then(Pair.Timer("t")); return step; }));
+#pragma warning disable CA2009 // This is the mistake.
+        Refuses("drops the result of Add", Ticking(step => { step.Effects.Add(Pair.Timer("t")); return step; }));
+#pragma warning restore CA2009
+    }
+
+    [Fact]
+    public void An_effect_that_no_step_returns_is_refused()
+    {
+        Refuses("makes the timer u, but", Ticking(step => Collecting(step, Pair.Timer("u"))));
+        Refuses("makes the message n, but", Ticking(step => Collecting(step, new(2, "n"))));
+
+        static Step Collecting(Step step, Effect effect) => new List<Effect> { effect }.Count > 0 ? step : default;
+    }
+
+    [Fact]
+    public void Effects_may_be_filtered_wrapped_queued_or_made_in_advance()
+    {
+        Passes(Ticking(step => step.Then([.. new Effect[] { new(1, "n") }.Where(e => e.To != 1)])));
+        Passes(Ticking(step => step.Then(new Effect(2, "n") with { Message = "m" })));
+        Passes(Ticking(step => step.Then(new Effect(2, $"[{new Effect(2, "n").Message}]"))));
+        Passes(Ticking(step =>
+        {
+            var (queue, spare) = (new Queue<Effect>([new(2, "m")]), new Effect(2, "m 2"));
+            queue.Dequeue();
+            return queue.Count > 0 ? step.Then(spare) : step;
+        }));
+    }
+
+    [Fact]
+    public void A_node_that_never_acts_is_refused_unless_it_is_listed()
+    {
+        Refuses("node 1 and node 2 never act", new Pair(node => node == 3 ? [new(2, "m")] : []) { MaxCrashes = 1 });
+        Refuses("node 2 never acts.* IdleNodes", new Pair(node => node == 1 ? [new(1, "m")] : []));
+        Refuses("node 2 never acts", new Pair(node => node == 1 ? [new(2, "m")] : [], step => new(0, [])));
+        Refuses("no message or timer has any effect", new Pair(node => [new(3 - node, "m")], step => new(0, [])));
+        Passes(new Pair(node => node == 1 ? [new(1, "m")] : []) { Idle = [2] });
+    }
+
+    [Fact]
+    public void A_handler_that_expects_a_node_0_is_refused_although_all_nodes_act()
+    {
+        Refuses("CountingFromZero.Start compares node with 0", new CountingFromZero());
+        Passes(new Guarding());
+    }
+
+    [Fact]
+    public void A_failing_run_is_reported_in_place_of_a_refusal() => Assert.Equal("DONE",
+        new Goals(eventually: n => n[1] == 1, to: 1).Explore(TextWriter.Null).Violation?.Broken.Invariant);
+
+    private static void Refuses(string reason, Protocol<int, string> protocol)
+    {
+        var output = new StringWriter();
+        Assert.Matches(reason, Assert.ThrowsAny<InvalidOperationException>(() => protocol.Explore(output)).Message);
+        Assert.DoesNotContain("every", $"{output}");
+    }
+
+    private static void Passes(Protocol<int, string> protocol) =>
+        Assert.True(protocol.Explore(TextWriter.Null).Fixpoint);
+
+    private static Pair Ticking(Func<Step, Step> onTimer) =>
+        new(node => node == 1 ? [new(2, "m"), Pair.Timer("t")] : [], onTimer, only: "t");
+
+    /// <summary>A node's state becomes 1 when it receives anything.</summary>
+    private class Pair(Func<int, Effect[]> start, Func<Step, Step>? change = null, string? only = null)
+        : TimedProtocol<int, string>(nodes: 2)
+    {
+        public int[] Idle { get; init; } = [];
+
+        public override IReadOnlyList<int> IdleNodes => Idle;
+
+        public override IReadOnlyList<Invariant<IReadOnlyList<int>>> Invariants => [];
+
+        public static Effect Timer(string message) => SetTimer(message, Second);
+
+        public override Step Start(int node) => new(0, [.. start(node)]);
+
+        public override Step Receive(int node, int state, int from, string message) =>
+            change is not null && (only ?? message) == message ? change(new(1, [])) : new(1, []);
+    }
+
+    private sealed class Goals(
+        Func<IReadOnlyList<int>, bool>? eventually = null, Func<IReadOnlyList<int>, bool>? sometimes = null, int to = 2)
+        : Pair(node => node == 1 ? [new(to, "m")] : [])
+    {
+        public override IReadOnlyList<ProgressProperty<IReadOnlyList<int>>> Eventually =>
+            eventually is null ? [] : [new("DONE", "it is done", eventually)];
+
+        public override IReadOnlyList<Reachable<IReadOnlyList<int>>> Sometimes =>
+            sometimes is null ? [] : [new("seen", sometimes)];
+    }
+
+    private sealed class Cancelling() : Pair(node => [Timer("t")])
+    {
+        public override Step Receive(int node, int state, int from, string message)
+        {
+            CancelTimer("t");
+            return new(1, []);
+        }
+    }
+
+    private sealed class CountingFromZero() : Pair(_ => [])
+    {
+        public override Step Start(int node) => new(0, node == 0 || node == 1 ? ToAll("m") : []);
+    }
+
+    private sealed class Guarding() : Pair(_ => [])
+    {
+        public override Step Start(int node) =>
+            node == 0 ? throw new ArgumentException($"there is no node {node}") : new(0, node > 0 ? ToAll("m") : []);
+    }
+
+    /// <summary>Node 1 holds a register. The others write 1 to it, and then read it.</summary>
+    private sealed class Register(string flaw) : TimedProtocol<int, string>(nodes: 3)
+    {
+        public override IReadOnlyList<Invariant<IReadOnlyList<int>>> Invariants => [];
+
+        public override SequentialObject<string> Linearizable => SequentialObject<string>.Of(0,
+            (value, operation) => operation == "write" ? (1, "ok") : (value, $"{value}"));
+
+        public override int AfterCrash(int node, int state) => state;
+
+        public override Step Start(int node) => new(0, node == 1 ? [] : [BeginOperation("write"), new(1, "write")]);
+
+        public override Step Restart(int node, int state) => new(state, []);
+
+        public override Step Receive(int node, int state, int from, string message) => message switch
+        {
+            "write" => new(1, [new(from, "ok")]),
+            "read" => new(state, flaw == "never answers a read" ? [] : [new(from, $"{state}")]),
+            "ok" when flaw == "reports no read" => new(1, [EndOperation("ok"), new(1, "read")]),
+            "ok" => new(1, [EndOperation("ok"), BeginOperation("read"), new(1, "read")]),
+            _ when flaw is "never ends a read" or "reports no read" || flaw == $"node {node} never ends a read" =>
+                new(2, []),
+            _ => new(2, [EndOperation(message)]),
+        };
+    }
+}
