@@ -23,6 +23,14 @@ public sealed record NodePicture(string Name, string Badge, NodeRole Role, strin
     /// and then its log entries.</summary>
     public ImmutableArray<Block> Disk { get; init; } = [];
 
+    /// <summary>Whether the log entries in <see cref="Memory"/> are in the page cache, where they survive a kill.
+    /// </summary>
+    public bool HasPageCache { get; init; }
+
+    /// <summary>What a drawing calls the place of <see cref="Memory"/>.</summary>
+    public string MemoryName => !HasPageCache ? "memory"
+        : Memory.Any(block => block.Kind == BlockKind.Other) ? "memory, page cache" : "page cache";
+
     /// <summary>Whether the node is one of a partition's in-sync replicas. Null if the node isn't a replica.</summary>
     public bool? IsInIsr { get; init; }
 

@@ -96,7 +96,7 @@ internal sealed class NodeCards(Canvas canvas, Columns columns, Moment moment)
     {
         var left = columns.LeftOf(card.Number);
         canvas.Box(left + 1, top, columns.CardWidth - 2, bottom - top + (card.HasDisk ? 8 : 0), "pen dash faint");
-        DrawCaption(left, bottom, "memory");
+        DrawCaption(left, bottom, card.Node.MemoryName);
         card.Memory.Draw(canvas, left, top, isDisk: false);
     }
 

@@ -73,8 +73,11 @@ public sealed record Address(string World, string Off, string Moves, int? Step =
         foreach (var node in step.Picture.Nodes)
         {
             hash.Add((int)node.Role);
-            AddLog(node.Memory);
-            AddLog(node.Disk);
+
+            // In released links, all records of a broker that is down count as one log.
+            var isOneLog = node is { Role: NodeRole.Down, HasPageCache: true };
+            AddLog(isOneLog ? [] : node.Memory);
+            AddLog(isOneLog ? [.. node.Disk, .. node.Memory] : node.Disk);
         }
         foreach (var message in step.Picture.InFlight) hash.Add(message.From * 100 + message.To);
         hash.Add(step.Broken is null);

@@ -40,7 +40,9 @@ function scrollToStep(step) {
   cards.style.minHeight = `${cards.offsetHeight}px`;
   // On a phone, don't scroll while the user is reading the text above or below the diagram.
   const question = document.querySelector('.asked'), isPaused = !document.querySelector('.timeline p:not([hidden])');
-  if (isPhone && !question && !isPaused && !followsRun && Math.abs(cards.getBoundingClientRect().top) > 1) return;
+  // Within a story, the bar repeats that text.
+  const follows = followsRun || step.dataset.step > 0 && document.querySelector('.tale + .buttons button');
+  if (isPhone && !question && !isPaused && !follows && Math.abs(cards.getBoundingClientRect().top) > 1) return;
   const covered = isPhone ? (question ?? bar).offsetHeight : 0;
   step.style.scrollMargin = `${cards.offsetHeight + 70}px 0 ${covered + 20}px`;
   step.scrollIntoView({ block: isPhone && question ? 'end' : 'nearest' });

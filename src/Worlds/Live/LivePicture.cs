@@ -37,12 +37,11 @@ public static class LivePicture
         };
     }
 
-    /// <remarks>A killed broker keeps its unflushed records, because they are in the operating system's
-    /// memory.</remarks>
     private static NodePicture WithRecords(NodePicture node, LogCopy copy) => node with
     {
         Disk = [EpochOf(copy), .. Records(0, copy.Synced.Number, copy.Committed.Number)],
         Memory = [.. Records(copy.Synced.Number, copy.Last.Number, copy.Committed.Number)],
+        HasPageCache = true,
     };
 
     private static Block EpochOf(LogCopy copy) => new(BlockKind.Epoch, $"epoch {copy.Epoch}");

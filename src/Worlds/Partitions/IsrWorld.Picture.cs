@@ -14,8 +14,8 @@ public sealed partial record IsrWorld
     };
 
     /// <inheritdoc/>
-    public Picture Draw() =>
-        Diagram.Draw(History, i => Broker(i).IsRegistered, _brokers.SelectMany(broker => InFlight(broker.Value)));
+    public Picture Draw() => Diagram.Draw(History, i => Broker(i).IsRegistered,
+        _brokers.SelectMany(broker => InFlight(broker.Value)), i => Broker(i).KeptTail);
 
     /// <inheritdoc/>
     public string Dump() =>

@@ -11,10 +11,12 @@ internal readonly partial record struct PartitionDiagram
     private const int EpochsShown = 2;
 
     /// <summary>Draws a partition. The function <c>hasSession</c> takes a broker's zero-based index, and returns
-    /// whether that broker has a ZooKeeper session.</summary>
-    public Picture Draw(PartitionHistory partition, Func<int, bool> hasSession, IEnumerable<MessageInFlight> inFlight)
+    /// whether that broker has a ZooKeeper session. <c>keptTail</c> returns whether one that is down still has its page
+    /// cache.</summary>
+    public Picture Draw(PartitionHistory partition, Func<int, bool> hasSession, IEnumerable<MessageInFlight> inFlight,
+        Func<int, bool>? keptTail = null)
     {
-        var brokers = partition.Replicas.Select((replica, i) => DrawReplica(i + 1, replica) with
+        var brokers = partition.Replicas.Select((copy, i) => DrawReplica(i + 1, copy, keptTail?.Invoke(i) is true) with
         {
             IsInIsr = partition.Stored.Isr.Contains(new(i + 1)),
             SessionLeft = hasSession(i) ? 1 : 0,
@@ -46,18 +48,19 @@ internal readonly partial record struct PartitionDiagram
 
     public static string ReadBlock(HistoryRecord record) => $"read {record.Name()}";
 
-    private static NodePicture DrawReplica(int broker, HistoryReplica replica)
+    private static NodePicture DrawReplica(int broker, HistoryReplica replica, bool keptTail)
     {
         var (state, records, isUp) = replica;
         var role = !isUp ? NodeRole.Down : state.Lead is null ? NodeRole.Follower : NodeRole.Leader;
         var log = DrawLog(records.Select(PartitionText.Name), state.HighWatermark, state.Log.Start);
         var flushed = state.Log.Flushed - state.Log.Start;
-        var durable = !isUp || flushed >= records.Count ? log.Length
+        var durable = !(isUp || keptTail) || flushed >= records.Count ? log.Length
             : (int)flushed + (state.HighWatermark < state.Log.Flushed ? 1 : 0);
         var epochs = state.Log.Epochs.Entries.TakeLast(EpochsShown);
         return new($"broker {broker}", $"{broker}", role, Status(replica))
         {
             Memory = log[durable..],
+            HasPageCache = true,
             Disk = [.. epochs.Select(entry => new Block(BlockKind.Epoch, $"epoch {entry.Epoch}")), .. log[..durable]],
         };
     }

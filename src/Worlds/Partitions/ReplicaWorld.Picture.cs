@@ -10,7 +10,8 @@ public sealed partial record ReplicaWorld
     private PartitionDiagram Diagram => new(Brokers.Length);
 
     /// <inheritdoc/>
-    public Picture Draw() => Diagram.Draw(Observed(), i => Brokers[i].IsRegistered, Brokers.SelectMany(InFlight));
+    public Picture Draw() =>
+        Diagram.Draw(Observed(), i => Brokers[i].IsRegistered, Brokers.SelectMany(InFlight), i => Brokers[i].KeptTail);
 
     /// <inheritdoc/>
     public string Dump() =>

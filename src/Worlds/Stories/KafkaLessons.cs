@@ -82,7 +82,7 @@ public static class KafkaLessons
                 + "that both have it."),
             new("0.0.1", "The next fetch proves that broker 2 has A. The leader moves its bar, and tells the client "
                 + "“saved”."),
-            new("14.1", "Broker 2 crashes before it hears that the bar has moved. It keeps record A."),
+            new("14.1", "Broker 2 crashes before it hears that the bar has moved. Its page cache keeps record A."),
             new("9.1", "Broker 2 restarts. Its own bar is still before A."),
             new("10.1", "Broker 2 tells the ensemble that it is back."),
             new("1.1", "Broker 2 follows again. Without asking the leader, it deletes everything after its own bar."),
@@ -106,7 +106,7 @@ public static class KafkaLessons
         Steps =
         [
             new("4", "The client sends record A, and waits until all three brokers have it."),
-            new("1.1", "Broker 2 copies A into its memory. To be fast, brokers don't wait for their disks."),
+            new("1.1", "Broker 2 copies A into its page cache. To be fast, brokers don't wait for their disks."),
             new("1.2", "Broker 3 copies A too."),
             new("1.1", "Broker 2 asks for the records after A. So the leader knows that broker 2 has A."),
             new("1.2", "Broker 3 does the same. The leader tells the client “saved”."),

@@ -119,6 +119,14 @@ public sealed class Playing(BrowserFixture browser) : IClassFixture<BrowserFixtu
     }
 
     [InstalledFact(Installed.Chromium)]
+    public async Task On_a_phone_a_link_into_a_story_shows_its_step_and_the_page_cache_of_a_killed_broker()
+    {
+        await using var tab = await browser.OpenAsync("#story?name=cut-too-much&step=10", isPhone: true);
+        await Assertions.Expect(tab.Page.Locator("[data-when=now]")).ToBeInViewportAsync();
+        await tab.Shows(".card.Down [data-name='page cache'] .chip", "A");
+    }
+
+    [InstalledFact(Installed.Chromium)]
     public async Task On_a_phone_a_question_leaves_the_last_step_in_sight_and_the_story_goes_on_after_it()
     {
         await using var tab = await browser.OpenAsync("#story?name=cut-too-much&step=12", isPhone: true);
