@@ -20,6 +20,8 @@ public class Lease : TimedProtocol<Node, Message>
     /// <summary>The holder stops early, because the server's clock may be fast while its own is slow.</summary>
     protected virtual TimeSpan DriftAllowance => 2 * ClockDrift * Term;
 
+    public override string NodeName(int node) => node == Server ? "the server" : "client";
+
     public override Step<Node, Send> Start(int node) => node == Server ? new(Node.Free, []) : Ask();
 
     /// <summary>The server has forgotten whether it granted the lock, so it waits as if it just had.</summary>

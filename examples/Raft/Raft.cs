@@ -19,6 +19,8 @@ public partial class Raft : Protocol<Node, Message>
 
     public Raft() : base(nodes: 4) => (LosesMessages, RepeatsMessages) = (true, true);
 
+    public override string NodeName(int node) => node == TheClient ? "the client" : "server";
+
     public override Step<Node, Send> Start(int node) => node switch
     {
         TheClient => Ask(Write),

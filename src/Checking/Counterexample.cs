@@ -34,6 +34,9 @@ public sealed record Counterexample(
         RespectRequiredConstructorParameters = false,
     });
 
+    /// <summary>The names of the nodes, from node 1 on, or null if they only have numbers.</summary>
+    public IReadOnlyList<string>? Names { get; init; }
+
     /// <summary>Creates a counterexample from a run that breaks an invariant. To describe the events in words, this
     /// method repeats the run.</summary>
     public static Counterexample Of(Stage stage, Finding finding, string engine)
@@ -45,7 +48,10 @@ public sealed record Counterexample(
             string.Create(CultureInfo.InvariantCulture, $"{stage.Kinds[m.Kind]} {m.Owner} {m.Other} {m.Detail}"))];
         ImmutableArray<string> facts = narration.Facts.IsEmpty ? [finding.Broken.Facts] : narration.Facts;
         return new(1, stage.World, stage.Mutant, finding.Seed, engine, nodes, moves,
-            finding.Broken.Invariant, finding.Broken.Claim, facts, WithCycleMarked(narration.Events, finding));
+            finding.Broken.Invariant, finding.Broken.Claim, facts, WithCycleMarked(narration.Events, finding))
+        {
+            Names = narration.Names,
+        };
     }
 
     private static ImmutableArray<RunEvent> WithCycleMarked(ImmutableArray<RunEvent> events, Finding finding)
@@ -53,7 +59,7 @@ public sealed record Counterexample(
         if (finding.CycleLength == 0) return events;
         var first = finding.Moves.Length - finding.CycleLength + 1;
         return events.Insert(events.Count(e => e.Move < first),
-            new(first, RunEventKind.Difference, 1, 0, "FROM HERE ON, THE SAME STEPS REPEAT FOREVER", []));
+            new(first, RunEventKind.Difference, 0, 0, "FROM HERE ON, THE SAME STEPS REPEAT FOREVER", []));
     }
 
     /// <summary>Parses this counterexample's saved events, so that the given simulation can replay them.</summary>

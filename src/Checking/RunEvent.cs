@@ -23,7 +23,7 @@ public enum RunEventKind
 /// <summary>One event of a run, with a description that people can read.</summary>
 /// <param name="Move">The number of the <c>Move</c> that caused the event, counted from 1.</param>
 /// <param name="Kind">How a diagram shows the event.</param>
-/// <param name="Node">The node where the event happened, counted from 1.</param>
+/// <param name="Node">The node where the event happened, counted from 1, or 0 for all nodes.</param>
 /// <param name="From">The node that sent the message, or the node at the other end of the connection. 0 for other
 /// events.</param>
 /// <param name="Text">What happened, in one line.</param>

@@ -48,7 +48,10 @@ public interface IStageVisitor<out T>
 
 /// <summary>Describes a run in words: its events, the broken invariant, and the facts that contradict this
 /// invariant.</summary>
-public sealed record Narration(ImmutableArray<RunEvent> Events, Broken? Broken, ImmutableArray<string> Facts);
+public sealed record Narration(ImmutableArray<RunEvent> Events, Broken? Broken, ImmutableArray<string> Facts)
+{
+    internal IReadOnlyList<string>? Names { get; init; }
+}
 
 /// <summary>Wraps a simulation of the type <c>TWorld</c>. Callers can use the non-generic base class <c>Stage</c> to
 /// run any simulation in the same way.</summary>

@@ -40,7 +40,7 @@ internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notn
             Named(Words.List(Enum.GetNames<ProgressKind>()), [.. progress.Select(goal => goal.Property)]))];
         _sometimes = [.. sometimes.Select(goal => (Func<IReadOnlyList<TState>, bool>)goal.Reached)];
         (_begins, _meets) = ([.. progress.Select(goal => goal.Begins)], [.. progress.Select(goal => goal.Meets)]);
-        _object = protocol.Linearizable;
+        (_object, Names) = (protocol.Linearizable, NamesOf(protocol));
         FirstValue = _object is null ? null : Intern(_object.First, "value");
         _surroundings = HashOf(ReadSurroundings());
     }
@@ -65,6 +65,8 @@ internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notn
 
     public Known? FirstValue { get; }
 
+    public IReadOnlyList<string>? Names { get; }
+
     public IEnumerable<(Call Call, Outcome Outcome)> Steps => _outcomes.Select(step => (step.Key, step.Value));
 
     public string? DroppedEffect => _slips.TakesStepsApart ? null : _effects.Dropped;
@@ -80,8 +82,6 @@ internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notn
         Handlers<TState, TMessage>? shared = null;
         return () => shared is { } old && old.IsReusable() ? old : shared = new(protocol);
     }
-
-    public string NameOf(int node) => $"node {node}";
 
     public Outcome Take(Handler handler, int node, Known? state = null, int from = 0, Known? message = null)
     {
@@ -118,6 +118,15 @@ internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notn
         {
             throw new RefusalException($"for {value}, {method} throws {UserCode.Describe(e)}");
         }
+    }
+
+    private static List<string>? NamesOf(Protocol<TState, TMessage> protocol)
+    {
+        var nodes = Enumerable.Range(1, Math.Max(0, protocol.Nodes)).ToList();
+        var names = nodes.ConvertAll(node => $"{protocol.NodeName(node)}".ReplaceLineEndings(" ").Trim());
+        names = [.. names.Zip(nodes, (name, node) =>
+            name is "" ? $"node {node}" : names.Count(name.Equals) > 1 ? $"{name} {node}" : name)];
+        return names.SequenceEqual(nodes.Select(node => $"node {node}")) ? null : names;
     }
 
     private static Goal[] ProgressOf(Protocol<TState, TMessage> protocol) =>

@@ -29,7 +29,10 @@ internal interface IHandlers
     /// <summary>Names an effect that those steps make but never return, or is null.</summary>
     string? DroppedEffect { get; }
 
-    string NameOf(int node);
+    /// <summary>The user's names of the nodes, or null if there are none.</summary>
+    IReadOnlyList<string>? Names { get; }
+
+    string NameOf(int node) => Names?[node - 1] ?? $"node {node}";
 
     Outcome Take(Handler handler, int node, Known? state = null, int from = 0, Known? message = null);
 

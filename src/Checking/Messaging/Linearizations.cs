@@ -81,8 +81,8 @@ internal sealed class Linearizations
         {
             null => _open,
             { HasCrashed: true } old => _open.Replace(old, old with { Node = Nobody }),
-            var old => throw new InvalidOperationException($"node {node} begins {operation} before its {old.Operation} "
-                + "has ended. A node has one operation at a time, and a retry begins no new one."),
+            var old => throw new InvalidOperationException($"{_handlers.NameOf(node)} begins {operation} before its "
+                + $"{old.Operation} has ended. A node has one operation at a time, and a retry begins no new one."),
         };
         return new(_handlers, others.Add(new(node, operation)),
             _ways.Select(way => way with { Results = way.Results.Add(null) }));
@@ -90,13 +90,14 @@ internal sealed class Linearizations
 
     private Linearizations End(int node, Known result)
     {
-        var at = _open.IndexOf(OpenAt(node) ?? throw new InvalidOperationException($"node {node} ends an operation "
+        var client = _handlers.NameOf(node);
+        var at = _open.IndexOf(OpenAt(node) ?? throw new InvalidOperationException($"{client} ends an operation "
             + $"with {result}, but has none open. Begin it with BeginOperation, and ignore a repeated answer."));
         var left = _ways.FindAll(way => way.Results[at] == result);
         return new(_handlers, _open.RemoveAt(at), left.Select(way => way with { Results = way.Results.RemoveAt(at) }))
         {
             Contradiction = left.Count > 0 ? null
-                : $"node {node}'s {_open[at].Operation} ends with {result}, but the operations so far allow only "
+                : $"{client}'s {_open[at].Operation} ends with {result}, but the operations so far allow only "
                     + string.Join(" or ", _ways.Select(way => way.Results[at]).OfType<Known>().Distinct()),
         };
     }

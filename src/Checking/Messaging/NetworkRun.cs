@@ -10,6 +10,9 @@ internal sealed class NetworkRun
     /// <summary>For each step, the pending event that happened or was lost.</summary>
     private readonly List<Pending?> _subjects = [null];
 
+    /// <summary>The step whose node gets the blame, if there is one.</summary>
+    private readonly (int Step, string Text) _mark;
+
     /// <summary>Skips the moves that are impossible, and ends at the first that breaks an invariant.</summary>
     public NetworkRun(NetworkState start, IEnumerable<Move> moves)
     {
@@ -22,15 +25,19 @@ internal sealed class NetworkRun
             Moves = Moves.Add(move);
         }
         Broken = End.Exception is { } thrown
-            ? new(Thrown.InvariantId, "no step throws an exception", $"{Sentence(End, Moves[^1])}, and throws "
+            ? new(Thrown.InvariantId, "every step returns a result", $"{Sentence(End, Moves[^1])}, and throws "
                 + $"{thrown.GetType().Name}: {thrown.Message.ReplaceLineEndings(" ")}")
             : End.Broken;
+        if (End is { Broken: not null, Exception: null }) _mark = (Moves.Length, $"breaks {End.Broken.Invariant}");
         for (var at = 0; at < start.Handlers.Progress.Count && Broken is null; at++)
         {
             if (new Waiting(start, at).CycleOf(States, Moves) is not { } length) continue;
             CycleLength = length;
             var (kind, property) = start.Handlers.Progress[at];
-            Broken = property with { Facts = Fairness.FairCycles.Describe(length) + DescribeWait(kind, at) };
+            Broken = property with { Facts = Fairness.FairCycles.Describe(length) };
+            _mark = (States.FindLastIndex(state => !state.Awaits(at)) + 1, kind == ProgressKind.LeadsTo
+                ? $"begins a wait for {property.Invariant} that never ends"
+                : $"makes {property.Invariant} false");
         }
     }
 
@@ -58,8 +65,9 @@ internal sealed class NetworkRun
     /// <summary>Says what a move would be in a state.</summary>
     public static string Sentence(NetworkState state, Move move)
     {
-        var (node, subject) = ($"node {move.Owner + 1}", state.SubjectOf(move));
-        var message = $"{subject?.Message} from {(move.Other == move.Owner ? "itself" : $"node {move.Other + 1}")}";
+        var (node, subject) = (state.Handlers.NameOf(move.Owner + 1), state.SubjectOf(move));
+        var sender = move.Other == move.Owner ? "itself" : state.Handlers.NameOf(move.Other + 1);
+        var message = $"{subject?.Message} from {sender}";
         return (NetworkMove)move.Kind switch
         {
             NetworkMove.Crash => $"{node} crashes",
@@ -72,10 +80,27 @@ internal sealed class NetworkRun
         };
     }
 
-    public IEnumerable<RunEvent> EventsOf(int step)
+    /// <summary>Returns a step's rows in a diagram: its event, what that does, and a mark if it breaks a property.
+    /// </summary>
+    public IEnumerable<RunEvent> RowsOf(int step)
+    {
+        if (step == 0) return ResultsOf(step);
+        var (kind, node) = ((NetworkMove)Moves[step - 1].Kind, Moves[step - 1].Owner + 1);
+        List<RunEvent> rows = [Describe(step)];
+        if (kind != NetworkMove.Crash && PartsOf(step, node).Where(part => part.IsChanged).ToList() is [_, ..] changes)
+            rows.Add(Note(step, node, string.Join("; ", changes)));
+        rows.AddRange(ResultsOf(step));
+        if (step == _mark.Step) rows.Add(new(step, RunEventKind.Difference, node, 0, _mark.Text, []));
+        return rows;
+    }
+
+    public IEnumerable<StatePart> PartsOf(int step, int node) =>
+        StatePart.Of(States[Math.Max(0, step - 1)].Nodes[node - 1], States[step].Nodes[node - 1]);
+
+    /// <summary>What a step does, besides changing a state and sending messages.</summary>
+    public IEnumerable<RunEvent> ResultsOf(int step)
     {
         var after = States[step];
-        if (step > 0) yield return Describe(step);
         if (after.Exception is { } thrown)
             yield return Fault(step, Moves[^1].Owner + 1, $"throws {thrown.GetType().Name}");
         foreach (var (node, (kind, _, message, _), _) in after.Operations)
@@ -87,16 +112,9 @@ internal sealed class NetworkRun
             yield return Note(step, timer.Node, $"sets timer {timer.Message} to {Seconds(timer.Duration.Ticks)}");
     }
 
-    public IEnumerable<Pending> CausedBy(int step) => States[step].Pending.Except(PendingBefore(step));
+    public string NameOf(int node) => End.Handlers.NameOf(node);
 
-    private string DescribeWait(ProgressKind kind, int property) => kind switch
-    {
-        ProgressKind.LeadsTo => States.FindLastIndex(state => !state.Awaits(property)) is >= 0 and var before
-            ? $", and has been waiting since step {before + 1}"
-            : ", and has been waiting since the start",
-        ProgressKind.EventuallyAlways when CycleLength > 0 => ", and each repetition ends in the states below",
-        _ => "",
-    };
+    public IEnumerable<Pending> CausedBy(int step) => States[step].Pending.Except(PendingBefore(step));
 
     private List<Pending> PendingBefore(int step) => step == 0 ? [] : States[step - 1].Pending;
 
@@ -113,9 +131,9 @@ internal sealed class NetworkRun
             NetworkMove.Crash => Fault(step, node, $"{at}crashes, and is left with {States[step].Nodes[node - 1]}"),
             NetworkMove.Restart => Note(step, node, $"{at}restarts"),
             NetworkMove.Timer => Note(step, node, $"{at}timer {subject.Message} fires{Drift(subject)}"),
-            NetworkMove.Lose => Fault(step, node, $"{at}{subject.Message} from node {subject.From} is lost"),
+            NetworkMove.Lose => Fault(step, node, $"{at}{subject.Message} from {NameOf(subject.From)} is lost"),
             _ when States[step - 1].IsDown(node) =>
-                Fault(step, node, $"{at}is down, and misses {subject.Message} from node {subject.From}"),
+                Fault(step, node, $"{at}is down, and misses {subject.Message} from {NameOf(subject.From)}"),
             _ when subject.From == node => Note(step, node, $"{at}to itself: {subject.Message}"),
             _ => new(step, RunEventKind.Message, node, subject.From,
                 $"{at}{subject.Message}{(IsRepetition(step) ? ", repeated" : "")}", []),
@@ -131,7 +149,7 @@ internal sealed class NetworkRun
         };
 
     private string Running(Pending timer) =>
-        $"node {timer.Node}'s timer {timer.Message} runs until {Seconds(Schedule.TimeOf(timer))}{Drift(timer)}";
+        $"{NameOf(timer.Node)}'s timer {timer.Message} runs until {Seconds(Schedule.TimeOf(timer))}{Drift(timer)}";
 
     private static IEnumerable<Pending> Timers(IEnumerable<Pending> all) => all.Where(p => p.Kind == NetworkMove.Timer);
 

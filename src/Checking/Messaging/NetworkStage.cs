@@ -29,6 +29,9 @@ internal sealed class NetworkStage(Stage stage, Func<NetworkState> start) : Stag
     public override Narration Narrate(IEnumerable<Move> moves)
     {
         var run = new NetworkRun(start(), moves);
-        return new([.. Enumerable.Range(0, run.States.Count).SelectMany(run.EventsOf)], run.Broken, run.Facts);
+        return new([.. Enumerable.Range(0, run.States.Count).SelectMany(run.RowsOf)], run.Broken, run.Facts)
+        {
+            Names = run.End.Handlers.Names,
+        };
     }
 }

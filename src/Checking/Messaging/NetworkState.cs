@@ -70,8 +70,8 @@ internal abstract class NetworkState
 
     public IEnumerable<string> Facts => _history?.Contradiction is { } contradiction ? [contradiction] : NodeFacts;
 
-    public IEnumerable<string> NodeFacts =>
-        _nodes.Select((state, index) => $"node {index + 1} is {(IsDown(index + 1) ? "down, with " : "")}{state}");
+    public IEnumerable<string> NodeFacts => _nodes.Select((state, index) =>
+        $"{Handlers.NameOf(index + 1)} is {(IsDown(index + 1) ? "down, with " : "")}{state}");
 
     public int InFlight => Pending.Count(pending => pending.Kind == NetworkMove.Deliver);
 
@@ -146,8 +146,8 @@ internal abstract class NetworkState
                 _history = _history.After(node, effect);
             }
             else if (effect.Kind == EffectKind.Message && (effect.To < 1 || effect.To > _nodes.Length))
-                throw new InvalidOperationException(
-                    $"node {node} sends {effect.Message} to node {effect.To}, which doesn't exist");
+                throw new InvalidOperationException($"{Handlers.NameOf(node)} sends {effect.Message} to node "
+                    + $"{effect.To}, which doesn't exist. Nodes count from 1 to {_nodes.Length}.");
         }
         return step.Effects;
     }

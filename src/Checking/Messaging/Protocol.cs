@@ -81,6 +81,10 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
     /// other node that never has an effect and never changes its state.</summary>
     public virtual IReadOnlyList<int> IdleNodes => [];
 
+    /// <summary>Returns what reports call a node, such as "the coordinator". Nodes that share a name get their numbers
+    /// added to it.</summary>
+    public virtual string NodeName(int node) => $"node {node}";
+
     /// <summary>Returns the first state of a node, and the first messages that the node sends.</summary>
     public abstract Step<TState, Send> Start(int node);
 

@@ -16,6 +16,8 @@ internal sealed class RunPage(NetworkRun run, int step)
 
     private int Last => run.Moves.Length;
 
+    private string Culprit => Last == 0 ? "The first state" : Words.Capital(run.NameOf(run.Moves[^1].Owner + 1));
+
     private string Sentence =>
         step == 0 ? "The nodes start" : Words.Capital(NetworkRun.Sentence(run.States[step - 1], run.Moves[step - 1]));
 
@@ -47,9 +49,9 @@ internal sealed class RunPage(NetworkRun run, int step)
                 """);
 
         var headline = run.End.Exception is not null ? "A step throws an exception."
-            : run.End.Broken is null ? $"It never happens that {broken.Claim}."
-            : broken.Claim == Linearizations.Property.Claim ? "No order of the operations explains a result."
-            : $"It isn't true that {broken.Claim}.";
+            : run.End.Broken is null ? $"This run gets stuck, and breaks “{broken.Claim}”."
+            : broken.Claim == Linearizations.Property.Claim ? $"{Culprit} gets an impossible result."
+            : $"{Culprit} breaks “{broken.Claim}”.";
 
         // The cards show the nodes' states already.
         var facts = run.Facts.Except(run.End.NodeFacts)
@@ -66,17 +68,17 @@ internal sealed class RunPage(NetworkRun run, int step)
         var node = run.Moves[step - 1].Owner + 1;
         List<Html> changes =
         [
-            .. _drawing.FieldsOf(node).Where(field => field.IsChanged).Select(field => Html.Of($"""
+            .. run.PartsOf(step, node).Where(field => field.IsChanged).Select(field => Html.Of($"""
                 <li>{field.Name} {Html.If(field.Old is not null, $"<del>{field.Old}</del> →")}
                 <ins>{field.Now}</ins></li>
                 """)),
             .. run.CausedBy(step).Where(sent => sent is { Kind: NetworkMove.Deliver, IsCopy: false })
                 .GroupBy(sent => sent.Message, sent => sent.Node)
-                .Select(sent => Html.Of($"<li>sends {sent.Key} to {Words.List(sent.Order())}</li>")),
-            .. run.EventsOf(step).Skip(1).Select(note => Html.Of($"<li>{note.Text}</li>")),
+                .Select(sent => Html.Of($"<li>sends {sent.Key} to {Words.List(sent.Order().Select(run.NameOf))}</li>")),
+            .. run.ResultsOf(step).Select(note => Html.Of($"<li>{note.Text}</li>")),
         ];
         return $"""
-            <section class="changes"><h2>What step {step} changed at node {node}</h2>
+            <section class="changes"><h2>What step {step} changed at {run.NameOf(node)}</h2>
             <ul>{changes.DefaultIfEmpty(Html.Of($"<li>nothing</li>"))}</ul></section>
             """;
     }

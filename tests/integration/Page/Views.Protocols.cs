@@ -23,6 +23,8 @@ public sealed partial class Views
         await tab.Shows(".changed", "Candidate");
         await tab.Press("End");
         await tab.Shows(".kick", "Broken in step 12 · LINEARIZABLE");
+        await tab.Shows("h1", "The client gets an impossible result.");
+        await tab.Shows(".RuleIgnored[style*='--at:3']", "breaks LINEARIZABLE");
         await tab.Press("ArrowLeft");
         await tab.ShowsStep(11);
         await AssertAccessible(tab);

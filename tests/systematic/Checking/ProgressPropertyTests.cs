@@ -36,8 +36,9 @@ public class ProgressPropertyTests
         Assert.ThrowsAny<InvalidOperationException>(() => Check(new Scripted(run, isLeadsTo: true))).Message);
 
     [Theory]
-    [InlineData("-qp-|", true, "has been waiting since step 2"), InlineData("-q|", false, "it is never false")]
-    public void The_report_says_when_the_wait_began(string run, bool isLeadsTo, string text)
+    [InlineData("-qp-|", true, "2      ► begins a wait for P-Q that never ends")]
+    [InlineData("-p-pp|", false, "3      ► makes NO-P false"), InlineData("-q|", false, "it is never false")]
+    public void The_report_marks_the_step_that_began_the_wait(string run, bool isLeadsTo, string text)
     {
         var output = new StringWriter();
         new Scripted(run, isLeadsTo).Explore(output);
