@@ -30,7 +30,7 @@ public sealed record Proposals(
         + $"OnDisk {OnDisk}, Acknowledged {Text(Acknowledged)}";
 }
 
-internal sealed class CommitLab(PeerSettings settings, ICommit solution, Asker asker) : Peer(settings)
+internal sealed class CommitLab(PeerSettings settings, ICommit solution, Asker asker) : LabPeer(settings, asker)
 {
     public static Trials Of(ICommit solution) => (examiner, checks) =>
     {
@@ -68,7 +68,7 @@ internal sealed class CommitLab(PeerSettings settings, ICommit solution, Asker a
     {
         var leader = new Proposals(Members.Count, s.Committed, s.LastZxid, s.Leading!.Position,
             [.. s.Leading.Learners.Where(l => l.Stage >= LearnerStage.Synchronized).Select(l => l.Position)]);
-        var point = asker.Ask($"CommitPoint({leader})", () => solution.CommitPoint(leader),
+        var point = Asker.Ask($"CommitPoint({leader})", () => solution.CommitPoint(leader),
             zxid => zxid <= s.Committed || s.Durable.History.Contains(zxid), "there is no such proposal");
         return point > s.Committed ? CommitPoint(s with { Committed = point }) : s.Committed;
     }
@@ -78,7 +78,7 @@ internal sealed class CommitLab(PeerSettings settings, ICommit solution, Asker a
         if (s.Committed <= s.Delivered) return new(s, []);
         var entries = s.Durable.History.Entries;
         IReadOnlyList<Zxid> log = [.. entries.Select(entry => entry.Zxid)];
-        var chosen = asker.Ask($"Apply({Text(log)}, {s.Delivered}, {s.Committed})",
+        var chosen = Asker.Ask($"Apply({Text(log)}, {s.Delivered}, {s.Committed})",
             () => solution.Apply(log, s.Delivered, s.Committed).Take(log.Count + 1).ToList(),
             all => all.TrueForAll(log.Contains), "a server can apply only what its log has");
         return new(s with { Delivered = chosen.Append(s.Delivered).Max() },
@@ -86,5 +86,5 @@ internal sealed class CommitLab(PeerSettings settings, ICommit solution, Asker a
     }
 
     private Zxid Acknowledged(Zxid received, Zxid onDisk) =>
-        asker.Ask($"Acknowledge({received}, {onDisk})", () => solution.Acknowledge(received, onDisk));
+        Asker.Ask($"Acknowledge({received}, {onDisk})", () => solution.Acknowledge(received, onDisk));
 }

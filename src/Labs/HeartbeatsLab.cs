@@ -25,7 +25,8 @@ public interface IHeartbeats : ISolution
 /// <summary>How often a leader pings, how often it checks its followers, and how long they bear its silence.</summary>
 public readonly record struct Timers(int PingEvery, int CheckEvery, int FollowerTimeout);
 
-internal sealed class HeartbeatsLab(PeerSettings settings, IHeartbeats solution, Asker asker) : Peer(settings)
+internal sealed class HeartbeatsLab(PeerSettings settings, IHeartbeats solution, Asker asker)
+    : LabPeer(settings, asker)
 {
     public static Trials Of(IHeartbeats solution) => (examiner, checks) =>
     {
@@ -70,7 +71,7 @@ internal sealed class HeartbeatsLab(PeerSettings settings, IHeartbeats solution,
         var step = base.OnReceived(s, from, message);
         if (step is not { Ignored: null, State.Following.Stage: FollowerStage.Serving }) return step;
         var (leader, isPing) = (s.Vote.Candidate.Value, message is Ping);
-        return message is UpToDate || asker.Ask($"RestartsTimeout({from}, {leader}, {Examiner.Text(isPing)})",
+        return message is UpToDate || Asker.Ask($"RestartsTimeout({from}, {leader}, {Examiner.Text(isPing)})",
             () => solution.RestartsTimeout(from.Value, leader, isPing))
             ? step.Then(new SetAlarm(Alarm.LeaderSilent))
             : step;
@@ -80,7 +81,7 @@ internal sealed class HeartbeatsLab(PeerSettings settings, IHeartbeats solution,
     {
         if (s is not { IsEstablished: true, Leading: { } term }) return base.OnQuorumCheck(s);
         var (heard, connected) = (term.Learners.Count(l => l.WasHeardFrom), term.Learners.Length);
-        if (!asker.Ask($"StaysLeader({heard}, {connected}, {Members.Count})",
+        if (!Asker.Ask($"StaysLeader({heard}, {connected}, {Members.Count})",
             () => solution.StaysLeader(heard, connected, Members.Count))) return Leave(s, "its check has failed");
 
         term = term with { Learners = [.. term.Learners.Select(l => l with { WasHeardFrom = false })] };

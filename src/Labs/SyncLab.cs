@@ -48,7 +48,7 @@ public enum Moment
     UpToDate,
 }
 
-internal sealed class SyncLab(PeerSettings settings, ISync solution, Asker asker) : Peer(settings)
+internal sealed class SyncLab(PeerSettings settings, ISync solution, Asker asker) : LabPeer(settings, asker)
 {
     /// <summary>Ordered by how recent they are, so each can lead those before it.</summary>
     private static readonly Durable[] Disks =
@@ -87,13 +87,13 @@ internal sealed class SyncLab(PeerSettings settings, ISync solution, Asker asker
     protected override Zxid? CommonPoint(History history, ImmutableArray<Zxid> ends)
     {
         IReadOnlyList<Zxid> leader = [history.Base, .. history.Entries.Select(entry => entry.Zxid)];
-        return asker.Ask($"CommonPoint({Text(leader)}, {Text(ends)})", () => solution.CommonPoint(leader, ends));
+        return Asker.Ask($"CommonPoint({Text(leader)}, {Text(ends)})", () => solution.CommonPoint(leader, ends));
     }
 
     protected override Step TruncateTo(NodeState s, Zxid zxid)
     {
         IReadOnlyList<Zxid> log = [.. s.Durable.History.Entries.Select(entry => entry.Zxid)];
-        var kept = asker.Ask($"Keep({Text(log)}, {zxid})", () => solution.Keep(log, zxid),
+        var kept = Asker.Ask($"Keep({Text(log)}, {zxid})", () => solution.Keep(log, zxid),
             count => count >= 0 && count <= log.Count, "it must lie between 0 and the log's length");
         return kept == log.Count ? new(s, []) : base.TruncateTo(s, kept == 0 ? s.Durable.History.Base : log[kept - 1]);
     }
@@ -102,14 +102,14 @@ internal sealed class SyncLab(PeerSettings settings, ISync solution, Asker asker
     {
         var hasAcknowledged = learner.Stage >= LearnerStage.Synchronized;
         return base.ReceivesProposals(learner)
-            && asker.Ask($"Forwards({Text(hasAcknowledged)})", () => solution.Forwards(hasAcknowledged));
+            && Asker.Ask($"Forwards({Text(hasAcknowledged)})", () => solution.Forwards(hasAcknowledged));
     }
 
     protected override Step Establish(NodeState s)
     {
         var term = s.Leading!;
         var (promised, acknowledged) = (term.Promises.Distinct().Count(), term.Acks.Distinct().Count());
-        if (!asker.Ask($"MayServe({promised}, {acknowledged}, {Members.Count})",
+        if (!Asker.Ask($"MayServe({promised}, {acknowledged}, {Members.Count})",
             () => solution.MayServe(promised, acknowledged, Members.Count))) return new(s, []);
 
         // The core counts too, so it is shown the acknowledgements of all.
@@ -148,5 +148,5 @@ internal sealed class SyncLab(PeerSettings settings, ISync solution, Asker asker
     }
 
     private Moment When(string name, Func<Moment> call) =>
-        asker.Ask(name, call, Enum.IsDefined, "that is no moment");
+        Asker.Ask(name, call, Enum.IsDefined, "that is no moment");
 }

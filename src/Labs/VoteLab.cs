@@ -21,7 +21,7 @@ public interface IVote : ISolution
     bool IsQuorum(int count, int servers);
 }
 
-internal sealed class VoteLab(PeerSettings settings, IVote solution, Asker asker) : Peer(settings)
+internal sealed class VoteLab(PeerSettings settings, IVote solution, Asker asker) : LabPeer(settings, asker)
 {
     private static readonly Durable[] Disks =
     [
@@ -52,19 +52,19 @@ internal sealed class VoteLab(PeerSettings settings, IVote solution, Asker asker
     protected override Vote OwnVote(NodeState s)
     {
         var (accepted, current) = (s.Durable.AcceptedEpoch, s.Durable.CurrentEpoch);
-        var epoch = asker.Ask($"EpochOfVote({accepted}, {current})", () => solution.EpochOfVote(accepted, current));
+        var epoch = Asker.Ask($"EpochOfVote({accepted}, {current})", () => solution.EpochOfVote(accepted, current));
         return new(Self, epoch, s.LastZxid);
     }
 
     protected override bool IsBetter(Vote vote, Vote other) =>
-        vote != other && asker.Ask($"IsBetter({vote}, {other})", () => solution.IsBetter(vote, other));
+        vote != other && Asker.Ask($"IsBetter({vote}, {other})", () => solution.IsBetter(vote, other));
 
     protected override bool CountsInRound(NodeState s, Notification ballot) => ballot.Round <= s.Round
-        && asker.Ask($"Counts({ballot.Round}, {s.Round})", () => solution.Counts(ballot.Round, s.Round));
+        && Asker.Ask($"Counts({ballot.Round}, {s.Round})", () => solution.Counts(ballot.Round, s.Round));
 
     protected override bool HasQuorum(IEnumerable<NodeId> servers)
     {
         var count = servers.Distinct().Count();
-        return asker.Ask($"IsQuorum({count}, {Members.Count})", () => solution.IsQuorum(count, Members.Count));
+        return Asker.Ask($"IsQuorum({count}, {Members.Count})", () => solution.IsQuorum(count, Members.Count));
     }
 }

@@ -8,18 +8,31 @@ internal sealed class Examiner
 {
     private readonly Dictionary<string, (object? Answer, Func<object?> Call)> _known = [];
     private volatile string? _open;
+    private List<(int Node, string Line)>? _minutes;
 
     /// <summary>The question on which the solution works. Any thread may read it.</summary>
     public string? OpenQuestion => _open;
 
-    /// <summary>If set, it gets a line for each answer.</summary>
-    public List<(int Node, string Line)>? Minutes { get; set; }
+    /// <summary>Returns a line for each distinct answer that some work asks for.</summary>
+    public List<(int Node, string Line)> AnswersIn(Action work)
+    {
+        (var outer, _minutes) = (_minutes, []);
+        try
+        {
+            work();
+            return [.. _minutes.Distinct()];
+        }
+        finally
+        {
+            _minutes = outer;
+        }
+    }
 
     /// <param name="question">The call as text, with all its arguments.</param>
     public T Ask<T>(int node, string question, Func<T> call)
     {
         if (!_known.TryGetValue(question, out var known)) known = Learn(question, call);
-        Minutes?.Add((node, $"{question} = {Text(known.Answer)}"));
+        _minutes?.Add((node, $"{question} = {Text(known.Answer)}"));
         return (T)known.Answer!;
     }
 
@@ -66,6 +79,8 @@ internal sealed class Examiner
 internal sealed class Asker(Examiner examiner, int node)
 {
     public T Ask<T>(string question, Func<T> call) => examiner.Ask(node, question, call);
+
+    public IEnumerable<string> AnswersIn(Action work) => examiner.AnswersIn(work).Select(answer => answer.Line);
 
     /// <summary>Refuses an answer that no core could act on.</summary>
     public T Ask<T>(string question, Func<T> call, Predicate<T> isValid, string demand) =>

@@ -41,10 +41,12 @@ internal sealed record RankedEvent(RunEvent Event, Importance Importance)
 
     /// <summary>Returns a copy of the list that keeps only the first event of the kind <c>Difference</c>, and all
     /// events of other kinds. A <c>Difference</c> marks a step in which faulty code behaved differently from correct
-    /// code.</summary>
+    /// code. A lab's answers have that kind too, but no importance, and they all stay.</summary>
     public static List<RankedEvent> WithOneDifference(List<RankedEvent> events)
     {
-        var first = events.FindIndex(e => e.Event.Kind == RunEventKind.Difference);
-        return [.. events.Where((e, at) => at == first || e.Event.Kind != RunEventKind.Difference)];
+        var first = events.FindIndex(IsDeviation);
+        return [.. events.Where((e, at) => at == first || !IsDeviation(e))];
+
+        static bool IsDeviation(RankedEvent e) => e is { Event.Kind: RunEventKind.Difference, Importance: > 0 };
     }
 }

@@ -100,9 +100,11 @@ public sealed partial record ZabWorld
     {
         var (id, state, input, step) = Steps[at].Latest!.Value;
         var (node, core) = (id.Value, Setup.Peers[id.Value - 1]);
-        var deviation = Deviation.Of(core, state, input);
+        var deviation = core is IAsksSolution ? null : Deviation.Of(core, state, input);
         if (InputEvent(at, move) is { } cause)
             yield return cause with { Event = cause.Event with { Rules = RulesUsed(core, state, input) } };
+        foreach (var answer in (core as IAsksSolution)?.AnswersIn(state, input) ?? [])
+            yield return RankedEvent.Of(Difference, node, answer);
         foreach (var consequence in Consequence.Of(state, step))
         {
             var isRepeated = (move.Kind is ZabMoves.Appoint or ZabMoves.Follow && node == move.Owner + 1)
