@@ -22,7 +22,6 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
 
     [ThreadStatic] private static Accesses? _ofThread;
     [ThreadStatic] private static bool _isThreadKnown;
-    [ThreadStatic] private static int _initializers;
 
     private readonly uint[] _accesses = new uint[Sites];
     private int _switches;
@@ -31,29 +30,36 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
     public sealed record Wanted(bool Memory, bool Collections);
 
     /// <summary>The caller's run, if another of its tasks could interrupt the caller.</summary>
-    public static Accesses? Current => OfThread is { HasTasks: true } run && _initializers == 0 ? run : null;
+    public static Accesses? Current =>
+        OfThread is { HasTasks: true } run && ExploredThread.Initializers == 0 ? run : null;
 
     public Wanted Checks => wanted;
+
+    public bool SwitchesAtCalls => owner.SwitchesAtCalls && wanted.Memory;
 
     public Overlaps Overlaps { get; } = new();
 
     public static Accesses? OfThread => _isThreadKnown ? _ofThread : FindRun();
 
+    private bool SamplesMemory => wanted.Memory && owner.Execution is null;
+
     private bool HasTasks => Internals.NextIdOf(owner.Runtime) > 1;
 
     /// <summary>In runs that look for races, our switches follow Coyote's two settings for them, and replace its own.
     /// </summary>
-    public static void Enable(Configuration configuration, bool looksForRaces)
+    public static Wanted Enable(Configuration configuration, bool looksForRaces)
     {
-        Configured.Add(configuration,
-            new(looksForRaces && ChecksMemory(configuration), looksForRaces && ChecksCollections(configuration)));
+        var wanted = new Wanted(
+            looksForRaces && ChecksMemory(configuration), looksForRaces && ChecksCollections(configuration));
+        Configured.Add(configuration, wanted);
         if (looksForRaces) configuration.WithMemoryAccessRaceCheckingEnabled(false);
+        return wanted;
     }
 
     /// <summary>Rewritten code calls this before it reads or writes memory that other tasks may see.</summary>
     public static void Before(int site, string? intent = null)
     {
-        if (Current is not { } run || run.Chooses(site, run.Checks.Memory) is null) return;
+        if (Current is not { } run || run.Chooses(site, run.SamplesMemory) is null) return;
         Notes.Intends(intent);
         Operation.ScheduleNext();
         Notes.Intends(null);
@@ -62,12 +68,12 @@ internal sealed class Accesses(Run owner, Accesses.Wanted wanted)
     /// <summary>A static constructor holds a lock of the runtime, so nothing may interrupt it.</summary>
     public static void EnterInitializer()
     {
-        if (_initializers++ == 0 && OfThread is not null) SchedulingPoint.Suppress();
+        if (ExploredThread.Initializers++ == 0 && OfThread is not null) SchedulingPoint.Suppress();
     }
 
     public static void ExitInitializer()
     {
-        if (--_initializers == 0 && OfThread is not null) SchedulingPoint.Resume();
+        if (--ExploredThread.Initializers == 0 && OfThread is not null) SchedulingPoint.Resume();
     }
 
     /// <summary>Decides whether to switch at this access, and if so returns the caller's stack.</summary>

@@ -1,4 +1,3 @@
-using System.Reflection;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
@@ -65,12 +64,15 @@ internal static class Control
     public static void CheckValueTask(object valueTask, string call)
     {
         if (!IsOn) return;
-        var type = valueTask.GetType();
-        var source = type.GetField("_obj", BindingFlags.Instance | BindingFlags.NonPublic)!.GetValue(valueTask);
+        var source = Internals.Unboxed(valueTask);
         if (source is null or Task) return;
-        var assembly = source.GetType().Assembly;
+
+        // The source of an async method with a pooling builder is .NET's, and has the method's type as an argument.
+        var owner = source.GetType().GenericTypeArguments.FirstOrDefault(
+            argument => argument.IsAssignableTo(typeof(IAsyncStateMachine)), source.GetType());
+        var assembly = owner.Assembly;
         if (assembly == typeof(Control).Assembly || RewritingEngine.IsAssemblyRewritten(assembly)) return;
-        if (type.GetProperty(nameof(ValueTask.IsCompleted))!.GetValue(valueTask) is false)
+        if (valueTask.GetType().GetProperty(nameof(ValueTask.IsCompleted))!.GetValue(valueTask) is false)
             ExceptionProvider.ThrowUncontrolledInvocationException(call);
     }
 
@@ -88,6 +90,12 @@ internal static class Control
         clock?.GetType().GetMethod(method)!.DeclaringType == typeof(TimeProvider);
 
     public static void Trust(Task task) => Internals.Adopt(task);
+
+    /// <summary>A run that allows uncontrolled threads has no clock, and must go on doubting.</summary>
+    public static void TrustIfAllIsControlled(object task)
+    {
+        if (Internals.Unboxed(task) is Task { IsCompleted: false } own && Clock.Use() is not null) Trust(own);
+    }
 
     public static void ReportConcurrency(string call) => ExceptionProvider.ThrowUncontrolledInvocationException(call);
 

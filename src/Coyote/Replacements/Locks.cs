@@ -70,6 +70,7 @@ internal static class Locks
 
         public bool TryEnter(int timeoutMs)
         {
+            if (!IsMine && ExploredThread.Current?.Take(this, () => _holder is null, timeoutMs) == false) return false;
             Notes.Intends("takes the lock");
             if (Control.SwitchesAtLocks) Operation.ScheduleNext();
             if (timeoutMs > 0 && !IsAvailable)
@@ -103,6 +104,7 @@ internal static class Locks
         public void Exit()
         {
             if (!IsMine) throw new SynchronizationLockException("The calling thread does not hold the lock.");
+            if (_depth == 1) ExploredThread.Current?.Release(this);
             Notes.Intends("releases the lock");
 
             // Without a switch while the lock is held, no TryEnter would ever fail.

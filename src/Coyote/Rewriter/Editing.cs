@@ -54,14 +54,15 @@ internal static class Editing
         return body.Variables[^1];
     }
 
-    /// <summary>Fills the type arguments of a call into a type from its signature.</summary>
-    public static TypeReference WithArgumentsOf(this TypeReference type, MethodReference call) => type switch
+    /// <summary>Fills the type arguments of a call or a field into a type from its signature.</summary>
+    public static TypeReference WithArgumentsOf(this TypeReference type, MemberReference call) => type switch
     {
         GenericParameter { Type: GenericParameterType.Method } parameter =>
             ((GenericInstanceMethod)call).GenericArguments[parameter.Position],
         GenericParameter parameter => ((GenericInstanceType)call.DeclaringType).GenericArguments[parameter.Position],
         ArrayType array => new ArrayType(array.ElementType.WithArgumentsOf(call), array.Rank),
         ByReferenceType reference => new ByReferenceType(reference.ElementType.WithArgumentsOf(call)),
+        PointerType or FunctionPointerType => call.Module.TypeSystem.IntPtr,
         IModifierType modified => modified.ElementType.WithArgumentsOf(call),
         GenericInstanceType generic =>
             generic.ElementType.Of(generic.GenericArguments.Select(argument => argument.WithArgumentsOf(call))),

@@ -12,7 +12,7 @@ internal static class Internals
 {
     private const string Runtime = "Microsoft.Coyote.Runtime.CoyoteRuntime, Microsoft.Coyote";
     private const string Op = "Microsoft.Coyote.Runtime.ControlledOperation, Microsoft.Coyote";
-    private const BindingFlags Any =
+    public const BindingFlags Any =
         BindingFlags.Instance | BindingFlags.Static | BindingFlags.Public | BindingFlags.NonPublic;
     private const int PausedOnDelay = 3, Completed = 7;
 
@@ -51,6 +51,18 @@ internal static class Internals
         return task;
     }
 
+    /// <summary>Ends a run as if it had passed. This throws, unless the caller's operation has ended.</summary>
+    public static void Abandon(ICoyoteRuntime runtime)
+    {
+        var detach = runtime.GetType().GetMethod("Detach", Any)!;
+        var status = Enum.Parse(detach.GetParameters()[0].ParameterType, "PathExplored");
+        detach.Invoke(runtime, BindingFlags.DoNotWrapExceptions, null, [status], null);
+    }
+
+    /// <summary>Returns a task as it is, and for a <c>ValueTask</c> the task or source that it wraps.</summary>
+    public static object? Unboxed(object? task) => task is null or Task ? task
+        : task.GetType().GetField("_obj", Any)!.GetValue(task);
+
     public static bool IsRunning(ICoyoteRuntime runtime) => (bool)Member(runtime, "IsRunning")!;
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Id")]
@@ -68,6 +80,10 @@ internal static class Internals
     [UnsafeAccessor(UnsafeAccessorKind.Method)]
     public static extern void Schedule(
         [UnsafeAccessorType(Runtime)] object runtime, Action action, Action? before = null, Action? after = null);
+
+    /// <summary>Has the operation call back as its last act, unless it throws.</summary>
+    [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "SetContinuationCallback")]
+    public static extern void WhenBodyEnds([UnsafeAccessorType(Op)] object operation, Action callback);
 
     [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "OperationIdCounter")]
     public static extern ref long NextIdOf([UnsafeAccessorType(Runtime)] object runtime);

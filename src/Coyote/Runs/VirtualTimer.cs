@@ -54,6 +54,7 @@ internal sealed class VirtualTimer(Clock clock, Action? callback, Purpose purpos
     {
         (dueTime, period) = (Checked(dueTime, nameof(dueTime)), Checked(period, nameof(period)));
         if (IsDisposed) return false;
+        ExploredThread.ChangesTimers();
         clock.Remove(this);
         (SetAt, Due, Length, _period) = (clock.Now, clock.Now + dueTime, dueTime, period);
         if (dueTime != Timeout.InfiniteTimeSpan) clock.Add(this);
@@ -80,6 +81,7 @@ internal sealed class VirtualTimer(Clock clock, Action? callback, Purpose purpos
 
     public void Dispose()
     {
+        ExploredThread.ChangesTimers();
         _isDisposed = true;
         Handle?.Dispose();
     }

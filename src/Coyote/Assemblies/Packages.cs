@@ -1,0 +1,44 @@
+using System.Text.RegularExpressions;
+using Mono.Cecil;
+using Reference.Coyote.Assemblies;
+
+namespace Reference.Coyote.Assemblies;
+
+/// <summary>Decides which assemblies from packages and shared frameworks are rewritten if a test uses them.</summary>
+internal sealed partial class Packages
+{
+    private readonly Manifest _manifest;
+    private readonly HashSet<string> _named;
+    private readonly HashSet<string> _kept = new(StringComparer.OrdinalIgnoreCase);
+
+    public Packages(Manifest manifest, HashSet<string> named, IEnumerable<string> skipped)
+    {
+        (_manifest, _named) = (manifest, named);
+        foreach (var name in skipped) Keep(name);
+    }
+
+    /// <summary>Returns the file to rewrite, or null if the assembly stays as it is or comes from a project.</summary>
+    public string? OriginalOf(string name)
+    {
+        var isLeftOut = _kept.Contains(name) || Tools.IsHarness(name) || Tools.IsHelper(name);
+        if (isLeftOut && !_named.Contains(name)) return null;
+        if (Frameworks.IsBasic(name) || _manifest.Projects.Contains(name)) return null;
+        if (_manifest.Packages.Contains(name))
+            return _named.Contains(name) || (File.Exists(name) && !_manifest.PerPlatform.Contains(name)) ? name : null;
+        return _named.Contains(name) || Frameworks.IsLibrary(name) ? Frameworks.PathOf(name) : null;
+    }
+
+    /// <summary>Coyote changes the types of awaiters in signatures. An assembly that stays as it is would miss such a
+    /// member, so the member's own assembly must stay too.</summary>
+    private void Keep(string name)
+    {
+        if (!_kept.Add(name) || !File.Exists(name)) return;
+        using var module = ModuleDefinition.ReadModule(name);
+        foreach (var member in module.GetMemberReferences().Where(member => Awaiter().IsMatch(member.FullName)))
+            if (member.DeclaringType.Scope is AssemblyNameReference owner && !member.DeclaringType.IsArray)
+                Keep($"{owner.Name}.dll");
+    }
+
+    [GeneratedRegex(@"System\.Runtime\.CompilerServices\.((Configured)?(Value)?Task|Yield)Await")]
+    private static partial Regex Awaiter();
+}

@@ -1,0 +1,102 @@
+using System.Collections;
+using System.Collections.Concurrent;
+using Microsoft.Coyote.Rewriting;
+using Reference.Coyote.Runs;
+using Reference.Coyote.Steps;
+
+namespace Reference.Coyote.Races;
+
+/// <summary>Rewritten code announces here what it is about to touch. An exhaustive search records that, and a sampled
+/// run may switch tasks.</summary>
+internal static class Hooks
+{
+    private static readonly ConcurrentDictionary<Type, bool> Rewritten = new();
+
+    private static ExploredThread? Thread => ExploredThread.Current;
+
+    public static Frame Enter() => Thread?.Enter() ?? default;
+
+    public static void Return(Frame frame, bool returnsReference) => Thread?.Return(frame, returnsReference);
+
+    /// <summary>The caller begins a round of a loop.</summary>
+    public static void Loops(Frame frame, int loop)
+    {
+        if (Thread is { } thread) thread.Loops(frame.Reads, loop);
+        else if (ExploredThread.HasOutlivedRun) throw new ThreadInterruptedException();
+    }
+
+    /// <param name="owner">An object, or null for a static field.</param>
+    /// <param name="part">An array's index, or the hash of a field's name.</param>
+    /// <param name="isInLibrary">Whether .NET's own code may touch it too.</param>
+    public static void Access(object? owner, int part, bool isInLibrary, bool writes, int site, string? intent)
+    {
+        if (Thread is { } thread)
+        {
+            var location = LocationOf(thread, owner, part);
+            thread.Access(location, isInLibrary, writes, site, intent);
+            if (!writes) thread.Reads(owner, location, intent);
+        }
+        Switch(site, intent);
+    }
+
+    /// <summary>The caller takes the address of a field or an element.</summary>
+    public static void Refer(object? owner, int part, bool isInLibrary, int site, string? intent)
+    {
+        if (Thread is { } thread) thread.Refer(LocationOf(thread, owner, part), isInLibrary);
+        Switch(site, intent);
+    }
+
+    public static void AccessReference(bool writes, int site, string? intent)
+    {
+        Thread?.AccessReference(writes, site, intent);
+        Switch(site, intent);
+    }
+
+    /// <summary>The caller calls code that may not be rewritten.</summary>
+    public static void Call(object? target, Reach reach, int site)
+    {
+        if (Thread is { } thread)
+        {
+            if (!IsRewritten(target, reach)) thread.Begin(target, OfTarget(target, reach), site);
+        }
+        else if (reach.HasFlag(Reach.NeedsSwitch) && Accesses.Current is { SwitchesAtCalls: true }
+            && !IsRewritten(target, reach))
+        {
+            Accesses.Before(site);
+        }
+    }
+
+    public static void Returned(Frame frame) => Thread?.Returned(frame);
+
+    private static Location LocationOf(ExploredThread thread, object? owner, int part) =>
+        owner is null ? new(Location.Statics, part) : thread.Execution.LocationOf(owner, part);
+
+    /// <summary>Sites below zero are those at which the runs of older saved names don't switch.</summary>
+    private static void Switch(int site, string? intent)
+    {
+        if (site > 0 || Accesses.Current is { SwitchesAtCalls: true }) Accesses.Before(site, intent);
+    }
+
+    /// <summary>An interface may hide any object, and only a collection of .NET keeps to itself.</summary>
+    private static Reach OfTarget(object? target, Reach reach) =>
+        (reach & (Reach.ReadsTarget | Reach.WritesTarget)) == 0 || reach.HasFlag(Reach.Scans)
+        || target is null or Task or SemaphoreSlim or CancellationTokenSource
+        || target.GetType().Namespace is "System.Threading.Tasks" or "System.Collections.Concurrent"
+        || UnsafeCollections.Behind(target) == target
+            ? reach
+            : reach.HasFlag(Reach.WritesTarget) ? reach | Reach.Library
+            : target is IEnumerator ? reach : reach | Reach.Scans;
+
+    private static bool IsRewritten(object? target, Reach reach) => target switch
+    {
+        Type type when reach.HasFlag(Reach.NamesType) => IsRewritten(type),
+        Delegate { HasSingleTarget: true, Method.DeclaringType: { } type } => IsRewritten(type),
+        _ => target is not null && IsWhollyRewritten(target.GetType()),
+    };
+
+    private static bool IsWhollyRewritten(Type type) =>
+        IsRewritten(type) && (type.BaseType is not { BaseType: not null } parent || IsWhollyRewritten(parent));
+
+    private static bool IsRewritten(Type type) =>
+        Rewritten.GetOrAdd(type, static type => RewritingEngine.IsAssemblyRewritten(type.Assembly));
+}
