@@ -274,7 +274,8 @@ public static class ExploredWorlds
         Healed("heal-3",
             "recovery from every state of an ensemble: 3 servers, 3 rounds, 1 broken link, 1 timeout, a vote replaces "
             + "one that still waits, and some orders are skipped",
-            () => RunningEnsemble.Of(3, crashes: 0, breaks: 1, proposals: 0, timeOuts: 1, shortAlarms: 0).Reducing(3)),
+            () => RunningEnsemble.Of(3, crashes: 0, breaks: 1, proposals: 0, timeOuts: 1, shortAlarms: 0).Reducing(3))
+            with { IsLong = true },
         Healed("start-2",
             "the start of a new ensemble, with recovery from every state: 2 servers",
             () => RunningEnsemble.Starting(2)),
