@@ -282,7 +282,7 @@ module FailoverBackoff {
     }
   }
 
-  // Needs LeaderStays.
+  // Needs LeaderStays and CountsPromises.
   lemma LeaderStaysUnited(r: Run, k: nat, x: Ballot, horizon: int, l: nat)
     requires MayUnite(r, k, x, horizon) && l == x.vote.candidate && Acts(r, k, l) && ServerAt(r, k, l).role.Leads?
     ensures ServerAt(r, k + 1, l).role.Leads? && !ServerAt(r, k + 1, l).refused
@@ -313,7 +313,7 @@ module FailoverBackoff {
     if e.before.role.Elects? && i != l { Clean(r, k, x, horizon, l, i); KeepsCandidate(r, k, i, l); }
   }
 
-  // Needs FollowsOnlyLeaders, KeepsItsHistory and CountsPromises.
+  // Needs FollowsOnlyLeaders.
   lemma KeepsBallot(r: Run, k: nat, x: Ballot, horizon: int, i: nat)
     requires MayUnite(r, k, x, horizon) && i in r.healthy && Acts(r, k, i)
     ensures var s, t, l := ServerAt(r, k, i), ServerAt(r, k + 1, i), x.vote.candidate;
@@ -342,6 +342,7 @@ module FailoverBackoff {
     }
   }
 
+  // Needs KeepsBackingOff.
   lemma StaysLoyal(r: Run, k: nat, x: Ballot, horizon: int, i: nat)
     requires MayUnite(r, k, x, horizon) && i in r.healthy
     ensures IsLoyal(r, k + 1, x, horizon, i)
@@ -390,7 +391,7 @@ module FailoverBackoff {
     OfBallots(StepAt(r, k), j);
   }
 
-  // Needs AwaitsItsVoters, ReportsItsPast, ChoosesALaterEpoch and KeepsBackingOff.
+  // Needs AwaitsItsVoters, ReportsItsPast and ChoosesALaterEpoch.
   lemma StaysBacking(r: Run, k: nat, x: Ballot, horizon: int, i: nat)
     requires MayUnite(r, k, x, horizon) && IsPair(r, i, x.vote.candidate)
     ensures IsBacking(r, k + 1, x, i)

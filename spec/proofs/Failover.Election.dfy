@@ -29,7 +29,7 @@ module FailoverElection {
     if s.role.Follows? { Wired(r, a, z, k, i, s.vote.candidate); LeadersStay(r, a, z, k, s.vote.candidate); }
   }
 
-  // Needs NeverVotesLower.
+  // Needs NeverVotesLower and KeepsItsHistory.
   lemma Rises(r: Run, a: nat, z: nat, m: nat, b: nat, i: nat)
     requires IsLeaderless(r, a, z) && a <= m <= b <= z && i in r.healthy
     ensures !Beats(BallotAt(r, m, i), BallotAt(r, b, i)) && ServerAt(r, b, i).own == ServerAt(r, m, i).own
@@ -84,7 +84,6 @@ module FailoverElection {
   }
 
   // Each ballot reaches all servers within a message's time.
-  // Needs AdoptsBetterVotes.
   lemma Spreads(r: Run, a: nat, z: nat, m: nat, b: nat, p: nat, i: nat)
     requires IsLeaderless(r, a, z) && a <= m <= b <= z && p in r.healthy && i in r.healthy
     requires Now(r, b) >= Now(r, a) + Informing(r) && Now(r, b) >= Now(r, m) + r.times.message
@@ -105,6 +104,7 @@ module FailoverElection {
     Rises(r, a, z, m, said, p);
   }
 
+  // Needs AdoptsBetterVotes.
   lemma Adopts(r: Run, a: nat, z: nat, b: nat, i: nat)
     requires IsLeaderless(r, a, z) && a <= b < z && Now(r, b) >= Now(r, a) + r.times.message
     requires i in r.healthy && Acts(r, b, i) && StepAt(r, b).input.Told?
@@ -259,7 +259,6 @@ module FailoverElection {
     Includes(s, Voters, r.healthy); OfElector(s);
   }
 
-  // Needs SetsTheWait and EndsTheWait.
   lemma ElectionEnds(r: Run, a: nat, z: nat)
     requires IsLeaderless(r, a, z)
     ensures Now(r, z) < Now(r, a) + r.times.resend + r.times.settle + 11 * r.times.message
@@ -285,6 +284,7 @@ module FailoverElection {
     KeepsWaiting(r, a, z, k, c);
   }
 
+  // Needs SetsTheWait and EndsTheWait.
   lemma KeepsWaiting(r: Run, a: nat, z: nat, k: nat, c: nat)
     requires IsStable(r, a, z) && a <= k < z && c in r.healthy && Acts(r, k, c)
     requires var s, t := ServerAt(r, k, c), ServerAt(r, k + 1, c);
