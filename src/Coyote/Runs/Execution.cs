@@ -74,14 +74,14 @@ internal sealed class Execution(Run run, IDecider decider, bool switchesAtMemory
         if (me.IsInAtomicCall && threads.Contains(me)) return current;
 
         // Coyote takes a thread in front of a held lock for enabled until it has tried the lock.
-        var ready = threads.FindAll(thread => thread.IsLockFree?.Invoke() != false);
+        var ready = threads.FindAll(thread => thread.CanGoOn?.Invoke() != false);
         if (ready is []) return enabled[0];
 
         if (!_running!.IsAtPoint) _running.Stop(hasEnded: Internals.HasEnded(_running.Operation));
         Tasks.NoteCompleted(this);
         var options = InPlainOrder(WithoutThoseThatYield(ready));
         foreach (var thread in options)
-            if (thread.IsLockFree is null && !_ready.Contains(thread)) thread.Causes.Add(Steps.Count - 1);
+            if (thread.CanGoOn is null && !_ready.Contains(thread)) thread.Causes.Add(Steps.Count - 1);
         IsDeciding = true;
         Positions?.Update(this, _running, ready);
         IsDeciding = false;

@@ -53,7 +53,8 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
 
     public object? WantedLock { get; private set; }
 
-    public Func<bool>? IsLockFree { get; private set; }
+    /// <summary>What the thread waits for at its point, such as a free lock.</summary>
+    public Func<bool>? CanGoOn { get; private set; }
 
     /// <summary>Zero, or the thread's place in the queue of those that let all others go first.</summary>
     public int YieldsSince { get; private set; }
@@ -163,9 +164,9 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
         Notes.Wants(gate);
         if (timeoutMs == Timeout.Infinite)
         {
-            (WantedLock, IsLockFree) = (gate, isFree);
+            (WantedLock, CanGoOn) = (gate, isFree);
             Point(Site, "takes the lock", waits: isFree);
-            (WantedLock, IsLockFree) = (null, null);
+            (WantedLock, CanGoOn) = (null, null);
         }
         else
         {
@@ -177,6 +178,15 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
         if (isTaken) _locks++;
         if (timeoutMs != Timeout.Infinite) Reads(isTaken ? 1u : 0);
         return isTaken;
+    }
+
+    /// <summary>Begins a round of a loop that isn't rewritten, in a test that describes all its state.</summary>
+    public void AwaitTurn(Func<bool> hasWork)
+    {
+        Loops(firstRead: 0, loop: 0);
+        CanGoOn = hasWork;
+        Point(hasWork);
+        CanGoOn = null;
     }
 
     public void Release(object gate)
