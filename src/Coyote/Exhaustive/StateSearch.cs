@@ -18,7 +18,7 @@ internal sealed class StateSearch : IDecider
     private readonly PriorityQueue<Branch, (int Preemptions, int Order)> _queue = new();
     private Replay _replay = new([]);
     private Branch? _branch;
-    private int _queued;
+    private int _queued, _overtime;
 
     /// <summary>A run that follows its parent up to a detour.</summary>
     private sealed record Branch(Branch? Parent, Detour Detour, ulong? Step);
@@ -34,6 +34,7 @@ internal sealed class StateSearch : IDecider
     public int? Decide(Execution run, Decision decision)
     {
         if (run.Decisions <= _branch?.Detour.Step) return _replay.Decide(run, decision);
+        if (_overtime > 0) return ++_overtime < Execution.StepsToObserve || run.StepsSinceFault > 0 ? 0 : null;
         for (var option = 1; option < decision.Count; option++)
         {
             var (step, cost) = (StepOf(option), Preemptions + decision.CostOf(option));
@@ -41,7 +42,11 @@ internal sealed class StateSearch : IDecider
             if (step is { } queued) _steps[queued] = cost;
             _queue.Enqueue(new(_branch, new(run.Decisions, (ulong)option), step), (cost, _queued++));
         }
-        return Take(StepOf(0)) ? 0 : null;
+        if (Take(StepOf(0))) return 0;
+
+        // An exception is no part of the state, so a run that has one goes on until its effect shows.
+        _overtime = Math.Sign(run.StepsSinceFault);
+        return _overtime > 0 ? 0 : null;
 
         ulong? StepOf(int option) => decision.Threads is { } threads && run.Positions!.Hash is { } state
             ? Positions.Mix(state, threads[option].Name)
@@ -50,6 +55,7 @@ internal sealed class StateSearch : IDecider
 
     public bool PrepareNext(Execution run)
     {
+        _overtime = 0;
         while (_queue.TryDequeue(out _branch, out var rank))
         {
             if (!Take(_branch.Step)) continue;

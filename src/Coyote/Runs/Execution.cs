@@ -7,6 +7,10 @@ namespace Reference.Coyote.Runs;
 /// <param name="switchesAtMemory">Whether a plain access to memory is a step of its own.</param>
 internal sealed class Execution(Run run, IDecider decider, bool switchesAtMemory)
 {
+    /// <summary>A test that describes its state may never end. So if an exception has gone unobserved for this many
+    /// steps, its threads take turns, and then it fails.</summary>
+    public const int StepsBeforeTurns = 100, StepsToObserve = 1000;
+
     private readonly Dictionary<object, ExploredThread> _threads = new(ReferenceEqualityComparer.Instance);
     private readonly Dictionary<object, int> _owners = new(ReferenceEqualityComparer.Instance);
     private ExploredThread[] _ready = [];
@@ -25,6 +29,9 @@ internal sealed class Execution(Run run, IDecider decider, bool switchesAtMemory
 
     /// <summary>The test's description of its state, if it gives one.</summary>
     public Func<object>? State { get; set; }
+
+    /// <summary>For how many steps an exception has been unobserved, if the test describes its state.</summary>
+    public int StepsSinceFault { get; private set; }
 
     public int Decisions { get; private set; }
 
@@ -79,6 +86,9 @@ internal sealed class Execution(Run run, IDecider decider, bool switchesAtMemory
 
         if (!_running!.IsAtPoint) _running.Stop(hasEnded: Internals.HasEnded(_running.Operation));
         Tasks.NoteCompleted(this);
+        var fault = State is null ? null : run.Faults.Pending;
+        StepsSinceFault = fault is null ? 0 : StepsSinceFault + 1;
+        if (StepsSinceFault > StepsToObserve) Faults.Fail(fault!);
         var options = InPlainOrder(WithoutThoseThatYield(ready));
         foreach (var thread in options)
             if (thread.CanGoOn is null && !_ready.Contains(thread)) thread.Causes.Add(Steps.Count - 1);

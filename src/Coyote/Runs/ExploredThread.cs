@@ -249,7 +249,8 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
     private void Point(int site, string? intent = null, Func<bool>? waits = null)
     {
         Site = site;
-        if (_polling.Passes(site) && run.Positions is null) YieldsSince = AtEndOfTest + run.Steps.Count;
+        if (run.State is null ? _polling.Passes(site) : run.StepsSinceFault > Execution.StepsBeforeTurns)
+            YieldsSince = AtEndOfTest + run.Steps.Count;
         Notes.Intends(intent);
         Point(waits);
         Notes.Intends(null);

@@ -28,6 +28,12 @@ internal sealed class Faults
         if (run.Clock is not null) WhenBodyEnds(OperationsOf(run.Runtime)[0UL]!, Check);
     }
 
+    /// <summary>The first exception that nobody has observed so far.</summary>
+    public Exception? Pending => _tasks.Select(Unobserved).FirstOrDefault(error => error is not null);
+
+    public static void Fail(Exception error) => Specification.Assert(false, "{0}",
+        $"Unobserved exception. {error}\n\nNobody awaits the task that has failed, or reads its Exception.");
+
     /// <param name="value">A task or a boxed <c>ValueTask</c>.</param>
     public static void Watch(object? value, bool isInPackage)
     {
@@ -62,11 +68,7 @@ internal sealed class Faults
         using var end = new VirtualTimer(Clock.Use()!, null, Purpose.Timeout);
         end.Change(TimeToObserve, Timeout.InfiniteTimeSpan);
         PauseUntil(() => end.HasExpired || _run.Route.Steps >= last || First() is null);
-        if (First() is { } error)
-        {
-            Specification.Assert(false, "{0}", $"Unobserved exception. {error}\n\n"
-                + "Nobody awaits the task that has failed, or reads its Exception.");
-        }
+        if (First() is { } error) Fail(error);
 
         Exception? First() => failed.Select(Unobserved).FirstOrDefault(error => error is not null);
     }

@@ -48,7 +48,7 @@ internal sealed class Positions(Func<object, int> numberOf)
         if (run.State is not { } state) return;
 
         Visible = Mix((ulong)numberOf(state()), run.Run.Clock?.Hash ?? 0);
-        var positions = Sum(_byName.Select(named => Mix(named.Key, named.Value)));
+        var positions = Mix(Sum(_byName.Select(it => Mix(it.Key, it.Value))), run.StepsSinceFault > 0 ? 1u : 0);
         Hash = Mix(Mix(Visible, positions), Sum(ready.Select(it => it.Name)));
     }
 

@@ -211,6 +211,17 @@ public class Exhaustive
         }));
     }
 
+    [Fact]
+    public void A_task_that_fails_beside_an_endless_one_is_reported() => Assert.Contains("Unobserved", Failure(() =>
+    {
+        var cell = new Cell();
+        CoyoteTest.DescribeState(() => cell.Value);
+        return Task.WhenAll(Task.Run(() => Assert.Equal(0, cell.Value)), Task.Run(() =>
+        {
+            while (true) cell.Value = 1 - cell.Value;
+        }));
+    }));
+
     [Theory, InlineData("file class"), InlineData("callback"), InlineData("after a callback throws")]
     [InlineData("neighbour")]
     public void A_lost_update_is_found_in(string place) => Assert.Contains("Assert.Equal", Failure(async () =>
