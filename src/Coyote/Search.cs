@@ -26,6 +26,8 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     /// on a busy machine.</summary>
     private const uint HangTimeoutMs = 30_000;
 
+    private const uint WarmingRuns = 100;
+
     private const int ShrinkingRuns = 200, ShrinkingSteps = 50_000, SpareSteps = 200, LinesWhileSearching = 2000;
 
     private static readonly int[] Shifts = [1, -1, 2, -2, 3, 4];
@@ -58,8 +60,15 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
         return failure;
     }
 
-    /// <summary>A package's first call fills its static caches, and so takes other steps than in the search.</summary>
-    public Failure? Replay(Plan plan) => Repeat(plan) ?? (RewrittenPackageAttribute.IsOnAny ? Repeat(plan) : null);
+    /// <summary>A package takes other steps while its static caches and pools are empty. So if a replay passes, some
+    /// sampled runs fill them as the search did, and it is made again.</summary>
+    public Failure? Replay(Plan plan)
+    {
+        var failure = Repeat(plan);
+        if (failure is not null || !RewrittenPackageAttribute.IsOnAny) return failure;
+        var sampled = Sample(WarmingRuns);
+        return Repeat(plan) ?? sampled;
+    }
 
     /// <summary>Makes runs of an exhaustive search, until one fails or <paramref name="goesOn"/> returns false after
     /// one.</summary>
