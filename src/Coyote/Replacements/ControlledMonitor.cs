@@ -60,7 +60,7 @@ internal sealed class ControlledMonitor
         Release();
         Notes.Wants("Monitor.Pulse");
         var hasTimedOut = ExploredThread.Current is { } explored
-            ? Compete(explored, deadline, ticket)
+            ? Compete(explored, deadline, timeoutMs != Timeout.Infinite, ticket)
             : Queue(deadline, ticket);
         _depth = depth;
         Notes.Takes(this);
@@ -81,14 +81,16 @@ internal sealed class ControlledMonitor
     }
 
     /// <summary>The same in an exhaustive search, where a woken thread takes the lock like any other.</summary>
-    private bool Compete(ExploredThread thread, Deadline deadline, int ticket)
+    private bool Compete(ExploredThread thread, Deadline deadline, bool hasTimeout, int ticket)
     {
         var (me, waiters) = (Thread.CurrentThread, thread.Execution.LocationOf(_waiting));
 
         // A pulse is for the first in the queue, so the queue's order is a part of the state.
         if (_waiting is [.., var (ahead, _), _] && Internals.OperationOn(RuntimeProvider.Current, ahead) is { } other)
             thread.Reads(thread.Execution.ThreadOf(other).Name);
-        thread.WaitOn(waiters, () => deadline.Await(() => !_waiting.Contains((me, ticket))));
+
+        // Without a timeout, the lock alone orders the wait and its pulse.
+        thread.WaitOn(hasTimeout ? waiters : null, () => deadline.Await(() => !_waiting.Contains((me, ticket))));
         var hasTimedOut = _waiting.Remove((me, ticket));
         if (hasTimedOut) thread.Execution.Touch(waiters, Use.Write);
         thread.Take(this, IsFree, Timeout.Infinite);

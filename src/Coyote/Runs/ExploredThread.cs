@@ -200,10 +200,10 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
     }
 
     /// <summary>Runs a wait that looks at a location whenever it wakes up.</summary>
-    public void WaitOn(Location location, Action wait)
+    public void WaitOn(Location? location, Action wait)
     {
         var wasOutside = _isOutside;
-        _calls.Add(new(Reach.Locks, [new(location, Use.Read)]));
+        _calls.Add(new(Reach.Locks, location is { } read ? [new(read, Use.Read)] : []));
         _isOutside = true;
         wait();
         _calls.RemoveAt(_calls.Count - 1);
