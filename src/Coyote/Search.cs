@@ -125,12 +125,7 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     private Plan Informed(Plan plan)
     {
         _isTimed |= _last?.Clock?.Stalls.IsTimed == true;
-        return plan with
-        {
-            IsSlow = plan.MayBeSlow && !_isTimed,
-            Spins = _last?.Clock?.Pace.Spins ?? [],
-            SwitchesAtCalls = plan.MaySwitchAtCalls,
-        };
+        return plan with { IsSlow = plan.MayBeSlow && !_isTimed, Spins = _last?.Clock?.Pace.Spins ?? [] };
     }
 
     /// <summary>An exhaustive search has its own switches before these calls.</summary>

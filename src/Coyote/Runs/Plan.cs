@@ -45,10 +45,6 @@ internal sealed partial record Plan(string Strategy, uint Seed)
     /// <summary>If every run stalled, hardly any would finish its work within a short timeout.</summary>
     public bool Stalls => Seed % 2 == 1;
 
-    /// <summary>The first seeds keep the orders that the test <c>SavedRuns</c> pins for names without <c>:calls</c>.
-    /// </summary>
-    public bool MaySwitchAtCalls => Seed > LastCoarseSeed + 3;
-
     public bool MayBeSlow => Seed % 4 == 3;
 
     /// <summary>Divides the runs into series with consecutive seeds.</summary>

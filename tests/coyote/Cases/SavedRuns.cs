@@ -1,13 +1,25 @@
 namespace Cases;
 
-public class SavedRuns
+/// <summary>No other test may see the environment variable.</summary>
+[CollectionDefinition(nameof(SavedRuns), DisableParallelization = true), Collection(nameof(SavedRuns))]
+public sealed class SavedRuns : IDisposable
 {
+    private const string Variable = "COYOTE_REPLAY";
+
+    public void Dispose() => Environment.SetEnvironmentVariable(Variable, null);
+
     /// <summary>A replacement that took one step more or less would change what users' saved names mean.</summary>
-    [Fact]
-    public void A_seed_keeps_its_order()
+    [Theory]
+    [InlineData("random", 1_000_001, "bac cba bac"), InlineData("random", 1, "cab bac cab")]
+    [InlineData("probabilistic", 1_000_001, "cab bac cab"), InlineData("probabilistic", 1, "bac bca abc")]
+    public void A_name_keeps_its_order(string strategy, int firstSeed, string orders) =>
+        Assert.Equal(orders.Split(' '), Enumerable.Range(firstSeed, 3).Select(seed => Replay($"{strategy}:{seed}")));
+
+    private static string Replay(string name)
     {
+        Environment.SetEnvironmentVariable(Variable, name);
         var order = "";
-        CoyoteTest.Run(async () =>
+        Assert.Throws<InvalidOperationException>(() => CoyoteTest.Run(async () =>
         {
             var (monitor, gate, semaphore, arrived) = (new object(), new Lock(), new SemaphoreSlim(1), 0);
             using var stop = new CancellationTokenSource();
@@ -22,8 +34,8 @@ public class SavedRuns
                 lock (gate) order += name;
                 semaphore.Release();
             })));
-            order += ' ';
-        }, runs: 12);
-        Assert.Equal("bac cba bac cab bac cab cab bac cab bac bca abc ", order);
+            Assert.Fail("A replay that passes would be made again.");
+        }));
+        return order;
     }
 }
