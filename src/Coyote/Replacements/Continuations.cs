@@ -4,7 +4,7 @@ using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
 
 namespace Reference.Coyote.Replacements;
 
-/// <summary>The optional arguments of <c>ContinueWith</c>, with Coyote's scheduler in place of the thread pool's.
+/// <summary>The optional arguments of <c>ContinueWith</c>, with our scheduler in place of the thread pool's.
 /// </summary>
 internal sealed record Continuing(CancellationToken Token, TaskContinuationOptions Options, TaskScheduler Scheduler)
 {
@@ -17,11 +17,11 @@ internal sealed record Continuing(CancellationToken Token, TaskContinuationOptio
 
     public static Continuing WithTaskScheduler(TaskScheduler scheduler) => WithAll(default, default, scheduler);
 
-    public static Continuing WithAll(CancellationToken token, TaskContinuationOptions options, TaskScheduler scheduler)
-    {
-        var own = Continuations.Controlled(scheduler, nameof(Task.ContinueWith));
-        return new(token, own == scheduler ? options : options | TaskContinuationOptions.HideScheduler, own);
-    }
+    public static Continuing WithAll(
+        CancellationToken token, TaskContinuationOptions options, TaskScheduler scheduler) =>
+        Continuations.StandsForPool(scheduler, nameof(Task.ContinueWith))
+            ? new(token, options | TaskContinuationOptions.HideScheduler, new ContinuationScheduler())
+            : new(token, options, scheduler);
 }
 
 /// <summary>The original would go on on the thread pool if the inner task <see cref="Control.NotifiesOnPool"/>.
@@ -88,17 +88,16 @@ internal static class Continuations
     public static void Start(this Task self) => Start(self, TaskScheduler.Current);
 
     public static void Start(this Task self, TaskScheduler scheduler) =>
-        self.Start(Controlled(scheduler, nameof(Start)));
+        self.Start(StandsForPool(scheduler, nameof(Start)) ? CoyoteTask.Factory.Scheduler! : scheduler);
 
-    /// <summary>Reports a scheduler whose threads Coyote doesn't know.</summary>
-    internal static TaskScheduler Controlled(TaskScheduler scheduler, string call)
+    /// <summary>Also reports a scheduler whose threads Coyote doesn't know.</summary>
+    internal static bool StandsForPool(TaskScheduler scheduler, string call)
     {
-        if (!Control.IsOn || scheduler is null) return scheduler!;
-        var own = CoyoteTask.Factory.Scheduler!;
-        if (scheduler == TaskScheduler.Default || scheduler == own) return own;
+        if (!Control.IsOn || scheduler is null) return false;
+        if (scheduler == TaskScheduler.Default || scheduler == CoyoteTask.Factory.Scheduler) return true;
         var type = scheduler.GetType();
         if (type.Name != "SynchronizationContextTaskScheduler" && !RewritingEngine.IsAssemblyRewritten(type.Assembly))
             Control.ReportConcurrency($"System.Threading.Tasks.Task.{call} on {type.FullName}");
-        return scheduler;
+        return false;
     }
 }

@@ -3,7 +3,6 @@ using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
-using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
 
 namespace Reference.Coyote.Replacements;
 
@@ -35,7 +34,7 @@ internal static class Control
     public static void WhenDone(Task task, Action action, CancellationToken cancellation = default) =>
         task.ContinueWith(_ => action(), cancellation,
             TaskContinuationOptions.ExecuteSynchronously | TaskContinuationOptions.HideScheduler,
-            CoyoteTask.Factory.Scheduler!);
+            new ContinuationScheduler());
 
     /// <summary>Whether .NET would tell a combinator such as <c>WhenAll</c> on the thread pool that the task has
     /// completed. Coyote doesn't see that coming, and reports a deadlock.</summary>

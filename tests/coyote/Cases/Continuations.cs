@@ -23,6 +23,14 @@ public class Continuations
     });
 
     [Fact]
+    public Task A_run_may_end_while_a_task_is_starting_its_continuation() => Passes(async () =>
+    {
+        await Work().ContinueWith(_ => { });
+
+        static async Task Work() => await Task.Delay(1);
+    });
+
+    [Fact]
     public Task A_task_that_continues_asynchronously_can_be_unwrapped() => Passes(async () =>
     {
         var signal = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
