@@ -1,6 +1,5 @@
 using System.Text.RegularExpressions;
 using Mono.Cecil;
-using Reference.Coyote.Assemblies;
 
 namespace Reference.Coyote.Assemblies;
 
@@ -8,24 +7,39 @@ namespace Reference.Coyote.Assemblies;
 internal sealed partial class Packages
 {
     private readonly Manifest _manifest;
-    private readonly HashSet<string> _named;
+    private readonly HashSet<string> _named, _waitedIn;
     private readonly HashSet<string> _kept = new(StringComparer.OrdinalIgnoreCase);
 
     public Packages(Manifest manifest, HashSet<string> named, IEnumerable<string> skipped)
     {
         (_manifest, _named) = (manifest, named);
+        _waitedIn = [.. named.Where(File.Exists).SelectMany(WaitedInBy).Where(Tools.MocksOrAsserts)];
         foreach (var name in skipped) Keep(name);
     }
 
     /// <summary>Returns the file to rewrite, or null if the assembly stays as it is or comes from a project.</summary>
     public string? OriginalOf(string name)
     {
-        var isLeftOut = _kept.Contains(name) || Tools.IsHarness(name) || Tools.IsHelper(name);
+        var isLeftOut = _kept.Contains(name) || Tools.IsHarness(name)
+            || (Tools.IsHelper(name) && !_waitedIn.Contains(name));
         if (isLeftOut && !_named.Contains(name)) return null;
         if (Frameworks.IsBasic(name) || _manifest.Projects.Contains(name)) return null;
         if (_manifest.Packages.Contains(name))
             return _named.Contains(name) || (File.Exists(name) && !_manifest.PerPlatform.Contains(name)) ? name : null;
         return _named.Contains(name) || Frameworks.IsLibrary(name) ? Frameworks.PathOf(name) : null;
+    }
+
+    /// <summary>Lists the assemblies from which this one gets a task, or to which it passes a duration.</summary>
+    private static List<string> WaitedInBy(string name)
+    {
+        using var module = ModuleDefinition.ReadModule(name);
+        return
+        [
+            .. from call in module.GetMemberReferences().OfType<MethodReference>()
+               where call.ReturnType.Namespace == "System.Threading.Tasks"
+                   || call.Parameters.Any(parameter => parameter.ParameterType.Name == nameof(TimeSpan))
+               select $"{call.DeclaringType.Scope?.Name}.dll",
+        ];
     }
 
     /// <summary>Coyote changes the types of awaiters in signatures. An assembly that stays as it is would miss such a

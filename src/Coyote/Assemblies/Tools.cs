@@ -9,16 +9,23 @@ internal static partial class Tools
     public static bool IsHarness(string name) => Harness().IsMatch(name);
 
     /// <summary>Whether this is rewritten only if the project names it.</summary>
-    public static bool IsHelper(string name) => Helper().IsMatch(name);
+    public static bool IsHelper(string name) => MocksOrAsserts(name) || Helper().IsMatch(name);
+
+    /// <summary>Such a helper is also rewritten if a project waits in it. Coyote then controls its tasks, timers and
+    /// locks, but doesn't switch at its accesses.</summary>
+    public static bool MocksOrAsserts(string name) => MockOrAssertion().IsMatch(name);
 
     [GeneratedRegex(@"^(xunit|nunit|TUnit|MSTest|testhost|coverlet|Mono\.Cecil|Reference\.Coyote|Microsoft\.(Coyote"
         + @"|Testing|TestPlatform|VisualStudio\.(Test\w+|CodeCoverage)|ApplicationInsights"
         + @"|Extensions\.DependencyModel))\d*\.", RegexOptions.IgnoreCase)]
     private static partial Regex Harness();
 
-    /// <summary>Mocks, assertions, test data, serializers and compilers, in which switches would only cost time. Our
-    /// own packages would lose their precompiled code.</summary>
-    [GeneratedRegex(@"^(Moq|NSubstitute|FakeItEasy|Castle\.Core|FluentAssertions|AwesomeAssertions|Shouldly|Verify"
-        + @"|FsCheck|CsCheck|AutoFixture|Bogus|Newtonsoft\.Json|Microsoft\.CodeAnalysis|Reference)\.")]
+    [GeneratedRegex(@"^(Moq|NSubstitute|FakeItEasy|FluentAssertions|AwesomeAssertions|Shouldly)\.")]
+    private static partial Regex MockOrAssertion();
+
+    /// <summary>Proxies, test data, serializers and compilers, in which switches would only cost time. Our own packages
+    /// would lose their precompiled code.</summary>
+    [GeneratedRegex(@"^(Castle\.Core|Verify|FsCheck|CsCheck|AutoFixture|Bogus|Newtonsoft\.Json"
+        + @"|Microsoft\.CodeAnalysis|Reference)\.")]
     private static partial Regex Helper();
 }

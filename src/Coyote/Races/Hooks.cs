@@ -1,6 +1,7 @@
 using System.Collections;
 using System.Collections.Concurrent;
 using Microsoft.Coyote.Rewriting;
+using Reference.Coyote.Assemblies;
 using Reference.Coyote.Runs;
 using Reference.Coyote.Steps;
 
@@ -57,7 +58,8 @@ internal static class Hooks
     {
         if (Thread is { } thread)
         {
-            if (!IsRewritten(target, reach)) thread.Begin(target, OfTarget(target, reach), site);
+            if (reach == Reach.Starts) thread.Begin(null, OfStart(target), site);
+            else if (!IsRewritten(target, reach)) thread.Begin(target, OfTarget(target, reach), site);
         }
         else if (reach.HasFlag(Reach.NeedsSwitch) && Accesses.Current is { SwitchesAtCalls: true }
             && !IsRewritten(target, reach))
@@ -77,6 +79,11 @@ internal static class Hooks
         if (site > 0 || Accesses.Current is { SwitchesAtCalls: true }) Accesses.Before(site, intent);
     }
 
+    /// <summary>A body such as that of <c>Task.Run(source.Cancel)</c> announces nothing by itself.</summary>
+    private static Reach OfStart(object? body) => body is not Delegate || IsRewritten(body, Reach.Starts)
+        ? Reach.Starts
+        : Reach.Library | Reach.OrdersTasks;
+
     /// <summary>An interface may hide any object, and only a collection of .NET keeps to itself.</summary>
     private static Reach OfTarget(object? target, Reach reach) =>
         (reach & (Reach.ReadsTarget | Reach.WritesTarget)) == 0 || reach.HasFlag(Reach.Scans)
@@ -90,6 +97,7 @@ internal static class Hooks
     private static bool IsRewritten(object? target, Reach reach) => target switch
     {
         Type type when reach.HasFlag(Reach.NamesType) => IsRewritten(type),
+        not null when reach.HasFlag(Reach.NamesType) => IsRewrittenOutsideLibrary(target.GetType()),
         Delegate { HasSingleTarget: true, Method.DeclaringType: { } type } => IsRewritten(type),
         _ => target is not null && IsWhollyRewritten(target.GetType()),
     };
@@ -97,6 +105,10 @@ internal static class Hooks
     private static bool IsWhollyRewritten(Type type) =>
         IsRewritten(type) && (type.BaseType is not { BaseType: not null } parent || IsWhollyRewritten(parent));
 
-    private static bool IsRewritten(Type type) =>
-        Rewritten.GetOrAdd(type, static type => RewritingEngine.IsAssemblyRewritten(type.Assembly));
+    private static bool IsRewrittenOutsideLibrary(Type type) => IsRewritten(type)
+        && (type.BaseType!.Assembly == typeof(object).Assembly || IsRewrittenOutsideLibrary(type.BaseType));
+
+    /// <summary>The libraries of mocks and assertions announce nothing.</summary>
+    private static bool IsRewritten(Type type) => Rewritten.GetOrAdd(type, static type =>
+        RewritingEngine.IsAssemblyRewritten(type.Assembly) && !Tools.MocksOrAsserts(type.Module.ScopeName));
 }

@@ -28,7 +28,7 @@ internal sealed class Overlaps
     /// <summary>Rewritten code calls this before it calls a method of a collection, or passes one to .NET.</summary>
     public static void Before(object? target, string call, bool writes, int site)
     {
-        if (Accesses.Current is not { } run) return;
+        if (Accesses.Current is not { } run || (site < 0 && !run.SwitchesAtCalls)) return;
         if (!run.Checks.Collections || UnsafeCollections.Behind(target) is not { } collection) Accesses.Before(site);
         else Enter(run, collection, call, writes && !ReplacesOneItem(collection, call), site);
     }

@@ -17,7 +17,7 @@ internal sealed partial class AccessPass
     {
         var isPlain = instruction.OpCode != OpCodes.Newobj
             && (call.DeclaringType.IsArray || CollectionCalls.IsPlainAccess(call));
-        var usesTarget = !isPlain && CollectionCalls.UsesTarget(call);
+        var usesTarget = !isPlain && (CollectionCalls.UsesTarget(call) || CollectionCalls.UsesStream(call));
         var passed = isPlain ? [] : CollectionCalls.UsedArguments(call);
         var generic = instruction.Previous is { OpCode.Code: Code.Constrained, Operand: TypeReference type }
             ? type
@@ -28,7 +28,8 @@ internal sealed partial class AccessPass
         List<Instruction> code = isPlain
             ? [Site(), Create(OpCodes.Ldnull), CallTo(typeof(Accesses), nameof(Accesses.Before))]
             : [];
-        List<VariableDefinition> arguments = hasTarget || usesTarget || passed.Count > 0
+        var startsBody = reach == Reach.Starts && call.Name is "Run" or ".ctor";
+        List<VariableDefinition> arguments = hasTarget || startsBody || usesTarget || passed.Count > 0
             ? [.. call.Parameters.Select(it => Operand(it.ParameterType.WithArgumentsOf(call), it.Index))]
             : [];
         code.AddRange(arguments.Select(argument => Create(OpCodes.Stloc, argument)).Reverse());
@@ -38,8 +39,9 @@ internal sealed partial class AccessPass
         if (usesTarget) code.AddRange([Create(OpCodes.Dup), .. Details(call, changesTarget), Before(generic)]);
         if (reach != Reach.None)
         {
-            code.AddRange(reach.HasFlag(Reach.NamesType)
+            code.AddRange(reach.HasFlag(Reach.NamesType) && !hasTarget
                 ? [Create(OpCodes.Ldtoken, call.DeclaringType), CallTo(typeof(Monitors), nameof(Monitors.OfType))]
+                : startsBody ? [Create(OpCodes.Ldloc, arguments[0])]
                 : [Create(hasTarget ? OpCodes.Dup : OpCodes.Ldnull)]);
             code.AddRange([Number((int)reach), LaterSite(), CallTo(typeof(Hooks), nameof(Hooks.Call))]);
             if (instruction.Previous?.OpCode != OpCodes.Tail)
@@ -53,6 +55,10 @@ internal sealed partial class AccessPass
     {
         var owner = call.DeclaringType;
         var isOwn = owner.GetElementType().Scope == _method.Module && !owner.IsArray;
+
+        // A mock, or other code that isn't rewritten, may implement a method that rewritten code declares.
+        if (instruction.OpCode == OpCodes.Callvirt && generic is null && IsAbstractOutsideLibrary(call))
+            return (CallReach.Unknown, true);
 
         // A delegate of the test's own type may still call anything.
         if (isOwn) return call.Name == "Invoke" && Resolved(owner)?.BaseType?.Name == nameof(MulticastDelegate)
@@ -74,6 +80,11 @@ internal sealed partial class AccessPass
         return (reach, hasTarget && reach != Reach.None);
     }
 
+    private static bool IsAbstractOutsideLibrary(MethodReference call) =>
+        call.DeclaringType.FullName.Split('.') is not (["System", ..] or ["Microsoft", "Coyote", ..])
+        && Resolved(call.DeclaringType) is { IsAbstract: true } owner
+        && owner.Methods.Any(method => method.IsAbstract && method.Name == call.Name);
+
     private Instruction Before(TypeReference? generic) => generic is null
         ? CallTo(typeof(Overlaps), nameof(Overlaps.Before))
         : Create(OpCodes.Call, new GenericInstanceMethod(Import(typeof(Overlaps), nameof(Overlaps.BeforeGeneric)))
@@ -82,5 +93,8 @@ internal sealed partial class AccessPass
         });
 
     private Instruction[] Details(MethodReference call, bool writes) =>
-        [Create(OpCodes.Ldstr, CollectionCalls.NameOf(call)), Create(OpCodes.Ldc_I4, writes ? 1 : 0), Site()];
+    [
+        Create(OpCodes.Ldstr, CollectionCalls.NameOf(call)), Number(writes ? 1 : 0),
+        CollectionCalls.UsesStream(call) ? LaterSite() : Site(),
+    ];
 }

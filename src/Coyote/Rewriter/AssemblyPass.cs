@@ -1,6 +1,7 @@
 using Microsoft.Coyote.Rewriting;
 using Mono.Cecil;
 using Mono.Cecil.Cil;
+using Reference.Coyote.Assemblies;
 
 namespace Reference.Coyote.Rewriter;
 
@@ -22,10 +23,11 @@ internal static class AssemblyPass
         });
         if (IsRewritten(module)) return false;
 
+        var announces = !Tools.MocksOrAsserts(Path.GetFileName(path));
         foreach (var method in module.GetTypes().SelectMany(type => type.Methods).Where(method => method.HasBody))
         {
-            new LinePass(method.Body, replacements).Run();
-            new AccessPass(method.Body, replacements).Run();
+            if (announces) new LinePass(method.Body, replacements).Run();
+            if (announces || method.Name == ".cctor") new AccessPass(method.Body, replacements).Run();
             new TaskPass(method.Body, replacements, isPackage).Run();
             if (isPackage) new PackagePass(method.Body, replacements).Run();
             new MethodPass(method.Body, replacements).Run();

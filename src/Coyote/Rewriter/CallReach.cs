@@ -12,6 +12,9 @@ internal static partial class CallReach
     private const Reach Scans = Reach.Scans | Reach.NeedsSwitch, Library = Reach.Library | Reach.NeedsSwitch;
     private const Reach Anything = Reach.Anything | Reach.OrdersTasks | Reach.NeedsSwitch;
 
+    /// <summary>That of code outside .NET, unless the run finds it rewritten.</summary>
+    public const Reach Unknown = Anything | Reach.NamesType;
+
     /// <summary>The same for an inherited method, such as <c>Dispose</c>, that is called on a known struct.</summary>
     public static Reach Of(MethodReference call, TypeReference target) => NameOf(target) switch
     {
@@ -33,12 +36,12 @@ internal static partial class CallReach
                     ? reach | OfReferences(call, isOnValue)
                     : Reach.Locks,
             "System" => OfLibrary(call, space, type) | OfReferences(call, isOnValue),
-            "Xunit" when type == "Assert" && !call.Name.StartsWith("Equivalent", StringComparison.Ordinal) =>
+            _ when Assertions().IsMatch($"{space}.{type}.{call.Name}") =>
                 HasOnlyPlainArguments(call) ? Reach.None : Scans | OrdersTasks(call),
             _ when space is "Microsoft.Coyote.Runtime" or "Reference.Coyote" => Reach.None,
             _ when (space, type) is ("Microsoft.Coyote.Specifications", "Specification") && call.Name == "Assert" =>
                 Reach.None,
-            _ => Anything | Reach.NamesType,
+            _ => Unknown,
         };
     }
 
@@ -118,6 +121,8 @@ internal static partial class CallReach
             return Reach.None;
         if (space is "System.Linq" || (type, call.Name) is ("Object" or "EqualityComparer", _))
             return type == "AsyncEnumerable" ? Library | Reach.OrdersTasks : Scans;
+        if (type == "BlockingCollection") return Library;
+        if (type is "HttpClient" or "HttpClientJsonExtensions") return Library | Reach.OrdersTasks;
         if (space.StartsWith("System.Collections", StringComparison.Ordinal) || type is "StringBuilder" or "Random")
             return OfCollection(call, space, type);
         return Library | OrdersTasks(call);
@@ -188,6 +193,11 @@ internal static partial class CallReach
     [GeneratedRegex("^(Boolean|Char|S?Byte|U?Int(16|32|64|128|Ptr)|Single|Double|Decimal|String|Enum|MathF?|Convert"
         + "|TimeSpan|DateTime(Offset)?|Index|Range|Type|HashCode|DefaultInterpolatedStringHandler|.*Exception)$")]
     private static partial Regex Values();
+
+    /// <summary>The assertions of xunit, NUnit and MSTest, which only compare their arguments.</summary>
+    [GeneratedRegex(@"^(Xunit\.Assert\.(?!Equivalent)|NUnit\.Framework\.(Assert|Is|Has|Does|Constraints)\."
+        + @"|Microsoft\.VisualStudio\.TestTools\.UnitTesting\.\w*Assert\.)")]
+    private static partial Regex Assertions();
 
     [GeneratedRegex("(MethodBuilder|Awaiter|Awaitable)$")]
     private static partial Regex AsyncPlumbing();

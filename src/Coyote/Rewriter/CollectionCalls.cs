@@ -13,8 +13,13 @@ internal static partial class CollectionCalls
     public static bool UsesTarget(MethodReference call) =>
         call.HasThis && IsCollection(call.DeclaringType) && !LeavesContentAlone().IsMatch(call.Name);
 
-    public static bool ChangesTarget(MethodReference call) =>
-        call.DeclaringType.Name == nameof(Random) || Changes().IsMatch(call.Name);
+    /// <summary>Streams and writers count as collections, except in the runs of saved names without <c>:calls</c>.
+    /// </summary>
+    public static bool UsesStream(MethodReference call) => call.HasThis && StreamCalls().IsMatch(
+        $"{call.DeclaringType.FullName}.{call.Name}");
+
+    public static bool ChangesTarget(MethodReference call) => call.DeclaringType.Name == nameof(Random)
+        || Changes().IsMatch(call.Name) || (UsesStream(call) && !call.Name.StartsWith("To", StringComparison.Ordinal));
 
     /// <summary>Returns the arguments that are collections, unless the call only wraps them, as a query does.</summary>
     public static List<(int Index, bool Writes)> UsedArguments(MethodReference call)
@@ -52,6 +57,10 @@ internal static partial class CollectionCalls
             : UnsafeCollections.Include(space, name) || space == "System.Collections.ObjectModel"
                 || (space is "System.Collections" or "System.Collections.Generic" && Interfaces().IsMatch(name));
     }
+
+    [GeneratedRegex(@"^System\.IO\.((Memory)?Stream|(Text|String|Stream)Writer)\."
+        + "(Read|Write(?!To)|Seek|SetLength|set_Position|ToArray)")]
+    private static partial Regex StreamCalls();
 
     [GeneratedRegex("^I(Enumerable|(ReadOnly)?(Collection|List|Dictionary|Set))$")]
     private static partial Regex Interfaces();

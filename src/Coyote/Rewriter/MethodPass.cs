@@ -22,6 +22,7 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
             if (ReplacementOf(instruction, call) is { } replacement) Replace(instruction, call, replacement);
             else if (isCall && UncontrolledCalls.ReporterOf(call) is { } reporter) Report(instruction, call, reporter);
             else if (isCall && AwaitsOnlyItsArgument(call)) Adopt(instruction, call);
+            else if (isCall && AwaitedDelegateOf(call) is { } awaited) Block(instruction, call, awaited);
             else if (isCall && IsValueTask(call.ReturnType)) CheckResult(instruction, call);
         }
         if (_changed) body.OptimizeMacros();
@@ -77,6 +78,34 @@ internal sealed class MethodPass(MethodBody body, ReplacementTable replacements)
         body.Append(instruction, Instruction.Create(OpCodes.Calli, site),
             Instruction.Create(OpCodes.Castclass, call.ReturnType.WithArgumentsOf(call)),
             Instruction.Create(OpCodes.Dup), CallTo(nameof(Control.Trust)));
+    }
+
+    /// <summary>NUnit's assertions would block unseen by Coyote, and MSTest's would resume on the thread pool.
+    /// </summary>
+    private static ParameterDefinition? AwaitedDelegateOf(MethodReference call) => call.DeclaringType.FullName
+        is "NUnit.Framework.Assert" or "Microsoft.VisualStudio.TestTools.UnitTesting.Assert"
+        ? call.Parameters.FirstOrDefault(parameter => parameter.ParameterType.WithArgumentsOf(call)
+            is { Name: "AsyncTestDelegate" }
+            or GenericInstanceType
+            {
+                Name: "Func`1" or "ActualValueDelegate`1", GenericArguments: [{ Name: "Task" or "Task`1" }],
+            })
+        : null;
+
+    /// <summary>Moves the later arguments into variables, to get at the delegate below them.</summary>
+    private void Block(Instruction instruction, MethodReference call, ParameterDefinition awaited)
+    {
+        BeginChange();
+        var later = call.Parameters.Skip(awaited.Index + 1)
+            .Select(parameter => body.AddVariable(parameter.ParameterType.WithArgumentsOf(call))).ToList();
+        var block = _module.ImportReference(replacements.MethodOf(typeof(Assertions), nameof(Assertions.Blocking)));
+        body.Prepend(instruction,
+        [
+            .. later.Select(argument => Instruction.Create(OpCodes.Stloc, argument)).Reverse(),
+            Instruction.Create(OpCodes.Call, block),
+            Instruction.Create(OpCodes.Castclass, awaited.ParameterType.WithArgumentsOf(call)),
+            .. later.Select(argument => Instruction.Create(OpCodes.Ldloc, argument)),
+        ]);
     }
 
     private void Report(Instruction instruction, MethodReference call, string reporter)

@@ -21,12 +21,15 @@ internal sealed class TaskPass(MethodBody body, ReplacementTable replacements, b
         foreach (var instruction in body.Instructions.ToArray())
         {
             if (instruction is not { OpCode.FlowControl: FlowControl.Call, Operand: MethodReference call }
-                || call.DeclaringType.Scope == _module || instruction.Previous?.OpCode == OpCodes.Tail) continue;
+                || instruction.Previous?.OpCode == OpCodes.Tail) continue;
+
+            // A virtual method of this assembly may be a mock's.
+            if (call.DeclaringType.Scope == _module && call.Resolve() is not { IsVirtual: true }) continue;
             var result = instruction.OpCode == OpCodes.Newobj ? call.DeclaringType : call.ReturnType;
             if (IsTask(result) || (MethodPass.IsValueTask(result) && instruction.OpCode != OpCodes.Newobj))
                 body.Append(instruction, Watch(result, call));
             if (!IsTask(call.DeclaringType)) continue;
-            if (call.Name is "get_IsFaulted" or "get_Status" or "get_Exception")
+            if (call.Name is "get_IsFaulted" or "get_IsCompletedSuccessfully" or "get_Status" or "get_Exception")
                 body.Prepend(instruction, Create(OpCodes.Dup), CallTo(typeof(Faults), nameof(Faults.Inspects)));
             else if (call.Name == nameof(Task.ContinueWith)) Continue(instruction, call);
         }

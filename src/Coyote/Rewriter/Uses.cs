@@ -1,4 +1,5 @@
 using Mono.Cecil;
+using Reference.Coyote.Assemblies;
 
 namespace Reference.Coyote.Rewriter;
 
@@ -23,7 +24,10 @@ internal static class Uses
         void Visit(string name)
         {
             if (!seen.Add(name) || pathOf(name) is not { } path) return;
-            foreach (var used in Of(path)) Visit(used);
+
+            // What a library of mocks or assertions uses isn't under test either.
+            foreach (var used in Of(path).Where(used => !Tools.MocksOrAsserts(name) || Tools.IsHelper(used)))
+                Visit(used);
             order.Add(name);
         }
     }

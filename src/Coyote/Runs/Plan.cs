@@ -72,7 +72,7 @@ internal sealed partial record Plan(string Strategy, uint Seed)
         return new(parts["strategy"].Value, seed)
         {
             HasClock = parts["time"].Success || isExhaustive,
-            SwitchesAtCalls = parts["calls"].Success,
+            SwitchesAtCalls = parts["calls"].Success || isExhaustive,
             IsSlow = parts["time"].Value == "slow",
             Spins = [.. parts["spin"].Captures.Select(length => TimeSpan.FromMilliseconds(long.Parse(length.Value)))],
             Dice = parts["dice"].Success ? dice : null,

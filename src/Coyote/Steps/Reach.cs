@@ -55,7 +55,8 @@ internal enum Reach
     /// <summary>Changes something each time, so a loop around it doesn't poll.</summary>
     Advances = 1 << 16,
 
-    /// <summary>The target is the type that declares the method. Only the run knows whether it is rewritten.</summary>
+    /// <summary>The target is the type that declares the method, or the object if the method is abstract. Only the run
+    /// knows whether it is rewritten.</summary>
     NamesType = 1 << 17,
 
     /// <summary>A sampled run has no other switch at this call.</summary>

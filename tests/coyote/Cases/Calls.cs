@@ -26,15 +26,34 @@ public class Calls
         });
     }
 
-    private static void Race<T>(string reason, Func<T> create, Action<T> act)
-    {
-        Fails(reason, Test);
-        Assert.Contains(reason, Assert.Throws<InvalidOperationException>(() => CoyoteTest.Explore(Test)).Message);
+    [Fact]
+    public void The_first_runs_switch_there_too() => Assert.Contains(":calls", Assert.Throws<InvalidOperationException>(
+        () => CoyoteTest.Run(() => Assert.Fail("first"), runs: 1)).Message);
 
-        Task Test()
-        {
-            var shared = create();
-            return Twice(() => act(shared));
-        }
+    [Fact]
+    public void A_method_of_the_library_may_be_the_body_of_a_task() => FailsInBothSearches("was canceled", () =>
+    {
+        var stop = new CancellationTokenSource();
+        return Task.WhenAll(Task.Run(() => stop.Token.ThrowIfCancellationRequested()), Task.Run(stop.Cancel));
+    });
+
+    [Fact]
+    public void Streams_and_writers_are_not_thread_safe()
+    {
+        Race("Race on a MemoryStream", () => new MemoryStream(), stream => stream.WriteByte(1));
+        Race("Race on a StringWriter", () => new StringWriter(), writer => writer.Write(1));
     }
+
+    [Fact]
+    public Task A_synchronized_writer_is_thread_safe() => Passes(() =>
+    {
+        var writer = TextWriter.Synchronized(new StringWriter());
+        return Twice(() => writer.Write(1));
+    });
+
+    private static void Race<T>(string reason, Func<T> create, Action<T> act) => FailsInBothSearches(reason, () =>
+    {
+        var shared = create();
+        return Twice(() => act(shared));
+    });
 }

@@ -62,6 +62,7 @@ public class Faults
         await Assert.ThrowsAsync<FormatException>(() => awaited);
         Assert.NotNull(read.Exception);
         Assert.True(asked.IsFaulted);
+        Assert.False((await Task.WhenAny(ThrowAfter(0))).IsCompletedSuccessfully);
     });
 
     [Fact]

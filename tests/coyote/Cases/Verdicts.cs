@@ -14,6 +14,12 @@ internal static class Verdicts
     public static void Fails(string reason, Func<Task> test) =>
         Assert.Contains(reason, Assert.Throws<InvalidOperationException>(() => CoyoteTest.Run(test)).Message);
 
+    public static void FailsInBothSearches(string reason, Func<Task> test)
+    {
+        Fails(reason, test);
+        Assert.Contains(reason, Assert.Throws<InvalidOperationException>(() => CoyoteTest.Explore(test)).Message);
+    }
+
     /// <summary>The test fails with a report that has these patterns, in this order.</summary>
     public static string Explains(Func<Task> test, params string[] patterns)
     {
