@@ -102,9 +102,20 @@ internal static class Cancellations
 
     public static void Dispose(this IDisposable self)
     {
-        if (self is Source or CancellationTokenRegistration && Run.Current is not null)
-            foreach (ref var registration in RegistrationsIn(self).AsSpan()) Dispose(ref registration);
+        if (self is Source or CancellationTokenRegistration && Run.Current is not null) Unlink(self);
         self.Dispose();
+    }
+
+    internal static void Unlink(IDisposable self)
+    {
+        foreach (ref var registration in RegistrationsIn(self).AsSpan()) Dispose(ref registration);
+    }
+
+    /// <summary>Stops the real timer that code which isn't rewritten has set.</summary>
+    internal static void DropTimer(Source self)
+    {
+        (TimerField.GetValue(self) as ITimer)?.Dispose();
+        TimerField.SetValue(self, null);
     }
 
     /// <summary>A linked source has a registration with each of its tokens.</summary>

@@ -96,6 +96,15 @@ internal static class Control
         if (Internals.Unboxed(task) is Task { IsCompleted: false } own && Clock.Use() is not null) Trust(own);
     }
 
+    /// <summary>Whether a blocking call can wait for other tasks. Without a clock, a thread that Coyote doesn't know
+    /// may be the one that ends the wait, so the call is reported.</summary>
+    public static bool Controls(string call)
+    {
+        if (Clock.Use() is not null) return true;
+        if (IsOn) ReportConcurrency(call);
+        return false;
+    }
+
     public static void ReportConcurrency(string call) => ExceptionProvider.ThrowUncontrolledInvocationException(call);
 
     public static void ReportData(string call) => ExceptionProvider.ThrowUncontrolledDataInvocationException(call);

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
-using static Reference.Coyote.Runs.Deadline;
 using CoyoteSemaphore = Microsoft.Coyote.Rewriting.Types.Threading.SemaphoreSlim;
 
 namespace Reference.Coyote.Replacements;
@@ -51,34 +50,16 @@ internal static class PackageSemaphores
             : CoyoteSemaphore.Create(count, most);
 }
 
-[Replaces(typeof(ManualResetEventSlim), OnlyInPackages = true)]
-internal static class PackageEvents
-{
-    public static void Wait(this ManualResetEventSlim self) => Wait(self, -1, default);
-
-    public static void Wait(this ManualResetEventSlim self, CancellationToken token) => Wait(self, -1, token);
-
-    public static bool Wait(this ManualResetEventSlim self, int timeout) => Wait(self, timeout, default);
-
-    public static bool Wait(this ManualResetEventSlim self, TimeSpan timeout) => Wait(self, Ms(timeout), default);
-
-    public static bool Wait(this ManualResetEventSlim self, TimeSpan timeout, CancellationToken token) =>
-        Wait(self, Ms(timeout), token);
-
-    public static bool Wait(this ManualResetEventSlim self, int timeout, CancellationToken token) =>
-        Control.IsOn ? Await(() => self.IsSet, timeout, cancellation: token) : self.Wait(timeout, token);
-}
-
-/// <summary>Coyote has no model of a <see cref="ReaderWriterLockSlim"/> or <see cref="SpinLock"/>. So while a task
-/// holds one, no other may run and wait for it.</summary>
+/// <summary>Coyote has no model of a <see cref="SpinLock"/>. So while a task holds one, no other may run and wait
+/// for it.</summary>
 internal static class PackageLocks
 {
-    public static void Entered(bool isTaken)
+    public static void Enter()
     {
-        if (isTaken && Control.IsOn) SchedulingPoint.Suppress();
+        if (Control.IsOn) SchedulingPoint.Suppress();
     }
 
-    public static void Exited()
+    public static void Exit()
     {
         if (Control.IsOn) SchedulingPoint.Resume();
     }

@@ -72,7 +72,8 @@ internal sealed class Rewriting : IDisposable
         using (var info = Open(name))
         {
             foreach (var pass in _passes.Where(pass => !isPackage || SuitsPackages(pass))) Call(info, "Invoke", pass);
-            if (isPackage) PackagePass.Finish((AssemblyDefinition)Internals.Member(info, "Definition")!, _replacements);
+            var assembly = (AssemblyDefinition)Internals.Member(info, "Definition")!;
+            new LastPass(assembly.MainModule, _replacements, isPackage).Run();
             Call(info, "ApplyRewritingSignatureAttribute", Theirs.GetName().Version);
             Call(info, "Write", Path.Join(_scratch, name));
         }

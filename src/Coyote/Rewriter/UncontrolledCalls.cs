@@ -19,10 +19,10 @@ internal static class UncontrolledCalls
         // Only the constructor of a subclass has no replacement.
         ("System.Threading.CancellationTokenSource", ".ctor") => call.HasParameters,
         ("System.Threading.Barrier", "SignalAndWait") => true,
-        ("System.Threading.CountdownEvent", "Wait") => true,
         // Coyote's versions use one task, so they never race. Only the forms with a partitioner have no replacement.
         ("System.Threading.Tasks.Parallel", "ForEach") => true,
-        ("System.Collections.Concurrent.BlockingCollection", ".ctor") => true,
+        ("System.Collections.Concurrent.BlockingCollection", var name) =>
+            name.EndsWith("Any", StringComparison.Ordinal),
         ("System.Linq.ParallelEnumerable", "AsParallel") => true,
         (_, ".ctor") => call.DeclaringType.Namespace == "System.Threading.Tasks.Dataflow"
             && !AssemblyPass.IsRewritten(call.DeclaringType.Resolve().Module),

@@ -57,6 +57,16 @@ public class Extensions
     }
 
     [Fact]
+    public void A_client_from_a_factory_keeps_its_headers()
+    {
+        var services = new ServiceCollection();
+        services.AddHttpClient("named", client => client.DefaultRequestHeaders.Add("key", "value"));
+        using var provider = services.BuildServiceProvider();
+        using var client = provider.GetRequiredService<IHttpClientFactory>().CreateClient("named");
+        Assert.True(client.DefaultRequestHeaders.Contains("key"));
+    }
+
+    [Fact]
     public void A_part_of_the_framework_is_rewritten_if_it_is_named()
     {
         Assert.True(IsRewritten(typeof(Microsoft.AspNetCore.Http.HttpContext)));

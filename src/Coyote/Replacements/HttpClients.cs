@@ -1,0 +1,62 @@
+using System.Runtime.CompilerServices;
+using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Runs;
+
+namespace Reference.Coyote.Replacements;
+
+[Replaces(typeof(HttpClient))]
+internal static class HttpClients
+{
+    public static HttpClient New(HttpMessageHandler handler) => New(handler, disposeHandler: true);
+
+    public static HttpClient New(HttpMessageHandler handler, bool disposeHandler)
+    {
+        ArgumentNullException.ThrowIfNull(handler);
+        var relay = new HttpRelay(handler);
+        return relay.Client = new(relay, disposeHandler);
+    }
+}
+
+/// <summary>Stands between a client and its handler. The client isn't rewritten, so it would take the handler's answer
+/// on the thread pool, and time out by the real clock.</summary>
+internal sealed class HttpRelay(HttpMessageHandler handler) : DelegatingHandler(handler)
+{
+    /// <summary>Whether the caller's last call into a client waits for a handler that is under control.</summary>
+    [ThreadStatic] private static bool _hasRelayed;
+
+    public HttpClient? Client { get; set; }
+
+    /// <summary>Rewritten code calls this with each task that it gets from <c>System.Net.Http</c>.</summary>
+    public static void TrustIfRelayed(Task task)
+    {
+        if (_hasRelayed) Control.Trust(task);
+        _hasRelayed = false;
+    }
+
+    protected override Task<HttpResponseMessage> SendAsync(
+        HttpRequestMessage request, CancellationToken cancellationToken)
+    {
+        if (Clock.Use() is null) return base.SendAsync(request, cancellationToken);
+        var source = SourceOf(ref cancellationToken);
+        Cancellations.DropTimer(source);
+        var response = base.SendAsync(request, cancellationToken);
+        ExceptionProvider.ThrowIfReturnedTaskNotControlled(response, $"{InnerHandler!.GetType()}.SendAsync");
+        if (!response.IsCompleted && Client!.Timeout != Timeout.InfiniteTimeSpan)
+            Cancellations.CancelAfter(source, Client.Timeout);
+
+        var relayed = new TaskCompletionSource<HttpResponseMessage>();
+        Control.WhenDone(response, () =>
+        {
+            // The client disposes of its source, and would wait there for a task that is still cancelling it.
+            if (source.IsCancellationRequested) Cancellations.Unlink(source);
+
+            // Without a context, .NET lets the client go on at once, on this thread.
+            Control.WithoutInlining(() => relayed.SetFromTask(response));
+        });
+        _hasRelayed = !relayed.Task.IsCompleted;
+        return relayed.Task;
+    }
+
+    [UnsafeAccessor(UnsafeAccessorKind.Field, Name = "_source")]
+    private static extern ref CancellationTokenSource SourceOf(ref CancellationToken token);
+}

@@ -1,0 +1,42 @@
+using System.Net.Http.Json;
+
+namespace Cases;
+
+public class HttpClients
+{
+    [Fact]
+    public Task A_fake_handler_may_take_its_time() => Passes(async () =>
+    {
+        using var client = Client(delay: 1);
+        var (text, number) = (client.GetStringAsync(""), client.GetFromJsonAsync<int>(""));
+        Assert.Equal(("1", 1), (await text, await number));
+    });
+
+    [Fact]
+    public void A_request_times_out_by_the_virtual_clock() => CoyoteTest.Run(async () =>
+    {
+        using var client = Client(Timeout.Infinite);
+        var error = await Assert.ThrowsAsync<TaskCanceledException>(() => client.GetAsync(""));
+        Assert.IsType<TimeoutException>(error.InnerException);
+    }, runs: 12);
+
+    [Fact]
+    public Task A_request_can_be_cancelled() => Passes(async () =>
+    {
+        using var client = Client(Timeout.Infinite);
+        using var stop = new CancellationTokenSource();
+        var response = client.GetAsync("", stop.Token);
+        await Task.WhenAll(Task.Run(stop.Cancel), Assert.ThrowsAnyAsync<OperationCanceledException>(() => response));
+    });
+
+    private static HttpClient Client(int delay) => new(new Handler(delay)) { BaseAddress = new("http://fake.invalid") };
+
+    private sealed class Handler(int delay) : HttpMessageHandler
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage _, CancellationToken token)
+        {
+            await Task.Delay(delay, token);
+            return new() { Content = new StringContent("1") };
+        }
+    }
+}
