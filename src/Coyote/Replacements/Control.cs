@@ -3,7 +3,6 @@ using Microsoft.Coyote;
 using Microsoft.Coyote.Rewriting;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Runs;
-using CoyoteTask = Microsoft.Coyote.Rewriting.Types.Threading.Tasks.Task;
 
 namespace Reference.Coyote.Replacements;
 
@@ -35,7 +34,7 @@ internal static class Control
     public static void WhenDone(Task task, Action action, CancellationToken cancellation = default) =>
         task.ContinueWith(_ => action(), cancellation,
             TaskContinuationOptions.ExecuteSynchronously | TaskContinuationOptions.HideScheduler,
-            CoyoteTask.Factory.Scheduler!);
+            new ContinuationScheduler());
 
     /// <summary>Whether .NET would tell a combinator such as <c>WhenAll</c> on the thread pool that the task has
     /// completed. Coyote doesn't see that coming, and reports a deadlock.</summary>
@@ -95,6 +94,15 @@ internal static class Control
     public static void TrustIfAllIsControlled(object task)
     {
         if (Internals.Unboxed(task) is Task { IsCompleted: false } own && Clock.Use() is not null) Trust(own);
+    }
+
+    /// <summary>Whether a blocking call can wait for other tasks. Without a clock, a thread that Coyote doesn't know
+    /// may be the one that ends the wait, so the call is reported.</summary>
+    public static bool Controls(string call)
+    {
+        if (Clock.Use() is not null) return true;
+        if (IsOn) ReportConcurrency(call);
+        return false;
     }
 
     public static void ReportConcurrency(string call) => ExceptionProvider.ThrowUncontrolledInvocationException(call);
