@@ -50,7 +50,7 @@ internal sealed class UserCode(Action<MethodBase, List<Instruction>>? review = n
             if (member is not { DeclaringType: { } owner }) continue;
             if (member is FieldInfo field && IsStaticState(field) && _met.Add(field)) _statics.Add(field);
             if (member is not MethodBase called) continue;
-            if (SourceOfChance(called) is { } source)
+            if (SourceOfChance(called) is { } source && !StartsIterator(method))
                 throw new RefusalException($"{NameOf(method)} uses {source}. {Advice}");
             if (called.IsConstructor) Meet(owner);
             if (called.IsGenericMethod) Array.ForEach(called.GetGenericArguments(), Meet);
@@ -61,6 +61,11 @@ internal sealed class UserCode(Action<MethodBase, List<Instruction>>? review = n
     /// <summary>The compiler keeps its caches in types whose names no user can write.</summary>
     private static bool IsStaticState(FieldInfo field) => field is { IsStatic: true, DeclaringType: { } owner }
         && owner.IsUsers() && !owner.Name.StartsWith('<') && !owner.ContainsGenericParameters && Layout.Counts(field);
+
+    /// <summary>There the compiler asks for the thread's id, to decide whether it can reuse the iterator's object.
+    /// </summary>
+    private static bool StartsIterator(MethodBase method) => method.DeclaringType!.Name.StartsWith('<')
+        && (method.IsConstructor || method.Name.EndsWith(".GetEnumerator", StringComparison.Ordinal));
 
     private static string? SourceOfChance(MethodBase call) => (call.DeclaringType!.FullName, call.Name) switch
     {
