@@ -19,7 +19,6 @@ internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notn
     private readonly ulong _seed, _surroundings;
     private readonly Slips _slips = new();
     private readonly UserCode _code;
-    private readonly MadeEffects _effects = new();
     private readonly Dictionary<ulong, Known> _known = [];
     private readonly Dictionary<Call, Outcome> _outcomes = [];
     private readonly HashSet<ulong> _judged = [];
@@ -68,8 +67,6 @@ internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notn
     public IReadOnlyList<string>? Names { get; }
 
     public IEnumerable<(Call Call, Outcome Outcome)> Steps => _outcomes.Select(step => (step.Key, step.Value));
-
-    public string? DroppedEffect => _slips.TakesStepsApart ? null : _effects.Dropped;
 
     /// <summary>Whether each step is taken anew and unchecked. That is sound for one run that is never repeated.
     /// </summary>
@@ -145,10 +142,36 @@ internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notn
 
     private Outcome Learn(Call call)
     {
-        var outcome = _outcomes[call] = _effects.During(() => Run(call, call.State?.Value, call.Message?.Value));
+        var (step, made) = MadeEffects.During(() => Run(call, call.State?.Value, call.Message?.Value));
+        var outcome = OutcomeOf(step);
+
+        // By default, AfterCrash takes only the state from Start.
+        if (call.Handler != Handler.AfterCrash && made.Except(step.Effects, ReferenceEqualityComparer.Instance).Any()
+            && _slips.DroppedEffect() is { } dropped) throw new RefusalException(dropped);
+        if (_slips.CountsFromZero(call.Handler) is { } slip && SinglesOutZero(call)) throw new RefusalException(slip);
+
+        _outcomes[call] = outcome;
         call.State?.ForEachTwin(twin => Confirm(call, twin, call.Message?.Value, ByTwin), _due);
         call.Message?.ForEachTwin(twin => Confirm(call, call.State?.Value, twin, ByTwin), _due);
         return outcome;
+    }
+
+    /// <summary>Whether a node 0 would take this step otherwise than another node that doesn't exist.</summary>
+    private bool SinglesOutZero(Call call)
+    {
+        return At(0) is { } zero && !(At(-1) is { } other && other.State == zero.State && other.HasEffectsOf(zero));
+
+        Outcome? At(int node)
+        {
+            try
+            {
+                return OutcomeOf(Run(call with { Node = node }, call.State?.Value, call.Message?.Value));
+            }
+            catch (Exception e) when (Thrown.IsCoreFailure(e))
+            {
+                return null;
+            }
+        }
     }
 
     private void Confirm(Call call, object? state, object? message, string reason)
@@ -156,7 +179,7 @@ internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notn
         var (first, difference) = (_outcomes[call], (string?)null);
         try
         {
-            var again = Run(call, state, message);
+            var again = OutcomeOf(Run(call, state, message));
             if (again.State != first.State)
                 difference = $"state{Read(first.State.Value, "").PathTo(Read(again.State.Value, ""))}";
             else if (!again.HasEffectsOf(first)) difference = "set of messages or timers";
@@ -169,7 +192,7 @@ internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notn
             throw new RefusalException($"{NameOf(call)} returns a different {difference} {reason}");
     }
 
-    private Outcome Run(Call call, object? state, object? message)
+    private Step<object, Protocol<TState, TMessage>.Send> Run(Call call, object? state, object? message)
     {
         List<(string, object?)> arguments = [];
         if (call.State is { IsMutable: true }) arguments.Add(("state", state));
@@ -180,7 +203,7 @@ internal sealed class Handlers<TState, TMessage> : IHandlers where TState : notn
             if (old.Hash != now.Hash)
                 throw new RefusalException($"{NameOf(call)} changes {name}{old.PathTo(now)}, which all runs share. "
                     + "Move it into the node's state, or mark it [NotInFingerprint] if no result depends on it.");
-        return OutcomeOf(step);
+        return step;
     }
 
     private Outcome OutcomeOf(Step<object, Protocol<TState, TMessage>.Send> step)

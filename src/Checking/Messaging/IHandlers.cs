@@ -26,9 +26,6 @@ internal interface IHandlers
     /// <summary>Each distinct step so far.</summary>
     IEnumerable<(Call Call, Outcome Outcome)> Steps { get; }
 
-    /// <summary>Names an effect that those steps make but never return, or is null.</summary>
-    string? DroppedEffect { get; }
-
     /// <summary>The user's names of the nodes, or null if there are none.</summary>
     IReadOnlyList<string>? Names { get; }
 

@@ -54,7 +54,8 @@ internal sealed class NetworkSearch(
 
         _vacuity = vacuity.OfSteps();
         if (_vacuity is null) Proved.UnionWith([.. handlers.Always, Linearizations.Property]);
-        if (_vacuity is null && handlers.FirstValue is not null) Print($"{name}: every run is linearizable");
+        if (_vacuity is null)
+            foreach (var finding in vacuity.Findings()) Print($"{name}: {finding}");
         if (handlers.Sometimes.Except(Examples.Keys).FirstOrDefault() is not { } missed) return explored;
 
         var never = missed with { Facts = $"no run reaches this, in {Words.Count(explored.States, "state")}" };
@@ -70,10 +71,9 @@ internal sealed class NetworkSearch(
         if (explored.Stopped is { } why) return explored with { Stopped = $"{property.Invariant} is undecided, {why}" };
         if (!explored.Fixpoint) return explored;
 
-        if (kind == ProgressKind.LeadsTo && !hasWaited) _vacuity ??= Vacuity.OfLeadsTo(property, hasBegun);
+        if (!hasWaited) _vacuity ??= Vacuity.OfNoWait(kind, property, hasBegun);
         if (_vacuity is null && Proved.Add(property))
-            Print($"{title}: in every fair run ({Words.Count(explored.States, "state")})"
-                + (hasWaited ? "" : ", but only because it is never false"));
+            Print($"{title}: in every fair run ({Words.Count(explored.States, "state")})");
         return explored;
 
         void Visit(NetworkState state)

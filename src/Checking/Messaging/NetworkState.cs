@@ -81,6 +81,9 @@ internal abstract class NetworkState
 
     public bool IsDown(int node) => Pending.Exists(p => p.Kind == NetworkMove.Restart && p.Node == node);
 
+    /// <summary>The operation that a node has begun and not ended, or null.</summary>
+    public Known? OperationOf(int node) => _history?.OperationOf(node);
+
     /// <summary>Whether the run that led here is waiting for a progress property.</summary>
     public bool Awaits(int progress) => (_awaited >> progress & 1) != 0;
 

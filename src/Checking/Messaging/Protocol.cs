@@ -14,19 +14,17 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
     /// <remarks>Like every effect, it does nothing unless a step returns it.</remarks>
     public sealed record Send
     {
-        private readonly TMessage _message;
-
         public Send(int To, TMessage Message) : this(EffectKind.Message, Message) => this.To = To;
 
         internal Send(EffectKind kind, TMessage message)
         {
-            (Kind, _message) = (kind, message);
-            MadeEffects.Current?.NoteMade(kind, message);
+            (Kind, Message) = (kind, message);
+            MadeEffects.Note(this);
         }
 
-        public int To { get => Read(field); init; }
+        public int To { get; init; }
 
-        public TMessage Message { get => Read(_message); init => _message = Read(value); }
+        public TMessage Message { get; init; }
 
         internal EffectKind Kind { get; }
 
@@ -34,13 +32,6 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
         internal TimeSpan? Duration { get; init; }
 
         public void Deconstruct(out int To, out TMessage Message) => (To, Message) = (this.To, this.Message);
-
-        /// <summary>Code that looks at an effect, for example to filter or wrap it, hasn't forgotten it.</summary>
-        private T Read<T>(T part)
-        {
-            MadeEffects.Current?.NoteRead(Kind, _message);
-            return part;
-        }
     }
 
     public int Nodes => nodes;
@@ -78,7 +69,7 @@ public abstract class Protocol<TState, TMessage>(int nodes) where TState : notnu
     public virtual IReadOnlyList<int> SymmetricNodes => [];
 
     /// <summary>The nodes that are meant to do nothing, such as one that stands for a dead server. A search refuses any
-    /// other node that never has an effect and never changes its state.</summary>
+    /// other node that never receives a message and never has an effect.</summary>
     public virtual IReadOnlyList<int> IdleNodes => [];
 
     /// <summary>Returns what reports call a node, such as "the coordinator". Nodes that share a name get their numbers

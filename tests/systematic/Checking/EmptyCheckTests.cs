@@ -21,6 +21,7 @@ public class EmptyCheckTests
     [InlineData("never ends a read", "node 2's read never ends")]
     [InlineData("node 3 never ends a read", "node 3's read never ends")]
     [InlineData("never answers a read", "node 2's read never ends")]
+    [InlineData("never ends a read of 1", "read never ends once node 1 has answered 1")]
     [InlineData("reports no read", "no result depends on")]
     public void Operations_that_check_nothing_are_refused(string flaw, string reason) =>
         Refuses(reason, new Register(flaw));
@@ -28,6 +29,13 @@ public class EmptyCheckTests
     [Fact]
     public void An_operation_may_stay_open_in_some_runs() =>
         Passes(new Register("") { LosesMessages = true, MaxCrashes = 1 });
+
+    [Fact]
+    public void An_operation_that_a_client_gives_up_is_named_beside_the_verdict()
+    {
+        Assert.Matches("linearizable, but node .'s read can stay open", Passes(new Register("is busy")));
+        Assert.DoesNotContain("open", Passes(new Register("") { LosesMessages = true }));
+    }
 
     [Fact]
     public void An_effect_that_a_statement_drops_is_refused_although_other_steps_return_it()
@@ -42,12 +50,69 @@ public class EmptyCheckTests
     }
 
     [Fact]
-    public void An_effect_that_no_step_returns_is_refused()
+    public void An_effect_that_has_no_way_out_of_its_branch_is_refused_although_other_steps_return_it()
     {
-        Refuses("makes the timer u, but", Ticking(step => Collecting(step, Pair.Timer("u"))));
-        Refuses("makes the message n, but", Ticking(step => Collecting(step, new(2, "n"))));
+        Refuses("drops the result of Timer", Ticking(step =>
+        {
+            List<Effect> effects = [];
+            if (step.Effects.Length > 0) return step.Then([.. effects]);
+            effects.Add(Pair.Timer("t"));
+            return step;
+        }));
+        Refuses("drops the result of Timer", Ticking(step =>
+        {
+            ImmutableArray<Effect> effects = [];
+            if (step.Effects.Length > 0) return new(1, effects);
+            effects = effects.Add(Pair.Timer("t"));
+            return step;
+        }));
+        Refuses("drops the result of new Send", Ticking(step =>
+        {
+            List<Effect> effects = [];
+            Array.ForEach([1, 2], node => effects.Add(new(node, "m")));
+            return step;
+        }));
+        Refuses("drops the result of new List", Ticking(step =>
+        {
+            Pair.Fill([]);
+            return step;
+        }));
+    }
 
-        static Step Collecting(Step step, Effect effect) => new List<Effect> { effect }.Count > 0 ? step : default;
+    [Fact]
+    public void A_query_that_is_dropped_is_refused()
+    {
+#pragma warning disable CA1806 // This is the mistake.
+        Refuses("of Select", Ticking(step => { Enumerable.Range(1, 2).Select(n => new Effect(n, "m")); return step; }));
+#pragma warning restore CA1806
+    }
+
+    [Fact]
+    public void A_mistake_in_code_that_is_switched_off_is_not_refused()
+    {
+        Passes(new Switchable(dropsTimer: false, countsFromZero: false) { MaxCrashes = 1 });
+        Refuses("drops the result of Timer", new Switchable(dropsTimer: true, countsFromZero: false));
+        Refuses("compares node with 0", new Switchable(dropsTimer: false, countsFromZero: true));
+    }
+
+    [Fact]
+    public void An_effect_may_wait_for_a_condition_that_is_never_true()
+    {
+        Passes(Ticking(step => Pair.Timer("u") is var retry && step.State > 1 ? step.Then(retry) : step));
+        Passes(Ticking(step =>
+        {
+            List<Effect> effects = [Pair.Timer("u")];
+            Pair.Fill(effects);
+            Emit(new(2, "n"));
+            return step.Then(state => new(state, state > 1 ? [.. effects, .. Retries()] : []));
+
+            void Emit(Effect effect) => effects.Add(effect);
+        }));
+
+        static IEnumerable<Effect> Retries()
+        {
+            yield return Pair.Timer("v");
+        }
     }
 
     [Fact]
@@ -69,16 +134,25 @@ public class EmptyCheckTests
     {
         Refuses("node 1 and node 2 never act", new Pair(node => node == 3 ? [new(2, "m")] : []) { MaxCrashes = 1 });
         Refuses("node 2 never acts.* IdleNodes", new Pair(node => node == 1 ? [new(1, "m")] : []));
-        Refuses("node 2 never acts", new Pair(node => node == 1 ? [new(2, "m")] : [], step => new(0, [])));
         Refuses("no message or timer has any effect", new Pair(node => [new(3 - node, "m")], step => new(0, [])));
         Passes(new Pair(node => node == 1 ? [new(1, "m")] : []) { Idle = [2] });
     }
 
     [Fact]
+    public void A_node_that_only_receives_is_named_but_not_refused() => Assert.Contains("node 2 ignores every message",
+        Passes(new Pair(node => node == 1 ? [new(1, "m"), new(2, "log")] : [], _ => new(0, []), only: "log")));
+
+    [Fact]
+    public void A_protocol_without_properties_is_told_so() =>
+        Assert.Contains("there is no property", Passes(Ticking(step => step)));
+
+    [Fact]
     public void A_handler_that_expects_a_node_0_is_refused_although_all_nodes_act()
     {
         Refuses("CountingFromZero.Start compares node with 0", new CountingFromZero());
+        Refuses("SwitchingFromZero.Receive compares node with 0", new SwitchingFromZero());
         Passes(new Guarding());
+        Passes(new Renumbering());
     }
 
     [Fact]
@@ -92,8 +166,12 @@ public class EmptyCheckTests
         Assert.DoesNotContain("every", $"{output}");
     }
 
-    private static void Passes(Protocol<int, string> protocol) =>
-        Assert.True(protocol.Explore(TextWriter.Null).Fixpoint);
+    private static string Passes(Protocol<int, string> protocol)
+    {
+        var output = new StringWriter();
+        Assert.True(protocol.Explore(output).Fixpoint);
+        return $"{output}";
+    }
 
     private static Pair Ticking(Func<Step, Step> onTimer) =>
         new(node => node == 1 ? [new(2, "m"), Pair.Timer("t")] : [], onTimer, only: "t");
@@ -109,6 +187,8 @@ public class EmptyCheckTests
         public override IReadOnlyList<Invariant<IReadOnlyList<int>>> Invariants => [];
 
         public static Effect Timer(string message) => SetTimer(message, Second);
+
+        public static void Fill(List<Effect> effects) => effects.Add(new(2, "m"));
 
         public override Step Start(int node) => new(0, [.. start(node)]);
 
@@ -141,19 +221,50 @@ public class EmptyCheckTests
         public override Step Start(int node) => new(0, node == 0 || node == 1 ? ToAll("m") : []);
     }
 
+    private sealed class SwitchingFromZero() : Pair(node => [new(3 - node, "m")])
+    {
+        public override Step Receive(int node, int state, int from, string message) => node switch
+        {
+            0 => new(5, []),
+            1 => new(6, []),
+            2 => new(Enumerable.Range(1, 2).Count(other => other != node), []),
+            _ => throw new ArgumentException($"there is no node {node}"),
+        };
+    }
+
+    private sealed class Switchable(bool dropsTimer, bool countsFromZero) : Pair(_ => [])
+    {
+        public override Step Start(int node)
+        {
+            if (dropsTimer) Timer("t");
+            return new(0, (countsFromZero ? node == 0 : node == 1) ? ToAll("m") : []);
+        }
+    }
+
+    private sealed class Renumbering() : Pair(_ => [])
+    {
+        public override Step Start(int node)
+        {
+            node--;
+            return Start(isFirst: node == 0);
+        }
+
+        private Step Start(bool isFirst) => new(0, isFirst ? ToAll("m") : []);
+    }
+
     private sealed class Guarding() : Pair(_ => [])
     {
         public override Step Start(int node) =>
             node == 0 ? throw new ArgumentException($"there is no node {node}") : new(0, node > 0 ? ToAll("m") : []);
     }
 
-    /// <summary>Node 1 holds a register. The others write 1 to it, and then read it.</summary>
+    /// <summary>Node 1 holds a counter. The others add 1 to it with a write, and then read it.</summary>
     private sealed class Register(string flaw) : TimedProtocol<int, string>(nodes: 3)
     {
         public override IReadOnlyList<Invariant<IReadOnlyList<int>>> Invariants => [];
 
         public override SequentialObject<string> Linearizable => SequentialObject<string>.Of(0,
-            (value, operation) => operation == "write" ? (1, "ok") : (value, $"{value}"));
+            (value, operation) => operation == "write" ? (value + 1, "ok") : (value, $"{value}"));
 
         public override int AfterCrash(int node, int state) => state;
 
@@ -163,7 +274,10 @@ public class EmptyCheckTests
 
         public override Step Receive(int node, int state, int from, string message) => message switch
         {
-            "write" => new(1, [new(from, "ok")]),
+            "write" => new(state + 1, [new(from, "ok")]),
+            "read" when flaw == "is busy" && state == 1 => new(state, [new(from, "busy")]),
+            "busy" => new(2, []),
+            "1" when flaw == "never ends a read of 1" => new(2, []),
             "read" => new(state, flaw == "never answers a read" ? [] : [new(from, $"{state}")]),
             "ok" when flaw == "reports no read" => new(1, [EndOperation("ok"), new(1, "read")]),
             "ok" => new(1, [EndOperation("ok"), BeginOperation("read"), new(1, "read")]),

@@ -35,9 +35,13 @@ public class ProgressPropertyTests
     public void A_leads_to_that_never_waits_is_refused(string run, string reason) => Assert.Contains(reason,
         Assert.ThrowsAny<InvalidOperationException>(() => Check(new Scripted(run, isLeadsTo: true))).Message);
 
+    [Fact]
+    public void An_eventually_always_that_is_never_false_is_refused() => Assert.Contains("NO-P is never false",
+        Assert.ThrowsAny<InvalidOperationException>(() => Check(new Scripted("-q|", isLeadsTo: false))).Message);
+
     [Theory]
     [InlineData("-qp-|", true, "2      ► begins a wait for P-Q that never ends")]
-    [InlineData("-p-pp|", false, "3      ► makes NO-P false"), InlineData("-q|", false, "it is never false")]
+    [InlineData("-p-pp|", false, "3      ► makes NO-P false")]
     public void The_report_marks_the_step_that_began_the_wait(string run, bool isLeadsTo, string text)
     {
         var output = new StringWriter();
