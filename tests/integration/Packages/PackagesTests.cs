@@ -91,16 +91,21 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
             @"Assert\.Equal\((\w+), (.+)\);", "Assert.That($2, Is.EqualTo($1));"));
 
     [Fact]
-    public async Task The_checker_finds_the_lost_parcel_and_the_false_suspicion()
+    public async Task The_checker_finds_the_lost_parcel_and_the_false_suspicion_and_refuses_empty_checks()
     {
         var timers = Consumer.Examples("timers.md", "Timers");
         var program = Consumer.Examples("protocols.md", "A first protocol").Single();
 
         var output = await new Consumer(feed, "Checker", "Reference.Checking")
-            .With("Program.cs", program.Replace("var courier", timers[1] + "var courier") + timers[0]).Run();
+            .With("Program.cs", program.Replace("var courier", timers[1] + "Empty.TryAll(); var courier") + timers[0])
+            .With("Empty.cs", EmptyChecks).Run();
 
         Assert.Contains("BROKEN  CONFIRMED", output);
         Assert.Contains("BROKEN  ACCURACY", output);
+        Assert.Matches("UNBLOCKED .* first state.* EventuallyAlways", output);
+        Assert.Contains("node 2's read never ends", output);
+        Assert.Contains("Dropping.Start drops the result of SetTimer", output);
+        Assert.Contains("FromZero.Start compares node with 0", output);
     }
 
     [Fact]
@@ -139,6 +144,42 @@ public sealed class PackagesTests(PackageFeed feed) : IClassFixture<PackageFeed>
             .WithTests("Xunit", Consumer.Examples("coyote.md", "Write a test").Single())
             .With("Account.cs", "class Account { public int Balance; "
                 + "public void Deposit(int amount) => Interlocked.Add(ref Balance, amount); }").Test());
+
+    private static string EmptyChecks => """
+        using Reference.Checking.Messaging;
+        using Reference.Kernel;
+
+        abstract class Empty() : TimedProtocol<int, string>(nodes: 2)
+        {
+            public static void TryAll()
+            {
+                foreach (var protocol in new Empty[] { new Blocking(), new Reading(), new Dropping(), new FromZero() })
+                    try { protocol.Explore(Console.Out); }
+                    catch (InvalidOperationException refusal) { Console.WriteLine(refusal.Message); }
+            }
+            public override IReadOnlyList<Invariant<IReadOnlyList<int>>> Invariants => [];
+            public override Step<int, Send> Start(int node) => new(0, ToAll("prepare"));
+            public override Step<int, Send> Receive(int node, int state, int from, string message) => new(1, []);
+        }
+        class Blocking : Empty
+        {
+            public override IReadOnlyList<ProgressProperty<IReadOnlyList<int>>> Eventually =>
+                [new("UNBLOCKED", "no participant stays prepared", nodes => !nodes.Contains(1))];
+        }
+        class Reading : Empty
+        {
+            public override SequentialObject<string> Linearizable => SequentialObject<string>.Of("", (v, _) => (v, v));
+            public override Step<int, Send> Start(int node) => new(0, node == 2 ? [BeginOperation("read")] : []);
+        }
+        class Dropping : Empty
+        {
+            public override Step<int, Send> Start(int node) { SetTimer("t", TimeSpan.Zero); return base.Start(node); }
+        }
+        class FromZero : Empty
+        {
+            public override Step<int, Send> Start(int node) => new(0, node == 0 ? ToAll("prepare") : []);
+        }
+        """;
 
     private static string ClusterTests => Consumer.Examples("testing.md", "Write a test").Single();
 
