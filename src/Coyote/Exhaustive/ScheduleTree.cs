@@ -77,7 +77,8 @@ internal sealed class ScheduleTree(int? bound, bool reduces) : IDecider
         }
         if (node.Threads is { } threads)
         {
-            if (run.Steps[^1] is { Decision: >= 0 } last)
+            // The clock's move at rest isn't the stall that was tried, since it allows longer stalls afterwards.
+            if (run.Steps[^1] is { Decision: >= 0 } last && !decision.IsAtRest)
                 node.Sleepers.AddRange(_path[last.Decision].Sleepers.Where(sleeper => !sleeper.IsWokenBy(last)));
             node.Option = Array.FindIndex(threads, thread => !node.Sleeps(thread));
             if (_repeatsOthers = node.Option < 0) return 0;

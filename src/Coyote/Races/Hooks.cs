@@ -1,11 +1,15 @@
 using System.Collections;
 using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Rewriting;
 using Reference.Coyote.Assemblies;
 using Reference.Coyote.Runs;
 using Reference.Coyote.Steps;
 
 namespace Reference.Coyote.Races;
+
+/// <summary>A replacement that tells an exhaustive search by itself what its methods touch.</summary>
+internal interface IAnnouncesAccesses;
 
 /// <summary>Rewritten code announces here what it is about to touch. An exhaustive search records that, and a sampled
 /// run may switch tasks.</summary>
@@ -58,14 +62,22 @@ internal static class Hooks
     {
         if (Thread is { } thread)
         {
-            if (reach == Reach.Starts) thread.Begin(null, OfStart(target), site);
-            else if (!IsRewritten(target, reach)) thread.Begin(target, OfTarget(target, reach), site);
+            if (!IsRewritten(target, reach)) thread.Begin(target, OfTarget(target, reach), site);
         }
         else if (reach.HasFlag(Reach.NeedsSwitch) && Accesses.Current is { SwitchesAtCalls: true }
             && !IsRewritten(target, reach))
         {
             Accesses.Before(site);
         }
+    }
+
+    /// <summary>A body such as that of <c>Task.Run(source.Cancel)</c> announces nothing by itself. So from here on,
+    /// all code outside the rewritten counts as a change of any object of .NET.</summary>
+    public static void Starts(Delegate? body)
+    {
+        if (Thread is not { Execution: var run } || body is null || IsRewritten(body, Reach.Starts)) return;
+        run.Tasks.Tie(Use.Write);
+        run.Touch(Location.Progress, Use.Write);
     }
 
     public static void Returned(Frame frame) => Thread?.Returned(frame);
@@ -79,20 +91,16 @@ internal static class Hooks
         if (site > 0 || Accesses.Current is { SwitchesAtCalls: true }) Accesses.Before(site, intent);
     }
 
-    /// <summary>A body such as that of <c>Task.Run(source.Cancel)</c> announces nothing by itself.</summary>
-    private static Reach OfStart(object? body) => body is not Delegate || IsRewritten(body, Reach.Starts)
-        ? Reach.Starts
-        : Reach.Library | Reach.OrdersTasks;
-
     /// <summary>An interface may hide any object, and only a collection of .NET keeps to itself.</summary>
     private static Reach OfTarget(object? target, Reach reach) =>
-        (reach & (Reach.ReadsTarget | Reach.WritesTarget)) == 0 || reach.HasFlag(Reach.Scans)
+        target is IAnnouncesAccesses ? reach & ~Reach.Library | Reach.Starts
+        : (reach & (Reach.ReadsTarget | Reach.WritesTarget)) == 0 || reach.HasFlag(Reach.Scans)
         || target is null or Task or SemaphoreSlim or CancellationTokenSource
         || target.GetType().Namespace is "System.Threading.Tasks" or "System.Collections.Concurrent"
         || UnsafeCollections.Behind(target) == target
             ? reach
             : reach.HasFlag(Reach.WritesTarget) ? reach | Reach.Library
-            : target is IEnumerator ? reach : reach | Reach.Scans;
+            : target is IEnumerator or IAsyncStateMachine ? reach : reach | Reach.Scans;
 
     private static bool IsRewritten(object? target, Reach reach) => target switch
     {

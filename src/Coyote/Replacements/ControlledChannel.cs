@@ -2,6 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
 using Microsoft.Coyote.Runtime;
+using Reference.Coyote.Races;
 using Reference.Coyote.Runs;
 
 namespace Reference.Coyote.Replacements;
@@ -21,6 +22,7 @@ internal sealed class ControlledChannel<T> : Channel<T>
     private TResult Step<TResult>(Func<TResult> call)
     {
         Operation.ScheduleNext();
+        ExploredThread.Current?.Changes(this);
 
         // The real channel takes a real lock. A switch while it is held would block the next task for good.
         SchedulingPoint.Suppress();
@@ -92,7 +94,8 @@ internal sealed class ControlledChannel<T> : Channel<T>
         }
     }
 
-    private sealed class ControlledReader(ControlledChannel<T> channel, ChannelReader<T> real) : ChannelReader<T>
+    private sealed class ControlledReader(ControlledChannel<T> channel, ChannelReader<T> real)
+        : ChannelReader<T>, IAnnouncesAccesses
     {
         public override bool CanCount => real.CanCount;
 
@@ -100,7 +103,14 @@ internal sealed class ControlledChannel<T> : Channel<T>
 
         public override int Count => channel.Step(() => real.Count);
 
-        public override Task Completion => Internals.Adopt(real.Completion);
+        public override Task Completion
+        {
+            get
+            {
+                ExploredThread.Current?.Changes(channel);
+                return Internals.Adopt(real.Completion);
+            }
+        }
 
         public override bool TryRead([MaybeNullWhen(false)] out T item)
         {
@@ -128,7 +138,8 @@ internal sealed class ControlledChannel<T> : Channel<T>
         }
     }
 
-    private sealed class ControlledWriter(ControlledChannel<T> channel, ChannelWriter<T> real) : ChannelWriter<T>
+    private sealed class ControlledWriter(ControlledChannel<T> channel, ChannelWriter<T> real)
+        : ChannelWriter<T>, IAnnouncesAccesses
     {
         public override bool TryWrite(T item) => channel.Step(() => real.TryWrite(item));
 

@@ -74,7 +74,8 @@ internal static class Delays
     public static Task WaitAsync(
         this Task self, TimeSpan timeout, TimeProvider clock, CancellationToken cancellation) =>
         MayEndEarly(self, timeout, cancellation)
-            ? Notes.Combines(Adopt(OffPool(self).WaitAsync(timeout, For(timeout, clock), cancellation)), [self])
+            ? Notes.Combines(
+                Adopt(Racing(OffPool(self)).WaitAsync(timeout, For(timeout, clock), cancellation)), [self])
             : self.WaitAsync(timeout, clock, cancellation);
 
     public static Task<T> WaitAsync<T>(this Task<T> self, CancellationToken cancellation) =>
@@ -92,8 +93,15 @@ internal static class Delays
     public static Task<T> WaitAsync<T>(
         this Task<T> self, TimeSpan timeout, TimeProvider clock, CancellationToken cancellation) =>
         MayEndEarly(self, timeout, cancellation)
-            ? Notes.Combines(Adopt(OffPool(self).WaitAsync(timeout, For(timeout, clock), cancellation)), [self])
+            ? Notes.Combines(
+                Adopt(Racing(OffPool(self)).WaitAsync(timeout, For(timeout, clock), cancellation)), [self])
             : self.WaitAsync(timeout, clock, cancellation);
+
+    private static TTask Racing<TTask>(TTask task) where TTask : Task
+    {
+        if (ExploredThread.Current?.Execution is { } run) run.Tasks.Race(run, task);
+        return task;
+    }
 
     private static bool MayEndEarly(Task task, TimeSpan timeout, CancellationToken cancellation) =>
         IsOn && !task.IsCompleted && (timeout != Never || cancellation.CanBeCanceled);

@@ -28,7 +28,7 @@ internal sealed partial class AccessPass
         List<Instruction> code = isPlain
             ? [Site(), Create(OpCodes.Ldnull), CallTo(typeof(Accesses), nameof(Accesses.Before))]
             : [];
-        var startsBody = reach == Reach.Starts && call.Name is "Run" or ".ctor";
+        var startsBody = reach.HasFlag(Reach.Starts) && call.Name is "Run" or "ContinueWith" or ".ctor";
         List<VariableDefinition> arguments = hasTarget || startsBody || usesTarget || passed.Count > 0
             ? [.. call.Parameters.Select(it => Operand(it.ParameterType.WithArgumentsOf(call), it.Index))]
             : [];
@@ -37,11 +37,12 @@ internal sealed partial class AccessPass
             code.AddRange([Create(OpCodes.Ldloc, arguments[index]), .. Details(call, writes), Before(null)]);
         var changesTarget = CollectionCalls.ChangesTarget(call);
         if (usesTarget) code.AddRange([Create(OpCodes.Dup), .. Details(call, changesTarget), Before(generic)]);
+        if (startsBody)
+            code.AddRange([Create(OpCodes.Ldloc, arguments[0]), CallTo(typeof(Hooks), nameof(Hooks.Starts))]);
         if (reach != Reach.None)
         {
             code.AddRange(reach.HasFlag(Reach.NamesType) && !hasTarget
                 ? [Create(OpCodes.Ldtoken, call.DeclaringType), CallTo(typeof(Monitors), nameof(Monitors.OfType))]
-                : startsBody ? [Create(OpCodes.Ldloc, arguments[0])]
                 : [Create(hasTarget ? OpCodes.Dup : OpCodes.Ldnull)]);
             code.AddRange([Number((int)reach), LaterSite(), CallTo(typeof(Hooks), nameof(Hooks.Call))]);
             if (instruction.Previous?.OpCode != OpCodes.Tail)
@@ -75,7 +76,7 @@ internal sealed partial class AccessPass
 
         // The address of a struct is no target, and a base class's method isn't rewritten although its target is.
         if (!hasTarget && reach.HasFlag(Reach.WritesTarget) && !reach.HasFlag(Reach.Completes)) reach |= Reach.Library;
-        if (!hasTarget && reach.HasFlag(Reach.ReadsTarget) && owner.Name != nameof(CancellationToken))
+        if (!hasTarget && call.HasThis && reach.HasFlag(Reach.ReadsTarget) && owner.Name != nameof(CancellationToken))
             reach |= Reach.Scans;
         return (reach, hasTarget && reach != Reach.None);
     }

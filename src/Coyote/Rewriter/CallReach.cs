@@ -92,10 +92,18 @@ internal static partial class CallReach
         ("Task", "Wait" or "get_Result") or ("Thread", "Join") when !call.HasParameters => Reach.Joins,
         ("Task", "get_IsCompleted" or "get_IsCompletedSuccessfully" or "get_IsFaulted" or "get_IsCanceled") => Reads,
         ("CancellationToken" or "CancellationTokenSource", "get_IsCancellationRequested" or "get_Token"
-            or "ThrowIfCancellationRequested") or ("TaskCompletionSource", "get_Task") => Reads,
+            or "ThrowIfCancellationRequested") => Reads,
+        ("TaskCompletionSource", "get_Task") => Reach.Promises | Reach.NeedsSwitch,
+        ("TaskCompletionSource", _) => Reach.Promises | Writes,
         ("SemaphoreSlim", "get_CurrentCount") => Reads,
-        ("SemaphoreSlim", "Wait" or "WaitAsync" or "Release") or ("TaskCompletionSource", _) => Writes,
-        ("Task", "Run" or "Delay" or "get_Factory") or ("TaskFactory", "StartNew") or ("Thread", "Sleep") => Library,
+        ("SemaphoreSlim", "Wait" or "WaitAsync" or "Release") => Writes,
+
+        // These read only their task and token, since timers announce themselves.
+        ("Task", "ContinueWith") when call.Parameters.All(it => it.ParameterType.Namespace == "System") =>
+            Reads | Reach.Starts,
+        ("Task", "Run" or "Delay" or "Wait" or "WaitAsync") or ("Thread", "Sleep")
+            when call.Parameters.All(it => it.ParameterType.Name != nameof(TimeProvider)) => Reads | Reach.Starts,
+        ("Task", "Delay" or "get_Factory") or ("TaskFactory", "StartNew") => Library,
         ("Task", "WhenAny") => Reach.Starts | (call.Parameters is [{ ParameterType.Name: not "ReadOnlySpan`1" }]
             ? Reach.Scans
             : Reach.None),
@@ -140,6 +148,7 @@ internal static partial class CallReach
             return call.Name is "MoveNext" or "Reset" ? Scans | (type[0] == 'I' ? Writes : Reach.None)
                 : type[0] == 'I' ? Reads : Reach.None;
         }
+        if (type is "IAsyncEnumerator" && call.Name == "get_Current") return Reads;
         if (!call.HasThis || takesCollection || type.StartsWith("IAsync", StringComparison.Ordinal)) return Library;
         return ReadsCollection().IsMatch(call.Name) && type != "Random" ? Reads
             : call.Name.StartsWith("Try", StringComparison.Ordinal) ? Writes : Writes | Reach.Advances;

@@ -63,6 +63,9 @@ internal sealed class LinePass(MethodBody body, ReplacementTable replacements)
         ("Task", "GetAwaiter" or "get_Result" or "Wait") when !call.HasParameters => WantsTarget(),
         ("Task", "ConfigureAwait") when body.AddVariable(call.Parameters[0].ParameterType) is var option =>
             [Create(OpCodes.Stloc, option), .. WantsTarget(), Create(OpCodes.Ldloc, option)],
+        ("ValueTask", "GetAwaiter") => WantsValue(call.DeclaringType),
+        ("ValueTask", "ConfigureAwait") when body.AddVariable(call.Parameters[0].ParameterType) is var option =>
+            [Create(OpCodes.Stloc, option), .. WantsValue(call.DeclaringType), Create(OpCodes.Ldloc, option)],
         ("Thread", "Join") => [Create(OpCodes.Ldstr, "a thread"), Note(nameof(Notes.Wants))],
         ("WaitHandle", "WaitOne" or "WaitAll" or "WaitAny") =>
             [Create(OpCodes.Ldstr, "an event"), Note(nameof(Notes.Wants))],
@@ -89,6 +92,9 @@ internal sealed class LinePass(MethodBody body, ReplacementTable replacements)
     };
 
     private Instruction[] WantsTarget() => [Create(OpCodes.Dup), Note(nameof(Notes.Wants))];
+
+    private Instruction[] WantsValue(TypeReference task) =>
+        [Create(OpCodes.Dup), Create(OpCodes.Ldobj, task), Create(OpCodes.Box, task), Note(nameof(Notes.WantsValue))];
 
     private Instruction[] Promises(string cause) =>
         [Create(OpCodes.Dup), Create(OpCodes.Ldstr, cause), Note(nameof(Notes.Promises))];

@@ -1,6 +1,7 @@
 using System.Collections;
 using Microsoft.Coyote.Runtime;
 using Reference.Coyote.Reports;
+using Reference.Coyote.Steps;
 using static Reference.Coyote.Runs.Internals;
 
 namespace Reference.Coyote.Runs;
@@ -91,6 +92,7 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Stal
     public TimeSpan Read()
     {
         stalls.IsTimed = true;
+        if (!IsInsideCoyote) ExploredThread.Touches(Location.Timers, Steps.Use.Read);
         pace.Read();
         if (pace.Stride is null || IsInsideCoyote || Current != this) return Now;
         Start();
@@ -107,17 +109,36 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Stal
             while (true)
             {
                 PauseUntil(() => NextMove() is not null);
-                ExploredThread.ChangesTimers();
+                Announce();
                 if (NextMove() is var (time, reason)) Move(time, reason);
-                Operation.ScheduleNext();
+
+                // In an exhaustive search, a step that only begins the next wait would multiply the schedules.
+                if (ExploredThread.Current is null || NextMove() is not null) Operation.ScheduleNext();
             }
         });
     }
 
-    private (TimeSpan Time, Passing Reason)? NextMove()
+    /// <summary>Tells an exhaustive search what the next move depends on. Only a short stall is possible wherever the
+    /// tasks stand. Every other move races with each wait and end of a thread.</summary>
+    private void Announce()
+    {
+        if (ExploredThread.Current?.Execution is not { } run) return;
+        var (next, move) = (NextTimer(), NextMove());
+        run.Touch(Location.Timers, move is null ? Steps.Use.Scan : Steps.Use.Write);
+        run.Touch(Location.Library, Steps.Use.Read);
+        var isShortStall = next is not null && move?.Reason is Passing.Stall && stalls.IsShort(next, Now);
+        if (move is null ? next is not null : !isShortStall) run.Touch(Location.Waits, Steps.Use.Write);
+    }
+
+    private VirtualTimer? NextTimer()
     {
         _timers.RemoveAll(timer => timer.IsDisposed);
-        var next = _timers.MinBy(timer => (timer.Due, timer.SetAt != Now, timer.Length));
+        return _timers.MinBy(timer => (timer.Due, timer.SetAt != Now, timer.Length));
+    }
+
+    private (TimeSpan Time, Passing Reason)? NextMove()
+    {
+        var next = NextTimer();
         if (next?.Due == Now) return (Now, Passing.None);
         if (next is not null && AllWait) return (next.Due, Passing.Rest);
         if (Now + pace.Stride is { } time && !(next?.Due <= time)) return (time, Passing.Spin);

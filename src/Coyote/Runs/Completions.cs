@@ -9,6 +9,7 @@ internal sealed class Completions
 
     private readonly Dictionary<Task, int> _completedIn = [];
     private readonly Dictionary<Task, Task[]> _parts = [];
+    private readonly HashSet<Task> _racing = [];
     private readonly List<Task> _pending = [];
     private readonly List<(Task Part, Task Any)> _contests = [];
 
@@ -18,12 +19,22 @@ internal sealed class Completions
 
     public void Tie(Use use) => LibraryUse = LibraryUse == Use.Write ? Use.Write : use;
 
+    /// <summary>The completion of this task races with a token or a timer, whose callbacks are .NET's code.</summary>
+    public void Race(Execution run, Task task)
+    {
+        Watch(run, task);
+        _racing.Add(task);
+        foreach (var part in _parts.GetValueOrDefault(task, [])) Race(run, part);
+    }
+
     public void Watch(Execution run, Task task)
     {
         if (_parts.ContainsKey(task) || !_completedIn.TryAdd(task, NoStep) || task.IsCompleted) return;
         _ = run.LocationOf(task);
         _pending.Add(task);
     }
+
+    public bool Knows(Task task) => _completedIn.ContainsKey(task);
 
     /// <summary>The task of <c>WhenAll</c> stands for its parts, so that they can complete in any order.</summary>
     public void Combine(Task all, Task[] parts)
@@ -50,24 +61,21 @@ internal sealed class Completions
         run.Touch(run.LocationOf(task), Use.Write);
         foreach (var (_, any) in _contests.Where(contest => contest.Part == task))
             run.Touch(run.LocationOf(any, part: 1), Use.Write);
-
-        // WhenAll throws the exception that came first.
-        if (!task.IsCompletedSuccessfully) run.Touch(Location.Progress, Use.Write);
+        if (_racing.Contains(task)) run.Touch(Location.Library, Use.Read);
+        if (!task.IsCompletedSuccessfully) run.Touch(Location.Failures, Use.Write);
         return true;
     });
 
     /// <summary>Records a look at whether a task has completed.</summary>
     public void Read(Execution run, Task? task, Use use)
     {
-        if (task is not null && _parts.TryGetValue(task, out var parts))
-            foreach (var part in parts) Read(run, part, use);
-        else if (task is not null && _completedIn.ContainsKey(task)) run.Touch(run.LocationOf(task), use);
-        else
-        {
-            run.Touch(Location.Library, Use.Scan);
-            run.Touch(Location.Progress, Use.Write);
-        }
+        foreach (var touch in TouchesOf(run, task, use)) run.Touch(touch.Location, touch.Use);
     }
+
+    public IEnumerable<Touch> TouchesOf(Execution run, Task? task, Use use) =>
+        task is not null && _parts.TryGetValue(task, out var parts) ? parts.SelectMany(it => TouchesOf(run, it, use))
+        : task is not null && Knows(task) ? [new(run.LocationOf(task), use)]
+        : [new(Location.Library, Use.Scan), new(Location.Progress, Use.Write)];
 
     /// <summary>Returns the steps that have completed a task or its parts.</summary>
     public IEnumerable<int> CausesOf(Task task) => _parts.TryGetValue(task, out var parts) ? parts.SelectMany(CausesOf)

@@ -3,7 +3,9 @@ namespace Reference.Coyote.Runs;
 /// <summary>A point at which a run has <paramref name="Count"/> options. The first is the plain one.</summary>
 /// <param name="Threads">The threads that can take the next step, or null if the test draws a value.</param>
 /// <param name="CanGoOn">Whether the first thread is the running one, so that any other option preempts it.</param>
-internal readonly record struct Decision(int Count, ExploredThread[]? Threads = null, bool CanGoOn = false)
+/// <param name="IsAtRest">Whether all threads wait for the clock.</param>
+internal readonly record struct Decision(
+    int Count, ExploredThread[]? Threads = null, bool CanGoOn = false, bool IsAtRest = false)
 {
     public int CostOf(int option) => CanGoOn && option > 0 ? 1 : 0;
 }

@@ -64,8 +64,8 @@ internal sealed class Execution(Run run, IDecider decider, bool switchesAtMemory
     {
         if (_threads.TryGetValue(operation, out var thread)) return thread;
         var isClock = Internals.IdOf(operation) == run.Clock?.OperationId;
-        thread = new(this, operation, isClock || _running is null ? []
-            : IsClock(_running) ? [new(Location.Library, Use.Write)] : _running.Inheritance);
+        thread = new(this, operation, isClock ? [new(Location.Timers, Use.Scan)]
+            : _running is null ? [] : IsClock(_running) ? [new(Location.Library, Use.Read)] : _running.Inheritance);
         thread.Name = Positions?.Add(isClock ? 0 : _running?.CurrentName ?? 0) ?? 0;
         if (_running is not null) thread.Causes.Add(Steps.Count - 1);
         _running ??= thread;
@@ -90,13 +90,17 @@ internal sealed class Execution(Run run, IDecider decider, bool switchesAtMemory
         StepsSinceFault = fault is null ? 0 : StepsSinceFault + 1;
         if (StepsSinceFault > StepsToObserve) Faults.Fail(fault!);
         var options = InPlainOrder(WithoutThoseThatYield(ready));
-        foreach (var thread in options)
-            if (thread.CanGoOn is null && !_ready.Contains(thread)) thread.Causes.Add(Steps.Count - 1);
+        foreach (var woken in options.Where(thread => thread.CanGoOn is null && !_ready.Contains(thread)))
+        {
+            // The step that ends a wait races with its timeout.
+            if (woken.HasStarted && run.Clock?.OperationId is not null) Touch(Location.Timers, Use.Read);
+            woken.Causes.Add(Steps.Count - 1);
+        }
         IsDeciding = true;
         Positions?.Update(this, _running, ready);
         IsDeciding = false;
 
-        var next = options[Decide(new(options.Length, options, options[0] == _running))];
+        var next = options[Decide(new(options.Length, options, options[0] == _running, IsClock(options[0])))];
         (_ready, _running) = (options, next);
         Steps.Add(new(next.Id, Decisions - 1, KnownOwners));
         next.Resume(Steps[^1]);

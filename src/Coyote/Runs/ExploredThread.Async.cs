@@ -56,10 +56,16 @@ internal sealed partial class ExploredThread
     /// <summary>The thread asks a task for its awaiter.</summary>
     public void Wants(Task task) => _awaitable = task;
 
+    /// <summary>The same for what a <c>ValueTask</c> wraps. Of other sources we don't know who completes them.
+    /// </summary>
+    public void WantsValue(object? source) => _awaitable = source is null ? Task.CompletedTask
+        : source is Task task && run.Tasks.Knows(task) ? task : null;
+
     /// <summary>If the task completes later, the rest of the method can still run before or after anything else. But it
     /// then runs on another thread, which matters if this one holds a lock.</summary>
     private void Await(Task? task)
     {
+        if (task == Task.CompletedTask) return;
         run.Tasks.Read(run, task, task is { IsCompleted: false } && _locks == 0 ? Use.Await : Use.Read);
         _awaited = (task, run.Steps.Count);
     }

@@ -26,12 +26,8 @@ internal sealed partial class ExploredThread
     public static bool HasOutlivedRun => HasSearched && Initializers == 0
         && Run.Current is { Execution.IsOver: true } run && !Internals.IsRunning(run.Runtime);
 
-    /// <summary>A timer is set, stopped or expires.</summary>
-    public static void ChangesTimers()
-    {
-        Current?.Execution.Touch(Location.Library, Use.Write);
-        Current?.Execution.Touch(Location.Progress, Use.Write);
-    }
+    /// <summary>Records an access of our own code, which has no point before it.</summary>
+    public static void Touches(Location location, Use use) => Current?.Execution.Touch(location, use);
 
     private static ExploredThread? Find()
     {

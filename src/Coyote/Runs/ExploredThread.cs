@@ -38,6 +38,8 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
     /// <summary>The place in the code that the thread has reached.</summary>
     private int Site { get; set; }
 
+    public bool HasStarted { get; private set; } = Internals.IdOf(operation) == 0;
+
     public bool IsAtPoint { get; private set; }
 
     /// <summary>.NET's thread-safe types act as if each call were atomic, so Coyote's own switches in them add nothing.
@@ -84,6 +86,9 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
         _isReturning = true;
         if (run.Steps[^1].Touches.Count > 0) Point();
         (_isOutside, _isReturning, _mayHoldRealLock) = (true, false, frame.CallerMayHoldRealLock);
+
+        // A thread that waited for a semaphore or a token is done with it once the task's code has run.
+        if (_calls is [] && !background.Any(it => it is { Location.IsWide: true, Use: Use.Write })) background = [];
         TouchOutside();
     }
 
@@ -99,6 +104,21 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
     {
         Point(Site, intent);
         run.Touch(location, writes ? Use.Write : Use.Read);
+    }
+
+    /// <summary>The same for a change of an object that .NET's code may read, with no point before it.</summary>
+    public void Changes(object target)
+    {
+        foreach (var (location, use) in TouchesOf(run.LocationOf(target), isInLibrary: true, writes: true))
+            run.Touch(location, use);
+        Reads();
+    }
+
+    /// <summary>The thread goes on in code that may change any object of .NET.</summary>
+    public void RunsLibrary()
+    {
+        background = [new(Location.Library, Use.Write)];
+        TouchOutside();
     }
 
     public void Refer(Location location, bool isInLibrary)
@@ -123,6 +143,13 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
             || (reach.HasFlag(Reach.MovesReference) && _references.Exists(reference => reference.IsInLibrary)))
             Refer(Location.Library, isInLibrary: false);
         if (reach.HasFlag(Reach.Advances)) _polling.Advance();
+        if (reach.HasFlag(Reach.Awaits) && _awaitable is not null) reach = Reach.Awaits;
+
+        // The task of a source never changes, and the source is done with before that task's continuations run.
+        var promised = reach.HasFlag(Reach.Promises) && target is not null
+            ? Internals.Member(target, nameof(Task)) as Task
+            : null;
+        if (promised is not null) run.Tasks.Watch(run, promised);
         var touches = TouchesOf(target, reach).ToArray();
         if (touches is [] && (reach & (Reach.Starts | Reach.Completes | Reach.Awaits | Reach.Joins)) == 0) return;
 
@@ -133,13 +160,12 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
             run.Tasks.Tie(reach.HasFlag(Reach.OrdersTasks) ? Use.Write : Use.Read);
             run.Touch(Location.Progress, Use.Write);
         }
-        _calls.Add(new(reach, touches, reach.HasFlag(Reach.Joins) ? target : null));
+        _calls.Add(new(reach, promised is null ? touches : [], reach.HasFlag(Reach.Joins) ? target : null));
         _isOutside = true;
         foreach (var (location, use) in touches) run.Touch(location, use);
         if (touches is [_, ..]) Reads();
         if (reach.HasFlag(Reach.Completes)) TouchOutside();
         if (reach == Reach.Awaits) Await(awaitable);
-        if (reach.HasFlag(Reach.ReadsTarget) && target is Task task) run.Tasks.Read(run, task, Use.Read);
     }
 
     /// <summary>A call has returned, or an exception is caught, which may have ended several.</summary>
@@ -194,9 +220,6 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
         Point(Site, "releases the lock");
         run.Touch(run.LocationOf(gate), Use.Release);
         _locks--;
-
-        // A release races with the timeout of whoever waits for it.
-        if (run.Run.Clock?.OperationId is not null) run.Touch(Location.Progress, Use.Read);
     }
 
     /// <summary>Runs a wait that looks at a location whenever it wakes up.</summary>
@@ -224,6 +247,7 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
     public void Stop(bool hasEnded)
     {
         TouchOutside();
+        run.Touch(Location.Waits, Use.Read);
         Leave();
         if (hasEnded) run.Positions?.Remove(Name);
     }
@@ -233,7 +257,7 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
     {
         step.Causes.AddRange(Causes);
         Causes.Clear();
-        YieldsSince = 0;
+        (YieldsSince, HasStarted) = (0, true);
         Leave();
         if (IsAtPoint) return;
         TouchOutside();
@@ -289,6 +313,8 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
                 ? [new(Location.Library, Use.Scan), new(run.LocationOf(target!), Use.Write)]
             : reach.HasFlag(Reach.Scans) ? [new(Location.Library, Use.Scan)]
             : !writes && !reach.HasFlag(Reach.ReadsTarget) ? []
+            : target is Task task && !writes
+                ? run.Tasks.TouchesOf(run, task, Use.Read).Append(new(Location.Library, Use.Read))
             : target is null or Task ? [new(Location.Library, writes ? Use.Change : Use.Read)]
             : TouchesOf(run.LocationOf(target), isInLibrary: true, writes);
         return (reach & (Reach.ReadsReference | Reach.WritesReference)) == 0 ? touches

@@ -107,6 +107,8 @@ internal static class Notes
         Caller?.Wanted = wanted;
     }
 
+    public static void WantsValue(object task) => ExploredThread.Current?.WantsValue(Internals.Unboxed(task));
+
     /// <param name="gate">A lock or a semaphore.</param>
     /// <param name="taking">The asynchronous wait that must succeed first.</param>
     public static void Takes(object gate, Task? taking = null)

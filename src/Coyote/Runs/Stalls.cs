@@ -29,18 +29,20 @@ internal sealed class Stalls(TimeSpan? longest, bool isSlow)
         _expired.Add(timer);
     }
 
+    /// <summary>A new timer races with the work under way, but an older one only with a timer that was due just before
+    /// it.</summary>
+    public bool IsShort(VirtualTimer next, TimeSpan now) => next.SetAt == now
+        ? next.Due - BusySince <= (longest ?? Short)
+        : next.Due - BusySince < (longest ?? Short) / 10;
+
     public bool Allow(VirtualTimer next, List<VirtualTimer> timers, TimeSpan now)
     {
-        if (longest is { } limit) return IsWithin(limit);
-        if (IsWithin(Short)) return timers.TrueForAll(timer => timer.Purpose != Purpose.Timeout || Spares(timer));
+        if (longest is not null) return IsShort(next, now);
+        if (IsShort(next, now)) return timers.TrueForAll(timer => timer.Purpose != Purpose.Timeout || Spares(timer));
 
         // Whoever has set the delay may be about to set a shorter one, which must expire first.
         return isSlow && !IsTimed && !Internals.CanGoOn(next.Setter!) && _expired.TrueForAll(MayBeOvertaken)
             && timers.TrueForAll(timer => (timer.Purpose == Purpose.Delay && timer.Length < Generous) || Spares(timer));
-
-        // A new timer races with the work under way, but an older one only with a timer that was due just before it.
-        bool IsWithin(TimeSpan most) =>
-            next.SetAt == now ? next.Due - BusySince <= most : next.Due - BusySince < most / 10;
 
         bool Spares(VirtualTimer timeout) => next.Due - timeout.SetAt <= timeout.Length / 4;
 

@@ -1,4 +1,5 @@
 using Reference.Coyote.Reports;
+using Reference.Coyote.Steps;
 
 namespace Reference.Coyote.Runs;
 
@@ -54,7 +55,7 @@ internal sealed class VirtualTimer(Clock clock, Action? callback, Purpose purpos
     {
         (dueTime, period) = (Checked(dueTime, nameof(dueTime)), Checked(period, nameof(period)));
         if (IsDisposed) return false;
-        ExploredThread.ChangesTimers();
+        ExploredThread.Touches(Location.Timers, Use.Write);
         clock.Remove(this);
         (SetAt, Due, Length, _period) = (clock.Now, clock.Now + dueTime, dueTime, period);
         if (dueTime != Timeout.InfiniteTimeSpan) clock.Add(this);
@@ -73,15 +74,18 @@ internal sealed class VirtualTimer(Clock clock, Action? callback, Purpose purpos
         return () =>
         {
             Notes.IsTimerThread = HasCalledBack = true;
+            ExploredThread.Touches(Location.Waits, Use.Read);
+            if (purpose != Purpose.Delay) ExploredThread.Current?.RunsLibrary();
             if (_context is null) callback();
             else ExecutionContext.Run(_context, _ => callback(), null);
+            ExploredThread.Touches(Location.Waits, Use.Read);
             if (--_running == 0) _drained?.TrySetResult();
         };
     }
 
     public void Dispose()
     {
-        ExploredThread.ChangesTimers();
+        ExploredThread.Touches(Location.Timers, Use.Change);
         _isDisposed = true;
         Handle?.Dispose();
     }

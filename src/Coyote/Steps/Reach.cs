@@ -61,4 +61,7 @@ internal enum Reach
 
     /// <summary>A sampled run has no other switch at this call.</summary>
     NeedsSwitch = 1 << 18,
+
+    /// <summary>The target is a <c>TaskCompletionSource</c>.</summary>
+    Promises = 1 << 19,
 }

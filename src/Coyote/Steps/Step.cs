@@ -32,9 +32,22 @@ internal readonly record struct Location(int Owner, int Part = 0)
     /// <summary>All arrays, and all objects of .NET itself.</summary>
     public static readonly Location Library = new(1);
 
-    /// <summary>Which threads and tasks have started, wait or have ended. A step that changes this reads the location,
-    /// since such steps commute. One that depends on it, as a timeout does, writes it.</summary>
+    /// <summary>Which threads and tasks have started or ended. A step that may change this reads the location, since
+    /// such steps commute. One that depends on it, as a look at an unknown task does, writes it.</summary>
     public static readonly Location Progress = new(2);
+
+    /// <summary>The time and all timers. To stop one is a <see cref="Use.Change"/>. To set one is a write, because it
+    /// may keep the clock from reaching a later one.</summary>
+    public static readonly Location Timers = new(2, 1);
+
+    /// <summary>The order in which tasks fail, since <c>WhenAll</c> throws the exception that came first.</summary>
+    public static readonly Location Failures = new(2, 2);
+
+    /// <summary>Which threads wait, and which timers are calling back. The clock depends on this, and uses it in the
+    /// same way as <see cref="Progress"/>.</summary>
+    public static readonly Location Waits = new(2, 3);
+
+    public bool IsWide => this == Anything || this == Library;
 }
 
 internal readonly record struct Touch(Location Location, Use Use)

@@ -52,6 +52,36 @@ public class Exhaustive
         "The test passes in every schedule (16 schedules).", $"{CoyoteTest.Explore(() => UseQueue(true, each: 1))}");
 
     [Fact]
+    public void A_wait_for_a_pulse_does_not_race_with_later_pulses() => Assert.Equal(8, CoyoteTest.Explore(() =>
+    {
+        var queue = new BoundedQueue(wakesAll: true);
+        return Task.WhenAll(
+            Task.Run(() => { queue.Put(1); queue.Put(2); }), Task.Run(() => queue.Take() + queue.Take()));
+    }).Schedules);
+
+    [Fact]
+    public void Tasks_with_channels_of_their_own_take_one_schedule() => Assert.Equal(1, CoyoteTest.Explore(() =>
+    {
+        return Task.WhenAll(Task.Run(Echo), Task.Run(Echo));
+
+        static async Task Echo()
+        {
+            var channel = Channel.CreateBounded<int>(1);
+            await channel.Writer.WriteAsync(1);
+            Assert.Equal(1, await channel.Reader.ReadAsync());
+        }
+    }).Schedules);
+
+    [Fact]
+    public void A_late_task_can_set_its_short_timer_after_a_long_one_has_expired() => Assert.Contains("in a stall",
+        Failure(async () =>
+        {
+            var cell = new Cell();
+            await Task.WhenAll(Task.Run(async () => { await Task.Delay(1); Assert.Equal(0, cell.Value); }),
+                Task.Run(async () => { await Task.Delay(2000); cell.Value = 1; }));
+        }));
+
+    [Fact]
     public void A_lost_wake_up_is_found_with_the_fewest_preemptions() => Assert.Matches(
         @"failed with 0 preemptions\.[\s\S]*Deadlock[\s\S]*waits for Monitor.Pulse", Failure(() => UseQueue(false, 2)));
 
