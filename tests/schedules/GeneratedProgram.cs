@@ -10,16 +10,24 @@ internal sealed record Script(Statement First, Script? Rest)
 /// seen. No such program deadlocks or throws.</summary>
 internal sealed record GeneratedProgram(Script One, Script Two, Script? Three, Script? Main)
 {
+    public bool IsLong { get; private init; }
+
+    /// <summary>The tasks are sorted, so that two programs differ in more than their order.</summary>
     public static GeneratedProgram Of(int seed)
     {
         var random = new Random(seed);
-        var families = random.GetItems(Statements.Families, random.Next(4) == 0 ? 2 : 1).Distinct().ToList();
-        Statement[] statements = [.. families.SelectMany(family => family.Statements)];
-        var hasThree = random.Next(5) == 0;
-        var main = ScriptOf(families.Select(family => family.Release).OfType<Statement>());
-        return new(Draw(), Draw(), hasThree ? Draw() : null, main);
-
-        Script Draw() => ScriptOf(random.GetItems(statements, hasThree ? 1 : random.Next(1, 3)))!;
+        var families = random.GetItems(Statements.Families, random.Next(3) == 0 ? 2 : 1);
+        Statement[] statements = [.. families.SelectMany(family => family)];
+        var hasThree = random.Next(6) == 0;
+        Statement[][] tasks = [.. Enumerable.Range(0, hasThree ? 3 : 2)
+            .Select(_ => random.GetItems(statements, hasThree ? 1 : random.Next(1, 3)))
+            .OrderBy(task => $"{ScriptOf(task)}", StringComparer.Ordinal)];
+        var all = tasks.SelectMany(task => task).ToList();
+        var releases = ScriptOf(all.Select(statement => statement.Release).OfType<Statement>().Distinct());
+        return new(ScriptOf(tasks[0])!, ScriptOf(tasks[1])!, hasThree ? ScriptOf(tasks[2]) : null, releases)
+        {
+            IsLong = all.Exists(statement => statement.IsLong),
+        };
     }
 
     /// <param name="pause">Runs before each statement, to vary the order of real threads.</param>

@@ -1,78 +1,87 @@
 using System.Globalization;
 using Microsoft.Coyote;
 using Reference.Coyote;
+using Reference.Coyote.Runs;
 
 namespace Reference.Schedules;
 
-/// <summary>Compares the outcomes of generated programs under the exhaustive search with those under a search without
-/// reduction, and on real threads. The arguments are the first seed and the number of programs.</summary>
+/// <summary>Compares the outcomes of generated programs under the exhaustive search with those of searches without
+/// reduction, and of real threads. The arguments are the first seed, and how many different programs to compare.
+/// </summary>
 internal static class Program
 {
-    private const int MostRuns = 200, MostUnreducedRuns = 500, SampledRuns = 24, RealRuns = 24;
+    private const int MostRuns = 200, UnreducedRuns = 200, SampledRuns = 13, RealRuns = 24;
 
     /// <summary>The search without reduction takes most of the time, so only one in so many programs gets it.</summary>
-    private const int UnreducedShare = 10;
-
-    private static int _explored, _unreduced;
+    private const int UnreducedShare = 16;
 
     private static async Task<int> Main(string[] args)
     {
-        var (first, count) = (Number(args[0]), Number(args[1]));
-        var differences = 0;
-        for (var seed = first; seed < first + count; seed++)
+        var (seed, count) = (Number(args[0]), Number(args[1]));
+        var (compared, differences) = (0, 0);
+        HashSet<string> known = [];
+        for (; compared < count; seed = unchecked(seed + 1) & int.MaxValue)
         {
             var program = GeneratedProgram.Of(seed);
-            if (await DifferenceAsync(program, seed % UnreducedShare == 0) is not { } difference) continue;
+            if (!known.Add($"{program}")) continue;
+            var (isCompared, difference) = await CompareAsync(program, isAlsoUnreduced: seed % UnreducedShare == 0);
+            if (isCompared) compared++;
+            if (difference is null) continue;
             Console.WriteLine($"{seed}: {program}\n  {difference}");
             differences++;
         }
-        Console.WriteLine($"{count} programs, {differences} differences. {_explored} were explored completely, and "
-            + $"{_unreduced} also with a bound and without reduction.");
+        Console.WriteLine($"{compared} programs, {differences} differences. "
+            + $"{known.Count - compared} others had more than {MostRuns} schedules.");
         return differences == 0 ? 0 : 1;
     }
 
     private static int Number(string text) => int.Parse(text, CultureInfo.InvariantCulture);
 
-    private static async Task<string?> DifferenceAsync(GeneratedProgram program, bool isAlsoUnreduced)
+    private static async Task<(bool IsCompared, string? Difference)> CompareAsync(
+        GeneratedProgram program, bool isAlsoUnreduced)
     {
         try
         {
-            if (isAlsoUnreduced && DifferenceWithinBound(program) is { } difference) return difference;
             var (all, result) = Explore(program, new(MostRuns, null, Trees: Trees.Unbounded));
-            if (!result.IsComplete) return null;
-            _explored++;
+            if (!result.IsComplete) return (false, null);
             HashSet<string> sampled = [];
-            CoyoteTest.Run(async () => sampled.Add(await program.RunAsync()), SampledRuns, Stall);
-            return Missing(sampled, all, "a sampled run")
-                ?? Missing(await OnRealThreadsAsync(program), all, "a real run");
+            CoyoteTest.Run(async () => sampled.Add(await program.RunAsync()), SampledRuns, StallsOf(program));
+            return (true, Missing(sampled, all, "a sampled run")
+                ?? (program.IsLong ? null : Missing(await OnRealThreadsAsync(program), all, "a real run"))
+                ?? (isAlsoUnreduced ? DifferenceWithoutReduction(program, all) : null));
         }
         catch (InvalidOperationException failure)
         {
-            return failure.Message;
+            return (true, failure.Message);
         }
     }
 
-    /// <summary>Compares the searches with as many preemptions as the one without reduction can finish.</summary>
-    private static string? DifferenceWithinBound(GeneratedProgram program)
+    /// <summary>Tries every task at every step, with as many preemptions as the runs allow.</summary>
+    private static string? DifferenceWithoutReduction(GeneratedProgram program, Dictionary<string, int> all)
     {
-        var limits = new SearchLimits(MostUnreducedRuns, null, Reduces: false, Trees.Bounded);
-        if (Explore(program, limits).Result.Preemptions is not { } bound) return null;
-        _unreduced++;
-        limits = limits with { Preemptions = bound };
-        return Missing(Explore(program, limits).Outcomes, Explore(program, limits with { Reduces = true }).Outcomes,
-            $"a run with up to {bound} preemptions");
+        var (full, result) = Explore(program, new(UnreducedRuns, null, Reduces: false, Trees.Bounded));
+        return Missing(full.Keys, all, "a run without reduction") ?? (result.Preemptions is not { } bound ? null
+            : Missing(full.Keys.Where(outcome => full[outcome] <= bound),
+                Explore(program, new(int.MaxValue, bound)).Outcomes, $"a run with up to {bound} preemptions"));
     }
 
-    private static void Stall(Configuration configuration) => configuration.WithLongestStall(TimeSpan.FromHours(1));
+    /// <summary>Real threads can stall for any time. The programs that don't run on them test the default limits.
+    /// </summary>
+    private static Action<Configuration>? StallsOf(GeneratedProgram program) =>
+        program.IsLong ? null : configuration => configuration.WithLongestStall(TimeSpan.FromHours(1));
 
-    private static string? Missing(HashSet<string> expected, HashSet<string> found, string who) =>
-        expected.Except(found).FirstOrDefault() is { } outcome ? $"only {who} shows {outcome}" : null;
+    private static string? Missing(IEnumerable<string> expected, Dictionary<string, int> found, string who) =>
+        expected.Except(found.Keys).FirstOrDefault() is { } outcome ? $"only {who} shows {outcome}" : null;
 
-    private static (HashSet<string> Outcomes, ExplorationResult Result) Explore(
+    /// <summary>Each outcome comes with the preemptions of the first run that has it.</summary>
+    private static (Dictionary<string, int> Outcomes, ExplorationResult Result) Explore(
         GeneratedProgram program, SearchLimits limits)
     {
-        HashSet<string> outcomes = [];
-        return (outcomes, CoyoteTest.Explore(async () => outcomes.Add(await program.RunAsync()), Stall, limits));
+        Dictionary<string, int> outcomes = [];
+        var result = CoyoteTest.Explore(
+            async () => outcomes.TryAdd(await program.RunAsync(), ExploredThread.Current!.Execution.Preemptions),
+            StallsOf(program), limits);
+        return (outcomes, result);
     }
 
     private static async Task<HashSet<string>> OnRealThreadsAsync(GeneratedProgram program)

@@ -7,10 +7,10 @@ namespace Reference.Systematic.Coyote;
 public class GeneratedProgramTests
 {
     [Fact, Trait("Tier", "Full")]
-    public Task The_exhaustive_search_finds_every_outcome_of_a_few_programs() => AssertNoDifference(1, count: 12);
+    public Task The_exhaustive_search_finds_every_outcome_of_a_few_programs() => AssertNoDifference(1, count: 30);
 
     [Fact, Trait("Tier", "Nightly")]
-    public Task The_exhaustive_search_finds_every_outcome_of_more_programs() => AssertNoDifference(13, count: 200);
+    public Task The_exhaustive_search_finds_every_outcome_of_more_programs() => AssertNoDifference(100, count: 500);
 
     private static async Task AssertNoDifference(int first, int count)
     {
@@ -20,6 +20,6 @@ public class GeneratedProgramTests
             new ProcessStartInfo("dotnet", [program, $"{first}", $"{count}"]) { RedirectStandardOutput = true })!;
         var output = await dotnet.StandardOutput.ReadToEndAsync();
         await dotnet.WaitForExitAsync();
-        Assert.Matches($"^{count} programs, 0 differences. [1-9]", output);
+        Assert.Matches($"^{count} programs, 0 differences", output);
     }
 }

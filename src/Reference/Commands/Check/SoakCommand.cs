@@ -58,7 +58,9 @@ internal static class SoakCommand
                 throw new UserError("--shard with --json needs --seed, because merge joins only shards of one seed.");
             if (parsed.GetValue(json) is { } result) RefuseUnwritable(result);
             var (favoured, note) = ChangedWorlds.Find();
-            var checks = Chosen(SoakedCheck.All(saved, favoured), parsed.GetValue(only) ?? []);
+            var all = SoakedCheck.All(saved, favoured);
+            if (SoakedCheck.Schedules() is { } schedules) all.Add(schedules);
+            var checks = Chosen(all, parsed.GetValue(only) ?? []);
             if (!SimulationRuntime.IsConfigured)
                 return SimulationRuntime.Run(parsed.Tokens.Select(token => token.Value));
 

@@ -1,3 +1,5 @@
+using System.Diagnostics;
+using Reference.Admin;
 using Reference.Checking;
 using Reference.Checking.Tools;
 using Reference.Checking.Tools.Coyote;
@@ -20,7 +22,8 @@ internal sealed record SoakedRuns(string Command, Func<(long Runs, string? Failu
 internal sealed record SoakedCheck(string Name, double Share, Func<int, SoakedRuns> Draw)
 {
     private const int RunsPerWalk = 20, RunsOfStorage = 50, ShortWalk = 250, LongWalk = 1000, OneIn = 4;
-    private const int FavouredWeight = 4;
+    private const int FavouredWeight = 4, ProgramsPerTurn = 50;
+    private const double ShareOfSchedules = 0.1;
 
     /// <summary>After so many runs, <c>simulate</c> has had each combination of its kinds of clusters.</summary>
     private const int KindsOfPlans = 1020, MinutesPerPlan = 2;
@@ -39,6 +42,24 @@ internal sealed record SoakedCheck(string Name, double Share, Func<int, SoakedRu
         ];
 
         int WeightOf(Stage world) => favoured.Contains(world.World) ? FavouredWeight : 1;
+    }
+
+    /// <summary>Tests Coyote's exhaustive search on generated programs. Those are rewritten when the tests are built,
+    /// so only a clone has them. Returns null without them.</summary>
+    public static SoakedCheck? Schedules()
+    {
+        if (Clone.Around(AppContext.BaseDirectory) is not { } clone) return null;
+        var program = Path.Combine(clone, "tests/schedules/bin/Release/net10.0/Reference.Schedules.dll");
+        return !File.Exists(program) ? null : new("schedules", ShareOfSchedules, seed =>
+            new($"dotnet run -c Release --project tests/schedules -- {seed} {ProgramsPerTurn}", () =>
+            {
+                using var dotnet = Process.Start(new ProcessStartInfo(
+                    "dotnet", [program, $"{seed}", $"{ProgramsPerTurn}"])
+                { RedirectStandardOutput = true })!;
+                var output = dotnet.StandardOutput.ReadToEnd();
+                dotnet.WaitForExit();
+                return (ProgramsPerTurn, dotnet.ExitCode == 0 ? null : $"exit code {dotnet.ExitCode}\n{output}", null);
+            }));
     }
 
     public static SoakedCheck Walk(Stage world, double part, string folder) => new($"walk {world.World}", part, seed =>
