@@ -6,7 +6,7 @@ namespace Reference.Simulation;
 /// <param name="Bugs">Bugs that it finds in a few dozen schedules: ids of the zoo, and names of planted bugs.</param>
 internal sealed record Scenario(string Name, string Summary, Func<Run, Task> PlayAsync, params string[] Bugs)
 {
-    /// <summary>The only scenario whose schedules can all be tried.</summary>
+    /// <summary>The only scenario with whole servers whose schedules can all be tried.</summary>
     public const string Small = "power-loss";
 
     public static readonly ImmutableArray<Scenario> All =

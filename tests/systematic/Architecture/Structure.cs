@@ -13,7 +13,7 @@ public partial class Structure
     [
         "Kernel", "Zab", "Coordination", "Replication", "Models", "Checking", "Checking.Tools", "Worlds",
         "Specifications", "Labs", "Page", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Testing", "Chaos",
-        "Deterministic", "Simulation", "Reference", "Coyote",
+        "Deterministic", "Coyote", "Simulation", "Reference",
     ];
 
     private static readonly string[] Cores = ["Zab", "Coordination", "Replication"];

@@ -32,12 +32,23 @@ public sealed class CommandTests : IDisposable
         Assert.Equal(File.ReadAllText($"{_folder}/whole.json"), File.ReadAllText($"{_folder}/merged.json"));
     }
 
+    [Fact, Trait("Tier", "Full")]
+    public async Task Every_schedule_of_a_small_form_gives_the_states_of_the_explorer_or_a_bug()
+    {
+        const string Search = "coyote heartbeat --strategy exhaustive";
+
+        Assert.Contains("without reductions: the same 897 states", await Run(0, Search));
+        Assert.Contains("BROKEN", await Run(1, $"{Search} --bug E5"));
+    }
+
     [Theory]
     [InlineData("coyote nowhere", "failover")]
     [InlineData("coyote --bug D10", "Name a scenario")]
     [InlineData("coyote failover --bug D99", "There is no bug 'D99'")]
     [InlineData("coyote failover --bug D13", "zoo D13")]
-    [InlineData("coyote failover --strategy exhaustive", "power-loss")]
+    [InlineData("coyote half-dead --strategy exhaustive", "heartbeat or power-loss")]
+    [InlineData("coyote failover --strategy exhaustive --seed 2", "--seed")]
+    [InlineData("coyote epoch --strategy exhaustive --bug unflushed-epoch", "has no hosts")]
     [InlineData("coyote failover --shard 1/2", "--shard needs --json")]
     [InlineData("coyote --replay missing.json", "missing.json isn't a schedule")]
     public async Task Wrong_usage_gets_advice(string arguments, string advice) =>

@@ -30,7 +30,7 @@ internal sealed class CoyoteCommand
     {
         Description = $"How the next event is chosen: {string.Join(", ", CoyoteStrategies.Names)}. pct goes by "
             + "priorities, and delay deviates a few times from a fixed order. With "
-            + $"{SearchReport.Exhaustive}, our explorer tries every order of the scenario {Scenario.Small}.",
+            + $"{SearchReport.Exhaustive}, every order is tried, in a small form of {Exhaustible}.",
         DefaultValueFactory = _ => "pct",
     };
 
@@ -60,6 +60,9 @@ internal sealed class CoyoteCommand
 
     private readonly Option<string?> _json = new("--json") { Description = "Write the result to this file as JSON." };
     private readonly ShardOption _shard;
+
+    private static string Exhaustible =>
+        $"{string.Join(", ", SmallWorld.All.Select(form => form.World.Name))} or {Scenario.Small}";
 
     private CoyoteCommand() => _shard = new(_json);
 
@@ -113,16 +116,21 @@ internal sealed class CoyoteCommand
     private static string? BugNamed(string? name)
     {
         if (name is null || PlantedBug.Named(name).Length > 0) return name;
-        var bug = ZooBugs.Find(name.ToUpperInvariant()) ?? ZooBugs.Each.FirstOrDefault(b => b.Name == name)
-            ?? throw new UserError($"There is no bug '{name}'.{Misspelling.Hint(name, SimulateCommand.Bugs)} "
-                + "The command coyote without arguments suggests some.");
+        var bug = ZooBugNamed(name);
         return SimulatedZoo.RunsInServers(bug) ? bug.Id
             : throw new UserError($"Bug {bug.Id} is in a model of the controller, which no server runs. "
                 + $"To see it found: zoo {bug.Id}");
     }
 
+    private static ZooBug ZooBugNamed(string name) =>
+        ZooBugs.Find(name.ToUpperInvariant()) ?? ZooBugs.Each.FirstOrDefault(b => b.Name == name)
+        ?? throw new UserError($"There is no bug '{name}'.{Misspelling.Hint(name, SimulateCommand.Bugs)} "
+            + "The command coyote without arguments suggests some.");
+
     private int Run(ParseResult parsed)
     {
+        if (parsed.GetValue(_strategy) == SearchReport.Exhaustive && parsed.GetValue(_replay) is null
+            && SmallWorld.Of(parsed.GetValue(_scenario) ?? "") is { } form) return Exhaust(parsed, form);
         var (scenario, bug) = (parsed.GetValue(_scenario), BugNamed(parsed.GetValue(_bug)));
         if (parsed.GetValue(_replay) is { } file) return Replay(parsed, file, scenario, bug);
         if (scenario is null && parsed.CommandResult.Command.Options.Any(option => IsGiven(parsed, option)))
@@ -153,11 +161,26 @@ internal sealed class CoyoteCommand
         return exitCode;
     }
 
+    private int Exhaust(ParseResult parsed, SmallWorld form)
+    {
+        RefuseBesideExhaustive(parsed, _iterations, _locks, _shard, _seed);
+        var name = parsed.GetValue(_bug);
+        if (name is not null && PlantedBug.Named(name).Length > 0)
+            throw new UserError($"{name} is a bug of a host, and the small form of {form.World.Name} has no hosts. "
+                + $"Leave out --strategy, or try {string.Join(", ", form.Bugs)}.");
+        return SmallWorldSearch.Run(form, name is null ? null : ZooBugNamed(name), parsed.GetValue(_json));
+    }
+
     private void RefuseWhatExhaustiveLacks(ParseResult parsed, string scenario)
     {
         if (scenario != Scenario.Small)
-            throw new UserError($"{scenario} has too many schedules to try all. Use the scenario {Scenario.Small}.");
-        if (new Option[] { _iterations, _locks, _shard }.FirstOrDefault(option => IsGiven(parsed, option)) is { } given)
+            throw new UserError($"{scenario} has too many schedules to try all. Use {Exhaustible}.");
+        RefuseBesideExhaustive(parsed, _iterations, _locks, _shard);
+    }
+
+    private static void RefuseBesideExhaustive(ParseResult parsed, params Option[] options)
+    {
+        if (options.FirstOrDefault(option => IsGiven(parsed, option)) is { } given)
             throw new UserError($"--strategy {SearchReport.Exhaustive} can't be combined with {given.Name}.");
     }
 

@@ -13,7 +13,8 @@ internal static class CoyoteOutput
     {
         Screen.Columns(["scenario", "what happens", "bugs to try"],
             [.. Scenario.All.Select(s => (IReadOnlyList<string>)[s.Name, s.Summary, string.Join(", ", s.Bugs)])]);
-        Screen.Line("\nTo check the servers: coyote failover\nTo see a bug found: coyote failover --bug D1");
+        Screen.Line("\nTo check the servers: coyote failover\nTo see a bug found: coyote failover --bug D1\n"
+            + $"To try every schedule of a small form: coyote heartbeat --strategy {SearchReport.Exhaustive}");
         return ExitCodes.Success;
     }
 

@@ -1,0 +1,68 @@
+using System.Diagnostics;
+using System.Text.Json.Nodes;
+using Reference.Checking;
+using Reference.Hosting;
+using Reference.Simulation;
+using Reference.Worlds.Zoo;
+
+namespace Reference.Commands;
+
+/// <summary>What <c>coyote --strategy exhaustive</c> does with a scenario that has a <see cref="SmallWorld"/>.
+/// </summary>
+internal static class SmallWorldSearch
+{
+    private static readonly TimeSpan ProgressPause = TimeSpan.FromSeconds(15);
+
+    /// <summary>Returns the exit code.</summary>
+    public static int Run(SmallWorld form, ZooBug? bug, string? json)
+    {
+        Screen.Line($"{form.World.Name}, in its small form: {form.World.About}", "bold");
+        if (bug is not null) Screen.Line($"with bug {bug.Id}: {bug.Title}");
+        var silence = Stopwatch.StartNew();
+        var (schedules, states, found) = form.Exhaust(bug, count =>
+        {
+            if (silence.Elapsed < ProgressPause) return;
+            silence.Restart();
+            Screen.Line($"{count:N0} states so far", "grey");
+        });
+        Screen.Line($"Coyote: {schedules:N0} schedules, {states.Count:N0} states");
+        var explored = found is null ? form.Explore(bug) : null;
+        if (json is not null)
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(Path.GetFullPath(json))!);
+            File.WriteAllText(json, new JsonObject
+            {
+                ["scenario"] = form.World.Name,
+                ["bug"] = bug?.Id,
+                ["schedules"] = schedules,
+                ["states"] = states.Count,
+                ["explorerStates"] = explored?.Count,
+                ["broken"] = found?.Broken.Invariant,
+            } + "\n");
+        }
+        return found is null ? Compare(states, explored!, bug is null ? null : form) : Show(form, bug, found);
+    }
+
+    private static int Compare(IReadOnlySet<ulong> states, IReadOnlySet<ulong> explored, SmallWorld? withBug)
+    {
+        if (!states.SetEquals(explored))
+        {
+            Screen.Line($"BROKEN  only Coyote reaches {states.Except(explored).Count():N0} states, and only our "
+                + $"explorer {explored.Except(states).Count():N0}", "bold red");
+            return ExitCodes.Failure;
+        }
+        Screen.Line($"our explorer, without reductions: the same {explored.Count:N0} states");
+        Screen.Line("no schedule of this form breaks an invariant", "bold green");
+        if (withBug is not null) Screen.Line($"The bug didn't show. Try {string.Join(", ", withBug.Bugs)}.");
+        return ExitCodes.Success;
+    }
+
+    private static int Show(SmallWorld form, ZooBug? bug, Finding found)
+    {
+        var stage = form.StageWith(bug, narrates: true);
+        Screen.Line("\nThe last schedule, without the steps that it doesn't need:");
+        Diagram.Write(Counterexample.Of(stage, stage.Shrink(found), SearchReport.Name), Console.Out,
+            colours: !Console.IsOutputRedirected);
+        return ExitCodes.Failure;
+    }
+}

@@ -1,0 +1,30 @@
+using Reference.Simulation;
+using Reference.Worlds.Zoo;
+
+namespace Reference.Systematic.Coyote;
+
+/// <summary>Coyote's exhaustive search and our explorer share only the world, so each vouches for the other.</summary>
+public class SmallWorldTests
+{
+    public static TheoryData<string, string> Bugs =>
+        [.. SmallWorld.All.SelectMany(form => form.Bugs.Select(bug => (form.World.Name, bug)))];
+
+    [Theory, Trait("Tier", "Nightly"), InlineData("failover"), InlineData("epoch")]
+    public void Coyote_reaches_the_states_of_the_explorer(string scenario)
+    {
+        var form = SmallWorld.Of(scenario)!;
+        var (_, states, found) = form.Exhaust(bug: null);
+
+        Assert.Null(found);
+        Assert.Equal(form.Explore(bug: null).Order(), states.Order());
+    }
+
+    [Theory, Trait("Tier", "Nightly"), MemberData(nameof(Bugs))]
+    public void Coyote_finds_a_known_bug_in_a_schedule_that_replays(string scenario, string id)
+    {
+        var (form, bug) = (SmallWorld.Of(scenario)!, ZooBugs.Find(id));
+        var found = form.Exhaust(bug).Found!;
+
+        Assert.Equal(found.Broken.Invariant, form.StageWith(bug, narrates: true).Replay(found.Moves).Broken?.Invariant);
+    }
+}
