@@ -89,6 +89,8 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Stal
         if (Current == this) _timers.Remove(timer);
     }
 
+    public bool Holds(VirtualTimer timer) => Current == this && _timers.Contains(timer);
+
     public TimeSpan Read()
     {
         stalls.IsTimed = true;
@@ -108,26 +110,30 @@ internal sealed class Clock(ICoyoteRuntime runtime, Story story, Pace pace, Stal
         {
             while (true)
             {
-                PauseUntil(() => NextMove() is not null);
-                Announce();
+                if (ExploredThread.Current is { } thread) Announce(thread.Execution);
+                else PauseUntil(() => NextMove() is not null);
                 if (NextMove() is var (time, reason)) Move(time, reason);
 
-                // In an exhaustive search, a step that only begins the next wait would multiply the schedules.
+                // In an exhaustive search, a step that only begins the next wait would multiply the schedules. And the
+                // wait ends even if its move is ruled out again, so that the search learns what has done that.
+                var couldMove = false;
                 if (ExploredThread.Current is null || NextMove() is not null) Operation.ScheduleNext();
+                else PauseUntil(() => couldMove |= NextMove() is not null);
             }
         });
     }
 
     /// <summary>Tells an exhaustive search what the next move depends on. Only a short stall is possible wherever the
-    /// tasks stand. Every other move races with each wait and end of a thread.</summary>
-    private void Announce()
+    /// tasks stand. Every other move races with each wait and end of a thread. A long stall that is ruled out
+    /// also races with the step that has woken a thread.</summary>
+    private void Announce(Execution run)
     {
-        if (ExploredThread.Current?.Execution is not { } run) return;
         var (next, move) = (NextTimer(), NextMove());
-        run.Touch(Location.Timers, move is null ? Steps.Use.Scan : Steps.Use.Write);
+        var mayMove = move is not null || (next is not null && stalls.MayBeLong(next));
+        run.Touch(Location.Timers, mayMove ? Steps.Use.Write : Steps.Use.Scan);
         run.Touch(Location.Library, Steps.Use.Read);
         var isShortStall = next is not null && move?.Reason is Passing.Stall && stalls.IsShort(next, Now);
-        if (move is null ? next is not null : !isShortStall) run.Touch(Location.Waits, Steps.Use.Write);
+        if (mayMove && !isShortStall) run.Touch(Location.Waits, Steps.Use.Write);
     }
 
     private VirtualTimer? NextTimer()

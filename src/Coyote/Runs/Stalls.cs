@@ -35,6 +35,10 @@ internal sealed class Stalls(TimeSpan? longest, bool isSlow)
         ? next.Due - BusySince <= (longest ?? Short)
         : next.Due - BusySince < (longest ?? Short) / 10;
 
+    /// <summary>Whether the timer can expire in a long stall, if the tasks stand at the right places.</summary>
+    public bool MayBeLong(VirtualTimer next) => longest is null && isSlow && !IsTimed && next.Purpose == Purpose.Delay
+        && next.Length < Generous;
+
     public bool Allow(VirtualTimer next, List<VirtualTimer> timers, TimeSpan now)
     {
         if (longest is not null) return IsShort(next, now);

@@ -85,7 +85,10 @@ internal sealed class VirtualTimer(Clock clock, Action? callback, Purpose purpos
 
     public void Dispose()
     {
-        ExploredThread.Touches(Location.Timers, Use.Change);
+        // A stall may be possible only while this timer is gone and another isn't, which its handle may stop.
+        var isSet = clock.Holds(this);
+        ExploredThread.Touches(Location.Timers, isSet ? Use.Write : Use.Change);
+        if (isSet) ExploredThread.Touches(Location.Library, Use.Read);
         _isDisposed = true;
         Handle?.Dispose();
     }

@@ -36,8 +36,8 @@ internal readonly record struct Location(int Owner, int Part = 0)
     /// such steps commute. One that depends on it, as a look at an unknown task does, writes it.</summary>
     public static readonly Location Progress = new(2);
 
-    /// <summary>The time and all timers. To stop one is a <see cref="Use.Change"/>. To set one is a write, because it
-    /// may keep the clock from reaching a later one.</summary>
+    /// <summary>The time and all timers. To set or stop one is a write, because it may keep the clock from reaching a
+    /// later one. To dispose of one that isn't set is a <see cref="Use.Change"/>.</summary>
     public static readonly Location Timers = new(2, 1);
 
     /// <summary>The order in which tasks fail, since <c>WhenAll</c> throws the exception that came first.</summary>

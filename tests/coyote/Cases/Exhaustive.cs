@@ -82,6 +82,31 @@ public class Exhaustive
         }));
 
     [Fact]
+    public void A_long_delay_can_end_while_the_task_that_has_set_it_waits() => Assert.Contains("Assert.False", Failure(
+        async () =>
+        {
+            var (source, cell) = (new TaskCompletionSource(), new Cell());
+            var setter = Task.Run(() => { source.SetResult(); cell.Value = 1; });
+            var delay = Task.Delay(1000);
+            source.Task.Wait();
+            Assert.False(delay.IsCompleted);
+            await setter;
+        }));
+
+    [Fact]
+    public void A_timer_can_expire_once_a_timeout_no_longer_holds_up_the_clock() => Assert.Contains("expired", Failure(
+        async () =>
+        {
+            var gate = new object();
+            var waiter = Task.Run(() => { lock (gate) Monitor.Wait(gate, 10_020); });
+            await Task.Delay(10_000);
+            var timer = new Timer(_ => Assert.Fail("expired"), null, 30, Timeout.Infinite);
+            lock (gate) Monitor.Pulse(gate);
+            timer.Dispose();
+            await waiter;
+        }));
+
+    [Fact]
     public void A_lost_wake_up_is_found_with_the_fewest_preemptions() => Assert.Matches(
         @"failed with 0 preemptions\.[\s\S]*Deadlock[\s\S]*waits for Monitor.Pulse", Failure(() => UseQueue(false, 2)));
 
