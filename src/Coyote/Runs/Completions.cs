@@ -19,24 +19,27 @@ internal sealed class Completions
 
     public void Tie(Use use) => LibraryUse = LibraryUse == Use.Write ? Use.Write : use;
 
-    /// <summary>The completion of this task races with a token or a timer, whose callbacks are .NET's code.</summary>
+    /// <summary>The completion of this task races with a token or a timer, whose callbacks are .NET's code. The
+    /// news may take further steps to arrive, so each later step of .NET races with them too.</summary>
     public void Race(Execution run, Task task)
     {
         Watch(run, task);
         _racing.Add(task);
-        foreach (var part in _parts.GetValueOrDefault(task, [])) Race(run, part);
+        if (task.IsCompleted) Tie(Use.Read);
+        foreach (var part in PartsOf(task)) Race(run, part);
     }
 
     public void Watch(Execution run, Task task)
     {
-        if (_parts.ContainsKey(task) || !_completedIn.TryAdd(task, NoStep) || task.IsCompleted) return;
+        if (!_completedIn.TryAdd(task, NoStep) || task.IsCompleted) return;
         _ = run.LocationOf(task);
         _pending.Add(task);
     }
 
     public bool Knows(Task task) => _completedIn.ContainsKey(task);
 
-    /// <summary>The task of <c>WhenAll</c> stands for its parts, so that they can complete in any order.</summary>
+    /// <summary>The task of <c>WhenAll</c> stands for its parts, so that they can complete in any order. It is
+    /// watched too, because it may complete some steps after the last.</summary>
     public void Combine(Task all, Task[] parts)
     {
         if (!parts.Contains(all)) _parts[all] = parts;
@@ -61,7 +64,11 @@ internal sealed class Completions
         run.Touch(run.LocationOf(task), Use.Write);
         foreach (var (_, any) in _contests.Where(contest => contest.Part == task))
             run.Touch(run.LocationOf(any, part: 1), Use.Write);
-        if (_racing.Contains(task)) run.Touch(Location.Library, Use.Read);
+        if (_racing.Contains(task))
+        {
+            run.Touch(Location.Library, Use.Read);
+            Tie(Use.Read);
+        }
         if (!task.IsCompletedSuccessfully) run.Touch(Location.Failures, Use.Write);
         return true;
     });
@@ -73,11 +80,13 @@ internal sealed class Completions
     }
 
     public IEnumerable<Touch> TouchesOf(Execution run, Task? task, Use use) =>
-        task is not null && _parts.TryGetValue(task, out var parts) ? parts.SelectMany(it => TouchesOf(run, it, use))
-        : task is not null && Knows(task) ? [new(run.LocationOf(task), use)]
-        : [new(Location.Library, Use.Scan), new(Location.Progress, Use.Write)];
+        task is not null && Knows(task)
+            ? [new(run.LocationOf(task), use), .. PartsOf(task).SelectMany(part => TouchesOf(run, part, use))]
+            : [new(Location.Library, Use.Scan), new(Location.Progress, Use.Write)];
 
     /// <summary>Returns the steps that have completed a task or its parts.</summary>
-    public IEnumerable<int> CausesOf(Task task) => _parts.TryGetValue(task, out var parts) ? parts.SelectMany(CausesOf)
-        : _completedIn.GetValueOrDefault(task, NoStep) is not NoStep and var step ? [step] : [];
+    public IEnumerable<int> CausesOf(Task task) => PartsOf(task).SelectMany(CausesOf)
+        .Append(_completedIn.GetValueOrDefault(task, NoStep)).Where(step => step != NoStep);
+
+    private Task[] PartsOf(Task task) => _parts.GetValueOrDefault(task, []);
 }

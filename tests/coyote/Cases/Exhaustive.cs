@@ -106,6 +106,38 @@ public class Exhaustive
             await waiter;
         }));
 
+    [Theory, InlineData(false), InlineData(true)]
+    public void The_task_of_WhenAll_may_or_may_not_complete_with_its_last_part(bool waits) =>
+        Assert.Contains("Assert.False", Failure(() =>
+        {
+            var source = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            var stop = new CancellationTokenSource();
+            var all = Task.WhenAll(source.Task, Task.CompletedTask);
+            if (waits) all = all.WaitAsync(stop.Token);
+            source.SetResult();
+            if (waits) stop.Cancel();
+            Assert.False(all.IsCompletedSuccessfully);
+            return Task.CompletedTask;
+        }));
+
+    [Fact]
+    public void A_wait_can_be_cancelled_while_an_earlier_continuation_of_its_task_runs() =>
+        Assert.Contains("TaskCanceledException", Failure(async () =>
+        {
+            var (source, stop, cell) = (new TaskCompletionSource(), new CancellationTokenSource(), new Cell());
+            var (earlier, wait) = (Stop(), source.Task.WaitAsync(stop.Token));
+            source.SetResult();
+            await earlier;
+            await wait;
+
+            async Task Stop()
+            {
+                await source.Task;
+                _ = Task.Run(() => stop.Cancel());
+                cell.Value = 1;
+            }
+        }));
+
     [Fact]
     public void A_lost_wake_up_is_found_with_the_fewest_preemptions() => Assert.Matches(
         @"failed with 0 preemptions\.[\s\S]*Deadlock[\s\S]*waits for Monitor.Pulse", Failure(() => UseQueue(false, 2)));
