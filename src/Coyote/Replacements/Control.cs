@@ -88,6 +88,15 @@ internal static class Control
     public static bool Inherits(TimeProvider? clock, string method) =>
         clock?.GetType().GetMethod(method)!.DeclaringType == typeof(TimeProvider);
 
+    /// <summary>Tells an exhaustive search that a wait registers with the token. The order of registrations decides
+    /// which wait ends first.</summary>
+    public static CancellationToken Registering(CancellationToken token)
+    {
+        if (token.CanBeCanceled && ExploredThread.Current?.Execution is { } run)
+            run.Touch(run.LocationOf(Internals.Member(token, "_source")!, part: 1), Steps.Use.Write);
+        return token;
+    }
+
     public static void Trust(Task task) => Internals.Adopt(task);
 
     /// <summary>A run that allows uncontrolled threads has no clock, and must go on doubting.</summary>

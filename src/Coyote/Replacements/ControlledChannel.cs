@@ -62,7 +62,7 @@ internal sealed class ControlledChannel<T> : Channel<T>
     /// <summary>A token calls back in reverse order. So this must precede the real call, to see what that does.
     /// </summary>
     private CancellationTokenRegistration WakeOn(CancellationToken cancellation) =>
-        cancellation.UnsafeRegister(_ => Wake(), null);
+        Control.Registering(cancellation).UnsafeRegister(_ => Wake(), null);
 
     private void Add(Wait wait)
     {

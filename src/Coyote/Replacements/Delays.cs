@@ -21,7 +21,7 @@ internal static class Delays
     /// <summary>Coyote's own delay may end at any step, even if it is infinite or was cancelled before.</summary>
     public static Task Delay(TimeSpan delay, CancellationToken cancellation) =>
         IsOn && (delay == Never || cancellation.IsCancellationRequested)
-            ? Adopt(new TaskCompletionSource().Task.WaitAsync(cancellation))
+            ? Adopt(new TaskCompletionSource().Task.WaitAsync(Registering(cancellation)))
             : Clock.Use() is { } clock ? Start(delay, clock, Purpose.Delay, cancellation)
             : CoyoteTask.Delay(delay, cancellation);
 
@@ -45,7 +45,7 @@ internal static class Delays
         var done = new TaskCompletionSource();
         var timer = new VirtualTimer(clock, () => done.TrySetResult(), purpose);
         timer.Change(delay, Never);
-        cancellation.UnsafeRegister(_ =>
+        Registering(cancellation).UnsafeRegister(_ =>
         {
             timer.Dispose();
             WithoutInlining(() => done.TrySetCanceled(cancellation));
@@ -75,7 +75,7 @@ internal static class Delays
         this Task self, TimeSpan timeout, TimeProvider clock, CancellationToken cancellation) =>
         MayEndEarly(self, timeout, cancellation)
             ? Notes.Combines(
-                Adopt(Racing(OffPool(self)).WaitAsync(timeout, For(timeout, clock), cancellation)), [self])
+                Adopt(Racing(OffPool(self)).WaitAsync(timeout, For(timeout, clock), Registering(cancellation))), [self])
             : self.WaitAsync(timeout, clock, cancellation);
 
     public static Task<T> WaitAsync<T>(this Task<T> self, CancellationToken cancellation) =>
@@ -94,7 +94,7 @@ internal static class Delays
         this Task<T> self, TimeSpan timeout, TimeProvider clock, CancellationToken cancellation) =>
         MayEndEarly(self, timeout, cancellation)
             ? Notes.Combines(
-                Adopt(Racing(OffPool(self)).WaitAsync(timeout, For(timeout, clock), cancellation)), [self])
+                Adopt(Racing(OffPool(self)).WaitAsync(timeout, For(timeout, clock), Registering(cancellation))), [self])
             : self.WaitAsync(timeout, clock, cancellation);
 
     private static TTask Racing<TTask>(TTask task) where TTask : Task

@@ -138,6 +138,20 @@ public class Exhaustive
             }
         }));
 
+    [Theory, InlineData(0), InlineData(1)]
+    public void Either_of_two_waits_for_a_token_can_end_first(int first) => Assert.Contains("Assert.Same", Failure(
+        async () =>
+        {
+            var stop = new CancellationTokenSource();
+            var (token, waits) = (stop.Token, new Task[2]);
+            await Task.WhenAll(Task.Run(() => Wait(0)), Task.Run(() => Wait(1)));
+            var any = Task.WhenAny(waits);
+            stop.Cancel();
+            Assert.Same(waits[first], await any);
+
+            void Wait(int own) => waits[own] = Task.Delay(Timeout.Infinite, token);
+        }));
+
     [Fact]
     public void A_lost_wake_up_is_found_with_the_fewest_preemptions() => Assert.Matches(
         @"failed with 0 preemptions\.[\s\S]*Deadlock[\s\S]*waits for Monitor.Pulse", Failure(() => UseQueue(false, 2)));
