@@ -1,4 +1,6 @@
 using System.Threading.Channels;
+using Reference.Coyote.Runs;
+using Reference.Coyote.Steps;
 
 namespace Reference.Coyote.Replacements;
 
@@ -10,7 +12,7 @@ internal static class Channels
     public static Channel<T> CreateBounded<T>(BoundedChannelOptions options) => Wrap(Channel.CreateBounded<T>(options));
 
     public static Channel<T> CreateBounded<T>(BoundedChannelOptions options, Action<T>? itemDropped) =>
-        Wrap(Channel.CreateBounded(options, itemDropped));
+        Wrap(Channel.CreateBounded(options, Announced(itemDropped)));
 
     public static Channel<T> CreateUnbounded<T>() => Wrap(Channel.CreateUnbounded<T>());
 
@@ -21,6 +23,15 @@ internal static class Channels
 
     public static Channel<T> CreateUnboundedPrioritized<T>(UnboundedPrioritizedChannelOptions<T> options) =>
         Wrap(Channel.CreateUnboundedPrioritized(options));
+
+    /// <summary>A callback such as <c>queue.Enqueue</c> tells an exhaustive search nothing by itself.</summary>
+    private static Action<T>? Announced<T>(Action<T>? callback) => callback is null || ExploredThread.Current is null
+        ? callback
+        : item =>
+        {
+            ExploredThread.Touches(Location.Library, Use.Write);
+            callback(item);
+        };
 
     private static Channel<T> Wrap<T>(Channel<T> real) => Control.IsOn ? new ControlledChannel<T>(real) : real;
 }

@@ -28,7 +28,10 @@ internal sealed partial class AccessPass
         List<Instruction> code = isPlain
             ? [Site(), Create(OpCodes.Ldnull), CallTo(typeof(Accesses), nameof(Accesses.Before))]
             : [];
-        var startsBody = reach.HasFlag(Reach.Starts) && call.Name is "Run" or "ContinueWith" or ".ctor";
+        var startsBody = reach.HasFlag(Reach.Starts)
+            ? call.Name is "Run" or "ContinueWith" or ".ctor"
+            : reach.HasFlag(Reach.Library) && call.Name is "OnCompleted" or "UnsafeOnCompleted"
+                && call.Parameters is [{ ParameterType.FullName: "System.Action" }];
         List<VariableDefinition> arguments = hasTarget || startsBody || usesTarget || passed.Count > 0
             ? [.. call.Parameters.Select(it => Operand(it.ParameterType.WithArgumentsOf(call), it.Index))]
             : [];

@@ -146,10 +146,11 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
         if (reach.HasFlag(Reach.Awaits) && _awaitable is not null) reach = Reach.Awaits;
 
         // The task of a source never changes, and the source is done with before that task's continuations run.
-        var promised = reach.HasFlag(Reach.Promises) && target is not null
-            ? Internals.Member(target, nameof(Task)) as Task
-            : null;
+        var promised = reach.HasFlag(Reach.Promises) && target is not null ? Internals.TaskOf(target) : null;
         if (promised is not null) run.Tasks.Watch(run, promised);
+
+        // Code that isn't rewritten may have completed the source before we knew its task.
+        if (promised is { IsCompleted: true } && !run.Tasks.CausesOf(promised).Any()) reach |= Reach.ReadsTarget;
         var touches = TouchesOf(target, reach).ToArray();
         if (touches is [] && (reach & (Reach.Starts | Reach.Completes | Reach.Awaits | Reach.Joins)) == 0) return;
 

@@ -63,6 +63,14 @@ internal static class Internals
     public static object? Unboxed(object? task) => task is null or Task ? task
         : task.GetType().GetField("_obj", Any)!.GetValue(task);
 
+    /// <summary>Returns the task of a <c>TaskCompletionSource</c>, whose subclass may hide that property.</summary>
+    public static Task TaskOf(object source)
+    {
+        var type = source.GetType();
+        while (type.BaseType != typeof(object)) type = type.BaseType!;
+        return (Task)type.GetProperty(nameof(Task))!.GetValue(source)!;
+    }
+
     public static bool IsRunning(ICoyoteRuntime runtime) => (bool)Member(runtime, "IsRunning")!;
 
     [UnsafeAccessor(UnsafeAccessorKind.Method, Name = "get_Id")]

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using Microsoft.Coyote.Random;
 
@@ -151,6 +152,51 @@ public class Exhaustive
 
             void Wait(int own) => waits[own] = Task.Delay(Timeout.Infinite, token);
         }));
+
+    [Fact]
+    public void A_method_of_the_library_races_as_a_callback_for_dropped_items() => Assert.Contains("Assert.False",
+        Failure(() =>
+        {
+            var dropped = new ConcurrentQueue<int>();
+            var channel = Channel.CreateBounded<int>(
+                new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest }, dropped.Enqueue);
+            channel.Writer.TryWrite(1);
+            return Task.WhenAll(
+                Task.Run(() => channel.Writer.TryWrite(2)), Task.Run(() => Assert.False(dropped.IsEmpty)));
+        }));
+
+    [Fact]
+    public void A_method_of_the_library_races_as_a_continuation() => Assert.Contains("Assert.False", Failure(() =>
+    {
+        var (channel, stop) = (Channel.CreateUnbounded<int>(), new CancellationTokenSource());
+        channel.Reader.WaitToReadAsync().GetAwaiter().OnCompleted(stop.Cancel);
+        channel.Writer.TryWrite(1);
+        Assert.False(stop.IsCancellationRequested);
+        return Task.CompletedTask;
+    }));
+
+    [Fact]
+    public void An_await_races_with_a_token_that_completes_its_source() => Assert.Contains("Assert.True", Failure(() =>
+    {
+        var (source, stop) = (new TaskCompletionSource(), new CancellationTokenSource());
+        stop.Token.Register(source.SetResult);
+        return Task.WhenAll(Task.Run(() => stop.Cancel()), Task.Run(() =>
+        {
+            var cell = new Cell();
+            _ = Set(cell);
+            Assert.True(cell.Value == 1);
+        }));
+
+        async Task Set(Cell cell)
+        {
+            await source.Task;
+            cell.Value = 1;
+        }
+    }));
+
+    [Fact]
+    public void A_source_may_hide_its_task() =>
+        Assert.True(CoyoteTest.Explore(() => new Signal().SetResult(1)).IsComplete);
 
     [Fact]
     public void A_lost_wake_up_is_found_with_the_fewest_preemptions() => Assert.Matches(
@@ -410,6 +456,11 @@ public class Exhaustive
         {
             for (var time = 0; time < times; time++) action();
         });
+    }
+
+    private sealed class Signal : TaskCompletionSource<int>
+    {
+        public new Task Task => base.Task;
     }
 
     private sealed class Cell
