@@ -25,6 +25,7 @@ internal sealed class LinePass(MethodBody body, ReplacementTable replacements)
         var points = _method.DebugInformation.GetSequencePointMapping();
         body.SimplifyMacros();
         var locks = LockStatements.In(body, points);
+        var stored = body.Instructions.Where(UsesStoredAwaiter).ToHashSet();
         Place line = default;
         foreach (var instruction in body.Instructions.ToArray())
         {
@@ -36,7 +37,8 @@ internal sealed class LinePass(MethodBody body, ReplacementTable replacements)
             {
                 body.Append(instruction, After(call));
                 if (line != default && MayRunLines(call)) body.Append(instruction, At(line, nameof(Notes.Back)));
-                if (Before(call) is [_, ..] before) body.Prepend(instruction, before);
+                if (stored.Contains(instruction)) body.Prepend(instruction, Note(nameof(Notes.WantsUnknown)));
+                else if (Before(call) is [_, ..] before) body.Prepend(instruction, before);
             }
 
             // Constructors would fill the report with initializers, so they appear only where they are interrupted.
@@ -50,9 +52,22 @@ internal sealed class LinePass(MethodBody body, ReplacementTable replacements)
     private static bool IsBrace(SequencePoint point) =>
         point.StartLine == point.EndLine && point.EndColumn - point.StartColumn == 1;
 
+    /// <summary>Unless the call before has made the awaiter or awaitable, it may not be that of the last task noted.
+    /// </summary>
+    private static bool UsesStoredAwaiter(Instruction use) =>
+        use.Operand is MethodReference { Name: "GetAwaiter" or "get_IsCompleted" } call && IsInLibrary(call)
+        && OwnerOf(call) is null
+        && !(use.Previous is { OpCode.Code: Code.Ldloca, Previous: { OpCode.Code: Code.Stloc } store } load
+            && load.Operand == store.Operand
+            && store.Previous?.Operand is MethodReference { Name: "GetAwaiter" or "ConfigureAwait" } maker
+            && IsInLibrary(maker));
+
+    private static bool IsInLibrary(MethodReference call) =>
+        call.DeclaringType.FullName.StartsWith("System.", StringComparison.Ordinal);
+
     private static bool MayRunLines(MethodReference call) => call.Name is "Invoke" or "MoveNext"
         || call.DeclaringType.Namespace == "System.Linq"
-        || !call.DeclaringType.FullName.StartsWith("System.", StringComparison.Ordinal);
+        || !IsInLibrary(call);
 
     private Instruction[] Before(MethodReference call) => (OwnerOf(call), call.Name) switch
     {

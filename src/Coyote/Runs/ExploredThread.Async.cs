@@ -53,8 +53,8 @@ internal sealed partial class ExploredThread
         if (Flowing.Value is { } method) run.Positions?.Remove(method.Name);
     }
 
-    /// <summary>The thread asks a task for its awaiter.</summary>
-    public void Wants(Task task) => _awaitable = task;
+    /// <summary>The thread asks a task for its awaiter. Null stands for a task that we can't tell.</summary>
+    public void Wants(Task? task) => _awaitable = task;
 
     /// <summary>The same for what a <c>ValueTask</c> wraps. Of other sources we don't know who completes them.
     /// </summary>

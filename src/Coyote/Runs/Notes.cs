@@ -109,6 +109,8 @@ internal static class Notes
 
     public static void WantsValue(object task) => ExploredThread.Current?.WantsValue(Internals.Unboxed(task));
 
+    public static void WantsUnknown() => ExploredThread.Current?.Wants(null);
+
     /// <param name="gate">A lock or a semaphore.</param>
     /// <param name="taking">The asynchronous wait that must succeed first.</param>
     public static void Takes(object gate, Task? taking = null)

@@ -199,6 +199,21 @@ public class Exhaustive
         Assert.True(CoyoteTest.Explore(() => new Signal().SetResult(1)).IsComplete);
 
     [Fact]
+    public void A_stored_awaiter_is_not_taken_for_a_later_one() => Assert.Contains("Assert.True", Failure(() =>
+    {
+        var channel = Channel.CreateUnbounded<int>();
+        var read = channel.Reader.ReadAsync();
+        return Task.WhenAll(Task.Run(() => channel.Writer.TryWrite(1)), Task.Run(() => Check(read)));
+
+        static void Check(ValueTask<int> read)
+        {
+            var awaiter = read.GetAwaiter();
+            _ = new ValueTask().GetAwaiter();
+            Assert.True(awaiter.IsCompleted);
+        }
+    }));
+
+    [Fact]
     public void A_lost_wake_up_is_found_with_the_fewest_preemptions() => Assert.Matches(
         @"failed with 0 preemptions\.[\s\S]*Deadlock[\s\S]*waits for Monitor.Pulse", Failure(() => UseQueue(false, 2)));
 
