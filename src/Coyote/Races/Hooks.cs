@@ -23,6 +23,20 @@ internal static class Hooks
 
     public static void Return(Frame frame, bool returnsReference) => Thread?.Return(frame, returnsReference);
 
+    /// <summary>An async method returns or waits. It is outside its own handler here, where the exception that ends a
+    /// run's threads would end the process.</summary>
+    public static void ReturnFromAsync(Frame frame, bool returnsReference)
+    {
+        try
+        {
+            Return(frame, returnsReference);
+        }
+        catch (ThreadInterruptedException)
+        {
+            // The run is over.
+        }
+    }
+
     /// <summary>The caller begins a round of a loop.</summary>
     public static void Loops(Frame frame, int loop)
     {
@@ -62,7 +76,14 @@ internal static class Hooks
     {
         if (Thread is { } thread)
         {
-            if (!IsRewritten(target, reach)) thread.Begin(target, OfTarget(target, reach), site);
+            try
+            {
+                if (!IsRewritten(target, reach)) thread.Begin(target, OfTarget(target, reach), site);
+            }
+            catch (ThreadInterruptedException) when (reach.HasFlag(Reach.Completes))
+            {
+                // See ReturnFromAsync.
+            }
         }
         else if (reach.HasFlag(Reach.NeedsSwitch) && Accesses.Current is { SwitchesAtCalls: true }
             && !IsRewritten(target, reach))

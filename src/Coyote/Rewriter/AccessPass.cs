@@ -141,7 +141,7 @@ internal sealed partial class AccessPass(MethodBody body, ReplacementTable repla
         {
             if (exit.Previous?.Previous?.OpCode == OpCodes.Tail) continue;
             body.Prepend(exit, Create(OpCodes.Ldloc, Frame), Number(passesReference ? 1 : 0),
-                CallTo(typeof(Hooks), nameof(Hooks.Return)));
+                CallTo(typeof(Hooks), _method.IsAsyncBody() ? nameof(Hooks.ReturnFromAsync) : nameof(Hooks.Return)));
         }
         body.Instructions.Insert(0, CallTo(typeof(Hooks), nameof(Hooks.Enter)));
         body.Instructions.Insert(1, Create(OpCodes.Stloc, Frame));

@@ -48,6 +48,9 @@ internal static class Editing
         });
     }
 
+    public static bool IsAsyncBody(this MethodDefinition method) => method.Name == "MoveNext"
+        && method.DeclaringType.Interfaces.Any(it => it.InterfaceType.Name == "IAsyncStateMachine");
+
     public static VariableDefinition AddVariable(this MethodBody body, TypeReference type)
     {
         body.Variables.Add(new(type));

@@ -16,9 +16,6 @@ internal sealed class LinePass(MethodBody body, ReplacementTable replacements)
     private bool IsAutomaticProperty => (_method.IsGetter || _method.IsSetter)
         && _method.CustomAttributes.Any(attribute => attribute.AttributeType.Name == "CompilerGeneratedAttribute");
 
-    private bool IsAsyncBody => _method.Name == "MoveNext"
-        && _method.DeclaringType.Interfaces.Any(it => it.InterfaceType.Name == "IAsyncStateMachine");
-
     public void Run()
     {
         if (_method is { IsConstructor: true, IsStatic: true } || IsAutomaticProperty) return;
@@ -45,7 +42,7 @@ internal sealed class LinePass(MethodBody body, ReplacementTable replacements)
             if (begins && !_method.IsConstructor) body.Prepend(instruction, At(line, nameof(Notes.Line)));
             else if (begins) body.Prepend(instruction, At(line, nameof(Notes.Back)));
         }
-        if (IsAsyncBody) body.Instructions.Insert(0, Note(nameof(Notes.Enters)));
+        if (_method.IsAsyncBody()) body.Instructions.Insert(0, Note(nameof(Notes.Enters)));
         body.OptimizeMacros();
     }
 

@@ -214,6 +214,22 @@ public class Exhaustive
     }));
 
     [Fact]
+    public void A_run_can_end_inside_a_continuation_that_runs_at_once() => Assert.True(CoyoteTest.Explore(async () =>
+    {
+        var (source, cell) = (new TaskCompletionSource(), new Cell());
+        CoyoteTest.DescribeState(() => cell.Value);
+        var (waiter, other) = (Wait(), Task.Run(() => cell.Value = 1));
+        source.SetResult();
+        await Task.WhenAll(waiter, other);
+
+        async Task Wait()
+        {
+            await source.Task;
+            cell.Value = 1;
+        }
+    }).IsComplete);
+
+    [Fact]
     public void A_lost_wake_up_is_found_with_the_fewest_preemptions() => Assert.Matches(
         @"failed with 0 preemptions\.[\s\S]*Deadlock[\s\S]*waits for Monitor.Pulse", Failure(() => UseQueue(false, 2)));
 
