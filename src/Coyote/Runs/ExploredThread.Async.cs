@@ -37,7 +37,9 @@ internal sealed partial class ExploredThread
         _reads.AddRange(reads);
         run.Positions?.Move(method.Name, 0);
         Causes.Add(step);
-        if (awaited is not null) Join(awaited);
+        if (awaited is null) return;
+        Join(awaited);
+        Reads();
     }
 
     public void Suspends()
@@ -68,5 +70,6 @@ internal sealed partial class ExploredThread
         if (task == Task.CompletedTask) return;
         run.Tasks.Read(run, task, task is { IsCompleted: false } && _locks == 0 ? Use.Await : Use.Read);
         _awaited = (task, run.Steps.Count);
+        if (task is not { IsCompleted: false }) Reads();
     }
 }

@@ -213,6 +213,26 @@ public class Exhaustive
         }
     }));
 
+    [Theory, InlineData(1), InlineData(2)]
+    public void A_described_state_need_not_cover_an_item_that_a_task_has_received(int wrong) =>
+        Assert.Contains("Assert.NotEqual", Failure(() =>
+        {
+            var (channel, last) = (Channel.CreateUnbounded<int>(), 0);
+            CoyoteTest.DescribeState(() => last);
+            return Task.WhenAll(Read(), Task.Run(() =>
+            {
+                channel.Writer.TryWrite(last = 1 + Generator.Create().NextInteger(2));
+            }));
+
+            async Task Read()
+            {
+                var item = await channel.Reader.ReadAsync();
+                last = 0;
+                await Task.Delay(10_000);
+                Assert.NotEqual(wrong, item);
+            }
+        }));
+
     [Fact]
     public void A_run_can_end_inside_a_continuation_that_runs_at_once() => Assert.True(CoyoteTest.Explore(async () =>
     {
