@@ -134,6 +134,9 @@ internal static class Statements
             Async("Delay token", async (s, _) => { await Task.Delay(1, s.Cancellation.Token); return s.Y; }),
             Async("Run token", (s, _) => Task.Run(() => s.Y, s.Cancellation.Token)),
             Async("Task.WaitAsync", (s, _) => s.Inline.Task.WaitAsync(s.Cancellation.Token), Cancel),
+            Async("WhenAll token",
+                async (s, _) => (await Task.WhenAll(s.Posted.Task).WaitAsync(s.Cancellation.Token))[0], SetPosted),
+            Async("Delay for ever", async (s, _) => { await Task.Delay(-1, s.Cancellation.Token); return 0; }, Cancel),
             Async("ReadAsync token", async (s, _) => await s.Unbounded.Reader.ReadAsync(s.Cancellation.Token), Cancel),
             new("TryWrite unbounded", (s, n) => s.Unbounded.Writer.TryWrite(n) ? 1 : 0),
         ],
@@ -141,6 +144,7 @@ internal static class Statements
             ReadX, AddToX, Delay,
             new("Sleep 1 ms", (s, _) => { Thread.Sleep(1); return s.X; }),
             Async("Delay 2 ms, X = n", async (s, n) => { await Task.Delay(2); return Fenced(s.X = n); }),
+            new("Delay, Wait", DelayAndWait) { Release = SetPosted, IsLong = true },
             Async("Delay 200 ms", async (s, _) => { await Task.Delay(200); return s.X; }) with { IsLong = true },
             Async("Delay 2 s", async (s, n) => { await Task.Delay(2000); return s.X = n; }) with { IsLong = true },
         ],
@@ -213,6 +217,13 @@ internal static class Statements
         if (s.Readers.IsWriteLockHeld) s.Readers.ExitWriteLock();
         else s.Readers.ExitReadLock();
         return value;
+    }
+
+    private static int DelayAndWait(Shared s, int task)
+    {
+        var delay = Task.Delay(1000);
+        s.Posted.Task.Wait();
+        return delay.IsCompleted ? 1 : 0;
     }
 
     private static int OnThread(Shared s, int task)

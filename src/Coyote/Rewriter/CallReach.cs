@@ -81,6 +81,7 @@ internal static partial class CallReach
         ("CancellationTokenSource", ".ctor") when !call.HasParameters => Reach.None,
         ("CancellationToken", "get_None" or "get_CanBeCanceled") or ("AsyncLocal", _) => Reach.None,
         (_, "MemoryBarrier") => Reach.None,
+        ("ManualResetValueTaskSourceCore", "SetResult" or "SetException") => Library | Reach.Completes,
         ("Monitor" or "Lock" or "Scope", _) => Reach.Locks,
         ("Volatile" or "Interlocked", "Read") => Reach.ReadsReference,
         ("Volatile" or "Interlocked", "Exchange" or "CompareExchange" or "And" or "Or") => Reach.WritesReference,
