@@ -6,8 +6,8 @@ namespace Reference.Systematic.Coyote;
 /// <summary>Coyote's exhaustive search and our explorer share only the world, so each vouches for the other.</summary>
 public class SmallWorldTests
 {
-    public static TheoryData<string, string> Bugs =>
-        [.. SmallWorld.All.SelectMany(form => form.Bugs.Select(bug => (form.World.Name, bug)))];
+    public static IEnumerable<object[]> Bugs =>
+        SmallWorld.All.SelectMany(form => form.Bugs.Select(bug => new object[] { form.World.Name, bug }));
 
     [Theory, Trait("Tier", "Nightly"), InlineData("failover"), InlineData("epoch")]
     public void Coyote_reaches_the_states_of_the_explorer(string scenario)
