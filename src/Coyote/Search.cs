@@ -35,7 +35,10 @@ internal sealed class Search(Action<Configuration>? configure, Func<Configuratio
     private Run? _last;
     private bool _isTimed;
 
-    static Search() => AppDomain.CurrentDomain.FirstChanceException += (_, thrown) => Notes.Throws(thrown.Exception);
+    static Search() => AppDomain.CurrentDomain.FirstChanceException += (_, thrown) =>
+    {
+        if (!RealLocks.IsResolving) Notes.Throws(thrown.Exception);
+    };
 
     public Failure? Sample(uint runs) => Plan.SeriesOf(runs)
         .Select(series => Try(series.First, series.Runs, isSample: true))

@@ -21,13 +21,12 @@ internal static class Delays
     /// <summary>Coyote's own delay may end at any step, even if it is infinite or was cancelled before.</summary>
     public static Task Delay(TimeSpan delay, CancellationToken cancellation) =>
         IsOn && (delay == Never || cancellation.IsCancellationRequested)
-            ? Adopt(new TaskCompletionSource().Task.WaitAsync(Registering(cancellation)))
+            ? Until(new TaskCompletionSource().Task, cancellation)
             : Clock.Use() is { } clock ? Start(delay, clock, Purpose.Delay, cancellation)
             : CoyoteTask.Delay(delay, cancellation);
 
     public static Task Delay(TimeSpan delay, TimeProvider clock) => Delay(delay, clock, default);
 
-    /// <summary>The original reports a cancellation on the thread pool.</summary>
     public static Task Delay(TimeSpan delay, TimeProvider clock, CancellationToken cancellation)
     {
         if (!IsOn) return Task.Delay(delay, clock, cancellation);
@@ -35,7 +34,16 @@ internal static class Delays
         if (cancellation.IsCancellationRequested) return Task.FromCanceled(cancellation);
         return clock is Clock own
             ? Start(delay, own, Purpose.Timer, cancellation)
-            : Adopt(Task.Delay(delay, clock).WaitAsync(cancellation));
+            : Until(Task.Delay(delay, clock), cancellation);
+    }
+
+    /// <summary>The original reports a cancellation on the thread pool, and not inside <c>Cancel</c>.</summary>
+    private static Task Until(Task delay, CancellationToken cancellation)
+    {
+        var done = new TaskCompletionSource();
+        Registering(cancellation).UnsafeRegister(_ => WithoutInlining(() => done.TrySetCanceled(cancellation)), null);
+        WhenDone(delay, () => done.TrySetResult());
+        return Adopt(done.Task);
     }
 
     private static Task Start(TimeSpan delay, Clock clock, Purpose purpose, CancellationToken cancellation)

@@ -167,6 +167,10 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
         if (touches is [_, ..]) Reads();
         if (reach.HasFlag(Reach.Completes)) TouchOutside();
         if (reach == Reach.Awaits) Await(awaitable);
+
+        // A delay may end while its thread blocks, so it matters whether the other has ended before the wait.
+        if (reach.HasFlag(Reach.Joins) && run.Run.Clock?.OperationId is not null)
+            run.Tasks.Read(run, target as Task, Use.Read);
     }
 
     /// <summary>A call has returned, or an exception is caught, which may have ended several.</summary>

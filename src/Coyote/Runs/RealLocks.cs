@@ -17,6 +17,10 @@ internal static class RealLocks
 
     private static readonly ConcurrentDictionary<MethodBase, bool> Locking = new();
 
+    /// <summary>Whether an exception on this thread is ours, and no part of the test.</summary>
+    [field: ThreadStatic]
+    public static bool IsResolving { get; private set; }
+
     /// <param name="countsCancel">Sampled runs don't switch in a token's callbacks, which saved names rely on.</param>
     public static bool MayBeHeldBy(StackTrace stack, bool countsCancel = true)
     {
@@ -56,6 +60,7 @@ internal static class RealLocks
             if (code[at] is not (Call or CallVirtual) || code[at + 4] is not (OwnMethod or ForeignMethod)) continue;
             try
             {
+                IsResolving = true;
                 if (method.Module.ResolveMethod(BitConverter.ToInt32(code, at + 1)) is { } called
                     && called.DeclaringType?.Namespace == "System.Threading"
                     && called.Name.Contains("Enter", StringComparison.Ordinal)) return true;
@@ -63,6 +68,10 @@ internal static class RealLocks
             catch (Exception error) when (error is ArgumentException or BadImageFormatException or IOException)
             {
                 // It was no call, or one that needs type arguments, which those of locks don't.
+            }
+            finally
+            {
+                IsResolving = false;
             }
         }
         return false;

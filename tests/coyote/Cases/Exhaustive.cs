@@ -95,6 +95,36 @@ public class Exhaustive
         }));
 
     [Fact]
+    public void A_long_delay_can_end_during_a_wait_that_the_first_run_has_skipped() => Assert.Contains("Assert.False",
+        Failure(async () =>
+        {
+            var source = new TaskCompletionSource();
+            var waiter = Task.Run(() =>
+            {
+                var delay = Task.Delay(1000);
+                source.Task.Wait();
+                Assert.False(delay.IsCompleted);
+            });
+            source.SetResult();
+            await waiter;
+        }));
+
+    [Fact]
+    public void An_endless_delay_does_not_go_on_inside_the_call_that_cancels_it() => Assert.True(CoyoteTest.Explore(
+        async () =>
+        {
+            var (stop, source) = (new CancellationTokenSource(), new TaskCompletionSource());
+            var waiter = Task.Run(async () =>
+            {
+                await Task.Delay(Timeout.Infinite, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                source.Task.Wait();
+            });
+            stop.Cancel();
+            source.SetResult();
+            await waiter;
+        }).IsComplete);
+
+    [Fact]
     public void A_timer_can_expire_once_a_timeout_no_longer_holds_up_the_clock() => Assert.Contains("expired", Failure(
         async () =>
         {
