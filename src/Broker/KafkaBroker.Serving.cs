@@ -31,6 +31,7 @@ public sealed partial class KafkaBroker
             {
                 Tls = (_cluster!.Tls, _audit),
                 Logins = logins,
+                Features = () => _cluster.Features,
                 Limits = NewConnectionLimits(),
             };
         (Endpoints, var advertised) = BrokerPorts.Open(_server, settings.Listeners);
@@ -50,7 +51,8 @@ public sealed partial class KafkaBroker
         _quotas = new(settings.Quotas, clock, _audit);
         _quotas.Follow(cluster);
         var inner = new InnerHandlers(partitions.Operators, partitions.Contacts, transactions, _transactions!, acls,
-            new CredentialRequests(cluster.Entities), new QuotaRequests(cluster, _quotas), loggers);
+            new CredentialRequests(cluster.Entities), new QuotaRequests(cluster, _quotas), loggers,
+            new FeatureRequests(cluster, _features!, clock));
         return new(cluster, partitions, controller, topics, new ConfigDescription(settings, cluster),
             new ConfigAlteration(settings, cluster, partitions.OnClusterChanged), _producerIds, groups,
             new ConsumerZnodes(cluster), new ControllerOrders(cluster, partitions, controller, _log), inner);

@@ -41,6 +41,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     private LogDirs? _dirs;
     private EnsembleSession? _session;
     private BrokerCluster? _cluster;
+    private FeatureWatch? _features;
     private LogFolders? _folders;
     private HostedPartitions? _partitions;
     private GroupHost? _groups;
@@ -110,6 +111,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     {
         LockLogDir();
         var check = await JoinEnsemble().ConfigureAwait(false);
+        await (_features = new(_cluster!, _log)).StartAsync(_session!).ConfigureAwait(false);
         Monitored = new StartingBroker(settings.BrokerId, "opening its logs");
         await OpenLogs(check.Topics).ConfigureAwait(false);
         await LoadAclsAsync().ConfigureAwait(false);

@@ -175,6 +175,8 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
             .OnCluster(Alter, Refusals.Of),
         For(Apis.ElectLeaders, (r, _) => controller.ElectLeadersAsync(r))
             .OnCluster(Alter, Refusals.Of),
+        For(Apis.UpdateFeatures, (r, _, to) => to.Features.UpdateAsync(r))
+            .OnCluster(Alter, (_, e) => new() { Error = e, ErrorMessage = Refusals.Why(e) }),
     ];
 
     [Rule("SEC-ACL-7")]
@@ -219,8 +221,12 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
 
     private ValueTask<Message?> ListVersions(ApiVersionsRequest request, Caller caller) =>
         new(request.ClientSoftwareName == BrokerProbe.Name
-            ? new ApiVersionsResponse { UnreachedLeaders = inner?.Contacts.UnreachedLeaders ?? [] }
-            : ApiVersionsAnswer.To(request, caller.Version));
+            ? new ApiVersionsResponse
+            {
+                UnreachedLeaders = inner?.Contacts.UnreachedLeaders ?? [],
+                SupportedFeatures = ApiVersionsAnswer.SupportedFeatures(),
+            }
+            : ApiVersionsAnswer.To(request, caller.Version, cluster.Features));
 
     private async ValueTask<Message?> CreateTopicsAsync(CreateTopicsRequest request, Caller caller) =>
         configs.WithSettings(await controller.CreateTopicsAsync(request).ConfigureAwait(false), request);
@@ -266,4 +272,4 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
 /// <see cref="RequestDispatch"/> doesn't take them.</summary>
 internal sealed record InnerHandlers(OperatorRequests Partitions, Contacts Contacts, TransactionApis Transactions,
     TransactionHost Coordinators, AclRequests Acls, CredentialRequests Credentials, QuotaRequests Quotas,
-    LoggerRequests? Loggers);
+    LoggerRequests? Loggers, FeatureRequests Features);

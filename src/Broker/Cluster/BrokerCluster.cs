@@ -5,6 +5,7 @@ using Reference.Broker.Settings;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Replication;
+using Reference.Replication.Admission;
 using Reference.Replication.Controllers;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -28,6 +29,7 @@ public sealed partial class BrokerCluster : ICluster
     private ClusterView _view = ClusterView.Unknown;
     private long _selfEpoch = BrokerEpoch.Unknown.Value, _roleEpoch = BrokerEpoch.Unknown.Value;
     private string _clusterId = "";
+    private FinalizedFeatures _features = FinalizedFeatures.None;
 
     public BrokerCluster(BrokerSettings settings, EnsembleSession session, INetwork network, IClock clock, ILogger log,
         CancellationToken closing)
@@ -74,6 +76,13 @@ public sealed partial class BrokerCluster : ICluster
 
     /// <summary>The latest cluster metadata that this broker has received from the controller.</summary>
     public ClusterView View => Volatile.Read(ref _view);
+
+    /// <summary>The feature levels that are in force. Any thread can read them.</summary>
+    internal FinalizedFeatures Features
+    {
+        get => Volatile.Read(ref _features);
+        set => Volatile.Write(ref _features, value);
+    }
 
     /// <summary>This broker's current settings, and its cache of topic settings.</summary>
     public TopicConfigs Configs { get; }

@@ -3,6 +3,7 @@ using Reference.Broker.Connections;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Replication;
+using Reference.Replication.Admission;
 using Reference.Replication.Controllers;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -58,6 +59,14 @@ public sealed class BrokerLinks(LoopScope loop, INetwork network, IClock clock, 
         _published.Values.Any(link => link.Broker.Registration.IsKafka) && OfOlderReleases.ToArray() is [var old, ..]
             ? $"broker {old} is of a release that can't run beside Apache Kafka's brokers. Upgrade it, or stop those"
             : null;
+
+    /// <summary>Names a registered broker that doesn't support the levels, or returns null. Thread-safe.</summary>
+    [Rule("CTRL-FEATURE-5")]
+    internal string? WhoLacks(FinalizedFeatures features) => _published.Values
+        .Select(link => link.Probe.Answer is { } answer && features.Beyond(answer.MaxLevelOf) is { } level
+            ? $"broker {link.Broker.Id} doesn't support {level}. Upgrade it, or run the command features downgrade"
+            : null)
+        .OfType<string>().FirstOrDefault();
 
     /// <summary>Lets the controller send requests to a newly registered broker. If the broker was registered before,
     /// its old connection is closed.</summary>

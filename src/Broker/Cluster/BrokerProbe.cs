@@ -35,7 +35,7 @@ public sealed class BrokerProbe : IDisposable
     private readonly Heartbeats? _beats;
     private readonly CancellationTokenSource _ended = new();
     private volatile TaskCompletionSource? _hurried;
-    private volatile bool _isOfOlderRelease;
+    private volatile ApiVersionsResponse? _answer;
 
     /// <param name="connect">Connects to the broker.</param>
     /// <param name="refused">Called each time the other machine refuses a connection.</param>
@@ -59,7 +59,10 @@ public sealed class BrokerProbe : IDisposable
     /// Whether the other broker has answered the probe like an ordinary ApiVersions request. That means that it is an
     /// older release of ours, or Apache Kafka.
     /// </summary>
-    internal bool IsOfOlderRelease => _isOfOlderRelease;
+    internal bool IsOfOlderRelease => _answer?.Apis.Length > 0;
+
+    /// <summary>The response to the latest heartbeat, which names the other broker's features.</summary>
+    internal ApiVersionsResponse? Answer => _answer;
 
     /// <inheritdoc/>
     public void Dispose() => _ended.Cancel();
@@ -135,8 +138,7 @@ public sealed class BrokerProbe : IDisposable
             beats.FellSilent?.Invoke();
         });
         var probe = new ApiVersionsRequest { ClientSoftwareName = Name, ClientSoftwareVersion = "1" };
-        using var answer = await connection.Send(Apis.ApiVersions, probe).ConfigureAwait(false);
-        _isOfOlderRelease = answer.Apis.Length > 0;
+        var answer = _answer = await connection.Send(Apis.ApiVersions, probe).ConfigureAwait(false);
         return BrokerSet.Of(answer.UnreachedLeaders.Select(leader => new BrokerId(leader)));
     }
 }

@@ -3,6 +3,7 @@ using Reference.Broker.Connections;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Replication;
+using Reference.Replication.Admission;
 using Reference.Replication.Controllers;
 using Reference.Wire.Messages;
 using ControlError = Reference.Replication.Controllers.ErrorCode;
@@ -70,6 +71,9 @@ public sealed partial class ControllerHost
 
     /// <summary>Why this broker can't work as the controller, or null if it can.</summary>
     internal string? Trouble => _deadlock ?? _core.Store.Troubles.Current ?? _links.UnsafeMix;
+
+    /// <inheritdoc cref="BrokerLinks.WhoLacks"/>
+    internal string? WhoLacks(FinalizedFeatures features) => _links.WhoLacks(features);
 
     /// <inheritdoc cref="MetadataCore{TState}.StateAsync"/>
     public Task<ControllerState> StateAsync() => _core.StateAsync();

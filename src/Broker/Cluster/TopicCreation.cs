@@ -97,7 +97,7 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
         if (tryCharge?.Invoke(settings.NumPartitions) == false) return ErrorCode.LeaderNotAvailable;
         var creation = _inFlight.GetOrAdd(name, Create);
         if (tryCharge is not null) cluster.Background.Run(RefundIfFailedAsync(creation, tryCharge));
-        return await IsDoneWithin(creation, ResponseWaitMs).ConfigureAwait(false)
+        return await clock.IsDoneWithin(creation, ResponseWaitMs).ConfigureAwait(false)
             ? await creation.ConfigureAwait(false)
             : ErrorCode.LeaderNotAvailable;
     }
@@ -151,17 +151,8 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
         if (at == cluster.Self) return await controller.CreateTopicsAsync(request).ConfigureAwait(false);
         using var connection = await cluster.ConnectAs(cluster.CreatorId, at, default).ConfigureAwait(false);
         var answer = connection.Send(Apis.CreateTopics, request);
-        return await IsDoneWithin(answer, CreationTimeoutMs).ConfigureAwait(false)
+        return await clock.IsDoneWithin(answer, CreationTimeoutMs).ConfigureAwait(false)
             ? await answer.ConfigureAwait(false)
             : throw new IOException($"broker {at} doesn't respond within {CreationTimeoutMs} ms");
-    }
-
-    private async Task<bool> IsDoneWithin(Task task, int ms)
-    {
-        if (task.IsCompleted) return true;
-        using var timer = new CancellationTokenSource();
-        await Task.WhenAny([task, clock.Delay(ms, timer.Token)]).ConfigureAwait(false);
-        await timer.CancelAsync().ConfigureAwait(false);
-        return task.IsCompleted;
     }
 }

@@ -246,7 +246,7 @@ public static partial class ZnodeJson
         return brokers;
     }
 
-    private static byte[] Json(Action<Utf8JsonWriter> members)
+    internal static byte[] Json(Action<Utf8JsonWriter> members)
     {
         using var stream = new MemoryStream();
         using (var writer = new Utf8JsonWriter(stream, Plain))

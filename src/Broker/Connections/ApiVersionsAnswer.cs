@@ -1,3 +1,4 @@
+using Reference.Replication.Admission;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -7,6 +8,9 @@ namespace Reference.Broker.Connections;
 /// broker supports.</summary>
 public static class ApiVersionsAnswer
 {
+    /// <summary>Clients of earlier versions fail on a supported feature whose lowest level is 0.</summary>
+    private const short FirstVersionWithLevelZero = 4;
+
     /// <summary>Returns a list of all supported request types and their versions.</summary>
     public static ApiVersionsResponse All() => new()
     {
@@ -22,10 +26,35 @@ public static class ApiVersionsAnswer
     };
 
     /// <summary>From version 3 on, a request must name the client's software and its version.</summary>
-    internal static ApiVersionsResponse To(ApiVersionsRequest request, short version) =>
-        version < 3 || (IsName(request.ClientSoftwareName) && IsName(request.ClientSoftwareVersion))
-            ? All()
-            : new() { Error = ErrorCode.InvalidRequest };
+    [Rule("CTRL-FEATURE-1")]
+    internal static ApiVersionsResponse To(ApiVersionsRequest request, short version, FinalizedFeatures features)
+    {
+        if (version >= 3 && !(IsName(request.ClientSoftwareName) && IsName(request.ClientSoftwareVersion)))
+            return new() { Error = ErrorCode.InvalidRequest };
+        return new()
+        {
+            Apis = Array.FindAll(All().Apis, api => IsOffered((ApiKey)api.Key, features)),
+            SupportedFeatures = version >= FirstVersionWithLevelZero ? SupportedFeatures() : [],
+            FinalizedFeaturesEpoch = features.Epoch,
+            FinalizedFeatures = [.. features.Levels.Select(one =>
+                new FinalizedFeature { Name = one.Key, MinVersionLevel = one.Value, MaxVersionLevel = one.Value })],
+        };
+    }
+
+    internal static SupportedFeature[] SupportedFeatures() =>
+    [
+        .. Feature.All.Where(feature => feature.MaxLevel > 0)
+            .Select(feature => new SupportedFeature { Name = feature.Name, MaxVersion = feature.MaxLevel }),
+    ];
+
+    /// <summary>Returns whether clients hear of a request at these levels.</summary>
+    /// <remarks>The versions of transactions don't depend on a level. A producer that learns of a new level from one
+    /// broker uses it with all, but knows their versions from the time when it connected to each.</remarks>
+    private static bool IsOffered(ApiKey key, FinalizedFeatures features) => key switch
+    {
+        ApiKey.ConsumerGroupHeartbeat or ApiKey.ConsumerGroupDescribe => features.LevelOf(Feature.Groups) >= 1,
+        _ => true,
+    };
 
     private static bool IsName(string text) => text is [not ('-' or '.'), ..] and [.., not ('-' or '.')]
         && text.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '.');

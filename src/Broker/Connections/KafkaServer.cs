@@ -3,6 +3,7 @@ using Microsoft.Extensions.Logging;
 using Reference.Hosting;
 using Reference.Hosting.Monitoring;
 using Reference.Hosting.Tls;
+using Reference.Replication.Admission;
 
 namespace Reference.Broker.Connections;
 
@@ -49,6 +50,9 @@ public sealed class KafkaServer(
 
     /// <summary>The logins of the listeners that have SASL.</summary>
     internal ImmutableDictionary<string, Logins.LoginDesk> Logins { get; init; } = [];
+
+    /// <summary>Returns the cluster's feature levels, for a client that asks for versions before its login.</summary>
+    internal Func<FinalizedFeatures> Features { get; init; } = () => FinalizedFeatures.None;
 
     public int ConnectionCount
     {
@@ -177,6 +181,7 @@ public sealed class KafkaServer(
         {
             Listener = listener,
             Logins = listener is null ? null : Logins.GetValueOrDefault(listener),
+            Features = Features,
         };
         bool isOpen;
         lock (_gate) isOpen = !_ended && !_turnsAllAway && _connections.Add(connection);

@@ -3,6 +3,7 @@ using Reference.Broker.Logins;
 using Reference.Broker.Partitions;
 using Reference.Broker.Quotas;
 using Reference.Hosting;
+using Reference.Replication.Admission;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -45,6 +46,9 @@ public sealed class ServerConnection(
 
     /// <summary>The logins of the listener, or null if it has no SASL.</summary>
     internal LoginDesk? Logins { get; init; }
+
+    /// <inheritdoc cref="KafkaServer.Features"/>
+    internal Func<FinalizedFeatures> Features { get; init; } = () => FinalizedFeatures.None;
 
     /// <summary>Processes the client's requests until the connection ends. An invalid request closes the connection,
     /// but this method throws no exception.</summary>
@@ -155,7 +159,7 @@ public sealed class ServerConnection(
     }
 
     void ILoginAnswers.TellVersions(RequestHeader header, ApiVersionsRequest? request) => Send(request is not null
-        ? new(Apis.ApiVersions, header, ApiVersionsAnswer.To(request, header.Version))
+        ? new(Apis.ApiVersions, header, ApiVersionsAnswer.To(request, header.Version, Features()))
         : new(Apis.ApiVersions, header with { Version = 0 }, ApiVersionsAnswer.Unsupported()));
 
     void ILoginAnswers.Send(LoginAnswer answer) => Send(answer);

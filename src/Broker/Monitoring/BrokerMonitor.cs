@@ -51,7 +51,7 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
 
     /// <inheritdoc/>
     public string? WhyNotHealthy => Disks?.Trouble
-        ?? registrar.Trouble ?? cluster.Troubles.Current ?? controller.Trouble
+        ?? registrar.Trouble ?? cluster.Troubles.Current ?? controller.Trouble ?? controller.WhoLacks(cluster.Features)
         ?? partitions.Statistics.RefusedReplicas.Trouble;
 
     /// <inheritdoc/>

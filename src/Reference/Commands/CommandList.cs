@@ -44,6 +44,7 @@ internal static class CommandList
             new("users", "Set the passwords and quotas of users.", UsersCommand.Make),
             new("acls", "Grant, list and revoke rights.", AclsCommand.Make),
             new("configs", "Show and change the settings of topics and brokers.", ConfigsCommand.Make),
+            new("features", null, FeaturesCommand.Make),
             new("leader-election", null, LeaderElectionCommand.Make),
             new("log-dirs", null, LogDirsCommand.Make),
             new("get-offsets", null, GetOffsetsCommand.Make),

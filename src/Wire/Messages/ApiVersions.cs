@@ -40,6 +40,9 @@ public sealed class ApiVersionsResponse : Message, IMessage<ApiVersionsResponse>
         { Array(FinalizedFeature.Layout), m => ref m.FinalizedFeatures, "3+", 2 },
         { Array(Int), m => ref m.UnreachedLeaders, "3+", 100 },
     };
+
+    /// <summary>Returns the highest level of a feature that the broker supports, or null if it names none.</summary>
+    internal short? MaxLevelOf(string feature) => SupportedFeatures.FirstOrDefault(f => f.Name == feature)?.MaxVersion;
 }
 
 /// <summary>An API of Kafka's protocol, with the oldest and the newest version that the broker serves.</summary>

@@ -164,6 +164,9 @@ public static class Apis
     internal static readonly Api<AlterPartitionRequest, AlterPartitionResponse> AlterPartition =
         new(ApiKey.AlterPartition, "0-3", flexible: "0+");
 
+    internal static readonly Api<UpdateFeaturesRequest, UpdateFeaturesResponse> UpdateFeatures =
+        new(ApiKey.UpdateFeatures, "0-2", flexible: "0+");
+
     internal static readonly Api<DescribeClusterRequest, DescribeClusterResponse> DescribeCluster =
         new(ApiKey.DescribeCluster, "0-1", flexible: "0+");
 
@@ -189,8 +192,8 @@ public static class Apis
         DescribeAcls, CreateAcls, DeleteAcls, DescribeConfigs, AlterConfigs, AlterReplicaLogDirs, DescribeLogDirs,
         SaslAuthenticate, CreatePartitions, DeleteGroups, ElectLeaders, IncrementalAlterConfigs,
         AlterPartitionReassignments, ListPartitionReassignments, OffsetDelete, DescribeClientQuotas, AlterClientQuotas,
-        DescribeUserScramCredentials, AlterUserScramCredentials, AlterPartition, DescribeCluster, DescribeProducers,
-        DescribeTransactions, ListTransactions, AllocateProducerIds,
+        DescribeUserScramCredentials, AlterUserScramCredentials, AlterPartition, UpdateFeatures, DescribeCluster,
+        DescribeProducers, DescribeTransactions, ListTransactions, AllocateProducerIds,
     ];
 
     private static readonly ImmutableDictionary<ApiKey, Api> ByKey = All.ToImmutableDictionary(api => api.Key);

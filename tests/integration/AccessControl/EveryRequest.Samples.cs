@@ -147,6 +147,8 @@ public sealed partial class EveryRequest
         Of(Apis.AlterReplicaLogDirs, () => new() { Dirs = [new() { Path = Folder.At("1"), Topics = Partition }] },
             OnCluster(Alter)),
         Of(Apis.ElectLeaders, () => new() { Topics = Partition }, OnCluster(Alter)),
+        Changing(Apis.UpdateFeatures,
+            () => new() { Updates = [new() { Feature = "transaction.version", UpgradeType = 2 }] }, OnCluster(Alter)),
     ];
 
     /// <summary>These have the true epochs, which anybody can learn.</summary>

@@ -34,7 +34,6 @@ internal static class RequestTables
     [
         ("ConsumerGroupHeartbeat ConsumerGroupDescribe",
             "They belong to the consumer protocol of KIP-848, which Kafka with ZooKeeper refuses too."),
-        ("UpdateFeatures", "Brokers have no feature to switch, since they agree on versions when they connect."),
         ("Envelope", "It forwards requests to a controller of KRaft."),
         ("CreateDelegationToken RenewDelegationToken ExpireDelegationToken DescribeDelegationToken",
             "Delegation tokens stand in for Kerberos, which we lack. OAUTHBEARER has short-lived tokens too."),

@@ -1,0 +1,24 @@
+using Reference.Wire.Messages;
+
+namespace Reference.Clients.Kafka;
+
+/// <summary>This part of the class shows and changes the cluster's feature levels.</summary>
+public sealed partial class AdminClient
+{
+    /// <summary>Returns the broker with the lowest id that supports any feature, or else the one with the lowest id.
+    /// It has put a change into force before it confirms it, so a later question to it shows the change.</summary>
+    internal async Task<int> FindFeatureBrokerAsync()
+    {
+        int[] brokers = [.. (await MetadataAsync([]).ConfigureAwait(false)).Brokers.Select(b => b.NodeId).Order()];
+        foreach (var broker in brokers)
+            if ((await DescribeFeaturesAsync(broker).ConfigureAwait(false)).SupportedFeatures.Length > 0) return broker;
+        return brokers.FirstOrDefault(-1);
+    }
+
+    internal Task<ApiVersionsResponse> DescribeFeaturesAsync(int broker) =>
+        AskBroker(broker, Apis.ApiVersions, new() { ClientSoftwareName = "reference", ClientSoftwareVersion = "1" });
+
+    internal Task<UpdateFeaturesResponse> UpdateFeaturesAsync(int broker, FeatureUpdate[] updates, bool validateOnly) =>
+        AskBroker(broker, Apis.UpdateFeatures,
+            new() { Updates = updates, ValidateOnly = validateOnly, TimeoutMs = timeoutMs });
+}
