@@ -25,7 +25,7 @@ public sealed partial class KafkaBroker
         var memory = new ClientMemory(settings.QueuedMaxBytes, "queued.max.bytes", clock, log);
         var guarded = Guard(new MutationGate(dispatch, _quotas!, _cluster!), dispatch);
         // These quotas stand before the check of rights, so that refused requests count too.
-        var handler = Intercept(new QuotaGate(guarded, _quotas!, clock));
+        var handler = new TopicIdGate(Intercept(new QuotaGate(guarded, _quotas!, clock)), _cluster!);
         _server =
             new(network, handler, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock, log)
             {
@@ -52,7 +52,7 @@ public sealed partial class KafkaBroker
         _quotas.Follow(cluster);
         var inner = new InnerHandlers(partitions.Operators, partitions.Contacts, transactions, _transactions!, acls,
             new CredentialRequests(cluster.Entities), new QuotaRequests(cluster, _quotas), loggers,
-            new FeatureRequests(cluster, _features!, clock));
+            new FeatureRequests(cluster, _features!, clock), new TransactionSearch(_transactions!, clock));
         return new(cluster, partitions, controller, topics, new ConfigDescription(settings, cluster),
             new ConfigAlteration(settings, cluster, partitions.OnClusterChanged), _producerIds, groups,
             new ConsumerZnodes(cluster), new ControllerOrders(cluster, partitions, controller, _log), inner);

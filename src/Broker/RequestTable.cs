@@ -21,6 +21,8 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
     TopicCreation creation, ConfigDescription configs, ConfigAlteration alteration, ProducerIds producers,
     GroupApis groups, ConsumerZnodes znodes, ControllerOrders orders, InnerHandlers? inner)
 {
+    private const short FirstVersionWithGroupNotFound = 6;
+
     private readonly CoordinatorLookup _lookup = new(cluster, creation);
 
     public RequestRow[] Rows() =>
@@ -63,6 +65,10 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
     [
         For(Apis.Metadata, (r, caller) => creation.MetadataAsync(r, caller.Version, caller.Listener, caller.TryCharge))
             .By(DescribeTopicsAsync),
+        For(Apis.DescribeTopicPartitions, DescribePartitionsAsync)
+            .By(DescribeVisiblePartitionsAsync),
+        For(Apis.ListConfigResources, ListResourcesAsync)
+            .OnCluster(DescribeConfigs, (_, e) => new() { Error = e }),
         For(Apis.CreateTopics, CreateTopicsAsync)
             .Each(r => ref r.Topics, (_, t, rights) => rights.IsCreatingBroker || MayCreate(t.Name, rights),
                 r => ref r.Topics, (_, t) => NotCreated(t.Name, ErrorFor(Topic)))
@@ -109,7 +115,7 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
         For(Apis.OffsetDelete, (r, _) => groups.DeleteOffsetsAsync(r))
             .On(Group, Delete, r => r.GroupId, (_, e) => new() { Error = e })
             .OnEach(Topic, Read, r => ref r.Topics, t => t.Name, r => ref r.Topics, Refusals.OfDeletion),
-        For(Apis.DescribeGroups, (r, _) => groups.DescribeAsync(r))
+        For(Apis.DescribeGroups, DescribeGroupsAsync)
             .OnEach(Group, Describe, r => ref r.Groups, id => id, r => ref r.Groups,
                 (id, e) => new() { GroupId = id, Error = e })
             .Showing(ShowOperations),
@@ -144,7 +150,7 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
             .OnEach(TransactionalId, Describe, r => ref r.TransactionalIds, id => id, r => ref r.Transactions,
                 (id, e) => new() { TransactionalId = id, Error = e })
             .Showing(HideTopics),
-        For(Apis.ListTransactions, ListTransactionsAsync)
+        For(Apis.ListTransactions, (r, _, to) => to.Search.ListAsync(r))
             .Showing((_, response, rights) => response.Transactions =
                 [.. response.Transactions.Where(t => rights.May(Describe, TransactionalId, t.TransactionalId))]),
     ];
@@ -231,18 +237,43 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
     private async ValueTask<Message?> CreateTopicsAsync(CreateTopicsRequest request, Caller caller) =>
         configs.WithSettings(await controller.CreateTopicsAsync(request).ConfigureAwait(false), request);
 
-    private async Task<DescribeClusterResponse> DescribeClusterAsync(DescribeClusterRequest request, Caller caller)
+    private async Task<DescribeClusterResponse> DescribeClusterAsync(DescribeClusterRequest request, Caller caller) =>
+        MetadataAnswer.Of(request, await ViewOn(caller.Listener).ConfigureAwait(false), cluster.ClusterId);
+
+    private async ValueTask<Message?> ListResourcesAsync(ListConfigResourcesRequest request, Caller caller) =>
+        ConfigResources.List(request, caller.Version, await ViewOn(caller.Listener).ConfigureAwait(false));
+
+    private async ValueTask<Message?> DescribePartitionsAsync(DescribeTopicPartitionsRequest r, Caller caller) =>
+        new PartitionPages(await ViewOn(caller.Listener).ConfigureAwait(false), cluster.Settings.MaxPartitionsPerPage)
+            .Describe(r);
+
+    [Rule("SEC-ACL-6")]
+    private async Task<DescribeTopicPartitionsResponse> DescribeVisiblePartitionsAsync(
+        DescribeTopicPartitionsRequest r, Rights rights) =>
+        new PartitionPages(await ViewOn(rights.Listener).ConfigureAwait(false), cluster.Settings.MaxPartitionsPerPage)
+        {
+            MaySee = topic => r.Topics is [] ? rights.May(Describe, Topic, topic) : MaySee(topic, rights),
+            OperationsOn = topic => rights.OperationsOn(Topic, topic),
+        }.Describe(r);
+
+    private async Task<ClusterView> ViewOn(string? listener)
     {
         await cluster.WaitForMetadataAsync().ConfigureAwait(false);
-        var view = caller.Listener is { } listener ? cluster.View.On(listener) : cluster.View;
-        return MetadataAnswer.Of(request, view, cluster.ClusterId);
+        return listener is null ? cluster.View : cluster.View.On(listener);
+    }
+
+    private async Task<DescribeGroupsResponse> DescribeGroupsAsync(DescribeGroupsRequest request, Caller caller)
+    {
+        var response = await groups.DescribeAsync(request).ConfigureAwait(false);
+        if (caller.Version < FirstVersionWithGroupNotFound) return response;
+        foreach (var group in response.Groups.Where(group => group.State == "Dead"))
+            (group.Error, group.ErrorMessage, group.AuthorizedOperations) =
+                (ErrorCode.GroupIdNotFound, "No classic group has this id.", int.MinValue);
+        return response;
     }
 
     private async ValueTask<Message?> DescribeTransactionsAsync(DescribeTransactionsRequest r, Caller caller) =>
         TransactionViews.Describe(r, await ReportFor(Apis.DescribeTransactions).ConfigureAwait(false), cluster.View);
-
-    private async ValueTask<Message?> ListTransactionsAsync(ListTransactionsRequest r, Caller caller) =>
-        TransactionViews.List(r, await ReportFor(Apis.ListTransactions).ConfigureAwait(false));
 
     private Task<TransactionsReport> ReportFor(Api api) => inner?.Coordinators.ReportAsync() ?? throw Unsupported(api);
 
@@ -272,4 +303,4 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
 /// <see cref="RequestDispatch"/> doesn't take them.</summary>
 internal sealed record InnerHandlers(OperatorRequests Partitions, Contacts Contacts, TransactionApis Transactions,
     TransactionHost Coordinators, AclRequests Acls, CredentialRequests Credentials, QuotaRequests Quotas,
-    LoggerRequests? Loggers, FeatureRequests Features);
+    LoggerRequests? Loggers, FeatureRequests Features, TransactionSearch Search);

@@ -54,12 +54,14 @@ internal static class Refusals
     public static OffsetCommitTopicResult Of(OffsetCommitTopic t, ErrorCode e) => new()
     {
         Name = t.Name,
+        TopicId = t.TopicId,
         Partitions = [.. t.Partitions.Select(p => new OffsetCommitPartitionResult { Index = p.Index, Error = e })],
     };
 
     public static OffsetFetchTopicResult Of(OffsetFetchTopic t, ErrorCode e) => new()
     {
         Name = t.Name,
+        TopicId = t.TopicId,
         Partitions = [.. t.Partitions.Select(p => new OffsetFetchPartitionResult { Index = p, Error = e })],
     };
 

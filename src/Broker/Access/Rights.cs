@@ -22,6 +22,8 @@ internal sealed class Rights(AccessGate gate, Api api, Caller caller) : IFetchRi
 
     public short Version => caller.Version;
 
+    public string? Listener => caller.Listener;
+
     public TopicFacts Topics => gate.Topics;
 
     /// <summary>Whether a broker asks for offsets. The name that it gives itself proves nothing, but ClusterAction may

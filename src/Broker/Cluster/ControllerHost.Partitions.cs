@@ -17,10 +17,13 @@ public sealed partial class ControllerHost
         ImmutableArray<PartitionTarget> targets = [.. request.Topics.SelectMany(t => t.Partitions.Select(p =>
             new PartitionTarget(new(t.Name, p.Index), Brokers(p.Replicas ?? []), Cancels: p.Replicas is null)))];
         var answer = (AnswerPartitions)await Call(
-            call => new MovePartitions(call, targets, request.TimeoutMs),
+            call => request.AllowReplicationFactorChange
+                ? new MovePartitions(call, targets, request.TimeoutMs)
+                : new MoveKeepingFactor(new(call, targets, request.TimeoutMs)),
             call => Refusal(call, targets.Select(t => t.Partition))).ConfigureAwait(false);
         return new()
         {
+            AllowReplicationFactorChange = request.AllowReplicationFactorChange,
             Error = (WireError)answer.Error,
             ErrorMessage = answer.Error == ControlError.NotController ? NotControllerText : null,
             Topics = ByTopic(answer.Partitions),

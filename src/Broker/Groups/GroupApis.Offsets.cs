@@ -14,7 +14,7 @@ public sealed partial class GroupApis
     public async Task<OffsetCommitResponse> CommitAsync(OffsetCommitRequest r)
     {
         var sent = r.Topics.SelectMany(t => t.Partitions,
-            (t, p) => new SentOffset(new(t.Name, p.Index), p.Offset, p.LeaderEpoch, p.Metadata));
+            (t, p) => new SentOffset(new(t.Name, p.Index), p.Offset, p.LeaderEpoch, p.Metadata, t.TopicId));
         var refused = new Dictionary<TopicPartition, ErrorCode>();
         var answer = await Ask(r.GroupId, (token, now) => new CommitRequested(
             token, r.GroupId, r.GenerationId, r.MemberId, r.GroupInstanceId, Accepted(sent, refused, now), now))
@@ -101,9 +101,11 @@ public sealed partial class GroupApis
         IEnumerable<SentOffset> sent, Dictionary<TopicPartition, ErrorCode> refused, long nowMs)
     {
         var offsets = ImmutableSortedDictionary.CreateBuilder<TopicPartition, CommittedOffset>();
-        foreach (var (partition, offset, leaderEpoch, metadata) in sent)
+        foreach (var (partition, offset, leaderEpoch, metadata, topicId) in sent)
         {
-            if (!Exists(partition)) refused[partition] = ErrorCode.UnknownTopicOrPartition;
+            if (topicId != Guid.Empty && topicId != cluster.View.IdOf(partition.Topic))
+                refused[partition] = ErrorCode.UnknownTopicId;
+            else if (!Exists(partition)) refused[partition] = ErrorCode.UnknownTopicOrPartition;
             else if ((metadata?.Length ?? 0) > settings.OffsetMetadataMaxBytes)
                 refused[partition] = ErrorCode.OffsetMetadataTooLarge;
             else offsets[partition] =
@@ -112,5 +114,6 @@ public sealed partial class GroupApis
         return offsets.ToImmutable();
     }
 
-    private readonly record struct SentOffset(TopicPartition Partition, long Offset, int LeaderEpoch, string? Metadata);
+    private readonly record struct SentOffset(
+        TopicPartition Partition, long Offset, int LeaderEpoch, string? Metadata, Guid TopicId = default);
 }

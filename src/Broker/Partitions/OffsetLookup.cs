@@ -9,9 +9,10 @@ namespace Reference.Broker.Partitions;
 /// <summary>Answers one ListOffsets request, on the event loop of the partitions.</summary>
 internal sealed class OffsetLookup(HostedPartitions host, ListOffsetsRequest request, short version)
 {
-    // The times that stand for something else. The last two differ from the start and from nothing only with tiered
-    // storage.
+    // The times that stand for something else. Without tiered storage, the earliest local offset is the start, and the
+    // last two find nothing.
     private const long Latest = -1, Earliest = -2, MaxTimestamp = -3, EarliestLocal = -4, LatestTiered = -5;
+    private const long EarliestPendingUpload = -6;
     private const short FirstVersionWithOffsetNotAvailable = 5;
 
     private readonly HashSet<PartitionId> _repeated =
@@ -47,6 +48,7 @@ internal sealed class OffsetLookup(HostedPartitions host, ListOffsetsRequest req
         MaxTimestamp => 7,
         EarliestLocal => 8,
         LatestTiered => 9,
+        EarliestPendingUpload => 11,
         _ => int.MaxValue,
     };
 
@@ -58,7 +60,8 @@ internal sealed class OffsetLookup(HostedPartitions host, ListOffsetsRequest req
         var error = request.ReplicaId == HostedPartitions.DebuggingConsumer
             ? host.Replica.Inspectable(state, epoch, state.Log.Start).Error
             : host.Replica.Readable(state, epoch, state.Log.Start).Error;
-        if (error != ReplicaError.None || asked.Timestamp == LatestTiered) return (ErrorCode)error;
+        if (error != ReplicaError.None || asked.Timestamp is LatestTiered or EarliestPendingUpload)
+            return (ErrorCode)error;
         if (asked.Timestamp is Earliest or EarliestLocal && version > 0) return Found(state.Log.Start, -1);
 
         var (latestError, end, _) = IsConsumer && asked.Timestamp != Earliest

@@ -132,6 +132,10 @@ public sealed record BrokerSettings
     /// (<c>fetch.max.bytes</c>).</summary>
     public int FetchMaxBytes { get; init; } = 55 * 1024 * 1024;
 
+    /// <summary>The most partitions in a response to DescribeTopicPartitions
+    /// (<c>max.request.partition.size.limit</c>).</summary>
+    public int MaxPartitionsPerPage { get; init; } = 2000;
+
     public int FetchSessionSlots { get; init; } = 1000;
 
     /// <summary>The maximum allowed size of a record batch in bytes (<c>message.max.bytes</c>).</summary>

@@ -171,8 +171,6 @@ internal static class MeaninglessKeys
             ("offsets.topic.compression.codec", Whole, "0")),
         .. Because("the broker chooses when it looks for idle producers",
             ("producer.id.expiration.check.interval.ms", Whole, "600000")),
-        .. Because("brokers don't have the request DescribeTopicPartitions",
-            ("max.request.partition.size.limit", Whole, "2000")),
         .. Because("a leader answers a follower as soon as it has a record",
             ("replica.fetch.min.bytes", Whole, "1")),
         .. Because("the broker sends its requests to the ensemble without such a limit",

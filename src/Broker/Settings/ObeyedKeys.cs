@@ -99,6 +99,9 @@ internal static class ObeyedKeys
             "The memory for all requests and responses together. Not a key of Kafka."),
         Number("fetch.max.bytes", Int(1024), s => s.FetchMaxBytes, (s, n) => s with { FetchMaxBytes = (int)n },
             "The size of the largest response to a consumer."),
+        Number("max.request.partition.size.limit", Int(1), s => s.MaxPartitionsPerPage,
+            (s, n) => s with { MaxPartitionsPerPage = (int)n },
+            "How many partitions one response to DescribeTopicPartitions may have."),
         Number("max.incremental.fetch.session.cache.slots", Int(0), s => s.FetchSessionSlots,
             (s, n) => s with { FetchSessionSlots = (int)n }, "How many fetch sessions the broker keeps."),
     ];

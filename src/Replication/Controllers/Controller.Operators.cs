@@ -11,7 +11,11 @@ public partial class Controller
     /// accepted reassignments are in ZooKeeper, so that they survive a controller failover.
     /// </summary>
     [Rule("CTRL-MOVE-1")]
-    protected virtual Step OnMovePartitions(ControllerState s, MovePartitions m)
+    protected virtual Step OnMovePartitions(ControllerState s, MovePartitions m) =>
+        AcceptMoves(s, m, keepsFactor: false);
+
+    [Rule("CTRL-MOVE-1")]
+    private Step AcceptMoves(ControllerState s, MovePartitions m, bool keepsFactor)
     {
         var call = new PartitionsCall(PartitionsAction.Move, [], []);
         var byPartition = m.Targets.GroupBy(t => t.Partition).ToImmutableArray();
@@ -23,7 +27,8 @@ public partial class Controller
             var (id, target) = (asked.Key, asked.First());
             var refused = asked.Count() > 1
                 ? new(id, ErrorCode.InvalidRequest, "The request names the partition more than once.")
-                : RefuseMove(s, target) ?? RefuseLoad(s, target, ref load);
+                : RefuseMove(s, target) ?? (keepsFactor ? RefuseOtherFactor(s, target) : null)
+                    ?? RefuseLoad(s, target, ref load);
             call = refused is null ? call.Await(id) : call.WithResult(refused);
             if (refused is not null) continue;
             s = WithTopic(s, id.Topic, t => t with { Wishes = t.Wishes.Add(new(m.Call, target)), IsDenied = false });
@@ -50,6 +55,18 @@ public partial class Controller
             ? new(id, ErrorCode.InvalidReplicaAssignment,
                 $"Broker {dead} isn't live. The live brokers are {BrokerSet.Of(s.Brokers.Keys).Except(s.Doubted)}.")
             : null;
+    }
+
+    /// <summary>The replication factor of a moving partition is that of its target.</summary>
+    [Rule("CTRL-MOVE-1")]
+    private static PartitionOutcome? RefuseOtherFactor(ControllerState s, PartitionTarget target)
+    {
+        var placed = PlacementOf(s, target.Partition);
+        var factor = (placed.Move?.Target ?? placed.Replicas).Length;
+        return target.Cancels || target.Replicas.Length == factor
+            ? null
+            : new(target.Partition, ErrorCode.InvalidReplicationFactor,
+                $"The replication factor would change from {factor} to {target.Replicas.Length}.");
     }
 
     private PartitionOutcome? RefuseLoad(

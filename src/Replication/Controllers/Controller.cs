@@ -37,6 +37,7 @@ public partial class Controller(ControllerSettings settings)
         ElectPreferred m => OnElectPreferred(s, m.Partitions),
         HoldElections m => OnHoldElections(s, m),
         MovePartitions m => OnMovePartitions(s, m),
+        MoveKeepingFactor m => AcceptMoves(s, m.Request, keepsFactor: true),
         DefaultsChanged m => OnDefaultsChanged(s, m.Defaults),
         AlterIsrs m => OnAlterIsrs(s, m),
         AllocateProducerIds m => OnAllocateProducerIds(s, m),

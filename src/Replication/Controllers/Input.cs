@@ -175,6 +175,13 @@ public sealed partial record MovePartitions(CallId Call, ImmutableArray<Partitio
     public override string ToString() => $"{Call}: move {string.Join(", ", Targets)}";
 }
 
+/// <summary>Like <see cref="MovePartitions"/>, but the operator forbids changing a replication factor.</summary>
+internal sealed partial record MoveKeepingFactor(MovePartitions Request) : Input
+{
+    /// <inheritdoc/>
+    public override string ToString() => $"{Request}, with as many replicas as before";
+}
+
 /// <summary>
 /// An operator asks the controller for leader elections (ElectLeaders). The controller responds with
 /// <see cref="AnswerPartitions"/>.

@@ -7,11 +7,13 @@ namespace Reference.Wire.Messages;
 internal sealed class AlterPartitionReassignmentsRequest : Message, IMessage<AlterPartitionReassignmentsRequest>
 {
     public int TimeoutMs = 60000;
+    public bool AllowReplicationFactorChange = true;
     public ReassignableTopic[] Topics = [];
 
     public static Layout<AlterPartitionReassignmentsRequest> Layout { get; } = new()
     {
         { Int, m => ref m.TimeoutMs },
+        { Bool, m => ref m.AllowReplicationFactorChange, "1+" },
         { Array(ReassignableTopic.Layout), m => ref m.Topics },
     };
 }
@@ -46,6 +48,7 @@ internal sealed class ReassignablePartition
 internal sealed class AlterPartitionReassignmentsResponse : Message, IMessage<AlterPartitionReassignmentsResponse>
 {
     public int ThrottleTimeMs;
+    public bool AllowReplicationFactorChange = true;
     public ErrorCode Error;
     public string? ErrorMessage;
     public ExplainedTopicErrors[] Topics = [];
@@ -53,6 +56,7 @@ internal sealed class AlterPartitionReassignmentsResponse : Message, IMessage<Al
     public static Layout<AlterPartitionReassignmentsResponse> Layout { get; } = new()
     {
         { Int, m => ref m.ThrottleTimeMs },
+        { Bool, m => ref m.AllowReplicationFactorChange, "1+" },
         { Code, m => ref m.Error },
         { NullableText, m => ref m.ErrorMessage },
         { Array(ExplainedTopicErrors.Layout), m => ref m.Topics },

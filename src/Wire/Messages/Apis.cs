@@ -10,13 +10,13 @@ public static class Apis
         new(ApiKey.Produce, "0-11", flexible: "9+", lastByDefault: 11) { Described = Versions.Parse("0-12") };
 
     public static readonly Api<FetchRequest, FetchResponse> Fetch =
-        new(ApiKey.Fetch, "0-17", flexible: "12+", lastByDefault: 12);
+        new(ApiKey.Fetch, "0-18", flexible: "12+", lastByDefault: 12);
 
     public static readonly Api<ListOffsetsRequest, ListOffsetsResponse> ListOffsets =
-        new(ApiKey.ListOffsets, "0-9", flexible: "6+");
+        new(ApiKey.ListOffsets, "0-11", flexible: "6+");
 
     public static readonly Api<MetadataRequest, MetadataResponse> Metadata =
-        new(ApiKey.Metadata, "0-12", flexible: "9+", lastByDefault: 10);
+        new(ApiKey.Metadata, "0-13", flexible: "9+", lastByDefault: 10);
 
     /// <summary>The API with which the controller tells a broker which partitions to lead or follow. In version 4, this
     /// project adds two tagged fields to Kafka's request: the replicas outside the ISR that are eligible to lead, and
@@ -40,12 +40,12 @@ public static class Apis
     /// <summary>The OffsetCommit API. Version 0 stores a group's offsets in znodes. Later versions store them in the
     /// topic <c>__consumer_offsets</c>.</summary>
     public static readonly Api<OffsetCommitRequest, OffsetCommitResponse> OffsetCommit =
-        new(ApiKey.OffsetCommit, "0-9", flexible: "8+");
+        new(ApiKey.OffsetCommit, "0-10", flexible: "8+", lastByDefault: 9);
 
     /// <summary>The API that reads a group's committed offsets. Version 0 reads them from znodes, and later versions
     /// read them from the topic <c>__consumer_offsets</c>.</summary>
     public static readonly Api<OffsetFetchRequest, OffsetFetchResponse> OffsetFetch =
-        new(ApiKey.OffsetFetch, "0-9", flexible: "6+", lastByDefault: 7);
+        new(ApiKey.OffsetFetch, "0-10", flexible: "6+", lastByDefault: 7);
 
     public static readonly Api<FindCoordinatorRequest, FindCoordinatorResponse> FindCoordinator =
         new(ApiKey.FindCoordinator, "0-6", flexible: "3+", lastByDefault: 3);
@@ -63,7 +63,7 @@ public static class Apis
         new(ApiKey.SyncGroup, "0-5", flexible: "4+");
 
     public static readonly Api<DescribeGroupsRequest, DescribeGroupsResponse> DescribeGroups =
-        new(ApiKey.DescribeGroups, "0-5", flexible: "5+");
+        new(ApiKey.DescribeGroups, "0-6", flexible: "5+", lastByDefault: 5);
 
     public static readonly Api<ListGroupsRequest, ListGroupsResponse> ListGroups =
         new(ApiKey.ListGroups, "0-5", flexible: "3+");
@@ -123,7 +123,7 @@ public static class Apis
         new(ApiKey.AlterReplicaLogDirs, "0-2", flexible: "2+");
 
     internal static readonly Api<DescribeLogDirsRequest, DescribeLogDirsResponse> DescribeLogDirs =
-        new(ApiKey.DescribeLogDirs, "0-4", flexible: "2+");
+        new(ApiKey.DescribeLogDirs, "0-5", flexible: "2+");
 
     internal static readonly Api<SaslAuthenticateRequest, SaslAuthenticateResponse> SaslAuthenticate =
         new(ApiKey.SaslAuthenticate, "0-2", flexible: "2+");
@@ -141,7 +141,7 @@ public static class Apis
         IncrementalAlterConfigs = new(ApiKey.IncrementalAlterConfigs, "0-1", flexible: "1+");
 
     internal static readonly Api<AlterPartitionReassignmentsRequest, AlterPartitionReassignmentsResponse>
-        AlterPartitionReassignments = new(ApiKey.AlterPartitionReassignments, "0", flexible: "0+");
+        AlterPartitionReassignments = new(ApiKey.AlterPartitionReassignments, "0-1", flexible: "0+");
 
     internal static readonly Api<ListPartitionReassignmentsRequest, ListPartitionReassignmentsResponse>
         ListPartitionReassignments = new(ApiKey.ListPartitionReassignments, "0", flexible: "0+");
@@ -168,7 +168,7 @@ public static class Apis
         new(ApiKey.UpdateFeatures, "0-2", flexible: "0+");
 
     internal static readonly Api<DescribeClusterRequest, DescribeClusterResponse> DescribeCluster =
-        new(ApiKey.DescribeCluster, "0-1", flexible: "0+");
+        new(ApiKey.DescribeCluster, "0-2", flexible: "0+");
 
     internal static readonly Api<DescribeProducersRequest, DescribeProducersResponse> DescribeProducers =
         new(ApiKey.DescribeProducers, "0", flexible: "0+");
@@ -177,10 +177,16 @@ public static class Apis
         new(ApiKey.DescribeTransactions, "0", flexible: "0+");
 
     internal static readonly Api<ListTransactionsRequest, ListTransactionsResponse> ListTransactions =
-        new(ApiKey.ListTransactions, "0-1", flexible: "0+");
+        new(ApiKey.ListTransactions, "0-2", flexible: "0+");
 
     internal static readonly Api<AllocateProducerIdsRequest, AllocateProducerIdsResponse> AllocateProducerIds =
         new(ApiKey.AllocateProducerIds, "0", flexible: "0+");
+
+    internal static readonly Api<ListConfigResourcesRequest, ListConfigResourcesResponse> ListConfigResources =
+        new(ApiKey.ListConfigResources, "0-1", flexible: "0+");
+
+    internal static readonly Api<DescribeTopicPartitionsRequest, DescribeTopicPartitionsResponse>
+        DescribeTopicPartitions = new(ApiKey.DescribeTopicPartitions, "0", flexible: "0+");
 
     /// <summary>All APIs that brokers serve, ordered by their keys.</summary>
     public static readonly ImmutableArray<Api> All =
@@ -194,6 +200,7 @@ public static class Apis
         AlterPartitionReassignments, ListPartitionReassignments, OffsetDelete, DescribeClientQuotas, AlterClientQuotas,
         DescribeUserScramCredentials, AlterUserScramCredentials, AlterPartition, UpdateFeatures, DescribeCluster,
         DescribeProducers, DescribeTransactions, ListTransactions, AllocateProducerIds,
+        ListConfigResources, DescribeTopicPartitions,
     ];
 
     private static readonly ImmutableDictionary<ApiKey, Api> ByKey = All.ToImmutableDictionary(api => api.Key);

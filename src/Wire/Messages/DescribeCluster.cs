@@ -11,10 +11,14 @@ internal sealed class DescribeClusterRequest : Message, IMessage<DescribeCluster
     /// <summary>1 asks for brokers, 2 for the controllers of KRaft.</summary>
     public sbyte EndpointType = 1;
 
+    /// <summary>Only KRaft has brokers that are registered but fenced.</summary>
+    public bool IncludeFencedBrokers;
+
     public static Layout<DescribeClusterRequest> Layout { get; } = new()
     {
         { Bool, m => ref m.IncludeClusterAuthorizedOperations },
         { SignedByte, m => ref m.EndpointType, "1+" },
+        { Bool, m => ref m.IncludeFencedBrokers, "2+" },
     };
 }
 
@@ -48,6 +52,7 @@ internal sealed class DescribedBroker
     public string Host = "";
     public int Port;
     public string? Rack;
+    public bool IsFenced;
 
     public static Layout<DescribedBroker> Layout { get; } = new()
     {
@@ -55,5 +60,6 @@ internal sealed class DescribedBroker
         { Text, m => ref m.Host },
         { Int, m => ref m.Port },
         { NullableText, m => ref m.Rack },
+        { Bool, m => ref m.IsFenced, "2+" },
     };
 }

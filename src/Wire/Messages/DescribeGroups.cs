@@ -31,6 +31,7 @@ public sealed class DescribeGroupsResponse : Message, IMessage<DescribeGroupsRes
 public sealed class DescribedGroup
 {
     public ErrorCode Error;
+    public string? ErrorMessage;
     public string GroupId = "";
 
     /// <summary>The group's state, which is Empty, PreparingRebalance, CompletingRebalance or Stable. The state of a
@@ -51,6 +52,7 @@ public sealed class DescribedGroup
     public static Layout<DescribedGroup> Layout { get; } = new()
     {
         { Code, m => ref m.Error },
+        { NullableText, m => ref m.ErrorMessage, "6+" },
         { Text, m => ref m.GroupId },
         { Text, m => ref m.State },
         { Text, m => ref m.ProtocolType },

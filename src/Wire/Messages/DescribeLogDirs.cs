@@ -37,6 +37,9 @@ internal sealed class DescribedLogDir
     public long TotalBytes = -1;
     public long UsableBytes = -1;
 
+    /// <summary>Whether the directory takes no new replicas, which is never so here.</summary>
+    public bool IsCordoned;
+
     public static Layout<DescribedLogDir> Layout { get; } = new()
     {
         { Code, m => ref m.Error },
@@ -44,6 +47,7 @@ internal sealed class DescribedLogDir
         { Array(LogDirTopic.Layout), m => ref m.Topics },
         { Long, m => ref m.TotalBytes, "4+" },
         { Long, m => ref m.UsableBytes, "4+" },
+        { Bool, m => ref m.IsCordoned, "5+" },
     };
 }
 

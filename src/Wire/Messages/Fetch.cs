@@ -77,6 +77,9 @@ public sealed class FetchPartition
     /// <summary>Only KRaft uses this field.</summary>
     public Guid ReplicaDirectoryId;
 
+    /// <summary>The high watermark that the follower knows. Only KRaft uses this field.</summary>
+    public long HighWatermark = long.MaxValue;
+
     public static Layout<FetchPartition> Layout { get; } = new()
     {
         { Int, m => ref m.Index },
@@ -86,6 +89,7 @@ public sealed class FetchPartition
         { Long, m => ref m.LogStartOffset, "5+" },
         { Int, m => ref m.MaxBytes },
         { Uuid, m => ref m.ReplicaDirectoryId, "17+", 0 },
+        { Long, m => ref m.HighWatermark, "18+", 1 },
     };
 }
 

@@ -11,11 +11,15 @@ public sealed class ListOffsetsRequest : Message, IMessage<ListOffsetsRequest>
     public sbyte IsolationLevel;
     public ListOffsetsTopic[] Topics = [];
 
+    /// <summary>How long a search in tiered storage may take. It doesn't limit a search in a local log.</summary>
+    public int TimeoutMs;
+
     public static Layout<ListOffsetsRequest> Layout { get; } = new()
     {
         { Int, m => ref m.ReplicaId },
         { SignedByte, m => ref m.IsolationLevel, "2+" },
         { Array(ListOffsetsTopic.Layout), m => ref m.Topics },
+        { Int, m => ref m.TimeoutMs, "10+" },
     };
 }
 

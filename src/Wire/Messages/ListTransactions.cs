@@ -14,11 +14,15 @@ internal sealed class ListTransactionsRequest : Message, IMessage<ListTransactio
     /// negative.</summary>
     public long DurationFilter = -1;
 
+    /// <summary>A regular expression that the whole transactional id must match.</summary>
+    public string? TransactionalIdPattern;
+
     public static Layout<ListTransactionsRequest> Layout { get; } = new()
     {
         { Array(Text), m => ref m.StateFilters },
         { Array(Long), m => ref m.ProducerIdFilters },
         { Long, m => ref m.DurationFilter, "1+" },
+        { NullableText, m => ref m.TransactionalIdPattern, "2+" },
     };
 }
 

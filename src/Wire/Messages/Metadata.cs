@@ -50,6 +50,9 @@ public sealed class MetadataResponse : Message, IMessage<MetadataResponse>
     /// unknown.</summary>
     public int ClusterAuthorizedOperations = int.MinValue;
 
+    /// <summary>With this, a proxy can send a client back to its bootstrap servers. Brokers leave it unset.</summary>
+    public ErrorCode Error;
+
     public static Layout<MetadataResponse> Layout { get; } = new()
     {
         { Int, m => ref m.ThrottleTimeMs, "3+" },
@@ -58,6 +61,7 @@ public sealed class MetadataResponse : Message, IMessage<MetadataResponse>
         { Int, m => ref m.ControllerId, "1+" },
         { Array(MetadataTopic.Layout), m => ref m.Topics },
         { Int, m => ref m.ClusterAuthorizedOperations, "8-10" },
+        { Code, m => ref m.Error, "13+" },
     };
 }
 

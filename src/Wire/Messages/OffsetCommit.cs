@@ -28,10 +28,12 @@ public sealed class OffsetCommitTopic
 {
     public string Name = "";
     public OffsetCommitPartition[] Partitions = [];
+    public Guid TopicId;
 
     public static Layout<OffsetCommitTopic> Layout { get; } = new()
     {
-        { Text, m => ref m.Name },
+        { Text, m => ref m.Name, "0-9" },
+        { Uuid, m => ref m.TopicId, "10+" },
         { Array(OffsetCommitPartition.Layout), m => ref m.Partitions },
     };
 }
@@ -70,10 +72,12 @@ public sealed class OffsetCommitTopicResult
 {
     public string Name = "";
     public OffsetCommitPartitionResult[] Partitions = [];
+    public Guid TopicId;
 
     public static Layout<OffsetCommitTopicResult> Layout { get; } = new()
     {
-        { Text, m => ref m.Name },
+        { Text, m => ref m.Name, "0-9" },
+        { Uuid, m => ref m.TopicId, "10+" },
         { Array(OffsetCommitPartitionResult.Layout), m => ref m.Partitions },
     };
 }

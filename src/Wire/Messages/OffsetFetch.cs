@@ -30,10 +30,12 @@ public sealed class OffsetFetchTopic
 {
     public string Name = "";
     public int[] Partitions = [];
+    public Guid TopicId;
 
     public static Layout<OffsetFetchTopic> Layout { get; } = new()
     {
-        { Text, m => ref m.Name },
+        { Text, m => ref m.Name, "0-9" },
+        { Uuid, m => ref m.TopicId, "10+" },
         { Array(Int), m => ref m.Partitions },
     };
 }
@@ -58,10 +60,12 @@ public sealed class OffsetFetchTopicResult
 {
     public string Name = "";
     public OffsetFetchPartitionResult[] Partitions = [];
+    public Guid TopicId;
 
     public static Layout<OffsetFetchTopicResult> Layout { get; } = new()
     {
-        { Text, m => ref m.Name },
+        { Text, m => ref m.Name, "0-9" },
+        { Uuid, m => ref m.TopicId, "10+" },
         { Array(OffsetFetchPartitionResult.Layout), m => ref m.Partitions },
     };
 }

@@ -60,4 +60,6 @@ public enum ApiKey : short
     AllocateProducerIds = 67,
     ConsumerGroupHeartbeat = 68,
     ConsumerGroupDescribe = 69,
+    ListConfigResources = 74,
+    DescribeTopicPartitions = 75,
 }

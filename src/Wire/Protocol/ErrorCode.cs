@@ -150,4 +150,5 @@ public enum ErrorCode : short
     InvalidVoterKey = 125,
     DuplicateVoter = 126,
     VoterNotFound = 127,
+    InvalidRegularExpression = 128,
 }

@@ -115,6 +115,16 @@ public static class FieldTypes
     public static FieldType<T?> Tagged<T>(Layout<T> layout) where T : class, new() =>
         (Structure(layout) with { MayBeNull = true })!;
 
+    /// <summary>The type of a field that holds one structure or null. A byte before it is 1, or −1 for null.</summary>
+    internal static FieldType<T?> Optional<T>(Layout<T> layout) where T : class, new() => new(_ => 1,
+        format => (ref r) => r.Int8() < 0 ? null : layout.For(format.Version, format.Flexible).Read(ref r),
+        format => (w, value) =>
+        {
+            w.Int8((sbyte)(value is null ? -1 : 1));
+            if (value is not null) layout.For(format.Version, format.Flexible).Write(w, value);
+        },
+        MayBeNull: true);
+
     private static FieldType<T> Structure<T>(Layout<T> layout) where T : class, new() => new(
         format => layout.For(format.Version, format.Flexible).MinBytes,
         format => layout.For(format.Version, format.Flexible).Read,

@@ -18,7 +18,7 @@ public sealed partial class EveryRequest
 
     private static TopicPartitions[] Partition => [new() { Name = Topic, Partitions = [0] }];
 
-    private static OffsetFetchTopic[] Offsets => [new() { Name = Topic, Partitions = [0] }];
+    private OffsetFetchTopic[] Offsets => [new() { Name = Topic, TopicId = _topicId, Partitions = [0] }];
 
     private Sample[] Samples() =>
         [.. OfRecords(), .. OfTopics(), .. OfGroups(), .. OfTransactions(), .. OfOperators(), .. OfBrokers()];
@@ -45,6 +45,8 @@ public sealed partial class EveryRequest
         Of(Apis.Metadata, () => new() { Topics = [new() { Name = Topic }] }, OnTopic(Describing)),
         Of(Apis.Metadata, () => new() { Topics = [new() { Name = null!, TopicId = _topicId }] }, OnTopic(Describing))
             .From(12),
+        Of(Apis.DescribeTopicPartitions, () => new() { Topics = [new() { Name = Topic }] }, OnTopic(Describing)),
+        Of(Apis.ListConfigResources, () => new(), OnCluster(DescribeConfigs)),
         Changing(Apis.CreateTopics,
             () => new() { Topics = [new() { Name = "new", PartitionCount = 1, ReplicationFactor = 1 }] },
             OnTopic(AclOperation.Create) with { Name = "new", Or = [OnCluster(AclOperation.Create)] }),
@@ -64,7 +66,7 @@ public sealed partial class EveryRequest
             OnCluster(AlterConfigs)),
     ];
 
-    private static Sample[] OfGroups() =>
+    private Sample[] OfGroups() =>
     [
         Of(Apis.FindCoordinator, () => new() { Key = Group, Keys = [Group] }, OnGroup(Describing)),
         Of(Apis.FindCoordinator, () => new() { Key = Id, Keys = [Id], KeyType = 1 }, OnId(Describing)).From(1),
@@ -197,8 +199,11 @@ public sealed partial class EveryRequest
         return request;
     }
 
-    private static OffsetCommitRequest Commit() =>
-        new() { GroupId = Group, Topics = [new() { Name = Topic, Partitions = [new() { Offset = 1 }] }] };
+    private OffsetCommitRequest Commit() => new()
+    {
+        GroupId = Group,
+        Topics = [new() { Name = Topic, TopicId = _topicId, Partitions = [new() { Offset = 1 }] }],
+    };
 
     private static AlterConfigsRequest Replacing(sbyte type, string name, string key) =>
         new() { Resources = [new() { Type = type, Name = name, Configs = [new() { Name = key, Value = "999999" }] }] };

@@ -82,6 +82,15 @@ public sealed class Codec
         "00000000 00000000 7fffffff 00 00000000 ffffffff 01 01 01 01 01 0d 00000002 0000000000000003 00");
 
     [Fact]
+    public void A_byte_says_whether_DescribeTopicPartitions_has_a_cursor()
+    {
+        AssertBytes(Apis.DescribeTopicPartitions, 0, new DescribeTopicPartitionsRequest(), "01 000007d0 ff 00");
+        AssertBytes(Apis.DescribeTopicPartitions, 0,
+            new DescribeTopicPartitionsRequest { Cursor = new() { Topic = "t", Index = 3 } },
+            "01 000007d0 01 0274 00000003 00 00");
+    }
+
+    [Fact]
     public void Brokers_serve_only_versions_that_are_described() => Assert.All(Apis.All,
         api => Assert.True(api.Described.Contains(api.First) && api.Described.Contains(api.Last)));
 

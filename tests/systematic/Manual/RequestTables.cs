@@ -10,14 +10,15 @@ namespace Reference.Systematic.Manual;
 internal static class RequestTables
 {
     /// <summary>What a broker of Kafka 3.9 with ZooKeeper serves: the message definitions of Apache Kafka that name
-    /// the listener <c>zkBroker</c>.</summary>
+    /// the listener <c>zkBroker</c>. Two more come from Kafka 4.</summary>
     private static readonly (string Purpose, string Requests)[] OfKafka =
     [
         ("records", "Produce Fetch ListOffsets Metadata ApiVersions InitProducerId OffsetForLeaderEpoch"),
         ("consumer groups", "OffsetCommit OffsetFetch FindCoordinator JoinGroup Heartbeat LeaveGroup SyncGroup "
             + "DescribeGroups ListGroups DeleteGroups OffsetDelete ConsumerGroupHeartbeat ConsumerGroupDescribe"),
         ("topics and settings", "CreateTopics DeleteTopics DeleteRecords CreatePartitions DescribeConfigs "
-            + "AlterConfigs IncrementalAlterConfigs DescribeCluster DescribeProducers UpdateFeatures"),
+            + "AlterConfigs IncrementalAlterConfigs DescribeCluster DescribeProducers UpdateFeatures "
+            + "ListConfigResources DescribeTopicPartitions"),
         ("transactions", "AddPartitionsToTxn AddOffsetsToTxn EndTxn WriteTxnMarkers TxnOffsetCommit "
             + "DescribeTransactions ListTransactions"),
         ("moving partitions", "AlterPartitionReassignments ListPartitionReassignments ElectLeaders "
@@ -50,8 +51,8 @@ internal static class RequestTables
         var unexplained = missing.Except(Reasons.SelectMany(row => row.Requests.Split(' '))).ToList();
         if (unexplained.Count > 0)
             throw new InvalidOperationException($"give the reason for {List(unexplained)} in {nameof(RequestTables)}");
-        return $"Brokers serve {served.Count} of the {groups.Sum(group => group.Names.Length)} request types of "
-            + "Kafka 3.9 with ZooKeeper.\n\n" + GeneratedPart.Table(
+        return $"Brokers serve {served.Count} of {groups.Sum(group => group.Names.Length)} request types: those of "
+            + "Kafka 3.9 with ZooKeeper, and two more of Kafka 4.\n\n" + GeneratedPart.Table(
             [
                 ["purpose", "served, with versions"],
                 .. groups.Where(group => group.Names.Any(served.ContainsKey)).Select(group => new[]

@@ -72,6 +72,19 @@ public class ControllerMoveTests
             answer.Partitions.Select(p => p.Error));
     }
 
+    [Fact, Trait("Rule", "CTRL-MOVE-1")]
+    public void A_request_can_forbid_another_replication_factor_than_that_of_the_current_target()
+    {
+        var cluster = WithTopic(1, 2);
+        Assert.Equal(ErrorCode.InvalidReplicationFactor, MoveKeeping(1, 2, 3));
+        Assert.Equal(ErrorCode.None, MoveKeeping(2, 3));
+        Assert.Equal(ErrorCode.InvalidReplicationFactor, MoveKeeping(1, 2, 3));
+        Assert.Equal(ErrorCode.None, MoveKeeping(3, 1));
+
+        ErrorCode MoveKeeping(params int[] target) =>
+            cluster.Ask(c => new MoveKeepingFactor(new(c, [new(T0, Ids(target))], 1000))).Partitions[0].Error;
+    }
+
     [Fact, Trait("Rule", "CTRL-MOVE-4")]
     public void Cancelling_a_reassignment_restores_the_original_replica_order_even_if_one_is_down()
     {

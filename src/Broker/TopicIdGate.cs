@@ -1,0 +1,62 @@
+using Reference.Broker.Access;
+using Reference.Broker.Cluster;
+using Reference.Broker.Connections;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Broker;
+
+/// <summary>Adds the names to a request that has only topics' ids, and the ids to its response. So ACLs and handlers
+/// treat all versions alike. A topic with an unknown id doesn't reach them.</summary>
+/// <remarks>Fetch isn't among these requests, because its sessions keep the ids.</remarks>
+internal sealed class TopicIdGate(IRequestHandler inner, BrokerCluster cluster) : IRequestHandler
+{
+    private const short FirstOffsetsVersionWithIds = 10;
+    private const ErrorCode Unknown = ErrorCode.UnknownTopicId;
+
+    /// <inheritdoc/>
+    public ValueTask<Message?> Handle(Api api, Message request, Caller caller) => (request, caller.Version) switch
+    {
+        (OffsetCommitRequest r, >= FirstOffsetsVersionWithIds) => CommitAsync(r, caller),
+        (OffsetFetchRequest r, >= FirstOffsetsVersionWithIds) => FetchOffsetsAsync(r, caller),
+        _ => inner.Handle(api, request, caller),
+    };
+
+    private async ValueTask<Message?> CommitAsync(OffsetCommitRequest request, Caller caller)
+    {
+        var view = cluster.View;
+        foreach (var topic in request.Topics) topic.Name = view.NameOf(topic.TopicId) ?? "";
+        var unknown = Refusals.Each(request.Topics.Where(t => t.Name == ""), Unknown, Refusals.Of);
+        request.Topics = Array.FindAll(request.Topics, t => t.Name != "");
+
+        var response = (OffsetCommitResponse)(await inner.Handle(Apis.OffsetCommit, request, caller)
+            .ConfigureAwait(false))!;
+        foreach (var topic in response.Topics) topic.TopicId = view.IdOf(topic.Name);
+        response.Topics = [.. response.Topics, .. unknown];
+        return response;
+    }
+
+    private async ValueTask<Message?> FetchOffsetsAsync(OffsetFetchRequest request, Caller caller)
+    {
+        var view = cluster.View;
+        Dictionary<string, OffsetFetchTopicResult[]> unknown = [];
+        foreach (var group in request.Groups)
+        {
+            var topics = group.Topics ?? [];
+            foreach (var topic in topics) topic.Name = view.NameOf(topic.TopicId) ?? "";
+            unknown.TryAdd(group.GroupId, Refusals.Each(topics.Where(t => t.Name == ""), Unknown, Refusals.Of));
+            if (group.Topics is not null) group.Topics = Array.FindAll(topics, t => t.Name != "");
+        }
+
+        var response = (OffsetFetchResponse)(await inner.Handle(Apis.OffsetFetch, request, caller)
+            .ConfigureAwait(false))!;
+        foreach (var group in response.Groups)
+        {
+            foreach (var topic in group.Topics) topic.TopicId = view.IdOf(topic.Name);
+            // A list of all offsets may have a topic that this broker's metadata lacks.
+            var named = group.Topics.Where(t => t.TopicId != Guid.Empty);
+            group.Topics = group.Error == ErrorCode.None ? [.. named, .. unknown[group.GroupId]] : [];
+        }
+        return response;
+    }
+}

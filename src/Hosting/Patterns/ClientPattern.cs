@@ -1,0 +1,69 @@
+using System.Text.RegularExpressions;
+
+namespace Reference.Hosting.Patterns;
+
+/// <summary>A regular expression that a client has sent, in the syntax of RE2. It must match a whole name.</summary>
+/// <remarks>Matching never backtracks, so its time is linear in the name. The pattern's size and the time of a search
+/// are limited too, but that time is still too long for an event loop.</remarks>
+internal sealed partial class ClientPattern
+{
+    private const int MaxLength = 4096, MaxSearchMs = 2000;
+
+    private readonly Regex _whole;
+
+    /// <exception cref="FormatException">The pattern is malformed, too large, or needs backtracking.</exception>
+    public ClientPattern(string text)
+    {
+        if (text.Length > MaxLength) throw new FormatException($"a pattern may have at most {MaxLength} characters");
+        try
+        {
+            var translated = SpelledDifferently().Replace(text, Translate);
+            // On its own first, because the parentheses around it would make a pattern such as a)|(b valid.
+            _ = new Regex(translated, RegexOptions.CultureInvariant, TimeSpan.FromMilliseconds(MaxSearchMs));
+            _whole = new($@"\A(?:{translated})\z",
+                RegexOptions.NonBacktracking | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
+                TimeSpan.FromMilliseconds(MaxSearchMs));
+        }
+        catch (Exception e) when (e is ArgumentException or NotSupportedException)
+        {
+            throw new FormatException(e.Message, e);
+        }
+    }
+
+    /// <summary>Returns the items whose names match.</summary>
+    /// <exception cref="FormatException">The search takes too long.</exception>
+    public List<T> Filter<T>(IEnumerable<T> items, Func<T, string> nameOf, IClock clock)
+    {
+        var deadline = clock.NowMs + MaxSearchMs;
+        try
+        {
+            return [.. items.Where(item => clock.NowMs <= deadline ? _whole.IsMatch(nameOf(item)) : throw TooCostly())];
+        }
+        catch (RegexMatchTimeoutException)
+        {
+            throw TooCostly();
+        }
+    }
+
+    private static FormatException TooCostly() => new($"the pattern needs more than {MaxSearchMs} ms");
+
+    /// <summary>Finds what .NET spells in another way, and all other escapes, so that none is taken apart.</summary>
+    [GeneratedRegex(@"\\Q(?<quoted>.*?)(\\E|\z)|\\[pP][A-Z]|\\.|\(\?P?<\w+>|\[:\^?[a-z]+:\]", RegexOptions.Singleline)]
+    private static partial Regex SpelledDifferently();
+
+    private static string Translate(Match found) => found.Value switch
+    {
+        ['\\', 'Q', ..] => Regex.Escape(found.Groups["quoted"].Value),
+        ['\\', 'p' or 'P', var category] => $"{found.Value[..2]}{{{category}}}",
+        ['(', ..] => "(?:",
+        "[:alpha:]" => "A-Za-z",
+        "[:alnum:]" => "0-9A-Za-z",
+        "[:digit:]" => "0-9",
+        "[:xdigit:]" => "0-9A-Fa-f",
+        "[:lower:]" => "a-z",
+        "[:upper:]" => "A-Z",
+        "[:word:]" => "0-9A-Za-z_",
+        ['[', ..] => throw new FormatException($"the class {found.Value} isn't supported"),
+        _ => found.Value,
+    };
+}

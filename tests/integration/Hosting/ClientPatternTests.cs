@@ -1,0 +1,32 @@
+using Reference.Hosting;
+using Reference.Hosting.Patterns;
+
+namespace Reference.Integration.Hosting;
+
+public sealed class ClientPatternTests
+{
+    private static readonly string[] Names = ["a", "ab", "a.b", "a1", new('a', 5000)];
+
+    [Theory, InlineData("a|ab", "a ab"), InlineData(@"\Qa.b\E", "a.b"), InlineData(@"(?P<x>a)[[:digit:]]", "a1")]
+    [InlineData(@"(?i)A\pL", "ab"), InlineData("(a*)*c", ""), InlineData(@"a\\Q|a1", "a1")]
+    public void A_pattern_matches_whole_names_without_backtracking(string pattern, string matches) => Assert.Equal(
+        matches, string.Join(' ', new ClientPattern(pattern).Filter(Names, name => name, SystemClock.Instance)));
+
+    [Theory, InlineData("a)|(b"), InlineData(@"(a)\1"), InlineData("(?=a)a"), InlineData("(a{1000}){1000}")]
+    [InlineData("[[:odd:]]"), InlineData(@"a\")]
+    public void A_malformed_or_huge_pattern_is_refused(string pattern) =>
+        Assert.Throws<FormatException>(() => new ClientPattern(pattern));
+
+    [Fact]
+    public void A_search_that_takes_too_long_is_given_up()
+    {
+        var clock = new ManualClock();
+        Assert.Throws<FormatException>(() => new ClientPattern("a").Filter(Names, Slowly, clock));
+
+        string Slowly(string name)
+        {
+            clock.Advance(1000);
+            return name;
+        }
+    }
+}
