@@ -3,11 +3,17 @@ using System.Text.RegularExpressions;
 namespace Reference.Hosting.Patterns;
 
 /// <summary>A regular expression that a client has sent, in the syntax of RE2. It must match a whole name.</summary>
-/// <remarks>Matching never backtracks, so its time is linear in the name. The pattern's size and the time of a search
-/// are limited too, but that time is still too long for an event loop.</remarks>
+/// <remarks>Matching never backtracks, so its time is linear in the name. The pattern's size, and the time and memory
+/// of a search, are limited too. That time is still too long for an event loop.</remarks>
 internal sealed partial class ClientPattern
 {
-    private const int MaxLength = 4096, MaxSearchMs = 2000;
+    private const int MaxLength = 4096, MaxSearchMs = 2000, MaxSearchBytes = 64 << 20;
+
+    /// <summary>Building an automaton can't be interrupted, and takes seconds for a thousand different characters.
+    /// </summary>
+    private const int MaxBeyondAscii = 32;
+
+    private static readonly TimeSpan PerName = TimeSpan.FromSeconds(1);
 
     private readonly Regex _whole;
 
@@ -15,14 +21,15 @@ internal sealed partial class ClientPattern
     public ClientPattern(string text)
     {
         if (text.Length > MaxLength) throw new FormatException($"a pattern may have at most {MaxLength} characters");
+        if (BeyondAscii().Count(text) > MaxBeyondAscii)
+            throw new FormatException($"a pattern may have at most {MaxBeyondAscii} characters beyond ASCII");
         try
         {
             var translated = SpelledDifferently().Replace(text, Translate);
             // On its own first, because the parentheses around it would make a pattern such as a)|(b valid.
-            _ = new Regex(translated, RegexOptions.CultureInvariant, TimeSpan.FromMilliseconds(MaxSearchMs));
+            _ = new Regex(translated, RegexOptions.CultureInvariant, PerName);
             _whole = new($@"\A(?:{translated})\z",
-                RegexOptions.NonBacktracking | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture,
-                TimeSpan.FromMilliseconds(MaxSearchMs));
+                RegexOptions.NonBacktracking | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, PerName);
         }
         catch (Exception e) when (e is ArgumentException or NotSupportedException)
         {
@@ -31,13 +38,15 @@ internal sealed partial class ClientPattern
     }
 
     /// <summary>Returns the items whose names match.</summary>
-    /// <exception cref="FormatException">The search takes too long.</exception>
+    /// <exception cref="FormatException">The search needs too much time or memory.</exception>
     public List<T> Filter<T>(IEnumerable<T> items, Func<T, string> nameOf, IClock clock)
     {
-        var deadline = clock.NowMs + MaxSearchMs;
+        var (lastMs, lastByte) = (clock.NowMs + MaxSearchMs, GC.GetAllocatedBytesForCurrentThread() + MaxSearchBytes);
         try
         {
-            return [.. items.Where(item => clock.NowMs <= deadline ? _whole.IsMatch(nameOf(item)) : throw TooCostly())];
+            return [.. items.Where(item => clock.NowMs <= lastMs && GC.GetAllocatedBytesForCurrentThread() <= lastByte
+                ? _whole.IsMatch(nameOf(item))
+                : throw TooCostly())];
         }
         catch (RegexMatchTimeoutException)
         {
@@ -45,7 +54,10 @@ internal sealed partial class ClientPattern
         }
     }
 
-    private static FormatException TooCostly() => new($"the pattern needs more than {MaxSearchMs} ms");
+    private static FormatException TooCostly() => new("the pattern needs too much time or memory");
+
+    [GeneratedRegex(@"[^\x00-\x7f]|\\[upPx0-9]")]
+    private static partial Regex BeyondAscii();
 
     /// <summary>Finds what .NET spells in another way, and all other escapes, so that none is taken apart.</summary>
     [GeneratedRegex(@"\\Q(?<quoted>.*?)(\\E|\z)|\\[pP][A-Z]|\\.|\(\?P?<\w+>|\[:\^?[a-z]+:\]", RegexOptions.Singleline)]

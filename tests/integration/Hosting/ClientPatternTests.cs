@@ -18,6 +18,10 @@ public sealed class ClientPatternTests
         Assert.Throws<FormatException>(() => new ClientPattern(pattern));
 
     [Fact]
+    public void A_pattern_with_many_different_characters_is_refused() => Assert.Throws<FormatException>(() =>
+        new ClientPattern(string.Concat(Enumerable.Range(0x4e00, 1000).Select(code => (char)code))));
+
+    [Fact]
     public void A_search_that_takes_too_long_is_given_up()
     {
         var clock = new ManualClock();
