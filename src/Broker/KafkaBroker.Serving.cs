@@ -8,6 +8,7 @@ using Reference.Broker.Quotas;
 using Reference.Broker.Transactions;
 using Reference.Hosting;
 using Reference.Hosting.Monitoring;
+using Reference.Replication.Admission;
 using Reference.Replication.Controllers;
 
 namespace Reference.Broker;
@@ -63,9 +64,12 @@ public sealed partial class KafkaBroker
         _markerLinks = new(_cluster!, clock, settings.OffsetsCommitTimeoutMs + (long)PeerResponseMs);
         _verificationLinks = new(_cluster!, clock, PeerResponseMs);
         var markers = new MarkerSender(_cluster!, _groups!, _markerLinks);
-        _transactions = new(_groups!.Loop, markers, GroupClock ?? clock, observers.Transactions.Invoke);
+        _transactions = new(_groups!.Loop, markers, GroupClock ?? clock, observers.Transactions.Invoke)
+        {
+            WritesFlexible = () => _cluster!.Features.LevelOf(Feature.Transactions) >= 1,
+        };
         var lookup = new CoordinatorLookup(_cluster!, topics);
-        var apis = new TransactionApis(_cluster!, _transactions, _producerIds!, lookup, _verificationLinks);
+        var apis = new TransactionApis(_cluster!, _transactions, _producerIds!, lookup, _verificationLinks, clock);
         _partitions!.Verifier = apis.VerifyAsync;
         return apis;
     }

@@ -142,7 +142,7 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
             .On(Group, Read, r => r.GroupId, (_, e) => new() { Error = e }),
         For(Apis.EndTxn, (r, caller, to) => to.Transactions.EndAsync(r, caller.Version))
             .On(TransactionalId, Write, r => r.TransactionalId, (_, e) => new() { Error = e }),
-        For(Apis.TxnOffsetCommit, (r, caller, _) => groups.CommitAsync(r, caller.Version))
+        For(Apis.TxnOffsetCommit, CommitInTransactionAsync)
             .On(TransactionalId, Write, r => r.TransactionalId, Refusals.Of)
             .On(Group, Read, r => r.GroupId, Refusals.Of)
             .OnEach(Topic, Read, r => ref r.Topics, t => t.Name, r => ref r.Topics, Refusals.Of),
@@ -270,6 +270,15 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
             (group.Error, group.ErrorMessage, group.AuthorizedOperations) =
                 (ErrorCode.GroupIdNotFound, "No classic group has this id.", int.MinValue);
         return response;
+    }
+
+    private async Task<TxnOffsetCommitResponse> CommitInTransactionAsync(
+        TxnOffsetCommitRequest request, Caller caller, InnerHandlers to)
+    {
+        var error = await to.Transactions.AddOffsetsAsync(request, caller.Version).ConfigureAwait(false);
+        return error == ErrorCode.None
+            ? await groups.CommitAsync(request, caller.Version).ConfigureAwait(false)
+            : Refusals.Of(request, error);
     }
 
     private async ValueTask<Message?> DescribeTransactionsAsync(DescribeTransactionsRequest r, Caller caller) =>

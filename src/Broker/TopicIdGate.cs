@@ -11,16 +11,33 @@ namespace Reference.Broker;
 /// <remarks>Fetch isn't among these requests, because its sessions keep the ids.</remarks>
 internal sealed class TopicIdGate(IRequestHandler inner, BrokerCluster cluster) : IRequestHandler
 {
-    private const short FirstOffsetsVersionWithIds = 10;
+    private const short FirstProduceVersionWithIds = 13, FirstOffsetsVersionWithIds = 10;
     private const ErrorCode Unknown = ErrorCode.UnknownTopicId;
 
     /// <inheritdoc/>
     public ValueTask<Message?> Handle(Api api, Message request, Caller caller) => (request, caller.Version) switch
     {
+        (ProduceRequest r, >= FirstProduceVersionWithIds) => ProduceAsync(r, caller),
         (OffsetCommitRequest r, >= FirstOffsetsVersionWithIds) => CommitAsync(r, caller),
         (OffsetFetchRequest r, >= FirstOffsetsVersionWithIds) => FetchOffsetsAsync(r, caller),
         _ => inner.Handle(api, request, caller),
     };
+
+    private async ValueTask<Message?> ProduceAsync(ProduceRequest request, Caller caller)
+    {
+        var view = cluster.View;
+        foreach (var topic in request.Topics) topic.Name = view.NameOf(topic.TopicId) ?? "";
+        var unknown = Refusals.Each(Array.FindAll(request.Topics, t => t.Name == ""), Unknown, Refusals.Of);
+        if (unknown.Length > 0) request.Topics = Array.FindAll(request.Topics, t => t.Name != "");
+
+        if (await inner.Handle(Apis.Produce, request, caller).ConfigureAwait(false) is not ProduceResponse response)
+            return unknown.Length == 0
+                ? null
+                : throw new MalformedRequestException("a topic's id is unknown. With acks=0, no response can say this");
+        foreach (var topic in response.Topics) topic.TopicId = view.IdOf(topic.Name);
+        if (unknown.Length > 0) response.Topics = [.. response.Topics, .. unknown];
+        return response;
+    }
 
     private async ValueTask<Message?> CommitAsync(OffsetCommitRequest request, Caller caller)
     {

@@ -10,17 +10,20 @@ namespace Reference.Chaos;
 /// <summary>A transactional producer that commits, aborts, or walks away from its transactions. Each of them also
 /// commits its own number as an offset of the group that has the producer's name.</summary>
 /// <remarks>After any error the producer asks for a new epoch, as an application does that closes its producer. So no
-/// request that is still under way can join the next transaction.</remarks>
+/// request that is still under way can join the next transaction. If the cluster has the second step of KIP-890,
+/// about half of the producer's instances use it.</remarks>
 internal sealed class TransactionWriter(string id, ClusterClient cluster, Pace pace, int seed, Checker checker)
 {
     private const int TimeoutMs = 4000, TransactionMs = 3000, RetryMs = 200;
     private const sbyte GroupKey = 0, TransactionKey = 1;
+    private const int AddingProduce = 12, AddingOffsetCommit = 5, RaisingEnd = 5;
 
     private readonly Random _random = new(seed);
     private BatchSequence? _next;
     private long _lastCommitted = -1;
     private long? _overtaken;
     private int _coordinator, _acknowledged;
+    private bool _usesSecondStep;
 
     /// <summary>The number of this producer's commits that were acknowledged.</summary>
     public int Acknowledged => Volatile.Read(ref _acknowledged);
@@ -65,13 +68,7 @@ internal sealed class TransactionWriter(string id, ClusterClient cluster, Pace p
         for (var partition = 0; partition < Partitions; partition++)
         {
             if (_random.Next(60) == 0) await cluster.Clock.Delay(TransactionMs * 3 / 2, default);
-            Expect((await Ask(_coordinator, Apis.AddPartitionsToTxn, new()
-            {
-                TransactionalId = id,
-                ProducerId = pid,
-                ProducerEpoch = epoch,
-                Topics = [new() { Name = Topic, Partitions = [partition] }],
-            })).Topics[0].Partitions[0].Error);
+            if (!_usesSecondStep) await AddAsync(partition, pid, epoch);
             await ProduceAsync(partition, producer, number);
         }
         await CommitOffsetAsync(pid, epoch, number);
@@ -80,15 +77,16 @@ internal sealed class TransactionWriter(string id, ClusterClient cluster, Pace p
         if (_random.Next(15) == 0) return;
         var commits = _random.Next(4) > 0;
         if (commits) checker.Transactions.See(number, Sighting.CommitRequested);
-        Expect((await Ask(_coordinator, Apis.EndTxn,
-            new() { TransactionalId = id, ProducerId = pid, ProducerEpoch = epoch, Committed = commits })).Error);
+        var ended = await Ask(_coordinator, Apis.EndTxn,
+            new() { TransactionalId = id, ProducerId = pid, ProducerEpoch = epoch, Committed = commits }, RaisingEnd);
+        Expect(ended.Error);
         if (!commits && Misbehaves && _random.Next(2) == 0)
         {
             await cluster.Clock.Delay(_random.Next(RetryMs), default);
             await ProduceAsync(0, producer.After(1), number);
             return;
         }
-        _next = producer.After(1);
+        _next = _usesSecondStep ? new(ended.ProducerId, ended.ProducerEpoch, 0) : producer.After(1);
         if (!commits) return;
         checker.Transactions.See(_lastCommitted = number, Sighting.CommitAcknowledged);
         Interlocked.Increment(ref _acknowledged);
@@ -98,11 +96,25 @@ internal sealed class TransactionWriter(string id, ClusterClient cluster, Pace p
     {
         await cluster.RefreshAsync([Topic]);
         _coordinator = await FindAsync(TransactionKey);
+        _usesSecondStep = _random.Next(2) == 0 && await IsSecondStepOnAsync();
         var granted = await Ask(_coordinator, Apis.InitProducerId,
             new() { TransactionalId = id, TransactionTimeoutMs = TransactionMs });
         Expect(granted.Error);
         return new(granted.ProducerId, granted.ProducerEpoch, 0);
     }
+
+    private async Task<bool> IsSecondStepOnAsync() =>
+        (await Ask(_coordinator, Apis.ApiVersions, new() { ClientSoftwareName = "chaos", ClientSoftwareVersion = "1" }))
+        .FinalizedFeatures.Any(feature => feature is { Name: "transaction.version", MaxVersionLevel: >= 2 });
+
+    private async Task AddAsync(int partition, long pid, short epoch) =>
+        Expect((await Ask(_coordinator, Apis.AddPartitionsToTxn, new()
+        {
+            TransactionalId = id,
+            ProducerId = pid,
+            ProducerEpoch = epoch,
+            Topics = [new() { Name = Topic, Partitions = [partition] }],
+        })).Topics[0].Partitions[0].Error);
 
     private async Task ProduceAsync(int partition, BatchSequence sequence, long number)
     {
@@ -115,13 +127,14 @@ internal sealed class TransactionWriter(string id, ClusterClient cluster, Pace p
             Acks = -1,
             TimeoutMs = TransactionMs,
             Topics = [new() { Name = Topic, Partitions = [new() { Index = partition, Records = records }] }],
-        })).Topics[0].Partitions[0].Error);
+        }, AddingProduce)).Topics[0].Partitions[0].Error);
     }
 
     private async Task CommitOffsetAsync(long pid, short epoch, long number)
     {
-        Expect((await Ask(_coordinator, Apis.AddOffsetsToTxn,
-            new() { TransactionalId = id, ProducerId = pid, ProducerEpoch = epoch, GroupId = id })).Error);
+        if (!_usesSecondStep)
+            Expect((await Ask(_coordinator, Apis.AddOffsetsToTxn,
+                new() { TransactionalId = id, ProducerId = pid, ProducerEpoch = epoch, GroupId = id })).Error);
         var (isZombie, coordinator) = (Misbehaves && _random.Next(20) == 0, await FindAsync(GroupKey));
         Expect((await Ask(coordinator, Apis.TxnOffsetCommit, new()
         {
@@ -132,7 +145,7 @@ internal sealed class TransactionWriter(string id, ClusterClient cluster, Pace p
             MemberId = isZombie ? "gone" : "",
             GenerationId = isZombie ? 1 : -1,
             Topics = [new() { Name = Topic, Partitions = [new() { Offset = number }] }],
-        })).Topics[0].Partitions[0].Error);
+        }, AddingOffsetCommit)).Topics[0].Partitions[0].Error);
         if (isZombie)
             checker.Report(Property.ImpostorsAreRefused.Broken(Harm.NotFenced,
                 $"group {id} took an offset in a transaction from a member that it doesn't have"));
@@ -159,7 +172,7 @@ internal sealed class TransactionWriter(string id, ClusterClient cluster, Pace p
             ProducerId = pid,
             ProducerEpoch = epoch,
             Topics = [new() { Name = Topic, Partitions = [new() { Index = 1, Offset = offset }] }],
-        })).Topics[0].Partitions[0].Error);
+        }, AddingOffsetCommit)).Topics[0].Partitions[0].Error);
         Expect((await Ask(coordinator, Apis.OffsetCommit, new()
         {
             GroupId = id,
@@ -176,9 +189,10 @@ internal sealed class TransactionWriter(string id, ClusterClient cluster, Pace p
         return found.NodeId;
     }
 
-    private Task<TResponse> Ask<TRequest, TResponse>(int broker, Api<TRequest, TResponse> api, TRequest request)
+    private Task<TResponse> Ask<TRequest, TResponse>(int broker, Api<TRequest, TResponse> api, TRequest request,
+        int? versionOfSecondStep = null)
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new() =>
-        cluster.AskOnceAsync(broker, api, request, TimeoutMs);
+        cluster.AskOnceAsync(broker, api, request, TimeoutMs, _usesSecondStep ? versionOfSecondStep : null);
 
     private void Expect(ErrorCode error)
     {

@@ -23,6 +23,7 @@ internal static class Refusals
     public static ProduceTopicResult Of(ProduceTopic t, ErrorCode e) => new()
     {
         Name = t.Name,
+        TopicId = t.TopicId,
         Partitions = [.. t.Partitions.Select(p => new ProducePartitionResult { Index = p.Index, Error = e })],
     };
 

@@ -100,6 +100,7 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
         host.Settings.OffsetsCommitTimeoutMs, error => host.Loop.Post(() => Report(number, error)))
     {
         Term = new(State.Epoch),
+        RaisesEpoch = marker.EndsEarlierEpoch,
     });
 
     private void Report(long number, ErrorCode error) => Take(error == ErrorCode.None

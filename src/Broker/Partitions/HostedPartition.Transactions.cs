@@ -9,7 +9,7 @@ namespace Reference.Broker.Partitions;
 public sealed partial class HostedPartition
 {
     // The transactional batches that may wait for their verification, by token.
-    private readonly Dictionary<long, (ReadOnlyMemory<byte> Bytes, string TransactionalId)> _held = [];
+    private readonly Dictionary<long, (ReadOnlyMemory<byte> Bytes, TransactionClaim Claim)> _held = [];
     // The log end offsets at earlier checks for expired producers, oldest first.
     private readonly List<(long AtMs, long End)> _ends = [];
 

@@ -85,8 +85,9 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
     /// <param name="justRefused">The connection's previous batch for this partition, if it was refused.</param>
     /// <param name="transactionalId">The id under which a transactional batch is verified.</param>
     /// <param name="isInternal">Whether a coordinator of this broker has made the batch.</param>
+    /// <param name="addsPartition">Whether the batch's verification adds the partition to the transaction.</param>
     internal string? Produce(long token, ReadOnlyMemory<byte> batch, Acks acks, ProducerBatch? justRefused,
-        string? transactionalId = null, bool isInternal = false)
+        string? transactionalId = null, bool isInternal = false, bool addsPartition = false)
     {
         // Each step drops the held batches that the replica doesn't know, so these two come first.
         DropEndedRole();
@@ -94,7 +95,8 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
         var header = new RecordBatch(batch.Span);
         ProducerBatch? producer = header.ProducerId >= 0 ? header.Producer : null;
         // The buffer of a request with acks=0 is released at once, so copy the batch.
-        if (header.IsTransactional) _held[token] = (acks == Acks.None ? batch.ToArray() : batch, transactionalId ?? "");
+        if (header.IsTransactional)
+            _held[token] = (acks == Acks.None ? batch.ToArray() : batch, new(transactionalId ?? "", addsPartition));
         return Produce(batch, new(token, header.Count, acks, producer)
         {
             FollowsRefusal = producer?.Follows(justRefused),
@@ -255,7 +257,7 @@ public sealed partial class HostedPartition(HostedPartitions host, PartitionId i
             case SetAlarm e: host.Timers.SetAlarm(this, e.Alarm); break;
             case DeleteLog: RunDelete(); break;
             case AnswerDelete e: RunAnswerDelete(e); break;
-            case VerifyTransaction e: host.Remote.Verify(this, e, _held[e.Token].TransactionalId); break;
+            case VerifyTransaction e: host.Remote.Verify(this, e, _held[e.Token].Claim); break;
             default: throw new InvalidOperationException($"{id}: no host runs the effect {effect}");
         }
     }

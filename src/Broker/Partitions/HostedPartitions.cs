@@ -130,7 +130,7 @@ public sealed partial class HostedPartitions : IPartitions
     /// Asks the transaction coordinator whether a partition is part of a producer's ongoing transaction. It is called
     /// on the event loop, and its task must always complete. If it is null, nothing is verified.
     /// </summary>
-    internal Func<string, long, short, PartitionId, Task<ErrorCode>>? Verifier { get; set; }
+    internal Func<TransactionClaim, long, short, PartitionId, Task<ErrorCode>>? Verifier { get; set; }
 
     /// <inheritdoc cref="PartitionLookup.Find"/>
     internal HostedPartition? Find(PartitionId id) => Lookup.Find(id);

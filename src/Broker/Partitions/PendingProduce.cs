@@ -16,7 +16,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     : Work, IPendingAppend, IDelayedRequest
 {
     private const short FirstVersionWithBatches = 3, FirstVersionWithZstd = 7, FirstVersionWithLeader = 10;
-    private const short FirstVersionWithRecordErrors = 8;
+    private const short FirstVersionWithRecordErrors = 8, FirstVersionThatAddsPartitions = 12;
 
     private readonly TaskCompletionSource<ProduceResponse> _done = new();
     private readonly List<(HostedPartition Partition, long Token, ProducePartitionResult Result, Records Batch)>
@@ -66,13 +66,13 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
                 var result = Response.Topics[t].Partitions[p];
                 if (result.Error != ErrorCode.None) continue;
                 var partition = host.Find(new(topic.Name, result.Index));
-                if (partition is { HasLostRole: false })
+                if (partition is { HasLostRole: false } && !IsNamesake(partition, topic))
                 {
                     Append(partition, topic.Partitions[p].Records, acks, result);
                     continue;
                 }
-                result.Error = partition is null
-                    ? host.Lookup.WhyMissing(new PartitionId(topic.Name, result.Index))
+                result.Error = partition is null ? host.Lookup.WhyMissing(new PartitionId(topic.Name, result.Index))
+                    : IsNamesake(partition, topic) ? ErrorCode.UnknownTopicId
                     : ErrorCode.NotLeaderOrFollower;
                 NoteRefusal(new(topic.Name, result.Index), topic.Partitions[p].Records, result);
             }
@@ -118,6 +118,11 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     /// <summary>Completes the request, so that the broker can send the response.</summary>
     public void Complete() => Answers.Give(this, () => _done.SetResult(Response), bytes: 0);
 
+    /// <summary>Returns whether the request has the id of another topic with the partition's name.</summary>
+    [Rule("LOG-ID-2")]
+    private static bool IsNamesake(HostedPartition partition, ProduceTopic topic) => topic.TopicId != Guid.Empty
+        && partition.TopicId != TopicUuid.None && partition.TopicId != topic.TopicId.ToTopicUuid();
+
     private void Append(HostedPartition partition, Records records, Acks acks, ProducePartitionResult result)
     {
         var token = host.NextToken();
@@ -141,7 +146,8 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     {
         var acks = (Acks)request.Acks;
         var justRefused = host.Refusals.Take(caller.Connection, partition.Id);
-        var ignored = partition.Produce(token, records.Memory, acks, justRefused, request.TransactionalId);
+        var ignored = partition.Produce(token, records.Memory, acks, justRefused, request.TransactionalId,
+            addsPartition: caller.Version >= FirstVersionThatAddsPartitions);
         if (ignored is not null && acks == Acks.None) result.Error = ErrorCode.NotLeaderOrFollower;
     }
 

@@ -37,8 +37,8 @@ internal sealed class RemoteEffects(HostedPartitions host, ICluster cluster, ILo
         (cluster as ILearnsLeaders)?.Learn(id, stored);
     }
 
-    public void Verify(HostedPartition partition, VerifyTransaction order, string transactionalId) =>
-        host.Watch(VerifyAsync(partition, order, transactionalId));
+    public void Verify(HostedPartition partition, VerifyTransaction order, TransactionClaim claim) =>
+        host.Watch(VerifyAsync(partition, order, claim));
 
     private async Task WriteIsrAsync(HostedPartition partition, WriteIsr order)
     {
@@ -68,10 +68,11 @@ internal sealed class RemoteEffects(HostedPartitions host, ICluster cluster, ILo
         }
     }
 
-    private async Task VerifyAsync(HostedPartition partition, VerifyTransaction order, string transactionalId)
+    private async Task VerifyAsync(HostedPartition partition, VerifyTransaction order, TransactionClaim claim)
     {
-        var error = host.Verifier is { } verify && host.Live.TransactionPartitionVerificationEnable
-            ? await verify(transactionalId, order.ProducerId, order.Epoch, partition.Id).ConfigureAwait(false)
+        var mustAsk = claim.AddsPartition || host.Live.TransactionPartitionVerificationEnable;
+        var error = mustAsk && host.Verifier is { } verify
+            ? await verify(claim, order.ProducerId, order.Epoch, partition.Id).ConfigureAwait(false)
             : ErrorCode.None;
         host.Post(Work.Of(() => partition.Take(new TransactionVerified(order.Token, (ReplicaError)error))));
     }

@@ -17,6 +17,8 @@ namespace Reference.Broker.Transactions;
 /// leads.</summary>
 internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, PeerRequests peers)
 {
+    private const sbyte VersionThatRaisesEpochs = 2;
+
     /// <summary>Sends a marker once, with one request to each leader. Returns a task for each of these.</summary>
     public IEnumerable<Task<(PartitionId Partition, MarkerResult Result)[]>> Send(
         TransactionMarker marker, IEnumerable<PartitionId> partitions)
@@ -42,6 +44,7 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
             ProducerEpoch = marker.Producer.Epoch,
             Committed = marker.Commit,
             CoordinatorEpoch = marker.CoordinatorEpoch,
+            TransactionVersion = marker.EndsEarlierEpoch ? VersionThatRaisesEpochs : default,
             Topics = TransactionRecords.ByTopic(partitions),
         };
         var request = new WriteTxnMarkersRequest { Markers = [sent] };
@@ -81,7 +84,8 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
 
     private async Task<TxnMarkerResult> WriteAsync(TxnMarker m)
     {
-        var marker = new TransactionMarker(new(m.ProducerId, m.ProducerEpoch), m.Committed, m.CoordinatorEpoch);
+        var marker = new TransactionMarker(new(m.ProducerId, m.ProducerEpoch), m.Committed, m.CoordinatorEpoch,
+            EndsEarlierEpoch: m.TransactionVersion >= VersionThatRaisesEpochs);
         return new()
         {
             ProducerId = m.ProducerId,
@@ -105,7 +109,10 @@ internal sealed class MarkerSender(BrokerCluster cluster, GroupHost groups, Peer
         var done = new TaskCompletionSource<ErrorCode>(TaskCreationOptions.RunContinuationsAsynchronously);
         groups.Partitions.Post(new InternalMarker(groups.Partitions, partition, marker.Producer.Id,
             marker.Producer.Epoch, marker.Commit, marker.CoordinatorEpoch, groups.Settings.OffsetsCommitTimeoutMs,
-            done.SetResult));
+            done.SetResult)
+        {
+            RaisesEpoch = marker.EndsEarlierEpoch,
+        });
         return await done.Task.ConfigureAwait(false);
     }
 }

@@ -1,6 +1,8 @@
 using Reference.Broker.Cluster;
 using Reference.Broker.Groups;
+using Reference.Broker.Partitions;
 using Reference.Broker.Settings;
+using Reference.Hosting;
 using Reference.Replication;
 using Reference.Replication.Transactions;
 using Reference.Wire.Messages;
@@ -11,9 +13,14 @@ namespace Reference.Broker.Transactions;
 
 /// <summary>Handles the requests with which producers run transactions, and leaders verify them.</summary>
 internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost host, ProducerIds producerIds,
-    CoordinatorLookup lookup, PeerRequests peers)
+    CoordinatorLookup lookup, PeerRequests peers, IClock clock)
 {
     private const short FirstVersionWithFenced = 2, FirstInitVersionWithFenced = 4, FirstVersionForBrokers = 4;
+    private const short FirstVersionOfSecondStep = 5;
+
+    /// <summary>A leader's requests for all its producers share a connection, so a busy id may hold up one of them only
+    /// briefly. The leader then asks again.</summary>
+    private const int BrokerHoldMs = 100, AttemptsToAdd = 10;
 
     public async Task<InitProducerIdResponse> InitAsync(InitProducerIdRequest r, short version)
     {
@@ -66,28 +73,67 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
 
     public async Task<EndTxnResponse> EndAsync(EndTxnRequest r, short version)
     {
+        var raisesEpoch = version >= FirstVersionOfSecondStep;
+        var mayRunOut = raisesEpoch && r.ProducerEpoch + 1 >= host.Settings.LastEpoch;
+        if ((mayRunOut ? await producerIds.NextAsync().ConfigureAwait(false) : -1) is not { } spare)
+            return new() { Error = ErrorCode.CoordinatorNotAvailable };
+
         var reply = await Ask(r.TransactionalId, (token, now) => new EndRequested(
-            token, r.TransactionalId, new(r.ProducerId, r.ProducerEpoch), r.Committed, now)).ConfigureAwait(false);
-        return new() { Error = ErrorOf(reply, version >= FirstVersionWithFenced) };
+            token, r.TransactionalId, new(r.ProducerId, r.ProducerEpoch), r.Committed, now)
+        {
+            RaisesEpoch = raisesEpoch,
+            SpareId = spare,
+        }).ConfigureAwait(false);
+        return new()
+        {
+            Error = ErrorOf(reply, version >= FirstVersionWithFenced),
+            ProducerId = reply.Producer.Id,
+            ProducerEpoch = reply.Producer.Epoch,
+        };
+    }
+
+    /// <summary>Does for TxnOffsetCommit what producers of earlier versions do with AddOffsetsToTxn. Returns the error
+    /// for the producer.</summary>
+    [Rule("TXN-ADD-2")]
+    public async Task<ErrorCode> AddOffsetsAsync(TxnOffsetCommitRequest r, short version)
+    {
+        if (version < FirstVersionOfSecondStep || r.Topics.All(t => t.Partitions is [])) return ErrorCode.None;
+        if (CoordinatorLookup.PartitionOf(cluster.View, InternalTopics.ConsumerOffsets, r.GroupId) is not { } partition)
+            return ErrorCode.NotCoordinator;
+        TransactionClaim claim = new(r.TransactionalId, AddsPartition: true);
+        return await VerifyAsync(claim, r.ProducerId, r.ProducerEpoch, partition).ConfigureAwait(false) switch
+        {
+            ErrorCode.NotEnoughReplicas => ErrorCode.CoordinatorNotAvailable,
+            ErrorCode.InvalidTxnState => ErrorCode.TransactionAbortable,
+            var error => error,
+        };
     }
 
     /// <summary>Asks a producer's coordinator, on whichever broker, whether a partition belongs to its open
-    /// transaction. Returns the error for the producer: NOT_ENOUGH_REPLICAS makes it try again.</summary>
-    public async Task<ErrorCode> VerifyAsync(string id, long producerId, short epoch, PartitionId partition)
+    /// transaction, or to add it. Returns the error for the producer: NOT_ENOUGH_REPLICAS makes it try again.</summary>
+    [Rule("TXN-ADD-2")]
+    public async Task<ErrorCode> VerifyAsync(
+        TransactionClaim claim, long producerId, short epoch, PartitionId partition)
     {
         var view = cluster.View;
-        if (CoordinatorLookup.PartitionOf(view, InternalTopics.TransactionState, id) is not { } log)
+        if (CoordinatorLookup.PartitionOf(view, InternalTopics.TransactionState, claim.Id) is not { } log)
             return ErrorCode.NotEnoughReplicas;
         TransactionPartitions asked = new()
         {
-            TransactionalId = id,
+            TransactionalId = claim.Id,
             ProducerId = producerId,
             ProducerEpoch = epoch,
-            VerifyOnly = true,
+            VerifyOnly = !claim.AddsPartition,
             Topics = TransactionRecords.ByTopic([partition]),
         };
-        var answer = await VerifyAtAsync(CoordinatorLookup.LeaderOf(view, log) ?? -1, asked).ConfigureAwait(false);
-        return answer?.Topics.FirstOrDefault()?.Partitions.FirstOrDefault()?.Error switch
+        ErrorCode? error = ErrorCode.ConcurrentTransactions;
+        for (var left = claim.AddsPartition ? AttemptsToAdd : 1;
+            left > 0 && error == ErrorCode.ConcurrentTransactions; left--)
+        {
+            var answer = await VerifyAtAsync(CoordinatorLookup.LeaderOf(view, log) ?? -1, asked).ConfigureAwait(false);
+            error = answer?.Topics.FirstOrDefault()?.Partitions.FirstOrDefault()?.Error;
+        }
+        return error switch
         {
             ErrorCode.None => ErrorCode.None,
             ErrorCode.ProducerFenced => ErrorCode.InvalidProducerEpoch,
@@ -131,8 +177,11 @@ internal sealed class TransactionApis(BrokerCluster cluster, TransactionHost hos
             if (partitions.Any(p => Objection(view, p, version) is not null))
                 return PartitionErrors.Of(
                     partitions, p => Objection(view, p, version) ?? ErrorCode.OperationNotAttempted);
-            var reply = await Ask(id, (token, now) => new AddRequested(token, id, producer, partitions, now))
-                .ConfigureAwait(false);
+            var adding = Ask(id, (token, now) => new AddRequested(token, id, producer, partitions, now));
+            var isBroker = version >= FirstVersionForBrokers;
+            if (isBroker && !await clock.IsDoneWithin(adding, BrokerHoldMs).ConfigureAwait(false))
+                return PartitionErrors.Of(partitions, _ => ErrorCode.ConcurrentTransactions);
+            var reply = await adding.ConfigureAwait(false);
             return PartitionErrors.Of(partitions, _ => ErrorOf(reply, version >= FirstVersionWithFenced));
         }
     }

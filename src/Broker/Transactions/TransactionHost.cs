@@ -14,7 +14,6 @@ internal delegate IReadOnlyList<IStepObserver<TransactionsState, TransactionInpu
 internal sealed class TransactionHost
 {
     private readonly TransactionObservers _observers;
-    private readonly TransactionSettings _settings;
     private readonly TransactionCoordinator _coordinator;
     private readonly Alarms<TransactionAlarm> _alarms;
     private readonly CoordinatorSet<TransactionPartition, Reply> _partitions;
@@ -22,8 +21,8 @@ internal sealed class TransactionHost
     public TransactionHost(CoordinatorLoop loop, MarkerSender markers, IClock clock, TransactionObservers observers)
     {
         (Loop, Markers, _observers) = (loop, markers, observers);
-        _settings = new(loop.Settings.TransactionMaxTimeoutMs, loop.Settings.TransactionalIdExpirationMs);
-        _coordinator = new(_settings);
+        Settings = new(loop.Settings.TransactionMaxTimeoutMs, loop.Settings.TransactionalIdExpirationMs);
+        _coordinator = new(Settings);
         _alarms = new(clock, alarm => loop.Post(() => OnAlarm(alarm)));
         loop.Closed += _alarms.Dispose;
         _partitions = new(loop, InternalTopics.TransactionState, Create);
@@ -32,6 +31,11 @@ internal sealed class TransactionHost
     public CoordinatorLoop Loop { get; }
 
     public MarkerSender Markers { get; }
+
+    public TransactionSettings Settings { get; }
+
+    /// <summary>Returns whether the cluster's <c>transaction.version</c> asks for flexible records.</summary>
+    public required Func<bool> WritesFlexible { get; init; }
 
     /// <summary>How many transactions the coordinators have committed and aborted. Belongs to the loop.</summary>
     public (long Committed, long Aborted) Completed { get; set; }
@@ -57,7 +61,7 @@ internal sealed class TransactionHost
             SetAlarm(new(AlarmKind.Timeouts), Loop.Settings.TransactionTimeoutCheckIntervalMs);
             SetAlarm(new(AlarmKind.Expiry), Loop.Settings.TransactionalIdExpirationCheckIntervalMs);
         }
-        return new(this, index, new(TransactionsState.Start, _coordinator.Take, _observers(index, _settings)));
+        return new(this, index, new(TransactionsState.Start, _coordinator.Take, _observers(index, Settings)));
     }
 
     private void OnAlarm(TransactionAlarm alarm)

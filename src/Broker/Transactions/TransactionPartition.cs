@@ -58,7 +58,7 @@ internal sealed class TransactionPartition(
         {
             var batch = new BatchBuilder(InitialBatchBytes);
             for (; end < stores.Length && batch.Length < FullBatchBytes; end++)
-                TransactionRecords.Add(batch, stores[end].Record, _loop.NowMs);
+                TransactionRecords.Add(batch, stores[end].Record, _loop.NowMs, host.WritesFlexible());
             Append(batch, stores[first..end]);
         }
         foreach (var (id, value) in stores.Select(store => store.Record))

@@ -7,7 +7,7 @@ namespace Reference.Wire.Messages;
 public static class Apis
 {
     public static readonly Api<ProduceRequest, ProduceResponse> Produce =
-        new(ApiKey.Produce, "0-11", flexible: "9+", lastByDefault: 11) { Described = Versions.Parse("0-12") };
+        new(ApiKey.Produce, "0-13", flexible: "9+", lastByDefault: 11);
 
     public static readonly Api<FetchRequest, FetchResponse> Fetch =
         new(ApiKey.Fetch, "0-18", flexible: "12+", lastByDefault: 12);
@@ -96,13 +96,13 @@ public static class Apis
         new(ApiKey.AddOffsetsToTxn, "0-4", flexible: "3+");
 
     internal static readonly Api<EndTxnRequest, EndTxnResponse> EndTxn =
-        new(ApiKey.EndTxn, "0-4", flexible: "3+", lastByDefault: 4) { Described = Versions.Parse("0-5") };
+        new(ApiKey.EndTxn, "0-5", flexible: "3+", lastByDefault: 4);
 
     internal static readonly Api<WriteTxnMarkersRequest, WriteTxnMarkersResponse> WriteTxnMarkers =
-        new(ApiKey.WriteTxnMarkers, "0-1", flexible: "1+");
+        new(ApiKey.WriteTxnMarkers, "0-2", flexible: "1+");
 
     internal static readonly Api<TxnOffsetCommitRequest, TxnOffsetCommitResponse> TxnOffsetCommit =
-        new(ApiKey.TxnOffsetCommit, "0-4", flexible: "3+", lastByDefault: 4) { Described = Versions.Parse("0-5") };
+        new(ApiKey.TxnOffsetCommit, "0-5", flexible: "3+", lastByDefault: 4);
 
     internal static readonly Api<AclBindingFilter, DescribeAclsResponse> DescribeAcls =
         new(ApiKey.DescribeAcls, "0-3", flexible: "2+");

@@ -3,7 +3,8 @@ using static Reference.Wire.Protocol.FieldTypes;
 
 namespace Reference.Wire.Messages;
 
-/// <summary>Appends record batches to partitions. Each partition receives one batch.</summary>
+/// <summary>Appends record batches to partitions. Each partition receives one batch. From version 12 on, a
+/// transactional batch also adds its partition to the transaction (KIP-890).</summary>
 public sealed class ProduceRequest : Message, IMessage<ProduceRequest>
 {
     public string? TransactionalId;
@@ -28,10 +29,12 @@ public sealed class ProduceTopic
 {
     public string Name = "";
     public ProducePartition[] Partitions = [];
+    public Guid TopicId;
 
     public static Layout<ProduceTopic> Layout { get; } = new()
     {
-        { Text, m => ref m.Name },
+        { Text, m => ref m.Name, "0-12" },
+        { Uuid, m => ref m.TopicId, "13+" },
         { Array(ProducePartition.Layout), m => ref m.Partitions },
     };
 }
@@ -68,10 +71,12 @@ public sealed class ProduceTopicResult
 {
     public string Name = "";
     public ProducePartitionResult[] Partitions = [];
+    public Guid TopicId;
 
     public static Layout<ProduceTopicResult> Layout { get; } = new()
     {
-        { Text, m => ref m.Name },
+        { Text, m => ref m.Name, "0-12" },
+        { Uuid, m => ref m.TopicId, "13+" },
         { Array(ProducePartitionResult.Layout), m => ref m.Partitions },
     };
 }

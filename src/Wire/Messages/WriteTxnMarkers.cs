@@ -22,6 +22,9 @@ internal sealed class TxnMarker
     public TopicPartitions[] Topics = [];
     public int CoordinatorEpoch;
 
+    /// <summary>2 if the marker has a higher epoch than the transaction that it ends (KIP-1228).</summary>
+    public sbyte TransactionVersion;
+
     public static Layout<TxnMarker> Layout { get; } = new()
     {
         { Long, m => ref m.ProducerId },
@@ -29,6 +32,7 @@ internal sealed class TxnMarker
         { Bool, m => ref m.Committed },
         { Array(TopicPartitions.Layout), m => ref m.Topics },
         { Int, m => ref m.CoordinatorEpoch },
+        { SignedByte, m => ref m.TransactionVersion, "2+" },
     };
 }
 

@@ -10,19 +10,19 @@ namespace Reference.Wire.Offsets;
 
 /// <summary>Reads and writes the records of the topic <c>__transaction_state</c>, in Kafka's schema.</summary>
 /// <remarks>A key is the version 0 (int16) and the transactional id. A value is its version (int16) and the fields of
-/// <see cref="Value"/>. We write version 0, and also read the flexible version 1. Kafka keeps
-/// <see cref="Transaction.Former"/> only in memory. We put it into the header <c>former-producer</c> (id int64, epoch
-/// int16), which other readers pass over.</remarks>
+/// <see cref="Value"/>. Version 1 is flexible. Kafka's fields lack the epoch of
+/// <see cref="Transaction.Former"/>, so we keep it in the header <c>former-producer</c> (id int64, epoch int16), which
+/// other readers pass over.</remarks>
 internal static class TransactionRecords
 {
-    private const short KeyVersion = 0, ValueVersion = 0, FlexibleValueVersion = 1;
+    private const short KeyVersion = 0, ValueVersion = 0, FlexibleValueVersion = 1, RaisedEpoch = 2;
     private const string FormerHeader = "former-producer";
     private const int FormerBytes = sizeof(long) + sizeof(short), MaxBatchBytes = 100 * 1024 * 1024;
 
-    public static void Add(BatchBuilder batch, TransactionRecord record, long nowMs)
+    public static void Add(BatchBuilder batch, TransactionRecord record, long nowMs, bool flexible = false)
     {
         RecordHeader[] headers = record.Value?.Former is { } former ? [HeaderOf(former)] : [];
-        batch.Add(KeyOf(record.Id), record.Value is { } t ? ValueOf(t) : null, headers, nowMs);
+        batch.Add(KeyOf(record.Id), record.Value is { } t ? ValueOf(t, flexible) : null, headers, nowMs);
     }
 
     public static byte[] KeyOf(string id)
@@ -33,11 +33,12 @@ internal static class TransactionRecords
         return writer.ToArray();
     }
 
-    public static byte[] ValueOf(Transaction t)
+    public static byte[] ValueOf(Transaction t, bool flexible = false)
     {
         using var writer = new WireWriter();
-        writer.Int16(ValueVersion);
-        Value.Layout.For(ValueVersion, flexible: false).Write(writer, new()
+        var version = flexible ? FlexibleValueVersion : ValueVersion;
+        writer.Int16(version);
+        Value.Layout.For(version, flexible).Write(writer, new()
         {
             ProducerId = t.Producer.Id,
             ProducerEpoch = t.Producer.Epoch,
@@ -46,6 +47,8 @@ internal static class TransactionRecords
             Topics = t.Phase == TransactionPhase.Empty ? null : ByTopic(t.Partitions),
             UpdatedMs = t.UpdatedMs,
             StartedMs = t.StartedMs,
+            PreviousProducerId = t.Former is { } former && former.Id != t.Producer.Id ? former.Id : -1,
+            ClientTransactionVersion = t is { Former: not null, Commits: not null } ? RaisedEpoch : default,
         });
         return writer.ToArray();
     }
@@ -148,6 +151,8 @@ internal static class TransactionRecords
         public TopicPartitions[]? Topics;
         public long UpdatedMs;
         public long StartedMs;
+        public long PreviousProducerId = -1;
+        public short ClientTransactionVersion;
 
         public static Layout<Value> Layout { get; } = new()
         {
@@ -158,6 +163,8 @@ internal static class TransactionRecords
             { NullableArray(TopicPartitions.Layout), m => ref m.Topics },
             { Long, m => ref m.UpdatedMs },
             { Long, m => ref m.StartedMs },
+            { Long, m => ref m.PreviousProducerId, "1+", 0 },
+            { Short, m => ref m.ClientTransactionVersion, "1+", 2 },
         };
     }
 }

@@ -25,8 +25,8 @@ public sealed partial class EveryRequest
 
     private Sample[] OfRecords() =>
     [
-        Changing(Apis.Produce, () => ProduceTo(Topic), OnTopic(Writing)).From(3),
-        Of(Apis.Produce, () => ProduceTo(Topic), OnTopic(Writing)).Below(3),
+        Changing(Apis.Produce, Plain, OnTopic(Writing)).From(3),
+        Of(Apis.Produce, Plain, OnTopic(Writing)).Below(3),
         Of(Apis.Produce, InTransaction, OnId(Writing), OnTopic(Writing)).From(3),
         Of(Apis.Fetch, () => FetchAs(-1), OnTopic(Read)),
         Of(Apis.Fetch, () => FetchAs(2), OnCluster(ClusterAction) with { Error = ErrorCode.TopicAuthorizationFailed }),
@@ -183,9 +183,16 @@ public sealed partial class EveryRequest
             OnCluster(ClusterAction) with { Or = [OnCluster(Alter)] }),
     ];
 
-    private ProduceRequest InTransaction()
+    private ProduceRequest Plain()
     {
         var request = ProduceTo(Topic);
+        request.Topics[0].TopicId = _topicId;
+        return request;
+    }
+
+    private ProduceRequest InTransaction()
+    {
+        var request = Plain();
         request.TransactionalId = Id;
         request.Topics[0].Partitions[0].Records = OneRecord(new(_producer.ProducerId, _producer.ProducerEpoch, 0));
         return request;

@@ -99,8 +99,10 @@ public sealed class TransactionalPartitions : IAsyncLifetime
     public async Task The_coordinator_is_asked_once_for_a_transaction()
     {
         var answers = new Queue<ErrorCode>([ErrorCode.NotCoordinator, ErrorCode.None, ErrorCode.InvalidTxnState]);
-        _all.Brokers[1].Partitions.Verifier = (id, producer, epoch, partition) => Task.FromResult(
-            (id, producer, epoch, partition) == ("tx", 7, 0, T0) ? answers.Dequeue() : ErrorCode.UnknownServerError);
+        _all.Brokers[1].Partitions.Verifier = (claim, producer, epoch, partition) => Task.FromResult(
+            (claim.Id, producer, epoch, partition) == ("tx", 7, 0, T0)
+                ? answers.Dequeue()
+                : ErrorCode.UnknownServerError);
         using var leader = await _all.Connect(1);
         Assert.Equal(ErrorCode.TransactionalIdAuthorizationFailed, (await Write(leader, 0, id: null)).Error);
         Assert.Equal(ErrorCode.NotEnoughReplicas, (await Write(leader, 0)).Error);

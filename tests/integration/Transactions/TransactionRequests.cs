@@ -197,6 +197,11 @@ public sealed class TransactionRequests : TransactionalBroker
         Assert.Equal("0000" + "0000000000000007" + "0002" + "00000009" + "01" + "00000001" + "000174" + "00000001"
             + "00000003" + "0000000000000005" + "0000000000000004",
                 Convert.ToHexString(TransactionRecords.ValueOf(open)));
+
+        var ended = open with { Phase = TransactionPhase.CompleteCommit, Partitions = [], Former = new(6, 1) };
+        Assert.Equal("0001" + "0000000000000007" + "0002" + "00000009" + "04" + "01" + "0000000000000005"
+            + "0000000000000004" + "02" + "0008" + "0000000000000006" + "0202" + "0002",
+                Convert.ToHexString(TransactionRecords.ValueOf(ended, flexible: true)));
     }
 
     private async Task<ErrorCode> CommitOffset(InitProducerIdResponse producer) =>
