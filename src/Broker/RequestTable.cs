@@ -107,6 +107,13 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
             .On(Group, Read, r => r.GroupId, (_, e) => new() { Error = e }),
         For(Apis.LeaveGroup, (r, caller) => groups.LeaveAsync(r, caller.Version))
             .On(Group, Read, r => r.GroupId, (_, e) => new() { Error = e }),
+        For(Apis.ConsumerGroupHeartbeat, (r, caller) => groups.HeartbeatAsync(r, caller))
+            .On(Group, Read, r => r.GroupId, (_, e) => new() { Error = e, ErrorMessage = Refusals.Why(e) })
+            .Whole(MaySubscribe, Topic, (_, e) => new() { Error = e, ErrorMessage = Refusals.Why(e) }),
+        For(Apis.ConsumerGroupDescribe, (r, _) => groups.DescribeAsync(r))
+            .OnEach(Group, Describe, r => ref r.GroupIds, id => id, r => ref r.Groups,
+                (id, e) => new() { GroupId = id, Error = e })
+            .Showing(HideGroups),
         For(Apis.OffsetCommit, (r, caller) => caller.Version == 0 ? znodes.CommitAsync(r) : groups.CommitAsync(r))
             .On(Group, Read, r => r.GroupId, (r, e) => new() { Topics = Refusals.Each(r.Topics, e, Refusals.Of) })
             .OnEach(Topic, Read, r => ref r.Topics, t => t.Name, r => ref r.Topics, Refusals.Of),
@@ -241,7 +248,8 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
         MetadataAnswer.Of(request, await ViewOn(caller.Listener).ConfigureAwait(false), cluster.ClusterId);
 
     private async ValueTask<Message?> ListResourcesAsync(ListConfigResourcesRequest request, Caller caller) =>
-        ConfigResources.List(request, caller.Version, await ViewOn(caller.Listener).ConfigureAwait(false));
+        ConfigResources.List(request, caller.Version, await ViewOn(caller.Listener).ConfigureAwait(false),
+            GroupConfigs.NamesIn(cluster.Entities.Current));
 
     private async ValueTask<Message?> DescribePartitionsAsync(DescribeTopicPartitionsRequest r, Caller caller) =>
         new PartitionPages(await ViewOn(caller.Listener).ConfigureAwait(false), cluster.Settings.MaxPartitionsPerPage)

@@ -56,4 +56,7 @@ public enum KafkaRequest
 
     /// <summary>Commits a group's offsets as part of a transaction.</summary>
     TxnOffsetCommit = 28,
+
+    /// <summary>Joins a group, stays in it or leaves it, with <c>group.protocol=consumer</c>.</summary>
+    ConsumerGroupHeartbeat = 68,
 }

@@ -36,6 +36,7 @@ internal static class Refusals
         },
         JoinGroupRequest r => new JoinGroupResponse { Error = error, MemberId = r.MemberId },
         HeartbeatRequest => new HeartbeatResponse { Error = error },
+        ConsumerGroupHeartbeatRequest => new ConsumerGroupHeartbeatResponse { Error = error },
         LeaveGroupRequest => new LeaveGroupResponse { Error = error },
         SyncGroupRequest => new SyncGroupResponse { Error = error },
         CreateTopicsRequest r => new CreateTopicsResponse

@@ -97,10 +97,37 @@ public sealed partial class TestCluster
         var answer = await host.Ask(partition, (token, nowMs) => new DescribeRequested(token, group, nowMs))
             .ConfigureAwait(false);
         if (answer.Error != GroupError.None) return false;
-        if (answer is not DescribeAnswer { Group: { Members.IsEmpty: false } found })
+        if (answer is not DescribeAnswer { Group: { HasMembers: true } found })
             throw await NoGroupAsync(group).ConfigureAwait(false);
         _cluster.Log("test", LogLevel.Information, $"the group {Properties.Shown(group)} must rebalance");
-        return await VisitAsync(host, partition, found).ConfigureAwait(false);
+        return await (found.Consumers is { } consumers
+            ? VisitAsync(host, partition, consumers)
+            : VisitAsync(host, partition, found))
+            .ConfigureAwait(false);
+    }
+
+    /// <summary>Joins with a member's subscription, and leaves again. The members get new epochs, and some of their
+    /// partitions may move.</summary>
+    private static async Task<bool> VisitAsync(GroupHost host, int partition, ConsumerGroup group)
+    {
+        var like = group.Members.Values.First();
+        var visit = new ConsumerHeartbeatReceived(0, group.Name, $"{Visitor}-{Guid.NewGuid()}", 0, 0)
+        {
+            ClientId = Visitor,
+            RebalanceTimeoutMs = like.RebalanceTimeoutMs,
+            Topics = like.Topics,
+            Regex = like.Regex,
+            Owned = [],
+        };
+        var answers = await Task.WhenAll(Send(MemberAssignment.Joining), Send(MemberAssignment.Leaving))
+            .ConfigureAwait(false);
+        if (answers[0].Error == GroupError.GroupMaxSizeReached)
+            throw new InvalidOperationException(
+                "A rebalance needs room for one more member. Raise group.consumer.max.size.");
+        return answers[1].Error == GroupError.None;
+
+        Task<GroupAnswer> Send(int epoch) =>
+            host.Ask(partition, (token, nowMs) => visit with { Token = token, Epoch = epoch, NowMs = nowMs });
     }
 
     /// <summary>Joins a group as a copy of one of its members, and leaves before the rebalance can end.</summary>
@@ -122,7 +149,7 @@ public sealed partial class TestCluster
     {
         var hosts = _cluster.RunningBrokers.Select(broker => broker.Parts?.Groups).OfType<GroupHost>();
         var groups = await Task.WhenAll(hosts.Select(host => host.GroupsAsync())).ConfigureAwait(false);
-        var names = groups.SelectMany(some => some).Where(g => !g.Members.IsEmpty).Select(g => g.Name);
+        var names = groups.SelectMany(some => some).Where(g => g.HasMembers).Select(g => g.Name);
         return new($"There is no group {Properties.Shown(group)} with members. "
             + Existing("groups with members", names.Order(StringComparer.Ordinal)), nameof(group));
     }

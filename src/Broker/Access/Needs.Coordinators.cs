@@ -37,6 +37,28 @@ internal static partial class Needs
             group.AuthorizedOperations = rights.OperationsOn(Group, group.GroupId);
     }
 
+    /// <summary>A regular expression needs no right, but matches only the topics that its sender may describe.
+    /// </summary>
+    public static bool MaySubscribe(ConsumerGroupHeartbeatRequest r, Rights rights)
+    {
+        r.MaySee = topic => rights.May(Describe, Topic, topic);
+        return (r.SubscribedTopicNames ?? []).All(topic => rights.Demand(Describe, Topic, topic));
+    }
+
+    /// <summary>As in Kafka, one assigned topic that the client may not describe hides the whole group.</summary>
+    public static void HideGroups(ConsumerGroupDescribeRequest r, ConsumerGroupDescribeResponse response, Rights rights)
+    {
+        foreach (ref var group in response.Groups.AsSpan())
+        {
+            var topics =
+                group.Members.SelectMany(m => m.Assignment.TopicPartitions.Concat(m.TargetAssignment.TopicPartitions));
+            if (!topics.Select(topic => topic.TopicName).Distinct().All(topic => rights.May(Describe, Topic, topic)))
+                group = new() { GroupId = group.GroupId, Error = ErrorFor(Topic) };
+            else if (r.IncludeAuthorizedOperations && group.Error == ErrorCode.None)
+                group.AuthorizedOperations = rights.OperationsOn(Group, group.GroupId);
+        }
+    }
+
     public static void HideTopics(DescribeTransactionsRequest r, DescribeTransactionsResponse response, Rights rights)
     {
         foreach (var transaction in response.Transactions)
@@ -47,19 +69,20 @@ internal static partial class Needs
     {
         if (rights.Version < FirstOffsetFetchWithGroups)
         {
-            var one = await FetchOffsetsAsync(r.GroupId, r.Topics, r.RequireStable, rights).ConfigureAwait(false);
+            var one = await FetchOffsetsAsync(new() { GroupId = r.GroupId, Topics = r.Topics }, r.RequireStable, rights)
+                .ConfigureAwait(false);
             return new() { Error = one.Error, Topics = one.Topics };
         }
-        var groups = r.Groups.DistinctBy(g => g.GroupId)
-            .Select(g => FetchOffsetsAsync(g.GroupId, g.Topics, r.RequireStable, rights));
+        var groups = r.Groups.DistinctBy(g => g.GroupId).Select(g => FetchOffsetsAsync(g, r.RequireStable, rights));
         return new() { Groups = await Task.WhenAll([.. groups]).ConfigureAwait(false) };
     }
 
     /// <summary>Named topics that the client may not describe get an error, and a list of all omits them.</summary>
     [Rule("SEC-ACL-6")]
     private static async Task<OffsetFetchGroupResult> FetchOffsetsAsync(
-        string group, OffsetFetchTopic[]? asked, bool requireStable, Rights rights)
+        OffsetFetchGroup one, bool requireStable, Rights rights)
     {
+        var (group, asked) = (one.GroupId, one.Topics);
         if (!rights.Demand(Describe, Group, group))
             return new()
             {
@@ -69,9 +92,13 @@ internal static partial class Needs
                 Topics = Refusals.Each(rights.Version < 2 ? asked ?? [] : [], ErrorFor(Group), Refusals.Of),
             };
         var named = (asked ?? []).ToLookup(t => MaySee(t.Name, rights));
-        OffsetFetchRequest request =
-            new() { GroupId = group, Topics = asked is null ? null : [.. named[true]], RequireStable = requireStable };
-        var found = await PassAsync<OffsetFetchResponse>(rights.Pass(request)).ConfigureAwait(false);
+        one.Topics = asked is null ? null : [.. named[true]];
+        OffsetFetchRequest request = rights.Version < FirstOffsetFetchWithGroups
+            ? new() { GroupId = group, Topics = one.Topics }
+            : new() { Groups = [one] };
+        request.RequireStable = requireStable;
+        var response = await PassAsync<OffsetFetchResponse>(rights.Pass(request)).ConfigureAwait(false);
+        var found = response.Groups is [var only] ? only : new() { Error = response.Error, Topics = response.Topics };
         return new()
         {
             GroupId = group,

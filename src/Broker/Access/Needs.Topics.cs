@@ -34,12 +34,20 @@ internal static partial class Needs
     public static bool MayCreate(string topic, Rights rights) =>
         rights.MayOnCluster(Create) || rights.Demand(Create, Topic, topic);
 
-    /// <summary>All settings but those of topics belong to the cluster.</summary>
+    /// <summary>All settings but those of topics and groups belong to the cluster.</summary>
     public static bool MayConfigure(AclOperation operation, sbyte type, string name, Rights rights) =>
-        type == (sbyte)Topic ? rights.Demand(operation, Topic, name) : rights.DemandOnCluster(operation);
+        OwnerOf(type) is not ResourceType.Cluster and var owner
+            ? rights.Demand(operation, owner, name)
+            : rights.DemandOnCluster(operation);
 
-    public static ErrorCode ErrorOf(sbyte configType) =>
-        ErrorFor(configType == (sbyte)Topic ? Topic : ResourceType.Cluster);
+    public static ErrorCode ErrorOf(sbyte configType) => ErrorFor(OwnerOf(configType));
+
+    private static ResourceType OwnerOf(sbyte configType) => configType switch
+    {
+        (sbyte)Topic => Topic,
+        Reference.Broker.Cluster.GroupConfigs.ResourceType => Group,
+        _ => ResourceType.Cluster,
+    };
 
     public static CreatableTopicResult NotCreated(string topic, ErrorCode e) =>
         new() { Name = topic, Error = e, ErrorMessage = Refusals.Why(e) };

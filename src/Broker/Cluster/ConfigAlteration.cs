@@ -24,6 +24,7 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
     public async Task<AlterConfigsResponse> ReplaceAsync(AlterConfigsRequest request)
     {
         var asked = request.Resources.Select(r => (r.Type, r.Name, (Change)((_, kind) => Apply(
+            r.Type,
             current: null,
             [.. r.Configs.Select(c => new ConfigChange(c.Name, ConfigOperation.Set, c.Value))],
             kind))));
@@ -35,6 +36,7 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
     public async Task<IncrementalAlterConfigsResponse> ApplyAsync(IncrementalAlterConfigsRequest request)
     {
         var asked = request.Resources.Select(r => (r.Type, r.Name, (Change)((current, kind) => Apply(
+            r.Type,
             current,
             [.. r.Configs.Select(c => new ConfigChange(c.Name, (ConfigOperation)c.Operation, c.Value))],
             kind))));
@@ -43,8 +45,9 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
 
     /// <summary>Applies changes, and checks the result together with the defaults, which only a broker knows.</summary>
     /// <remarks>Without current settings, the changes replace all.</remarks>
-    private ConfigOutcome Apply(TopicOverrides? current, ConfigChange[] changes, ConfigKind kind)
+    private ConfigOutcome Apply(sbyte type, TopicOverrides? current, ConfigChange[] changes, ConfigKind kind)
     {
+        if (type == GroupConfigs.ResourceType) return GroupConfigs.Apply(current, changes, settings);
         var isBroker = kind == ConfigKind.Broker;
         Func<string, string?, string?>? validate = isBroker ? DynamicSettings.Refuse : null;
         if (isBroker && settings.PasswordEncoder is { } encoder)
@@ -119,6 +122,8 @@ public sealed class ConfigAlteration(BrokerSettings settings, BrokerCluster clus
                 BrokerType => (ErrorCode.InvalidRequest,
                     $"Broker {settings.BrokerId} can't change the settings of broker {name}. "
                     + $"Send the request to that broker, or leave out the name to change all brokers."),
+                GroupConfigs.ResourceType => await GroupConfigs
+                    .AlterAsync(cluster, name, current => change(current, default), validateOnly).ConfigureAwait(false),
                 _ => (ErrorCode.InvalidRequest, $"Resources of type {type} have no settings."),
             };
             results.Add(new() { Type = type, Name = name, Error = error, ErrorMessage = why });

@@ -25,11 +25,12 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
         {
             foreach (var config in result.Configs)
             {
-                var name = result.Type == TopicType ? config.Name : BaseOf(config.Name);
+                var key = result.Type == GroupConfigs.ResourceType ? $"group.{config.Name}" : config.Name;
+                var name = result.Type == TopicType ? config.Name : BaseOf(key);
                 var row = result.Type == TopicType
                     ? KnownTopicSetting.All.FirstOrDefault(s => s.Name == name)?.Row
-                    : BrokerKeys.Table.Find(config.Name);
-                var typed = name == config.Name ? row : BrokerKeys.Table.Find(name);
+                    : BrokerKeys.Table.Find(key);
+                var typed = name == key ? row : BrokerKeys.Table.Find(name);
                 config.Type = typed is null ? SettingTypes.Unknown : SettingTypes.Of(name, typed.Form);
                 if (request.IncludeDocumentation && row is not null) config.Documentation = DocumentationOf(row);
             }
@@ -73,6 +74,9 @@ public sealed class ConfigDescription(BrokerSettings settings, BrokerCluster clu
         BrokerType =>
             Refused(resource, ErrorCode.InvalidRequest,
                 $"Broker {settings.BrokerId} doesn't know the settings of broker {resource.Name}. Ask that broker."),
+        GroupConfigs.ResourceType when resource.Name.Length == 0 =>
+            Refused(resource, ErrorCode.InvalidRequest, "A group's name can't be empty."),
+        GroupConfigs.ResourceType => Found(resource, GroupConfigs.Describe(resource.Name, cluster, synonyms)),
         _ => Refused(resource, ErrorCode.InvalidRequest, $"Resources of type {resource.Type} have no settings."),
     };
 

@@ -6,18 +6,20 @@ namespace Reference.Broker.Cluster;
 /// <summary>Answers ListConfigResources.</summary>
 internal static class ConfigResources
 {
-    private const sbyte Topic = 2, Broker = 4, BrokerLogger = 8, ClientMetrics = 16, Group = 32;
+    private const sbyte Topic = 2, Broker = 4, BrokerLogger = 8, ClientMetrics = 16, Group = GroupConfigs.ResourceType;
 
     private static readonly sbyte[] Types = [Topic, Broker, BrokerLogger, ClientMetrics, Group];
 
-    public static ListConfigResourcesResponse List(ListConfigResourcesRequest request, short version, ClusterView view)
+    public static ListConfigResourcesResponse List(ListConfigResourcesRequest request, short version,
+        ClusterView view, IEnumerable<string> groups)
     {
         var types = version == 0 ? [ClientMetrics] : request.Types is [] ? Types : request.Types;
         if (types.Except(Types).Any()) return new() { Error = ErrorCode.UnsupportedVersion };
         return new()
         {
             Resources = [.. types.Distinct().SelectMany(
-                type => NamesOf(type, view), (type, name) => new ListedResource { Type = type, Name = name })],
+                type => type == Group ? groups : NamesOf(type, view),
+                (type, name) => new ListedResource { Type = type, Name = name })],
         };
     }
 

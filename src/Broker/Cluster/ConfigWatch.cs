@@ -70,7 +70,7 @@ public sealed class ConfigWatch(BrokerCluster cluster, Action changed) : ISessio
             {
                 ["topics", var topic] => cluster.Configs.ReadAgain(topic),
                 ["brokers", _] => cluster.Configs.ReadBroker(),
-                ["users" or "clients" or "ips", ..] => Task.FromResult(false),
+                ["users" or "clients" or "ips" or GroupConfigs.Folder, ..] => Task.FromResult(false),
                 _ => cluster.Configs.ReadAllAgain(),
             };
             if (await reading.ConfigureAwait(false)) changed();

@@ -5,9 +5,9 @@ using Config = System.Collections.Immutable.ImmutableSortedDictionary<string, st
 
 namespace Reference.Broker.Cluster;
 
-/// <summary>Caches and changes the settings of users, clients and addresses, which are their quotas and credentials. An
-/// <em>entity</em> is a path below <c>/config</c>, such as <c>users/alice/clients/app</c>, spelt as in
-/// <see cref="EntityNames"/>.</summary>
+/// <summary>Caches and changes the settings of users, clients and addresses, which are their quotas and credentials,
+/// and those of groups. An <em>entity</em> is a path below <c>/config</c>, such as <c>users/alice/clients/app</c>,
+/// spelt as in <see cref="EntityNames"/>.</summary>
 internal sealed class EntityConfigs(BrokerCluster cluster)
 {
     private readonly object _gate = new();
@@ -146,7 +146,8 @@ internal sealed class EntityConfigs(BrokerCluster cluster)
         await Task.WhenAny([earlier]).ConfigureAwait(false);
         lock (_gate) _hasBegun = true;
         var found = await cluster.ReadLatest(client =>
-            All(((string[])["users", "clients", "ips"]).Select(folder => ReadFolderAsync(client, folder))))
+            All(((string[])["users", "clients", "ips", GroupConfigs.Folder])
+                .Select(folder => ReadFolderAsync(client, folder))))
             .ConfigureAwait(false);
         var before = Current;
         if (found.Length == before.Count

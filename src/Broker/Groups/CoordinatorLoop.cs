@@ -106,11 +106,12 @@ internal sealed class CoordinatorLoop(BrokerSettings settings, HostedPartitions 
     }
 
     /// <summary>Appends a batch to a coordinator's log, and reports the result on the event loop.</summary>
-    public void Append(
-        PartitionId id, int epoch, ReadOnlyMemory<byte> batch, string? transactionalId, Action<ErrorCode> done) =>
+    public void Append(PartitionId id, int epoch, ReadOnlyMemory<byte> batch, string? transactionalId,
+        Action<ErrorCode> done, bool mayBeLarge = false) =>
         partitions.Post(new InternalAppend(
             partitions, id, new(epoch), batch, settings.OffsetsCommitTimeoutMs, error => Post(() => done(error)))
         {
             TransactionalId = transactionalId,
+            MayBeLarge = mayBeLarge,
         });
 }

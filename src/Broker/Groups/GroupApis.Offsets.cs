@@ -58,20 +58,25 @@ public sealed partial class GroupApis
             return new()
             {
                 Groups = await Task.WhenAll([.. r.Groups.DistinctBy(g => g.GroupId)
-                    .Select(g => FetchAsync(g.GroupId, g.Topics, r.RequireStable))]).ConfigureAwait(false),
+                    .Select(g => FetchAsync(g, r.RequireStable))]).ConfigureAwait(false),
             };
-        var one = await FetchAsync(r.GroupId, r.Topics, r.RequireStable).ConfigureAwait(false);
+        var one = await FetchAsync(new() { GroupId = r.GroupId, Topics = r.Topics }, r.RequireStable)
+            .ConfigureAwait(false);
         return new() { Error = one.Error, Topics = one.Topics };
     }
 
-    private async Task<OffsetFetchGroupResult> FetchAsync(string group, OffsetFetchTopic[]? named, bool requiresStable)
+    private async Task<OffsetFetchGroupResult> FetchAsync(OffsetFetchGroup request, bool requiresStable)
     {
+        var (group, named) = (request.GroupId, request.Topics);
         ImmutableArray<TopicPartition>? asked = named is null
             ? null
             : [.. named.SelectMany(t => t.Partitions.Select(p => new TopicPartition(t.Name, p)))];
-        var answer = (OffsetsAnswer)await Ask(group,
-            (token, now) => new OffsetsRequested(token, group, asked, now) { RequiresStable = requiresStable })
-            .ConfigureAwait(false);
+        var answer = (OffsetsAnswer)await Ask(group, (token, now) => new OffsetsRequested(token, group, asked, now)
+        {
+            RequiresStable = requiresStable,
+            Member = request is { MemberId: null or "", MemberEpoch: < 0 } ? null
+                : (request.MemberId ?? "", request.MemberEpoch),
+        }).ConfigureAwait(false);
         var (error, unstable) = ((ErrorCode)answer.Error, answer.Unstable.ToHashSet());
         var found = error == ErrorCode.None
             ? answer.Offsets

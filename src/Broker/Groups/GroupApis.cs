@@ -14,7 +14,7 @@ namespace Reference.Broker.Groups;
 public sealed partial class GroupApis(
     BrokerSettings settings, BrokerCluster cluster, GroupHost groups, TopicCreation topics)
 {
-    private const string ClassicType = "classic";
+    private const string ClassicType = "classic", ConsumerType = "consumer";
     private const int AllOperations = (1 << 3) | (1 << 6) | (1 << 8);    // READ, DELETE and DESCRIBE
     private const short FirstVersionRequiringId = 4;
     private const short FirstVersionWithBatchLeave = 3;
@@ -153,12 +153,12 @@ public sealed partial class GroupApis(
     {
         var answers = (await groups.AskAll((token, _) => new ListRequested(token)).ConfigureAwait(false))
             .Cast<ListAnswer>().ToList();
-        var all = answers.SelectMany(a => a.Groups.Zip(a.Phases, (g, phase) => new ListedGroup
+        var all = answers.SelectMany(a => a.Groups.Select((g, at) => new ListedGroup
         {
             GroupId = g.Group,
             ProtocolType = g.ProtocolType,
-            GroupState = phase.ToString(),
-            GroupType = ClassicType,
+            GroupState = a.Consumers[at]?.State ?? a.Phases[at].ToString(),
+            GroupType = a.Consumers[at] is null ? ClassicType : ConsumerType,
         }));
         var (hasState, hasType) = (Filter(r.StatesFilter), Filter(r.TypesFilter));
         return new()
@@ -186,7 +186,7 @@ public sealed partial class GroupApis(
         var answer = (DescribeAnswer)await Ask(group, (token, now) => new DescribeRequested(token, group, now))
             .ConfigureAwait(false);
         if (answer.Error != GroupError.None) return new() { GroupId = group, Error = (ErrorCode)answer.Error };
-        if (answer.Group is not { } g) return new() { GroupId = group, State = "Dead" };
+        if (answer.Group is not { Consumers: null } g) return new() { GroupId = group, State = "Dead" };
         var isStable = g.Phase == GroupPhase.Stable;
         return new()
         {
@@ -215,8 +215,11 @@ public sealed partial class GroupApis(
 
     /// <summary>Passes a request to the coordinator of a consumer group. If this broker doesn't coordinate the group,
     /// the response is an error.</summary>
-    /// <remarks>A broker can lead partitions of the new offsets topic before its metadata has the topic. It then can't
-    /// know a group's partition, so it asks one that nobody leads.</remarks>
-    private Task<GroupAnswer> Ask(string group, Func<long, long, GroupInput> input) => groups.Ask(
-        CoordinatorLookup.PartitionOf(cluster.View, InternalTopics.ConsumerOffsets, group)?.Partition ?? -1, input);
+    private Task<GroupAnswer> Ask(string group, Func<long, long, GroupInput> input) =>
+        groups.Ask(PartitionOf(group), input);
+
+    /// <summary>A broker can lead partitions of the new offsets topic before its metadata has the topic. It then can't
+    /// know a group's partition, so it asks one that nobody leads.</summary>
+    private int PartitionOf(string group) =>
+        CoordinatorLookup.PartitionOf(cluster.View, InternalTopics.ConsumerOffsets, group)?.Partition ?? -1;
 }

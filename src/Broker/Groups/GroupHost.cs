@@ -17,11 +17,12 @@ public sealed class GroupHost
 {
     private readonly Alarms<GroupAlarm> _alarms;
     private readonly CoordinatorSet<GroupPartition, GroupAnswer> _partitions;
+    private FactsOfCluster? _facts;
 
     public GroupHost(BrokerSettings settings, HostedPartitions partitions, IClock clock, ILogger log,
         GroupObservers observers)
     {
-        (Loop, Partitions) = (new(settings, partitions, clock, log), partitions);
+        (Loop, Partitions, Clock) = (new(settings, partitions, clock, log), partitions, clock);
         GroupSettings limits = new(settings.GroupMinSessionTimeoutMs, settings.GroupMaxSessionTimeoutMs,
             settings.GroupInitialRebalanceDelayMs, settings.OffsetsRetentionMs)
         {
@@ -37,6 +38,8 @@ public sealed class GroupHost
 
     internal CoordinatorLoop Loop { get; }
 
+    internal IClock Clock { get; }
+
     public BrokerSettings Settings => Loop.Settings;
 
     public HostedPartitions Partitions { get; }
@@ -49,6 +52,8 @@ public sealed class GroupHost
 
     /// <summary>The source of deleted topics, or null before <see cref="WatchTopics"/> is called.</summary>
     internal TopicWatch? Topics { get; private set; }
+
+    internal ClusterFacts Facts => _facts?.Current ?? ClusterFacts.None;
 
     /// <summary>The coordinators that are active or reading their logs.</summary>
     internal GroupPartition[] Coordinators =>
@@ -104,8 +109,13 @@ public sealed class GroupHost
     internal TopicWatch WatchTopics(BrokerCluster cluster)
     {
         if (Topics is null) cluster.ViewChanged += (Topics = new(this, cluster)).OnViewChanged;
+        _facts ??= new(cluster);
         return Topics;
     }
+
+    /// <summary>Gives a coordinator an input that has no response. Any thread can call this method.</summary>
+    internal void Tell(int partition, Func<long, GroupInput> input) =>
+        Loop.Post(() => _partitions.At(partition).Take(input(NowMs)));
 
     internal void Answer(Answer answer) => _partitions.Answer(answer.Token, answer.Body);
 

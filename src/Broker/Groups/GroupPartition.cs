@@ -34,6 +34,8 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
     public void Take(GroupInput input)
     {
         host.Loop.AssertInside();
+        if (NeedsFacts(input) && host.Facts is var facts && !ReferenceEquals(facts, State.Facts))
+            Take(new FactsChanged(facts, host.NowMs));
         var step = core.Take(input);
         foreach (var effect in step.Effects) Run(effect);
     }
@@ -41,6 +43,14 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
     int IHostedCoordinator.Epoch => State.Epoch;
 
     void IHostedCoordinator.ChangeTerm(int epoch, bool leads) => Take(leads ? new Elected(epoch) : new Resigned(epoch));
+
+    private bool NeedsFacts(GroupInput input) => input switch
+    {
+        ConsumerHeartbeatReceived => State.Phase == CoordinatorPhase.Active,
+        GroupRequest request => State.Groups.GetValueOrDefault(request.Group)?.Consumers is not null,
+        LogRead => State.Groups.Values.Any(group => group.Consumers is not null),
+        _ => false,
+    };
 
     private void Run(GroupEffect effect)
     {
@@ -92,7 +102,7 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
         {
             batch.Dispose();
             Report(number, error);
-        });
+        }, mayBeLarge: records.Any(record => record is ConsumerRecord));
     }
 
     private void RunMarker(long number, TransactionMarker marker) => host.Partitions.Post(new InternalMarker(

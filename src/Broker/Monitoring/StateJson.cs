@@ -66,11 +66,13 @@ public static class StateJson
     public static JsonObject Of(Group group) => new()
     {
         ["name"] = group.Name,
-        ["phase"] = group.Phase.ToString(),
-        ["generation"] = group.Generation,
+        ["phase"] = group.Consumers?.State ?? group.Phase.ToString(),
+        ["type"] = group.Consumers is null ? "classic" : "consumer",
+        ["generation"] = group.Consumers?.Epoch ?? group.Generation,
         ["protocol"] = group.Protocol,
         ["leader"] = group.Leader,
-        ["members"] = group.Members.Values
+        ["members"] = (group.Consumers?.Members.Select(m => (Id: m.Key, m.Value.ClientId, m.Value.ClientHost))
+                ?? group.Members.Values.Select(m => (m.Id, m.ClientId, m.ClientHost)))
             .ToJson(m => new JsonObject { ["id"] = m.Id, ["clientId"] = m.ClientId, ["host"] = m.ClientHost }),
         ["offsets"] = group.Offsets.ToJson(o =>
             new JsonObject { ["topic"] = o.Key.Topic, ["partition"] = o.Key.Partition, ["offset"] = o.Value.Offset }),

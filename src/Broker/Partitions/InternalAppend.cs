@@ -29,6 +29,10 @@ public sealed class InternalAppend(HostedPartitions host, PartitionId id, Leader
     /// </summary>
     internal string? TransactionalId { get; init; }
 
+    /// <summary>Whether only a segment limits the batch. A consumer group's changes must be stored all or not at all,
+    /// and a refused batch would only grow.</summary>
+    internal bool MayBeLarge { get; init; }
+
     /// <summary>The offset of the batch's first record, once it is committed.</summary>
     internal long BaseOffset { get; private set; } = -1;
 
@@ -38,7 +42,7 @@ public sealed class InternalAppend(HostedPartitions host, PartitionId id, Leader
         _partition = host.Find(id);
         if (_partition is { IsParked: true }) _partition.WhenReady(Run);
         else if (_partition is null || _partition.Term != term) Finish(ErrorCode.NotLeaderOrFollower);
-        else if (batch.Length > _partition.Log.Settings.MaxMessageBytes) Finish(ErrorCode.MessageTooLarge);
+        else if (batch.Length > Limit(_partition.Log.Settings)) Finish(ErrorCode.MessageTooLarge);
         else Append(_partition);
     }
 
@@ -54,6 +58,8 @@ public sealed class InternalAppend(HostedPartitions host, PartitionId id, Leader
 
     /// <inheritdoc/>
     public void Expire() => _partition!.Take(new ProduceExpired(_token));
+
+    private long Limit(Storage.LogSettings log) => Math.Max(log.MaxMessageBytes, MayBeLarge ? log.SegmentBytes : 0);
 
     private void Append(HostedPartition partition)
     {

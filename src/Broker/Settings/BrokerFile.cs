@@ -126,6 +126,9 @@ internal static class BrokerFile
         if (s.ReplicaFetchWaitMaxMs > s.ReplicaLagTimeMaxMs)
             objection("replica.fetch.wait.max.ms", $"replica.fetch.wait.max.ms={s.ReplicaFetchWaitMaxMs} is above "
                 + $"replica.lag.time.max.ms={s.ReplicaLagTimeMaxMs}, so waiting followers would leave the ISR");
+        if (s.Consumers.Protocol.Timeouts is var (sessionMs, heartbeatMs) && heartbeatMs >= sessionMs)
+            objection("group.consumer.heartbeat.interval.ms", $"group.consumer.heartbeat.interval.ms={heartbeatMs} "
+                + $"must be less than group.consumer.session.timeout.ms={sessionMs}");
         if (s.LogCleanerMinCompactionLagMs > s.LogCleanerMaxCompactionLagMs)
             p.Report("log.cleaner.max.compaction.lag.ms",
                 "log.cleaner.max.compaction.lag.ms must be at least log.cleaner.min.compaction.lag.ms");

@@ -270,6 +270,8 @@ public sealed record BrokerSettings
 
     public int GroupMaxSize { get; init; } = int.MaxValue;
 
+    internal ConsumerSettings Consumers { get; init; } = ConsumerSettings.Defaults;
+
     public int OffsetsTopicNumPartitions { get; init; } = 50;
 
     public int OffsetsTopicReplicationFactor { get; init; } = 3;

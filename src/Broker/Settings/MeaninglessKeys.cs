@@ -8,8 +8,6 @@ namespace Reference.Broker.Settings;
 /// value that Kafka can't read is refused here too, and Kafka's default for DescribeConfigs.</summary>
 internal static class MeaninglessKeys
 {
-    private const string Assignors = "org.apache.kafka.coordinator.group.assignor";
-
     private static readonly SettingForm Whole = Long(), Version = TopicConfigs.AnyVersion;
 
     public static Setting[] All() =>
@@ -118,17 +116,17 @@ internal static class MeaninglessKeys
             ("zookeeper.metadata.migration.min.batch.size", Whole, "200")),
         .. Because("a transaction coordinator reads its log in pieces of a fixed size",
             ("transaction.state.log.load.buffer.size", Whole, "5242880")),
-        .. Because("groups use only the classic protocol",
-            ("group.consumer.assignors", Text, $"{Assignors}.UniformAssignor,{Assignors}.RangeAssignor"),
-            ("group.consumer.heartbeat.interval.ms", Whole, "5000"),
-            ("group.consumer.max.heartbeat.interval.ms", Whole, "15000"),
-            ("group.consumer.max.session.timeout.ms", Whole, "60000"), ("group.consumer.max.size", Whole, "2147483647"),
-            ("group.consumer.migration.policy", Text, "disabled"),
-            ("group.consumer.min.heartbeat.interval.ms", Whole, "5000"),
-            ("group.consumer.min.session.timeout.ms", Whole, "45000"),
-            ("group.consumer.session.timeout.ms", Whole, "45000"), ("group.coordinator.append.linger.ms", Whole, "10"),
-            ("group.coordinator.new.enable", Flag, "false"), ("group.coordinator.rebalance.protocols", Text, "classic"),
-            ("group.coordinator.threads", Whole, "1"), ("group.share.delivery.count.limit", Whole, "5"),
+        .. Because("one event loop runs all groups, and computes and stores their assignments at once",
+            ("group.consumer.assignment.interval.ms", Whole, "1000"),
+            ("group.consumer.assignor.offload.enable", Flag, "true"),
+            ("group.consumer.max.assignment.interval.ms", Whole, "15000"),
+            ("group.consumer.min.assignment.interval.ms", Whole, "0"),
+            ("group.coordinator.append.linger.ms", Whole, "10"), ("group.coordinator.threads", Whole, "1")),
+        .. Because("the feature group.version decides whether there is a consumer protocol",
+            ("group.coordinator.new.enable", Flag, "false"),
+            ("group.coordinator.rebalance.protocols", Text, "classic")),
+        .. Because("there are no share groups",
+            ("group.share.delivery.count.limit", Whole, "5"),
             ("group.share.enable", Flag, "false"), ("group.share.heartbeat.interval.ms", Whole, "5000"),
             ("group.share.max.groups", Whole, "10"), ("group.share.max.heartbeat.interval.ms", Whole, "15000"),
             ("group.share.max.record.lock.duration.ms", Whole, "60000"),

@@ -131,6 +131,9 @@ public sealed partial class LogDump(TextWriter to, LogDumpOptions options)
                         : string.Create(CultureInfo.InvariantCulture,
                             $"offset={o.Offset}{(o.Metadata.Length == 0 ? "" : $",metadata={o.Metadata}")}")),
                 GenerationRecord r => ($"group_metadata::group={r.Group}", r.Value is { } g ? Describe(g) : "<DELETE>"),
+                ConsumerRecord r => (
+                    $"consumer_group::group={r.Group},type={r.Key.Kind},name={r.Key.Name}",
+                    r.Value is null ? "<DELETE>" : Describe(r.Value)),
                 var other => (other.ToString(), ""),
             };
         }
@@ -139,6 +142,24 @@ public sealed partial class LogDump(TextWriter to, LogDumpOptions options)
             IsIntact = false;
             return ($"0x{Convert.ToHexString(key)}", $"not a record of the offsets topic: {e.Message}");
         }
+    }
+
+    private static string Describe(ConsumerValue value)
+    {
+        return value switch
+        {
+            ConsumerMember v =>
+                $"instance={v.Instance},client={v.ClientId},topics=[{string.Join(',', v.Topics)}],regex={v.Regex}"
+                + $",protocol={(v.Classic is null ? "consumer" : "classic")}",
+            MemberAssignment v => $"epoch={v.Epoch},assigned={List(v.Assigned.Keys)},revoking={List(v.Revoking.Keys)}",
+            TargetAssignment v => $"target={List(v.Partitions)}",
+            MatchedTopics v => $"topics=[{string.Join(',', v.Topics)}]",
+            GroupEpoch v => $"epoch={v.Epoch}",
+            _ => $"epoch={((TargetEpoch)value).Epoch}",
+        };
+
+        static string List(IEnumerable<TopicIdPartition> partitions) =>
+            $"[{string.Join(',', partitions.Select(p => $"{p.Topic}-{p.Partition}"))}]";
     }
 
     private static string Describe(StoredGeneration g)

@@ -1,4 +1,5 @@
 using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -9,12 +10,16 @@ namespace Reference.Clients.Kafka;
 public sealed partial class AdminClient
 {
     /// <summary>Returns the names of all consumer groups in alphabetical order.</summary>
-    public async Task<string[]> ListGroupsAsync()
+    public async Task<string[]> ListGroupsAsync() =>
+        [.. (await ListGroupsWithTypesAsync().ConfigureAwait(false)).Select(group => group.GroupId)];
+
+    internal async Task<ListedGroup[]> ListGroupsWithTypesAsync()
     {
         var lists = await Retry(AskAllBrokers, all => all.Any(list => IsCoordinatorError(list.Error)))
             .ConfigureAwait(false);
         foreach (var list in lists) ThrowIfError(list.Error, "the list of groups");
-        return [.. lists.SelectMany(list => list.Groups, (_, g) => g.GroupId).Distinct().Order(StringComparer.Ordinal)];
+        return [.. lists.SelectMany(list => list.Groups).DistinctBy(g => g.GroupId)
+            .OrderBy(g => g.GroupId, StringComparer.Ordinal)];
 
         async Task<ListGroupsResponse[]> AskAllBrokers()
         {
@@ -41,11 +46,39 @@ public sealed partial class AdminClient
     }
 
     /// <summary>Returns the state and the members of a group. A group that doesn't exist has the state
-    /// <c>Dead</c>.</summary>
+    /// <c>Dead</c>. One of the consumer protocol is described like a classic group.</summary>
     public async Task<DescribedGroup> DescribeGroupAsync(string group)
     {
         var asked = AskCoordinator(group, Apis.DescribeGroups, new() { Groups = [group] }, r => r.Groups[0].Error);
-        return (await asked.ConfigureAwait(false)).Groups[0];
+        var classic = (await asked.ConfigureAwait(false)).Groups[0];
+        return classic.State == "Dead" ? await DescribeConsumersAsync(group).ConfigureAwait(false) ?? classic : classic;
+    }
+
+    /// <summary>Returns null if the cluster has no such group of the consumer protocol.</summary>
+    private async Task<DescribedGroup?> DescribeConsumersAsync(string group)
+    {
+        var coordinator = await cluster.ConnectionTo(await CoordinatorOfAsync(group).ConfigureAwait(false))
+            .ConfigureAwait(false);
+        if (!coordinator.Serves(Apis.ConsumerGroupDescribe)) return null;
+        var response = await AskCoordinator(group, Apis.ConsumerGroupDescribe, new() { GroupIds = [group] },
+            r => r.Groups[0].Error is var error && error != ErrorCode.GroupIdNotFound ? error : ErrorCode.None)
+                .ConfigureAwait(false);
+        return response.Groups[0] is not { Error: ErrorCode.None } found ? null : new()
+        {
+            GroupId = group,
+            State = found.GroupState,
+            ProtocolType = ConsumerGroups.ProtocolType,
+            ProtocolData = found.AssignorName,
+            Members = [.. found.Members.Select(m => new DescribedMember
+            {
+                MemberId = m.MemberId,
+                GroupInstanceId = m.InstanceId,
+                ClientId = m.ClientId,
+                ClientHost = m.ClientHost,
+                Assignment = [.. ConsumerProtocol.Write([.. m.Assignment.TopicPartitions
+                    .SelectMany(t => t.Partitions, (t, p) => new TopicPartition(t.TopicName, p))]).Bytes],
+            })],
+        };
     }
 
     /// <summary>Deletes a group and its committed offsets. The group must have no members.</summary>

@@ -93,6 +93,8 @@ public sealed partial class KafkaConnection : IDisposable
         }
     }
 
+    internal bool Serves(Api api) => _brokerVersions.ContainsKey(api.Key);
+
     /// <summary>Returns the newest version of a request that the client and the broker both support, up to
     /// <see cref="Api.LastByDefault"/>.</summary>
     /// <exception cref="NoCommonVersionException">The client and the broker support no common version.</exception>

@@ -7,7 +7,7 @@ namespace Reference.Replication.Admission;
 internal sealed record Feature(string Name, short MaxLevel)
 {
     /// <summary>Level 1 is the consumer protocol of KIP-848.</summary>
-    public static readonly Feature Groups = new("group.version", MaxLevel: 0);
+    public static readonly Feature Groups = new("group.version", MaxLevel: 1);
 
     /// <summary>Level 1 stores transactions in flexible records, and level 2 tells producers to use the second step of
     /// KIP-890.</summary>

@@ -62,8 +62,7 @@ public partial class Coordinator
         if (group is not null) next = next.With(group = group with { Offsets = group.Offsets.RemoveRange(partitions) });
         if (group is { Deleting: true }) return new(next, []);
 
-        var isLast = group is { Phase: GroupPhase.Empty, Offsets.IsEmpty: true, Pending.IsEmpty: true }
-            && !s.IsAppending(name);
+        var isLast = group is { IsUnused: true, Offsets.IsEmpty: true } && !s.IsAppending(name);
         return Expire(next, name, partitions, isLast);
     }
 
@@ -76,6 +75,8 @@ public partial class Coordinator
 
         var subscriptions = group.Members.Values.SelectMany(m => m.Protocols)
             .Select(p => SubscribedTopics.Of(group, p.Metadata)).ToList();
+        if (group.Consumers is { } g)
+            subscriptions.Add(g.Members.Values.SelectMany(g.TopicsOf).ToImmutableSortedSet(StringComparer.Ordinal));
         ImmutableArray<string> inUse = [.. i.Partitions.Select(p => p.Topic).Distinct()
             .Where(topic => subscriptions.Exists(topics => topics?.Contains(topic) ?? true))];
         ImmutableArray<TopicPartition> free = [.. i.Partitions.Where(p => !inUse.Contains(p.Topic)).Distinct()];

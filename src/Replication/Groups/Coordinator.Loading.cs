@@ -32,6 +32,7 @@ public partial class Coordinator
         PendingOffsetRecord r => WithPending(s, new(r.Group, r.Partition, r.Value, r.ProducerId)),
         MarkerRecord r => EndTransaction(s, r.ProducerId, r.Commit, 0),
         OffsetRecord r => ApplyToGroup(Supersede(s, r.Group, [r.Partition]), r),
+        ConsumerRecord r => ApplyToConsumers(s, r),
         _ => ApplyToGroup(s, record),
     };
 
@@ -43,13 +44,17 @@ public partial class Coordinator
             OffsetRecord { Value: { } value } r => group with { Offsets = group.Offsets.SetItem(r.Partition, value) },
             OffsetRecord r => group with { Offsets = group.Offsets.Remove(r.Partition) },
             GenerationRecord { Value: { } value } => Restored(group, value),
-            GenerationRecord => Group.New(group.Name, 0) with { Offsets = group.Offsets },
+            GenerationRecord => Group.New(group.Name, 0) with { Offsets = group.Offsets, Consumers = group.Consumers },
             _ => throw new ArgumentException($"A coordinator can't handle the record {record}.", nameof(record)),
         };
-        return folded.Generation == 0 && folded.ProtocolType is null && folded.Offsets.IsEmpty
-            ? s with { Groups = s.Groups.Remove(group.Name) }
-            : s.With(folded);
+        return Kept(s, folded);
     }
+
+    /// <summary>Forgets a group of which the log holds nothing.</summary>
+    private static CoordinatorState Kept(CoordinatorState s, Group group) =>
+        group is { Generation: 0, ProtocolType: null, Offsets.IsEmpty: true, Consumers: null }
+            ? s with { Groups = s.Groups.Remove(group.Name) }
+            : s.With(group);
 
     private static Group Restored(Group group, StoredGeneration stored) => group with
     {
@@ -73,8 +78,10 @@ public partial class Coordinator
         if (s.Phase != CoordinatorPhase.Loading || i.Epoch != s.Epoch) return new(s, [], Ignored: "for another term");
 
         var step = new Step(s with { Phase = CoordinatorPhase.Active, DeletedTopics = s.DeletedTopics.Clear() }, []);
+        foreach (var group in s.Groups.Values.Where(group => group.Consumers is not null))
+            step = step.Then(after => StartConsumers(after, group, i));
         if (!s.DeletedTopics.IsEmpty) step = step.Then(after => OnTopicsDeleted(after, new(s.DeletedTopics)));
-        foreach (var group in s.Groups.Values)
+        foreach (var group in s.Groups.Values.Where(group => group.Consumers is null))
             foreach (var member in group.Members.Values)
                 step = step.Then(after => ExtendSession(after, group.Name, member.Id, i.NowMs));
         return step;
@@ -100,6 +107,9 @@ public partial class Coordinator
             if (member.SyncToken is { } sync)
                 answers.Add(new Answer(sync, new SyncAnswer(GroupError.NotCoordinator, default)));
         }
+        var replies = s.Appends.Values.OfType<StoreConsumers>().SelectMany(pending => pending.Replies)
+            .Concat(s.Groups.Values.SelectMany(group => group.Consumers?.Replies ?? []));
+        answers.AddRange(replies.Select(reply => reply.Refused(GroupError.NotCoordinator)));
         foreach (var pending in s.Appends.Values)
         {
             if (pending is StoreOffsets offsets) answers.Add(new Answer(offsets.Token, new(GroupError.NotCoordinator)));

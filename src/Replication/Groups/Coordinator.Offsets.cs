@@ -23,11 +23,15 @@ public partial class Coordinator
     protected virtual Step OnCommitRequested(CoordinatorState s, CommitRequested i)
     {
         var group = s.Groups.GetValueOrDefault(i.Group);
-        if (CommitError(group, i) is { } error) return Refuse(s, i, error);
+        var refusal = group?.Consumers is { } consumers
+            ? ConsumerGroups.CommitError(consumers, i.Member, i.Generation, i.Offsets.Keys, s.Facts)
+            : CommitError(group, i);
+        if (refusal is { } error) return Refuse(s, i, error);
         if (i.Offsets.IsEmpty) return Refuse(s, i, GroupError.None);
 
         var step = new Step(s, []);
-        if (i.Generation >= 0) step = step.Then(after => ExtendSession(after, i.Group, i.Member, i.NowMs));
+        if (i.Generation >= 0 && group?.Consumers is null)
+            step = step.Then(after => ExtendSession(after, i.Group, i.Member, i.NowMs));
         return step.Then(after => Append(
             after,
             new StoreOffsets(i.Group, i.Token, i.Offsets),
@@ -43,6 +47,9 @@ public partial class Coordinator
 
     private Step OnOffsetsRequested(CoordinatorState s, OffsetsRequested i)
     {
+        if (i.Member is var (id, epoch) && ConsumerGroupOf(s, i.Group) is { } group
+            && ConsumerGroups.FetchError(group.Consumers!, id, epoch) is { } error) return Refuse(s, i, error);
+
         var offsets = s.Groups.GetValueOrDefault(i.Group)?.Offsets
             ?? ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty;
         ImmutableArray<TopicPartition> asked = i.Partitions ?? [.. offsets.Keys];
@@ -62,7 +69,7 @@ public partial class Coordinator
 
         var step = new Step(s, []);
         var unused = s.Groups.Values
-            .Where(g => g.Phase == GroupPhase.Empty && g.Pending.IsEmpty && !g.Deleting && !s.IsAppending(g.Name))
+            .Where(g => g.IsUnused && !g.Deleting && !s.IsAppending(g.Name))
             .Where(g => !s.PendingOffsets.Any(p => p.Group == g.Name));
         foreach (var group in unused)
         {
@@ -80,7 +87,8 @@ public partial class Coordinator
             [.. TombstonesOf(group, offsets), .. isLast ? (GroupRecord[])[new GenerationRecord(group, null)] : []]);
 
     private bool IsExpired(Group group, CommittedOffset offset, long nowMs) =>
-        nowMs - Math.Max(offset.CommittedMs, group.ProtocolType is null ? 0 : group.SinceMs)
+        nowMs - Math.Max(offset.CommittedMs,
+            group.Consumers?.AssignedMs ?? (group.ProtocolType is null ? 0 : group.SinceMs))
             >= settings.OffsetsRetentionMs;
 
     private static IEnumerable<GroupRecord> TombstonesOf(string group, IEnumerable<TopicPartition> partitions) =>
@@ -89,7 +97,7 @@ public partial class Coordinator
     private static Step OnExpiryStored(CoordinatorState s, Group group, StoreExpiry p)
     {
         var next = group with { Offsets = group.Offsets.RemoveRange(p.Offsets) };
-        var isGone = next is { Phase: GroupPhase.Empty, Offsets.IsEmpty: true, Pending.IsEmpty: true }
+        var isGone = next is { IsUnused: true, Offsets.IsEmpty: true }
             && !s.IsAppending(group.Name) && (!p.KeepsGroup || group is { Generation: 0, ProtocolType: null });
         return new(isGone ? s with { Groups = s.Groups.Remove(group.Name) } : s.With(next), []);
     }
@@ -102,7 +110,9 @@ public partial class Coordinator
     protected virtual Step OnDeleteRequested(CoordinatorState s, DeleteRequested i)
     {
         if (!s.Groups.TryGetValue(i.Group, out var group)) return Refuse(s, i, GroupError.GroupIdNotFound);
-        if (group.Phase != GroupPhase.Empty || !group.Pending.IsEmpty) return Refuse(s, i, GroupError.NonEmptyGroup);
+        if (group.Consumers is { Members.IsEmpty: true, IsSaved: false })
+            return Refuse(s, i, GroupError.LoadInProgress);
+        if (!group.IsUnused) return Refuse(s, i, GroupError.NonEmptyGroup);
 
         var inFlight = s.Appends.Values.OfType<StoreOffsets>().Where(p => p.Group == group.Name);
         var undecided = s.UndecidedOffsets().Where(o => o.Group == group.Name).Select(o => o.Partition);
@@ -128,5 +138,6 @@ public partial class Coordinator
             : new ListAnswer(GroupError.None, [.. s.Groups.Values.Select(g => (g.Name, g.ProtocolType ?? ""))])
             {
                 Phases = [.. s.Groups.Values.Select(g => g.Phase)],
+                Consumers = [.. s.Groups.Values.Select(g => g.Consumers)],
             })]);
 }

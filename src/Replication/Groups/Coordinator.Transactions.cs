@@ -22,7 +22,14 @@ public partial class Coordinator
     [Rule("TXN-OFFSETS-1")]
     protected virtual Step OnTransactionalCommitRequested(CoordinatorState s, TransactionalCommitRequested i)
     {
-        if (TransactionalCommitError(s.Groups.GetValueOrDefault(i.Group), i) is { } error) return Refuse(s, i, error);
+        var group = s.Groups.GetValueOrDefault(i.Group);
+        var refusal = group?.Consumers is { } consumers && i is not { Generation: < 0, Member: "", Instance: null }
+            ? ConsumerGroups.CommitError(consumers, i.Member, i.Generation, i.Offsets.Keys, s.Facts)
+            : TransactionalCommitError(group, i);
+
+        // Producers don't know the errors of the consumer protocol.
+        if (refusal is GroupError.StaleMemberEpoch) return Refuse(s, i, GroupError.IllegalGeneration);
+        if (refusal is { } error) return Refuse(s, i, error);
         if (i.Offsets.IsEmpty) return Refuse(s, i, GroupError.None);
 
         var next = Awaiting(s, new StorePendingOffsets(i.Group, i.Token, i.Producer.Id, i.Offsets));

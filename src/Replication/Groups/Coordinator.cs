@@ -18,13 +18,16 @@ public partial class Coordinator(GroupSettings settings)
         Resigned i => OnResigned(s, i),
         Appended i => OnAppended(s, i),
         AppendFailed i => OnAppendFailed(s, i),
+        SessionDue i when ConsumerGroupOf(s, i.Group) is { } group => Pass(s, group, i, i.NowMs),
+        RebalanceDue i when ConsumerGroupOf(s, i.Group) is { } group => Save(s, group, group.Consumers!, i.NowMs),
+        FactsChanged i => OnFactsChanged(s, i),
+        RegexMatched i => OnRegexMatched(s, i),
         SessionDue i => OnSessionDue(s, i),
         RebalanceDue i => OnRebalanceDue(s, i),
         ExpiryDue i => OnExpiryDue(s, i),
         TopicsDeleted i => OnTopicsDeleted(s, i),
         TopicsFound i => OnTopicsFound(s, i),
-        GroupRequest i =>
-            Refusal(s, i) is { } error ? new(s, [new Answer(i.Token, Refused(i, error))]) : OnRequest(s, i),
+        GroupRequest i => Refusal(s, i) is { } error ? Refuse(s, i, error) : OnRequest(s, i),
         ListRequested i => OnListRequested(s, i),
         MarkerRequested i => OnMarkerRequested(s, i),
         _ => throw new ArgumentException($"A coordinator can't handle the input {input}.", nameof(input)),
@@ -32,6 +35,9 @@ public partial class Coordinator(GroupSettings settings)
 
     private Step OnRequest(CoordinatorState s, GroupRequest input) => input switch
     {
+        ConsumerHeartbeatReceived i => OnConsumerHeartbeat(s, i),
+        JoinRequested or SyncRequested or HeartbeatReceived or LeaveRequested
+            when ConsumerGroupOf(s, input.Group) is { } group => OnClassicRequest(s, group, input),
         JoinRequested i => OnJoinRequested(s, i),
         SyncRequested i => OnSyncRequested(s, i),
         HeartbeatReceived i => OnHeartbeatReceived(s, i),
@@ -53,25 +59,15 @@ public partial class Coordinator(GroupSettings settings)
         CoordinatorPhase.Idle => GroupError.NotCoordinator,
         CoordinatorPhase.Loading => GroupError.LoadInProgress,
         _ when i.Group.Length == 0
-            && i is not (CommitRequested or OffsetsRequested or DescribeRequested or DeleteRequested) =>
+            && i is not (CommitRequested or OffsetsRequested or DescribeRequested or DeleteRequested
+                or ConsumerHeartbeatReceived) =>
             GroupError.InvalidGroupId,
         _ when s.Groups.TryGetValue(i.Group, out var group) && group.Deleting => GroupError.LoadInProgress,
         _ => null,
     };
 
-    /// <summary>Returns an error response that fits the type of the request.</summary>
-    private static GroupAnswer Refused(GroupRequest request, GroupError error) => request switch
-    {
-        JoinRequested i => JoinAnswer.Refused(error, i.Member),
-        SyncRequested => new SyncAnswer(error, default),
-        LeaveRequested i => new LeaveAnswer(error, [.. i.Members.Select(_ => error)]),
-        OffsetsRequested => new OffsetsAnswer(error, []),
-        DescribeRequested => new DescribeAnswer(error, null),
-        _ => new GroupAnswer(error),
-    };
-
     private static Step Refuse(CoordinatorState s, GroupRequest request, GroupError error) =>
-        new(s, [new Answer(request.Token, Refused(request, error))]);
+        new(s, [new Answer(request.Token, request.Refused(error))]);
 
     /// <summary>The coordinator writes a change to its log. When the change is committed, it takes effect, and the
     /// client gets a response.</summary>
@@ -79,7 +75,7 @@ public partial class Coordinator(GroupSettings settings)
     protected virtual Step Append(CoordinatorState s, PendingAppend purpose, ImmutableArray<GroupRecord> records)
     {
         var next = Awaiting(s, purpose);
-        return new(next, [new Append(next.LastAppend, records)]);
+        return new(next, [new Append(next.LastAppend, WithDeletions(s, purpose, records))]);
     }
 
     private static CoordinatorState Awaiting(CoordinatorState s, PendingAppend purpose) =>
@@ -94,6 +90,8 @@ public partial class Coordinator(GroupSettings settings)
         var next =
             Supersede(s with { Appends = s.Appends.Remove(i.Append) }, pending.Group, PartitionsChangedBy(pending));
         var group = next.Groups.GetValueOrDefault(pending.Group);
+        if (pending is StoreAssignment or StoreEmpty && group is { Superseded.IsEmpty: false })
+            next = next.With(group = group with { Superseded = [] });
         return pending switch
         {
             StorePendingOffsets p => OnPendingOffsetsStored(next, p),
@@ -105,6 +103,7 @@ public partial class Coordinator(GroupSettings settings)
                 new(next with { Groups = next.Groups.Remove(p.Group) }, [new Answer(p.Token, new(GroupError.None))]),
             _ when group is null => new(next, [], Ignored: "the group no longer exists"),
             StoreAssignment p => OnAssignmentStored(next, group, p, i.NowMs),
+            StoreConsumers p => OnConsumersStored(next, group, p, i.NowMs),
             StoreExpiry p => OnExpiryStored(next, group, p),
             _ => new(next, []),
         };
@@ -133,7 +132,8 @@ public partial class Coordinator(GroupSettings settings)
             _ when group is null => new(next, [], Ignored: "the group no longer exists"),
             StoreAssignment p when p.Generation == group.Generation && group.Phase == GroupPhase.CompletingRebalance =>
                 PrepareRebalance(next, group, i.NowMs),
-            StoreEmpty when group.Phase == GroupPhase.Empty =>
+            StoreConsumers p => OnConsumersNotStored(next, group, p, i),
+            StoreEmpty when group is { Phase: GroupPhase.Empty, Consumers: null } =>
                 new(next.With(group with { Unsaved = true }),
                     [new SetRebalanceAlarm(group.Name, i.NowMs + settings.StoreRetryMs)]),
             _ => new(next, []),

@@ -88,4 +88,7 @@ public sealed record ListAnswer(GroupError Error, ImmutableArray<(string Group, 
 {
     /// <summary>The phase of each group, in the same order.</summary>
     public ImmutableArray<GroupPhase> Phases { get; init; } = [];
+
+    /// <summary>Likewise, with null for each classic group.</summary>
+    internal ImmutableArray<ConsumerGroup?> Consumers { get; init; } = [];
 }

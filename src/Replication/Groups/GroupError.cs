@@ -22,4 +22,9 @@ public enum GroupError : short
     InvalidTxnState = 48,
     InvalidProducerIdMapping = 49,
     CoordinatorFenced = 52,
+    InvalidRequest = 42,
+    FencedMemberEpoch = 110,
+    UnreleasedInstanceId = 111,
+    UnsupportedAssignor = 112,
+    StaleMemberEpoch = 113,
 }

@@ -51,7 +51,20 @@ public sealed record TopicsFound(ImmutableSortedDictionary<string, TopicId> Topi
 
 /// <summary>A client's request about one group. The coordinator produces exactly one <see cref="Answer"/> for each
 /// request.</summary>
-public abstract record GroupRequest(long Token, string Group, long NowMs) : GroupInput;
+public abstract record GroupRequest(long Token, string Group, long NowMs) : GroupInput
+{
+    /// <summary>Returns an error response that fits the type of the request.</summary>
+    internal GroupAnswer Refused(GroupError error) => this switch
+    {
+        JoinRequested i => JoinAnswer.Refused(error, i.Member),
+        SyncRequested => new SyncAnswer(error, default),
+        LeaveRequested i => new LeaveAnswer(error, [.. i.Members.Select(_ => error)]),
+        OffsetsRequested => new OffsetsAnswer(error, []),
+        DescribeRequested => new DescribeAnswer(error, null),
+        ConsumerHeartbeatReceived => ConsumerHeartbeatAnswer.Refused(error),
+        _ => new GroupAnswer(error),
+    };
+}
 
 /// <summary>A member has sent a JoinGroup request.</summary>
 /// <remarks>A new member has no id, so <paramref name="Member"/> is empty. <paramref name="NewMember"/> is an unused id
@@ -99,6 +112,9 @@ public sealed record OffsetsRequested(long Token, string Group, ImmutableArray<T
     /// Whether the client wants only offsets that no open transaction can change (<c>require_stable</c>).
     /// </summary>
     public bool RequiresStable { get; init; }
+
+    /// <summary>The member of the consumer protocol that asks, or null.</summary>
+    public (string Id, int Epoch)? Member { get; init; }
 }
 
 /// <summary>A client has sent a DescribeGroups request, which asks for the current state of a group.</summary>

@@ -24,9 +24,21 @@ public sealed partial record CoordinatorState
                 || step.Before.Groups.Values.All(g =>
                     !step.After.Groups.TryGetValue(g.Name, out var after) || after.Generation >= g.Generation));
 
+    [Rule("GROUP-INV-11")]
+    internal static readonly Invariant<CoordinatorState> NoPartitionIsHeldTwice = new("GROUP-INV-11",
+        "in a consumer group, a partition is assigned to, or awaits revocation by, at most one member",
+        s => s.Phase != CoordinatorPhase.Active || s.Groups.Values.All(g => (g.Consumers?.Assignments.Values ?? [])
+            .SelectMany(a => a.Assigned.Keys.Concat(a.Revoking.Keys)).CountBy(p => p).All(held => held.Value == 1)));
+
+    [Rule("GROUP-INV-12")]
+    internal static readonly Invariant<CoordinatorState> EpochsFollowEachOther = new("GROUP-INV-12",
+        "in a consumer group, no member's epoch is above the assignment's, which isn't above the group's",
+        s => s.Phase != CoordinatorPhase.Active || s.Groups.Values.All(group => group.Consumers is not { } g
+            || (g.AssignmentEpoch <= g.Epoch && g.Assignments.Values.All(a => a.Epoch <= g.AssignmentEpoch))));
+
     /// <summary>The invariants that must be true in every state of a coordinator.</summary>
     public static readonly ImmutableArray<Invariant<CoordinatorState>> Invariants =
-        [LeaderIsAMember, InstancesAreUnique];
+        [LeaderIsAMember, InstancesAreUnique, NoPartitionIsHeldTwice, EpochsFollowEachOther];
 
     /// <summary>The invariants that compare the states of a coordinator before and after an input.</summary>
     public static readonly ImmutableArray<Invariant<(CoordinatorState Before, CoordinatorState After)>> StepInvariants =

@@ -56,6 +56,18 @@ public sealed partial record Group(
     long SinceMs, long RebalanceDueMs, long? InitialUntilMs, bool HasNewMember, bool Deleting, bool Unsaved = false)
     : IFingerprinted
 {
+    /// <summary>Null unless the group uses the consumer protocol. It then looks empty to the classic rules.</summary>
+    internal ConsumerGroup? Consumers { get; init; }
+
+    /// <summary>What the log still holds of the consumer group that this classic group was.</summary>
+    internal ImmutableSortedSet<ConsumerKey> Superseded { get; init; } = [];
+
+    internal bool HasMembers => !Members.IsEmpty || Consumers is { Members.IsEmpty: false };
+
+    /// <summary>Whether the group has no members of either protocol, and expects none.</summary>
+    internal bool IsUnused => Phase == GroupPhase.Empty && Pending.IsEmpty
+        && Consumers is null or { Members.IsEmpty: true, IsSaved: true };
+
     /// <summary>Returns a new group, which has no members yet.</summary>
     public static Group New(string name, long nowMs) =>
         new(name, GroupPhase.Empty, null, 0, null, null, ByName<Member>(), ByName<long>(),
@@ -157,6 +169,8 @@ public sealed partial record CoordinatorState(
     /// <summary>The topics that were deleted while the coordinator was reading its log.</summary>
     public ImmutableSortedSet<string> DeletedTopics { get; init; } =
         ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
+
+    internal ClusterFacts Facts { get; init; } = ClusterFacts.None;
 
     /// <summary>The offsets of open transactions, in the order of the log.</summary>
     public ImmutableArray<PendingOffset> PendingOffsets { get; init; } = [];

@@ -182,6 +182,12 @@ public static class Apis
     internal static readonly Api<AllocateProducerIdsRequest, AllocateProducerIdsResponse> AllocateProducerIds =
         new(ApiKey.AllocateProducerIds, "0", flexible: "0+");
 
+    internal static readonly Api<ConsumerGroupHeartbeatRequest, ConsumerGroupHeartbeatResponse> ConsumerGroupHeartbeat =
+        new(ApiKey.ConsumerGroupHeartbeat, "0-1", flexible: "0+");
+
+    internal static readonly Api<ConsumerGroupDescribeRequest, ConsumerGroupDescribeResponse> ConsumerGroupDescribe =
+        new(ApiKey.ConsumerGroupDescribe, "0-1", flexible: "0+");
+
     internal static readonly Api<ListConfigResourcesRequest, ListConfigResourcesResponse> ListConfigResources =
         new(ApiKey.ListConfigResources, "0-1", flexible: "0+");
 
@@ -200,7 +206,7 @@ public static class Apis
         AlterPartitionReassignments, ListPartitionReassignments, OffsetDelete, DescribeClientQuotas, AlterClientQuotas,
         DescribeUserScramCredentials, AlterUserScramCredentials, AlterPartition, UpdateFeatures, DescribeCluster,
         DescribeProducers, DescribeTransactions, ListTransactions, AllocateProducerIds,
-        ListConfigResources, DescribeTopicPartitions,
+        ConsumerGroupHeartbeat, ConsumerGroupDescribe, ListConfigResources, DescribeTopicPartitions,
     ];
 
     private static readonly ImmutableDictionary<ApiKey, Api> ByKey = All.ToImmutableDictionary(api => api.Key);

@@ -11,7 +11,8 @@ namespace Reference.Wire.Offsets;
 /// <summary>Reads and writes the records of the topic <c>__consumer_offsets</c>. New records have the format of Kafka
 /// 2.4. Older formats can be read, and so can the flexible version 4 of values.</summary>
 /// <remarks>A key and a value each begin with a version (int16). Keys of versions 0 and 1 name a committed offset, and
-/// keys of version 2 name a group. A record without a value deletes what its key names. The header
+/// keys of version 2 name a classic group. <see cref="ConsumerRecords"/> has the others.
+/// A record without a value deletes what its key names. The header
 /// <c>topic-id</c> of an offset holds the two int64 of its <see cref="TopicId"/>. It is a header because readers that
 /// don't know it pass over it.</remarks>
 public static class OffsetsRecords
@@ -32,6 +33,7 @@ public static class OffsetsRecords
         OffsetRecord r => Write(OffsetKey.Layout, OffsetKeyVersion,
             new() { Group = r.Group, Topic = r.Partition.Topic, Partition = r.Partition.Partition }),
         GenerationRecord r => Write(GroupKey.Layout, GroupKeyVersion, new() { Group = r.Group }),
+        ConsumerRecord r => ConsumerRecords.KeyOf(r),
         _ => throw new ArgumentException($"{record} has no key", nameof(record)),
     };
 
@@ -64,6 +66,7 @@ public static class OffsetsRecords
                 Assignment = Unwrap(m.Assignment),
             })],
         }),
+        ConsumerRecord r => ConsumerRecords.ValueOf(r),
         _ => null,
     };
 
@@ -100,9 +103,11 @@ public static class OffsetsRecords
         if (key is null) return "a record without a key";
         if (key.Length < sizeof(short)) return "a key without a version";
         var type = BinaryPrimitives.ReadInt16BigEndian(key);
-        if (type is < 0 or > GroupKeyVersion) return $"a key of version {type}; 0 to {GroupKeyVersion} are known";
+        if (type is < 0 or > GroupKeyVersion && !ConsumerRecords.IsKey(type)) return UnknownKey(type);
         if (value is null || value.Length < sizeof(short)) return null;
         var version = BinaryPrimitives.ReadInt16BigEndian(value);
+        if (ConsumerRecords.IsKey(type))
+            return version == ConsumerRecords.Version ? null : $"a value of version {version}";
         return version is < 0 or > FlexibleVersion ? UnknownValue(version) : null;
     }
 
@@ -125,7 +130,8 @@ public static class OffsetsRecords
                 return new GenerationRecord(group.Group,
                     Read(GroupValue.Layout, value) is { } g ? Generation(Checked(g)) : null);
             default:
-                throw new MalformedRequestException($"a key of version {version}; 0 to {GroupKeyVersion} are known");
+                return ConsumerRecords.IsKey(version) ? ConsumerRecords.Of(key, value)
+                    : throw new MalformedRequestException(UnknownKey(version));
         }
     }
 
@@ -206,6 +212,8 @@ public static class OffsetsRecords
         // Like Kafka, we pass over any bytes after the last field.
         return layout.For(version, flexible: version == FlexibleVersion).Read(ref reader);
     }
+
+    private static string UnknownKey(short version) => $"a key of version {version}; 0 to 3, 5 to 8 and 16 are known";
 
     private static string UnknownValue(short version) =>
         $"a value of version {version}; 0 to {FlexibleVersion} are known";

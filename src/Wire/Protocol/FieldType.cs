@@ -125,7 +125,7 @@ public static class FieldTypes
         },
         MayBeNull: true);
 
-    private static FieldType<T> Structure<T>(Layout<T> layout) where T : class, new() => new(
+    internal static FieldType<T> Structure<T>(Layout<T> layout) where T : class, new() => new(
         format => layout.For(format.Version, format.Flexible).MinBytes,
         format => layout.For(format.Version, format.Flexible).Read,
         format => layout.For(format.Version, format.Flexible).Write);

@@ -70,6 +70,7 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(8, typeof(Settings), nameof(Settings.AllowsReconfig))]
 [AddedInFormat(9, typeof(ControllerSettings), nameof(ControllerSettings.ReplacesIdleLeaders))]
 [AddedInFormat(9, typeof(Zab.PeerSettings), nameof(Zab.PeerSettings.BoundsFailover))]
+[AddedInFormat(10, typeof(OffsetsRequested), nameof(OffsetsRequested.Member))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

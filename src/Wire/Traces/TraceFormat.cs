@@ -3,7 +3,7 @@ using Reference.Hosting;
 
 namespace Reference.Wire.Traces;
 
-/// <summary>The layout of a trace file: the text <c>RFTRACE</c> and the digit of its format, followed by
+/// <summary>The layout of a trace file: the text <c>RFTRACE</c> and the hexadecimal digit of its format, followed by
 /// frames.</summary>
 /// <remarks>A frame begins with three big-endian 32-bit numbers: the length of its content, the same length with all
 /// bits inverted, and a CRC-32C. The inverted length distinguishes a damaged length from a frame whose end is missing.
@@ -16,17 +16,17 @@ internal static class TraceFormat
 
     /// <summary>The format that this build writes, and the oldest that it reads. <see cref="TraceCodec"/> lists the
     /// properties that each format adds.</summary>
-    public const int Current = 9, Oldest = 3;
+    public const int Current = 10, Oldest = 3;
 
-    public static ReadOnlySpan<byte> Magic => "RFTRACE9"u8;
+    public static ReadOnlySpan<byte> Magic => "RFTRACEA"u8;
 
     /// <summary>Returns the format that the first bytes of a file name.</summary>
     /// <exception cref="InvalidDataException">The file isn't a trace that this build can read.</exception>
     public static int Of(ReadOnlySpan<byte> magic)
     {
-        if (!magic.StartsWith(Magic[..^1]) || !char.IsAsciiDigit((char)magic[^1]))
+        if (!magic.StartsWith(Magic[..^1]) || !char.IsAsciiHexDigitUpper((char)magic[^1]))
             throw new InvalidDataException("this isn't a trace");
-        var format = magic[^1] - '0';
+        var format = magic[^1] - (magic[^1] <= '9' ? '0' : 'A' - 10);
         return format is >= Oldest and <= Current ? format : throw new InvalidDataException(
             $"this trace has the {(format > Current ? "newer" : "older")} format {format}, and this build reads the "
             + $"formats {Oldest} to {Current}: use the build that wrote it");
@@ -39,7 +39,7 @@ internal static class TraceFormat
         "broadcast" => format >= 9,
         "service" => format >= 6,
         "replica" => format >= 5,
-        "coordinator" => format >= 5,
+        "coordinator" => format >= 10,
         "controller" => format >= 7,
         "registrar" => format >= 4,
         _ => true,

@@ -149,7 +149,7 @@ public static class TracedCores
     private static ulong QuickHash(CoordinatorState s)
     {
         var fingerprint = new Fingerprint();
-        fingerprint.Add(s with { Groups = s.Groups.Clear() });
+        fingerprint.Add(s with { Groups = s.Groups.Clear(), Facts = ClusterFacts.None });
         fingerprint.Add(s.Groups.Count);
         return fingerprint.Value;
     }

@@ -33,8 +33,6 @@ internal static class RequestTables
     /// <summary>Why brokers leave requests out.</summary>
     private static readonly (string Requests, string Reason)[] Reasons =
     [
-        ("ConsumerGroupHeartbeat ConsumerGroupDescribe",
-            "They belong to the consumer protocol of KIP-848, which Kafka with ZooKeeper refuses too."),
         ("Envelope", "It forwards requests to a controller of KRaft."),
         ("CreateDelegationToken RenewDelegationToken ExpireDelegationToken DescribeDelegationToken",
             "Delegation tokens stand in for Kerberos, which we lack. OAUTHBEARER has short-lived tokens too."),

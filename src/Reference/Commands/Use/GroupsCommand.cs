@@ -9,9 +9,9 @@ namespace Reference.Commands;
 /// <c>kafka-consumer-groups</c>.</summary>
 public sealed class GroupsCommand
 {
-    private const string Classic = "Classic";
+    private const string Classic = "Classic", Consumer = "Consumer";
 
-    private static readonly string[] Types = [Classic, "Consumer"];
+    private static readonly string[] Types = [Classic, Consumer];
     private static readonly string[] States =
         ["Stable", "Empty", "PreparingRebalance", "CompletingRebalance", "Dead", "Assigning", "Reconciling"];
 
@@ -42,7 +42,7 @@ public sealed class GroupsCommand
     };
     private readonly Option<string?> _type = new("--type")
     {
-        Description = "With --list: show each group's type, or only groups of a type. All are classic.",
+        Description = "With --list: show each group's type, or only groups of a type: classic or consumer.",
         HelpName = "types",
         Arity = ArgumentArity.ZeroOrOne,
     };
@@ -78,16 +78,17 @@ public sealed class GroupsCommand
         {
             await target.FirstContactAsync(cluster, ClientTarget.AtOnce);
             var admin = new AdminClient(cluster, timeoutMs);
-            string[] names =
-                parsed.Has(_group) ? [.. parsed.GetValue(_group)!.Distinct()] : await admin.ListGroupsAsync();
+            var types = (parsed.Has(_group) ? [] : await admin.ListGroupsWithTypesAsync()).ToDictionary(
+                g => g.GroupId,
+                g => g.GroupType.Equals(Consumer, StringComparison.OrdinalIgnoreCase) ? Consumer : Classic);
+            string[] names = parsed.Has(_group) ? [.. parsed.GetValue(_group)!.Distinct()]
+                : [.. types.Keys.Where(name => Chosen(parsed, _type, Types).Contains(types[name]))];
             if (action == _delete) return await Delete(admin, names);
             if (action == _reset) return await _offsetReset.RunAsync(parsed, admin, names);
             if (action == _deleteOffsets)
                 return await DeleteOffsets(admin, names[0], parsed.GetValue(_offsetReset.Topic)!);
-            // All groups have the classic protocol.
-            if (!Chosen(parsed, _type, Types).Contains(Classic)) names = [];
-            if (action == _list && !parsed.Has(_state)) return List(names, parsed.Has(_type));
-            return Report(parsed, await GroupReport.ReadAsync(cluster, names, timeoutMs));
+            if (action == _list && !parsed.Has(_state)) return List(names, parsed.Has(_type) ? types : null);
+            return Report(parsed, await GroupReport.ReadAsync(cluster, names, timeoutMs), types);
         });
     }
 
@@ -126,14 +127,15 @@ public sealed class GroupsCommand
                     ?? throw new UserError($"{option.Name} {given}: must be some of {string.Join(", ", allowed)}"))]
             : allowed;
 
-    private static int List(string[] names, bool withType)
+    private static int List(string[] names, Dictionary<string, string>? types)
     {
-        if (withType) Screen.Columns(["GROUP", "TYPE"], [.. names.Select(name => new[] { name, Classic })]);
+        if (types is not null)
+            Screen.Columns(["GROUP", "TYPE"], [.. names.Select(name => new[] { name, types[name] })]);
         else foreach (var name in names) Screen.Line(Printable.Of(name));
         return 0;
     }
 
-    private int Report(ParseResult parsed, GroupReport[] all)
+    private int Report(ParseResult parsed, GroupReport[] all, Dictionary<string, string> types)
     {
         if (all.Length == 0 && !parsed.Has(_type)) Screen.Error("the cluster has no consumer groups");
         var states = Chosen(parsed, _state, States);
@@ -143,7 +145,7 @@ public sealed class GroupsCommand
         var known = Array.FindAll(reports, r => r.IsKnown);
         if (known.Length > 0 && parsed.Has(_type))
             Screen.Columns([.. GroupReport.StateHeadings, "TYPE"],
-                [.. known.Select(string[] (g) => [.. g.StateRow(), Classic])]);
+                [.. known.Select(string[] (g) => [.. g.StateRow(), types[g.Name]])]);
         else if (known.Length > 0) Describe(known, ViewOf(parsed), parsed.Has(_verbose));
         return known.Length == reports.Length ? 0 : 1;
     }

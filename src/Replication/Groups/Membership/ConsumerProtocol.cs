@@ -67,6 +67,13 @@ public static class ConsumerProtocol
             : null;
     }
 
+    /// <summary>Returns whether an assignment carries more than partitions, as those of Kafka Streams do.</summary>
+    internal static bool HasUserData(Opaque assignment)
+    {
+        var from = new Reader(assignment.Bytes.AsSpan());
+        return from.TryInt16(out _) && from.TryPartitions(out _) && from.TryInt32(out var length) && length > 0;
+    }
+
     private sealed class Writer
     {
         private readonly ImmutableArray<byte>.Builder _bytes = ImmutableArray.CreateBuilder<byte>();

@@ -1,0 +1,113 @@
+using System.Globalization;
+using Reference.Broker.Settings;
+using Reference.Clients.ZooKeeper;
+using Reference.Replication.Admission;
+using Reference.Replication.Controllers;
+using Reference.Replication.Groups;
+using Reference.Wire.Messages;
+using Config = System.Collections.Immutable.ImmutableSortedDictionary<string, string>;
+using ErrorCode = Reference.Wire.Protocol.ErrorCode;
+
+namespace Reference.Broker.Cluster;
+
+/// <summary>The settings of single groups of the consumer protocol, which are kept in <c>/config/groups</c>.</summary>
+internal static class GroupConfigs
+{
+    /// <summary>The number by which requests about settings name a group.</summary>
+    public const sbyte ResourceType = 32;
+
+    public const string Folder = "groups";
+
+    private const string Session = "consumer.session.timeout.ms", Heartbeat = "consumer.heartbeat.interval.ms";
+    private const sbyte FromGroup = 8;
+
+    public static IEnumerable<string> NamesIn(ImmutableDictionary<string, Config> entities) => entities.Keys
+        .Where(path => path.StartsWith($"{Folder}/", StringComparison.Ordinal))
+        .Select(path => EntityNames.Decode(path[(Folder.Length + 1)..])).Distinct();
+
+    public static ImmutableSortedDictionary<string, GroupTimeouts> TimeoutsIn(
+        ImmutableDictionary<string, Config> entities, BrokerSettings broker) =>
+        NamesIn(entities).ToImmutableSortedDictionary(group => group,
+            group => TimeoutsOf(entities.GetValueOrDefault(PathOf(group)), broker), StringComparer.Ordinal);
+
+    public static IEnumerable<DescribedConfig> Describe(string group, BrokerCluster cluster, bool synonyms)
+    {
+        var own = cluster.Entities.Current.GetValueOrDefault(PathOf(group));
+        var timeouts = TimeoutsOf(own, cluster.Settings);
+        return [Of(Heartbeat, timeouts.HeartbeatIntervalMs), Of(Session, timeouts.SessionMs)];
+
+        DescribedConfig Of(string name, int ms)
+        {
+            var (value, isOwn) = (ms.ToString(CultureInfo.InvariantCulture), own?.ContainsKey(name) == true);
+            var source = isOwn ? FromGroup : SettingSources.FromDefault;
+            return new()
+            {
+                Name = name,
+                Value = value,
+                Source = source,
+                IsDefault = !isOwn,
+                Synonyms = synonyms ? [new() { Name = name, Value = value, Source = source }] : [],
+            };
+        }
+    }
+
+    /// <summary>Applies changes. Without current settings, they replace all.</summary>
+    public static ConfigOutcome Apply(TopicOverrides? current, ConfigChange[] changes, BrokerSettings broker)
+    {
+        var (_, least, most) = broker.Consumers;
+        current ??= TopicOverrides.None;
+        var outcome = ConfigChanges.Apply(current, changes, validate: (name, value) => name switch
+        {
+            Session => Outside(name, value, least.SessionMs, most.SessionMs),
+            Heartbeat => Outside(name, value, least.HeartbeatIntervalMs, most.HeartbeatIntervalMs),
+            _ => $"A group has only the settings {Session} and {Heartbeat}.",
+        });
+        return TimeoutsOf(outcome.Settings.Values, broker) is var t && t.HeartbeatIntervalMs < t.SessionMs ? outcome
+            : new(Replication.Controllers.ErrorCode.InvalidConfig, $"{Heartbeat} must be less than {Session}.",
+                TopicOverrides.None);
+
+        static string? Outside(string name, string? value, int least, int most) =>
+            NumberIn(value) is { } ms && ms >= least && ms <= most ? null
+                : $"{name} must be from {least} to {most}, by the broker's group.consumer.min.* and max.*.";
+    }
+
+    public static async Task<(ErrorCode, string?)> AlterAsync(
+        BrokerCluster cluster, string group, Func<TopicOverrides, ConfigOutcome> change, bool validateOnly)
+    {
+        if (!EntityNames.CanBeStored(group))
+            return (ErrorCode.InvalidRequest, "No group with this name can have settings.");
+        if (cluster.Features.LevelOf(Feature.Groups) < 1)
+            return (ErrorCode.UnsupportedVersion, "Groups have settings only with the feature group.version=1.");
+        ConfigOutcome? outcome = null;
+        try
+        {
+            await cluster.Entities.AlterAsync(PathOf(group), current =>
+                (outcome = change(new(current))).Error != 0 || validateOnly ? null : outcome.Settings.Values)
+                    .ConfigureAwait(false);
+            return ((ErrorCode)outcome!.Error, outcome.Message);
+        }
+        catch (OperationCanceledException)
+        {
+            return (ErrorCode.BrokerNotAvailable, "This broker is closing.");
+        }
+        catch (ZooKeeperException e)
+        {
+            cluster.Troubles.Report("store settings", e);
+            return (ErrorCode.UnknownServerError, $"The settings can't be stored: {EnsembleTroubles.Explain(e)}.");
+        }
+    }
+
+    private static string PathOf(string group) => $"{Folder}/{EntityNames.Encode(group)}";
+
+    private static GroupTimeouts TimeoutsOf(Config? own, BrokerSettings broker)
+    {
+        var (sessionMs, heartbeatMs) = broker.Consumers.Protocol.Timeouts;
+        return new(NumberIn(own?.GetValueOrDefault(Session)) ?? sessionMs,
+            NumberIn(own?.GetValueOrDefault(Heartbeat)) ?? heartbeatMs);
+    }
+
+    private static int? NumberIn(string? text) =>
+        int.TryParse(text, NumberStyles.Integer, CultureInfo.InvariantCulture, out var number) && number > 0
+            ? number
+            : null;
+}

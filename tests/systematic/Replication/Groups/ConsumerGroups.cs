@@ -1,0 +1,291 @@
+using Reference.Replication;
+using Reference.Replication.Groups;
+using Reference.Replication.Groups.Membership;
+using static Reference.Replication.Groups.GroupError;
+using static Reference.Systematic.Replication.Groups.SmallGroup;
+
+namespace Reference.Systematic.Replication.Groups;
+
+/// <summary>Takes members of the consumer protocol through a coordinator whose topic t has two partitions.</summary>
+public class ConsumerGroupTests
+{
+    private const int SessionMs = 45_000, RebalanceMs = 10_000;
+
+    private static readonly TopicUuid Topic = new(1, 1);
+
+    private readonly SmallGroup _group = Active();
+    private readonly Dictionary<string, int> _epochs = [];
+    private ClusterFacts _facts = ClusterFacts.None;
+    private long _token = 1_000_000;
+
+    public ConsumerGroupTests() => Change(WithTopic("t", Topic, 2));
+
+    private ConsumerGroup Consumers => _group.Group.Consumers!;
+
+    [Fact, Trait("Rule", "GROUP-ASSIGN-3"), Trait("Rule", "GROUP-ASSIGN-4"), Trait("Rule", "GROUP-ASSIGN-5")]
+    [Trait("Rule", "GROUP-INV-11"), Trait("Rule", "GROUP-INV-12")]
+    public void A_partition_moves_only_after_its_owner_has_revoked_it()
+    {
+        Assert.Equal([0, 1], Told(Join("a")));
+        Assert.Empty(Told(Join("b")));
+        Assert.Equal([0], Told(Beat("a")));
+        Assert.Null(Beat("a").Assigned);
+        Assert.Null(Beat("a", 0, 1).Assigned);
+        Assert.Null(Beat("b").Assigned);
+        Assert.Equal((1, "Reconciling"), (_epochs["a"], Consumers.State));
+
+        Assert.Equal(2, Beat("a", 0).Epoch);
+        Assert.Equal([1], Told(Beat("b")));
+        Assert.Equal("Stable", Consumers.State);
+    }
+
+    [Fact, Trait("Rule", "GROUP-CONSUMER-5"), Trait("Rule", "GROUP-CONSUMER-6")]
+    public void A_member_that_misses_responses_catches_up_but_any_other_epoch_is_fenced()
+    {
+        Join("a");
+        Join("b");
+        Send(Heartbeat("b", -1));
+        for (var lost = 0; lost < 2; lost++)
+        {
+            Assert.Equal([0, 1], Told(Send(Heartbeat("a", 1) with { Owned = Set(0, 1) })));
+            Join("c");
+            Send(Heartbeat("c", -1));
+        }
+        Assert.Equal(FencedMemberEpoch, Send(Heartbeat("a", 1)).Error);
+        Assert.Equal(FencedMemberEpoch, Send(Heartbeat("a", 1) with { Owned = Set(7) }).Error);
+        Assert.Equal(FencedMemberEpoch, Send(Heartbeat("a", 99) with { Owned = [] }).Error);
+        Assert.Equal([0, 1], Told(Send(Joining("a"))));
+    }
+
+    [Fact, Trait("Rule", "GROUP-CONSUMER-8"), Trait("Rule", "GROUP-CONSUMER-9"), Trait("Rule", "GROUP-CONSUMER-7")]
+    public void A_member_that_does_not_revoke_or_is_silent_is_removed_by_the_next_coordinator_too()
+    {
+        Join("a");
+        Join("b");
+        Beat("a");
+        FailOver();
+        Assert.Equal(_group.Now + RebalanceMs, _group.SessionAlarms["a"]);
+        Ring("a", after: RebalanceMs - 1);
+        Assert.Equal(None, Beat("a").Error);
+
+        Ring("a", after: 1);
+        Assert.Equal(UnknownMemberId, Beat("a").Error);
+        Assert.Equal([0, 1], Told(Beat("b")));
+        Ring("b", after: SessionMs);
+        Assert.Equal("Empty", Consumers.State);
+    }
+
+    [Fact, Trait("Rule", "GROUP-CONSUMER-2"), Trait("Rule", "GROUP-CONSUMER-3"), Trait("Rule", "GROUP-CONSUMER-4")]
+    public void A_static_member_restarts_with_its_partitions_and_without_a_new_epoch()
+    {
+        Change(_facts with { Settings = _facts.Settings with { MaxSize = 1 } });
+        Send(Joining("a") with { Instance = "i" });
+        Assert.Equal(GroupMaxSizeReached, Join("b").Error);
+        Assert.Equal(UnreleasedInstanceId, Send(Joining("b") with { Instance = "i" }).Error);
+        Assert.Equal(None, Send(Joining("a") with { Instance = "i" }).Error);
+
+        Assert.Equal(-2, Send(Heartbeat("a", -2) with { Instance = "i" }).Epoch);
+        Assert.Equal(StaleMemberEpoch, Commit("a", -2, 0));
+        FailOver();
+        var back = Send(Joining("b") with { Instance = "i" });
+        Assert.Equal([0, 1], Told(back));
+        Assert.Equal(1, back.Epoch);
+        Assert.Equal(FencedInstanceId, Send(Heartbeat("a", 1) with { Instance = "i" }).Error);
+    }
+
+    [Fact, Trait("Rule", "GROUP-CONSUMER-10")]
+    public void An_earlier_epoch_commits_only_the_partitions_that_the_member_has_had_since()
+    {
+        Join("a");
+        Join("b");
+        Beat("a");
+        Assert.Equal(None, Commit("a", 1, 1));
+        Beat("a", 0);
+        Assert.Equal((None, StaleMemberEpoch), (Commit("a", 1, 0), Commit("a", 1, 1)));
+
+        Send(Heartbeat("b", -1));
+        Assert.Equal([0, 1], Told(Beat("a")));
+        Assert.Equal((StaleMemberEpoch, None), (Commit("a", 2, 1), Commit("a", 3, 1)));
+        Assert.Equal((StaleMemberEpoch, UnknownMemberId), (Commit("a", 4, 0), Commit("b", 2, 1)));
+        Assert.Equal(UnknownMemberId, Commit("", -1, 0));
+        Assert.Equal(IllegalGeneration,
+            Ask(new TransactionalCommitRequested(0, Name, 2, "a", null, "x", new(1, 0), OffsetOf(1), 0)).Error);
+        Assert.Equal(StaleMemberEpoch, Ask(new OffsetsRequested(0, Name, null, 0) { Member = ("a", 2) }).Error);
+    }
+
+    [Fact, Trait("Rule", "GROUP-CONSUMER-11"), Trait("Rule", "GROUP-CONSUMER-12")]
+    public void No_member_is_answered_before_the_log_has_its_state_even_if_a_write_is_lost()
+    {
+        _group.Take(Joining("a") with { Token = 1 });
+        _group.Take(Joining("b") with { Token = 2 });
+        Assert.Empty(_group.Answers);
+        _group.Take(new AppendFailed(Assert.Single(_group.InFlight).Number, NotAvailable, _group.Now));
+        Assert.Equal([NotAvailable, NotAvailable], _group.Answers.Values.Select(answer => answer.Error));
+
+        _group.Take(new RebalanceDue(Name, _group.Now));
+        _group.Commit();
+        var before = Fingerprint.Of(Consumers);
+        FailOver();
+        Assert.Equal(before, Fingerprint.Of(Consumers));
+    }
+
+    [Fact, Trait("Rule", "GROUP-ASSIGN-1"), Trait("Rule", "GROUP-ASSIGN-2")]
+    public void A_group_follows_its_topics_and_what_its_expression_matches()
+    {
+        Assert.Equal([0, 1], Told(Send(Joining("a") with { Topics = null, Regex = "t.*", Matched = Matched("t") })));
+        Change(WithTopic("t", Topic, 3));
+        Assert.Equal([0, 1, 2], Told(Beat("a")));
+
+        Change(WithTopic("t2", new(2, 2), 1) with { TopicsVersion = 7 });
+        Assert.Equal("t.*", Beat("a").StaleRegex);
+        _group.Take(new RegexMatched(Name, "t.*", Matched("t", "t2"), _group.Now));
+        Assert.Equal((4, null), Beat("a") is var answer ? (answer.Assigned!.Count, answer.StaleRegex) : default);
+
+        Assert.Empty(Told(Send(Heartbeat("a", _epochs["a"]) with { Regex = "" })));
+        Assert.Empty(Consumers.Matches);
+
+        MatchedTopics Matched(params ImmutableArray<string> topics) => new(topics, _facts.TopicsVersion, _group.Now);
+    }
+
+    [Fact, Trait("Rule", "GROUP-CONSUMER-1")]
+    public void A_malformed_heartbeat_creates_no_group()
+    {
+        Assert.All(
+            [
+                Joining(""), Joining("a") with { Group = "" }, Joining("a") with { Instance = " " }, Heartbeat("a", -3),
+                Heartbeat("a", -2), Joining("a") with { Owned = Set(0) }, Joining("a") with { Topics = null },
+                Joining("a") with { RebalanceTimeoutMs = null }, Joining("a") with { RebalanceTimeoutMs = -5 },
+            ], heartbeat => Assert.Equal(InvalidRequest, Send(heartbeat).Error));
+        Assert.Equal(UnsupportedAssignor, Send(Joining("a") with { Assignor = "sticky" }).Error);
+        Assert.Equal(GroupIdNotFound, Send(Heartbeat("a", 1)).Error);
+        Assert.Empty(_group.State.Groups);
+    }
+
+    [Fact, Trait("Rule", "GROUP-MIGRATE-1"), Trait("Rule", "GROUP-MIGRATE-2"), Trait("Rule", "GROUP-MIGRATE-3")]
+    [Trait("Rule", "GROUP-MIGRATE-4")]
+    public void A_live_group_changes_its_protocol_and_back()
+    {
+        Assert.Equal(1, ClassicJoin("").Generation);
+        Ask(new SyncRequested(0, Name, 1, "old", null, Group.ByName<Opaque>().Add("old", Encoded(0, 1)), 0));
+        Assert.Empty(Told(Join("new")));
+        Assert.Equal(RebalanceInProgress, ClassicBeat(1));
+        Assert.Equal(1, ClassicJoin("old", 0, 1).Generation);
+        Assert.Equal(Encoded(0), ((SyncAnswer)Ask(new SyncRequested(0, Name, 1, "old", null, [], 0))).Assignment);
+        Assert.Null(Beat("new").Assigned);
+
+        var epoch = ClassicJoin("old", 0).Generation;
+        FailOver();
+        Assert.Equal([1], Told(Beat("new")));
+        Assert.Equal(None, ClassicBeat(epoch));
+        Assert.Equal(UnknownMemberId, ClassicJoin("removed", 1).Error);
+
+        Send(Heartbeat("new", -1));
+        FailOver();
+        Assert.Null(_group.Group.Consumers);
+        Assert.Equal(RebalanceInProgress, ClassicBeat(epoch));
+        Assert.Equal("old", ClassicJoin("old", 0).Leader);
+        Ask(new SyncRequested(0, Name, epoch + 1, "old", null, Group.ByName<Opaque>().Add("old", Encoded(0, 1)), 0));
+        FailOver();
+        Assert.Equal((GroupPhase.Stable, None), (_group.Phase, ClassicBeat(epoch + 1)));
+        AssertLogHasNoConsumers();
+    }
+
+    [Fact, Trait("Rule", "GROUP-MIGRATE-1")]
+    public void A_group_whose_assignor_sends_data_of_its_own_stays_classic()
+    {
+        ClassicJoin("");
+        Opaque withData = new([.. Encoded(0).Bytes[..^4], 0, 0, 0, 1, 42]);
+        Ask(new SyncRequested(0, Name, 1, "old", null, Group.ByName<Opaque>().Add("old", withData), 0));
+
+        Assert.Equal(GroupIdNotFound, Join("new").Error);
+        Assert.Equal(None, ClassicBeat(1));
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void Only_an_empty_group_is_deleted_or_expires_and_nothing_of_it_stays_in_the_log(bool isDeleted)
+    {
+        Join("a");
+        Commit("a", 1, 0);
+        _group.Take(new ExpiryDue(_group.Now += NoDelay.OffsetsRetentionMs));
+        Assert.Equal(NonEmptyGroup, Ask(new DeleteRequested(0, Name, 0)).Error);
+        Assert.Equal(["t"],
+            ((OffsetDeletionAnswer)Ask(new OffsetDeletionRequested(0, Name, [new("t", 0)], 0))).TopicsInUse.ToList());
+        Send(Heartbeat("a", -1));
+        FailOver();
+        _group.Take(new ExpiryDue(_group.Now + NoDelay.OffsetsRetentionMs - 1));
+        Assert.Empty(_group.InFlight);
+
+        if (isDeleted) Assert.Equal(None, Ask(new DeleteRequested(0, Name, 0)).Error);
+        else _group.Take(new ExpiryDue(_group.Now + NoDelay.OffsetsRetentionMs));
+        _group.Commit();
+        FailOver();
+        Assert.Empty(_group.State.Groups);
+        AssertLogHasNoConsumers();
+    }
+
+    private static ImmutableSortedSet<TopicIdPartition> Set(params int[] partitions) =>
+        [.. partitions.Select(partition => new TopicIdPartition(Topic, partition))];
+
+    private static ImmutableSortedSet<TopicPartition> Named(int[] partitions) =>
+        [.. partitions.Select(partition => new TopicPartition("t", partition))];
+
+    private static Opaque Encoded(params int[] partitions) => ConsumerProtocol.Write(Named(partitions));
+
+    private static IEnumerable<int> Told(ConsumerHeartbeatAnswer answer) => answer.Assigned!.Select(p => p.Partition);
+
+    private static ImmutableSortedDictionary<TopicPartition, CommittedOffset> OffsetOf(int partition) =>
+        ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty.Add(new("t", partition), new(5, -1, "", 0));
+
+    private void AssertLogHasNoConsumers() => Assert.All(
+        _group.Log.OfType<ConsumerRecord>().GroupBy(record => record.Key), same => Assert.Null(same.Last().Value));
+
+    private ClusterFacts WithTopic(string name, TopicUuid id, int partitions) =>
+        _facts with { Topics = _facts.Topics.SetItem(name, new(id, partitions)) };
+
+    private void Change(ClusterFacts facts) => _group.Take(new FactsChanged(_facts = facts, _group.Now));
+
+    private void FailOver()
+    {
+        var epoch = _group.State.Epoch + 1;
+        _group.Take(new Elected(epoch));
+        Change(_facts);
+        _group.Take(new RecordsRead(epoch, [.. _group.Log]));
+        _group.Take(new LogRead(epoch, _group.Now));
+    }
+
+    private void Ring(string member, int after) => _group.Take(new SessionDue(Name, member, _group.Now += after));
+
+    private ConsumerHeartbeatReceived Heartbeat(string member, int epoch) => new(0, Name, member, epoch, _group.Now);
+
+    private ConsumerHeartbeatReceived Joining(string member) =>
+        Heartbeat(member, 0) with { Topics = ["t"], RebalanceTimeoutMs = RebalanceMs, Owned = [] };
+
+    private ConsumerHeartbeatAnswer Join(string member) => Send(Joining(member));
+
+    private ConsumerHeartbeatAnswer Beat(string member, params int[] owned) =>
+        Send(Heartbeat(member, _epochs[member]) with { Owned = owned is [] ? null : Set(owned) });
+
+    private ConsumerHeartbeatAnswer Send(ConsumerHeartbeatReceived heartbeat)
+    {
+        var answer = (ConsumerHeartbeatAnswer)Ask(heartbeat);
+        if (answer.Error == None) _epochs[heartbeat.Member] = answer.Epoch;
+        return answer;
+    }
+
+    private GroupError Commit(string member, int epoch, int partition) =>
+        Ask(new CommitRequested(0, Name, epoch, member, null, OffsetOf(partition), 0)).Error;
+
+    private JoinAnswer ClassicJoin(string member, params int[] owned) => (JoinAnswer)Ask(new JoinRequested(
+        0, Name, member, "old", null, "", "", SessionMs, RebalanceMs, "consumer",
+        [new("cooperative-sticky", ConsumerProtocol.Write(new Subscription(["t"], Named(owned))))], false, 0));
+
+    private GroupError ClassicBeat(int generation) =>
+        Ask(new HeartbeatReceived(0, Name, generation, "old", null, 0)).Error;
+
+    private GroupAnswer Ask(GroupRequest request)
+    {
+        _group.Take(request with { Token = ++_token, NowMs = _group.Now });
+        _group.Commit();
+        return _group.Answers[_token];
+    }
+}
