@@ -10,6 +10,9 @@ internal partial class ConsumerGroups
 {
     public const string ProtocolType = "consumer";
 
+    /// <summary>librdkafka's leader returns each member's own user data under this name. No member reads it.</summary>
+    private const string EchoingAssignor = "cooperative-sticky";
+
     /// <summary>A JoinGroup counts as a heartbeat that lists the member's partitions.</summary>
     [Rule("GROUP-MIGRATE-2")]
     protected virtual Step OnClassicJoin(ConsumerGroup g, JoinRequested i, ClusterFacts facts)
@@ -114,7 +117,8 @@ internal partial class ConsumerGroups
         List<(string Id, Subscription Wanted)> subscriptions = [];
         foreach (var (id, member) in classic.Members)
         {
-            if (classic.ProtocolType != ProtocolType || ConsumerProtocol.HasUserData(member.Assignment)
+            if (classic.ProtocolType != ProtocolType
+                || (ConsumerProtocol.HasUserData(member.Assignment) && classic.Protocol != EchoingAssignor)
                 || ConsumerProtocol.ReadAssignment(member.Assignment) is not { } assigned
                 || ConsumerProtocol.ReadSubscription(member.Protocols[0].Metadata) is not { } wanted) return null;
 

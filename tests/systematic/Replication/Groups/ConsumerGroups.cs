@@ -17,6 +17,7 @@ public class ConsumerGroupTests
     private readonly Dictionary<string, int> _epochs = [];
     private ClusterFacts _facts = ClusterFacts.None;
     private long _token = 1_000_000;
+    private string _assignor = "cooperative-sticky";
 
     public ConsumerGroupTests() => Change(WithTopic("t", Topic, 2));
 
@@ -45,6 +46,7 @@ public class ConsumerGroupTests
         Join("a");
         Join("b");
         Send(Heartbeat("b", -1));
+        Beat("a");
         for (var lost = 0; lost < 2; lost++)
         {
             Assert.Equal([0, 1], Told(Send(Heartbeat("a", 1) with { Owned = Set(0, 1) })));
@@ -170,7 +172,7 @@ public class ConsumerGroupTests
         Assert.Empty(Told(Join("new")));
         Assert.Equal(RebalanceInProgress, ClassicBeat(1));
         Assert.Equal(1, ClassicJoin("old", 0, 1).Generation);
-        Assert.Equal(Encoded(0), ((SyncAnswer)Ask(new SyncRequested(0, Name, 1, "old", null, [], 0))).Assignment);
+        Assert.Equal(Encoded(0), ((SyncAnswer)Ask(new SyncRequested(0, Name, 1, "old", null, Group.ByName<Opaque>(), 0))).Assignment);
         Assert.Null(Beat("new").Assigned);
 
         var epoch = ClassicJoin("old", 0).Generation;
@@ -193,6 +195,7 @@ public class ConsumerGroupTests
     [Fact, Trait("Rule", "GROUP-MIGRATE-1")]
     public void A_group_whose_assignor_sends_data_of_its_own_stays_classic()
     {
+        _assignor = "stream";
         ClassicJoin("");
         Opaque withData = new([.. Encoded(0).Bytes[..^4], 0, 0, 0, 1, 42]);
         Ask(new SyncRequested(0, Name, 1, "old", null, Group.ByName<Opaque>().Add("old", withData), 0));
@@ -277,7 +280,7 @@ public class ConsumerGroupTests
 
     private JoinAnswer ClassicJoin(string member, params int[] owned) => (JoinAnswer)Ask(new JoinRequested(
         0, Name, member, "old", null, "", "", SessionMs, RebalanceMs, "consumer",
-        [new("cooperative-sticky", ConsumerProtocol.Write(new Subscription(["t"], Named(owned))))], false, 0));
+        [new(_assignor, ConsumerProtocol.Write(new Subscription(["t"], Named(owned))))], false, 0));
 
     private GroupError ClassicBeat(int generation) =>
         Ask(new HeartbeatReceived(0, Name, generation, "old", null, 0)).Error;
