@@ -1,6 +1,7 @@
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
+using Groups = Reference.Replication.Groups;
 
 namespace Reference.Models;
 
@@ -33,6 +34,8 @@ internal static class ProvedModels
                 AdmissionJudge.OfRegistrar(s, i, taken),
             (ControllerFence, ControllerSeen s, FenceCheck i, Step<ControllerSeen, ErrorCode> taken) =>
                 AdmissionJudge.OfFence(s, i, taken),
+            (Groups.Coordinator, Groups.CoordinatorState s, Groups.GroupInput i,
+                Step<Groups.CoordinatorState, Groups.GroupEffect> taken) => ConsumersJudge.Refuses(s, i, taken),
             (_, _, Readmission i, Step<PartitionState, ValueTuple> taken) =>
                 ControllerJudge.OfReadmission(taken.State, i.Replicas, i.Broker),
             _ => throw new NotSupportedException($"No proved model checks the steps of {core}."),
@@ -52,7 +55,9 @@ internal static class ProvedModels
 
     private static bool IsChecked(object core, ImmutableArray<string> checks) => checks.IsDefaultOrEmpty
         ? core is not IModelExempt
-        : checks.Contains(core is Zab.Peer ? ZabJudge.Invariant : PartitionJudge.Invariant);
+        : checks.Contains(core is Zab.Peer ? ZabJudge.Invariant
+            : core is Groups.Coordinator ? ConsumersJudge.Invariant
+            : PartitionJudge.Invariant);
 }
 
 /// <summary>The input of a step of <see cref="ControllerFence.Check"/>, whose only effect is the error code.</summary>

@@ -81,6 +81,7 @@ public static class TracedCores
     {
         QuickHash = QuickHash,
         CountItems = s => s.Groups.Count,
+        ModelledCore = header => new Coordinator((GroupSettings)header[0]),
     };
 
     /// <summary>Describes how to trace and replay the state machine of a consumer group's member. A trace stores the

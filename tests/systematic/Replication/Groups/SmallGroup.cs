@@ -53,6 +53,7 @@ internal sealed class SmallGroup(GroupSettings? settings = null)
             Assert.True(invariant.Holds(State), invariant.ToString());
         foreach (var invariant in CoordinatorState.StepInvariants)
             Assert.True(invariant.Holds((before, State)), invariant.ToString());
+        Assert.Null(Reference.Models.ConsumersJudge.Refuses(before, input, step));
         foreach (var answer in answers)
             Assert.True(Answers.TryAdd(answer.Token, answer.Body), $"request {answer.Token} got two responses");
         return step.Ignored;
