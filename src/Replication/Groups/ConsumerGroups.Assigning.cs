@@ -91,8 +91,10 @@ internal partial class ConsumerGroups
 
         var kept = current.Assigned.RemoveRange(current.Assigned.Keys.Where(partition => !target.Contains(partition)));
         var lost = current.Assigned.RemoveRange(kept.Keys);
+
+        // What it has revoked stays its own until its epoch rises, because that epoch is still good for a commit.
         if (MayOwnAny(owned, lost.Keys))
-            return current with { Assigned = kept, Revoking = lost, AwaitsRelease = false };
+            return current with { Assigned = kept, Revoking = current.Revoking.SetItems(lost), AwaitsRelease = false };
 
         var gained = Released(g, id, target.Except(kept.Keys));
         if (gained.IsEmpty && current is { AwaitsRelease: true } && current.Epoch == g.AssignmentEpoch) return null;

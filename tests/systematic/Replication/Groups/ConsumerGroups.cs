@@ -115,6 +115,22 @@ public class ConsumerGroupTests
         Assert.Equal(StaleMemberEpoch, Ask(new OffsetsRequested(0, Name, null, 0) { Member = ("a", 2) }).Error);
     }
 
+    [Fact, Trait("Rule", "GROUP-ASSIGN-4"), Trait("Rule", "GROUP-CONSUMER-10")]
+    public void A_member_that_must_revoke_twice_frees_nothing_while_its_epoch_can_still_commit()
+    {
+        Change(WithTopic("t", Topic, 3));
+        Join("a");
+        Join("b");
+        Assert.Equal([0, 1], Told(Beat("a")));
+        Join("c");
+        Assert.Equal([0], Told(Beat("a", 0, 1)));
+        Assert.Null(Beat("b").Assigned);
+
+        Beat("a", 0);
+        Assert.Equal([2], Told(Beat("b")));
+        Assert.Equal(StaleMemberEpoch, Commit("a", 1, 2));
+    }
+
     [Fact, Trait("Rule", "GROUP-CONSUMER-11"), Trait("Rule", "GROUP-CONSUMER-12")]
     public void No_member_is_answered_before_the_log_has_its_state_even_if_a_write_is_lost()
     {
