@@ -100,6 +100,9 @@ internal partial class ConsumerGroups
     private Step Serve(ConsumerGroup g, ConsumerHeartbeatReceived i, ClusterFacts facts)
     {
         var (known, before) = (g.Members.GetValueOrDefault(i.Member, ConsumerMember.New), g.AssignmentOf(i.Member));
+
+        // A member that joins sends all that it wants, so a restarted one doesn't inherit a subscription.
+        if (i.Epoch == MemberAssignment.Joining) known = ConsumerMember.New with { Instance = known.Instance };
         var member = new ConsumerMember(i.Instance ?? known.Instance, i.Rack ?? known.Rack, i.ClientId, i.ClientHost,
             i.Topics ?? known.Topics, i.Regex is "" ? null : i.Regex ?? known.Regex,
             i.RebalanceTimeoutMs ?? known.RebalanceTimeoutMs, i.Assignor ?? known.Assignor, Classic: null);

@@ -95,6 +95,16 @@ public class ConsumerGroupTests
         Assert.Equal(FencedInstanceId, Send(Heartbeat("a", 1) with { Instance = "i" }).Error);
     }
 
+    [Fact, Trait("Rule", "GROUP-CONSUMER-3")]
+    public void A_static_member_that_restarts_without_its_expression_loses_what_that_matched()
+    {
+        Send(Joining("a") with { Instance = "i", Topics = [], Regex = "t.*", Matched = new(["t"], 0, _group.Now) });
+        Send(Heartbeat("a", -2) with { Instance = "i" });
+
+        Assert.Empty(Told(Send(Joining("b") with { Instance = "i", Topics = ["other"] })));
+        Assert.Empty(Consumers.Matches);
+    }
+
     [Fact, Trait("Rule", "GROUP-CONSUMER-10")]
     public void An_earlier_epoch_commits_only_the_partitions_that_the_member_has_had_since()
     {
