@@ -122,7 +122,7 @@ internal readonly partial record struct MemberDeadlines(long SessionMs, long? Re
     public long FirstMs => Math.Min(SessionMs, RebalanceMs ?? long.MaxValue);
 }
 
-/// <summary>A response to ConsumerGroupHeartbeat, or to the JoinGroup of a classic member.</summary>
+/// <summary>A response to ConsumerGroupHeartbeat, or to the JoinGroup or SyncGroup of a classic member.</summary>
 internal sealed partial record MemberReply(long Token, string Member, int Epoch) : IFingerprinted
 {
     public int HeartbeatIntervalMs { get; init; }
@@ -136,13 +136,23 @@ internal sealed partial record MemberReply(long Token, string Member, int Epoch)
     /// <summary>The protocol that a classic member is told to use, and otherwise null.</summary>
     public string? Protocol { get; init; }
 
-    public Answer ToAnswer() => new(Token, Protocol is null
-        ? new ConsumerHeartbeatAnswer(GroupError.None, Why: null, Member, Epoch, HeartbeatIntervalMs, Assigned,
-            StaleRegex)
-        : new JoinAnswer(GroupError.None, Epoch, Protocol, Leader: "", Member, []));
+    /// <summary>The encoded partitions that answer a SyncGroup, and otherwise null.</summary>
+    public Opaque? Synced { get; init; }
 
-    public Answer Refused(GroupError error) =>
-        new(Token, Protocol is null ? ConsumerHeartbeatAnswer.Refused(error) : JoinAnswer.Refused(error, Member));
+    public Answer ToAnswer() => new(Token, this switch
+    {
+        { Synced: { } assignment } => new SyncAnswer(GroupError.None, assignment),
+        { Protocol: not null } => new JoinAnswer(GroupError.None, Epoch, Protocol, Leader: "", Member, []),
+        _ => new ConsumerHeartbeatAnswer(
+            GroupError.None, Why: null, Member, Epoch, HeartbeatIntervalMs, Assigned, StaleRegex),
+    });
+
+    public Answer Refused(GroupError error) => new(Token, this switch
+    {
+        { Synced: not null } => new SyncAnswer(error, default),
+        { Protocol: not null } => JoinAnswer.Refused(error, Member),
+        _ => ConsumerHeartbeatAnswer.Refused(error),
+    });
 }
 
 /// <summary>A pending write of a consumer group's changes, and the responses that tell of them.</summary>

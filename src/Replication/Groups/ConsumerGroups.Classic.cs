@@ -57,8 +57,8 @@ internal partial class ConsumerGroups
         if (FenceClassic(g, i.Member, i.Instance, i.Generation) is { } error) return Refuse(g, i, error);
         if (i.ProtocolType is not (null or ProtocolType)) return Refuse(g, i, GroupError.InconsistentProtocol);
 
-        return ExtendSession(g, i.Member, facts, i.NowMs)
-            .Then(new Answer(i.Token, new SyncAnswer(GroupError.None, ClassicAssignment(g, i.Member, facts))));
+        var reply = new MemberReply(i.Token, i.Member, i.Generation) { Synced = ClassicAssignment(g, i.Member, facts) };
+        return ExtendSession(Reply(g, reply), i.Member, facts, i.NowMs);
     }
 
     /// <summary>Asks a member to join again whenever that would take it a step further.</summary>

@@ -218,6 +218,18 @@ public class ConsumerGroupTests
         AssertLogHasNoConsumers();
     }
 
+    [Fact, Trait("Rule", "GROUP-CONSUMER-11"), Trait("Rule", "GROUP-MIGRATE-2")]
+    public void A_classic_member_gets_no_partitions_from_a_conversion_that_the_log_lacks()
+    {
+        ClassicJoin("");
+        _group.Take(Joining("new") with { Token = 101 });
+        _group.Take(new SyncRequested(102, Name, 1, "old", null, Group.ByName<Opaque>(), _group.Now));
+        Assert.DoesNotContain(102, _group.Answers.Keys);
+
+        _group.Take(new Resigned(_group.State.Epoch));
+        Assert.Equal(NotCoordinator, Assert.IsType<SyncAnswer>(_group.Answers[102]).Error);
+    }
+
     [Fact, Trait("Rule", "GROUP-MIGRATE-1")]
     public void A_group_whose_assignor_sends_data_of_its_own_stays_classic()
     {
