@@ -191,8 +191,10 @@ internal partial class ConsumerGroups
         if (!g.Members.TryGetValue(id, out var member)) return GroupError.UnknownMemberId;
 
         var current = g.AssignmentOf(id);
-        if (epoch >= 0 && (epoch == current.Epoch || (epoch < current.Epoch && partitions.All(IsHeldSince))))
-            return null;
+
+        // A classic member may have given up partitions in its generation, before the group was converted.
+        var isLatest = epoch == current.Epoch && (member.Classic is null || epoch == g.AssignmentEpoch);
+        if (epoch >= 0 && (isLatest || (epoch <= current.Epoch && partitions.All(IsHeldSince)))) return null;
         return member.Classic is null ? GroupError.StaleMemberEpoch : GroupError.IllegalGeneration;
 
         bool IsHeldSince(TopicPartition named) => facts.Find(named) is { } partition

@@ -230,6 +230,16 @@ public class ConsumerGroupTests
         Assert.Equal(NotCoordinator, Assert.IsType<SyncAnswer>(_group.Answers[102]).Error);
     }
 
+    [Fact, Trait("Rule", "GROUP-CONSUMER-10"), Trait("Rule", "GROUP-MIGRATE-1")]
+    public void A_classic_member_cannot_commit_what_it_gave_up_before_the_conversion()
+    {
+        ClassicJoin("");
+        Ask(new SyncRequested(0, Name, 1, "old", null, Group.ByName<Opaque>().Add("old", Encoded(0)), 0));
+
+        Assert.Equal([1], Told(Join("new")));
+        Assert.Equal((None, IllegalGeneration), (Commit("old", 1, 0), Commit("old", 1, 1)));
+    }
+
     [Fact, Trait("Rule", "GROUP-MIGRATE-1")]
     public void A_group_whose_assignor_sends_data_of_its_own_stays_classic()
     {
