@@ -292,6 +292,7 @@ public static class ExploredWorlds
             "ZAB with clocks: 3 servers",
             () => LivenessWorlds.Timed3(servers: 3, crashes: 0, breaks: 0, proposals: 0,
                 setup: new(InitLimit: 4, 2, 0, 0, 0, LongestPause: 12))),
+        .. ConsumerWorlds.Explored,
         .. TransactionWorlds.Explored,
         .. LoginWorlds.Explored,
         .. AclWorlds.Explored,

@@ -49,8 +49,7 @@ internal sealed record CoordinatorNode(
         this with { Log = Log.AddRange(records) };
 
     /// <summary>Keeps the last record of each key, in a log without transactions.</summary>
-    public CoordinatorNode Compacted() =>
-        this with { Log = [.. Log.Reverse().DistinctBy(r => (r.Group, (r as OffsetRecord)?.Partition)).Reverse()] };
+    public CoordinatorNode Compacted() => this with { Log = [.. Log.Reverse().DistinctBy(KeyOf).Reverse()] };
 
     public CommittedOffset? StoredOffset(TopicPartition partition) =>
         Log.OfType<OffsetRecord>().LastOrDefault(record => record.Partition == partition)?.Value;
@@ -76,6 +75,9 @@ internal sealed record CoordinatorNode(
         for (var at = 0; at < Alarms.Count; at++) f.Add(Alarms[at]);
         f.Add(Alarms.Count);
     }
+
+    private static (string, TopicPartition?, ConsumerKey?) KeyOf(GroupRecord record) =>
+        (record.Group, (record as OffsetRecord)?.Partition, (record as ConsumerRecord)?.Key);
 
     private static void Add(ref Fingerprint f, ImmutableArray<GroupRecord> records)
     {

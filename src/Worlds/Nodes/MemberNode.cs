@@ -34,6 +34,9 @@ internal sealed partial record MemberNode([NotInFingerprint("the same in every s
 
     public static MemberRequest KindOf(long token) => (MemberRequest)(token % Kinds);
 
+    /// <summary>Returns the token of a request that needs no number.</summary>
+    public static long TokenOf(int sender, MemberRequest kind) => sender * Kinds + (int)kind;
+
     public string Id(int incarnation) =>
         string.Create(CultureInfo.InvariantCulture, $"{Setup.Index + 1}.{incarnation}");
 

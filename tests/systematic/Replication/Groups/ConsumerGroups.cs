@@ -198,7 +198,8 @@ public class ConsumerGroupTests
         Assert.Empty(Told(Join("new")));
         Assert.Equal(RebalanceInProgress, ClassicBeat(1));
         Assert.Equal(1, ClassicJoin("old", 0, 1).Generation);
-        Assert.Equal(Encoded(0), ((SyncAnswer)Ask(new SyncRequested(0, Name, 1, "old", null, Group.ByName<Opaque>(), 0))).Assignment);
+        Assert.Equal(Encoded(0),
+            ((SyncAnswer)Ask(new SyncRequested(0, Name, 1, "old", null, Group.ByName<Opaque>(), 0))).Assignment);
         Assert.Null(Beat("new").Assigned);
 
         var epoch = ClassicJoin("old", 0).Generation;
