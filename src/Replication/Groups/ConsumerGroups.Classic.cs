@@ -1,4 +1,3 @@
-using Reference.Replication.Groups.Membership;
 using Step =
     Reference.Kernel.Step<Reference.Replication.Groups.ConsumerGroup, Reference.Replication.Groups.GroupEffect>;
 
@@ -38,13 +37,13 @@ internal partial class ConsumerGroups
     }
 
     /// <summary>Returns null unless the member is a consumer that could form a classic group with the others.</summary>
-    private static Subscription? SubscriptionOf(ConsumerGroup g, JoinRequested i, ClusterFacts facts)
+    private static ClassicSubscription? SubscriptionOf(ConsumerGroup g, JoinRequested i, ClusterFacts facts)
     {
         var others = g.Members.Where(m => m.Key != i.Member && (i.Instance is null || m.Value.Instance != i.Instance))
             .Select(m => m.Value.Classic).OfType<ClassicMember>();
         var isWelcome = i.ProtocolType == ProtocolType && (facts.Settings.Upgrades || facts.Settings.Downgrades);
         return isWelcome && HaveCommonProtocol([new(0, i.Protocols), .. others])
-            ? ConsumerProtocol.ReadSubscription(i.Protocols[0].Metadata)
+            ? ClassicPayloads.ReadSubscription(i.Protocols[0].Metadata)
             : null;
     }
 
@@ -100,7 +99,7 @@ internal partial class ConsumerGroups
     public static Opaque ClassicAssignment(ConsumerGroup g, string id, ClusterFacts facts)
     {
         var byTopic = g.AssignmentOf(id).Assigned.Keys;
-        return ConsumerProtocol.Write([.. g.Members[id].Topics.Where(facts.Topics.ContainsKey).Join(
+        return ClassicPayloads.Write([.. g.Members[id].Topics.Where(facts.Topics.ContainsKey).Join(
             byTopic, name => facts.Topics[name].Id, partition => partition.Topic,
             (name, partition) => new TopicPartition(name, partition.Partition))]);
     }
@@ -114,13 +113,13 @@ internal partial class ConsumerGroups
             .With(ConsumerKey.Epoch, new GroupEpoch(classic.Generation, 0))
             .With(ConsumerKey.AssignmentEpoch, new TargetEpoch(classic.Generation, nowMs));
         var taken = ImmutableSortedSet.CreateBuilder<TopicIdPartition>();
-        List<(string Id, Subscription Wanted)> subscriptions = [];
+        List<(string Id, ClassicSubscription Wanted)> subscriptions = [];
         foreach (var (id, member) in classic.Members)
         {
             if (classic.ProtocolType != ProtocolType
-                || (ConsumerProtocol.HasUserData(member.Assignment) && classic.Protocol != EchoingAssignor)
-                || ConsumerProtocol.ReadAssignment(member.Assignment) is not { } assigned
-                || ConsumerProtocol.ReadSubscription(member.Protocols[0].Metadata) is not { } wanted) return null;
+                || (ClassicPayloads.HasUserData(member.Assignment) && classic.Protocol != EchoingAssignor)
+                || ClassicPayloads.ReadAssignment(member.Assignment) is not { } assigned
+                || ClassicPayloads.ReadSubscription(member.Protocols[0].Metadata) is not { } wanted) return null;
 
             var own = Take(assigned);
             subscriptions.Add((id, wanted));
