@@ -70,7 +70,7 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
 
     private const int TickMs = 1_000, RebalanceMs = TickMs, SessionMs = 2 * TickMs;
 
-    /// <summary>The token of each request whose sender doesn't wait for the response.</summary>
+    /// <summary>From this token down, the sender of a request doesn't wait for the response.</summary>
     private const long Abandoned = -1;
 
     private const string Name = MemberNode.GroupName, Topic = "t";
@@ -270,6 +270,7 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
     private void Send(GroupRequest request, bool isLost)
     {
         var token = isLost ? Abandoned : request.Token;
+        while (isLost && _open.Contains(token)) token--;
         _open = _open.Add(token).Sort();
         Give(request with { Token = token, NowMs = _nowMs });
     }
