@@ -94,7 +94,9 @@ internal sealed partial record ConsumerWorld
     private void NoteCommits()
     {
         var commits = _commits.Select(commit => commit with { IsKept = commit.IsKept && IsRead(commit) }).ToList();
-        foreach (var member in _members)
+
+        // Like Java's consumer, a classic member commits only in a generation whose assignment it has got.
+        foreach (var member in _members.Where(member => member.Classic?.State.SendsHeartbeats ?? true))
             foreach (var partition in Reader.In(member.Reads))
             {
                 var own = new Commit(member.Id, member.Epoch, partition, IsKept: member.Classic is null);

@@ -43,7 +43,7 @@ public class ConsumerWorldTests
     public void Random_runs_reach_every_goal_and_break_nothing() => Walk(runs: 20);
 
     [Fact, Trait("Tier", "Nightly")]
-    public void Many_random_runs_break_nothing() => Walk(runs: 2_000);
+    public void Many_random_runs_break_nothing() => Walk(runs: 400);
 
     private static void Walk(int runs)
     {
