@@ -9,6 +9,8 @@ internal partial class ConsumerGroups
 {
     public const string ProtocolType = "consumer";
 
+    private const int MostBytesOfProtocols = 1024 * 1024;
+
     /// <summary>librdkafka's leader returns each member's own user data under this name. No member reads it.</summary>
     private const string EchoingAssignor = "cooperative-sticky";
 
@@ -42,10 +44,14 @@ internal partial class ConsumerGroups
         var others = g.Members.Where(m => m.Key != i.Member && (i.Instance is null || m.Value.Instance != i.Instance))
             .Select(m => m.Value.Classic).OfType<ClassicMember>();
         var isWelcome = i.ProtocolType == ProtocolType && (facts.Settings.Upgrades || facts.Settings.Downgrades);
-        return isWelcome && HaveCommonProtocol([new(0, i.Protocols), .. others])
-            ? ClassicPayloads.ReadSubscription(i.Protocols[0].Metadata)
-            : null;
+        return isWelcome && HaveCommonProtocol([new(0, i.Protocols), .. others]) ? SubscriptionIn(i.Protocols) : null;
     }
+
+    /// <summary>A member that is too large for the log would make each write of its group fail.</summary>
+    private static ClassicSubscription? SubscriptionIn(ImmutableArray<GroupProtocol> protocols) =>
+        protocols.Sum(protocol => (long)protocol.Name.Length + protocol.Metadata.Bytes.Length) <= MostBytesOfProtocols
+            ? ClassicPayloads.ReadSubscription(protocols[0].Metadata)
+            : null;
 
     public static bool HaveCommonProtocol(ImmutableArray<ClassicMember> members) =>
         members[0].Protocols.Any(one => members.All(member => member.Protocols.Any(p => p.Name == one.Name)));
@@ -119,7 +125,7 @@ internal partial class ConsumerGroups
             if (classic.ProtocolType != ProtocolType
                 || (ClassicPayloads.HasUserData(member.Assignment) && classic.Protocol != EchoingAssignor)
                 || ClassicPayloads.ReadAssignment(member.Assignment) is not { } assigned
-                || ClassicPayloads.ReadSubscription(member.Protocols[0].Metadata) is not { } wanted) return null;
+                || SubscriptionIn(member.Protocols) is not { } wanted) return null;
 
             var own = Take(assigned);
             subscriptions.Add((id, wanted));

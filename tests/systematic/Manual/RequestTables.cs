@@ -50,7 +50,7 @@ internal static class RequestTables
         if (unexplained.Count > 0)
             throw new InvalidOperationException($"give the reason for {List(unexplained)} in {nameof(RequestTables)}");
         return $"Brokers serve {served.Count} of {groups.Sum(group => group.Names.Length)} request types: those of "
-            + "Kafka 3.9 with ZooKeeper, and two more of Kafka 4.\n\n" + GeneratedPart.Table(
+            + "Kafka 3.9 with ZooKeeper, and four more of Kafka 4.\n\n" + GeneratedPart.Table(
             [
                 ["purpose", "served, with versions"],
                 .. groups.Where(group => group.Names.Any(served.ContainsKey)).Select(group => new[]

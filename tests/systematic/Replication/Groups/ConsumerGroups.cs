@@ -253,6 +253,14 @@ public class ConsumerGroupTests
         Assert.Equal(None, ClassicBeat(1));
     }
 
+    [Fact, Trait("Rule", "GROUP-MIGRATE-2")]
+    public void A_classic_member_that_is_too_large_to_store_is_refused()
+    {
+        Join("new");
+        Assert.Equal(InconsistentProtocol, ClassicJoin("", [.. Enumerable.Range(0, 300_000)]).Error);
+        Assert.Equal(["new"], Consumers.Members.Keys);
+    }
+
     [Theory, InlineData(true), InlineData(false)]
     public void Only_an_empty_group_is_deleted_or_expires_and_nothing_of_it_stays_in_the_log(bool isDeleted)
     {
