@@ -29,7 +29,7 @@ internal static class ConsumerWorlds
     public static IEnumerable<WorldEntry> Walked =>
     [
         Entry("heal-consumers", WithAllFaults(Dynamic, Dynamic, Static) with { NewPartitions = 1 }),
-        Entry("heal-consumers-eager", WithAllFaults(Eager, Eager, Dynamic) with { Compacts = false }),
+        Entry("heal-consumers-eager", WithAllFaults(Eager, Eager, Dynamic) with { Compacts = false, ByRegex = true }),
         Entry("heal-consumers-cooperative", WithAllFaults(Cooperative, Cooperative, Dynamic)),
     ];
 

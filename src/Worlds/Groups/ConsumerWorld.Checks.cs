@@ -133,6 +133,11 @@ internal sealed partial record ConsumerWorld
         if (member.Epoch == MemberAssignment.Joining
             && answer.Error is GroupError.FencedMemberEpoch or GroupError.GroupMaxSizeReached)
             Fail(MembersCanComeBack, $"{member.Id} gets {answer.Error}");
+        if (answer.Error != GroupError.None || Group?.Consumers?.Members.ContainsKey(member.Id) != true) return;
+
+        var fetch = new OffsetsRequested(Abandoned, Name, [], _nowMs) { Member = (member.Id, answer.Epoch) };
+        if (_coordinator.Core.Take(_coordinator.State, fetch).Effects is not [Answer { Body.Error: GroupError.None }])
+            Fail(OwnersCanCommit, $"{member.Id} can't even read the offsets in epoch {answer.Epoch}");
     }
 
     private void CheckStep(CoordinatorState before, GroupInput input, Step<CoordinatorState, GroupEffect> step)

@@ -38,6 +38,10 @@ internal sealed record ConsumerSetup(params ImmutableArray<MemberKind> Members)
     /// protocol isn't safe then.</summary>
     public bool AssignsLate { get; init; }
 
+    /// <summary>Whether members of the consumer protocol subscribe by a regular expression, which is matched again in
+    /// each tick, and ask for the assignor <c>range</c>.</summary>
+    public bool ByRegex { get; init; }
+
     /// <summary>Whether the proved model judges each step of the coordinator, which is slow.</summary>
     public bool IsJudged { get; init; }
 
@@ -133,9 +137,12 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
         Settings = new()
         {
             Timeouts = new(SessionMs, TickMs),
+            RegexRefreshMs = TickMs,
             MaxSize = _setup.Members.All(kind => kind == MemberKind.Static) ? _members.Length : int.MaxValue,
         },
     };
+
+    private MatchedTopics Matched => new([Topic], Version: 0, _nowMs);
 
     public void Moves(List<Move> moves)
     {
@@ -246,7 +253,10 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
         if (member.Classic is null)
         {
             Put(m, member with { IsWaiting = !isLost, SendsAll = isLost, MustAcknowledge = false });
-            Send(member.Heartbeat(m), isLost);
+            var heartbeat = member.Heartbeat(m);
+            Send(_setup.ByRegex && heartbeat.Topics is not null
+                ? heartbeat with { Topics = [], Regex = ".*", Matched = Matched, Assignor = ServerAssignors.Range }
+                : heartbeat, isLost);
             return;
         }
         if (member.Errand is null) Tell(m, new Polled(0));
@@ -295,6 +305,7 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
         {
             CheckResponse(member, heartbeat);
             Put(m, member.After(heartbeat, _setup.AssignsLate));
+            if (heartbeat.StaleRegex is { } regex) Give(new RegexMatched(Name, regex, Matched, _nowMs));
         }
         else
         {
@@ -361,6 +372,9 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
             var isFull = SendsAll || Epoch == MemberAssignment.Joining;
             return new(MemberNode.TokenOf(m, MemberRequest.Heartbeat), Name, Id, Epoch, 0)
             {
+                ClientId = "reader",
+                ClientHost = "/host",
+                Rack = isFull ? "rack" : null,
                 Instance = Kind == MemberKind.Static ? $"i{m + 1}" : null,
                 RebalanceTimeoutMs = isFull ? RebalanceMs : null,
                 Topics = isFull ? [Topic] : null,

@@ -91,7 +91,9 @@ public sealed class BrokerKeyEffects : ConfiguredCluster
     {
         var times = ObeyedKeys.All.Where(key => key.Name.EndsWith(".ms", StringComparison.Ordinal)
             && key.Row.Form!.Read(longest) is not null);
-        var broker = await Start(1, [.. times.Select(key => $"{key.Name}={longest}")]);
+        var broker = await Start(1, [.. times.Select(key => key.Name == "group.consumer.heartbeat.interval.ms"
+            ? $"{key.Name}={int.MaxValue - 1}"
+            : $"{key.Name}={longest}")]);
 
         await Create(broker, "t", [1]);
 

@@ -63,7 +63,7 @@ public sealed class OffsetsSchema
     }
 
     [Theory, Trait("Rule", "GROUP-LOAD-5")]
-    [InlineData("0003 0001 67", "0001 02", "a key of version 3")]
+    [InlineData("000b 0001 67", "0001 02", "a key of version 11")]
     [InlineData("7265636f7264", "0001 02", "a key of version 29285")]
     [InlineData("09", "0001 02", "a key without a version")]
     [InlineData(null, "0001 02", "a record without a key")]

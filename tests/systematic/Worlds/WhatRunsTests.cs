@@ -21,7 +21,7 @@ public static class WhatRunsTests
     [
         // Worlds reach these through other code of the protocols.
         "Replicas.Replica.LowWatermarkOf", "Replicas.Replica.WithoutIdle", "Replicas.Replica.DivergenceOf",
-        "Controllers.Wrote..ctor",
+        "Controllers.Wrote..ctor", "Groups.ConsumerGroups.AssignorOf",
 
         // No rule returns these effects and no hostile world pins them, so this test can't see them.
         "Controllers.ProbeBrokers", "Controllers.ReportUnreached", "Membership.SendSync", "Membership.SendHeartbeat",
@@ -31,7 +31,7 @@ public static class WhatRunsTests
         "Replicas.Replica.KeepsReport",
 
         // No world uses these.
-        "Coordination.ConnectRequested.set_Certified",
+        "Coordination.ConnectRequested.set_Certified", "Controllers.MoveKeepingFactor..ctor",
     ];
 
     private static readonly Type[] Types = [.. Protocols.SelectMany(name => Load(name).GetTypes())];
