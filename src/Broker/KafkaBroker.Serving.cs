@@ -26,7 +26,10 @@ public sealed partial class KafkaBroker
         var memory = new ClientMemory(settings.QueuedMaxBytes, "queued.max.bytes", clock, log);
         var guarded = Guard(new MutationGate(dispatch, _quotas!, _cluster!), dispatch);
         // These quotas stand before the check of rights, so that refused requests count too.
-        var handler = new TopicIdGate(Intercept(new QuotaGate(guarded, _quotas!, clock)), _cluster!);
+        var handler = new TopicIdGate(Intercept(new QuotaGate(guarded, _quotas!, clock)), _cluster!)
+        {
+            Refused = _partitions!.Refusals,
+        };
         _server =
             new(network, handler, settings.SocketRequestMaxBytes, settings.ConnectionsMaxIdleMs, memory, clock, log)
             {

@@ -22,7 +22,7 @@ public sealed class RequestDispatch : IRequestHandler
     {
         RequestTable table = new(cluster, partitions, controller, creation, configs, alteration, producers, groups,
             znodes, new(cluster, partitions, controller, log), inner: null);
-        _gate = new(new RequestDispatch(table), cluster);
+        _gate = new(new RequestDispatch(table), cluster) { Refused = (partitions as HostedPartitions)?.Refusals };
     }
 
     /// <summary>Expects requests that have passed a <see cref="TopicIdGate"/>.</summary>

@@ -1,6 +1,7 @@
 using Reference.Broker.Access;
 using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
+using Reference.Broker.Partitions;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -14,6 +15,10 @@ internal sealed class TopicIdGate(IRequestHandler inner, BrokerCluster cluster) 
     private const short FirstProduceVersionWithIds = 13, FirstOffsetsVersionWithIds = 10;
     private const ErrorCode Unknown = ErrorCode.UnknownTopicId;
 
+    /// <summary>Learns of the batches that are refused here. Otherwise the producer's next batch could overtake them
+    /// once the id is known (REPL-IDEM-8).</summary>
+    public LastRefusals? Refused { get; init; }
+
     /// <inheritdoc/>
     public ValueTask<Message?> Handle(Api api, Message request, Caller caller) => (request, caller.Version) switch
     {
@@ -26,7 +31,13 @@ internal sealed class TopicIdGate(IRequestHandler inner, BrokerCluster cluster) 
     private async ValueTask<Message?> ProduceAsync(ProduceRequest request, Caller caller)
     {
         var view = cluster.View;
-        foreach (var topic in request.Topics) topic.Name = view.NameOf(topic.TopicId) ?? "";
+        foreach (var topic in request.Topics)
+        {
+            topic.Name = view.NameOf(topic.TopicId) ?? "";
+            if (topic.Name != "") continue;
+            foreach (var partition in topic.Partitions)
+                Refused?.Note(caller, topic.TopicId.ToTopicUuid(), partition.Index, partition.Records.Memory.Span);
+        }
         var unknown = Refusals.Each(Array.FindAll(request.Topics, t => t.Name == ""), Unknown, Refusals.Of);
         if (unknown.Length > 0) request.Topics = Array.FindAll(request.Topics, t => t.Name != "");
 

@@ -35,11 +35,22 @@ internal sealed class LastRefusals
         }
     }
 
+    /// <summary>Notes a batch for a topic of which the broker knows no name yet.</summary>
+    public void Note(Caller caller, TopicUuid topic, int index, ReadOnlySpan<byte> batch) =>
+        Note(caller, Nameless(topic, index), batch);
+
     /// <summary>Returns the connection's previous batch for the partition if that was refused, and forgets it.
     /// </summary>
-    public ProducerBatch? Take(long connection, PartitionId partition)
+    public ProducerBatch? Take(long connection, PartitionId partition, TopicUuid topic)
     {
         if (!_connections.TryGetValue(connection, out var refused)) return null;
-        lock (refused) return refused.Remove(partition, out var batch) ? batch : null;
+        lock (refused)
+        {
+            if (refused.Count == 0) return null;
+            ProducerBatch? byId = refused.Remove(Nameless(topic, partition.Partition), out var early) ? early : null;
+            return refused.Remove(partition, out var batch) ? batch : byId;
+        }
     }
+
+    private static PartitionId Nameless(TopicUuid topic, int index) => new($"#{topic.High}/{topic.Low}", index);
 }

@@ -145,7 +145,7 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     private void Offer(HostedPartition partition, long token, Records records, ProducePartitionResult result)
     {
         var acks = (Acks)request.Acks;
-        var justRefused = host.Refusals.Take(caller.Connection, partition.Id);
+        var justRefused = host.Refusals.Take(caller.Connection, partition.Id, partition.TopicId);
         var ignored = partition.Produce(token, records.Memory, acks, justRefused, request.TransactionalId,
             addsPartition: caller.Version >= FirstVersionThatAddsPartitions);
         if (ignored is not null && acks == Acks.None) result.Error = ErrorCode.NotLeaderOrFollower;

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using Confluent.Kafka;
+using Reference.Broker.Partitions;
 using Reference.Clients.Kafka;
 using Reference.Integration.Kafka;
 using Reference.Integration.Storage;
@@ -47,6 +48,21 @@ public sealed class UnknownProducers
 
         for (var next = resent; next <= first + 2; next++) Assert.Equal(ErrorCode.None, await Send(leader, next));
         Assert.Equal(ErrorCode.OutOfOrderSequenceNumber, await Send(leader, first + 4));
+    }
+
+    [Fact]
+    public void A_batch_refused_for_an_unknown_topic_id_is_remembered_once_the_topic_has_a_name()
+    {
+        var batch = Batches.With(
+            Batches.Of(0, -1, 1000, "v"), bytes => BinaryPrimitives.WriteInt64BigEndian(bytes.AsSpan(43), 7));
+        var refusals = new LastRefusals();
+        TopicUuid id = new(1, 2), other = new(1, 3);
+
+        refusals.Note(default, id, 0, batch);
+
+        Assert.Null(refusals.Take(0, T0, other));
+        Assert.Equal(7L, refusals.Take(0, T0, id)?.ProducerId);
+        Assert.Null(refusals.Take(0, T0, id));
     }
 
     [Fact, Trait("Tier", "Full")]
