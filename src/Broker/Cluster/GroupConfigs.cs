@@ -21,6 +21,10 @@ internal static class GroupConfigs
     private const string Session = "consumer.session.timeout.ms", Heartbeat = "consumer.heartbeat.interval.ms";
     private const sbyte FromGroup = 8;
 
+    /// <summary>Each broker reads all these names whenever a group's settings, a quota or a credential change.
+    /// </summary>
+    private const int MaxNameLength = 1000;
+
     public static IEnumerable<string> NamesIn(ImmutableDictionary<string, Config> entities) => entities.Keys
         .Where(path => path.StartsWith($"{Folder}/", StringComparison.Ordinal))
         .Select(path => EntityNames.Decode(path[(Folder.Length + 1)..])).Distinct();
@@ -74,8 +78,9 @@ internal static class GroupConfigs
     public static async Task<(ErrorCode, string?)> AlterAsync(
         BrokerCluster cluster, string group, Func<TopicOverrides, ConfigOutcome> change, bool validateOnly)
     {
-        if (!EntityNames.CanBeStored(group))
-            return (ErrorCode.InvalidRequest, "No group with this name can have settings.");
+        if (!EntityNames.CanBeStored(group) || group.Length > MaxNameLength)
+            return (ErrorCode.InvalidRequest,
+                $"The name of a group with settings has 1 to {MaxNameLength} characters, and isn't . or ..");
         if (cluster.Features.LevelOf(Feature.Groups) < 1)
             return (ErrorCode.UnsupportedVersion, "Groups have settings only with the feature group.version=1.");
         ConfigOutcome? outcome = null;

@@ -79,6 +79,10 @@ public sealed class ConsumerProtocolClients : IAsyncLifetime
         Assert.Contains("from 45000 to 60000", refused.Results[0].Error.Reason);
         Assert.Equal(("50000", false), (session.Value, session.IsDefault));
 
+        group = new() { Type = ResourceType.Group, Name = new string('g', 1001) };
+        refused = await Assert.ThrowsAsync<IncrementalAlterConfigsException>(() => SetSessionAsync("50000"));
+        Assert.Contains("1 to 1000 characters", refused.Results[0].Error.Reason);
+
         Task SetSessionAsync(string ms) => _admin.IncrementalAlterConfigsAsync(new()
         {
             [group] = [new() { Name = Session, Value = ms, IncrementalOperation = AlterConfigOpType.Set }],
