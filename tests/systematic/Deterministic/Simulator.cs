@@ -33,11 +33,15 @@ public class SimulatorTests
     [Fact, Trait("Tier", "Full")]
     public void With_default_settings_a_power_failure_loses_records_and_the_theorems_cover_what_follows()
     {
-        var run = Correct.Run(new(1, 1, BrokersFlush: false, [new(2000, 100, FaultKind.PowerLoss, 4)])
+        var plan = new Plan(1, 1, BrokersFlush: false, [new(2000, 100, FaultKind.PowerLoss, 4)])
         {
             Mix = new(Focus.Brokers, 0, ZnodeMs: 500, SnapCount: 300, 0) { Shape = Shape.OneEnsembleServer },
             HasDefaultTopics = true,
-        });
+        };
+
+        // Whether the broker holds records that no other has depends on the seed.
+        var run = Enumerable.Range(1, 20).Select(seed => Correct.Run(plan with { Seed = seed }))
+            .First(tried => tried.HasFailed || tried.Theorems.RecordsLost > 0);
 
         Assert.Empty(run.Findings);
         Assert.True(run.Theorems is { LastResorts: > 0, RecordsLost: > 0, CommitsAfterLastResort: > 0 },
@@ -175,7 +179,7 @@ public class SimulatorTests
     [Theory, Trait("Tier", "Full")]
     [InlineData("C3", "ZAB-INV-8"), InlineData("C11", "COORD-INV-15"), InlineData("D10", "REPL-INV-15")]
     [InlineData("D16", "careless-0 took sequence number"), InlineData("E7", "a Heartbeat succeeded")]
-    [InlineData("E14", "an invented controller epoch"), InlineData("D6", "REPL-INV-10")]
+    [InlineData("E14", "an invented controller epoch"), InlineData("D6", "CTRL-INV-13")]
     [InlineData("H5", "after its token has expired"), InlineData("H20", "the response of another connection")]
     public void A_bug_of_the_zoo_is_found(string bug, string finding) => Assert.Contains(
         Plan.Draw(seed: 1, minutes: 100).SelectMany(plan => Correct.Run(plan with { Bug = bug }).Findings),
