@@ -108,6 +108,7 @@ internal static class Statements
             new("Wait, X += n", (s, n) => { s.Mutex.Wait(); return Released(s, s.X += n); }),
             Async("WaitAsync 1 ms", async (s, _) => await s.Signal.WaitAsync(1) ? 1 : 0),
             Async("WaitAsync, X += n", async (s, n) => { await s.Mutex.WaitAsync(); return Released(s, s.X += n); }),
+            new("Cancel, Release", (s, _) => { s.Cancellation.Cancel(); return s.Signal.Release(); }),
             Async("WaitAsync token", async (s, _) => { await s.Signal.WaitAsync(s.Cancellation.Token); return 1; },
                 Cancel),
         ],

@@ -46,7 +46,7 @@ internal sealed class ControlledChannel<T> : Channel<T>
             var result = new TaskCompletionSource<TResult>();
             Add(new(() => real.IsCompleted, () => result.SetFromTask(real.AsTask()), waking));
             Notes.Promises(result.Task, wanted);
-            return new ValueTask<TResult>(Internals.Adopt(result.Task));
+            return new ValueTask<TResult>(Control.Registered(Internals.Adopt(result.Task), cancellation));
         });
 
     private ValueTask StepAsync(Func<ValueTask> call, CancellationToken cancellation) => Step(() =>
@@ -56,13 +56,13 @@ internal sealed class ControlledChannel<T> : Channel<T>
         var result = new TaskCompletionSource();
         Add(new(() => real.IsCompleted, () => result.SetFromTask(real.AsTask()), waking));
         Notes.Promises(result.Task, Room);
-        return new ValueTask(Internals.Adopt(result.Task));
+        return new ValueTask(Control.Registered(Internals.Adopt(result.Task), cancellation));
     });
 
     /// <summary>A token calls back in reverse order. So this must precede the real call, to see what that does.
     /// </summary>
     private CancellationTokenRegistration WakeOn(CancellationToken cancellation) =>
-        Control.Registering(cancellation).UnsafeRegister(_ => Wake(), null);
+        cancellation.UnsafeRegister(_ => Wake(), null);
 
     private void Add(Wait wait)
     {

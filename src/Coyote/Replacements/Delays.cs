@@ -41,9 +41,9 @@ internal static class Delays
     private static Task Until(Task delay, CancellationToken cancellation)
     {
         var done = new TaskCompletionSource();
-        Registering(cancellation).UnsafeRegister(_ => WithoutInlining(() => done.TrySetCanceled(cancellation)), null);
+        cancellation.UnsafeRegister(_ => WithoutInlining(() => done.TrySetCanceled(cancellation)), null);
         WhenDone(delay, () => done.TrySetResult());
-        return Adopt(done.Task);
+        return Registered(Adopt(done.Task), cancellation);
     }
 
     private static Task Start(TimeSpan delay, Clock clock, Purpose purpose, CancellationToken cancellation)
@@ -53,12 +53,12 @@ internal static class Delays
         var done = new TaskCompletionSource();
         var timer = new VirtualTimer(clock, () => done.TrySetResult(), purpose);
         timer.Change(delay, Never);
-        Registering(cancellation).UnsafeRegister(_ =>
+        cancellation.UnsafeRegister(_ =>
         {
             timer.Dispose();
             WithoutInlining(() => done.TrySetCanceled(cancellation));
         }, null);
-        return Adopt(done.Task);
+        return Registered(Adopt(done.Task), cancellation);
     }
 
     public static bool get_IsCompleted(this Task self)
@@ -82,8 +82,8 @@ internal static class Delays
     public static Task WaitAsync(
         this Task self, TimeSpan timeout, TimeProvider clock, CancellationToken cancellation) =>
         MayEndEarly(self, timeout, cancellation)
-            ? Notes.Combines(
-                Adopt(Racing(OffPool(self)).WaitAsync(timeout, For(timeout, clock), Registering(cancellation))), [self])
+            ? Notes.Combines(Adopt(Registered(
+                Racing(OffPool(self)).WaitAsync(timeout, For(timeout, clock), cancellation), cancellation)), [self])
             : self.WaitAsync(timeout, clock, cancellation);
 
     public static Task<T> WaitAsync<T>(this Task<T> self, CancellationToken cancellation) =>
@@ -101,8 +101,8 @@ internal static class Delays
     public static Task<T> WaitAsync<T>(
         this Task<T> self, TimeSpan timeout, TimeProvider clock, CancellationToken cancellation) =>
         MayEndEarly(self, timeout, cancellation)
-            ? Notes.Combines(
-                Adopt(Racing(OffPool(self)).WaitAsync(timeout, For(timeout, clock), Registering(cancellation))), [self])
+            ? Notes.Combines(Adopt(Registered(
+                Racing(OffPool(self)).WaitAsync(timeout, For(timeout, clock), cancellation), cancellation)), [self])
             : self.WaitAsync(timeout, clock, cancellation);
 
     private static TTask Racing<TTask>(TTask task) where TTask : Task

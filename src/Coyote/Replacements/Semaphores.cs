@@ -23,7 +23,9 @@ internal static class Semaphores
     public static bool Wait(this SemaphoreSlim self, int timeout, CancellationToken cancellation)
     {
         Notes.Wants(self);
-        var isTaken = NeedsOwnWait(self, timeout, cancellation)
+        var isOwn = NeedsOwnWait(self, timeout, cancellation);
+        if (isOwn) cancellation.ThrowIfCancellationRequested();
+        var isTaken = isOwn
             ? Take(self, new(timeout), cancellation)
             : CoyoteSemaphore.Wait(self, timeout, cancellation);
         if (isTaken) Notes.Takes(self);
@@ -74,16 +76,32 @@ internal static class Semaphores
     {
         if (cancellation.IsCancellationRequested) return Task.FromCanceled<bool>(cancellation);
         if (CoyoteSemaphore.Wait(semaphore, 0)) return Task.FromResult(true);
-        var deadline = new Deadline(timeout);
-        return CoyoteTask.Run(() => Take(semaphore, deadline, cancellation), cancellation);
+        var (deadline, taken) = (new Deadline(timeout), new TaskCompletionSource<bool>());
+        CoyoteTask.Run(() =>
+        {
+            try
+            {
+                taken.SetResult(Take(semaphore, deadline, cancellation));
+            }
+            catch (OperationCanceledException)
+            {
+                taken.SetCanceled(cancellation);
+            }
+            catch (ObjectDisposedException error)
+            {
+                taken.SetException(error);
+            }
+        }, CancellationToken.None);
+        return Internals.Adopt(taken.Task);
     }
 
+    /// <summary>Once a wait has begun, a free slot wins against a cancellation.</summary>
     private static bool Take(SemaphoreSlim semaphore, Deadline deadline, CancellationToken cancellation)
     {
         using var _ = deadline;
         do
         {
-            cancellation.ThrowIfCancellationRequested();
+            if (CoyoteSemaphore.get_CurrentCount(semaphore) == 0) cancellation.ThrowIfCancellationRequested();
             if (CoyoteSemaphore.Wait(semaphore, 0)) return true;
         }
         while (deadline.Await(() => CoyoteSemaphore.get_CurrentCount(semaphore) > 0, cancellation));

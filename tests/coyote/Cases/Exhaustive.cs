@@ -169,6 +169,35 @@ public class Exhaustive
             }
         }));
 
+    [Theory, InlineData("channel"), InlineData("task"), InlineData("semaphore")]
+    public void A_wait_can_succeed_after_its_token_is_seen_to_be_cancelled(string kind) =>
+        Assert.Contains("Assert.True", Failure(async () =>
+        {
+            var (stop, channel) = (new CancellationTokenSource(), Channel.CreateUnbounded<int>());
+            var (source, slots) = (new TaskCompletionSource(), new SemaphoreSlim(0));
+            var wait = kind == "channel" ? channel.Reader.ReadAsync(stop.Token).AsTask()
+                : kind == "task" ? source.Task.WaitAsync(stop.Token) : slots.WaitAsync(stop.Token);
+            await Task.WhenAll(Task.Run(() => stop.Cancel()), Task.Run(() =>
+            {
+                if (!stop.IsCancellationRequested) return;
+                if (kind == "channel") channel.Writer.TryWrite(1);
+                else if (kind == "task") source.SetResult();
+                else slots.Release();
+            }));
+            await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Assert.True(wait.IsCanceled);
+        }));
+
+    [Fact]
+    public void A_wait_that_got_its_slot_ignores_a_later_cancellation() => Assert.True(CoyoteTest.Explore(async () =>
+    {
+        var (stop, slots) = (new CancellationTokenSource(), new SemaphoreSlim(0));
+        var wait = slots.WaitAsync(stop.Token);
+        slots.Release();
+        stop.Cancel();
+        await wait;
+    }).IsComplete);
+
     [Theory, InlineData(0), InlineData(1)]
     public void Either_of_two_waits_for_a_token_can_end_first(int first) => Assert.Contains("Assert.Same", Failure(
         async () =>
