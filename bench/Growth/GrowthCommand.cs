@@ -13,7 +13,9 @@ internal static class GrowthCommand
         new SteadyRecords(),
         new WarmRecords(),
         new ManyReplicas(),
-        new ManyGroups(),
+        new ManyGroups(IsClassic: true),
+        new ManyGroups(IsClassic: false),
+        new LargeGroup(),
     ];
 
     public static Command Create(Option<string?> dir, Option<string> program)
