@@ -22,8 +22,13 @@ public sealed class ConsumerProtocolClients : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _cluster = await TestCluster.StartAsync(
-            new() { BrokerSettings = { ["group.consumer.heartbeat.interval.ms"] = "100" } });
+        _cluster = await TestCluster.StartAsync(new()
+        {
+            BrokerSettings =
+            {
+                ["group.consumer.heartbeat.interval.ms"] = "100", ["group.consumer.min.session.timeout.ms"] = "6000",
+            },
+        });
         _admin = new AdminClientBuilder(new AdminClientConfig { BootstrapServers = _cluster.BootstrapServers }).Build();
         await CreateAsync("t");
     }
@@ -50,6 +55,23 @@ public sealed class ConsumerProtocolClients : IAsyncLifetime
         Assert.Equal(3 + 2 + 2, _revoked.Count);
     }
 
+    [Fact, Trait("Rule", "GROUP-CONSUMER-8")]
+    public async Task The_partitions_of_a_killed_member_move_when_its_session_ends()
+    {
+        await SetSessionAsync("g", "6000");
+        await StartAsync(GroupProtocol.Consumer);
+        await StartAsync(GroupProtocol.Consumer);
+
+        // Without Close, a member goes silently.
+        using (var victim = _members[1])
+        {
+            _members.Remove(victim);
+            foreach (var (partition, _) in _owners.Where(owner => owner.Value == victim)) _owners.Remove(partition);
+        }
+        await SettleAsync();
+        Assert.Equal(3, _revoked.Count);
+    }
+
     [Theory, Trait("Rule", "GROUP-MIGRATE-1"), Trait("Rule", "GROUP-MIGRATE-4")]
     [InlineData(PartitionAssignmentStrategy.Range), InlineData(PartitionAssignmentStrategy.CooperativeSticky)]
     public async Task A_live_group_changes_its_protocol_one_member_at_a_time(PartitionAssignmentStrategy strategy)
@@ -72,22 +94,23 @@ public sealed class ConsumerProtocolClients : IAsyncLifetime
         await CreateAsync("t2");
         await PollUntil(() => _owners.Count == 2 * Partitions);
 
-        ConfigResource group = new() { Type = ResourceType.Group, Name = "g" };
-        await SetSessionAsync("50000");
-        var refused = await Assert.ThrowsAsync<IncrementalAlterConfigsException>(() => SetSessionAsync("1"));
-        var session = (await _admin.DescribeConfigsAsync([group]))[0].Entries[Session];
-        Assert.Contains("from 45000 to 60000", refused.Results[0].Error.Reason);
+        await SetSessionAsync("g", "50000");
+        var refused = await Assert.ThrowsAsync<IncrementalAlterConfigsException>(() => SetSessionAsync("g", "1"));
+        var session = (await _admin.DescribeConfigsAsync([Resource("g")]))[0].Entries[Session];
+        Assert.Contains("from 6000 to 60000", refused.Results[0].Error.Reason);
         Assert.Equal(("50000", false), (session.Value, session.IsDefault));
 
-        group = new() { Type = ResourceType.Group, Name = new string('g', 1001) };
-        refused = await Assert.ThrowsAsync<IncrementalAlterConfigsException>(() => SetSessionAsync("50000"));
+        refused = await Assert.ThrowsAsync<IncrementalAlterConfigsException>(
+            () => SetSessionAsync(new('g', 1001), "50000"));
         Assert.Contains("1 to 1000 characters", refused.Results[0].Error.Reason);
-
-        Task SetSessionAsync(string ms) => _admin.IncrementalAlterConfigsAsync(new()
-        {
-            [group] = [new() { Name = Session, Value = ms, IncrementalOperation = AlterConfigOpType.Set }],
-        });
     }
+
+    private static ConfigResource Resource(string group) => new() { Type = ResourceType.Group, Name = group };
+
+    private Task SetSessionAsync(string group, string ms) => _admin.IncrementalAlterConfigsAsync(new()
+    {
+        [Resource(group)] = [new() { Name = Session, Value = ms, IncrementalOperation = AlterConfigOpType.Set }],
+    });
 
     private Task CreateAsync(string topic) =>
         _admin.CreateTopicsAsync([new() { Name = topic, NumPartitions = Partitions, ReplicationFactor = 3 }]);

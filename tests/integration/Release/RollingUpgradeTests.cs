@@ -15,9 +15,11 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
 
     private readonly ConcurrentBag<(string Value, int Partition)> _records = [];
     private readonly ConcurrentBag<string> _znodes = [];
+    private readonly ConcurrentDictionary<string, ConcurrentBag<string>> _readBy = [];
 
     /// <summary>The first order keeps old leaders over new followers for as long as it can. The second order upgrades
-    /// the brokers under an old ensemble, and the leaders first.</summary>
+    /// the brokers under an old ensemble, and the leaders first. A classic group reads throughout. Then the operator
+    /// switches the features on, and the brokers restart again under groups of both protocols.</summary>
     [Theory, InlineData("ensemble first, leaders last"), InlineData("brokers first, leaders first")]
     [Trait("Tier", "Full")]
     public Task A_cluster_of_the_last_release_upgrades_one_process_at_a_time_and_no_write_fails(string order) =>
@@ -35,7 +37,8 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
         await ClusterProbe.WaitUntilServing(cluster, default);
         await ClusterContent.CreateTopic(cluster, Topic, Partitions);
         await using var client = await ClusterContent.Connect(cluster);
-        using var stop = new CancellationTokenSource();
+        using CancellationTokenSource stop = new(), stopReading = new();
+        List<Task> readers = [Read(cluster, "old", GroupProtocol.Classic, stopReading.Token)];
         Task[] writers =
         [
             Produce(cluster, isIdempotent: true, stop.Token), Produce(cluster, isIdempotent: false, stop.Token),
@@ -44,20 +47,22 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
         try
         {
             await UntilProgress(writers);
-            foreach (var process in await InOrder(cluster, backwards: order.StartsWith("brokers")))
-            {
-                await process.StopAsync();
-                process.Program = ClusterProcess.DefaultProgram;
-                process.Start();
-                await Operator.UntilReady(cluster.Processes.Select(p => p.AdminUrl));
-                await UntilProgress(writers);
-            }
+            await Restart(await InOrder(cluster, backwards: order.StartsWith("brokers")));
+            Assert.Contains("group.version was upgraded to 1", await cluster.Run("features upgrade"));
+            readers.Add(Read(cluster, "new", GroupProtocol.Consumer, stopReading.Token));
+            await UntilAllIsRead(readers);
+            await Restart(cluster.Brokers);
+            await stop.CancelAsync();
+            await Task.WhenAll(writers);
+            await UntilAllIsRead(readers);
+            Assert.Matches(@"new +Consumer\s+old +Classic", await cluster.Run("groups --list --type"));
         }
         finally
         {
             await stop.CancelAsync();
+            await stopReading.CancelAsync();
         }
-        await Task.WhenAll(writers);
+        await Task.WhenAll(readers);
 
         var read = ClusterContent.Records(
             cluster, Enumerable.Range(0, Partitions).Select(p => new TopicPartition(Topic, p)));
@@ -66,6 +71,48 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
         await client.SyncAsync();
         Assert.Empty(_znodes.Except((await client.GetChildrenAsync("/")).Select(name => $"/{name}")));
         output.WriteLine($"{_records.Count} records and {_znodes.Count} znodes acknowledged, none failed or lost");
+
+        async Task Restart(IEnumerable<ClusterProcess> processes)
+        {
+            foreach (var process in processes)
+            {
+                await process.StopAsync();
+                process.Program = ClusterProcess.DefaultProgram;
+                process.Start();
+                await Operator.UntilReady(cluster.Processes.Select(p => p.AdminUrl));
+                await UntilProgress(writers);
+            }
+        }
+    }
+
+    private async Task UntilAllIsRead(List<Task> readers)
+    {
+        var written = _records.Select(record => record.Value).ToList();
+        await Operator.Until(() => Task.FromResult(
+            readers.Exists(reader => reader.IsCompleted) || _readBy.Values.All(read => !written.Except(read).Any())));
+        await Task.WhenAll(readers.Where(reader => reader.IsCompleted));
+    }
+
+    /// <summary>Reads as a group's only member until it is stopped. The task fails if the member is expelled.</summary>
+    private Task Read(LocalCluster cluster, string group, GroupProtocol protocol, CancellationToken stop)
+    {
+        var read = _readBy[group] = [];
+        var settings = new ConsumerConfig
+        {
+            BootstrapServers = cluster.Bootstrap,
+            GroupId = group,
+            GroupProtocol = protocol,
+            AutoOffsetReset = AutoOffsetReset.Earliest,
+            AutoCommitIntervalMs = 200,
+        };
+        return Task.Factory.StartNew(() =>
+        {
+            using var consumer = new ConsumerBuilder<Ignore, string>(settings).SetLogHandler((_, _) => { })
+                .SetPartitionsLostHandler((_, _) => Assert.Fail($"the member of {group} is expelled")).Build();
+            consumer.Subscribe(Topic);
+            while (!stop.IsCancellationRequested)
+                if (consumer.Consume(100) is { } record) read.Add(record.Message.Value);
+        }, CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
     private static async Task<IEnumerable<ClusterProcess>> InOrder(LocalCluster cluster, bool backwards)
