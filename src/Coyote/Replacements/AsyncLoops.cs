@@ -66,6 +66,7 @@ internal static class AsyncLoops
             if (options.TaskScheduler is { } own && own != TaskScheduler.Default && own != TaskScheduler.Current)
                 Control.ReportConcurrency("System.Threading.Tasks.ParallelOptions.TaskScheduler");
             _link = options.CancellationToken.UnsafeRegister(_ => _stop.Cancel(), null);
+            Control.Registered(_done.Task, options.CancellationToken);
             StartWorker(items.GetAsyncEnumerator(_stop.Token));
             return Internals.Adopt(_done.Task);
         }

@@ -21,6 +21,18 @@ internal static class Cancellations
     public static Source New(TimeSpan delay, TimeProvider clock) =>
         new(delay, Control.TimersOf(clock, $"{Name}..ctor"));
 
+    public static Source CreateLinkedTokenSource(CancellationToken token) =>
+        Linked(Source.CreateLinkedTokenSource(token), [token]);
+
+    public static Source CreateLinkedTokenSource(CancellationToken one, CancellationToken other) =>
+        Linked(Source.CreateLinkedTokenSource(one, other), [one, other]);
+
+    public static Source CreateLinkedTokenSource(CancellationToken[] tokens) =>
+        Linked(Source.CreateLinkedTokenSource(tokens), tokens);
+
+    public static Source CreateLinkedTokenSource(ReadOnlySpan<CancellationToken> tokens) =>
+        Linked(Source.CreateLinkedTokenSource(tokens), tokens);
+
     public static void CancelAfter(this Source self, int delay) => CancelAfter(self, TimeSpan.FromMilliseconds(delay));
 
     /// <summary>The original makes a real timer only if the source has none.</summary>
@@ -116,6 +128,13 @@ internal static class Cancellations
     {
         (TimerField.GetValue(self) as ITimer)?.Dispose();
         TimerField.SetValue(self, null);
+    }
+
+    private static Source Linked(Source linked, ReadOnlySpan<CancellationToken> tokens)
+    {
+        foreach (var token in tokens)
+            Control.Registered(() => !linked.IsCancellationRequested && Member(linked, "_disposed") is false, token);
+        return linked;
     }
 
     /// <summary>A linked source has a registration with each of its tokens.</summary>

@@ -88,19 +88,25 @@ internal static class Control
     public static bool Inherits(TimeProvider? clock, string method) =>
         clock?.GetType().GetMethod(method)!.DeclaringType == typeof(TimeProvider);
 
-    /// <summary>Tells an exhaustive search that a wait has registered with the token. The order of registrations
-    /// decides which wait ends first, and other tasks can see the cancellation before it has ended this one.</summary>
+    /// <summary>Tells an exhaustive search that a wait has registered with the token.</summary>
     public static TTask Registered<TTask>(TTask wait, CancellationToken token) where TTask : Task
     {
-        if (!token.CanBeCanceled || ExploredThread.Current?.Execution is not { } run) return wait;
+        Registered(() => !wait.IsCompleted, token);
+        return wait;
+    }
+
+    /// <summary>The order of registrations decides which callback runs first, and other tasks can see the cancellation
+    /// before the latest one has run.</summary>
+    public static void Registered(Func<bool> isPending, CancellationToken token)
+    {
+        if (!token.CanBeCanceled || ExploredThread.Current?.Execution is not { } run) return;
         run.Touch(run.LocationOf(Internals.Member(token, "_source")!, part: 1), Steps.Use.Write);
 
-        // A token calls back in reverse order, so this comes right before the callback that ends the wait.
+        // A token calls back in reverse order, so this comes right before the callback that was registered last.
         token.UnsafeRegister(_ =>
         {
-            if (!wait.IsCompleted && ExploredThread.Current is { } thread) thread.Return(thread.Enter(), false);
+            if (isPending() && ExploredThread.Current is { } thread) thread.Return(thread.Enter(), false);
         }, null);
-        return wait;
     }
 
     public static void Trust(Task task) => Internals.Adopt(task);

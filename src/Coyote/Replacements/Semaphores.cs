@@ -23,10 +23,8 @@ internal static class Semaphores
     public static bool Wait(this SemaphoreSlim self, int timeout, CancellationToken cancellation)
     {
         Notes.Wants(self);
-        var isOwn = NeedsOwnWait(self, timeout, cancellation);
-        if (isOwn) cancellation.ThrowIfCancellationRequested();
-        var isTaken = isOwn
-            ? Take(self, new(timeout), cancellation)
+        var isTaken = NeedsOwnWait(self, timeout, cancellation)
+            ? Take(self, new(timeout), hasBegun: false, cancellation)
             : CoyoteSemaphore.Wait(self, timeout, cancellation);
         if (isTaken) Notes.Takes(self);
         return isTaken;
@@ -81,7 +79,7 @@ internal static class Semaphores
         {
             try
             {
-                taken.SetResult(Take(semaphore, deadline, cancellation));
+                taken.SetResult(Take(semaphore, deadline, hasBegun: true, cancellation));
             }
             catch (OperationCanceledException)
             {
@@ -96,9 +94,10 @@ internal static class Semaphores
     }
 
     /// <summary>Once a wait has begun, a free slot wins against a cancellation.</summary>
-    private static bool Take(SemaphoreSlim semaphore, Deadline deadline, CancellationToken cancellation)
+    private static bool Take(SemaphoreSlim semaphore, Deadline deadline, bool hasBegun, CancellationToken cancellation)
     {
         using var _ = deadline;
+        if (!hasBegun) cancellation.ThrowIfCancellationRequested();
         do
         {
             if (CoyoteSemaphore.get_CurrentCount(semaphore) == 0) cancellation.ThrowIfCancellationRequested();

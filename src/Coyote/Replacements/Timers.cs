@@ -97,6 +97,6 @@ internal static class PeriodicTimers
         var copy = new TaskCompletionSource<bool>();
         Control.WhenDone(tick, () => Control.WithoutInlining(() => copy.SetFromTask(tick)));
         Notes.Promises(copy.Task, "the next tick");
-        return new(Internals.Adopt(copy.Task));
+        return new(Control.Registered(Internals.Adopt(copy.Task), cancellation));
     }
 }

@@ -189,6 +189,15 @@ public class Exhaustive
         }));
 
     [Fact]
+    public void A_linked_token_is_cancelled_after_its_parent() => Assert.Contains("Assert.True", Failure(() =>
+    {
+        var parent = new CancellationTokenSource();
+        var linked = CancellationTokenSource.CreateLinkedTokenSource(parent.Token);
+        return Task.WhenAll(Task.Run(() => parent.Cancel()),
+            Task.Run(() => Assert.True(!parent.IsCancellationRequested || linked.IsCancellationRequested)));
+    }));
+
+    [Fact]
     public void A_wait_that_got_its_slot_ignores_a_later_cancellation() => Assert.True(CoyoteTest.Explore(async () =>
     {
         var (stop, slots) = (new CancellationTokenSource(), new SemaphoreSlim(0));
