@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.Collections.Concurrent;
 using Reference.Broker.Connections;
 using Reference.Hosting.Patterns;
 using Reference.Replication.Admission;
@@ -16,6 +17,9 @@ public sealed partial class GroupApis
 
     private const string ProtocolIsOff = "The consumer protocol is off in this cluster. Set group.protocol=classic, or "
         + "have an operator run: features upgrade --feature group.version=1";
+
+    private readonly PatternSearches _searches = new(groups.Clock);
+    private readonly ConcurrentDictionary<(string Group, string Regex), bool> _refreshing = [];
 
     private bool ServesConsumers => cluster.Features.LevelOf(Feature.Groups) >= 1;
 
@@ -47,8 +51,7 @@ public sealed partial class GroupApis
         };
         var answer = (ConsumerHeartbeatAnswer)await Ask(
             r.GroupId, (token, now) => heartbeat with { Token = token, NowMs = now }).ConfigureAwait(false);
-        if (answer.StaleRegex is { } stale && await MatchAsync(stale, r).ConfigureAwait(false) is ({ } fresh, _))
-            groups.Tell(PartitionOf(r.GroupId), now => new RegexMatched(r.GroupId, stale, fresh, now));
+        if (answer.StaleRegex is { } stale && _refreshing.TryAdd((r.GroupId, stale), true)) _ = RefreshAsync(stale, r);
         return new()
         {
             Error = (ErrorCode)answer.Error,
@@ -68,14 +71,27 @@ public sealed partial class GroupApis
             .ConfigureAwait(false),
     };
 
-    /// <summary>Runs outside the coordinators' event loop, so a costly expression delays only its sender.</summary>
+    /// <summary>No response waits for this, or a member's session could end behind other clients' searches.</summary>
+    private async Task RefreshAsync(string regex, ConsumerGroupHeartbeatRequest r)
+    {
+        try
+        {
+            if (await MatchAsync(regex, r).ConfigureAwait(false) is ({ } fresh, _))
+                groups.Tell(PartitionOf(r.GroupId), now => new RegexMatched(r.GroupId, regex, fresh, now));
+        }
+        finally
+        {
+            _refreshing.TryRemove((r.GroupId, regex), out _);
+        }
+    }
+
     private async Task<(MatchedTopics? Matched, string? Wrong)> MatchAsync(string regex,
         ConsumerGroupHeartbeatRequest r)
     {
         var facts = await groups.Loop.Ask(() => groups.Facts).ConfigureAwait(false);
         try
         {
-            var matching = new ClientPattern(regex).Filter(facts.Topics.Keys, name => name, groups.Clock);
+            var matching = await _searches.FilterAsync(regex, facts.Topics.Keys).ConfigureAwait(false);
             return (new([.. matching.Where(r.MaySee ?? (_ => true))], facts.TopicsVersion, groups.NowMs), null);
         }
         catch (FormatException e)

@@ -39,9 +39,10 @@ internal sealed partial class ClientPattern
 
     /// <summary>Returns the items whose names match.</summary>
     /// <exception cref="FormatException">The search needs too much time or memory.</exception>
-    public List<T> Filter<T>(IEnumerable<T> items, Func<T, string> nameOf, IClock clock)
+    public List<T> Filter<T>(IEnumerable<T> items, Func<T, string> nameOf, IClock clock, double shareOfLimits = 1)
     {
-        var (lastMs, lastByte) = (clock.NowMs + MaxSearchMs, GC.GetAllocatedBytesForCurrentThread() + MaxSearchBytes);
+        var lastMs = clock.NowMs + MaxSearchMs * shareOfLimits;
+        var lastByte = GC.GetAllocatedBytesForCurrentThread() + MaxSearchBytes * shareOfLimits;
         try
         {
             return [.. items.Where(item => clock.NowMs <= lastMs && GC.GetAllocatedBytesForCurrentThread() <= lastByte

@@ -22,6 +22,35 @@ public sealed class ClientPatternTests
         new ClientPattern(string.Concat(Enumerable.Range(0x4e00, 1000).Select(code => (char)code))));
 
     [Fact]
+    public async Task Costly_searches_take_turns_and_a_cheap_one_passes_them()
+    {
+        var clock = new ManualClock();
+        var searches = new PatternSearches(clock);
+        TaskCompletionSource isInTurn = new(TaskCreationOptions.RunContinuationsAsynchronously), mayEnd = new();
+        var tries = 0;
+        var first = searches.FilterAsync("a", Slow(() =>
+        {
+            if (++tries == 1) return;
+            isInTurn.SetResult();
+            mayEnd.Task.Wait();
+        }));
+        await isInTurn.Task;
+        var second = searches.FilterAsync("ab", Slow(() => { }));
+
+        Assert.Equal(["a1"], await searches.FilterAsync("a1", ["a1"]));
+        Assert.False(second.IsCompleted);
+        mayEnd.SetResult();
+        Assert.Equal(["a", "ab"], (await Task.WhenAll(first, second)).SelectMany(names => names));
+
+        IEnumerable<string> Slow(Action begin)
+        {
+            begin();
+            clock.Advance(100);
+            foreach (var name in Names) yield return name;
+        }
+    }
+
+    [Fact]
     public void A_search_that_takes_too_long_is_given_up()
     {
         var clock = new ManualClock();
