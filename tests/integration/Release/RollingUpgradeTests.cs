@@ -49,6 +49,7 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
             await UntilProgress(writers);
             await Restart(await InOrder(cluster, backwards: order.StartsWith("brokers")));
             Assert.Contains("group.version was upgraded to 1", await cluster.Run("features upgrade"));
+            await UntilGroupsAreOn(cluster);
             readers.Add(Read(cluster, "new", GroupProtocol.Consumer, stopReading.Token));
             await UntilAllIsRead(readers);
             await Restart(cluster.Brokers);
@@ -83,6 +84,16 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
                 await UntilProgress(writers);
             }
         }
+    }
+
+    private static async Task UntilGroupsAreOn(LocalCluster cluster)
+    {
+        using var client = ClusterProbe.Client(cluster.Bootstrap, "test");
+        var admin = new Reference.Clients.Kafka.AdminClient(client);
+        await client.RefreshAsync(null);
+        foreach (var broker in cluster.Brokers)
+            await Operator.Until(async () => (await admin.DescribeFeaturesAsync(broker.Id)).FinalizedFeatures
+                .Any(feature => feature is { Name: "group.version", MaxVersionLevel: 1 }));
     }
 
     private async Task UntilAllIsRead(List<Task> readers)
