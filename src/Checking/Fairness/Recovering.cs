@@ -3,12 +3,13 @@ namespace Reference.Checking.Fairness;
 /// <summary>Adds a recovery check to a simulation, as an extra event named "faults stop". The check verifies that the
 /// system would recover if no more faults occurred. A successful check leaves the simulation's state
 /// unchanged.</summary>
+/// <remarks>People can step through the result if they can step through <typeparamref name="TWorld"/>.</remarks>
 /// <param name="world">The simulation to wrap.</param>
 /// <param name="recover">Runs the simulation without random faults, and checks that the simulated system
 /// recovers.</param>
 /// <param name="variants">The number of recovery scenarios that can be tried from each state.</param>
 public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>> recover, int variants)
-    : IWorld<Recovering<TWorld>>, INarrator<Recovering<TWorld>>, IEndsQuietly where TWorld : class, IWorld<TWorld>
+    : IWorld<Recovering<TWorld>>, IPlayable<Recovering<TWorld>>, IEndsQuietly where TWorld : class, IWorld<TWorld>
 {
     private static readonly int FaultsStop = TWorld.Kinds.Count;
 
@@ -36,7 +37,13 @@ public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>>
 
     QuietEnd IEndsQuietly.QuietEnd => new(FaultsStop);
 
-    private TWorld World => world;
+    /// <summary>A user sees where a failed check has ended, and goes on from there.</summary>
+    private TWorld World => Recovery is { Broken: not null } ? Recovery.World : world;
+
+    private IPlayable<TWorld> Playable => (IPlayable<TWorld>)World;
+
+    private IEnumerable<Move> Checks => Enumerable.Range(0, Recovery is null && Broken is null ? variants : 0)
+        .Select(variant => new Move(FaultsStop, 0, 0, variant));
 
     /// <summary>The result of checking that the system recovers once faults stop. Null unless the simulation's latest
     /// event was this check.</summary>
@@ -71,4 +78,22 @@ public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>>
         Recovery is null
             ? RunEvent.OfStep(before.World, move, world, number)
             : RunEvent.OfTrail(Trail, 1, number).Concat(Recovery.Describe(number));
+
+    Picture IPlayable<Recovering<TWorld>>.Draw() => Playable.Draw();
+
+    IEnumerable<Move> IPlayable<Recovering<TWorld>>.Offer() => Playable.Offer().Concat(Checks);
+
+    Choice IPlayable<Recovering<TWorld>>.Describe(Move move) => move.Kind != FaultsStop
+        ? Playable.Describe(move)
+        : new(ChoiceKind.Act, 1, "A test checks whether all recover without further faults"
+            + (move.Detail == 0 ? "" : $" (variant {move.Detail})"));
+
+    Recovering<TWorld>? IPlayable<Recovering<TWorld>>.Play(Move move) => Checks.Contains(move) ? After(move)
+        : Playable.Play(move) is { } next ? new(next, recover, variants) { HasRecovered = HasRecovered }
+        : null;
+
+    Verdict? IPlayable<Recovering<TWorld>>.Explain() => Playable.Explain() ?? (Broken is null ? null
+        : new("The system doesn't recover.", new($"Once faults stop, {Broken.Claim}."), new($"Yet {Broken.Facts}.")));
+
+    string IPlayable<Recovering<TWorld>>.Dump() => Playable.Dump();
 }

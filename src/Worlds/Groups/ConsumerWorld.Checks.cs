@@ -1,8 +1,8 @@
 using Reference.Checking;
 using Reference.Checking.Fairness;
 using Reference.Models;
-using Reference.Replication;
 using Reference.Replication.Groups;
+using static Reference.Worlds.Groups.GroupText;
 
 namespace Reference.Worlds.Groups;
 
@@ -48,6 +48,8 @@ internal sealed partial record ConsumerWorld
 
     private IEnumerable<string> Ids => Group?.Consumers?.Members.Keys ?? Group?.Members.Keys ?? [];
 
+    private string Readings => Words.List(_members.Select((member, m) => $"{MemberName(m)} {member}"));
+
     /// <summary>Adds the check that the group settles from each state. A member that hangs goes on hanging.</summary>
     public Recovering<ConsumerWorld> WithRecovery() => new(this, Recover, variants: 1);
 
@@ -55,7 +57,7 @@ internal sealed partial record ConsumerWorld
     {
         var (round, coordinator) = (0, run.World._members.Length);
         run.Change(w => w with { _left = w._left.SetItem(Tick, RecoveryRounds) });
-        run.Await(GroupSettles, RecoveryRounds, Round, w => string.Join("; ", w._members));
+        run.Await(GroupSettles, RecoveryRounds, Round, w => w.Readings);
 
         void Round()
         {
@@ -84,7 +86,7 @@ internal sealed partial record ConsumerWorld
         {
             var isMember = Ids.Contains(member.Id);
             Reach(Zombie, !isMember);
-            if (isMember && (read & member.Reads) != 0) Fail(OneReaderPerPartition, string.Join("; ", _members));
+            if (isMember && (read & member.Reads) != 0) Fail(OneReaderPerPartition, Readings);
             if (isMember) read |= member.Reads;
         }
         NoteCommits();
@@ -97,7 +99,7 @@ internal sealed partial record ConsumerWorld
 
         // Like Java's consumer, a classic member commits only in a generation whose assignment it has got.
         foreach (var member in _members.Where(member => member.Classic?.State.SendsHeartbeats ?? true))
-            foreach (var partition in Reader.In(member.Reads))
+            foreach (var partition in GroupReader.In(member.Reads))
             {
                 var own = new Commit(member.Id, member.Epoch, partition, IsKept: member.Classic is null);
                 if (!commits.Exists(c => (c.Id, c.Epoch, c.Partition) == (own.Id, own.Epoch, partition)))
@@ -115,29 +117,41 @@ internal sealed partial record ConsumerWorld
     {
         Reach(Moved, commit.IsOvertaken);
         if (commit.IsOvertaken && IsAccepted(commit)) Fail(FormerOwnersCommitNothing, $"{commit} is accepted");
-        if (commit is { IsKept: true, IsOvertaken: false } && Group?.Consumers is not null && Ids.Contains(commit.Id)
-            && !IsAccepted(commit)) Fail(OwnersCanCommit, $"{commit} is refused");
+        if (commit is not { IsKept: true, IsOvertaken: false } || Group?.Consumers is not { } group
+            || !Ids.Contains(commit.Id) || IsAccepted(commit)) return;
+
+        var (m, partition) = (_members.TakeWhile(member => member.Id != commit.Id).Count(), $"P{commit.Partition}");
+        var request = RequestFor(commit, m);
+        Narrate(request);
+        Narrate(_coordinator.State, request, _coordinator.Core.Take(_coordinator.State, request));
+        Fail(OwnersCanCommit, new Verdict("The owner of a partition can't commit.",
+            new($"Member {m + 1} has read {partition} since epoch {commit.Epoch}.",
+                "No other member has had it meanwhile.", m + 1, partition),
+            new($"Yet its commit from epoch {commit.Epoch} is refused.",
+                $"Its epoch rose to {group.AssignmentOf(commit.Id).Epoch} while the commit was under way.", Column)));
     }
+
+    private CommitRequested RequestFor(Commit commit, int m = 0) =>
+        GroupReader.Commit(m, commit.Id, commit.Epoch, commit.Partition, offset: 0, _nowMs);
 
     /// <summary>Asks the coordinator, and forgets that it has been asked.</summary>
-    private bool IsAccepted(Commit commit)
-    {
-        var offsets = ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty
-            .Add(new(Topic, commit.Partition), new(0, -1, "", _nowMs));
-        var request = new CommitRequested(Abandoned, Name, commit.Epoch, commit.Id, null, offsets, _nowMs);
-        return _coordinator.Core.Take(_coordinator.State, request).Effects.Any(effect => effect is Append);
-    }
+    private bool IsAccepted(Commit commit) =>
+        _coordinator.Core.Take(_coordinator.State, RequestFor(commit)).Effects.Any(effect => effect is Append);
 
-    private void CheckResponse(Reader member, ConsumerHeartbeatAnswer answer)
+    private void CheckResponse(int m, ConsumerHeartbeatAnswer answer)
     {
+        var member = _members[m];
         if (member.Epoch == MemberAssignment.Joining
             && answer.Error is GroupError.FencedMemberEpoch or GroupError.GroupMaxSizeReached)
-            Fail(MembersCanComeBack, $"{member.Id} gets {answer.Error}");
+            Fail(MembersCanComeBack, new Verdict("A member can't come back.",
+                new($"Member {m + 1} joins again.", "The group has a place for it.", m + 1),
+                new($"Yet the coordinator refuses it with {answer.Error}.",
+                    "It stays out until its old session ends, and nobody reads its partitions.", Column)));
         if (answer.Error != GroupError.None || Group?.Consumers?.Members.ContainsKey(member.Id) != true) return;
 
         var fetch = new OffsetsRequested(Abandoned, Name, [], _nowMs) { Member = (member.Id, answer.Epoch) };
         if (_coordinator.Core.Take(_coordinator.State, fetch).Effects is not [Answer { Body.Error: GroupError.None }])
-            Fail(OwnersCanCommit, $"{member.Id} can't even read the offsets in epoch {answer.Epoch}");
+            Fail(OwnersCanCommit, $"{MemberName(m)} can't even read the offsets in epoch {answer.Epoch}");
     }
 
     private void CheckStep(CoordinatorState before, GroupInput input, Step<CoordinatorState, GroupEffect> step)
@@ -146,17 +160,20 @@ internal sealed partial record ConsumerWorld
         if (_setup.IsJudged && ConsumersJudge.Refuses(before, input, step) is { } refusal)
             Fail(new(ConsumersJudge.Invariant, ConsumersJudge.Claim, ""), $"{refusal}");
         foreach (var invariant in CoordinatorState.Invariants.Where(invariant => !invariant.Holds(after)))
-            Fail(new(invariant.Rule, invariant.Claim, ""), string.Join("; ", _members));
+            Fail(new(invariant.Rule, invariant.Claim, ""), Readings);
         foreach (var invariant in CoordinatorState.StepInvariants.Where(invariant => !invariant.Holds((before, after))))
-            Fail(new(invariant.Rule, invariant.Claim, ""), string.Join("; ", _members));
+            Fail(new(invariant.Rule, invariant.Claim, ""), Readings);
         Reach(Upgraded, Group?.Consumers?.Members.Values.Any(member => member.Classic is not null) ?? false);
         Reach(Downgraded, Group is { Superseded.IsEmpty: false, Members.IsEmpty: false });
     }
 
-    private void Fail(Broken property, string facts)
+    private void Fail(Broken property, string facts) => Fail(property,
+        new Verdict("The group breaks a promise.", new($"{Words.Capital(property.Claim)}."), new($"Yet {facts}.")));
+
+    private void Fail(Broken property, Verdict verdict)
     {
-        if (_setup.CheckedIds.IsEmpty || _setup.CheckedIds.Contains(property.Invariant))
-            Broken ??= property with { Facts = facts };
+        if (Broken is null && (_setup.CheckedIds.IsEmpty || _setup.CheckedIds.Contains(property.Invariant)))
+            (Broken, _verdict) = (property with { Facts = verdict.Second.Text }, verdict);
     }
 
     private void Reach(string goal, bool isReached)
@@ -178,6 +195,6 @@ internal sealed partial record ConsumerWorld
             f.Add(IsOvertaken);
         }
 
-        public override string ToString() => $"the commit of {Id} for partition {Partition} in epoch {Epoch}";
+        public override string ToString() => $"the commit of {MemberName(Id)} for P{Partition} in epoch {Epoch}";
     }
 }

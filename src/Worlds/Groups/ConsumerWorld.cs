@@ -58,8 +58,8 @@ internal sealed record ConsumerSetup(params ImmutableArray<MemberKind> Members)
         ];
         var faults = bounds.Where(bound => bound.Count > 0).Select(bound => Words.Count(bound.Count, bound.Noun));
         var members = Members.CountBy(kind => kind).Select(kind => $"{kind.Value} {kind.Key}".ToLowerInvariant());
-        return $"{string.Join(" and ", members)} members, {Words.Count(Partitions, "partition")}"
-            + (faults.Any() ? $"; at most {string.Join(", ", faults)}" : "");
+        return $"{string.Join(" and ", members)} member{(Members.Length == 1 ? "" : "s")}, "
+            + Words.Count(Partitions, "partition") + (faults.Any() ? $"; at most {string.Join(", ", faults)}" : "");
     }
 }
 
@@ -77,20 +77,16 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
     /// <summary>From this token down, the sender of a request doesn't wait for the response.</summary>
     private const long Abandoned = -1;
 
-    private const string Name = MemberNode.GroupName, Topic = "t";
-
-    private static readonly TopicUuid TopicId = new(1, 1);
+    private const string Name = MemberNode.GroupName, Topic = GroupReader.Topic;
 
     [NotInFingerprint("the same in every state of a run")]
     private readonly ConsumerSetup _setup;
 
-    [NotInFingerprint("the same in every state of a run")]
-    private readonly bool _narrates;
-
     private CoordinatorNode _coordinator;
-    private ImmutableArray<Reader> _members;
+    private ImmutableArray<GroupReader> _members;
 
-    /// <summary>How often each kind of move from <see cref="Tick"/> on may still happen.</summary>
+    /// <summary>How often each kind of move from <see cref="Tick"/> on may still happen. A user's choices can take
+    /// this below 0.</summary>
     private ImmutableArray<int> _left;
 
     /// <summary>The tokens of the requests that have no response yet, in ascending order.</summary>
@@ -98,20 +94,16 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
 
     private long _nowMs;
 
-    public ConsumerWorld(ConsumerSetup setup, Rules rules, bool narrates = false)
+    public ConsumerWorld(ConsumerSetup setup, Rules rules)
     {
-        (_setup, _narrates) = (setup, narrates);
+        _setup = setup;
         _left =
         [
             0, 0, 0, setup.Ticks, setup.LostResponses, setup.FailedWrites, setup.Failovers, setup.Restarts,
             setup.Deaths, setup.Hangs, setup.NewPartitions,
         ];
-        _members = [.. setup.Members.Select((kind, m) => Reader.Of(kind, m, setup.Partitions, rules))];
-        var core = new Coordinator(new(MinSessionTimeoutMs: 0, InitialDelayMs: 0))
-        {
-            ConsumerGroups = rules.New<ConsumerGroups>(),
-        };
-        _coordinator = new CoordinatorNode(core).Successor(0).Take(new FactsChanged(Facts, 0)).Next;
+        _members = [.. setup.Members.Select((kind, m) => NewMember(kind, m, rules))];
+        _coordinator = new CoordinatorNode(CoreWith(rules)).Successor(0).Take(new FactsChanged(Facts, 0)).Next;
     }
 
     public static IReadOnlyList<string> Kinds { get; } =
@@ -124,7 +116,7 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
 
     public ulong Reached { get; private set; }
 
-    public IReadOnlyList<string> Trail { get; private set; } = [];
+    public IReadOnlyList<string> Trail => [];
 
     private Group? Group => _coordinator.State.Groups.GetValueOrDefault(Name);
 
@@ -133,7 +125,7 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
     /// <summary>A group of static members is full.</summary>
     private ClusterFacts Facts => ClusterFacts.None with
     {
-        Topics = ClusterFacts.None.Topics.Add(Topic, new(TopicId, Partitions)),
+        Topics = ClusterFacts.None.Topics.Add(Topic, new(GroupReader.TopicId, Partitions)),
         Settings = new()
         {
             Timeouts = new(SessionMs, TickMs),
@@ -144,23 +136,9 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
 
     private MatchedTopics Matched => new([Topic], Version: 0, _nowMs);
 
-    public void Moves(List<Move> moves)
-    {
-        for (var kind = 0; kind < Kinds.Count; kind++)
-            for (var owner = 0; owner <= _members.Length; owner++)
-                for (var kept = 0; kept <= (kind is FailWrite or FailOver ? _coordinator.Writes.Length : 0); kept++)
-                    if (Can(new(kind, owner, 0, kept))) moves.Add(new(kind, owner, 0, kept));
-    }
+    public void Moves(List<Move> moves) => AddMoves(moves, isLimited: true);
 
-    public ConsumerWorld? After(Move move)
-    {
-        if (!Can(move)) return null;
-        var next = this with { Trail = [] };
-        if (move.Kind >= Tick) next._left = _left.SetItem(move.Kind, _left[move.Kind] - 1);
-        next.Make(move);
-        next.Check();
-        return next;
-    }
+    public ConsumerWorld? After(Move move) => IsLeft(move.Kind) && Can(move) ? Take(move) : null;
 
     public ulong Fingerprint(ulong seed)
     {
@@ -175,16 +153,39 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
         return f.Value;
     }
 
+    private static Coordinator CoreWith(Rules rules) =>
+        new(new(MinSessionTimeoutMs: 0, InitialDelayMs: 0)) { ConsumerGroups = rules.New<ConsumerGroups>() };
+
+    private GroupReader NewMember(MemberKind kind, int m, Rules rules)
+    {
+        if (kind is MemberKind.Dynamic or MemberKind.Static) return GroupReader.New(kind, m, 0);
+        var settings = new ConsumerGroupSettings([Topic],
+            [kind == MemberKind.Eager ? Assignor.Range : Assignor.CooperativeSticky], Instance: null, SessionMs,
+            HeartbeatMs: 0, RebalanceMs);
+        return new(kind, "",
+            Classic: new(new MemberSetup(rules.New<GroupConsumer>(settings), settings, m, _setup.Partitions)));
+    }
+
+    private void AddMoves(List<Move> moves, bool isLimited)
+    {
+        for (var kind = 0; kind < Kinds.Count; kind++)
+            for (var owner = 0; owner <= _members.Length && (IsLeft(kind) || !isLimited); owner++)
+                for (var kept = 0; kept <= (kind is FailWrite or FailOver ? _coordinator.Writes.Length : 0); kept++)
+                    if (Can(new(kind, owner, 0, kept))) moves.Add(new(kind, owner, 0, kept));
+    }
+
+    private bool IsLeft(int kind) => kind < Tick || _left[kind] > 0;
+
     private bool Can(Move move)
     {
-        if (move.Kind >= Tick && _left[move.Kind] == 0) return false;
         if (move.Owner == _members.Length)
             return move.Kind switch
             {
                 Store => !_coordinator.Writes.IsEmpty,
                 FailWrite => !_coordinator.Writes.IsEmpty && move.Detail <= 1,
                 FailOver => move.Detail <= _coordinator.Writes.Length,
-                _ => move.Kind is Tick or Grow,
+                Grow => IsLeft(Grow),
+                _ => move.Kind is Tick,
             };
         return _members[move.Owner] is { IsDead: false } member && move.Kind switch
         {
@@ -197,16 +198,24 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
         };
     }
 
-    /// <summary>This method and those that it calls change only the fresh copy that <see cref="After"/> has made. For
+    private ConsumerWorld Take(Move move)
+    {
+        var next = this with { Broken = null, _verdict = null };
+        if (move.Kind >= Tick) next._left = _left.SetItem(move.Kind, _left[move.Kind] - 1);
+        next.Make(move);
+        next.Check();
+        return next;
+    }
+
+    /// <summary>This method and those that it calls change only the fresh copy that <see cref="Take"/> has made. For
     /// a failure, the move's detail is the number of open writes that are in the log nevertheless.</summary>
     private void Make(Move move)
     {
         var m = move.Owner;
-        if (_narrates) Trail = [Kinds[move.Kind].TrimStart('!')];
         switch (move.Kind)
         {
             case Act or LoseResponse: Step(m, isLost: move.Kind == LoseResponse); break;
-            case Reconcile: Put(m, _members[m] with { Reads = _members[m].Told, MustAcknowledge = true }); break;
+            case Reconcile: Put(m, _members[m].Reconciled()); break;
             case Store: Give(new Appended(Keep(1)[0].Number, _nowMs)); break;
             case FailWrite: Give(new AppendFailed(Keep(move.Detail)[0].Number, GroupError.NotAvailable, _nowMs)); break;
             case FailOver: ChangeCoordinator(kept: move.Detail); break;
@@ -253,9 +262,9 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
         if (member.Classic is null)
         {
             Put(m, member with { IsWaiting = !isLost, SendsAll = isLost, MustAcknowledge = false });
-            var heartbeat = member.Heartbeat(m);
+            var heartbeat = member.Heartbeat(m, RebalanceMs);
             Send(_setup.ByRegex && heartbeat.Topics is not null
-                ? heartbeat with { Topics = [], Regex = ".*", Matched = Matched, Assignor = ServerAssignors.Range }
+                ? heartbeat with { Topics = null, Regex = ".*", Matched = Matched, Assignor = ServerAssignors.Range }
                 : heartbeat, isLost);
             return;
         }
@@ -272,9 +281,9 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
     private void Leave(int m)
     {
         var member = _members[m];
-        Put(m, Reader.New(member.Kind, m, _setup.Restarts - _left[Restart]));
+        Put(m, GroupReader.New(member.Kind, m, _setup.Restarts - _left[Restart]));
         var epoch = member.Kind == MemberKind.Static ? MemberAssignment.Away : MemberAssignment.Leaving;
-        Send((member with { Epoch = epoch }).Heartbeat(m), isLost: true);
+        Send((member with { Epoch = epoch }).Heartbeat(m, RebalanceMs), isLost: true);
     }
 
     private void Send(GroupRequest request, bool isLost)
@@ -282,6 +291,7 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
         var token = isLost ? Abandoned : request.Token;
         while (isLost && _open.Contains(token)) token--;
         _open = _open.Add(token).Sort();
+        Narrate(request);
         Give(request with { Token = token, NowMs = _nowMs });
     }
 
@@ -289,6 +299,7 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
     {
         var before = _coordinator.State;
         (_coordinator, var step, _, var answers) = _coordinator.Take(input);
+        Narrate(before, input, step);
         CheckStep(before, input, step);
         foreach (var answer in answers)
         {
@@ -303,7 +314,7 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
         var member = _members[m] with { IsWaiting = false };
         if (answer.Body is ConsumerHeartbeatAnswer heartbeat)
         {
-            CheckResponse(member, heartbeat);
+            CheckResponse(m, heartbeat);
             Put(m, member.After(heartbeat, _setup.AssignsLate));
             if (heartbeat.StaleRegex is { } regex) Give(new RegexMatched(Name, regex, Matched, _nowMs));
         }
@@ -314,7 +325,6 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
             Put(m, member with { Classic = member.Classic! with { IdCount = member.Classic.IdCount - unused } });
             Tell(m, member.Classic.InputFor(answer, 0)!);
         }
-        if (_narrates) Trail = [.. Trail, $"{_members[m]}, after a response with {answer.Body.Error}"];
     }
 
     /// <summary>Gives an input to a classic member, which finds its coordinator at once.</summary>
@@ -322,7 +332,7 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
     {
         var (node, _, errands) = _members[m].Classic!.Take(input);
         var errand = errands.IsEmpty ? _members[m].Errand : errands.Single();
-        var reads = Reader.Bits(node.Positions.Keys.Select(partition => partition.Partition));
+        var reads = GroupReader.Bits(node.Positions.Keys.Select(partition => partition.Partition));
         Put(m, _members[m] with
         {
             Classic = errand?.Cause is SendJoin { Member: "" } && !errands.IsEmpty
@@ -337,83 +347,10 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
         if (errand?.Cause is FindCoordinator) Tell(m, errand.Result!);
     }
 
-    private void Put(int m, Reader member) => _members = _members.SetItem(m, member);
-
-    /// <summary>A member's process. Sets of partitions have a bit for each.</summary>
-    /// <param name="Told">The partitions of the last response that had a list.</param>
-    /// <param name="SendsAll">Whether the next heartbeat has all fields, as after an error or a timeout.</param>
-    /// <param name="Hangs">Whether the application never gives up a partition. The heartbeats go on.</param>
-    /// <param name="Errand">What a classic member does next.</param>
-    private sealed record Reader(MemberKind Kind, string Id, int Epoch = 0, int Reads = 0, int Told = 0,
-        bool SendsAll = false, bool MustAcknowledge = false, bool IsWaiting = false, bool Hangs = false,
-        bool IsDead = false, MemberNode? Classic = null, MemberErrand? Errand = null)
+    private void Put(int m, GroupReader member)
     {
-        public static Reader New(MemberKind kind, int m, int restarts) => new(kind, $"{m + 1}.{restarts}");
-
-        public static Reader Of(MemberKind kind, int m, int partitions, Rules rules)
-        {
-            if (kind is MemberKind.Dynamic or MemberKind.Static) return New(kind, m, 0);
-            var settings = new ConsumerGroupSettings([Topic],
-                [kind == MemberKind.Eager ? Assignor.Range : Assignor.CooperativeSticky], Instance: null, SessionMs,
-                HeartbeatMs: 0, RebalanceMs);
-            return new(kind, "", Classic: new(new MemberSetup(rules.New<GroupConsumer>(settings), settings, m,
-                partitions)));
-        }
-
-        public static int Bits(IEnumerable<int> partitions) => partitions.Sum(partition => 1 << partition);
-
-        public static IEnumerable<int> In(int bits) =>
-            Enumerable.Range(0, 32 - int.LeadingZeroCount(bits)).Where(partition => (bits >> partition & 1) != 0);
-
-        public Reader Dead() => new(Kind, "", IsDead: true);
-
-        public ConsumerHeartbeatReceived Heartbeat(int m)
-        {
-            var isFull = SendsAll || Epoch == MemberAssignment.Joining;
-            return new(MemberNode.TokenOf(m, MemberRequest.Heartbeat), Name, Id, Epoch, 0)
-            {
-                ClientId = "reader",
-                ClientHost = "/host",
-                Rack = isFull ? "rack" : null,
-                Instance = Kind == MemberKind.Static ? $"i{m + 1}" : null,
-                RebalanceTimeoutMs = isFull ? RebalanceMs : null,
-                Topics = isFull ? [Topic] : null,
-                Owned = isFull || MustAcknowledge ? [.. In(Reads).Select(p => new TopicIdPartition(TopicId, p))] : null,
-            };
-        }
-
-        /// <summary>A member that the group no longer has drops its partitions and joins again, unless it hangs.
-        /// </summary>
-        public Reader After(ConsumerHeartbeatAnswer answer, bool assignsLate)
-        {
-            if (answer.Error is GroupError.FencedMemberEpoch or GroupError.UnknownMemberId
-                or GroupError.GroupIdNotFound) return Hangs ? Dead() : new(Kind, Id);
-            if (answer.Error != GroupError.None) return this with { SendsAll = true };
-
-            var told = answer.Assigned is { } assigned ? Bits(assigned.Select(p => p.Partition)) : Told;
-            var reads = assignsLate ? Reads : Reads | told;
-            return this with
-            {
-                Epoch = answer.Epoch,
-                Told = told,
-                Reads = reads,
-                MustAcknowledge = MustAcknowledge || (told != Told && told == reads),
-            };
-        }
-
-        public override string ToString() =>
-            IsDead ? "a member is dead" : $"'{Id}' reads [{string.Join(", ", In(Reads))}] in epoch {Epoch}";
-
-        public void AddTo(ref Fingerprint f)
-        {
-            f.Add(Id);
-            foreach (var number in (ReadOnlySpan<int>)[Epoch, Reads, Told]) f.Add(number);
-            foreach (var flag in (ReadOnlySpan<bool>)[SendsAll, MustAcknowledge, IsWaiting, Hangs, IsDead]) f.Add(flag);
-            if (Classic is not null) f.Add(Classic);
-
-            // The state of a classic member determines the rest of its errand.
-            f.Add(Errand?.Cause.GetType().Name ?? "");
-            if (Errand?.Cause is SendSync sync) f.Add(new StoreAssignment(Name, sync.Generation, sync.Assignments));
-        }
+        if (member.Reads != _members[m].Reads)
+            _report?.Add(new(m + 1, "read", GroupText.ShortNames(GroupReader.In(member.Reads)), Importance.Normal));
+        _members = _members.SetItem(m, member);
     }
 }

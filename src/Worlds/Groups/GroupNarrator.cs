@@ -66,7 +66,7 @@ internal sealed class GroupNarrator(StepReport report, ImmutableArray<MemberNode
         Append e when input is CommitRequested => new(Column, "accept", Contents(e), Normal),
         Append e => new(Column, "write", Contents(e), Detail),
         Answer e when MemberNode.SenderOf(e.Token) is >= 0 and var m && members[m].IsUp =>
-            NodeAction.Message(Column, m + 1, Text(e.Body), ImportanceOf(input, e.Body)),
+            NodeAction.Message(Column, m + 1, AnswerName(e.Body), ImportanceOf(input, e.Body)),
         SetSessionAlarm e => new(Column, "set", $"a timer for {MemberName(e.Member)}", Hidden),
         SetRebalanceAlarm => new(Column, "set", "the rebalance timer", Hidden),
         _ => null,
@@ -78,21 +78,5 @@ internal sealed class GroupNarrator(StepReport report, ImmutableArray<MemberNode
         { Error: not GroupError.None } or OffsetsAnswer => Normal,
         JoinAnswer or SyncAnswer => Detail,
         _ => input is Appended ? Normal : Detail,
-    };
-
-    private static string Text(GroupAnswer answer) => answer switch
-    {
-        { Error: GroupError.MemberIdRequired } => "a member id",
-        { Error: GroupError.RebalanceInProgress } => "“join again”",
-        { Error: GroupError.LoadInProgress } => "“try again later”",
-        { Error: GroupError.IllegalGeneration } => "“wrong generation”",
-        { Error: GroupError.UnknownMemberId } => "“unknown member”",
-        { Error: not GroupError.None } => $"the error {answer.Error}",
-        JoinAnswer join => GenerationName(join.Generation),
-        SyncAnswer sync => PartitionNames(ConsumerProtocol.ReadAssignment(sync.Assignment) ?? []),
-        OffsetsAnswer fetched when fetched.Offsets.All(o => o.Offset is null) => "“nothing is committed”",
-        OffsetsAnswer fetched =>
-            string.Join(", ", fetched.Offsets.Select(o => OffsetName(o.Partition, o.Offset?.Offset ?? 0))),
-        _ => "OK",
     };
 }

@@ -18,10 +18,18 @@ internal static class GroupPicture
         };
     }
 
+    public static NodePicture Of(int m, GroupReader member) => member.IsDead
+        ? new(MemberName(m), $"{m + 1}", NodeRole.Down, "is down")
+        : new(MemberName(m), $"{m + 1}", NodeRole.Client, Status(member))
+        {
+            Memory = Blocks(GroupReader.In(member.Reads).Select(partition => $"P{partition}")
+                .Concat(member.Epoch > 0 ? [$"epoch {member.Epoch}"] : [])),
+        };
+
     public static NodePicture OfCoordinator(CoordinatorPhase phase, Group? group) =>
         new("the coordinator", "C", NodeRole.Leader, Status(phase, group))
         {
-            Memory = group is null ? [] : Blocks([
+            Memory = group is null ? [] : group.Consumers is { } consumers ? Blocks(consumers) : Blocks([
                 GenerationName(group.Generation), .. group.Members.Keys.Select(MemberName),
                 .. group.Pending.Keys.Select(PendingName)]),
         };
@@ -29,11 +37,15 @@ internal static class GroupPicture
     public static ImmutableArray<Block> Blocks(IEnumerable<string> texts, BlockKind kind = BlockKind.Other) =>
         [.. texts.Distinct().Select(text => new Block(kind, text))];
 
+    public static ImmutableArray<Block> Blocks(ConsumerGroup group) => Blocks(group.Assignments
+        .Select(a => $"{a.Key.Split('.')[0]}: {NamesOf(a.Value.Assigned.Keys.Concat(a.Value.Revoking.Keys).Order())}")
+        .Prepend($"epoch {group.Epoch}"));
+
     /// <summary>Returns the detailed state of a consumer group's members and coordinator as text.</summary>
     public static string Dump(IEnumerable<ConsumerState?> members, CoordinatorState coordinator) =>
         string.Join('\n', members.Select((state, m) => $"{MemberName(m)}: {(state is null ? "down" : Dump(state))}")
             .Append($"coordinator: {coordinator.Phase}, epoch {coordinator.Epoch}, {coordinator.Appends.Count} appends")
-            .Concat(coordinator.Groups.Values.SelectMany(Dump)));
+            .Concat(coordinator.Groups.Values.SelectMany(g => g.Consumers is null ? Dump(g) : Dump(g.Consumers))));
 
     private static string Dump(ConsumerState s) =>
         $"{s.Phase}, id '{s.Member}', generation {s.Generation}, owns {PartitionNames(s.Owned)}, "
@@ -48,6 +60,24 @@ internal static class GroupPicture
         .. g.Pending.Select(pending => $"  id {pending.Key}: pending until {pending.Value} ms"),
         .. g.Offsets.Select(offset => $"  committed: {OffsetName(offset.Key, offset.Value.Offset)}"),
     ];
+
+    private static IEnumerable<string> Dump(ConsumerGroup g) =>
+    [
+        $"  group: {g.State}, epoch {g.Epoch}, targets of epoch {g.AssignmentEpoch}",
+        .. g.Assignments.Select(a => $"  id {a.Key}: epoch {a.Value.Epoch}, has {NamesOf(a.Value.Assigned.Keys)}, "
+            + $"revokes {NamesOf(a.Value.Revoking.Keys)}, target {NamesOf(g.TargetOf(a.Key))}"),
+    ];
+
+    private static string NamesOf(IEnumerable<TopicIdPartition> partitions) =>
+        ShortNames(partitions.Select(partition => partition.Partition));
+
+    private static string Status(GroupReader member) => member switch
+    {
+        { Hangs: true } => "hangs",
+        { Epoch: <= 0 } => member.IsWaiting ? "waits to join" : "is outside the group",
+        _ when member.Reads != member.Told => "must give up partitions",
+        _ => $"owns {Words.Count(int.PopCount(member.Reads), "partition")}",
+    };
 
     private static string Status(ConsumerState state) => state switch
     {
@@ -65,6 +95,8 @@ internal static class GroupPicture
     {
         (CoordinatorPhase.Idle, _) => "serves no group",
         (CoordinatorPhase.Loading, _) => "reads its log",
+        _ when group?.Consumers is { Members.Count: > 0 } g =>
+            g.State == "Stable" ? $"serves {Words.Count(g.Members.Count, "member")}" : "moves partitions",
         (_, GroupPhase.PreparingRebalance) => "waits for all to join",
         (_, GroupPhase.CompletingRebalance) => "completes a rebalance",
         (_, GroupPhase.Stable) => $"serves {Words.Count(group!.Members.Count, "member")}",

@@ -2,6 +2,7 @@ using System.Globalization;
 using Reference.Checking;
 using Reference.Replication.Groups;
 using Reference.Replication.Groups.Membership;
+using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Groups;
 
@@ -29,6 +30,9 @@ internal static class GroupText
             var several => $"partitions {Words.List(several)}",
         };
 
+    public static string ShortNames(IEnumerable<int> partitions) =>
+        string.Join(' ', partitions.Select(partition => $"P{partition}").DefaultIfEmpty("nothing"));
+
     public static string OffsetName(TopicPartition partition, long offset) => $"p{partition.Partition} offset {offset}";
 
     public static string Seconds(long ms) => string.Create(CultureInfo.InvariantCulture, $"{ms / 1000.0} s");
@@ -50,4 +54,32 @@ internal static class GroupText
         GenerationRecord { Value: { } value } => GenerationName(value.Generation),
         _ => "a deletion",
     }));
+
+    public static string RequestName(GroupRequest request) => request switch
+    {
+        ConsumerHeartbeatReceived { Epoch: MemberAssignment.Joining } => "“I join”",
+        ConsumerHeartbeatReceived { Epoch: < 0 } => "“I leave”",
+        ConsumerHeartbeatReceived { Owned: { } owned } => $"“I own {ShortNames(owned.Select(p => p.Partition))}”",
+        CommitRequested i => $"offset of {ShortNames(i.Offsets.Keys.Select(p => p.Partition))}, epoch {i.Generation}",
+        _ => $"{MemberNode.KindOf(request.Token)}".ToUpperInvariant(),
+    };
+
+    public static string AnswerName(GroupAnswer answer) => answer switch
+    {
+        { Error: GroupError.MemberIdRequired } => "a member id",
+        { Error: GroupError.RebalanceInProgress } => "“join again”",
+        { Error: GroupError.LoadInProgress } => "“try again later”",
+        { Error: GroupError.IllegalGeneration } => "“wrong generation”",
+        { Error: GroupError.UnknownMemberId } => "“unknown member”",
+        { Error: not GroupError.None } => $"the error {answer.Error}",
+        ConsumerHeartbeatAnswer { Assigned: { } assigned } told =>
+            $"epoch {told.Epoch}: {ShortNames(assigned.Select(partition => partition.Partition))}",
+        ConsumerHeartbeatAnswer told => $"epoch {told.Epoch}",
+        JoinAnswer join => GenerationName(join.Generation),
+        SyncAnswer sync => PartitionNames(ConsumerProtocol.ReadAssignment(sync.Assignment) ?? []),
+        OffsetsAnswer fetched when fetched.Offsets.All(o => o.Offset is null) => "“nothing is committed”",
+        OffsetsAnswer fetched =>
+            string.Join(", ", fetched.Offsets.Select(o => OffsetName(o.Partition, o.Offset?.Offset ?? 0))),
+        _ => "OK",
+    };
 }

@@ -3,16 +3,18 @@ using Reference.Replication.Groups;
 
 namespace Reference.Worlds.Zoo;
 
-/// <summary>KAFKA-16367: a heartbeat with all fields gets no list of partitions, unless they have just changed.
-/// </summary>
-internal class TellsOnlyChanges : ConsumerGroups
+/// <summary>Bug E28: a heartbeat counts as one with all fields only if it lists topics. So a member that subscribes by
+/// a regular expression never learns what a lost response has said.</summary>
+/// <remarks>KAFKA-16367 brought this condition, and Kafka's pull request 18061 extended it to expressions.</remarks>
+internal class LostResponseNotRepeated : ConsumerGroups
 {
     protected override bool MustTellPartitions(
         MemberAssignment before, MemberAssignment after, ConsumerHeartbeatReceived i) =>
-        base.MustTellPartitions(before, after, i with { RebalanceTimeoutMs = null });
+        base.MustTellPartitions(before, after,
+            i is { Topics: null, Epoch: > 0 } ? i with { RebalanceTimeoutMs = null } : i);
 }
 
-/// <summary>KAFKA-19233: the epoch 0 of a known member is checked like any other, so it is fenced when it joins again.
+/// <summary>Bug E29: the epoch 0 of a known member is checked like any other, so it is fenced when it joins again.
 /// </summary>
 internal class FencesRejoiningMember : ConsumerGroups
 {
@@ -23,8 +25,7 @@ internal class FencesRejoiningMember : ConsumerGroups
             : base.AdmissionError(g, id, instance, facts, takesOver);
 }
 
-/// <summary>KAFKA-20601: a full group refuses a restarted static member, whose former self takes up the place.
-/// </summary>
+/// <summary>Bug E30: a full group refuses a restarted static member, whose former self takes up the place.</summary>
 internal class FullGroupRefusesRestart : ConsumerGroups
 {
     protected override GroupError? AdmissionError(
@@ -33,8 +34,7 @@ internal class FullGroupRefusesRestart : ConsumerGroups
         ?? base.AdmissionError(g, id, instance, facts, takesOver);
 }
 
-/// <summary>KAFKA-20066: a commit needs the member's very epoch, which can rise while the commit is under way.
-/// </summary>
+/// <summary>Bug E31: a commit needs the member's very epoch, which can rise while the commit is under way.</summary>
 internal class CommitNeedsLatestEpoch : ConsumerGroups
 {
     public override GroupError? CommitError(

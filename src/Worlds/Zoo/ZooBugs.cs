@@ -9,8 +9,8 @@ public static partial class ZooBugs
     /// doesn't load the code of the other protocols.</summary>
     private static readonly Lazy<ZooBug[]>[] ByProtocol =
     [
-        new(Zab), new(Members), new(Service), new(Replication), new(Controllers), new(Groups), new(Transactions),
-        new(Sasl), new(Acls), new(Gates),
+        new(Zab), new(Members), new(Service), new(Replication), new(Controllers), new(Groups), new(Consumers),
+        new(Transactions), new(Sasl), new(Acls), new(Gates),
     ];
 
     public static ImmutableArray<ZooBug> All => [.. Each];
