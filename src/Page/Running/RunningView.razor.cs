@@ -37,6 +37,7 @@ public sealed partial class RunningView
         Recording.Zab => "Three servers elect a leader and commit writes with ZAB, ZooKeeper's protocol.",
         Recording.Partition => "Three Kafka brokers copy one log, and a controller picks their leader.",
         Recording.Group => "Three Kafka consumers share six partitions, and a coordinator keeps track.",
+        Recording.TwoGroups => "Two groups read four partitions: a classic one, and one of the consumer protocol.",
         Recording.Transactions => "A Kafka producer writes to two partitions, and a consumer gets both or neither.",
         _ => "A worker and a watcher keep their sessions with ZooKeeper alive.",
     };
@@ -45,7 +46,7 @@ public sealed partial class RunningView
     {
         Recording.Zab => "a server",
         Recording.Partition => "a broker",
-        Recording.Group => "a member",
+        Recording.Group or Recording.TwoGroups => "a member",
         Recording.Transactions => "the producer",
         _ => "a client",
     };

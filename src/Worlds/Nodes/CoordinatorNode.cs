@@ -62,9 +62,10 @@ internal sealed record CoordinatorNode(
     /// <summary>Returns the inputs by which an elected coordinator reads its whole log.</summary>
     public GroupInput[] Reading(int epoch, long nowMs) => [new RecordsRead(epoch, Log), new LogRead(epoch, nowMs)];
 
-    /// <summary>Returns the next coordinator, once it has read this log.</summary>
-    public CoordinatorNode Successor(long nowMs) => Reading(State.Epoch + 1, nowMs)
-        .Prepend(new Elected(State.Epoch + 1)).Aggregate(Restarted(), (node, input) => node.Take(input).Next);
+    /// <summary>Returns the next coordinator, once it has taken some first inputs and read this log.</summary>
+    public CoordinatorNode Successor(long nowMs, params GroupInput[] first) => first
+        .Prepend(new Elected(State.Epoch + 1)).Concat(Reading(State.Epoch + 1, nowMs))
+        .Aggregate(Restarted(), (node, input) => node.Take(input).Next);
 
     public void AddTo(ref Fingerprint f)
     {

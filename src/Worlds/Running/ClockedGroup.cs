@@ -6,42 +6,54 @@ using Reference.Worlds.Nodes;
 
 namespace Reference.Worlds.Running;
 
-/// <summary>Three members of a consumer group that share six partitions, and their coordinator.</summary>
+/// <summary>The members of a classic consumer group, and their coordinator.</summary>
 /// <remarks>A write puts a record into the next partition, whose owner then commits its offset. If the coordinator is
 /// killed, another broker takes its place and reads its log.</remarks>
 internal sealed partial class ClockedGroup : ClockedCluster
 {
-    private const string Name = MemberNode.GroupName, Topic = "t";
-    private const int Members = 3, Broker = 4, Partitions = 6;
+    private const string Name = MemberNode.GroupName, Topic = GroupReader.Topic;
     private const int TickMs = 400, HeartbeatMs = 1200, SessionMs = 3000, MaxPollMs = 5000, TimeoutMs = 1000;
 
     private static readonly ConsumerGroupSettings Settings =
         new([Topic], [Assignor.Range], null, SessionMs, HeartbeatMs, MaxPollMs);
 
-    private ImmutableArray<MemberNode> _members = [.. Enumerable.Range(0, Members)
-        .Select(m => new MemberNode(new(new(Settings), Settings, m, Partitions, GetsLateAnswers: true)))];
+    private ImmutableArray<MemberNode> _members;
 
     /// <summary>The end of each partition, and how far its latest owner has read.</summary>
-    private ImmutableArray<long> _ends = [.. new long[Partitions]], _read = [.. new long[Partitions]];
+    private ImmutableArray<long> _ends, _read;
 
-    public ClockedGroup() : base(firstWriteMs: 2000)
+    /// <param name="members">The size of the classic group.</param>
+    /// <param name="partitions">The size of the topic.</param>
+    /// <param name="readers">The size of a second group, which uses the consumer protocol.</param>
+    public ClockedGroup(int members, int partitions, int readers = 0) : base(firstWriteMs: 2000)
     {
-        for (var node = 1; node <= Broker; node++) OnRestarted(node);
+        _members = [.. Enumerable.Range(0, members)
+            .Select(m => new MemberNode(new(new(Settings), Settings, m, partitions, GetsLateAnswers: true)))];
+        _readers = [.. new GroupReader[readers]];
+        _ends = _read = _readByReaders = [.. new long[partitions]];
+        for (var node = 1; node <= Nodes; node++) OnRestarted(node);
     }
 
     private enum Errand { Tick, Find, GiveUp, TakeOver }
 
-    public override int Nodes => Broker;
+    public override int Nodes => Broker + _readers.Length;
 
     protected override string WriteText => "A record arrives";
 
-    protected override string Caption => $"{Partitions} partitions, P0 to P{Partitions - 1}. Records to process: "
-        + $"{Enumerable.Range(0, Partitions).Sum(p => _ends[p] - OffsetOf(p))}.";
+    protected override string Caption => HasTwoGroups ? "Left: classic. Right: consumer protocol."
+        : $"{Partitions} partitions, P0 to P{Partitions - 1}. Records to process: "
+            + $"{Enumerable.Range(0, Partitions).Sum(p => _ends[p] - OffsetOf(Name, p))}.";
 
-    public override string NameOf(int node) => node == Broker ? "the coordinator" : $"member {node}";
+    private int Broker => _members.Length + 1;
 
-    protected override object StateOf(int node) => node == Broker
-        ? GroupPicture.Dump(_members.Select(m => m.State), _coordinator.State) : _members[node - 1].State.Phase;
+    private int Partitions => _ends.Length;
+
+    public override string NameOf(int node) =>
+        node == Broker ? "the coordinator" : $"member {(node < Broker ? node : node - 1)}";
+
+    protected override object StateOf(int node) => node < Broker ? _members[node - 1].State.Phase
+        : node > Broker ? ReaderAt(node)
+        : GroupPicture.Dump(_members.Select(m => m.State), _coordinator.State);
 
     protected override void Write()
     {
@@ -51,11 +63,13 @@ internal sealed partial class ClockedGroup : ClockedCluster
 
     protected override void Handle(int node, int from, object what)
     {
-        if (node == Broker)
-        {
-            HandleAtCoordinator(what);
-            return;
-        }
+        if (node == Broker) HandleAtCoordinator(what);
+        else if (node > Broker) HandleAtReader(node, what);
+        else HandleAtMember(node, what);
+    }
+
+    private void HandleAtMember(int node, object what)
+    {
         switch (what)
         {
             case Errand.Tick:
@@ -74,12 +88,14 @@ internal sealed partial class ClockedGroup : ClockedCluster
     {
         if (node != Broker) return;
         SetTimer(node, Errand.TakeOver, TimeoutMs + TickMs);
-        for (var member = 1; member <= Members; member++) GiveUpLater(member);
+        for (var member = 1; member <= Nodes; member++)
+            if (member != Broker) GiveUpLater(member);
     }
 
     protected override void OnRestarted(int node)
     {
-        if (node == Broker) Become(_coordinator.Successor(Now));
+        if (node == Broker) Become(_coordinator.Successor(Now, new FactsChanged(Facts, Now)));
+        else if (node > Broker) StartReader(node);
         else
         {
             _members = _members.SetItem(node - 1, _members[node - 1].Restarted());
@@ -87,12 +103,12 @@ internal sealed partial class ClockedGroup : ClockedCluster
         }
     }
 
-    protected override void OnLost(int from, int to, object what) => GiveUpLater(Math.Min(from, to));
+    protected override void OnLost(int from, int to, object what) => GiveUpLater(from == Broker ? to : from);
 
     /// <summary>Each member processes the new records of its partitions, and commits the offsets.</summary>
     protected override void Settle()
     {
-        for (var node = 1; node <= Members; node++)
+        for (var node = 1; node < Broker; node++)
         {
             if (_members[node - 1].State is not { Phase: ConsumerPhase.Stable } member || !IsUp(node)) continue;
             foreach (var partition in member.Owned)
@@ -104,11 +120,13 @@ internal sealed partial class ClockedGroup : ClockedCluster
                 Ask(node, $"offset {_ends[p]} of P{p}", _members[node - 1].Commit(partition, _ends[p], Now));
             }
         }
+        for (var node = Broker + 1; node <= Nodes; node++) ProcessAtReader(node);
     }
 
     protected override NodePicture DrawNode(int node, long atMs)
     {
         if (node == Broker) return DrawCoordinator();
+        if (node > Broker) return DrawReader(node, atMs);
         var state = _members[node - 1].State;
         return GroupPicture.OfMember(node - 1, state, isUp: true) with
         {
@@ -127,7 +145,7 @@ internal sealed partial class ClockedGroup : ClockedCluster
     }
 
     private void Ask(int node, string label, GroupRequest request) =>
-        Send(node, Broker, request, label, isRoutine: request is HeartbeatReceived);
+        Send(node, Broker, request, label, isRoutine: label is "HEARTBEAT");
 
     private void Receive(int node, Answer answer)
     {
@@ -143,13 +161,15 @@ internal sealed partial class ClockedGroup : ClockedCluster
         foreach (var lose in step.Effects.OfType<Lose>())
             Note(node, $"gives up {Names(lose.Partitions)}", MarkKind.Change,
                 $"Member {node} has lost touch with the group, so it gives up its partitions.");
+        foreach (var revoke in HasTwoGroups ? step.Effects.OfType<Revoke>() : [])
+            Note(node, $"gives up {Names(revoke.Partitions)}", MarkKind.Change);
         foreach (var assign in step.Effects.OfType<Assign>())
         {
-            foreach (var (_, p) in assign.Partitions) _read = _read.SetItem(p, OffsetOf(p));
+            foreach (var (_, p) in assign.Partitions) _read = _read.SetItem(p, OffsetOf(Name, p));
             Note(node, $"owns {Names(assign.Partitions)}");
         }
         foreach (var (_, request, result) in errands)
-            if (request is not null) Ask(node, $"{MemberNode.KindOf(request.Token)}".ToUpperInvariant(), request);
+            if (request is not null) Ask(node, GroupText.RequestName(request), request);
             else if (result is CoordinatorFound) SetTimer(node, Errand.Find, DiskMs);
             else Take(node, result! with { NowMs = Now });
     }

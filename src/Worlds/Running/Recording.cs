@@ -11,7 +11,7 @@ namespace Reference.Worlds.Running;
 public sealed class Recording
 {
     public const string Zab = "running-zab", Partition = "running-partition", Group = "running-group",
-        Sessions = "running-sessions", Transactions = "running-transactions";
+        Sessions = "running-sessions", Transactions = "running-transactions", TwoGroups = "running-two-groups";
 
     /// <summary>How far the diagram reaches back, in milliseconds.</summary>
     public const int PastMs = 12_000;
@@ -62,7 +62,8 @@ public sealed class Recording
 
     private ClockedCluster Next => _next ??= _cluster.Play(Deed.Wait.At())!;
 
-    public static bool Runs(string world) => world is Zab or Partition or Group or Sessions or Transactions;
+    public static bool Runs(string world) =>
+        world is Zab or Partition or Group or TwoGroups or Sessions or Transactions;
 
     /// <summary>Reads the moves of <see cref="Past"/> one by one, because there may be very many.</summary>
     /// <exception cref="InvalidDataException">The text isn't a list of moves.</exception>
@@ -128,7 +129,8 @@ public sealed class Recording
     private static ClockedCluster OtherCluster(string world) => world switch
     {
         Partition => new ClockedPartition(),
-        Group => new ClockedGroup(),
+        Group => new ClockedGroup(members: 3, partitions: 6),
+        TwoGroups => new ClockedGroup(members: 2, partitions: 4, readers: 2),
         Sessions => new ClockedSessions(),
         Transactions => new ClockedTransactions(),
         _ => throw new InvalidDataException($"there is no simulation with the name {world}"),

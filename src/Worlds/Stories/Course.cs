@@ -10,7 +10,7 @@ public static class Course
     public static ImmutableArray<Chapter> All { get; } =
     [
         WriteIsCommitted, LeaderIsElected, FollowerCatchesUp, SessionExpires, RecordIsRead, BrokerFails, GroupShares,
-        TransactionCommits,
+        MemberJoins, TransactionCommits,
     ];
 
     private static Cue FirstWrite => Until("Server 1 applies 1.1", Hush.At(), Write.At());
@@ -225,6 +225,37 @@ public static class Course
         Answer = "Its session expires, and a rebalance gives them to the others in a new generation. They go on from "
             + "the offsets that it has saved.",
         Otherwise = "But a heartbeat shows only that a member runs, not that it works.",
+    };
+
+    private static Chapter MemberJoins => new("a-member-joins-without-a-pause", "A member joins without a pause",
+        Recording.TwoGroups, "refused-for-no-reason")
+    {
+        Scenes =
+        [
+            new("Two groups read the same four partitions, and each is about to get a second member. The left one "
+                + "rebalances in the classic way. The right one uses Kafka's newer *consumer protocol*.",
+                Until("Member 1 owns P0 P1 P2 P3", Hush.At(), Kill.At(2), Kill.At(5))),
+            new("Member 2 joins on the left. Nobody knows yet who will get what, so member 1 must give up all its "
+                + "partitions. In a larger group, everybody would stop like this.",
+                Until("Member 1 gives up P0 P1 P2 P3", Restart.At(2))),
+            new("A record arrives in P0. Member 3 reads it for the right group, but on the left nobody may.",
+                Until("Member 3 reads P0", Write.At())),
+            new("Only when all have joined does member 1 get P0 back, and read the record. The pause lasts as long as "
+                + "the slowest member takes, even for partitions that don't move.", Until("Member 1 reads P0")),
+            new("Now member 4 joins on the right. Here the coordinator divides the partitions itself, and each "
+                + "division has an epoch. Member 4 is to get P2 and P3, but not while member 3 has them.",
+                Until("“epoch 2: nothing” reaches member 4", Restart.At(5))),
+            new("The answer to member 3's next heartbeat lists only P0 and P1. So it gives up just the other two, "
+                + "which is called *revocation*.", Until("Member 3 gives up P2 P3")),
+            new("A record arrives in P1, in the middle of the change. Member 3 hasn't stopped, and reads it at once.",
+                new Cue("Member 3 reads P1", 100, [Write.At()]), Until("“I own P0 P1” reaches the coordinator")),
+            new("Member 3 has reported what it still owns, so P2 and P3 are free. Only now does member 4 get them, "
+                + "which is why they never have two readers.", Until("Member 4 owns P2 P3")),
+        ],
+        Question = "Why can members read on while another one joins?",
+        Answer = "The coordinator knows which partitions must move, and takes away only those. It assigns each of them "
+            + "after its revocation, so nobody has to wait for the whole group.",
+        Otherwise = "But a member that reads on also commits while its epoch changes.",
     };
 
     private static Chapter TransactionCommits => new("a-transaction-commits", "A transaction commits",

@@ -35,5 +35,29 @@ public static class GroupLessons
             Moral = "A heartbeat shows that a process runs, but not that it makes progress. With the rule, a member "
                 + "that hasn't polled in time leaves its group, and another member takes over its partitions.",
         },
+        new("refused-for-no-reason", "Refused for no reason",
+            "A member commits an offset while its epoch rises. The coordinator refuses it, although the partition "
+            + "has never moved.",
+            "GROUP-CONSUMER-10", "E31")
+        {
+            Opening = "Two members will share two partitions with the consumer protocol. Each commit names the "
+                + "member's epoch, so that the coordinator, C, can refuse one from a former owner.",
+            Steps =
+            [
+                new("0", "Member 1 asks to join. The coordinator answers only when it has stored the change."),
+                new("2.2", "Member 1 gets both partitions, in epoch 1."),
+                new("0.1", "Member 2 asks to join, so the group moves on to epoch 2."),
+                new("2.2", "Member 2 gets nothing yet, because member 1 still has everything."),
+                new("0", "Member 1 sends its next heartbeat."),
+                new("2.2", "It is told to keep only P0, and stays in epoch 1 until it has given up P1."),
+                new("1", "Member 1 gives up P1. It reads on in P0, and sends a commit for it, which is slow."),
+                new("0", "A heartbeat overtakes the commit, and takes member 1 into epoch 2. The commit still names "
+                    + "epoch 1, so the coordinator refuses it."),
+            ],
+            Question = "Which step makes the commit of member 1 look outdated?",
+            Hint = "The commit names epoch 1. A member enters the next epoch when it reports what it has given up.",
+            Moral = "A refused commit makes a transaction abort. With the rule, the coordinator remembers since which "
+                + "epoch a member has had each partition, and accepts any epoch from then on.",
+        },
     ];
 }

@@ -12,7 +12,10 @@ public class RecordingTests
         [Deed.Write, Deed.Kill, Deed.Restart, Deed.Restart, Deed.CutOff, Deed.Heal, Deed.Drop, Deed.Delay];
 
     public static TheoryData<string> Worlds =>
-        [Recording.Zab, Recording.Partition, Recording.Group, Recording.Sessions, Recording.Transactions];
+    [
+        Recording.Zab, Recording.Partition, Recording.Group, Recording.TwoGroups, Recording.Sessions,
+        Recording.Transactions,
+    ];
 
     public static TheoryData<string> Chapters => [.. Course.All.Select(chapter => chapter.Name)];
 
@@ -133,16 +136,28 @@ public class RecordingTests
         Assert.Single(At("below min.insync.replicas"), node => node.IsInIsr is true);
         Assert.Empty(At("*last stable offset*")[^1].Memory);
         Assert.Equal(["A1", "A2"], At("skips B1")[^1].Memory.Select(block => block.Text));
+    }
 
-        static NodePicture[] At(string words) => [.. Course.All.SelectMany(chapter => chapter.Scenes.Index()
-            .Where(scene => scene.Item.Text.Contains(words)).Select(scene => chapter.After(scene.Index)))
-            .Single().Draw().Nodes];
+    [Fact]
+    public void The_course_shows_that_only_a_classic_group_stops_and_that_revocation_comes_before_assignment()
+    {
+        Assert.Equal(["", "", "P0 P1 P2 P3", ""], Owned("on the left nobody may"));
+        Assert.Equal(["P0 P1", "P2 P3", "P0 P1 P2 P3", ""], Owned("not while member 3 has them"));
+        Assert.Equal(["P0 P1", "P2 P3", "P0 P1", ""], Owned("in the middle of the change"));
+        Assert.Equal(["P0 P1", "P2 P3", "P0 P1", "P2 P3"], Owned("never have two readers"));
+
+        static IEnumerable<string> Owned(string words) => At(words).Where(node => node.Role != NodeRole.Leader)
+            .Select(node => string.Join(' ', node.Memory.Select(block => block.Text)));
     }
 
     [Fact]
     public void A_step_of_the_course_has_at_most_one_new_word() =>
         Assert.All(Course.All.SelectMany(chapter => chapter.Scenes),
             scene => Assert.InRange(scene.Text.Count('*'), 0, 2));
+
+    private static NodePicture[] At(string words) => [.. Course.All.SelectMany(chapter => chapter.Scenes.Index()
+        .Where(scene => scene.Item.Text.Contains(words)).Select(scene => chapter.After(scene.Index)))
+        .Single().Draw().Nodes];
 
     private static void Click(Recording cluster, ref Draws draws, long untilMs)
     {
