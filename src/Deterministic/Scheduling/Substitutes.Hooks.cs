@@ -92,6 +92,9 @@ public static partial class Substitutes
         // A broker's replica would take the standard rules for producers, which a bug may have to replace.
         if (rules.ClassOf(typeof(TCore)) == typeof(Replica) && arguments.Length == 2)
             arguments = [.. arguments, rules.New<ProducerRules>()];
-        return rules.New<TCore>(arguments!);
+        var core = rules.New<TCore>(arguments!);
+        if (core is Replication.Groups.Coordinator groups)
+            groups.ConsumerGroups = rules.New<Replication.Groups.ConsumerGroups>();
+        return core;
     }
 }
