@@ -19,6 +19,14 @@ public sealed class LocalClusterFiles : IDisposable
             Assert.True(System.Text.Ascii.IsValid(File.ReadAllBytes(process.Configuration)), "Java reads no UTF-8");
         });
 
+    [Fact]
+    public void An_override_for_consumer_groups_goes_only_to_the_brokers()
+    {
+        var cluster = LocalCluster.Prepare(_folder.At("cluster"), 1000, 2000);
+        cluster.Override("group.consumer.heartbeat.interval.ms=100");
+        Assert.Equal(cluster.Brokers, cluster.Processes.Where(process => process.Overrides.Count > 0));
+    }
+
     [Theory, InlineData("a,b"), InlineData("a\nb")]
     public void A_folder_that_the_settings_cannot_name_is_refused(string name)
     {

@@ -42,6 +42,8 @@ public sealed partial class LocalCluster
         // The ensemble ignores whole families of keys, which include many a misspelt key of the brokers.
         var knowing = _processes.FindAll(process =>
             KeysOf(process).Find(key) is not (null or { IsPattern: true, Treatment: Treatment.Meaningless }));
+        // It also refuses group.*, its family for quorums, under which the brokers' keys of consumer groups fall.
+        if (knowing.FindAll(process => !KeysOf(process).Find(key)!.IsPattern) is [_, ..] naming) knowing = naming;
         var names = _processes.SelectMany(process => KeysOf(process).Rows).Select(row => row.Name);
         if (knowing is [])
             throw new UserError($"--override {Printable.Of(key)}: neither brokers nor ensemble servers know this key."
