@@ -84,7 +84,7 @@ public sealed class Readback(ClusterAccess access, Checker checker)
         var reading = checker.Records.BeginReading($"in the files of {broker}");
         var topics = checker.Records.Producers.Select(p => p.Topic).Distinct();
         foreach (var (disk, topic) in disks.SelectMany(_ => topics, (disk, topic) => (disk, topic)))
-            foreach (var folder in disk.List("").Where(name => name.StartsWith(topic + "-", StringComparison.Ordinal)))
+            foreach (var folder in disk.List("").Where(name => IsLogOf(topic, name)))
                 foreach (var name in disk.List(folder).Where(name => name.EndsWith(".log", StringComparison.Ordinal)))
                 {
                     using var segment = disk.Open($"{folder}/{name}", create: false);
@@ -92,6 +92,10 @@ public sealed class Readback(ClusterAccess access, Checker checker)
                 }
         checker.EndReading(reading);
     }
+
+    /// <summary>A move leaves other folders beside the logs, such as <c>plain-0.ID-future</c>.</summary>
+    private static bool IsLogOf(string topic, string folder) =>
+        folder.StartsWith(topic + "-", StringComparison.Ordinal) && folder[(topic.Length + 1)..].All(char.IsAsciiDigit);
 
     /// <summary>Asks one server of the ensemble for every znode that the test has written, and checks the
     /// results.</summary>
