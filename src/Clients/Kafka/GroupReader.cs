@@ -43,13 +43,24 @@ public sealed record GroupReaderSettings
 
     /// <summary>How the reader fetches records.</summary>
     public ConsumerSettings Fetching { get; init; } = new() { MaxWaitMs = 200 };
+
+    /// <summary>Whether to use the consumer protocol, if the brokers offer it (<c>group.protocol</c>).</summary>
+    internal bool PrefersConsumerProtocol { get; init; }
+
+    /// <summary>Called with the member's generation or epoch before each commit is sent.</summary>
+    internal Action<int>? Committing { get; init; }
+
+    /// <summary>If set, it commits the offsets of a request in a transaction, and returns the first error. The request
+    /// itself isn't sent.</summary>
+    internal Func<OffsetCommitRequest, Task<ErrorCode>>? CommitInTransaction { get; init; }
 }
 
 /// <summary>Reads topics as a member of a consumer group. It sends heartbeats, takes part in rebalances, and commits
 /// offsets.</summary>
-/// <remarks><see cref="GroupConsumer"/> is the member's state machine, and this class carries out its effects. The
-/// coordinator may take minutes to respond, so requests to it have connections of their own.</remarks>
-public sealed class GroupReader : IAsyncDisposable
+/// <remarks>The member's state machine is <see cref="GroupConsumer"/>, or <c>EpochConsumer</c> for the consumer
+/// protocol, and this class carries out its effects. The coordinator may take minutes to respond, so requests to it
+/// have connections of their own.</remarks>
+public sealed partial class GroupReader : IAsyncDisposable
 {
     private const int TickMs = 50;
     private const int RetryMs = 50;
@@ -83,12 +94,21 @@ public sealed class GroupReader : IAsyncDisposable
     {
         (_cluster, _coordination, _group, _membership, _settings, _log) =
             (cluster, coordination, group, membership, settings, log);
-        _core = new(ConsumerState.Start, new GroupConsumer(membership).Take,
-            settings.Trace is { } trace
-                ? [trace.ObserverFor(TracedCores.GroupMember, $"of group {group}", membership)]
-                : []);
+        _core = CoreOf(TracedCores.GroupMember);
+        if (settings.PrefersConsumerProtocol)
+            (_epochCore, _memberId) = (CoreOf(TracedCores.EpochMember), $"{Guid.NewGuid()}");
         (_consumer, _admin) = (new(cluster, settings.Fetching), new(cluster));
         _ = WatchAsync(TickAsync());
+    }
+
+    /// <summary>The partitions that this member reads, or is about to.</summary>
+    internal ImmutableSortedSet<TopicPartition> Owned
+    {
+        get
+        {
+            lock (_gate)
+                return _epochCore is { } core ? EpochConsumerState.Named(core.State.Owned) : _core.State.Owned;
+        }
     }
 
     private long NowMs => _cluster.Clock.NowMs;
@@ -131,6 +151,13 @@ public sealed class GroupReader : IAsyncDisposable
         foreach (var record in all) _fetched.Enqueue(record);
     }
 
+    /// <summary>Commits the offsets of all records that the reader has returned.</summary>
+    internal async Task CommitAsync()
+    {
+        using var call = _guard.Enter();
+        await CommitAsync(_positions).ConfigureAwait(false);
+    }
+
     /// <summary>Leaves the group. If <see cref="GroupReaderSettings.AutoCommit"/> is set, the reader first commits the
     /// offsets of all records that it has returned.</summary>
     /// <exception cref="InvalidOperationException">A poll is running.</exception>
@@ -151,13 +178,22 @@ public sealed class GroupReader : IAsyncDisposable
 
     private Task _leaveRequest = Task.CompletedTask;
 
+    private Core<TState, ConsumerInput, ConsumerEffect> CoreOf<TState>(
+        TracedCore<TState, ConsumerInput, ConsumerEffect> kind) where TState : IFingerprinted
+    {
+        var (initial, take) = kind.Begin([_membership]);
+        return new(initial, take,
+            _settings.Trace is { } trace ? [trace.ObserverFor(kind, $"of group {_group}", _membership)] : []);
+    }
+
     private void Take(ConsumerInput input)
     {
         lock (_gate)
         {
-            var step = _core.Take(input);
+            if (_epochCore is null && input is EpochAnswered or EpochsUnsupported) return;
+            var effects = _epochCore?.Take(input).Effects ?? _core.Take(input).Effects;
             _settings.Trace?.Flush();
-            foreach (var effect in step.Effects) Run(effect);
+            foreach (var effect in effects) Run(effect);
         }
     }
 
@@ -169,7 +205,12 @@ public sealed class GroupReader : IAsyncDisposable
             case SendJoin e: _ = WatchAsync(AskCoordinator(() => JoinAsync(e))); break;
             case SendSync e: _ = WatchAsync(AskCoordinator(() => SyncAsync(e))); break;
             case SendHeartbeat e: _ = WatchAsync(AskCoordinator(() => HeartbeatAsync(e))); break;
-            case SendLeave e: _leaveRequest = LeaveAsync(e); break;
+            case SendEpochHeartbeat e: _ = WatchAsync(AskCoordinator(() => HeartbeatAsync(e))); break;
+            case SendLeave e:
+                _leaveRequest = LeaveAsync(
+                    Apis.LeaveGroup, new() { GroupId = _group, Members = [new() { MemberId = e.Member }] });
+                break;
+            case SendEpochLeave e: _leaveRequest = LeaveAsync(Apis.ConsumerGroupHeartbeat, HeartbeatIn(e.Epoch)); break;
             case NotifyUser e: _log(e.Text); break;
             default: _pendingEffects.Enqueue(effect); break;
         }
@@ -277,13 +318,13 @@ public sealed class GroupReader : IAsyncDisposable
         return new HeartbeatAnswered(e.Generation, (GroupError)response.Error, NowMs);
     }
 
-    private async Task LeaveAsync(SendLeave e)
+    private async Task LeaveAsync<TRequest, TResponse>(Api<TRequest, TResponse> api, TRequest request)
+        where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
     {
         try
         {
             var connection = await Coordinator().ConfigureAwait(false);
-            var asked = connection.Send(Apis.LeaveGroup,
-                new LeaveGroupRequest { GroupId = _group, Members = [new() { MemberId = e.Member }] });
+            var asked = connection.Send(api, request);
             await _coordination.WithTimeout(asked, _membership.HeartbeatMs).ConfigureAwait(false);
         }
         catch (IOException)
@@ -363,6 +404,9 @@ public sealed class GroupReader : IAsyncDisposable
                     _log($"this member lost {Names(e.Partitions)}");
                     StopReading(e.Partitions);
                     break;
+                case FallBack:
+                    lock (_gate) _epochCore = null;
+                    break;
                 case Fail e: throw new KafkaException((ErrorCode)e.Error, $"group {_group}: {e.Why}");
                 default: throw new InvalidOperationException($"there is no code for the effect {effect}");
             }
@@ -427,26 +471,23 @@ public sealed class GroupReader : IAsyncDisposable
         }
     }
 
-    private bool OwnsAny(ImmutableSortedSet<TopicPartition> partitions)
-    {
-        lock (_gate) return _core.State.Owned.Overlaps(partitions);
-    }
-
     /// <summary>Asks the group coordinator for the committed offsets of the given partitions, and retries after errors.
     /// Gives up and returns null if this consumer no longer owns any of these partitions.</summary>
+    /// <remarks>It waits for open transactions, which may yet commit later offsets of the former owner.</remarks>
     private async Task<Dictionary<TopicPartition, long>?> FetchOffsetsAsync(
         ImmutableSortedSet<TopicPartition> partitions)
     {
         var request = new OffsetFetchRequest
         {
             GroupId = _group,
+            RequireStable = true,
             Topics = [.. partitions.GroupBy(p => p.Topic).Select(t => new OffsetFetchTopic
             {
                 Name = t.Key,
                 Partitions = [.. t.Select(p => p.Partition)],
             })],
         };
-        while (OwnsAny(partitions))
+        while (Owned.Overlaps(partitions))
         {
             try
             {
@@ -457,7 +498,8 @@ public sealed class GroupReader : IAsyncDisposable
                 fetched.Error.ThrowIfMissingRight($"group {_group}");
                 foreach (var topic in fetched.Topics)
                     foreach (var one in topic.Partitions) one.Error.ThrowIfMissingRight($"topic {topic.Name}");
-                if (fetched.Error == ErrorCode.None)
+                if (fetched.Error == ErrorCode.None
+                    && !fetched.Topics.Any(t => t.Partitions.Any(p => p.Error == ErrorCode.UnstableOffsetCommit)))
                     return fetched.Topics
                         .SelectMany(t => t.Partitions.Select(p => (new TopicPartition(t.Name, p.Index), p.Offset)))
                         .ToDictionary();
@@ -478,19 +520,18 @@ public sealed class GroupReader : IAsyncDisposable
     private async Task CommitAsync(IEnumerable<KeyValuePair<TopicPartition, long>> offsets)
     {
         _lastCommitMs = NowMs;
-        ConsumerState state;
-        lock (_gate) state = _core.State;
-        var due = offsets.Where(o => MayCommit(state, o.Key) && _committed.GetValueOrDefault(o.Key, -1) != o.Value)
+        var (member, generation, allowed) = CommitRights();
+        var due = offsets.Where(o => allowed.Contains(o.Key) && _committed.GetValueOrDefault(o.Key, -1) != o.Value)
             .ToList();
-        if (due.Count == 0 || state.Generation < 0) return;
+        if (due.Count == 0 || generation < 0) return;
+        _settings.Committing?.Invoke(generation);
         try
         {
-            var connection = await Coordinator().ConfigureAwait(false);
-            var asked = connection.Send(Apis.OffsetCommit, new OffsetCommitRequest
+            var refused = await (_settings.CommitInTransaction ?? SendCommitAsync)(new()
             {
                 GroupId = _group,
-                GenerationId = state.Generation,
-                MemberId = state.Member,
+                GenerationId = generation,
+                MemberId = member,
                 GroupInstanceId = _membership.Instance,
                 Topics = [.. due.GroupBy(o => o.Key.Topic).Select(t => new OffsetCommitTopic
                 {
@@ -498,10 +539,7 @@ public sealed class GroupReader : IAsyncDisposable
                     Partitions =
                         [.. t.Select(o => new OffsetCommitPartition { Index = o.Key.Partition, Offset = o.Value })],
                 })],
-            });
-            var answered = await _coordination.WithTimeout(asked, _membership.SessionTimeoutMs).ConfigureAwait(false);
-            var refused = answered.Topics.SelectMany(t => t.Partitions).Select(p => p.Error)
-                .FirstOrDefault(e => e != ErrorCode.None);
+            }).ConfigureAwait(false);
             if (refused == ErrorCode.None) MarkCommitted(due);
             else _log($"offsets of {Names(due.Select(d => d.Key))} were not committed: {refused}");
         }
@@ -513,11 +551,26 @@ public sealed class GroupReader : IAsyncDisposable
         }
     }
 
-    /// <summary>Returns whether this member may commit its position in a partition that it has read.</summary>
+    private async Task<ErrorCode> SendCommitAsync(OffsetCommitRequest request)
+    {
+        var asked = (await Coordinator().ConfigureAwait(false)).Send(Apis.OffsetCommit, request);
+        var answered = await _coordination.WithTimeout(asked, _membership.SessionTimeoutMs).ConfigureAwait(false);
+        return answered.Topics.SelectMany(t => t.Partitions, (_, p) => p.Error)
+            .FirstOrDefault(e => e != ErrorCode.None);
+    }
+
+    /// <summary>Returns what a commit must name, and the partitions whose positions it may have.</summary>
     /// <remarks>In a cooperative rebalance, a partition leaves <c>Owned</c> before its last offset is committed. So a
-    /// member that is giving up partitions may commit all its positions.</remarks>
-    private static bool MayCommit(ConsumerState state, TopicPartition partition) =>
-        state.Owned.Contains(partition) || state.Phase == ConsumerPhase.Releasing;
+    /// classic member that is giving up partitions may commit all its positions.</remarks>
+    private (string Member, int Generation, ImmutableSortedSet<TopicPartition> Partitions) CommitRights()
+    {
+        lock (_gate)
+        {
+            if (_epochCore is { } core) return (_memberId, core.State.Epoch, Owned);
+            var s = _core.State;
+            return (s.Member, s.Generation, s.Phase == ConsumerPhase.Releasing ? [.. _positions.Keys] : s.Owned);
+        }
+    }
 
     private void MarkCommitted(List<KeyValuePair<TopicPartition, long>> offsets)
     {

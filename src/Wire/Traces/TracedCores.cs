@@ -90,6 +90,11 @@ public static class TracedCores
         header => (ConsumerState.Start, new GroupConsumer((ConsumerGroupSettings)header[0]).Take),
         [], []);
 
+    /// <summary>Likewise for a member of the consumer protocol.</summary>
+    internal static readonly TracedCore<EpochConsumerState, ConsumerInput, ConsumerEffect> EpochMember = new("consumer",
+        header => (EpochConsumerState.Start, new EpochConsumer((ConsumerGroupSettings)header[0]).Take),
+        [], []);
+
     /// <summary>Describes how to trace and replay the state machine of a transaction coordinator. A trace stores its
     /// <see cref="TransactionSettings"/>.</summary>
     public static readonly TracedCore<TransactionsState, TransactionInput, TransactionEffect> Transactions =
@@ -104,7 +109,7 @@ public static class TracedCores
     public static readonly IReadOnlyList<ITracedCore> All =
     [
         Broadcast, Service, PartitionReplica, ClusterController, Registration, GroupCoordinator, GroupMember,
-        Transactions,
+        EpochMember, Transactions,
     ];
 
     private static Replica ReplicaOf(ReplicaIdentity identity) => new(identity.Me, identity.LagTimeMaxMs);

@@ -18,14 +18,14 @@ public sealed class PartitionHandover
     private readonly List<ConsumedRecord> _read = [];
     private volatile bool _hasMoved;
 
-    [Theory, InlineData(Assignor.Range), InlineData(Assignor.CooperativeSticky), Trait("Rule", "GROUP-MEMBER-7")]
-    public async Task The_new_owner_of_a_partition_continues_where_the_old_owner_stopped(string assignor)
+    [Theory, Trait("Rule", "GROUP-MEMBER-7"), Trait("Rule", "GROUP-MEMBER-11")]
+    [InlineData(Assignor.Range, false), InlineData(Assignor.CooperativeSticky, false), InlineData(Assignor.Range, true)]
+    public async Task The_new_owner_of_a_partition_continues_where_the_old_owner_stopped(string assignor, bool byEpochs)
     {
         await using var ensemble = TestEnsemble.Start();
-        await using var broker = await TestBroker.StartAsync(1, ensemble.Connect);
+        await using var broker = await StartBroker(ensemble);
         using var cluster = TestBroker.Client(broker.Port);
-        await new AdminClient(cluster)
-            .CreateTopicsAsync(new CreatableTopic { Name = Topic, PartitionCount = Partitions, ReplicationFactor = 1 });
+        await CreateTopic(cluster);
         await using var oldOwner = Member(NoPeriodicCommits);
         await WriteToEachPartition(cluster);
         await PollUntil(() => TimesRead(offset: 0) == Partitions, oldOwner);
@@ -36,10 +36,40 @@ public sealed class PartitionHandover
         await PollUntil(() => TimesRead(offset: 1) >= Partitions, oldOwner, newOwner);
 
         Assert.Distinct(_read.Select(record => (record.Partition, record.Offset)));
+        Assert.Equal(byEpochs, newOwner.UsesConsumerProtocol);
 
         GroupReader Member(GroupReaderSettings settings) => new(cluster, TestBroker.Client(broker.Port), "group",
-            new([Topic], [assignor], HeartbeatMs: 50), settings, _ => { });
+            new([Topic], [assignor], HeartbeatMs: 50), settings with { PrefersConsumerProtocol = byEpochs }, _ => { });
     }
+
+    [Fact, Trait("Rule", "GROUP-MEMBER-14")]
+    public async Task Running_and_new_members_fall_back_if_the_consumer_protocol_is_off()
+    {
+        await using var ensemble = TestEnsemble.Start();
+        await using var broker = await StartBroker(ensemble);
+        using var cluster = TestBroker.Client(broker.Port);
+        await CreateTopic(cluster);
+        var admin = new AdminClient(cluster);
+        await using var running = Member();
+        await PollUntil(() => running.Owned.Count == Partitions, running);
+        Assert.True(running.UsesConsumerProtocol);
+
+        FeatureUpdate off = new() { Feature = "group.version", Level = 0, UpgradeType = 2 };
+        Assert.Equal(ErrorCode.None, (await admin.UpdateFeaturesAsync(1, [off], validateOnly: false)).Error);
+        await using var late = Member("other");
+        await PollUntil(() => !running.UsesConsumerProtocol && late.Owned.Count == Partitions, running, late);
+
+        Assert.False(late.UsesConsumerProtocol);
+
+        GroupReader Member(string group = "group") => new(cluster, TestBroker.Client(broker.Port), group,
+            new([Topic], [Assignor.Range]), NoPeriodicCommits with { PrefersConsumerProtocol = true }, _ => { });
+    }
+
+    private static Task<TestBroker> StartBroker(TestEnsemble ensemble) => TestBroker.StartAsync(1, ensemble.Connect,
+        s => s with { Consumers = s.Consumers with { Protocol = new() { Timeouts = new(45_000, 50) } } });
+
+    private static Task CreateTopic(ClusterClient cluster) => new AdminClient(cluster)
+        .CreateTopicsAsync(new CreatableTopic { Name = Topic, PartitionCount = Partitions, ReplicationFactor = 1 });
 
     private static async Task WriteToEachPartition(ClusterClient cluster)
     {

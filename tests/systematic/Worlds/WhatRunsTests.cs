@@ -30,6 +30,10 @@ public static class WhatRunsTests
         // Only an explored world uses this, and none with random runs.
         "Replicas.Replica.KeepsReport",
 
+        // Only simulate and chaos run our own member of the consumer protocol.
+        "Membership.EpochAnswered..ctor", "Membership.EpochsUnsupported..ctor", "Membership.SendEpochHeartbeat",
+        "Membership.SendEpochLeave", "Membership.FallBack",
+
         // No world uses these.
         "Coordination.ConnectRequested.set_Certified", "Controllers.MoveKeepingFactor..ctor",
     ];

@@ -34,8 +34,6 @@ public static class GroupProperties
     internal static (ConsumerGroupSettings Membership, GroupReaderSettings Reading) Read(ClientProperties properties,
         bool fromBeginning)
     {
-        if (properties.OneOf(Protocol, "classic", "classic", "consumer") != "classic")
-            throw properties.Invalid(Protocol, "the brokers have only the classic protocol");
         var session = properties.Int(Session, 10_000, min: 1);
         var heartbeat = properties.Int(Heartbeat, Math.Min(3_000, Math.Max(1, session / 6)), min: 1);
         if (heartbeat >= session)
@@ -51,6 +49,7 @@ public static class GroupProperties
             FromEarliest = reset == ConsumeJob.Earliest,
             NeedsCommittedOffsets = reset is null,
             AutoCommit = commits,
+            PrefersConsumerProtocol = properties.OneOf(Protocol, "classic", "classic", "consumer") == "consumer",
             AutoCommitMs = properties.Int(AutoCommitMs, 5_000),
         };
         return (membership, reading with { Fetching = Fetching(properties, reading.Fetching, reset) });

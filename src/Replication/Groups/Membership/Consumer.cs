@@ -241,11 +241,14 @@ public class GroupConsumer(ConsumerGroupSettings settings)
     protected virtual Step LeaveOverdue(ConsumerState s, long nowMs)
     {
         var lost = LoseAll(s with { Member = settings.Instance is null ? "" : s.Member },
-            $"max.poll.interval.ms ({settings.MaxPollMs} ms) is exceeded. The last poll was {nowMs - s.PolledMs} "
-            + $"ms ago, so the group goes on without this member until it polls again. "
-            + "Process records faster, poll fewer at a time (max.poll.records), or raise max.poll.interval.ms");
+            WhyOverdue(settings, nowMs - s.PolledMs));
         return settings.Instance is null ? lost.Then(new SendLeave(s.Member)) : lost;
     }
+
+    internal static string WhyOverdue(ConsumerGroupSettings settings, long sincePollMs) =>
+        $"max.poll.interval.ms ({settings.MaxPollMs} ms) is exceeded. The last poll was {sincePollMs} "
+        + "ms ago, so the group goes on without this member until it polls again. "
+        + "Process records faster, poll fewer at a time (max.poll.records), or raise max.poll.interval.ms";
 
     /// <summary>Returns whether the coordinator hasn't responded for a whole session timeout. If so, this consumer's
     /// partitions may already belong to other group members.</summary>

@@ -35,6 +35,15 @@ public sealed record SyncAnswered(long Request, SyncAnswer Answer, long NowMs) :
 /// <param name="NowMs">The time on the consumer's clock, in milliseconds.</param>
 public sealed record HeartbeatAnswered(int Generation, GroupError Error, long NowMs) : ConsumerInput(NowMs);
 
+/// <summary>The coordinator has responded to a ConsumerGroupHeartbeat.</summary>
+/// <param name="Assigned">The member's partitions with their topics' names, or null if they are unchanged. Those whose
+/// topic the consumer can't name yet are left out.</param>
+internal sealed record EpochAnswered(long Request, GroupError Error, string? Why, int Epoch, int IntervalMs,
+    ImmutableSortedDictionary<TopicIdPartition, string>? Assigned, long NowMs) : ConsumerInput(NowMs);
+
+/// <summary>The coordinator doesn't serve ConsumerGroupHeartbeat.</summary>
+internal sealed record EpochsUnsupported(long NowMs) : ConsumerInput(NowMs);
+
 /// <summary>The consumer can't reach its coordinator any more, or another broker has become the coordinator. The
 /// consumer can't know whether its last request has arrived.</summary>
 public sealed record CoordinatorLost(long NowMs) : ConsumerInput(NowMs);
@@ -68,6 +77,17 @@ public sealed record SendHeartbeat(int Generation, string Member) : ConsumerEffe
 /// <summary>The consumer tells the coordinator that it leaves the group. The consumer doesn't wait for a
 /// response.</summary>
 public sealed record SendLeave(string Member) : ConsumerEffect;
+
+/// <summary>The consumer sends a ConsumerGroupHeartbeat with all its fields. The result arrives as the input
+/// <see cref="EpochAnswered"/>, <see cref="EpochsUnsupported"/> or <see cref="CoordinatorLost"/>.</summary>
+internal sealed record SendEpochHeartbeat(long Request, int Epoch, ImmutableSortedSet<TopicIdPartition> Owned)
+    : ConsumerEffect;
+
+/// <summary>The consumer sends the ConsumerGroupHeartbeat with which it leaves, and ignores the response.</summary>
+internal sealed record SendEpochLeave(int Epoch) : ConsumerEffect;
+
+/// <summary>The consumer goes on with a new <see cref="GroupConsumer"/>.</summary>
+internal sealed record FallBack : ConsumerEffect;
 
 /// <summary>Asks the application to stop reading the given partitions, and to commit their offsets. When it has done
 /// so, the application reports <see cref="Released"/>.</summary>

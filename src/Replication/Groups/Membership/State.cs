@@ -55,6 +55,29 @@ public sealed partial record ConsumerState(ConsumerPhase Phase, string Member, i
     public bool SendsHeartbeats => Phase is ConsumerPhase.Stable or ConsumerPhase.Releasing && Generation >= 0;
 }
 
+/// <summary>What an <see cref="EpochConsumer"/> is doing with its coordinator. It waits for one heartbeat at a time.
+/// </summary>
+internal enum CoordinatorLink { Unknown, Finding, Idle, Waiting }
+
+/// <summary>The state of an <see cref="EpochConsumer"/>.</summary>
+/// <param name="Phase">Outside, Stable from the poll that joins, or Closed.</param>
+/// <param name="Owned">The partitions that the application may read and commit, each with its topic's name.</param>
+/// <param name="Revoking">The partitions that the application has been asked to give up.</param>
+/// <param name="Request">The number of the latest heartbeat.</param>
+/// <param name="DueMs">When the next heartbeat is due. Only a successful response moves it into the future.</param>
+/// <param name="MustAcknowledge">Whether the member has given up partitions since its latest heartbeat.</param>
+internal sealed partial record EpochConsumerState(ConsumerPhase Phase, int Epoch,
+    ImmutableSortedDictionary<TopicIdPartition, string> Owned, ImmutableSortedSet<TopicIdPartition> Revoking,
+    CoordinatorLink Link, long Request, long PolledMs, long DueMs, bool MustAcknowledge) : IFingerprinted
+{
+    public static readonly EpochConsumerState Start = new(ConsumerPhase.Outside, MemberAssignment.Joining,
+        ImmutableSortedDictionary<TopicIdPartition, string>.Empty, [], CoordinatorLink.Unknown, 0, 0, 0, false);
+
+    public static ImmutableSortedSet<TopicPartition> Named(
+        ImmutableSortedDictionary<TopicIdPartition, string> partitions) =>
+        [.. partitions.Select(p => new TopicPartition(p.Value, p.Key.Partition))];
+}
+
 /// <summary>The settings of a consumer in a group.</summary>
 /// <param name="Topics">The topics that the consumer reads.</param>
 /// <param name="Assignors">The assignors that the consumer supports, best first (partition.assignment.strategy). They
