@@ -150,7 +150,7 @@ public sealed class Readback(ClusterAccess access, Checker checker)
         checker.NotHealed($"no coordinator reports the committed offsets of group {group}");
     }
 
-    private static async Task<Dictionary<TopicPartition, long>?> Committed(ClusterClient cluster, string group)
+    internal static async Task<Dictionary<TopicPartition, long>?> Committed(ClusterClient cluster, string group)
     {
         try
         {
@@ -158,6 +158,7 @@ public sealed class Readback(ClusterAccess access, Checker checker)
             var found = await cluster.WithTimeout(
                 connection.Send(Apis.FindCoordinator, new FindCoordinatorRequest { Key = group }), 3000);
             if (found.Error != ErrorCode.None) return null;
+            if (!cluster.Brokers.ContainsKey(found.NodeId)) await cluster.RefreshAsync([]);
             var coordinator = await cluster.ConnectionTo(found.NodeId);
             var answer =
                 await cluster.WithTimeout(coordinator.Send(Apis.OffsetFetch,

@@ -67,6 +67,12 @@ public sealed class RecordChecker
 
     internal SeenRecords Seen => _seen.Value;
 
+    /// <summary>Describes the first record that a consumer has read and that the group's offsets don't cover. Returns
+    /// null if there is none.</summary>
+    internal string? FirstUncommitted(Dictionary<string, long> offsets) => Seen.All
+        .Where(e => e.Record.IsConsumed && e.Offset >= offsets.GetValueOrDefault(e.Log))
+        .Select(e => $"{e.Log} at offset {e.Offset}").FirstOrDefault();
+
     /// <summary>Returns true once for each record, so that one that several brokers lack is reported once.</summary>
     internal bool IsNewlyMissing(RecordId record)
     {

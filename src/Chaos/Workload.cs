@@ -31,6 +31,7 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
     private readonly List<ClusterClient> _clients = [];
     private readonly List<RecordWriter> _records = [];
     private readonly List<TransactionWriter> _transactions = [];
+    private readonly List<GroupMember> _members = [];
     private readonly List<(string Client, Task Run)> _writing = [], _reading = [];
 
     /// <summary>Returns the test producers. If <c>acks</c> is −1, some of the producers are idempotent.</summary>
@@ -53,6 +54,8 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
 
     /// <summary>Whether to add transactions, a read_committed consumer, reassignments and elections.</summary>
     internal bool TransactsAndMoves { get; init; }
+
+    internal GroupProtocols Protocols { get; init; }
 
     /// <summary>Changes the members of the ensemble, if they are to change.</summary>
     internal MemberMover? Members { get; init; }
@@ -111,11 +114,19 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
         StartWriter("the client that creates and deletes topics",
             new TopicChanger(NewClient(), pace, checker.Znodes).RunAsync);
         var assignor = Assignor.All[seed % Assignor.All.Length];
+        var (isClassic, isMixed) = (Protocols == GroupProtocols.Classic, Protocols == GroupProtocols.Mixed);
         for (var id = 1; id <= GroupMembers; id++)
         {
             var name = $"consumer {id}";
-            var member = new GroupMember(name, assignor, access, pace, seed + id, checker);
-            _reading.Add((name, Guard(name, member.RunAsync, _stopReading.Token)));
+            _members.Add(new(name, assignor, access, pace, seed + id, checker)
+            {
+                UsesConsumerProtocol = Protocols == GroupProtocols.Consumer || (isMixed && id == GroupMembers),
+                Alternates = isMixed,
+                IsStatic = !isClassic && id == 1 && seed % 2 == 1,
+                Crashes = !isClassic,
+                Transacts = !isClassic && TransactsAndMoves,
+            });
+            _reading.Add((name, Guard(name, _members[^1].RunAsync, _stopReading.Token)));
         }
         if (TransactsAndMoves) StartTransactionsAndMoves();
     }
@@ -137,10 +148,11 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
     }
 
     /// <summary>Shuts down the test clients. The clients that write data stop first, and this method waits for their
-    /// last responses. The consumer group stops after it has read all records.</summary>
+    /// last responses. The consumer group stops after it has read all records, and has settled.</summary>
     /// <returns>The clients that haven't stopped after <paramref name="timeout"/>.</returns>
     public async Task<IReadOnlyList<string>> StopAsync(TimeSpan timeout)
     {
+        foreach (var member in _members) member.Settle();
         await _stopWriting.CancelAsync();
         await Task.WhenAny(Task.WhenAll(_writing.Select(w => w.Run)), Sleep(timeout));
         foreach (var writer in Znodes) await writer.CheckSessionAsync();
@@ -152,6 +164,7 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
             (waited, left) = (now < left ? TimeSpan.Zero : waited + PollInterval, now);
         }
         checker.Records.EndConsuming();
+        if (HasBrokers && checker.IsClean) await AwaitSettledGroup(timeout);
         await _stopReading.CancelAsync();
         await Task.WhenAny(Task.WhenAll(_reading.Select(r => r.Run)), Sleep(timeout));
         return [.. _writing.Concat(_reading).Where(r => !r.Run.IsCompleted).Select(r => r.Client)];
@@ -171,6 +184,32 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
         await CloseSessionsAsync();
         _stopWriting.Dispose();
         _stopReading.Dispose();
+    }
+
+    private async Task AwaitSettledGroup(TimeSpan timeout)
+    {
+        var (client, end) = (NewClient(), access.Clock.NowMs + timeout.TotalMilliseconds);
+        string? trouble;
+        while ((trouble = await WhyUnsettled(client)) is not null && access.Clock.NowMs < end)
+            await Sleep(PollInterval);
+        if (trouble is not null) checker.NotHealed($"group {Group} doesn't settle: {trouble}");
+    }
+
+    /// <summary>Returns null if the members share all partitions, and have committed all that they have read.</summary>
+    private async Task<string?> WhyUnsettled(ClusterClient client)
+    {
+        var all = Topics(acks, pace)
+            .SelectMany(t => Enumerable.Range(0, t.PartitionCount), (t, p) => new TopicPartition(t.Name, p));
+        var shares = _members.ConvertAll(member => member.Owned);
+        if (shares.Any(share => share.IsEmpty) || !shares.SelectMany(share => share).Order().SequenceEqual(all.Order()))
+            return $"its members read {string.Join(" and ", shares.Select(share => $"[{string.Join(' ', share)}]"))}";
+        // Otherwise a run whose members all fall back would pass without testing the protocol.
+        if (Protocols != GroupProtocols.Classic && !_members.Any(member => member.HasReadInEpoch))
+            return "no member has got partitions by the consumer protocol";
+        if (await Readback.Committed(client, Group) is not { } offsets) return "no coordinator reports its offsets";
+        return checker.Records.FirstUncommitted(offsets.ToDictionary(o => $"{o.Key}", o => o.Value)) is { } record
+            ? $"it has read {record}, but doesn't commit it"
+            : null;
     }
 
     private void StartTransactionsAndMoves()

@@ -155,6 +155,7 @@ internal sealed class ClusterRun
             LogFolders = [.. Brokers.Take(1).SelectMany(broker => broker.LogDirs).Select(folder => folder.Root)],
             Misbehaves = true,
             Members = Members,
+            Protocols = Plan.Mix?.Protocols ?? GroupProtocols.Classic,
         };
         await work.StartAsync();
         await work.AwaitProgress(HealTimeout, default);

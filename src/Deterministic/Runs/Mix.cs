@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Reference.Chaos;
 using Reference.Deterministic.Scheduling;
 using Reference.Deterministic.Visitors;
 
@@ -50,6 +51,12 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
     private static readonly Fourth[] Fourths =
         [Fourth.Observer, Fourth.Voter, Fourth.None, Fourth.Observer, Fourth.None];
 
+    private static readonly GroupProtocols[] Groups =
+    [
+        GroupProtocols.Mixed, GroupProtocols.Consumer, GroupProtocols.Classic, GroupProtocols.Mixed,
+        GroupProtocols.Consumer, GroupProtocols.Mixed, GroupProtocols.Classic,
+    ];
+
     /// <summary>Whether the servers use SASL, ACLs and quotas, which a <see cref="Tenant"/> exercises.</summary>
     public bool IsSecured { get; init; }
 
@@ -83,6 +90,8 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
     public bool StallsDiskThreads { get; init; }
 
     public Shape Shape { get; init; }
+
+    public GroupProtocols Protocols { get; init; }
 
     /// <summary>By what the clients multiply their pauses. That makes a run cheaper, and many faults wait for a request
     /// anyway.</summary>
@@ -121,6 +130,7 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
         {
             IsSecured = isSecured,
             Shape = shape,
+            Protocols = Groups[run % Groups.Length],
             Fourth = shape == Shape.OneEnsembleServer ? Fourth.None
                 : changesMembers && run % 10 == 5 ? Fourth.Joiner : Fourths[run % Fourths.Length],
             ChangesMembers = changesMembers,
@@ -136,7 +146,7 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
     }
 
     /// <summary>Returns how busy the ordinary clients are.</summary>
-    public Chaos.Pace ToPace() => Focus == Focus.Ensemble
+    public Pace ToPace() => Focus == Focus.Ensemble
         ? new(RecordsPerSecond: 40, ZnodeMs, PollMs: 3000, TopicMs: 30_000)
         {
             Burst = 30,

@@ -206,6 +206,10 @@ internal sealed class Server
                 HighWatermarkCheckpointIntervalMs = 5000,
                 LeaderImbalanceCheckIntervalSeconds = 10,
                 GroupInitialRebalanceDelayMs = 200,
+                Consumers = settings.Consumers with
+                {
+                    Protocol = new() { Timeouts = new(SessionMs: 3000, HeartbeatIntervalMs: 1000) },
+                },
                 LogRetentionCheckIntervalMs = 10_000,
                 TransactionTimeoutCheckIntervalMs = 1000,
                 LogCleanerBackoffMs = 5000,

@@ -27,6 +27,20 @@ public class CheckerTests
     }
 
     [Fact]
+    public void A_former_owner_may_commit_only_until_its_successor_has_the_partition()
+    {
+        _checker.Owners.BeginCommit("a", 1)(new("plain", 0));
+        var underWay = _checker.Owners.BeginCommit("a", 1);
+        _checker.Owners.Assign("b", 2, [new("plain", 0)]);
+        underWay(new("plain", 0));
+        _checker.Owners.BeginCommit("a", 1)(new("plain", 1));
+        Assert.True(_checker.IsClean);
+
+        _checker.Owners.BeginCommit("a", 1)(new("plain", 0));
+        Assert.Equal(1, _checker.Count(ProblemKind.NotFenced));
+    }
+
+    [Fact]
     public void A_log_with_all_acknowledged_records_is_accepted()
     {
         Acknowledge(Idempotent, 0, 1, 2);

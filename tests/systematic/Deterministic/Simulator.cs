@@ -4,6 +4,7 @@ using Reference.Deterministic.Runs;
 using Reference.Deterministic.Scheduling;
 using Reference.Deterministic.Visitors;
 using Reference.Deterministic.Watching;
+using GroupProtocols = Reference.Chaos.GroupProtocols;
 using Plan = Reference.Deterministic.Runs.Plan;
 
 namespace Reference.Systematic.Deterministic;
@@ -154,6 +155,28 @@ public class SimulatorTests
         Assert.InRange(Correct.Rules.Intersect(run.Covered).Count(), Correct.Rules.Count * 3 / 4, Correct.Rules.Count);
         string[] ofSecurity = ["SEC-SASL-4", "SEC-SASL-6", "SEC-ACL-13", "SEC-QUOTA-4", "SEC-ZK-3"];
         Assert.Empty(ofSecurity.Except(run.Covered));
+    }
+
+    [Fact, Trait("Tier", "Full")]
+    public void A_group_under_faults_uses_the_consumer_protocol_and_changes_its_protocol_both_ways()
+    {
+        // Without visitors, only the ordinary consumers can reach these rules.
+        var plans = Plan.Draw(seed: 1, minutes: 200)
+            .Where(plan => plan.Mix is { Protocols: GroupProtocols.Mixed, Focus: Focus.Brokers })
+            .Select(plan => plan with { Mix = plan.Mix! with { Visitors = 0 } });
+        HashSet<string> missing =
+        [
+            "GROUP-MEMBER-11", "GROUP-MEMBER-12", "GROUP-MEMBER-13", "GROUP-CONSUMER-9", "GROUP-CONSUMER-10",
+            "GROUP-MIGRATE-1", "GROUP-MIGRATE-2", "GROUP-MIGRATE-3", "GROUP-MIGRATE-4",
+        ];
+
+        foreach (var run in plans.TakeWhile(_ => missing.Count > 0).Select(Correct.Run))
+        {
+            Assert.Empty(run.Findings);
+            missing.ExceptWith(run.Covered);
+        }
+
+        Assert.Empty(missing);
     }
 
     [Fact, Trait("Tier", "Full")]

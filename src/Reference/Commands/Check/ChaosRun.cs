@@ -50,6 +50,9 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
     {
         var injector = new FaultInjector(cluster, _checker, what => Print(what, "yellow"));
         var members = options.ChangesMembers ? AllowChanges() : null;
+        // With the default of 45 s, a crashed consumer would keep its partitions through many attacks.
+        cluster.Override("group.consumer.session.timeout.ms=10000");
+        cluster.Override("group.consumer.heartbeat.interval.ms=1000");
         try
         {
             Print("starting three ensemble servers and three brokers, each in its own process");
@@ -64,6 +67,7 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             {
                 TransactsAndMoves = options.Acks == -1,
                 Members = members,
+                Protocols = GroupProtocols.Mixed,
             })
             {
                 await work.StartAsync();
