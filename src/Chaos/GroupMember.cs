@@ -61,6 +61,7 @@ public sealed class GroupMember(
                 FromEarliest = true,
                 AutoCommitMs = pace.CommitMs,
                 PrefersConsumerProtocol = usesEpochs,
+                WaitsForTransactions = true,
                 CommitInTransaction = Transacts && _random.Next(3) == 0 ? transactions.CommitAsync : null,
                 Committing = generation => acknowledge = checker.Owners.BeginCommit(name, generation),
                 Committed = (partition, offset) =>
@@ -69,7 +70,10 @@ public sealed class GroupMember(
                     checker.Offsets.Acknowledge(partition, offset);
                 },
                 Trace = access.MemberTrace,
-                Assigned = (generation, partitions) => checker.Owners.Assign(name, generation, partitions),
+                Assigned = (generation, partitions) =>
+                {
+                    if (checker.Owners.GenerationsOnlyRise) checker.Owners.Assign(name, generation, partitions);
+                },
             };
             await using var reader = _reader = new GroupReader(cluster, access.NewKafkaClient(), Workload.Group,
                 new([Workload.Keyed, Workload.Plain, Workload.Compacted], [assignor], IsStatic ? name : null), reading,

@@ -13,6 +13,9 @@ public sealed class OwnerChecker(Findings findings)
         new(ImmutableDictionary<TopicPartition, (string, int)>.Empty, findings);
     private volatile bool _hasOffsets;
 
+    /// <summary>Until the group has offsets, it is deleted when it is empty, and its generations begin again.</summary>
+    internal bool GenerationsOnlyRise => _hasOffsets;
+
     /// <summary>Records the partitions assigned to a group member. Reports a violation if two members got the same
     /// partition in one generation.</summary>
     public void Assign(string member, int generation, IEnumerable<TopicPartition> partitions)
@@ -20,11 +23,9 @@ public sealed class OwnerChecker(Findings findings)
         foreach (var partition in partitions)
         {
             _seen.Judge((seen, out v) => seen.Assign(member, generation, $"{partition}", out v));
-            // An empty group without offsets is deleted, and its generations begin again.
-            if (_hasOffsets)
-                _latest.Change(latest => latest.GetValueOrDefault(partition).Generation < generation
-                    ? latest.SetItem(partition, (member, generation))
-                    : latest);
+            _latest.Change(latest => latest.GetValueOrDefault(partition).Generation < generation
+                ? latest.SetItem(partition, (member, generation))
+                : latest);
         }
     }
 

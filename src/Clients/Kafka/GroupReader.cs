@@ -47,6 +47,10 @@ public sealed record GroupReaderSettings
     /// <summary>Whether to use the consumer protocol, if the brokers offer it (<c>group.protocol</c>).</summary>
     internal bool PrefersConsumerProtocol { get; init; }
 
+    /// <summary>Whether a poll waits for open transactions, which may yet commit later offsets of a new partition's
+    /// former owner.</summary>
+    internal bool WaitsForTransactions { get; init; }
+
     /// <summary>Called with the member's generation or epoch before each commit is sent.</summary>
     internal Action<int>? Committing { get; init; }
 
@@ -473,14 +477,13 @@ public sealed partial class GroupReader : IAsyncDisposable
 
     /// <summary>Asks the group coordinator for the committed offsets of the given partitions, and retries after errors.
     /// Gives up and returns null if this consumer no longer owns any of these partitions.</summary>
-    /// <remarks>It waits for open transactions, which may yet commit later offsets of the former owner.</remarks>
     private async Task<Dictionary<TopicPartition, long>?> FetchOffsetsAsync(
         ImmutableSortedSet<TopicPartition> partitions)
     {
         var request = new OffsetFetchRequest
         {
             GroupId = _group,
-            RequireStable = true,
+            RequireStable = _settings.WaitsForTransactions,
             Topics = [.. partitions.GroupBy(p => p.Topic).Select(t => new OffsetFetchTopic
             {
                 Name = t.Key,
