@@ -90,10 +90,11 @@ internal sealed class ConsumeJob(ClusterClient cluster, AdminClient admin, Topic
                 throw;
             }
             await reader.CloseAsync();
-        }
 
-        static IEnumerable<(string, int)> SizesOf(MetadataTopic[] all) =>
-            all.Select(t => (t.Name, t.Partitions.Length));
+            // A coordinator of the consumer protocol notices new partitions by itself.
+            IEnumerable<(string, int)> SizesOf(MetadataTopic[] all) =>
+                all.Select(t => (t.Name, reader.UsesConsumerProtocol ? 0 : t.Partitions.Length));
+        }
     }
 
     /// <summary>Returns how many of the records the output has taken.</summary>

@@ -34,6 +34,9 @@ public static class GroupProperties
     internal static (ConsumerGroupSettings Membership, GroupReaderSettings Reading) Read(ClientProperties properties,
         bool fromBeginning)
     {
+        var isClassic = properties.OneOf(Protocol, "classic", "classic", "consumer") == "classic";
+        if (!isClassic)
+            properties.WithoutEffect($"with {Protocol}=consumer, the brokers decide", Session, Heartbeat, Strategy);
         var session = properties.Int(Session, 10_000, min: 1);
         var heartbeat = properties.Int(Heartbeat, Math.Min(3_000, Math.Max(1, session / 6)), min: 1);
         if (heartbeat >= session)
@@ -49,7 +52,7 @@ public static class GroupProperties
             FromEarliest = reset == ConsumeJob.Earliest,
             NeedsCommittedOffsets = reset is null,
             AutoCommit = commits,
-            PrefersConsumerProtocol = properties.OneOf(Protocol, "classic", "classic", "consumer") == "consumer",
+            PrefersConsumerProtocol = !isClassic,
             AutoCommitMs = properties.Int(AutoCommitMs, 5_000),
         };
         return (membership, reading with { Fetching = Fetching(properties, reading.Fetching, reset) });

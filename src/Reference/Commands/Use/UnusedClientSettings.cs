@@ -27,7 +27,7 @@ internal static class UnusedClientSettings
         ("check.crcs", "checksums are always checked"),
         ("client.rack", "records are always read from the leader"),
         ("allow.auto.create.topics", "only the command produce creates missing topics"),
-        ("group.remote.assignor", "groups use the classic protocol, in which a member assigns the partitions"),
+        ("group.remote.assignor", "a classic member assigns by itself, and others leave the choice to the coordinator"),
         ("bootstrap.controllers", "the controller is one of the brokers"),
         ("acks batch.size buffer.memory compression.type delivery.timeout.ms enable.idempotence linger.ms max.block.ms "
             + "max.request.size partitioner.class partitioner.ignore.keys retries transactional.id "
