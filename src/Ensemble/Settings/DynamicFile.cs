@@ -34,9 +34,11 @@ internal static class DynamicFile
         if (own.Client?.Host is null && client?.Host is { } host)
             kept = kept.Prepend(PropertiesSyntax.Line("clientPortAddress", host));
         if (own.Client is null && client?.Port is { } port) kept = kept.Prepend($"clientPort={port}");
+        if (kept.LastOrDefault() is [.., '\\']) kept = kept.Append("");      // It would continue on the next line.
         if (!File.Exists(zooCfg + ".bak")) File.Copy(zooCfg, zooCfg + ".bak");
+        // Pravega's operator keeps only the last line, and takes the others from a template at each start.
         Replace(File.ResolveLinkTarget(zooCfg, returnFinalTarget: true)?.FullName ?? zooCfg,
-            [PropertiesSyntax.Line(Key, name), .. kept], reader.CurrentEncoding);
+            [.. kept, PropertiesSyntax.Line(Key, name)], reader.CurrentEncoding);
 
         void Replace(string path, IEnumerable<string> lines, Encoding? encoding = null)
         {

@@ -135,6 +135,21 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
         string At(int id, string host) => Line(id).Replace("=127.0.0.1", $"={host}");
     }
 
+    [Theory, Trait("Rule", "COORD-CONFIG-4"), InlineData("# the end"), InlineData("4lw.commands.whitelist=ruok,\\")]
+    public async Task The_rewritten_config_file_names_the_dynamic_file_in_its_last_line(string last)
+    {
+        var server = Start(1, [1]);
+        var template = File.ReadAllLines(CfgOf(1)).SkipLast(1).ToList();
+        File.AppendAllLines(CfgOf(1), [last]);
+        await ChangeAlone(Line(2, "observer"), server);
+        Assert.Equal(2, EnsembleSettings.From(Properties.ReadFile(CfgOf(1)), 1).Lines.Count);
+
+        File.WriteAllLines(CfgOf(1), [.. template, File.ReadAllLines(CfgOf(1))[^1]]);
+
+        await Ready(Start(1));
+        Assert.Equal(2, _servers[1].Settings.Lines.Count);
+    }
+
     [Fact, Trait("Rule", "ZAB-RECONF-9"), Trait("Rule", "ZAB-RECONF-10")]
     public async Task A_server_restarts_at_a_new_address_only_if_its_config_file_has_the_logged_version()
     {
