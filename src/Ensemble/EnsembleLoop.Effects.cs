@@ -50,6 +50,11 @@ public sealed partial class EnsembleLoop : IReplicatedService
         Take(new Service.Deposed());
     }
 
+    /// <remarks>The service applies this transaction like any that it hasn't proposed itself. No such proposal has the
+    /// same header, because a session makes all those with an xid.</remarks>
+    ReadOnlyMemory<byte> IReplicatedService.TransactionFor(ProposeChange change) => Encode(
+        new(EmptyTransaction.Header with { Xid = 1, WallMs = _clock.WallMs }, MemberChange.OperationOf(change))).Bytes;
+
     void IReplicatedService.Take(object input) => Take((Service.Input)input);
 
     void IReplicatedService.Receive(NodeId from, object message) =>
@@ -125,14 +130,19 @@ public sealed partial class EnsembleLoop : IReplicatedService
     /// <summary>Queues a new transaction, which ZAB then replicates to the other servers.</summary>
     private void Propose(Service.Transaction transaction, MemberConfig? members = null)
     {
+        var payload = Encode(transaction);
+        Broadcast.Propose(members is null ? payload : new(payload.Bytes) { Members = members });
+        if (members is null) _ownProposals.Enqueue((payload, transaction, _clock.NowUs));
+    }
+
+    private Payload Encode(Service.Transaction transaction)
+    {
         _encoding.ResetWrittenCount();
         var writer = new MessagePackWriter(_encoding);
         TransactionCodec.Write(ref writer, transaction);
         writer.Flush();
         _proposalSizes.Add(_encoding.WrittenCount);
-        var payload = _payloads.Copy(_encoding.WrittenMemory);
-        Broadcast.Propose(members is null ? payload : new(payload.Bytes) { Members = members });
-        if (members is null) _ownProposals.Enqueue((payload, transaction, _clock.NowUs));
+        return _payloads.Copy(_encoding.WrittenMemory);
     }
 
     /// <summary>Returns the transaction in a payload. If this server proposed the transaction and still has it in

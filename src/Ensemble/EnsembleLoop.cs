@@ -34,6 +34,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
     {
         (_settings, _clock, _trace, _logger) = (settings, clock, trace, logger);
         _startedMs = clock.NowMs;
+        Broadcast = new(this, settings, recovered, clock, trace, observer, logger);
         var serverSettings = new Service.Settings(new(settings.MyId))
         {
             MinSessionTimeoutMs = settings.MinSessionTimeout,
@@ -47,7 +48,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
             UnusedContainerMs = settings.ContainerMaxNeverUsedIntervalMs,
             AllowsTtl = settings.ExtendedTypesEnabled,
             EnforcesQuotas = settings.EnforceQuota,
-            Config = settings.Config,
+            Config = UnlistedFounders(Broadcast.State) is { } first ? ServerLines.TextOf(first) : settings.Config,
             AllowsReconfig = settings.ReconfigEnabled,
             ReadOnlyAfterMs = settings.ReadOnlyModeEnabled ? Math.Max(MinReadOnlyAfterMs, settings.TickTime) : 0,
         };
@@ -55,7 +56,6 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
             : recovered.SnapshotParts is { } parts ? SnapshotCodec.ReadParts(parts)
             : Service.ServiceState.Initial;
         var server = new Service.Server(serverSettings);
-        Broadcast = new(this, settings, recovered, clock, trace, observer, logger);
         var observers = ObserversOf(serverSettings, service);
         // A test's observer of ZAB may follow the service, too.
         if (observer is IStepObserver<Service.ServerState, Service.Input, Service.Effect> both) observers.Add(both);
@@ -82,7 +82,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
             {
                 Service.Role.Inactive => ServerMode.Looking,
                 Service.Role.ReadOnly => ServerMode.ReadOnly,
-                _ when _settings.IsStandalone && !Broadcast.Rules.Settings.AllowsChanges => ServerMode.Standalone,
+                _ when IsStandalone(broadcast) => ServerMode.Standalone,
                 Service.Role.Leading => ServerMode.Leader,
                 _ when IsObserver(broadcast) => ServerMode.Observer,
                 _ => ServerMode.Follower,
@@ -91,7 +91,7 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
             return new(mode, service.Committed, service.Watches.ByConnection, (snapshotBytes, logBytes),
                 (learners.Length, CountServing(broadcast, Broadcast.Rules.MembersOf(broadcast).Counts)))
             {
-                Members = broadcast.Durable.History.MembersAt(broadcast.Committed),
+                Members = broadcast.Durable.History.MembersAt(broadcast.Committed) ?? UnlistedFounders(broadcast),
                 Proposals = mode == ServerMode.Leader ? _proposalSizes : null,
             };
         }
@@ -138,6 +138,17 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
 
     private static int CountServing(NodeState leader, Func<NodeId, bool> isMeant) =>
         leader.Leading?.Learners.Count(l => l.Stage == LearnerStage.Serving && isMeant(l.Id)) ?? 0;
+
+    /// <summary>Returns the ensemble's first members if they are still in force, and the config file has
+    /// others.</summary>
+    private MemberConfig? UnlistedFounders(NodeState s) =>
+        s.Durable is { Founders: { } first, History.Members: null }
+        && !first.SetEquals(Broadcast.Rules.Settings.Members)
+            ? Broadcast.Rules.MembersOf(s)
+            : null;
+
+    private bool IsStandalone(NodeState s) =>
+        _settings.IsStandalone && Broadcast.Rules.MembersOf(s).HasServersOf(Broadcast.Rules.Configured);
 
     private bool IsObserver(NodeState s) => Broadcast.Rules.MembersOf(s).Observers.Contains(new(_settings.MyId));
 

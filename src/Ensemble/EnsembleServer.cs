@@ -29,9 +29,11 @@ public sealed class EnsembleServer : IDisposable
         var recovered = folders.Recover(loggers.CreateLogger("storage"));
         try
         {
-            BroadcastLoop.CheckFolder(settings, recovered.Durable);
+            settings = settings with { EarlierLines = EarlierLines.Read(folders.Disk) };
+            BroadcastLoop.CheckFolder(settings, recovered.Durable, loggers.CreateLogger("ensemble"));
+            folders.Remember(settings, recovered.Durable);
         }
-        catch (UserError)
+        catch
         {
             recovered.Log.Dispose();
             throw;

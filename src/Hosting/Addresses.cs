@@ -29,6 +29,36 @@ internal static class Addresses
         }
     }
 
+    /// <summary>Returns whether a host stands for a machine's address, among others. All loopback addresses are one
+    /// machine's.</summary>
+    public static bool Names(string host, IPAddress machine)
+    {
+        try
+        {
+            if (!IsHost(host)) return false;
+            return Array.Exists(IPAddress.TryParse(host, out var ip) ? [ip] : Dns.GetHostAddresses(host),
+                one => one.Equals(machine) || (IPAddress.IsLoopback(one) && IPAddress.IsLoopback(machine)));
+        }
+        catch (Exception e) when (e is SocketException or ArgumentException)
+        {
+            return false;
+        }
+    }
+
+    /// <summary>Returns the name that an address claims for itself, or else the address. Whoever owns the address
+    /// chooses that name, so confirm it with <see cref="Names"/>.</summary>
+    public static string NameOf(IPAddress machine)
+    {
+        try
+        {
+            return Dns.GetHostEntry(machine).HostName;
+        }
+        catch (Exception e) when (e is SocketException or ArgumentException)
+        {
+            return $"{machine}";
+        }
+    }
+
     /// <summary>Returns whether a text has the form of a host name or of an IP address without brackets.</summary>
     public static bool IsHost(string text) => text.Contains(':')
         ? text[0] != '[' && IPAddress.TryParse(text, out var ip) && ip.AddressFamily == AddressFamily.InterNetworkV6

@@ -17,6 +17,7 @@ internal static class FailoverJudge
     public static Refusal? Refuses(Peer core, NodeState before, Input input, Step<NodeState, Effect> step)
     {
         if (!HasDuties(core.Settings) || IsOutsideTheModel(before, input, step.State)) return null;
+        if (core.Settings.AllowsChanges && MeetsOtherMembers(core.Settings, before, input, step.State)) return null;
         if (input is Connected again && before.Connected.Contains(again.Peer))
         {
             // A link that replaces an open one is two events for the model.
@@ -36,10 +37,25 @@ internal static class FailoverJudge
         return null;
     }
 
-    /// <summary>The model has only voters that never change. And a sole voter that doesn't back off can step down and
-    /// lead again in one step, which the model can't tell from one term.</summary>
-    private static bool HasDuties(PeerSettings settings) => !settings.AllowsChanges
-        && settings.Members.Contains(settings.Self) && (settings.Members.Count > 1 || settings.BoundsFailover);
+    /// <summary>The model has only voters. And a sole voter that doesn't back off can step down and lead again in one
+    /// step, which the model can't tell from one term.</summary>
+    private static bool HasDuties(PeerSettings settings) =>
+        settings.Members.Contains(settings.Self) && (settings.Members.Count > 1 || settings.BoundsFailover);
+
+    /// <summary>The model's voters never change. So it judges a server whose members can change only while that server
+    /// knows of no other members, and has no link to a server that might become one.</summary>
+    private static bool MeetsOtherMembers(PeerSettings settings, NodeState before, Input input, NodeState after)
+    {
+        return !IsAmongVoters(before) || !IsAmongVoters(after) || before.FixedPeers != after.FixedPeers
+            || input is Proposed { Txn.Members: not null }
+            || (input is Received { Message: Notification m } && Differs(m));
+
+        bool IsAmongVoters(NodeState s) => s.Durable is { Founders: null, History.Members: null }
+            && s.Connected.All(settings.Members.Contains) && !s.Ballots.Values.Any(Differs);
+
+        bool Differs(Notification ballot) =>
+            ballot.Members is { } theirs && (theirs.At != Zxid.Zero || !theirs.Voters.SetEquals(settings.Members));
+    }
 
     /// <summary>Any server that doesn't back off can begin its next round's term in the step that ends one. And a
     /// follower must refuse a leader that lacks what it has applied, which happens after a quorum has lost its data.

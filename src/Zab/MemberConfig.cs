@@ -5,6 +5,9 @@ namespace Reference.Zab;
 /// <param name="Voters">The voting servers. A quorum needs a majority of them.</param>
 public sealed partial record MemberConfig(ImmutableSortedSet<NodeId> Voters) : IFingerprinted
 {
+    /// <summary>As the version of a proposed configuration, marks a change that the config files ask for.</summary>
+    internal static readonly Zxid OfFiles = new(-1);
+
     public ImmutableSortedSet<NodeId> Observers { get; init; } = [];
 
     /// <summary>The voters before the last reconfig.</summary>
@@ -24,12 +27,20 @@ public sealed partial record MemberConfig(ImmutableSortedSet<NodeId> Voters) : I
         ImmutableSortedDictionary<NodeId, string>.Empty;
 
     /// <summary>The config version that clients see: the zxid of the transaction that began the last
-    /// reconfig.</summary>
+    /// reconfig, or zero if config files asked for it.</summary>
     public Zxid Version { get; init; }
 
     /// <summary>The zxid of the transaction that logged this configuration, or zero for the ensemble's initial
     /// configuration.</summary>
     public Zxid At { get; init; }
+
+    /// <summary>Whether a client's <c>reconfig</c> request chose these members, and not the config files.</summary>
+    internal bool IsRequested => At != Zxid.Zero && Version != Zxid.Zero;
+
+    internal bool Has(NodeId server) => Voters.Contains(server) || Observers.Contains(server);
+
+    internal bool HasServersOf(MemberConfig other) =>
+        Voters.SetEquals(other.Voters) && Observers.SetEquals(other.Observers);
 
     /// <summary>Returns whether a server's vote counts: it is a voter, or an old voter during a reconfig.</summary>
     public bool Counts(NodeId server) => Voters.Contains(server) || (IsJoint && Former.Contains(server));
@@ -51,7 +62,7 @@ public sealed partial record MemberConfig(ImmutableSortedSet<NodeId> Voters) : I
 /// <summary>Why a leader refuses a reconfig.</summary>
 internal enum Objection
 {
-    /// <summary>A server runs a release without reconfig, or lacks <c>reconfigEnabled</c>.</summary>
+    /// <summary>A server can't follow a change of members, such as one of an older release.</summary>
     FixedMember,
 
     /// <summary>The previous reconfig isn't committed yet.</summary>

@@ -12,8 +12,8 @@ public partial class Peer
     [Rule("ZAB-RECONF-7")]
     private bool IsOutsider(NodeState s, NodeId server) => NeverVotes(server) || !MembersOf(s).Counts(server);
 
-    /// <summary>Returns whether a server can never become a voter. With <c>reconfigEnabled</c>, any server can. Without
-    /// it, observers can't, and neither can servers that the config file doesn't list.</summary>
+    /// <summary>Returns whether a server can never become a voter. If the members can change, any server can.
+    /// Otherwise observers can't, and neither can servers that the config file doesn't list.</summary>
     [Rule("ZAB-RECONF-7")]
     private bool NeverVotes(NodeId server) => !settings.AllowsChanges
         && (IsObserver(server) || !(Members.Contains(server) || settings.Observers.Contains(server)));

@@ -2,10 +2,12 @@ namespace Reference.Zab;
 
 /// <summary>The rules for a reconfig, which uses joint consensus and takes two transactions. From the first transaction
 /// on, a quorum needs a majority of both the old and the new voters. From the second on, a majority of the new voters
-/// is enough. Without <c>reconfigEnabled</c>, the first configuration simply stays in force.</summary>
+/// is enough. Without <see cref="PeerSettings.AllowsChanges"/>, the first configuration simply stays in
+/// force.</summary>
 public partial class Peer
 {
-    private readonly MemberConfig _configured = new(settings.Members)
+    /// <summary>The members in the config file.</summary>
+    internal MemberConfig Configured { get; } = new(settings.Members)
     {
         Observers = settings.Observers,
         Addresses = settings.Addresses,
@@ -15,25 +17,27 @@ public partial class Peer
     /// <summary>Returns the configuration by which the server counts quorums: the last one in its history, or else the
     /// ensemble's initial one.</summary>
     public MemberConfig MembersOf(NodeState s) => ChangedMembers(s)
-        ?? (s.Durable.Founders is { } first ? _configured with { Voters = first, Founders = first } : _configured);
+        ?? (s.Durable.Founders is { } first
+            ? Configured with { Voters = first, Founders = first, Observers = settings.Observers.Except(first) }
+            : Configured);
 
     /// <summary>Returns the last configuration in the server's history, which applies even before it is committed.
     /// Returns null if there was no reconfig.</summary>
     [Rule("ZAB-RECONF-1")]
     protected virtual MemberConfig? ChangedMembers(NodeState s) => s.Durable.History.Members;
 
-    /// <summary>Returns the configuration that this server puts into its notifications. A server without
-    /// <c>reconfigEnabled</c> sends none, which tells its peers that it can't take part in a reconfig.</summary>
+    /// <summary>Returns the configuration that this server puts into its notifications. A server with fixed
+    /// members sends none, which tells its peers that it can't take part in a reconfig.</summary>
     private MemberConfig? AnnouncedMembers(NodeState s) => settings.AllowsChanges ? MembersOf(s) : null;
 
-    /// <summary>Returns whether a reconfig is ruled out, because this server or the given peer lacks
-    /// <c>reconfigEnabled</c>.</summary>
+    /// <summary>Returns whether a reconfig is ruled out, because this server or the given peer has fixed
+    /// members.</summary>
     private bool IsFixed(NodeState s, NodeId peer) => !settings.AllowsChanges || s.FixedPeers.Contains(peer);
 
     /// <summary>Returns why an established leader would refuse a reconfig, or null if it would accept it.</summary>
     /// <param name="s">The leader's state.</param>
     /// <param name="wanted">The requested configuration. Its version is that of the configuration which it should
-    /// replace.</param>
+    /// replace, or <see cref="MemberConfig.OfFiles"/>.</param>
     [Rule("ZAB-RECONF-3")]
     internal Objection? ObjectionTo(NodeState s, MemberConfig wanted)
     {
@@ -41,7 +45,7 @@ public partial class Peer
         var ready = Voters(s.Leading!).Where(l => l.Stage == LearnerStage.Serving).Select(l => l.Id);
         if (IsFixed(s, Self) || !s.FixedPeers.IsEmpty) return Objection.FixedMember;
         if (IsChanging(s)) return Objection.InProgress;
-        if (wanted.Version != present.Version) return Objection.OtherVersion;
+        if (wanted.Version != present.Version && wanted.Version != MemberConfig.OfFiles) return Objection.OtherVersion;
         return Among(wanted.Voters).HasQuorum(ready.Append(Self)) ? null : Objection.NoQuorum;
     }
 
@@ -65,7 +69,7 @@ public partial class Peer
             Former = present.Voters,
             Founders = present.Founders,
             Addresses = wanted.Addresses.AddRange(leaving),
-            Version = NextVersion(s),
+            Version = wanted.Version == MemberConfig.OfFiles ? Zxid.Zero : NextVersion(s),
         });
     }
 
@@ -142,11 +146,11 @@ public partial class Peer
         return contacts;
     }
 
-    /// <summary>If the config file has the same version as the logged configuration, the file's addresses win. A caller
-    /// that knows the file to be outdated passes false for <c>fileWins</c>.</summary>
+    /// <summary>The config file's addresses win if files have chosen the logged configuration, or if this file has its
+    /// version. A caller that knows that version to be outdated passes false for <c>fileWins</c>.</summary>
     [Rule("ZAB-RECONF-9")]
     internal MemberConfig Corrected(MemberConfig members, bool fileWins = true) =>
-        fileWins && members.Version == settings.Version
+        (fileWins && members.Version == settings.Version) || (members.At != Zxid.Zero && !members.IsRequested)
             ? members with { Addresses = members.Addresses.SetItems(settings.Addresses) }
             : members;
 

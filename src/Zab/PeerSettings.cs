@@ -3,7 +3,7 @@ namespace Reference.Zab;
 /// <summary>The settings of one server of an ensemble.</summary>
 /// <param name="Self">The id of this server.</param>
 /// <param name="Members">The voters, including this server unless it is an observer. All servers must have the same
-/// list, except for a new server that joins an ensemble with <see cref="AllowsChanges"/>.</param>
+/// list, unless the ensemble runs with <see cref="AllowsChanges"/>.</param>
 public sealed record PeerSettings(NodeId Self, ImmutableSortedSet<NodeId> Members)
 {
     /// <summary>The maximum value of the transaction counter in a zxid. When a leader has used up all counter values,
@@ -26,7 +26,7 @@ public sealed record PeerSettings(NodeId Self, ImmutableSortedSet<NodeId> Member
     /// the <see cref="Members"/>.</summary>
     public ImmutableSortedSet<NodeId> Observers { get; init; } = [];
 
-    /// <summary>The setting <c>reconfigEnabled</c>. After the first reconfig, it must stay true.</summary>
+    /// <summary>Whether the members can change. After the first reconfig, it must stay true.</summary>
     public bool AllowsChanges { get; init; }
 
     /// <summary>The servers' addresses in the config file. They apply until the first reconfig.</summary>

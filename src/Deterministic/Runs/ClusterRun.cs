@@ -51,7 +51,6 @@ internal sealed class ClusterRun
         {
             Committed = (Action<Coordination.ServerState>)Partitions.Committed + Theorems.Committed,
             Starting = Theorems.Starting,
-            AllowsChanges = Members is not null,
         };
         _clientClock = new(Scheduler);
         _access = new(Network.Of(Plan.Clients), _clientClock,

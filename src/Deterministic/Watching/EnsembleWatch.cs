@@ -19,8 +19,6 @@ internal sealed class EnsembleWatch(IEnumerable<int> voters, IEnumerable<int> ob
     private Service.ServiceHistory _service = Service.ServiceHistory.New;
     private long _lastZxid;
 
-    public bool AllowsChanges { get; init; }
-
     /// <summary>Receives the state of the first server that has applied a transaction.</summary>
     public Action<Service.ServerState> Committed { get; init; } = _ => { };
 
@@ -41,7 +39,7 @@ internal sealed class EnsembleWatch(IEnumerable<int> voters, IEnumerable<int> ob
         var node = new NodeId(server);
         if (input is Started) Starting(_broadcast, node, before.Durable);
         _broadcast = _broadcast.After(node, before, input, step);
-        var taken = new TakenStep(node, before, input, step, _broadcast.Members) { AllowsChanges = AllowsChanges };
+        var taken = new TakenStep(node, before, input, step, _broadcast.Members) { AllowsChanges = true };
         Check(TakenStep.Invariants, taken, name, input);
         if (input is Received { Message: Ping or Pong }) return;
         Check(EnsembleHistory.Invariants, _broadcast, name, input);

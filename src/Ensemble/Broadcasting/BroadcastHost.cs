@@ -23,11 +23,12 @@ internal sealed class BroadcastHost : IDisposable
         loop.Storage = _storage =
             new(disk, recovered, settings.SnapRetainCount, loop.OnPersisted, clock, loggers.CreateLogger("storage"));
         if (settings.ReadOnlyModeEnabled) loop.CommitNote = new(disk);
-        _peers = OpenPort(settings.AddressOf(settings.MyId).Port,
+        _peers = OpenPort(loop.PeerAddress?.Port ?? 0,
             () => new PeerPort(settings, network, clock, loop, loop.OnOpened, loggers.CreateLogger("peers"),
-                loop.Rules.Settings.AllowsChanges)
+                loop.Rules.Settings.AllowsChanges, loop.PeerAddress)
             {
                 PingLoop = loop.PingAsync,
+                MetOtherEnsemble = loop.OnOtherEnsemble,
             });
         loop.KeepLinks = _peers.Follow;
     }

@@ -1,3 +1,5 @@
+using Microsoft.Extensions.Logging;
+using Reference.Ensemble.Peers;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
 using Reference.Zab;
@@ -10,7 +12,10 @@ namespace Reference.Ensemble.Broadcasting;
 internal sealed partial class BroadcastLoop
 {
     private readonly Core<ReconfigState, ReconfigInput, ReconfigEffect> _reconfig;
-    private (MemberConfig?, bool, object, Phase, bool, bool, bool, bool) _reported;
+    private (MemberConfig?, bool, object, Phase, bool, bool, bool, bool, object, object, object, int) _reported;
+    private ImmutableSortedDictionary<NodeId, MemberConfig> _files =
+        ImmutableSortedDictionary<NodeId, MemberConfig>.Empty;
+    private ImmutableSortedDictionary<NodeId, bool> _foreign = ImmutableSortedDictionary<NodeId, bool>.Empty;
 
     public Peer Rules { get; }
 
@@ -20,13 +25,21 @@ internal sealed partial class BroadcastLoop
     /// <summary>Carries out what follows from a committed configuration, such as moving the client port.</summary>
     public Action<ReconfigEffect>? ApplyMembers { get; set; }
 
+    /// <summary>Where the server listens for peers when it starts, or null if none needs that.</summary>
+    public (string Host, int Port)? PeerAddress { get; }
+
     /// <exception cref="UserError">The data folder is a copy of a server's that runs at other addresses.</exception>
-    public static void CheckFolder(EnsembleSettings settings, Durable disk)
+    public static void CheckFolder(EnsembleSettings settings, Durable disk, ILogger log)
     {
         var rules = RulesFor(settings, disk);
-        if (rules.Take(rules.Initial, new FolderRead(disk)).Effects is [RefuseStart refusal])
-            throw new UserError($"{settings.DataDir} {refusal.Why}");
+        var effects = rules.Take(rules.Initial, new FolderRead(disk)).Effects;
+        if (effects is [RefuseStart refusal]) throw new UserError($"{settings.DataDir} {refusal.Why}");
+        if (effects is [WarnOperator e]) log.LogWarning("{Warning}", e.Warning);
     }
+
+    /// <summary>Any thread can report that another ensemble answers at a peer's address.</summary>
+    public void OnOtherEnsemble(NodeId peer, bool isAlone) =>
+        _loop.Inbox.Post(new(null, new OtherEnsembleMet(peer, isAlone)));
 
     /// <summary>Returns a <see cref="ProposeChange"/> or a <see cref="RefuseChange"/>.</summary>
     public ReconfigEffect Decide(ReconfigRequested request) => _reconfig.Take(request).Effects.Single();
@@ -40,17 +53,23 @@ internal sealed partial class BroadcastLoop
             BoundsFailover = true,
             Observers = [.. settings.Observers.Keys.Select(id => new NodeId(id))],
         };
-        ImmutableArray<ServerLine> lines =
-            [.. zab.Members.Union(zab.Observers).Select(id => settings.LineOf(id.Value) with { Id = id.Value })];
-        if (settings.AllowsChanges || disk.Founders is not null)
+        var lines = settings.PeerLines;
+        var hasPeers = !settings.IsListed || zab.Members.Count + zab.Observers.Count > 1;
+        // Until the log has a configuration, only the earlier lines say where an unlisted founder is.
+        var founders = settings.EarlierLines
+            .Where(line => disk.History.Members is null && disk.Founders?.Contains(line.Node) == true);
+        if (settings.AllowsChanges || disk.Founders is not null || (settings.FollowsFiles && hasPeers))
             zab = zab with
             {
                 AllowsChanges = true,
                 Version = settings.Version,
-                Addresses = lines.ToImmutableSortedDictionary(line => line.Node, line => line.Value),
+                Addresses = lines.Concat(founders).DistinctBy(line => line.Id)
+                    .ToImmutableSortedDictionary(line => line.Node, line => line.Value),
             };
         return new(new(zab), new(lines, ServerLines.Stored)
         {
+            EarlierLines = settings.EarlierLines,
+            AdmitsUnlisted = settings.ReconfigEnabled,
             StandaloneEnabled = settings.StandaloneEnabled,
             HasPlainPort = settings.Security.HasPlainPort,
             SecurePort = settings.Security.SecureAddress?.Port,
@@ -58,18 +77,61 @@ internal sealed partial class BroadcastLoop
         });
     }
 
+    /// <summary>A server that has a line begins at that address, and moves when the log says so.</summary>
+    private (string Host, int Port)? FirstAddress(Reconfigurer rules)
+    {
+        if (!Rules.Settings.AllowsChanges) return PeerPort.FixedAddressOf(_settings);
+        var effects = rules.Take(rules.Initial, new ZabChanged(State, false, false)).Effects;
+        if (effects.OfType<KeepLinks>().Single().Own is not { } logged) return null;
+        var own = _settings.PeerLines.FirstOrDefault(line => line.Node == logged.Node) ?? logged;
+        return (own.Host, own.Port);
+    }
+
+    /// <summary>Tells a new peer which members the config file lists, and forgets what was known of that peer's last
+    /// process.</summary>
+    private void ExchangeFiles(PeerLink link)
+    {
+        (_files, _foreign) = (_files.Remove(link.Peer), _foreign.Remove(link.Peer));
+        if (link.ReadsFiles && _settings.FollowsFiles) link.Send(Rules.Configured);
+    }
+
     /// <summary>Reports ZAB's state after a batch, unless the batch has only replicated ordinary writes.</summary>
     private void ReportZab()
     {
         var (s, members, hasFounders) = (State, State.Durable.History.Members, Storage.HasFounders);
+        var ready = 0;
+        foreach (var learner in s.Leading?.Learners ?? [])
+            if (learner is { HasVote: true, Stage: LearnerStage.Serving }) ready++;
         var news = (members, members?.At <= s.Committed, s.Ballots, s.Phase, s.Durable.HasPast, s.Durable.HasVote,
-            _isActive, hasFounders);
+            _isActive, hasFounders, s.Connected, _files, _foreign, ready);
         if (news == _reported) return;
         _reported = news;
-        foreach (var effect in _reconfig.Take(new ZabChanged(s, _isActive, hasFounders)).Effects)
+        var report = new ZabChanged(s, _isActive, hasFounders)
         {
-            if (effect is KeepLinks links) KeepLinks(links, s.Durable);
-            else ApplyMembers?.Invoke(effect);
+            Files = _settings.FollowsFiles ? _files.SetItem(Rules.Settings.Self, Rules.Configured) : _files.Clear(),
+            Foreign = _foreign,
+        };
+        foreach (var effect in _reconfig.Take(report).Effects) Run(effect, s.Durable);
+    }
+
+    private void Run(ReconfigEffect effect, Durable disk)
+    {
+        switch (effect)
+        {
+            case KeepLinks links:
+                KeepLinks(links, disk);
+                break;
+            case ProposeChange change:
+                _logger.LogInformation("the config files of a quorum ask for the voters {Voters}", change.Wanted);
+                Take(new Proposed(new(_service.TransactionFor(change)) { Members = change.Wanted }));
+                break;
+            case RefuseStart refusal:
+                throw new UserError($"{_settings.DataDir} {refusal.Why}");
+            default:
+                ApplyMembers?.Invoke(effect);
+                break;
         }
     }
+
+    private sealed record OtherEnsembleMet(NodeId Peer, bool IsAlone);
 }

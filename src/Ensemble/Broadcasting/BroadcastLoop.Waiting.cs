@@ -32,7 +32,10 @@ internal sealed partial class BroadcastLoop
         if (id.Value == _settings.MyId && s.IsStalled) return $"server {id} (this one) waits for its disk";
         if (id.Value == _settings.MyId)
             return $"server {id} (this one) {DescribeVote(s.HasVote, s.Durable.AcceptedEpoch > 0)}";
-        if (!s.Ballots.TryGetValue(id, out var ballot)) return $"server {id} doesn't respond";
+        if (!s.Ballots.TryGetValue(id, out var ballot))
+            return s.Connected.Contains(id) && _files.GetValueOrDefault(id)?.HasServersOf(Rules.Configured) == false
+                ? $"server {id} has other server.N lines"
+                : $"server {id} doesn't respond";
         return $"server {id} {DescribeVote(ballot.Standing != Standing.Joining, ballot.HasAcceptedEpoch)}"
             + (ballot is { Standing: Standing.Joining, HasAcceptedEpoch: true } ? ", or waits for its disk" : "");
     }
@@ -58,9 +61,11 @@ internal sealed partial class BroadcastLoop
         if (!s.Durable.HasPast && s.Ballots.Values.All(b => !b.HasAcceptedEpoch))
             return $"Start all servers. If this ensemble is new and one of them can't run yet, create an empty file "
                 + $"'{StorageNames.Initialize}' in the data folders of {majority} others and restart these servers";
-        return $"It takes {majority} servers with a vote: start those that don't respond. If their data is gone for "
-            + $"good, stop all servers, copy the folder '{StorageNames.Folder}' of the server with the newest data to "
-            + "the others in the place of theirs, and start all servers. With dataLogDir, do the same with the files "
-            + $"{StorageNames.LogPrefix}* there. Data that only the lost folders contained is then lost";
+        var unlisted = members.Voters.All(Rules.Configured.Has) ? ""
+            : ", even if the server.N lines no longer list them, since only a majority can remove a voter";
+        return $"It takes {majority} servers with a vote: start those that don't respond{unlisted}. If their data is "
+            + $"gone for good, stop all servers, copy the folder '{StorageNames.Folder}' of the server with the newest "
+            + "data to the others in the place of theirs, and start all servers. With dataLogDir, do the same with the "
+            + $"files {StorageNames.LogPrefix}* there. Data that only the lost folders contained is then lost";
     }
 }

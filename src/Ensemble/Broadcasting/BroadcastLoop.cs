@@ -42,6 +42,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         _reconfig = new(reconfigurer.Initial, reconfigurer.Take, []);
         _broadcast = new(Peer.Recover(durable), Rules.Take, ObserversOf(Rules.Settings, durable, observer));
         _snapshots = new(settings, recovered.SnapshotBytes);
+        PeerAddress = FirstAddress(reconfigurer);
     }
 
     /// <summary>This task fails if the server can't write a snapshot. The server must then stop.</summary>
@@ -163,6 +164,12 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
             case LinkEnded ended when IsCurrent(item.Link):
                 Forget(item.Link!, ended.Why);
                 break;
+            case MemberConfig file when IsCurrent(item.Link):
+                _files = _files.SetItem(item.Link!.Peer, file);
+                break;
+            case OtherEnsembleMet met:
+                _foreign = _foreign.SetItem(met.Peer, met.IsAlone);
+                break;
             case SnapshotWritten written:
                 OnSnapshotWritten(written);
                 break;
@@ -197,6 +204,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         _links[link.Peer] = link;
         _logger.LogInformation("connected to server {Peer}, protocol version {Version}", link.Peer, link.Version);
         Take(new Connected(link.Peer));
+        ExchangeFiles(link);
     }
 
     private void Forget(PeerLink link, string why)
@@ -208,6 +216,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
 
     private void Disconnect(NodeId peer)
     {
+        _files = _files.Remove(peer);
         Take(new Disconnected(peer));
         _service.LinkEnded(peer);
     }

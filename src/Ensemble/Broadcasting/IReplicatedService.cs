@@ -28,6 +28,9 @@ internal interface IReplicatedService
     /// <inheritdoc cref="Zab.Depose"/>
     void Depose(string why);
 
+    /// <summary>Returns the transaction that carries a change which the config files ask for.</summary>
+    ReadOnlyMemory<byte> TransactionFor(Zab.Reconfig.ProposeChange change) => default;
+
     /// <summary>Handles an input from <see cref="BroadcastLoop.Add"/> or <see cref="InputFor"/>.</summary>
     void Take(object input);
 

@@ -39,7 +39,7 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
     /// <summary>Whether the sender replicates a user's state machine. Its fixed text then differs.</summary>
     internal bool HostsMachine { get; init; }
 
-    /// <summary>The handshake's fields for reconfig. Null if the sender lacks <c>reconfigEnabled</c>.</summary>
+    /// <summary>The handshake's fields for reconfig. Null if the sender's members are fixed.</summary>
     internal Lineage? Lineage { get; init; }
 
     private string ServerList => HostsMachine ? "lists of servers" : "server.N lines";
@@ -104,8 +104,7 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
     {
         if (!Members.SetEquals(members))
             return $"the other server has the members {string.Join(", ", Members)}, but this server has the members "
-                + $"{string.Join(", ", members)}: make their {ServerList} alike"
-                + (Lineage is null ? "" : ". To change the members, all servers need reconfigEnabled=true");
+                + $"{string.Join(", ", members)}: make their {ServerList} alike";
         if (From == self) return $"the other server also has the id {self}: give each server an id of its own";
         if (!members.Contains(From) && !isObserver)
             return $"the other server has the id {From}, which isn't a member of this ensemble";

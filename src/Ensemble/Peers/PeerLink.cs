@@ -43,7 +43,8 @@ internal sealed record LinkDrains;
 /// Only the server's event loop sends messages, so they leave in the order in which the protocol created them. The
 /// first byte of each frame is its kind. Kind 1 is a message of ZAB, and kind 2 is a message of the service. Kind 3 is
 /// a part of a snapshot. Kind 4 ends a snapshot, and contains its zxid and any members. Kind 5 is a heartbeat. It has a
-/// second byte if a part of a frame has arrived since the last one, and older releases ignore that byte.
+/// second byte if a part of a frame has arrived since the last one, and older releases ignore that byte. Kind 6 has
+/// the members in the sender's config file.
 /// </remarks>
 public sealed class PeerLink(
     NodeId peer, IConnection connection, FrameReader reader, ILinkEvents events, ILogger logger)
@@ -58,7 +59,7 @@ public sealed class PeerLink(
     /// the limit, this server closes the connection.</summary>
     private const long MaxQueuedBytes = 256L << 20;
 
-    private const byte Broadcast = 1, Service = 2, SnapshotChunk = 3, SnapshotEnd = 4, Beat = 5;
+    private const byte Broadcast = 1, Service = 2, SnapshotChunk = 3, SnapshotEnd = 4, Beat = 5, ConfigFile = 6;
     private const int ChecksPerLimit = 4, MessageOverhead = 16;
 
     private readonly Gate _gate = new();
@@ -83,6 +84,9 @@ public sealed class PeerLink(
 
     /// <summary>Whether both ends of this link support reconfig.</summary>
     internal bool AllowsChanges { get; init; }
+
+    /// <inheritdoc cref="Lineage.ReadsFiles"/>
+    internal bool ReadsFiles { get; init; }
 
     private FrameWriter Writer => _writer ??= new(connection, e => Close(e.Message));
 
@@ -283,6 +287,9 @@ public sealed class PeerLink(
                 var (zxid, members) = (content.ReadZxid(), content.End ? null : MemberConfigCodec.Read(ref content));
                 events.Received(this, new Snap(zxid, new(TakeSnapshot()) { Members = members }));
                 break;
+            case ConfigFile when ReadsFiles:
+                events.Received(this, MemberConfigCodec.Read(ref content));
+                break;
             case Beat:
                 if (!content.End) events.Received(this, new LinkDrains());
                 break;
@@ -303,9 +310,10 @@ public sealed class PeerLink(
     {
         _hasSent = true;
         Writer.Begin();
-        Writer.WriteRaw([message is Message ? Broadcast : Service]);
+        Writer.WriteRaw([message is Message ? Broadcast : message is MemberConfig ? ConfigFile : Service]);
         var content = new MessagePackWriter(Writer);
         if (message is Message broadcast) ZabCodec.Write(ref content, broadcast);
+        else if (message is MemberConfig file) MemberConfigCodec.Write(ref content, file);
         else if (message is Payload transaction) content.Write(transaction);
         else ServiceMessageCodec.Write(ref content, (Coordination.Message)message);
         content.Flush();

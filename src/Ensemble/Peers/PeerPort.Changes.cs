@@ -1,3 +1,4 @@
+using System.Net;
 using Microsoft.Extensions.Logging;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
@@ -6,9 +7,8 @@ using Reference.Zab.Reconfig;
 
 namespace Reference.Ensemble.Peers;
 
-/// <summary>This part manages the links to peers when <c>reconfigEnabled</c> is on. After a reconfig, only one server
-/// of a pair may know of the other, so both dial. The server with the higher id keeps the first connection and drops
-/// any second.</summary>
+/// <summary>This part manages the links to peers if the members can change. Both servers of a pair may dial. The
+/// server with the higher id then keeps the first connection and drops any second.</summary>
 public sealed partial class PeerPort
 {
     private readonly object _gate = new();
@@ -19,29 +19,33 @@ public sealed partial class PeerPort
     private readonly TaskCompletionSource? _closed;
     private volatile View? _view;
 
+    /// <summary>Is told of a peer at whose address another ensemble answers, and whether that is a sole
+    /// voter.</summary>
+    internal Action<NodeId, bool> MetOtherEnsemble { get; init; } = (_, _) => { };
+
     private sealed record View(
-        MemberConfig Members, Lineage Lineage, ImmutableSortedDictionary<NodeId, (string Host, int Port)> Contacts);
+        KeepLinks Links, Lineage Lineage, ImmutableSortedDictionary<NodeId, (string Host, int Port)> Contacts)
+    {
+        public MemberConfig Members => Links.Members;
+    }
 
     /// <summary>Dials the listed peers, and listens at this server's own address in the list.</summary>
     [Rule("ZAB-RECONF-9")]
     internal void Follow(KeepLinks links, Durable disk)
     {
         var contacts = links.Contacts.ToImmutableSortedDictionary(line => line.Node, line => (line.Host, line.Port));
-        var (members, own) = (links.Members, contacts.GetValueOrDefault(_self, OwnAddress));
-        _tls?.Stores.OwnHost = own.Host;
+        if (links.Own is not null) _tls?.Stores.OwnHost = links.Own.Host;
         lock (_gate)
         {
             if (_ended.IsCancellationRequested) return;
             var isFirst = _view is null;
-            _view = new(members, Lineage.Of(_self, members, disk, own.Host), contacts);
-            if (isFirst) Start(() => AcceptAsync(_listener!));
-            ListenAt(own, isOnly: links.ClosesOldPort);
-            foreach (var peer in contacts.Keys)
-                if (peer != _self && _dialed.Add(peer)) Start(() => DialAsync(peer));
+            _view = new(links, Lineage.Of(_self, links.Members, disk, links.Own?.Host ?? ""), contacts);
+            if (isFirst && _listener is not null) Start(() => AcceptAsync(_listener));
+            if (links.Own is { } own) ListenAt((own.Host, own.Port), isOnly: links.ClosesOldPort);
+            foreach (var peer in links.Dialed)
+                if (_dialed.Add(peer)) Start(() => DialAsync(peer));
         }
     }
-
-    private (string Host, int Port) OwnAddress => _settings.AddressOf(_self.Value);
 
     /// <summary>Listens at a new quorum address. The old one stays open until the reconfig is committed, because some
     /// peers may not know the new one yet.</summary>
@@ -51,8 +55,13 @@ public sealed partial class PeerPort
         {
             try
             {
-                var listener = _listeners[address] = Listen(address);
-                Start(() => AcceptAsync(listener));
+                var same = _listeners.FirstOrDefault(open => open.Key.Port == address.Port && Covers(open.Value)).Key;
+                if (!_listeners.Remove(same, out var listener))
+                {
+                    listener = Listen(address);
+                    Start(() => AcceptAsync(listener));
+                }
+                _listeners[address] = listener;
             }
             catch (Exception e) when (e is UserError or IOException)
             {
@@ -63,6 +72,11 @@ public sealed partial class PeerPort
         if (!isOnly) return;
         foreach (var old in _listeners.Keys.Where(open => open != address).ToList())
             if (_listeners.Remove(old, out var listener)) listener.Dispose();
+
+        // A port that is open on all addresses, or under another name of the same one, can't be opened again.
+        bool Covers(IListener open) => open.Local.Address is var bound
+            && (bound.Equals(IPAddress.Any) || bound.Equals(IPAddress.IPv6Any)
+                || bound.Equals(Addresses.Resolve(address.Host)));
     }
 
     /// <summary>Returns a peer's address, or null if this server no longer needs a link to that peer.</summary>
@@ -71,7 +85,7 @@ public sealed partial class PeerPort
         if (_view is null) return _settings.Servers[peer.Value];
         lock (_gate)
         {
-            if (_view.Contacts.TryGetValue(peer, out var address)) return address;
+            if (_view.Links.Dialed.Contains(peer)) return _view.Contacts[peer];
             _dialed.Remove(peer);
             return null;
         }
@@ -84,13 +98,15 @@ public sealed partial class PeerPort
     }
 
     /// <summary>Registers a connection as the link to a peer, until the result is disposed.</summary>
-    /// <exception cref="IOException">The two servers already have a link, and <c>givesWay</c> is true.</exception>
+    /// <exception cref="IOException">The two servers already have a link, which this one may have dialed, and
+    /// <c>givesWay</c> is true.</exception>
     private Claim? ClaimLink(NodeId peer, IConnection connection, bool givesWay)
     {
         if (_view is null) return null;
         lock (_gate)
         {
-            if (givesWay && IsLinked(peer)) throw new IOException("the two servers already have a link");
+            if (givesWay && _dialed.Contains(peer) && IsLinked(peer))
+                throw new IOException("the two servers already have a link");
             _linked.Add(new(this, peer, connection));
             return _linked[^1];
         }
@@ -104,9 +120,8 @@ public sealed partial class PeerPort
         if (hello.Lineage is not { } theirs)
             return view.Members.At == Zxid.Zero
                 ? hello.Refusal(_self, founders, view.Members.Observers.Contains(hello.From))
-                : $"the members have changed, but server {hello.From} runs an older release or lacks "
-                    + "reconfigEnabled=true: upgrade it, or set that";
-        if (own.HasPast && theirs.HasPast && !founders.SetEquals(hello.Members))
+                : $"the members have changed, but server {hello.From} runs an older release: upgrade it";
+        if (HasOtherFounders(hello, view))
             return $"the other server's ensemble began with the voters {string.Join(", ", hello.Members)}, and this "
                 + $"one's with {string.Join(", ", founders)}: a server that is to join needs an empty data folder, and "
                 + "server.N lines for itself and the present members";
@@ -114,6 +129,18 @@ public sealed partial class PeerPort
             return $"server {(own.HasForkedFrom(theirs) ? _self : hello.From)} has begun an ensemble of its own: stop "
                 + "it, empty its data folder, and give it server.N lines for all present members";
         return hello.Refusal(_self, hello.Members, isObserver: true);
+    }
+
+    private static bool HasOtherFounders(Hello hello, View view) =>
+        view.Lineage.HasPast && hello.Lineage is { HasPast: true } && !view.Members.Founders.SetEquals(hello.Members);
+
+    /// <summary>Only the answer to this server's own call counts, so nobody can stop it by connecting to it.</summary>
+    [Rule("ZAB-RECONF-13")]
+    private void ReportOtherEnsemble(Hello answer)
+    {
+        if (_view is { } view && answer.Lineage is { } theirs
+            && (HasOtherFounders(answer, view) || (view.Lineage.HasPast && view.Lineage.HasForkedFrom(theirs))))
+            MetOtherEnsemble(answer.From, theirs.IsAlone);
     }
 
     private void Start(Func<Task> run)

@@ -37,11 +37,14 @@ public sealed partial class PeerPort
     private string? MismatchOf(Hello hello, IConnection connection)
     {
         if (connection is not TlsConnection secured || !_settings.Security.PeerTls!.ChecksHostName) return null;
-        var host = _view is null ? _settings.AddressOf(hello.From.Value).Host
-            : _view.Contacts.TryGetValue(hello.From, out var known) ? known.Host
-            : HostOfJoiner(hello.Lineage?.Host ?? "", connection.Remote.Address);
-        return secured.PeerIs(host) ? null : $"it claims to be server.{_settings.ConfiguredIdOf(hello.From.Value)}, "
-            + $"but its certificate {secured.CertificateSubject} doesn't name the host {host}";
+        var host = _view is not { } view ? _settings.AddressOf(hello.From.Value).Host
+            : view.Contacts.TryGetValue(hello.From, out var known) ? known.Host
+            : view.Links.AdmitsUnlisted ? HostOfJoiner(hello.Lineage?.Host ?? "", secured)
+            : null;
+        var claim = $"it claims to be server.{_settings.ConfiguredIdOf(hello.From.Value)}";
+        return host is null ? $"{claim}, whose host this server doesn't know"
+            : secured.PeerIs(host) ? null
+            : $"{claim}, but its certificate {secured.CertificateSubject} doesn't name the host {host}";
     }
 
     /// <summary>Returns whether the host in a <c>server.N</c> line is missing from that server's TLS certificate. Only
@@ -56,20 +59,20 @@ public sealed partial class PeerPort
     }
 
     /// <summary>Returns the host that a joining server's certificate must name. No <c>server.N</c> line lists that
-    /// server yet, so the host must be the machine from which it connects.</summary>
-    private static string HostOfJoiner(string claimed, IPAddress remote)
+    /// server yet, so the host must be the machine from which it connects. Its own line may have 0.0.0.0, so any name
+    /// in the certificate will do that leads to this machine.</summary>
+    private static string HostOfJoiner(string claimed, TlsConnection secured)
     {
+        var remote = secured.Remote.Address;
         if (remote.IsIPv4MappedToIPv6) remote = remote.MapToIPv4();
-        try
+        return Names().FirstOrDefault(name => secured.PeerIs(name) && Addresses.Names(name, remote)) ?? $"{remote}";
+
+        IEnumerable<string> Names()
         {
-            return Addresses.IsHost(claimed) && Addresses.Resolve(claimed) is var address
-                && (address.Equals(remote) || (IPAddress.IsLoopback(address) && IPAddress.IsLoopback(remote)))
-                ? claimed
-                : $"{remote}";
-        }
-        catch (UserError)
-        {
-            return $"{remote}";
+            yield return claimed;
+            if (secured.Certificate is not { } certificate) yield break;
+            foreach (var name in Certificates.HostsOf(certificate)) yield return name;
+            yield return Addresses.NameOf(remote);      // The certificate may have only a name like *.zk.
         }
     }
 

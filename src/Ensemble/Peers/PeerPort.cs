@@ -42,13 +42,14 @@ public sealed partial class PeerPort : IDisposable
     /// <exception cref="UserError">This machine doesn't have the server's address.</exception>
     public PeerPort(EnsembleSettings settings, INetwork network, IClock clock, ILinkEvents events,
         Action<PeerLink> opened, ILogger logger)
-        : this(settings, network, clock, events, opened, logger, allowsChanges: false)
+        : this(settings, network, clock, events, opened, logger, allowsChanges: false, FixedAddressOf(settings))
     {
     }
 
-    /// <summary>With <paramref name="allowsChanges"/>, the port does nothing before <see cref="Follow"/>.</summary>
+    /// <summary>With <paramref name="allowsChanges"/>, the port does nothing before <see cref="Follow"/>. It listens at
+    /// <paramref name="address"/>, if there is one.</summary>
     internal PeerPort(EnsembleSettings settings, INetwork network, IClock clock, ILinkEvents events,
-        Action<PeerLink> opened, ILogger logger, bool allowsChanges)
+        Action<PeerLink> opened, ILogger logger, bool allowsChanges, (string Host, int Port)? address)
     {
         (_settings, _network, _clock, _events, _opened, _logger) = (settings, network, clock, events, opened, logger);
         _self = new(settings.MyId);
@@ -56,8 +57,7 @@ public sealed partial class PeerPort : IDisposable
         _incarnation = clock.WallMs;
         if (settings.Security.PeerTls is { } tls) _tls = new(tls, clock, logger);
         if (allowsChanges) _closed = new(TaskCreationOptions.RunContinuationsAsynchronously);
-        if (allowsChanges || (_members.Count + settings.Observers.Count > 1 && !settings.IsObserver))
-            _listeners[OwnAddress] = _listener = Listen(OwnAddress);
+        if (address is { } own) _listeners[own] = _listener = Listen(own);
     }
 
     /// <summary>Returns a task that ends when the server's event loop has handled all earlier inputs.</summary>
@@ -82,6 +82,12 @@ public sealed partial class PeerPort : IDisposable
         if (_closed is null) _listener?.Dispose();
         else StopFollowing();
     }
+
+    /// <summary>Returns where a server with fixed members listens, or null if no peer connects to it.</summary>
+    internal static (string Host, int Port)? FixedAddressOf(EnsembleSettings settings) =>
+        settings.Servers.Count + settings.Observers.Count > 1 && !settings.IsObserver
+            ? settings.AddressOf(settings.MyId)
+            : null;
 
     private IListener Listen((string Host, int Port) own)
     {
@@ -188,8 +194,10 @@ public sealed partial class PeerPort : IDisposable
         if (hello is null && _view is not null && peer > _self)
             throw new IOException("the other server may prefer its own connection");
         if (hello is null)
-            throw new MalformedFrameException("the other server refused the link: its log says why. If that is the "
-                + $"version of the protocol, the server is too old. {Hello.FullRestart}");
+            throw new MalformedFrameException("the other server refused the link: its log says why. Perhaps its lines "
+                + "don't list this server yet. If the reason is the version of the protocol, the server is too old. "
+                + Hello.FullRestart);
+        if (hello.From == peer) ReportOtherEnsemble(hello);
         if (RefusalOf(hello) is { } why) throw new MalformedFrameException(why);
         if (hello.From != peer) throw new MalformedFrameException($"this address belongs to server {hello.From}");
         return LinkTo(hello, connection, reader);
@@ -251,6 +259,9 @@ public sealed partial class PeerPort : IDisposable
             if (hello.Lineage is not null) await SendHelloAsync(connection, hello.From).ConfigureAwait(false);
             throw new MalformedFrameException(why);
         }
+        if (_view?.Links.Admits(hello.From) == false)
+            throw new MalformedFrameException($"the other server has the id {hello.From}, which isn't a member of this "
+                + "ensemble. It can join once the server.N lines list it");
         if (MismatchOf(hello, connection) is { } mismatch)
         {
             Refuse(RefusalKind.Tls, connection.Remote, mismatch);
@@ -275,6 +286,7 @@ public sealed partial class PeerPort : IDisposable
             Version = hello.CommonVersion,
             HostsMachine = hello.HostsMachine,
             AllowsChanges = _view is not null && hello.Lineage is not null,
+            ReadsFiles = _view is not null && hello.Lineage is { ReadsFiles: true },
         };
 
     private async Task SendHelloAsync(IConnection connection, NodeId to)

@@ -140,11 +140,29 @@ public sealed record EnsembleSettings
     /// <summary>Why a reconfig is impossible even with <see cref="ReconfigEnabled"/>, or null if it is
     /// possible.</summary>
     internal string? WhyFixed =>
-        IsStandalone || AddressOf(MyId).Port == 0
+        IsStandalone || (IsListed && AddressOf(MyId).Port == 0)
             ? "this server is standalone: give it standaloneEnabled=false and a server.N line"
-            : ConfiguredIds.Any(id => id.Key != id.Value) ? $"a server's id is above {int.MaxValue}" : null;
+            : HasLargeIds ? $"a server's id is above {int.MaxValue}" : null;
 
     internal bool AllowsChanges => ReconfigEnabled && WhyFixed is null;
+
+    /// <summary>Whether edited <c>server.N</c> lines can change the members.</summary>
+    internal bool FollowsFiles => !HostsMachine && !HasLargeIds;
+
+    /// <summary>The lines with which the server has run before. They come from its data folder.</summary>
+    internal ImmutableArray<ServerLine> EarlierLines { get; init; } = [];
+
+    /// <summary>The lines of all voters and observers, with the ids of the peer protocol.</summary>
+    internal ImmutableArray<ServerLine> PeerLines =>
+    [
+        .. Servers.Keys.Union(Observers.Keys).Order().Select(id => LineOf(id) with { Id = id })
+            .Where(line => line.Port != 0),
+    ];
+
+    /// <summary>False for a server that edited lines have removed.</summary>
+    internal bool IsListed => Servers.ContainsKey(MyId) || IsObserver;
+
+    private bool HasLargeIds => ConfiguredIds.Any(id => id.Key != id.Value);
 
     /// <summary>The path of the <c>zoo.cfg</c> to rewrite after a reconfig, or null if the <c>server.N</c> lines don't
     /// come from a file.</summary>
@@ -171,7 +189,7 @@ public sealed record EnsembleSettings
 
     internal bool IsObserver => Observers.ContainsKey(MyId);
 
-    internal bool IsStandalone => StandaloneEnabled && Servers.Count == 1 && Observers.IsEmpty;
+    internal bool IsStandalone => StandaloneEnabled && Servers.Count == 1 && Observers.IsEmpty && IsListed;
 
     /// <summary>The data of <c>/zookeeper/config</c>, which is empty for a standalone server.</summary>
     internal string Config => IsStandalone

@@ -12,7 +12,11 @@ internal sealed record Membership(IReadOnlyList<ServerLine> Lines, long MyId, bo
     private const string DynamicKey = DynamicFile.Key;
     private const long StandaloneId = 1;
 
-    public ServerLine? Own => Lines.FirstOrDefault(line => line.Id == MyId);
+    public ServerLine? Own => Lines.FirstOrDefault(line => line.Id == MyId) ?? Removed;
+
+    /// <summary>The last line of a server that its config file no longer lists. It may have to go on until the
+    /// ensemble has removed it.</summary>
+    private ServerLine? Removed { get; init; }
 
     /// <summary>Reads the server lines, from the dynamic file if there is one, and the id.</summary>
     /// <param name="p">The config file. Any errors are reported to it.</param>
@@ -29,10 +33,13 @@ internal sealed record Membership(IReadOnlyList<ServerLine> Lines, long MyId, bo
         if (all.Count == keys && keys > 0 && all.TrueForAll(line => line.IsObserver))
             p.Report(all[0].Key, "every server is an observer, so none can lead: add a line for a participant");
         CheckPeerType(p, membership.Own?.IsObserver == true ? "observer" : "participant");
-        if (isComplete && keys > 0 && all.Count == keys && myId >= 0 && all.TrueForAll(line => line.Id != myId))
-            p.Report(new UserError($"server id {myId} isn't among the members "
-                + $"{string.Join(", ", all.Select(line => line.Key))}: correct "
-                + $"{(id is null ? Properties.Shown(Path.Combine(dataDir!, "myid")) : "--id")} or the server lines"));
+        if (!isComplete || keys == 0 || all.Count != keys || myId is not >= 0 || membership.Own is not null)
+            return membership;
+        if (dataDir is not null && EarlierLines.Find(dataDir, myId.Value) is { } last)
+            return membership with { Removed = p.Find("clientPort") is null ? last : last with { Client = null } };
+        p.Report(new UserError($"server id {myId} isn't among the members "
+            + $"{string.Join(", ", all.Select(line => line.Key))}: correct "
+            + $"{(id is null ? Properties.Shown(Path.Combine(dataDir!, "myid")) : "--id")} or the server lines"));
         return membership;
     }
 

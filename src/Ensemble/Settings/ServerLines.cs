@@ -20,11 +20,13 @@ internal static partial class ServerLines
         : throw new UserError($"'{Properties.Shown(text)}' isn't of the form server.N=host:port:port;clientPort");
 
     /// <summary>Parses an address from a logged or received configuration. Returns null if it is malformed.</summary>
-    public static ServerLine? Stored(KeyValuePair<NodeId, string> address)
+    public static ServerLine? Stored(KeyValuePair<NodeId, string> address) => OrNull($"{address.Key}={address.Value}");
+
+    public static ServerLine? OrNull(string text)
     {
         try
         {
-            return Of($"{address.Key}={address.Value}");
+            return text.Length == 0 ? null : Of(text);
         }
         catch (UserError)
         {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Reference.Hosting;
+using Reference.Zab;
 
 namespace Reference.Ensemble.Storage;
 
@@ -58,12 +59,12 @@ public static class DataFolder
     /// <param name="disk">The locked folder.</param>
     /// <param name="myId">The id, or null for a standalone server that nobody has given one.</param>
     /// <param name="members">The ids of all servers.</param>
-    /// <param name="mayHaveChanged">Whether a reconfig may have changed the members since the folder was
-    /// created.</param>
+    /// <param name="mayHaveChanged">Whether the members may have changed since the folder was created.</param>
     internal static void Claim(IDisk disk, long? myId, long[] members, bool mayHaveChanged = false)
     {
         if (myId is { } id) Check(disk, StorageNames.MyId, Text(id), "server", "dataDir");
-        if (mayHaveChanged) FoundersFile.Reconcile(disk, members.Select(member => (int)member));
+        if (mayHaveChanged && myId is { } self)
+            FoundersFile.Reconcile(disk, new((int)self), [.. members.Select(member => new NodeId((int)member))]);
         if (FoundersFile.Read(disk) is not null) return;
 
         // A standalone server without an id can use the data of any server that was alone.

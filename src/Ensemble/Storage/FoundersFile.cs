@@ -1,13 +1,14 @@
 using System.Globalization;
 using System.Text;
+using Reference.Ensemble.Settings;
 using Reference.Hosting;
 using Reference.Zab;
 
 namespace Reference.Ensemble.Storage;
 
-/// <summary>Version 1 of the file <c>members</c>, which a server writes before it logs its first reconfig. The second
-/// line has the ensemble's initial voters, which may differ from those in <c>zoo.cfg</c>, and the third line has their
-/// checksum. The version stops older releases from opening a log that they can't read.</summary>
+/// <summary>Version 1 of the file <c>members</c>, which a server writes once its <c>zoo.cfg</c> lists other voters,
+/// or before it logs its first reconfig. The second line has the ensemble's initial voters, and the third line has
+/// their checksum. The version stops older releases from opening a log that they can't read.</summary>
 internal static class FoundersFile
 {
     /// <summary>Returns the ensemble's initial voters, or null if the file still has version 0.</summary>
@@ -25,16 +26,30 @@ internal static class FoundersFile
     public static void Write(IDisk disk, ImmutableSortedSet<NodeId> founders) =>
         AtomicFile.Write(disk, StorageNames.Members, Encoding.ASCII.GetBytes(TextOf(founders)));
 
-    /// <summary>Lets a server start although its config file lists other voters than its data folder. That is right for
-    /// a new server that hasn't joined yet, and for a server that missed the first reconfig. A sole voter can't have
-    /// missed a reconfig, so its file stays as it is.</summary>
-    public static void Reconcile(IDisk disk, IEnumerable<int> listed)
+    /// <summary>Lets a server start although its config file lists other voters than its data folder. A folder that has
+    /// been used keeps its voters, as the founders. If the file stays as it is, the caller refuses the
+    /// folder.</summary>
+    [Rule("ZAB-RECONF-11")]
+    public static void Reconcile(IDisk disk, NodeId self, ImmutableSortedSet<NodeId> listed)
     {
         var stored = IdsIn(ForeignFiles.TextOf(disk, StorageNames.Members).Split('\n')[0]);
-        if (stored.Min.Value < 0 || stored.SetEquals(listed.Select(id => new NodeId(id)))) return;
-        if (!disk.Exists(StorageNames.AcceptedEpoch) && !disk.Exists(StorageNames.CurrentEpoch))
+        if (stored.Min.Value < 0 || stored.SetEquals(listed)) return;
+        if (!disk.Exists(StorageNames.AcceptedEpoch) && Recovery.EpochIn(disk, StorageNames.CurrentEpoch) == 0)
+        {
             AtomicFile.Write(disk, StorageNames.Members, Encoding.ASCII.GetBytes($"{string.Join(',', listed)}\n"));
-        else if (stored.Count > 1 && Recovery.EpochIn(disk, StorageNames.AcceptedEpoch) > 0) Write(disk, stored);
+            return;
+        }
+
+        // Version 0 has no checksum, and a damaged list must not pass for an edit of the config file.
+        var earlier = EarlierLines.Read(disk);
+        if (!earlier.IsEmpty && !stored.SetEquals(earlier.Where(l => !l.IsObserver).Select(l => l.Node))) return;
+        if (!WasStandaloneWithAnotherId()) Write(disk, stored);
+        else if (listed.Count > 1 && listed.Contains(self)) Write(disk, [self]);
+
+        // An observer's folder also names one other voter, and so does a copy of a server that is still listed.
+        bool WasStandaloneWithAnotherId() => stored.Count == 1 && stored.Min != self
+            && (earlier.IsEmpty || (earlier.Length == 1 && !listed.Contains(stored.Min)))
+            && Recovery.HasVoteIn(disk);
     }
 
     private static ImmutableSortedSet<NodeId> IdsIn(string line) => [.. line.Split(',')

@@ -237,15 +237,19 @@ public static class Recovery
     internal static IEnumerable<string> PathsIn(IDisk disk) =>
         disk.List(StorageNames.Folder).Select(name => $"{StorageNames.Folder}/{name}");
 
-    internal static int EpochIn(IDisk disk, string path)
+    internal static int EpochIn(IDisk disk, string path) => ContentOf(disk, path).Epoch;
+
+    internal static bool HasVoteIn(IDisk disk) => ContentOf(disk, StorageNames.AcceptedEpoch).HasVote;
+
+    private static (int Epoch, bool HasVote) ContentOf(IDisk disk, string path)
     {
         try
         {
-            return EpochFile.Read(disk, path)?.Epoch ?? 0;
+            return EpochFile.Read(disk, path) ?? default;
         }
         catch (MissingDataException)
         {
-            return 0;
+            return default;
         }
     }
 }

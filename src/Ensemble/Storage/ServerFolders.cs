@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.Logging;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
@@ -34,7 +35,7 @@ internal sealed class ServerFolders : IDisposable
             long[] members = [.. settings.Servers.Keys.Select(settings.ConfiguredIdOf)];
             var id = settings.ConfiguredIdOf(settings.MyId);
             if (settings.HostsMachine) DataFolder.ClaimForMachine(data, id, members);
-            else DataFolder.Claim(data, settings.HasOwnId ? id : null, members, settings.AllowsChanges);
+            else DataFolder.Claim(data, settings.HasOwnId ? id : null, members, settings.FollowsFiles);
             if (_logs != data && members.Length + settings.Observers.Count > 1) DataFolder.ClaimLogs(_logs, id);
             LogFolder.Settle(data, _logs, log);
         }
@@ -54,6 +55,16 @@ internal sealed class ServerFolders : IDisposable
         var recovered = Recovery.Run(Disk, log, _isObserver);
         LogFolder.Record(_data, _logs);
         return recovered;
+    }
+
+    /// <summary>Stores the server's lines. The earlier lines of unlisted servers stay if they may still be
+    /// members.</summary>
+    public void Remember(EnsembleSettings settings, Zab.Durable disk)
+    {
+        var kept = settings.EarlierLines.Where(line => disk.Founders is not null || line.Id == settings.MyId);
+        var text = EarlierLines.TextOf(settings.PeerLines.Concat(kept));
+        if (settings.FollowsFiles && text != EarlierLines.TextOf(settings.EarlierLines))
+            AtomicFile.Write(_data, EarlierLines.Name, Encoding.UTF8.GetBytes(text));
     }
 
     public void Dispose()

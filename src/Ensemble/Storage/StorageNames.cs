@@ -26,7 +26,8 @@ public static class StorageNames
     }
 
     /// <summary>Returns whether a path in <see cref="Folder"/> is one that a server gives to its files.</summary>
-    internal static bool IsData(string path) => path is Members or LogDir or LogOwner || IsState(path);
+    internal static bool IsData(string path) =>
+        path is Members or LogDir or LogOwner or Settings.EarlierLines.Name || IsState(path);
 
     /// <summary>Returns whether a path names a part of the server's state, not of the folder's identity.</summary>
     internal static bool IsState(string path) => path is AcceptedEpoch or CurrentEpoch or LogEnd or Committed

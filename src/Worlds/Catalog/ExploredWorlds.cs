@@ -68,6 +68,10 @@ public static class ExploredWorlds
         ExploredWorld.Of("reconfig-files",
             "the ports and config file of 1 voter: 2 reconfig requests, and 2 times a kill, wiped data or a copy",
             () => new ConfigFileWorld((zab, settings) => new(zab, settings), requests: 2, faults: 2)),
+        ExploredWorld.Of("edited-files",
+            "edited server.N lines: in any order of restarts, 3 voters become 1, or 1 becomes 3 with 1 write, kill "
+            + "or wiped server",
+            () => new EditedFilesWorld(new FileEdit([1, 2, 3], [1]), new([1], [1, 2, 3]) { Surprises = 1 })),
         ExploredWorld.Of("read-only",
             "a server that becomes read-only: 1 client, 2 connections, 2 requests, 2 faults",
             () => ReadOnlyWorld.Start(settings => new(settings))),

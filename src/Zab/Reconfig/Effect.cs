@@ -13,14 +13,26 @@ internal sealed partial record ProposeChange(MemberConfig Wanted, string Text) :
 /// code.</summary>
 internal sealed partial record RefuseChange(Objection Objection, string? Why) : ReconfigEffect;
 
-/// <summary>The server connects to the peers in <c>Contacts</c>, and listens on the quorum port of its own line
-/// there.</summary>
+/// <summary>The server opens and accepts links to its peers.</summary>
 /// <param name="Members">The configuration by which ZAB counts quorums.</param>
 /// <param name="Contacts">The <c>server.N</c> lines of this server and of its peers.</param>
 /// <param name="ClosesOldPort">Whether the configuration is committed, so that no peer needs the server's old quorum
 /// port any more.</param>
 internal sealed partial record KeepLinks(MemberConfig Members, ImmutableArray<ServerLine> Contacts, bool ClosesOldPort)
-    : ReconfigEffect;
+    : ReconfigEffect
+{
+    /// <summary>The contacts to which this server connects. The others connect to it.</summary>
+    public ImmutableSortedSet<NodeId> Dialed { get; init; } = [];
+
+    /// <summary>The line on whose quorum port this server listens, or null if no peer needs that port.</summary>
+    public ServerLine? Own { get; init; }
+
+    /// <inheritdoc cref="ReconfigSettings.AdmitsUnlisted"/>
+    public bool AdmitsUnlisted { get; init; }
+
+    public bool Admits(NodeId peer) =>
+        AdmitsUnlisted || Members.Counts(peer) || Contacts.Any(line => line.Node == peer);
+}
 
 /// <summary>The server logs that this configuration is committed.</summary>
 internal sealed partial record AnnounceMembers(MemberConfig Members) : ReconfigEffect;

@@ -21,10 +21,20 @@ internal sealed record ReconfigRequested(NodeState Leader, ImmutableArray<Server
     public ImmutableArray<ServerLine> Uncertified { get; init; } = [];
 }
 
-/// <summary>One of these has changed in ZAB: the phase, the known election votes, the configuration, or whether the
-/// configuration is committed.</summary>
+/// <summary>One of these has changed in ZAB: the phase, the links, the known election votes, the followers that could
+/// vote, the configuration, or whether it is committed. Or the server has learned more about a peer.</summary>
 /// <param name="Zab">The server's ZAB state.</param>
 /// <param name="IsServing">Whether the server serves clients.</param>
 /// <param name="HasStoredFounders">Whether the ensemble's initial voters are stored on disk. Only then can the server
 /// restart from a config file with other voters.</param>
-internal sealed record ZabChanged(NodeState Zab, bool IsServing, bool HasStoredFounders) : ReconfigInput;
+internal sealed record ZabChanged(NodeState Zab, bool IsServing, bool HasStoredFounders) : ReconfigInput
+{
+    /// <summary>The members in the config files of this server and of its peers, as they last reported them.</summary>
+    public ImmutableSortedDictionary<NodeId, MemberConfig> Files { get; init; } =
+        ImmutableSortedDictionary<NodeId, MemberConfig>.Empty;
+
+    /// <summary>The servers at whose addresses another ensemble has answered, and whether each is its only
+    /// voter.</summary>
+    public ImmutableSortedDictionary<NodeId, bool> Foreign { get; init; } =
+        ImmutableSortedDictionary<NodeId, bool>.Empty;
+}

@@ -17,4 +17,23 @@ internal static class ReconfigInvariants
             at => at.Lines.Any(line => !line.IsObserver)
                 && at.Lines.SelectMany(line => line.Endpoints).CountBy(address => address).All(uses => uses.Value == 1)
                 && !(at.IsTlsOnly && at.Lines.Any(line => line.Client is not null)));
+
+    /// <summary>Holds while an operator brings one new set of <c>server.N</c> lines to the servers.</summary>
+    [Rule("ZAB-INV-32")]
+    public static readonly Invariant<(MemberConfig Before, ImmutableArray<NodeId> Edited, int Changes)>
+        AnEditChangesTheMembersOnce = new("ZAB-INV-32",
+            "new server.N lines change the members at most once, and not before a majority of the voters has them",
+            at => at.Changes <= (at.Before.HasQuorum(at.Edited) ? 1 : 0));
+
+    [Rule("ZAB-INV-33")]
+    public static readonly Invariant<(ImmutableArray<Entry> Acknowledged, History Leader)> EditsLoseNoWrite =
+        new("ZAB-INV-33", "whichever files the servers have, each new leader has all acknowledged writes",
+            at => at.Acknowledged.All(at.Leader.Entries.Contains));
+
+    [Rule("ZAB-LIVE-6")]
+    public static readonly ProgressProperty<(MemberConfig File, IReadOnlyList<NodeState> Listed)>
+        MembersBecomeThoseOfTheFiles = new("ZAB-LIVE-6",
+            "once the files agree and faults stop, the members are those of the files, and serve under one leader",
+            at => Liveness.LeaderOfAll(at.Listed) is not null && at.Listed.All(s =>
+                s.Durable.History.MembersAt(s.Committed) is { IsJoint: false } logged && logged.HasServersOf(at.File)));
 }

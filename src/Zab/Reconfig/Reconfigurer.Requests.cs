@@ -71,7 +71,7 @@ internal partial class Reconfigurer
         var endpoints = lines.SelectMany(line => line.Endpoints).CountBy(one => one, StringComparer.OrdinalIgnoreCase);
         if (endpoints.FirstOrDefault(uses => uses.Value > 1).Key is { } shared)
             return $"the address {shared} would be used twice";
-        if (lines.Find(line => line.Host is "0.0.0.0" or "::") is { } vague)
+        if (lines.Find(line => line.IsWildcard) is { } vague)
             return $"no server can reach {vague.Key} at {vague.Host}: give its line with a real host, and "
                 + "set quorumListenOnAllIPs=true";
         return before.IntersectBy(lines.Select(line => line.Id), line => line.Id)
@@ -109,8 +109,8 @@ internal partial class Reconfigurer
 
     private string Explain(Objection objection, NodeState leader, MemberConfig wanted) => objection switch
     {
-        Objection.FixedMember => $"server {string.Join(" and ", leader.FixedPeers)} runs an older release, or lacks "
-            + "reconfigEnabled=true: upgrade it, or set that. If it is gone for good, restart the other servers",
+        Objection.FixedMember => $"server {string.Join(" and ", leader.FixedPeers)} runs an older release: upgrade "
+            + "it. If it is gone for good, restart the other servers",
         Objection.InProgress => "the last change isn't committed yet",
         Objection.OtherVersion => $"it was meant for version {wanted.Version.Value:x}, but the members have "
             + $"{zab.MembersOf(leader).Version.Value:x}",

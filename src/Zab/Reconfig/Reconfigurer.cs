@@ -3,14 +3,23 @@ global using ReconfigStep =
 
 namespace Reference.Zab.Reconfig;
 
-/// <summary>The rules for a server's <c>server.N</c> lines: which <c>reconfig</c> requests the leader accepts, and how
-/// each server moves its ports and rewrites its config files. <see cref="Peer"/> replicates the new
+/// <summary>The rules for a server's <c>server.N</c> lines: which <c>reconfig</c> requests and edited files the leader
+/// obeys, and how each server moves its ports and rewrites its config files. <see cref="Peer"/> replicates the new
 /// configuration.</summary>
 internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
 {
     public Peer Zab => zab;
 
     public ReconfigState Initial => new(settings.Lines.FirstOrDefault(IsOwn)?.Client);
+
+    private NodeId Self => zab.Settings.Self;
+
+    /// <summary>Whether the config file is a standalone server's that could be anywhere. Its folder may be a copy, so
+    /// the server connects to nobody. The other members find it if it is the original.</summary>
+    private bool NamesNoHost => settings.Lines.All(line => IsOwn(line) && line.IsWildcard);
+
+    private bool WasEdited => !settings.EarlierLines.IsEmpty
+        && !settings.Lines.All(line => settings.EarlierLines.Any(old => old.Id == line.Id && old.Value == line.Value));
 
     public ReconfigStep Take(ReconfigState s, ReconfigInput input) => input switch
     {
@@ -20,22 +29,45 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
         _ => throw new ArgumentOutOfRangeException(nameof(input), input, "no rule handles this input"),
     };
 
-    /// <summary>A server refuses to start if its config file has none of the addresses in its log, because the data
-    /// folder is then probably a copy. Otherwise the logged addresses would make the copy join the original
-    /// ensemble.</summary>
-    [Rule("ZAB-RECONF-10")]
+    /// <summary>A server whose lines name other members than its data folder goes on under those of the
+    /// folder.</summary>
+    [Rule("ZAB-RECONF-10"), Rule("ZAB-RECONF-11")]
     protected virtual ReconfigStep OnFolderRead(ReconfigState s, Durable disk)
     {
-        if (disk is not { HasVote: true, History.Members: { IsJoint: false } stored }) return new(s, []);
-        if (zab.Settings.Version >= stored.Version) return new(s, []);
-
-        var logged = disk.History.Configurations.SelectMany(members => members.Addresses).Select(settings.Parse);
-        if (logged.Any(old => settings.Lines.Any(line => line.Host == old?.Host && line.Port == old.Port)))
-            return new(s, []);
-        return new(s, [new RefuseStart($"belongs to {string.Join(", ", LinesOf(stored))}, and the settings have none "
-            + "of these addresses. Use those lines. To run a copy at other addresses, give a line for each of these "
-            + $"ids, and version={stored.Version.Value:x}")]);
+        var stored = zab.MembersOf(Peer.Recover(disk));
+        if (disk.HasVote && !stored.IsJoint && (WhyCopy(disk, stored) ?? WhyOutOfReach(stored)) is { } why)
+            return new(s, [new RefuseStart(why)]);
+        return new(s, stored.HasServersOf(zab.Configured) ? [] : [WarningOfOtherLines(stored)]);
     }
+
+    /// <summary>A folder is probably a copy if the config file has none of the addresses in it. The server refuses to
+    /// start if it would then connect to those addresses, and so join the original ensemble.</summary>
+    [Rule("ZAB-RECONF-10")]
+    private string? WhyCopy(Durable disk, MemberConfig stored)
+    {
+        var hasAllAddresses = stored.IsRequested
+            ? zab.Settings.Version >= stored.Version
+            : stored.Voters.Remove(Self).All(zab.Configured.Has);
+        if (hasAllAddresses || NamesNoHost) return null;
+
+        var logged = disk.History.Configurations.SelectMany(members => members.Addresses).Select(settings.Parse)
+            .Concat(stored.IsRequested ? [] : settings.EarlierLines).ToList();
+        var telling = settings.Lines.Where(line => !(IsOwn(line) && line.IsWildcard));
+        if (logged.Count == 0 || logged.Any(old => telling.Any(l => l.Host == old?.Host && l.Port == old.Port)))
+            return null;
+        var lines = stored.At == Zxid.Zero ? settings.EarlierLines : LinesOf(stored);
+        return $"belongs to {string.Join(", ", lines)}, and the settings have none of these addresses. Use those "
+            + "lines. To run a copy at other addresses, give a line for each of these ids"
+            + (stored.IsRequested ? $", and version={stored.Version.Value:x}" : "");
+    }
+
+    /// <summary>An older release kept only the ids of the first voters, so their addresses may be unknown.</summary>
+    [Rule("ZAB-RECONF-10")]
+    private string? WhyOutOfReach(MemberConfig stored) =>
+        settings.AdmitsUnlisted || stored.At != Zxid.Zero || stored.HasQuorum(stored.Addresses.Keys.Append(Self))
+            ? null
+            : $"holds the data of the ensemble of servers {stored}, and the settings lack the lines of too many of "
+                + "them: give this server its own dataDir, or start it once with their lines before you remove them";
 
     /// <summary>A server updates its peer connections for each new configuration, but its client port and its config
     /// files only for a committed one. While it synchronizes with a leader, it ignores the old configurations that it
@@ -46,16 +78,47 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
         if (i.Zab.Phase == Phase.Synchronization) return new(s, []);
 
         var members = zab.MembersOf(i.Zab);
+        if (IsInAnotherEnsemblesPlace(members, i))
+            return new(s, [new RefuseStart("holds the data of another ensemble than that of server "
+                + $"{string.Join(" and ", i.Foreign.Keys)}: give this server an empty dataDir, or correct its lines")]);
+
         var isCommitted = i.Zab.Phase == Phase.Broadcast && members.At <= i.Zab.Committed;
         var step = isCommitted && i.IsServing && (members.At == Zxid.Zero || i.HasStoredFounders)
             ? OnCommitted(s, members)
             : new(s, []);
-        var contacts = zab.ContactsOf(i.Zab, step.State.FileWins).Select(settings.Parse).OfType<ServerLine>();
-        return step.Then(new KeepLinks(members, [.. contacts], ClosesOldPort: isCommitted));
+        var asked = i.Zab.IsEstablished ? AskedByFiles(members, i) : null;
+        step = step.Then(LinksOf(step.State, i.Zab, asked) with { ClosesOldPort = isCommitted });
+        return asked is null ? step : step.Then(n => OnFilesAgree(n, i, asked));
     }
 
-    /// <summary>A member applies its <c>server.N</c> line from a committed configuration, unless its config file was
-    /// already written for that configuration.</summary>
+    /// <summary>A server links to the contacts of ZAB. While files choose the members, it also links to the servers in
+    /// its file, and a leader to those that a quorum asks for.</summary>
+    [Rule("ZAB-RECONF-9"), Rule("ZAB-RECONF-12")]
+    protected virtual KeepLinks LinksOf(ReconfigState s, NodeState node, MemberConfig? asked)
+    {
+        var members = zab.MembersOf(node);
+        var contacts = zab.ContactsOf(node, s.FileWins).Select(settings.Parse).OfType<ServerLine>()
+            .Concat(members.IsRequested ? [] : settings.Lines).Concat(asked is null ? [] : LinesOf(asked))
+            .Where(line => !line.IsWildcard || IsOwn(line) || zab.Configured.Has(line.Node))
+            .DistinctBy(line => line.Id).OrderBy(line => line.Id).ToImmutableArray();
+        var peers = contacts.Select(line => line.Node).ToImmutableSortedSet().Remove(Self);
+
+        // Once lines may differ, only one server of a pair may know where the other is, so both connect.
+        var mayDiffer = settings.AdmitsUnlisted || members.At != Zxid.Zero || node.Durable.Founders is not null
+            || asked?.HasServersOf(members) == false || WasEdited;
+        var listens = settings.AdmitsUnlisted || (!peers.IsEmpty && (mayDiffer || members.Counts(Self)));
+        return new(members, contacts, ClosesOldPort: false)
+        {
+            Dialed = NamesNoHost ? []
+                : mayDiffer ? peers
+                : [.. peers.Where(peer => members.Counts(peer) && (peer < Self || !members.Counts(Self)))],
+            Own = listens ? contacts.Concat(settings.Lines).Concat(settings.EarlierLines).FirstOrDefault(IsOwn) : null,
+            AdmitsUnlisted = settings.AdmitsUnlisted,
+        };
+    }
+
+    /// <summary>A member applies its <c>server.N</c> line from a committed <c>reconfig</c> request, unless its config
+    /// file was already written for that configuration.</summary>
     [Rule("COORD-CONFIG-4")]
     protected virtual ReconfigStep OnCommitted(ReconfigState s, MemberConfig members)
     {
@@ -63,12 +126,12 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
 
         var step = new ReconfigStep(s with { Committed = members, FileWins = IsDescribedByFile(s, members) },
             [new AnnounceMembers(members)]);
-        if (LinesOf(members).FirstOrDefault(IsOwn) is not { } own)
-            return step.Then(new WarnOperator(
-                "this server is no member. It serves clients, but counts only once reconfig adds it"));
-        if (members.At != Zxid.Zero && !step.State.FileWins) return step.Then(n => Obey(n, members, own));
-        return ListsSameServers(members) ? step : step.Then(new WarnOperator(
-            "the server.N lines name other members than the ensemble has: only reconfig changes them"));
+        if (!members.Has(Self))
+            return step.Then(new WarnOperator("this server is no member. It serves clients, but counts only once "
+                + (members.IsRequested ? "reconfig adds it" : "the files of a quorum list it, or reconfig adds it")));
+        if (members.IsRequested && !step.State.FileWins && LinesOf(members).FirstOrDefault(IsOwn) is { } own)
+            return step.Then(n => Obey(n, members, own));
+        return members.HasServersOf(zab.Configured) ? step : step.Then(WarningOfOtherLines(members));
     }
 
     /// <summary>Returns whether the config file was written for this logged configuration. Equal versions aren't
@@ -94,10 +157,7 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
         return step.Then(new WriteConfigFiles(members, own, step.State.Client));
     }
 
-    private bool ListsSameServers(MemberConfig members) =>
-        zab.Settings.Members.SetEquals(members.Voters) && zab.Settings.Observers.SetEquals(members.Observers);
-
-    private bool IsOwn(ServerLine line) => line.Node == zab.Settings.Self;
+    private bool IsOwn(ServerLine line) => line.Node == Self;
 
     private IEnumerable<ServerLine> LinesOf(MemberConfig members) => ServerLine.AllOf(members, settings.Parse);
 }

@@ -26,6 +26,10 @@ internal sealed partial record ServerLine(
 
     public NodeId Node => new((int)Id);
 
+    /// <summary>Whether the host stands for all addresses of a machine. Images and operators write a server's own line
+    /// so, and it tells no other server where to connect.</summary>
+    public bool IsWildcard => Host is "0.0.0.0" or "::";
+
     /// <summary>The text after the equals sign. A missing client host stays missing, because 0.0.0.0 would override
     /// <c>clientPortAddress</c> and open the port on all interfaces.</summary>
     public string Value => string.Create(CultureInfo.InvariantCulture,

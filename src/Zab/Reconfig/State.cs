@@ -5,6 +5,12 @@ namespace Reference.Zab.Reconfig;
 /// <param name="Parse">Parses an address in a configuration, or returns null if it is malformed.</param>
 internal sealed record ReconfigSettings(ImmutableArray<ServerLine> Lines, LineParser Parse)
 {
+    /// <summary>The lines with which the server has run before.</summary>
+    public ImmutableArray<ServerLine> EarlierLines { get; init; } = [];
+
+    /// <summary>The setting <c>reconfigEnabled</c>: whether a server that no line lists may connect.</summary>
+    public bool AdmitsUnlisted { get; init; } = true;
+
     public bool StandaloneEnabled { get; init; }
 
     /// <summary>Whether the server has a client port without TLS.</summary>

@@ -3,6 +3,7 @@ using Reference.Integration.Clients;
 using Reference.Integration.Hosting;
 using Reference.Integration.Operating;
 using Reference.Integration.Release;
+using Reference.Integration.ZooKeeper.Servers;
 
 namespace Reference.Integration.Ensemble;
 
@@ -39,6 +40,31 @@ public sealed class MembersTests(Xunit.Abstractions.ITestOutputHelper output)
     [Fact, Trait("Tier", "Full")]
     public async Task A_reconfig_succeeds_while_some_servers_still_run_the_previous_release() =>
         Assert.Matches(TwoMembers, (await RemoveThirdAfterEachUpgrade(ReleasedBuild.LastCommit, upgrades: 1))[0]);
+
+    /// <summary>Each server gets a fourth line when it is upgraded. Server 3 must be ready after both others
+    /// have it.</summary>
+    [Fact, Trait("Tier", "Full"), Trait("Rule", "ZAB-RECONF-11")]
+    public async Task Edited_lines_wait_for_a_server_of_the_previous_release_which_keeps_serving()
+    {
+        using var folder = new TemporaryFolder();
+        await using var cluster = (await ReleasedBuild.Last).ClusterIn(folder);
+        var urls = cluster.Ensemble.Select(one => one.AdminUrl).ToList();
+        var fourth = $"server.4=127.0.0.1:{Ports.Free()}:1";
+        foreach (var server in cluster.Ensemble) server.Start();
+
+        foreach (var server in cluster.Ensemble)
+        {
+            await Operator.UntilReady(urls);
+            await server.StopAsync();
+            await File.AppendAllLinesAsync(server.Configuration, [fourth]);
+            server.Program = ClusterProcess.DefaultProgram;
+            server.Start();
+        }
+
+        await Operator.Until(async () => (await Installed.Run(Program, "",
+            "members", "--ensemble", cluster.Ensemble.First().Address)).StandardOutput.Contains("server.4"));
+        await Operator.UntilReady(urls);
+    }
 
     private static async Task<List<string>> RemoveThirdAfterEachUpgrade(string release, int upgrades)
     {

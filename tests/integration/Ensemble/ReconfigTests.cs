@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text;
 using Reference.Clients.ZooKeeper;
 using Reference.Commands;
@@ -150,6 +151,38 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
         Assert.Equal(2, _servers[1].Settings.Lines.Count);
     }
 
+    /// <summary>As under Strimzi, each start gets a new file, whose own line has 0.0.0.0.</summary>
+    [Fact, Trait("Rule", "SEC-ZK-8"), Trait("Rule", "ZAB-RECONF-9")]
+    public async Task Servers_with_only_DNS_names_in_their_certificates_and_a_wildcard_line_join_and_leave()
+    {
+        using var files = new Credentials();
+        var network = new LoopbackForAll();
+        await using (var client = await Start(1, "localhost", []).ConnectAsync())
+        {
+            await using var refused = Start(3, "elsewhere.invalid", [1]);
+            await UntilAsync(() => _servers[1].Warnings.Any(warning => warning.Contains("claims to be server.3")));
+            _servers.Remove(3);
+            await (await Start(2, "localhost", [1]).ConnectAsync()).DisposeAsync();
+
+            await client.ReconfigAsync([], [], [Named(1), Named(2)]);
+            await UntilAsync(() => File.ReadAllText(CfgOf(2)).Contains(".dynamic."));
+            await client.ReconfigAsync([], [], [Named(1)]);
+        }
+        Assert.DoesNotContain(_servers.Values.SelectMany(one => one.Warnings), line => line.Contains("can't listen"));
+        await Stop(2);
+        await Stop(1);
+        await Ready(Start(1, "localhost", []));
+
+        string Named(int id) => Line(id).Replace("=127.0.0.1", "=localhost");
+
+        ConfiguredServer Start(int id, string certified, int[] others)
+        {
+            Configure(id, [], [.. others.Select(Named), Line(id).Replace("=127.0.0.1", "=0.0.0.0"), "sslQuorum=true",
+                .. files.Stores("ssl.quorum.", files.Keys($"CN={id}", certified))]);
+            return _servers[id] = new(EnsembleSettings.From(Properties.ReadFile(CfgOf(id)), id), network);
+        }
+    }
+
     [Fact, Trait("Rule", "ZAB-RECONF-9"), Trait("Rule", "ZAB-RECONF-10")]
     public async Task A_server_restarts_at_a_new_address_only_if_its_config_file_has_the_logged_version()
     {
@@ -257,15 +290,16 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
 
     private ConfiguredServer Start(int id, int[]? listed = null, params string[] more)
     {
-        if (listed is not null)
-            File.WriteAllLines(CfgOf(id),
-            [
-                PropertiesSyntax.Line("dataDir", _folder.At($"{id}")), "tickTime=200", "syncLimit=100", "initLimit=100",
-                "maxSessionTimeout=20000", "snapCount=100", "reconfigEnabled=true", "standaloneEnabled=false",
-                "skipACL=yes", .. listed.Select(member => Line(member)), .. more.Select(TestSettings.Escaped),
-            ]);
+        if (listed is not null) Configure(id, listed, more);
         return _servers[id] = new(EnsembleSettings.From(Properties.ReadFile(CfgOf(id)), id));
     }
+
+    private void Configure(int id, int[] listed, string[] more) => File.WriteAllLines(CfgOf(id),
+    [
+        PropertiesSyntax.Line("dataDir", _folder.At($"{id}")), "tickTime=200", "syncLimit=100", "initLimit=100",
+        "maxSessionTimeout=20000", "snapCount=100", "reconfigEnabled=true", "standaloneEnabled=false",
+        "skipACL=yes", .. listed.Select(member => Line(member)), .. more.Select(TestSettings.Escaped),
+    ]);
 
     private async Task Stop(int id)
     {
@@ -295,5 +329,22 @@ public sealed class ReconfigTests : IAsyncLifetime, IDisposable
     {
         foreach (var id in voters.Where(_servers.ContainsKey)) await (await _servers[id].ConnectAsync()).DisposeAsync();
         await client.ReconfigAsync([], [], [.. voters.Select(id => Line(id))]);
+    }
+
+    /// <summary>Listens only on loopback, whichever address a server asks for.</summary>
+    private sealed class LoopbackForAll : INetwork
+    {
+        public IListener Listen(IPEndPoint endpoint) =>
+            new Listener(TcpNetwork.Instance.Listen(new(IPAddress.Loopback, endpoint.Port)), endpoint);
+
+        public Task<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation) =>
+            TcpNetwork.Instance.ConnectAsync(host, port, cancellation);
+
+        private sealed record Listener(IListener Real, IPEndPoint Local) : IListener
+        {
+            public Task<IConnection?> AcceptAsync(CancellationToken cancellation) => Real.AcceptAsync(cancellation);
+
+            public void Dispose() => Real.Dispose();
+        }
     }
 }

@@ -97,7 +97,7 @@ internal static class MembersCommand
     private static string AdviceFor(ZooKeeperError error) => error switch
     {
         ZooKeeperError.ReconfigDisabled => "set reconfigEnabled=true on all servers, and restart them one at a time",
-        ZooKeeperError.Unimplemented => "a server is standalone, runs an older release, or lacks "
+        ZooKeeperError.Unimplemented => "a server is standalone, or runs an older release, which may lack "
             + "reconfigEnabled=true. The leader's log names it",
         ZooKeeperError.NewConfigNoQuorum =>
             "no quorum of the new voters is connected and up to date: start the new servers first",

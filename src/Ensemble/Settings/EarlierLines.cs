@@ -1,0 +1,42 @@
+using System.Text;
+using Reference.Hosting;
+using Reference.Zab.Reconfig;
+
+namespace Reference.Ensemble.Settings;
+
+/// <summary>The file in the data folder that keeps the <c>server.N</c> lines with which the server has run, each as
+/// <c>N=value</c>. After an edit, it has the addresses of members that the config file no longer lists.</summary>
+internal static class EarlierLines
+{
+    public const string Name = "version-2/servers";
+
+    private const int MaxBytes = 1 << 20;
+
+    /// <summary>Returns the lines that can be read. The file is only a hint, so damage stops no server.</summary>
+    public static ImmutableArray<ServerLine> Read(IDisk disk)
+    {
+        if (!disk.Exists(Name)) return [];
+        using var file = disk.Open(Name, create: false);
+        var bytes = new byte[Math.Min(file.Length, MaxBytes)];
+        return Parse(Encoding.UTF8.GetString(bytes, 0, file.Read(0, bytes)));
+    }
+
+    /// <summary>Returns a server's line from a folder that isn't open yet, or null.</summary>
+    public static ServerLine? Find(string dataDir, long id)
+    {
+        try
+        {
+            return Parse(File.ReadAllText(Path.Combine(dataDir, Name))).FirstOrDefault(line => line.Id == id);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
+    public static string TextOf(IEnumerable<ServerLine> lines) => string.Concat(
+        lines.DistinctBy(line => line.Id).OrderBy(line => line.Id).Select(line => $"{line.Node}={line.Value}\n"));
+
+    private static ImmutableArray<ServerLine> Parse(string text) =>
+        [.. text.Split('\n').Select(ServerLines.OrNull).OfType<ServerLine>().DistinctBy(line => line.Node)];
+}

@@ -1,0 +1,65 @@
+using Reference.Checking;
+using Reference.Worlds.Ensembles;
+using Reference.Zab;
+using Reference.Zab.Reconfig;
+
+namespace Reference.Systematic.Zab;
+
+/// <summary>Explores edits of the <c>server.N</c> lines with each rule broken. The world <c>edited-files</c> has the
+/// correct rules.</summary>
+public class EditedFilesTests
+{
+    [Fact, Trait("Tier", "Nightly"), Trait("Rule", "ZAB-LIVE-6")]
+    public void One_of_three_voters_is_replaced_in_any_order_of_restarts_and_two_are_removed_despite_a_kill()
+    {
+        var result = Explore(new([1, 2, 3], [1, 2, 4]), new([1, 2, 3], [1]) { Surprises = 1 });
+
+        Assert.Null(result.Violation?.Broken);
+        Assert.True(result.Fixpoint);
+        Assert.True(result.Reached[EditedFilesWorld.Goals[0]] > 0);
+    }
+
+    [Fact, Trait("Rule", "ZAB-RECONF-11"), Trait("Rule", "ZAB-INV-32")]
+    public void If_the_new_voters_need_not_agree_their_old_files_undo_the_change() => Assert.Equal("ZAB-INV-32",
+        BrokenBy(new([1, 2, 3], [1], (zab, settings) => new AsksOnly(newVoters: false, new(zab), settings))));
+
+    [Fact, Trait("Rule", "ZAB-RECONF-11"), Trait("Rule", "ZAB-INV-32")]
+    public void If_the_old_voters_need_not_agree_one_file_removes_the_other_servers() => Assert.Equal("ZAB-INV-32",
+        BrokenBy(new([1, 2, 3], [1], (zab, settings) => new AsksOnly(newVoters: true, new(zab), settings))));
+
+    [Fact, Trait("Rule", "ZAB-VOTE-2"), Trait("Rule", "ZAB-INV-33")]
+    public void If_a_quorum_of_empty_servers_could_vote_two_new_servers_would_replace_the_data() => Assert.Equal(
+        "ZAB-INV-33", BrokenBy(new([1], [1, 2, 3], (zab, settings) => new(new FoundsByQuorum(zab), settings))));
+
+    [Fact, Trait("Rule", "ZAB-RECONF-12"), Trait("Rule", "ZAB-LIVE-6")]
+    public void A_server_that_admits_only_its_own_voters_never_grows() => Assert.Equal("ZAB-LIVE-6",
+        BrokenBy(new([1], [1, 2, 3], (zab, settings) => new AdmitsOnlyVoters(new(zab), settings))));
+
+    private static string? BrokenBy(FileEdit edit) => Explore(edit).Violation?.Broken.Invariant;
+
+    private static Exploration Explore(params FileEdit[] edits) =>
+        Explorer.Run(new WorldModel<EditedFilesWorld>(() => new(edits), 1), new(Workers: 1));
+
+    /// <summary>Wants a majority only of the new voters, or only of the old ones.</summary>
+    private sealed class AsksOnly(bool newVoters, Peer zab, ReconfigSettings settings) : Reconfigurer(zab, settings)
+    {
+        protected override bool IsAgreedAmong(MemberConfig members, IEnumerable<NodeId> holders) =>
+            members.Version == MemberConfig.OfFiles != newVoters || members.HasQuorum(holders);
+    }
+
+    private sealed class FoundsByQuorum(PeerSettings settings) : Peer(settings), IModelExempt
+    {
+        protected override bool IsNewEnsemble(NodeState s) =>
+            HasQuorum(s.Ballots.Keys.Append(Self)) && !s.Ballots.Values.Any(ballot => ballot.HasAcceptedEpoch);
+    }
+
+    private sealed class AdmitsOnlyVoters(Peer zab, ReconfigSettings settings) : Reconfigurer(zab, settings)
+    {
+        protected override KeepLinks LinksOf(ReconfigState s, NodeState node, MemberConfig? asked) =>
+            base.LinksOf(s, node, asked) with
+            {
+                Contacts = [],
+                Dialed = Zab.MembersOf(node).Voters.Remove(Zab.Settings.Self),
+            };
+    }
+}
