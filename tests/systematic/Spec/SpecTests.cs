@@ -63,8 +63,8 @@ public class SpecTests
         {
             foreach (var folder in new[] { "src/Zab", "src/Kernel", "src/Broker", "spec", "tests" })
                 Directory.CreateDirectory(Path.Combine(root, folder));
-            foreach (var file in Directory.EnumerateFiles(Path.Combine(RuleIndex.Root(), "src", "Zab"), "*.cs"))
-                File.Copy(file, Path.Combine(root, "src", "Zab", Path.GetFileName(file)));
+            foreach (var (number, file) in Structure.Sources(RuleIndex.Root(), "src/Zab").Index())
+                File.Copy(file, Path.Combine(root, "src", "Zab", $"{number}.cs"));
             File.Copy(Path.Combine(RuleIndex.Root(), "src", "Kernel", "Quorum.cs"),
                 Path.Combine(root, "src", "Kernel", "Quorum.cs"));
             foreach (var (number, file) in Structure.Sources(RuleIndex.Root(), "src/Ensemble").Index())
