@@ -161,6 +161,9 @@ public static class Apis
     internal static readonly Api<AlterClientQuotasRequest, AlterClientQuotasResponse> AlterClientQuotas =
         new(ApiKey.AlterClientQuotas, "0-1", flexible: "1+");
 
+    internal static readonly Api<DescribeQuorumRequest, DescribeQuorumResponse> DescribeQuorum =
+        new(ApiKey.DescribeQuorum, "0-2", flexible: "0+");
+
     internal static readonly Api<AlterPartitionRequest, AlterPartitionResponse> AlterPartition =
         new(ApiKey.AlterPartition, "0-3", flexible: "0+");
 

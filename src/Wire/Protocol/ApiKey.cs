@@ -51,6 +51,7 @@ public enum ApiKey : short
     AlterClientQuotas = 49,
     DescribeUserScramCredentials = 50,
     AlterUserScramCredentials = 51,
+    DescribeQuorum = 55,
     AlterPartition = 56,
     UpdateFeatures = 57,
     DescribeCluster = 60,

@@ -91,6 +91,11 @@ public sealed class Codec
     }
 
     [Fact]
+    public void DescribeQuorum_asks_for_partitions_as_structures() => AssertBytes(Apis.DescribeQuorum, 2,
+        new DescribeQuorumRequest { Topics = [new() { Name = "t", Partitions = [new() { Index = 1 }] }] },
+        "02 0274 02 00000001 00 00 00");
+
+    [Fact]
     public void Brokers_serve_only_versions_that_are_described() => Assert.All(Apis.All,
         api => Assert.True(api.Described.Contains(api.First) && api.Described.Contains(api.Last)));
 
