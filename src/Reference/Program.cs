@@ -1,3 +1,4 @@
+args = Reference.Commands.ToolNames.WithOwnName(args);
 if (args is ["ensemble", ..]) Reference.Hosting.ShortPauses.Restart();
 if (args is ["ensemble" or "broker" or "container", ..]) Reference.Hosting.PrecompiledCode.Load();
 // The code pages of Windows' consoles lack the arrows of our drawings.

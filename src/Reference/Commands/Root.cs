@@ -9,6 +9,8 @@ public static class Root
 {
     public static async Task<int> RunAsync(string[] arguments)
     {
+        if (arguments is [var name, .. var rest] && ToolNames.Find(name) is { } tool)
+            return await GuardAsync(() => tool.Run(rest), wrongUsage: ExitCodes.Failure);
         // Some commands load all simulations and the whole specification. So build only the command that will run.
         var named = CommandList.All.Where(command => command.Name == arguments.FirstOrDefault()).ToList();
         var root = Make(named.Count > 0 ? named : CommandList.All);
@@ -22,17 +24,24 @@ public static class Root
             Screen.Error($"{Mistakes(parsed, arguments)} See {string.Join(' ', command)}.");
             return 2;
         }
+        return await GuardAsync(() => InvokeAsync(parsed), ExitCodes.WrongUsage);
+    }
+
+    internal static Task<int> InvokeAsync(ParseResult parsed) =>
+        parsed.InvokeAsync(new() { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
+
+    private static async Task<int> GuardAsync(Func<Task<int>> run, int wrongUsage)
+    {
         try
         {
-            return await parsed.InvokeAsync(
-                new() { EnableDefaultExceptionHandler = false, ProcessTerminationTimeout = null });
+            return await run();
         }
         catch (UserError e)
         {
             Screen.Error(e.Message);
-            return 2;
+            return wrongUsage;
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is CommandFailure or IOException or UnauthorizedAccessException)
         {
             Screen.Error(e.Message);
             return 1;
@@ -49,7 +58,7 @@ public static class Root
 
     /// <summary>The parser quotes the arguments that it doesn't understand, and one may be a password, or the part of
     /// it behind a blank.</summary>
-    private static string Mistakes(ParseResult parsed, string[] arguments) => arguments.Any(Secrets.IsAssignedIn)
+    internal static string Mistakes(ParseResult parsed, string[] arguments) => arguments.Any(Secrets.IsAssignedIn)
         ? "An argument is wrong, and isn't shown because it may be part of a secret. Check the names of the options, "
             + "and put quotes around each value that has blanks."
         : Misspelling.InNames(parsed)

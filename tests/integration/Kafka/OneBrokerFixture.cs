@@ -8,6 +8,8 @@ public sealed class OneBrokerFixture : IAsyncLifetime
 
     public string Bootstrap => $"127.0.0.1:{_broker.Port}";
 
+    public string ZooKeeper => _ensemble.Connect;
+
     public async Task InitializeAsync() => _broker = await TestBroker.StartAsync(1, _ensemble.Connect);
 
     public async Task DisposeAsync()

@@ -39,7 +39,8 @@ internal sealed class AdminOptions
         return ClientCommands.WithCluster(target, async cluster =>
         {
             await target.FirstContactAsync(cluster, timeoutMs);
-            return await run(cluster, new(cluster, timeoutMs ?? usualTimeoutMs));
+            var usualMs = target.Tool is null ? usualTimeoutMs : KafkaTool.PatienceMs;
+            return await run(cluster, new(cluster, timeoutMs ?? usualMs));
         });
     }
 }

@@ -65,6 +65,8 @@ public static class ClientCommands
     internal static int? AdminTimeout(ClientProperties properties)
     {
         const string Whole = "default.api.timeout.ms", Single = "request.timeout.ms";
+        if (!properties.Has(Whole) && properties.Tool is not null && properties.Has(Single))
+            return Math.Max(KafkaTool.PatienceMs, properties.Int(Single, 0, min: 1));
         if (!properties.Has(Whole)) return properties.Has(Single) ? properties.Int(Single, 0, min: 1) : null;
         properties.WithoutEffect("one timeout limits a request and its retries", Single);
         return properties.Int(Whole, 0, min: 1);
@@ -97,12 +99,11 @@ public static class ClientCommands
         }
         catch (Exception e) when (e is KafkaException or InvalidDataException)
         {
-            Screen.Error(Printable.Of(e.Message + (e is KafkaException refused ? Advice(refused.Error) : "")));
-            return 1;
+            return Fail(e, e.Message + (e is KafkaException refused ? Advice(refused.Error) : ""));
         }
         catch (IOException e) when (e is not (FileNotFoundException or DirectoryNotFoundException))
         {
-            Screen.Error(Printable.Of(FinalErrors.RefusalIn(e) switch
+            return Fail(e, FinalErrors.RefusalIn(e) switch
             {
                 null => $"{e.Message}. Check that the cluster is running, and that --bootstrap-server "
                     + $"{target.Bootstrap} is right",
@@ -111,8 +112,7 @@ public static class ClientCommands
                 TlsException tls => $"{tls.Message.TrimEnd('.')}. Check security.protocol, ssl.truststore.location "
                     + "and ssl.keystore.location",
                 var refusal => refusal.Message,
-            }));
-            return 1;
+            });
         }
         catch (RegexMatchTimeoutException)
         {
@@ -120,6 +120,13 @@ public static class ClientCommands
         }
         catch (OperationCanceledException)
         {
+            return 1;
+        }
+
+        int Fail(Exception failure, string explanation)
+        {
+            if (target.Tool is { } tool) return tool.Fail(failure, explanation);
+            Screen.Error(Printable.Of(explanation));
             return 1;
         }
     }

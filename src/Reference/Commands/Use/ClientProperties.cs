@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
+using Reference.Hosting.Tls;
 
 namespace Reference.Commands;
 
@@ -15,9 +16,12 @@ internal sealed class ClientProperties
     private readonly SortedSet<string> _read = new(StringComparer.Ordinal);
     private Properties? _file;
 
+    /// <summary>The tool under whose name the command runs, or null.</summary>
+    public KafkaTool? Tool { get; private init; }
+
     public static ClientProperties From(ParseResult parsed, Option<string?> file, Option<string[]>? pairs = null)
     {
-        var properties = new ClientProperties();
+        var properties = new ClientProperties { Tool = KafkaTool.Of(parsed) };
         if (parsed.GetValue(file) is { } path)
         {
             if (!File.Exists(path)) throw new UserError($"{file.Name} {path}: there is no such file");
@@ -120,16 +124,34 @@ internal sealed class ClientProperties
         const string Servers = "bootstrap.servers";
         var (protocol, network) = ClientSecurity.Read(this);
         Add(parsed, bootstrap, Servers);
-        var servers = Text(Servers) ?? parsed.GetValue(bootstrap)!;
+        var servers = Tool is null
+            ? Text(Servers) ?? parsed.GetValue(bootstrap)!
+            : ServersOfTool(Text(Servers), KafkaTool.EnsembleOf(parsed), protocol);
         var source = _entries.GetValueOrDefault(Servers)?.Name ?? bootstrap.Name;
         return new(servers, ClusterProbe.ParseAddresses(servers, source, protocol), protocol, network,
-            Name("client.id") ?? clientId);
+            Name("client.id") ?? clientId)
+        { Tool = Tool };
+    }
+
+    /// <summary>Kafka's tools have no default address. They pass over a listener's name before an address, and take
+    /// an empty host for this one.</summary>
+    private static string ServersOfTool(string? given, StoredCluster? ensemble, SecurityProtocol protocol)
+    {
+        if (ensemble is not null)
+            return ensemble.AddressesAsync(protocol, wanted: 1).GetAwaiter().GetResult() is [_, ..] found
+                ? string.Join(',', found)
+                : throw new CommandFailure($"no broker with a {protocol.Name()} listener has registered in the "
+                    + "ensemble of --zookeeper: check its chroot, or give --bootstrap-server and --command-config");
+        return string.Join(',', (given ?? throw new UserError("--bootstrap-server must be specified"))
+            .Split([',', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries)
+            .Select(part => part.Split("://", 2)[^1])
+            .Select(address => address.LastIndexOf(':') == 0 ? $"localhost{address}" : address));
     }
 
     /// <summary>Refuses, or warns about, each setting that nobody has read.</summary>
     /// <param name="whyUnused">Explains a setting that exists in Kafka, and returns null for other names.</param>
     /// <exception cref="UserError">The command line has an unknown name. A file may be shared with other programs, so
-    /// its unknown names get only a warning.</exception>
+    /// its unknown names get only a warning. So do those of a tool, because Kafka's tools pass over them.</exception>
     public void ReportUnread(Func<string, string?> whyUnused)
     {
         var known = string.Join(", ", _read);
@@ -139,7 +161,8 @@ internal sealed class ClientProperties
                 Screen.Warn(@"a line has no effect, and isn't shown because it may be part of a secret. Write "
                     + @"name=value, and end a line with \ if its value goes on");
             else if (whyUnused(key) is { } why) Screen.Warn($"{entry.Name} has no effect: {why}");
-            else if (entry.Source == Source.File) Screen.Warn($"{entry.Name} has no effect: unknown setting");
+            else if (entry.Source == Source.File || Tool is not null)
+                Screen.Warn($"{entry.Name} has no effect: unknown setting");
             else throw new UserError(Printable.Of($"{entry.Name}: unknown setting: the settings are {known}"));
         }
     }

@@ -1,6 +1,7 @@
 using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Hosting.Tls;
+using Reference.Wire.Messages;
 
 namespace Reference.Commands;
 
@@ -19,21 +20,23 @@ internal sealed record ClientTarget(string Bootstrap, IReadOnlyList<(string Host
 
     private const int FirstContactMs = 15_000, RetryMs = 100, HandshakeAttempts = 3;
 
+    /// <summary>The tool under whose name the command runs, or null.</summary>
+    public KafkaTool? Tool { get; init; }
+
     public ClusterClient Connect() => new(Network, new SystemClock(), Addresses, ClientId);
 
     /// <summary>Waits until a broker responds. The usual wait is long enough for a cluster that is starting, and short
     /// enough for a user who has mistyped the address. A refusal ends it at once.</summary>
     /// <exception cref="IOException">No broker has responded in time, or one has refused the client.</exception>
     /// <exception cref="CommandFailure">The brokers need a protection that the settings lack.</exception>
-    public async Task FirstContactAsync(ClusterClient cluster, int? timeoutMs)
+    public async Task<MetadataResponse> FirstContactAsync(ClusterClient cluster, int? timeoutMs)
     {
-        var deadline = cluster.Clock.NowMs + (timeoutMs ?? FirstContactMs);
+        var deadline = cluster.Clock.NowMs + (timeoutMs ?? (Tool is null ? FirstContactMs : KafkaTool.PatienceMs));
         for (var (attempt, handshakes) = (1, 0); ; attempt++)
         {
             try
             {
-                await cluster.RefreshAsync([]);
-                return;
+                return await cluster.RefreshAsync([]);
             }
             catch (IOException e) when (!e.IsFinal())
             {
@@ -42,6 +45,8 @@ internal sealed record ClientTarget(string Bootstrap, IReadOnlyList<(string Host
                     throw new CommandFailure(Printable.Of($"{need} in the file of --command-config"));
                 if (FinalErrors.RefusalIn(e) is TlsException) handshakes++;
                 if (handshakes == HandshakeAttempts || (attempt > 1 && cluster.Clock.NowMs >= deadline)) throw;
+                if (Tool is not null && attempt == 1)
+                    Screen.Warn($"Connection to {Bootstrap} could not be established. Broker may not be available.");
             }
             await Task.Delay(RetryMs);
         }

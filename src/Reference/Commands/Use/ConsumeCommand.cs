@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Reference.Clients.Kafka;
 using Reference.Hosting;
+using Reference.Wire.Protocol;
 using Reference.Wire.Traces;
 
 namespace Reference.Commands;
@@ -96,14 +97,22 @@ public static class ConsumeCommand
             : WithoutGroup(parsed, properties);
         var adminMs = properties.Int("default.api.timeout.ms", 30_000, min: 1);
         var (maxRecords, timeoutMs) = (Limit(parsed, MaxMessages), Limit(parsed, Timeout));
+        var creates = target.Tool is not null && properties.Bool("allow.auto.create.topics", true);
+        // Kafka's tool waits for brokers and for its topic as long as for a record.
+        int? contactMs = properties.Has("default.api.timeout.ms") ? adminMs
+            : target.Tool is null ? null : (int)Math.Min(timeoutMs, int.MaxValue);
         properties.ReportUnread(UnusedClientSettings.Why);
         return await ClientCommands.WithCluster(target, async cluster =>
         {
-            await target.FirstContactAsync(cluster, properties.Has("default.api.timeout.ms") ? adminMs : null);
+            await target.FirstContactAsync(cluster, contactMs);
             using var stop = new StopSignal(untilStdinEnds: false);
             var output = new RecordOutput(format, maxRecords, timeoutMs, parsed.Has(SkipErrors), stop.Token);
-            await read(cluster, new(cluster, new(cluster, adminMs), choice, output));
-            if (output.IsTimedOut) Screen.Error($"no record has arrived for {timeoutMs} ms");
+            var job = new ConsumeJob(cluster, new(cluster, adminMs), choice, output);
+            if (target.Tool is null || await job.AwaitTopicAsync(creates)) await read(cluster, job);
+            var timeout = $"no record has arrived for {timeoutMs} ms";
+            if (output.IsTimedOut && target.Tool is null) Screen.Error(timeout);
+            else if (output.IsTimedOut) target.Tool!.Fail(KafkaTool.ExceptionOf(ErrorCode.RequestTimedOut), timeout);
+            if (target.Tool is not null) Screen.Error($"Processed a total of {output.Count} messages");
             if (parsed.Has(SystestEvents)) Screen.Line("shutdown_complete");
             return output.HasFailed ? 1 : 0;
         });

@@ -18,9 +18,32 @@ internal sealed record TopicChoice(string? Topic, Regex? Pattern, bool ExcludesI
 internal sealed class ConsumeJob(ClusterClient cluster, AdminClient admin, TopicChoice choice, RecordOutput output)
 {
     public const long Latest = -1, Earliest = -2;
+    private const int RetryMs = 100;
 
     private long _lookedMs = cluster.Clock.NowMs;
     private Task<MetadataResponse>? _refresh;
+    private bool _isTopicNew;
+
+    /// <summary>Waits until the named topic exists. Returns false if the output has had enough before.</summary>
+    /// <param name="creates">Whether the broker may create the topic.</param>
+    public async Task<bool> AwaitTopicAsync(bool creates)
+    {
+        for (; choice.Topic is { } name && !output.IsDone; await Task.Delay(RetryMs))
+        {
+            try
+            {
+                var error = (await cluster.RefreshAsync([name], creates)).Topics[0].Error;
+                if (!error.IsRetriable() && error != ErrorCode.InvalidReplicationFactor) return true;
+                if (!_isTopicNew) Screen.Warn($"waiting for topic {name}: {NamedResource.Java(error)}");
+                _isTopicNew = true;
+            }
+            catch (IOException e) when (!e.IsFinal())
+            {
+                // The brokers may come back.
+            }
+        }
+        return choice.Topic is null;
+    }
 
     /// <summary>Reads without a group. Partitions that appear later are read from their beginning.</summary>
     /// <param name="settings">The settings of the consumer.</param>
@@ -32,7 +55,7 @@ internal sealed class ConsumeJob(ClusterClient cluster, AdminClient admin, Topic
         var consumer = new Consumer(cluster, settings);
         var ends = new Dictionary<(string Topic, int Partition), long>();
         var topics = await FirstTopicsAsync();
-        await AssignAsync(topics, start);
+        await AssignAsync(topics, _isTopicNew && start == Latest ? Earliest : start);
         if (only is not null && ends.Count == 0)
             throw new UserError($"topic {choice.Topic} has no partition {only}: its partitions are 0 to "
                 + $"{topics[0].Partitions.Length - 1}");

@@ -10,6 +10,7 @@ namespace Reference.Commands;
 public sealed class GroupsCommand
 {
     private const string Classic = "Classic", Consumer = "Consumer";
+    private const int ToolTimeoutMs = 30_000;
 
     private static readonly string[] Types = [Classic, Consumer];
     private static readonly string[] States =
@@ -72,23 +73,25 @@ public sealed class GroupsCommand
         var properties = ClientProperties.From(parsed, _commandConfig);
         properties.Add(parsed, _timeout, "default.api.timeout.ms");
         var target = properties.Target(parsed, _bootstrap);
-        var timeoutMs = ClientCommands.AdminTimeout(properties) ?? parsed.GetValue(_timeout);
+        var timeoutMs = ClientCommands.AdminTimeout(properties)
+            ?? (target.Tool is null ? parsed.GetValue(_timeout) : ToolTimeoutMs);
         properties.ReportUnread(UnusedClientSettings.Why);
         return ClientCommands.WithCluster(target, async cluster =>
         {
-            await target.FirstContactAsync(cluster, ClientTarget.AtOnce);
+            await target.FirstContactAsync(cluster, target.Tool is null ? ClientTarget.AtOnce : timeoutMs);
             var admin = new AdminClient(cluster, timeoutMs);
             var types = (parsed.Has(_group) ? [] : await admin.ListGroupsWithTypesAsync()).ToDictionary(
                 g => g.GroupId,
                 g => g.GroupType.Equals(Consumer, StringComparison.OrdinalIgnoreCase) ? Consumer : Classic);
             string[] names = parsed.Has(_group) ? [.. parsed.GetValue(_group)!.Distinct()]
                 : [.. types.Keys.Where(name => Chosen(parsed, _type, Types).Contains(types[name]))];
-            if (action == _delete) return await Delete(admin, names);
+            if (action == _delete) return await Delete(admin, names, isTool: target.Tool is not null);
             if (action == _reset) return await _offsetReset.RunAsync(parsed, admin, names);
             if (action == _deleteOffsets)
                 return await DeleteOffsets(admin, names[0], parsed.GetValue(_offsetReset.Topic)!);
             if (action == _list && !parsed.Has(_state)) return List(names, parsed.Has(_type) ? types : null);
-            return Report(parsed, await GroupReport.ReadAsync(cluster, names, timeoutMs), types);
+            var reports = await GroupReport.ReadAsync(cluster, names, timeoutMs);
+            return target.Tool is null ? Report(parsed, reports, types) : ReportAsTool(parsed, reports, types);
         });
     }
 
@@ -150,6 +153,27 @@ public sealed class GroupsCommand
         return known.Length == reports.Length ? 0 : 1;
     }
 
+    /// <summary>Kafka's tool has a table for each group, after an empty line that scripts count.</summary>
+    private int ReportAsTool(ParseResult parsed, GroupReport[] all, Dictionary<string, string> types)
+    {
+        if (parsed.Has(_list))
+        {
+            var (states, hasType) = (Chosen(parsed, _state, States), parsed.Has(_type));
+            Screen.Columns(hasType ? ["GROUP", "TYPE", "STATE"] : ["GROUP", "STATE"],
+                [.. all.Where(g => states.Contains(g.Group.State)).Select(string[] (g) =>
+                    hasType ? [g.Name, types[g.Name], g.Group.State] : [g.Name, g.Group.State])]);
+        }
+        else
+            foreach (var report in all)
+            {
+                GroupWords.Remark(report);
+                if (!report.IsKnown) continue;
+                Console.Out.WriteLine();
+                Describe([report], ViewOf(parsed), parsed.Has(_verbose));
+            }
+        return all.All(report => report.IsKnown || report.Group.State == "Dead") ? 0 : 1;
+    }
+
     private void Describe(IEnumerable<GroupReport> groups, Option view, bool verbose)
     {
         if (view == _state)
@@ -164,24 +188,27 @@ public sealed class GroupsCommand
         }
     }
 
-    private static async Task<int> Delete(AdminClient admin, string[] names)
+    private static async Task<int> Delete(AdminClient admin, string[] names, bool isTool)
     {
-        var failed = false;
+        List<(string Name, ErrorCode Error)> outcomes = [];
         foreach (var name in names)
         {
             try
             {
                 await admin.DeleteGroupAsync(name);
-                Screen.Line($"deleted group {Printable.Of(name)}");
+                outcomes.Add((name, ErrorCode.None));
+                if (!isTool) Screen.Line($"deleted group {Printable.Of(name)}");
             }
             catch (KafkaException e) when (e.Error is ErrorCode.NonEmptyGroup or ErrorCode.GroupIdNotFound)
             {
-                failed = true;
+                outcomes.Add((name, e.Error));
+                if (isTool) continue;
                 Screen.Error(
                     e.Error == ErrorCode.NonEmptyGroup ? GroupReport.InUseText(name) : GroupReport.NotFoundText(name));
             }
         }
-        return failed ? 1 : 0;
+        if (isTool) GroupWords.Deleted(outcomes);
+        return isTool || outcomes.TrueForAll(group => group.Error == ErrorCode.None) ? 0 : 1;
     }
 
     private static async Task<int> DeleteOffsets(AdminClient admin, string group, string[] given)

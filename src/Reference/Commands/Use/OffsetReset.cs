@@ -66,12 +66,17 @@ internal sealed class OffsetReset
     {
         var topics = (await admin.MetadataAsync()).Topics.ToDictionary(topic => topic.Name);
         List<(string Group, Offsets Offsets)> plans = [];
+        var isTool = KafkaTool.Of(parsed) is not null;
         foreach (var group in groups)
         {
-            if ((await admin.DescribeGroupAsync(group)).Members.Length > 0) Screen.Error(GroupReport.InUseText(group));
-            else plans.Add((group, await PlanAsync(parsed, admin, topics, group)));
+            var described = await admin.DescribeGroupAsync(group);
+            if (described.Members.Length == 0) plans.Add((group, await PlanAsync(parsed, admin, topics, group)));
+            else if (!isTool) Screen.Error(GroupReport.InUseText(group));
+            else
+                GroupWords.Error($"Assignments can only be reset if the group '{group}' is inactive, but the current "
+                    + $"state is {described.State}.");
         }
-        if (plans.Count < groups.Length) return 1;
+        if (plans.Count < groups.Length && !isTool) return 1;
 
         if (!parsed.Has(_execute)) Screen.Error("no offset is changed: add --execute to commit these offsets");
         else foreach (var (group, offsets) in plans) await admin.CommitOffsetsAsync(group, offsets);
@@ -80,6 +85,7 @@ internal sealed class OffsetReset
                 plan => plan.Offsets.OrderBy(o => o.Key),
                 (plan, o) => new[] { plan.Group, o.Key.Topic, $"{o.Key.Partition}", $"{o.Value}" })
             .ToList();
+        if (isTool && !parsed.Has(_export)) Console.Out.WriteLine();
         if (!parsed.Has(_export)) Screen.Columns(["GROUP", "TOPIC", "PARTITION", "NEW-OFFSET"], rows);
         else
             foreach (var row in rows)

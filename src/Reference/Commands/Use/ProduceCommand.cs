@@ -84,11 +84,16 @@ internal sealed class ProduceCommand
         properties.Add(parsed, _codec, "compression.type", bare: "gzip");
         properties.Add(parsed, _idempotence, Idempotence);
         foreach (var (option, key) in _shortcuts) properties.Add(parsed, option, key);
+        if (properties.Tool is not null && !properties.Has(MaxBlock))
+            properties.Add("the default of", [$"{MaxBlock}={KafkaTool.PatienceMs}"]);
         var target = properties.Target(parsed, _bootstrap);
         var maxBytes = properties.Int("max.request.size", int.MaxValue, min: 1);
         if (parsed.Has(_sync)) properties.WithoutEffect("with --sync, no batch waits for more records", "linger.ms");
         var settings = ReadSettings(properties, maxBytes, parsed.Has(_sync));
-        var job = new Job(topic, format, parsed.Has(_sync), maxBytes, properties.Long("metadata.max.age.ms", 300_000));
+        var job = new Job(topic, format, parsed.Has(_sync), maxBytes, properties.Long("metadata.max.age.ms", 300_000))
+        {
+            IsTool = properties.Tool is not null,
+        };
         properties.ReportUnread(UnusedClientSettings.Why);
         return ClientCommands.WithCluster(target, async cluster =>
         {
@@ -152,6 +157,9 @@ internal sealed class ProduceCommand
         private long _lines, _delivered, _failed;
         private ErrorCode _firstError;
 
+        /// <summary>Whether to act as Kafka's tool, which prompts a person, and says nothing of a success.</summary>
+        public bool IsTool { get; init; }
+
         /// <summary>Delivers the lines before a bad one, so that the user can go on from there.</summary>
         public async Task<int> RunAsync(ClusterClient cluster, Producer producer)
         {
@@ -162,6 +170,7 @@ internal sealed class ProduceCommand
             }
             catch (Exception e) when (e is InvalidDataException or KafkaException)
             {
+                if (e is KafkaException { Error: var error }) NameException(error);
                 problem = $"stopped at line {_lines + 1}: {e.Message}"
                     + (e is KafkaException refused ? ClientCommands.Advice(refused.Error) : "");
             }
@@ -170,7 +179,9 @@ internal sealed class ProduceCommand
                 await producer.FlushAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
                 if (problem is not null) Screen.Error(Printable.Of(problem));
                 var failures = $", failed {_failed} (first error: {_firstError}){ClientCommands.Advice(_firstError)}";
-                Screen.Error($"delivered {_delivered}{(_failed > 0 ? failures : "")}");
+                if (_failed > 0) NameException(_firstError);
+                if (!IsTool || _failed > 0 || problem is not null)
+                    Screen.Error($"delivered {_delivered}{(_failed > 0 ? failures : "")}");
             }
             // This throws what has stopped the producer itself, such as a refused login.
             if (problem is null) await producer.FlushAsync();
@@ -182,7 +193,7 @@ internal sealed class ProduceCommand
             await using var input = Console.OpenStandardInput();
             var (lines, refreshedMs) = (new LineReader(input), cluster.Clock.NowMs);
             Action<Delivery> count = delivery => Count(delivery.Error);
-            for (; !_firstError.IsMissingRight() && await lines.ReadAsync() is { } line; _lines++)
+            for (; !_firstError.IsMissingRight() && await Prompt(lines).ReadAsync() is { } line; _lines++)
             {
                 if (cluster.Clock.NowMs - refreshedMs > metadataAgeMs)
                 {
@@ -197,6 +208,20 @@ internal sealed class ProduceCommand
                 await producer.FlushAsync();
                 if (_failed > 0) return;
             }
+        }
+
+        private LineReader Prompt(LineReader lines)
+        {
+            if (IsTool && !Console.IsInputRedirected && !Console.IsOutputRedirected) Console.Out.Write('>');
+            return lines;
+        }
+
+        /// <summary>Java's producer reports an error that it has retried to the end as a timeout.</summary>
+        private void NameException(ErrorCode error)
+        {
+            if (IsTool)
+                Screen.Error(Printable.Of($"ERROR Error when sending message to topic {topic}: ")
+                    + KafkaTool.ExceptionOf(error.IsRetriable() ? ErrorCode.RequestTimedOut : error));
         }
 
         private void Count(ErrorCode error)

@@ -18,6 +18,8 @@ internal sealed class RecordOutput(RecordFormat? format, long maxRecords, long t
     private readonly BufferedStream _stream = new(Open(), 1 << 16);
     private long _count, _lastRecordMs = Environment.TickCount64;
 
+    public long Count => _count;
+
     public bool IsDone => _count >= maxRecords || HasFailed || IsClosed || stop.IsCancellationRequested || IsTimedOut;
 
     /// <summary>Whether a record couldn't be formatted.</summary>

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Reference.Broker.Cluster;
 using Reference.Clients.Kafka;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
@@ -35,18 +36,32 @@ internal sealed class TopicDescription
 
     public void Check(ParseResult parsed) => parsed.NotWith(_overrides, "it shows no partitions", Filters);
 
-    /// <summary>Prints nothing if a filter leaves nothing, so that a script can test for an empty output.</summary>
+    public bool NeedsMinIsr(ParseResult parsed) => parsed.Has(_underMinIsr) || parsed.Has(_atMinIsr);
+
     public async Task<int> ShowAsync(ParseResult parsed, AdminClient admin, MetadataResponse metadata,
         MetadataTopic[] topics)
     {
         if (Array.Find(topics, t => t.Error != ErrorCode.None) is { } wrong)
             throw new KafkaException(wrong.Error, $"topic {wrong.Name}");
-        var isFiltered = Filters.Any(parsed.Has);
-        // Scripts read the plain output as one table, so only a terminal gets a second one.
-        var showsSettings = parsed.Has(_overrides) || (Screen.IsTerminal && !isFiltered);
-        var settings = showsSettings || parsed.Has(_underMinIsr) || parsed.Has(_atMinIsr)
-            ? await SettingsAsync(admin, topics)
-            : [];
+        return Show(parsed, metadata.Brokers, topics,
+            ShowsSettings(parsed) || NeedsMinIsr(parsed) ? await SettingsAsync(admin, topics) : []);
+    }
+
+    /// <summary>Prints nothing if a filter leaves nothing, so that a script can test for an empty output.</summary>
+    public int Show(ParseResult parsed, MetadataBroker[] brokers, MetadataTopic[] topics,
+        Dictionary<string, DescribedConfig[]> settings)
+    {
+        var (isFiltered, showsSettings) = (Filters.Any(parsed.Has), ShowsSettings(parsed));
+        if (KafkaTool.Of(parsed) is not null)
+        {
+            foreach (var topic in topics)
+            {
+                if (showsSettings) ShowHeadline(topic, settings[topic.Name], needsSettings: parsed.Has(_overrides));
+                foreach (var p in topic.Partitions.OrderBy(p => p.Index))
+                    if (isFiltered ? IsWanted(topic, p) : !parsed.Has(_overrides)) ShowPartition(topic, p);
+            }
+            return 0;
+        }
         string[][] rows =
         [
             .. from topic in topics
@@ -65,7 +80,7 @@ internal sealed class TopicDescription
 
         bool IsWanted(MetadataTopic topic, MetadataPartition p)
         {
-            var isLed = metadata.Brokers.Any(b => b.NodeId == p.LeaderId);
+            var isLed = brokers.Any(b => b.NodeId == p.LeaderId);
             var setting = settings.GetValueOrDefault(topic.Name)?.FirstOrDefault(c => c.Name == "min.insync.replicas");
             var minIsr = int.TryParse(setting?.Value, out var number) ? number : 1;
             return (parsed.Has(_underReplicated) && p.Isr.Length < p.Replicas.Length)
@@ -74,6 +89,26 @@ internal sealed class TopicDescription
                 || (parsed.Has(_atMinIsr) && p.Isr.Length == minIsr);
         }
     }
+
+    /// <summary>Scripts read our plain output as one table, so only a terminal gets a second one.</summary>
+    private bool ShowsSettings(ParseResult parsed) =>
+        parsed.Has(_overrides) || ((Screen.IsTerminal || KafkaTool.Of(parsed) is not null) && !Filters.Any(parsed.Has));
+
+    private static void ShowHeadline(MetadataTopic topic, DescribedConfig[] all, bool needsSettings)
+    {
+        var settings = string.Join(',', all.Where(c => c.Source != SettingSources.FromDefault)
+            .OrderBy(c => c.Name, StringComparer.Ordinal).Select(c => $"{c.Name}={c.Value}"));
+        if (needsSettings && settings is "") return;
+        Console.Out.WriteLine($"Topic: {Printable.Of(topic.Name)}"
+            + (topic.TopicId == Guid.Empty ? "" : $"\tTopicId: {topic.TopicId.ToTopicUuid()}")
+            + $"\tPartitionCount: {topic.Partitions.Length}"
+            + $"\tReplicationFactor: {topic.Partitions.MinBy(p => p.Index)?.Replicas.Length ?? 0}"
+            + $"\tConfigs: {Printable.Of(settings)}");
+    }
+
+    private static void ShowPartition(MetadataTopic topic, MetadataPartition p) => Console.Out.WriteLine(
+        $"\tTopic: {Printable.Of(topic.Name)}\tPartition: {p.Index}\tLeader: {(p.LeaderId < 0 ? "none" : p.LeaderId)}"
+        + $"\tReplicas: {string.Join(',', p.Replicas)}\tIsr: {string.Join(',', p.Isr)}");
 
     private static async Task<Dictionary<string, DescribedConfig[]>> SettingsAsync(AdminClient admin,
         MetadataTopic[] topics)

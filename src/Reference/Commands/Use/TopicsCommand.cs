@@ -14,6 +14,10 @@ internal sealed class TopicsCommand
 {
     private const sbyte Set = 0, Remove = 1;
 
+    /// <summary>How long a tool waits for more brokers. It starts so fast that it often meets only the first of those
+    /// that start together.</summary>
+    private const int MoreBrokersMs = 10_000, RetryMs = 100;
+
     private readonly AdminOptions _cluster = new();
     private readonly Option<bool> _create = new("--create") { Description = "Create a topic." };
     private readonly Option<bool> _list = new("--list") { Description = "List the names of topics." };
@@ -70,6 +74,8 @@ internal sealed class TopicsCommand
     {
         var action = parsed.OneOf(_create, _list, _describe, _alter, _delete);
         CheckOptions(parsed, action);
+        if (KafkaTool.EnsembleOf(parsed) is { } ensemble && NeedsNoBroker(parsed, action))
+            return ensemble.RunAsync(client => RunStoredAsync(parsed, action, new(client)));
         return _cluster.RunAsync(parsed, async (_, admin) =>
         {
             if (action == _create) return await CreateAsync(parsed, admin);
@@ -79,19 +85,51 @@ internal sealed class TopicsCommand
             // The list of all topics omits those that the user may not see, but a question by name tells why.
             if (topics.Length == 0 && parsed.GetValue(_topic) is { } text && MetadataAnswer.IsTopicName(text))
                 (await admin.MetadataAsync([text])).Topics[0].Error.ThrowIfMissingRight($"topic {text}");
-            if (topics.Length == 0 && action != _list
-                && (parsed.GetValue(_topic) ?? parsed.GetValue(_topicId)) is { } name)
-                return parsed.Has(_ifExists)
-                    ? 0
-                    : Report(ErrorCode.UnknownTopicOrPartition, $"topic {name} doesn't exist", "");
+            if (ReportMissing(parsed, action, topics) is { } code) return code;
             if (action == _describe) return await _description.ShowAsync(parsed, admin, metadata, topics);
             if (action == _alter) return await AlterAsync(parsed, admin, topics);
             if (action == _delete)
                 return (await admin.DeleteTopicsAsync([.. topics.Select(t => t.Name)]))
-                    .Max(t => Report(t.Error, $"topic {t.Name}", $"deleted topic {t.Name}"));
-            foreach (var topic in topics) Screen.Line(Printable.Of(topic.Name));
-            return 0;
+                    .Max(t => Report(parsed, t.Error, $"topic {t.Name}", $"deleted topic {t.Name}"));
+            if (topics.Length == 0 && KafkaTool.Of(parsed) is not null) Screen.Line("");
+            return List(topics);
         });
+    }
+
+    /// <summary>Only brokers know their defaults, and the ids of all topics.</summary>
+    private bool NeedsNoBroker(ParseResult parsed, Option action) => !parsed.Has(_cluster.CommandConfig) && (
+        action == _list
+        || (action == _describe && !parsed.Has(_topicId) && !_description.NeedsMinIsr(parsed))
+        || (action == _create
+            && (parsed.Has(_assignment) || (parsed.GetValue(_partitions) > 0 && parsed.GetValue(_factor) > 0))));
+
+    private async Task<int> RunStoredAsync(ParseResult parsed, Option action, StoredTopics stored)
+    {
+        if (action == _create) return Report(parsed, await stored.CreateAsync(Wanted(parsed), MoreBrokersMs));
+        var topics = Choose(parsed, action, await stored.ListAsync());
+        if (ReportMissing(parsed, action, topics) is { } code) return code;
+        if (action == _list) return List(topics);
+        Dictionary<string, DescribedConfig[]> settings = [];
+        foreach (var topic in topics) settings[topic.Name] = await stored.DescribeAsync(topic);
+        return _description.Show(parsed, await stored.ListBrokersAsync(), topics, settings);
+    }
+
+    private static int List(MetadataTopic[] topics)
+    {
+        foreach (var topic in topics) Screen.Line(Printable.Of(topic.Name));
+        return 0;
+    }
+
+    /// <summary>Returns the exit code if the user has named a topic that doesn't exist, and otherwise null.</summary>
+    private int? ReportMissing(ParseResult parsed, Option action, MetadataTopic[] topics)
+    {
+        if (topics.Length > 0 || action == _list
+            || (parsed.GetValue(_topic) ?? parsed.GetValue(_topicId)) is not { } name)
+            return null;
+        if (parsed.Has(_ifExists)) return 0;
+        return KafkaTool.Of(parsed)?.Fail("java.lang.IllegalArgumentException",
+                $"{(parsed.Has(_topic) ? "Topic" : "TopicId")} '{name}' does not exist as expected")
+            ?? Report(parsed, ErrorCode.UnknownTopicOrPartition, $"topic {name} doesn't exist", "");
     }
 
     private void CheckOptions(ParseResult parsed, Option action)
@@ -142,19 +180,25 @@ internal sealed class TopicsCommand
 
     private async Task<int> CreateAsync(ParseResult parsed, AdminClient admin)
     {
-        var wanted = new CreatableTopic
+        var wanted = Wanted(parsed);
+        for (var deadline = Environment.TickCount64 + MoreBrokersMs; ; await Task.Delay(RetryMs))
         {
-            Name = parsed.GetValue(_topic)!,
-            PartitionCount = parsed.GetValue(_partitions) ?? -1,
-            ReplicationFactor = parsed.GetValue(_factor) ?? -1,
-            Assignments = [.. (Assignment(parsed) ?? [])
-                .Select((brokers, index) => new ReplicaAssignment { Index = index, BrokerIds = brokers })],
-            Configs = [.. Changes(parsed).Select(c => new TopicSetting { Name = c.Name, Value = c.Value })],
-        };
-        var created = (await admin.CreateTopicsAsync(wanted))[0];
-        if (created.Error == ErrorCode.TopicAlreadyExists && parsed.Has(_ifNotExists)) return 0;
-        return Report(created.Error, created.ErrorMessage, $"created topic {created.Name}");
+            var created = (await admin.CreateTopicsAsync(wanted))[0];
+            if (created.Error != ErrorCode.InvalidReplicationFactor || wanted.ReplicationFactor == 0
+                || KafkaTool.Of(parsed) is null || Environment.TickCount64 >= deadline)
+                return Report(parsed, created);
+        }
     }
+
+    private CreatableTopic Wanted(ParseResult parsed) => new()
+    {
+        Name = parsed.GetValue(_topic)!,
+        PartitionCount = parsed.GetValue(_partitions) ?? -1,
+        ReplicationFactor = parsed.GetValue(_factor) ?? -1,
+        Assignments = [.. (Assignment(parsed) ?? [])
+            .Select((brokers, index) => new ReplicaAssignment { Index = index, BrokerIds = brokers })],
+        Configs = [.. Changes(parsed).Select(c => new TopicSetting { Name = c.Name, Value = c.Value })],
+    };
 
     /// <summary>Has the settings checked before partitions are added, because those can't be taken back.</summary>
     private async Task<int> AlterAsync(ParseResult parsed, AdminClient admin, MetadataTopic[] topics)
@@ -163,11 +207,11 @@ internal sealed class TopicsCommand
         if (changes.Length > 0
             && (await admin.AlterTopicsAsync(names, changes, validateOnly: true))
                 .FirstOrDefault(r => r.Error != ErrorCode.None) is { } refused)
-            return Report(refused.Error, refused.ErrorMessage, "");
+            return Report(parsed, refused.Error, refused.ErrorMessage, "");
         if (parsed.GetValue(_partitions) is { } count)
         {
             var grown = await admin.CreatePartitionsAsync([.. topics.Select(t => Growth(parsed, t, count))]);
-            if (grown.Max(t => Report(t.Error, t.ErrorMessage, $"topic {t.Name} has {count} partitions")) != 0)
+            if (grown.Max(t => Report(parsed, t.Error, t.ErrorMessage, $"topic {t.Name} has {count} partitions")) != 0)
             {
                 if (changes.Length > 0) Screen.Error("no setting is changed");
                 return 1;
@@ -176,7 +220,7 @@ internal sealed class TopicsCommand
         if (changes.Length == 0) return 0;
         var changed = string.Join(", ", changes.Select(c => c.Name));
         return (await admin.AlterTopicsAsync(names, changes, validateOnly: false))
-            .Max(t => Report(t.Error, t.ErrorMessage, $"changed {changed} of topic {t.Name}"));
+            .Max(t => Report(parsed, t.Error, t.ErrorMessage, $"changed {changed} of topic {t.Name}"));
     }
 
     private CreatePartitionsTopic Growth(ParseResult parsed, MetadataTopic topic, int count)
@@ -217,8 +261,21 @@ internal sealed class TopicsCommand
                 + "of a partition and commas between partitions, such as 1:2,2:3");
     }
 
-    private static int Report(ErrorCode error, string? message, string success)
+    private int Report(ParseResult parsed, CreatableTopicResult created)
     {
+        if (created.Error == ErrorCode.TopicAlreadyExists && parsed.Has(_ifNotExists)) return 0;
+        if (created.Error == ErrorCode.None && KafkaTool.Of(parsed) is not null)
+            Screen.Line($"Created topic {created.Name}.");
+        return Report(parsed, created.Error, created.ErrorMessage, $"created topic {created.Name}");
+    }
+
+    /// <summary>Kafka's tool says nothing of a success.</summary>
+    private static int Report(ParseResult parsed, ErrorCode error, string? message, string success)
+    {
+        if (KafkaTool.Of(parsed) is { } tool)
+            return error == ErrorCode.None
+                ? 0
+                : tool.Fail(KafkaTool.ExceptionOf(error), (message ?? $"{error}") + ClientCommands.Advice(error));
         if (error == ErrorCode.None) Screen.Line(Printable.Of(success));
         else Screen.Error(ClientCommands.Explain(error, message));
         return error == ErrorCode.None ? 0 : 1;

@@ -30,8 +30,7 @@ internal static class ClientSecurity
     /// <exception cref="UserError">A setting or a store is wrong. The message shows no secret.</exception>
     public static (SecurityProtocol Protocol, INetwork Network) Read(ClientProperties properties)
     {
-        var name = properties.OneOf(ProtocolKey, "PLAINTEXT", [.. SecurityProtocols.Names]);
-        var (protocol, clock) = (SecurityProtocols.Parse(name)!.Value, SystemClock.Instance);
+        var (protocol, clock) = (ProtocolOf(properties), SystemClock.Instance);
         foreach (var (theirs, java) in ForeignKeys)
             properties.WithoutEffect($"this is librdkafka's name, and Java's clients have {java}", theirs);
         INetwork network = TcpNetwork.Instance;
@@ -41,6 +40,9 @@ internal static class ClientSecurity
         else properties.WithoutEffect($"it needs {ProtocolKey}=SASL_SSL or SASL_PLAINTEXT", SaslLogin.Keys);
         return (protocol, network);
     }
+
+    public static SecurityProtocol ProtocolOf(ClientProperties properties) =>
+        SecurityProtocols.Parse(properties.OneOf(ProtocolKey, "PLAINTEXT", [.. SecurityProtocols.Names]))!.Value;
 
     private static TlsSettings ReadTls(ClientProperties properties)
     {

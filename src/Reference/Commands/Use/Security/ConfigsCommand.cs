@@ -36,7 +36,7 @@ internal sealed class ConfigsCommand
         var entity = _options.ReadEntity(parsed);
         if (entity is not [{ EntityType: Topic or EntityOptions.Broker or Logger } part])
             return UsersCommand.RunAsync(parsed, _options, entity);
-        if (parsed.Has(_options.Ensemble))
+        if (parsed.Has(_options.Ensemble) && KafkaTool.Of(parsed) is null)
             throw new UserError("--zookeeper is only for the passwords of users: use --bootstrap-server");
 
         var named = Named(part, parsed.Has(_options.Alter));

@@ -21,7 +21,8 @@ internal sealed class StoredUsers(string connect, string? settingsFile)
     /// <summary>Changes a user, or without changes describes one or all.</summary>
     public async Task<int> RunAsync(string? user, UserChanges? changes)
     {
-        var (settings, clock, log) = (ReadSettings(), SystemClock.Instance, NullLogger.Instance);
+        var (clock, log) = (SystemClock.Instance, NullLogger.Instance);
+        var settings = SettingsOf(connect, settingsFile, Environment.GetEnvironmentVariable);
         await using var client = new ZooKeeperClient(settings, TcpNetwork.Instance, clock, log);
         try
         {
@@ -40,10 +41,11 @@ internal sealed class StoredUsers(string connect, string? settingsFile)
     }
 
     /// <summary>As with Kafka's tool, a client that has an identity keeps its new znodes to that identity.</summary>
-    private ZooKeeperClientSettings ReadSettings()
+    public static ZooKeeperClientSettings SettingsOf(string connect, string? settingsFile,
+        Func<string, string?> environment)
     {
         var file = settingsFile is null ? Properties.Parse("KAFKA_OPTS", []) : Properties.ReadFile(settingsFile);
-        JavaSettings.AddToBroker(file, Environment.GetEnvironmentVariable);
+        JavaSettings.AddToBroker(file, environment);
         var access = file.Gather(() => EnsembleAccess.Read(file));
         foreach (var warning in file.Warnings) Screen.Warn(warning);
         return access.ApplyTo(

@@ -34,10 +34,11 @@ internal static class UsersCommand
     public static Task<int> RunAsync(ParseResult parsed, ConfigOptions options, QuotaComponent[] entity)
     {
         var changes = parsed.Has(options.Alter) ? ReadChanges(parsed, options, entity) : null;
-        if (parsed.GetValue(options.Ensemble) is not { } connect)
+        var needsBrokers = !HasCredentials(entity) || changes?.Quotas.Count > 0;
+        if (parsed.GetValue(options.Ensemble) is not { } connect || (needsBrokers && KafkaTool.Of(parsed) is not null))
             return options.Cluster.RunAsync(parsed,
                 (_, admin) => changes is null ? DescribeAsync(admin, entity) : AlterAsync(admin, entity, changes));
-        if (!HasCredentials(entity) || changes?.Quotas.Count > 0)
+        if (needsBrokers)
             throw new UserError("--zookeeper is only for the passwords of users: for quotas, use --bootstrap-server");
         return new StoredUsers(connect, parsed.GetValue(options.EnsembleConfig)).RunAsync(entity[0].Match, changes);
     }

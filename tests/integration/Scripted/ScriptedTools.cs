@@ -1,0 +1,149 @@
+using CliWrap;
+using CliWrap.Buffered;
+using Reference.Commands;
+using Reference.Integration.Clients;
+using Reference.Integration.Hosting;
+using Reference.Integration.Kafka;
+using Reference.Integration.Operating;
+using Reference.Integration.ZooKeeper.Servers;
+using static Reference.Integration.Operating.Commanded;
+
+namespace Reference.Integration.Scripted;
+
+/// <summary>Runs the program under the names of other projects' tools, as health checks and scripts do.</summary>
+[Trait("Tier", "Full")]
+public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBrokerFixture>
+{
+    private string Server => $"--bootstrap-server {broker.Bootstrap}";
+
+    [InstalledFact(Installed.Linux)]
+    public async Task The_name_of_a_link_chooses_the_tool()
+    {
+        using var folder = new TemporaryFolder();
+        var link = File.CreateSymbolicLink(folder.At("kafka-cluster.sh"), ClusterProcess.OwnProgram).FullName;
+        var ran = await Installed.Run(link, "", "cluster-id", "-b", $"INSIDE://:{broker.Bootstrap.Split(':')[1]}");
+        Assert.Matches(@"^Cluster ID: [\w-]{22}\n$", Operator.AssertSuccess(ran));
+    }
+
+    [Fact]
+    public async Task Topics_have_the_words_of_Kafkas_tool()
+    {
+        var topics = $"kafka-topics.sh {Server} --topic quick";
+        Assert.Equal("Created topic quick.\n", await Run($"{topics} --create --config retention.ms=5000"));
+        Assert.StartsWith("Error while executing topic command : Topic 'quick' already exists.\n",
+            await TryRun($"{topics} --create").Fails(1, "org.apache.kafka.common.errors.TopicExistsException"));
+        Assert.Matches(@"^Topic: quick\tTopicId: \S{22}\tPartitionCount: 1\tReplicationFactor: 1\tConfigs: .*"
+            + @"retention.ms=5000.*\n\tTopic: quick\tPartition: 0\tLeader: 1\tReplicas: 1\tIsr: 1\n$",
+            await Run($"{topics} --describe"));
+        await TryRun($"{topics}ly --delete").Fails(1, "Topic 'quickly' does not exist");
+        await TryRun("kafka-topics --list").Fails(1, "--bootstrap-server must be specified");
+    }
+
+    [Fact]
+    public async Task A_group_reads_what_the_producer_has_sent_to_a_topic_that_the_consumer_has_created()
+    {
+        var consume = $"kafka-console-consumer {Server} --topic talk --group g --from-beginning --max-messages 1";
+        await TryRun($"kafka-console-consumer {Server} --topic talk --timeout-ms 500")
+            .Fails(0, "TimeoutException: no record has arrived for 500 ms\nProcessed a total of 0 messages");
+        await Operator.Until(async () => await Run($"kafka-topics {Server} --list --topic talk") == "talk\n");
+        var sent = await TryRun($"kafka-console-producer --broker-list {broker.Bootstrap} --topic talk "
+            + "--reader-property parse.key=true --property key.separator=: --command-property acks=1", "k:v\n");
+        Assert.Equal((0, ""), (sent.ExitCode, sent.StandardOutput + sent.StandardError));
+        Assert.Equal("k\tv\n", await Run($"{consume} --formatter-property print.key=true --property theirs=1"));
+
+        var groups = $"kafka-consumer-groups {Server} --group g --group none";
+        Assert.Matches(@"^\nGROUP .*\ng +talk +0 +1 +1 +0 .*\n\nError: Consumer group 'none' does not exist.\n$",
+            await Run($"{groups} --describe"));
+        Assert.Matches("'none' could not be deleted .*GroupIdNotFoundException.*\n\n.*successfully: 'g'\n$",
+            await Run($"{groups} --delete"));
+    }
+
+    [Fact]
+    public async Task Old_scripts_create_topics_although_they_cannot_reach_a_broker()
+    {
+        var (connect, closed) = ($"{broker.ZooKeeper}/old", Ports.Free());
+        var topics = $"kafka-topics --zookeeper {connect} --topic old";
+        var create = $"{topics} --create -partitions 2 --replication-factor 1 --config";
+        Assert.Equal("", await Run($"{topics} --list"));
+        await using var hidden =
+            await TestBroker.StartAsync(5, connect, s => s with { Advertised = ("127.0.0.1", closed) });
+
+        await TryRun($"{create} retention.ms=soon").Fails(1, "InvalidConfigurationException");
+        Assert.Equal("Created topic old.\n", await Run($"{create} retention.ms=7"));
+        Assert.Equal("", await Run($"{create} retention.ms=8 --if-not-exists"));
+        Assert.Matches(@"PartitionCount: 2\t.*Configs: retention.ms=7\n(.*\tReplicas: 5\t.*\n){2}$",
+            await Run($"{topics} --describe"));
+    }
+
+    [Fact]
+    public async Task Other_uses_of_zookeeper_go_to_the_brokers_that_have_registered()
+    {
+        var ensemble = $"--zookeeper {broker.ZooKeeper}";
+        await Run($"kafka-topics {ensemble} --create --topic found --partitions 1 --replication-factor 1");
+        await Run($"kafka-console-producer {Server} --topic found", "one\n");
+        Assert.EndsWith("Leader: 1\tReplicas: 1\tIsr: 1\n",
+            await Run($"kafka-topics {ensemble} --describe --topic found"));
+        await Run($"kafka-configs {ensemble} --alter --topic found --add-config retention.ms=9");
+        Assert.Equal("", await Run($"kafka-topics {ensemble} --delete --topic found"));
+    }
+
+    [Fact]
+    public async Task A_tool_waits_for_a_broker_that_starts_later()
+    {
+        var port = Ports.Free();
+        await using var tool = new BackgroundProcess(ClusterProcess.OwnProgram,
+            "kafka-topics", "--create", "--topic", "early", "--bootstrap-server", $"127.0.0.1:{port}");
+        await tool.UntilItPrints("could not be established");
+        await using var late = await TestBroker.StartAsync(6, $"{broker.ZooKeeper}/late",
+            s => s with { Listener = ("127.0.0.1", port), Advertised = ("127.0.0.1", port) });
+        await tool.UntilItPrints(@"Created topic early\.");
+    }
+
+    [Fact]
+    public async Task Health_checks_pass_only_if_their_server_is_there()
+    {
+        var closed = $"127.0.0.1:{Ports.Free()}";
+        Assert.Matches(@"\(id: 1 .*\) -> \(\n\tProduce\(0\): 0 to \d+ \[usable: \d+],\n",
+            await Run($"kafka-broker-api-versions {Server}"));
+        await TryRun($"kafka-broker-api-versions --bootstrap-server {closed}").Fails(1, "Request METADATA failed");
+        await TryRun($"kafka-consumer-groups --list --timeout 1 --bootstrap-server {closed}")
+            .Fails(1, "TimeoutException: Timed out waiting for a node assignment");
+        await Run($"cub kafka-ready -b {broker.Bootstrap} 1 60");
+        await Run($"ub kafka-ready 1 60 -z {broker.ZooKeeper}");
+        await TryRun($"cub kafka-ready 2 1 -b {broker.Bootstrap}").Fails(1, "Expected 2 brokers but found only 1");
+        await Run($"cub zk-ready {broker.ZooKeeper} 60");
+        await TryRun($"cub zk-ready {closed} 0").Fails(1, "ConnectionLoss");
+        await Run($"dub wait {broker.Bootstrap.Replace(':', ' ')} 60");
+        await TryRun($"dub wait {closed.Replace(':', ' ')} 0").Fails(1, "takes no connection");
+    }
+
+    [Fact]
+    public async Task The_status_of_an_ensemble_server_is_asked_at_the_port_of_its_file_or_its_variables()
+    {
+        using var folder = new TemporaryFolder();
+        var port = broker.ZooKeeper.Split(',')[0].Split(':')[1];
+        var ran = await Cli.Wrap(ClusterProcess.OwnProgram).WithArguments("zkServer.sh status")
+            .WithEnvironmentVariables(variables => variables.Set("ZOOKEEPER_CLIENT_PORT", port)
+                .Set("ZOOKEEPER_DATA_DIR", folder.At("data")).Set("ZOO_CONF_DIR", folder.At("conf"))
+                .Set("KAFKA_OPTS", "-Dzookeeper.4lw.commands.whitelist=ruok").Set("JMX_PORT", port))
+            .ExecuteBufferedAsync();
+        Assert.Matches($"^Client port found: {port}. .*\nMode: (leader|follower)\n$", ran.StandardOutput);
+
+        File.WriteAllText(folder.At("zoo.cfg"), $"dataDir=data\nclientPort={Ports.Free()}\n");
+        Assert.Contains("Error contacting service. It is probably not running.",
+            await TryRun($"zkServer.sh --config {folder.At("")} status").Fails(1, "Using config"));
+    }
+
+    [Fact]
+    public async Task The_shell_answers_on_the_lines_that_scripts_pick_and_returns_the_last_outcome()
+    {
+        Assert.Equal("[1]", (await Run($"zookeeper-shell {broker.ZooKeeper} ls /brokers/ids")).Split('\n')[5]);
+        var printed = await TryRun($"zkCli.sh -server {broker.ZooKeeper}",
+                "create /a\ncreate -s /a/ x\nset /a 'b c'\nget -s /a\ndelete /a\ndeleteall /a\nstat /a\nquit\nls /\n")
+            .Fails(1, "Created /a\nCreated /a/0000000000\nNode not empty: /a\nNode does not exist: /a\n");
+        Assert.Matches("(?s)\nb c\ncZxid = 0x.*dataVersion = 1\n.*numChildren = 1\n", printed);
+    }
+
+    private static async Task<string> Run(string command, string input = "") =>
+        Operator.AssertSuccess(await TryRun(command, input));
+}
