@@ -1,0 +1,253 @@
+using System.Collections.Concurrent;
+using System.Runtime.CompilerServices;
+using Microsoft.Coyote.Random;
+
+namespace Cases;
+
+/// <summary>The orders of timers, cancellations and continuations that a search must reach.</summary>
+public partial class Exhaustive
+{
+    [Fact]
+    public void A_late_task_can_set_its_short_timer_after_a_long_one_has_expired() => Assert.Contains("in a stall",
+        Failure(async () =>
+        {
+            var cell = new Cell();
+            await Task.WhenAll(Task.Run(async () => { await Task.Delay(1); Assert.Equal(0, cell.Value); }),
+                Task.Run(async () => { await Task.Delay(2000); cell.Value = 1; }));
+        }));
+
+    [Fact]
+    public void A_long_delay_can_end_while_the_task_that_has_set_it_waits() => Assert.Contains("Assert.False", Failure(
+        async () =>
+        {
+            var (source, cell) = (new TaskCompletionSource(), new Cell());
+            var setter = Task.Run(() => { source.SetResult(); cell.Value = 1; });
+            var delay = Task.Delay(1000);
+            source.Task.Wait();
+            Assert.False(delay.IsCompleted);
+            await setter;
+        }));
+
+    [Fact]
+    public void A_long_delay_can_end_during_a_wait_that_the_first_run_has_skipped() => Assert.Contains("Assert.False",
+        Failure(async () =>
+        {
+            var source = new TaskCompletionSource();
+            var waiter = Task.Run(() =>
+            {
+                var delay = Task.Delay(1000);
+                source.Task.Wait();
+                Assert.False(delay.IsCompleted);
+            });
+            source.SetResult();
+            await waiter;
+        }));
+
+    [Fact]
+    public void An_endless_delay_does_not_go_on_inside_the_call_that_cancels_it() => Assert.True(CoyoteTest.Explore(
+        async () =>
+        {
+            var (stop, source) = (new CancellationTokenSource(), new TaskCompletionSource());
+            var waiter = Task.Run(async () =>
+            {
+                await Task.Delay(Timeout.Infinite, stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                source.Task.Wait();
+            });
+            stop.Cancel();
+            source.SetResult();
+            await waiter;
+        }).IsComplete);
+
+    [Fact]
+    public void A_timer_can_expire_once_a_timeout_no_longer_holds_up_the_clock() => Assert.Contains("expired", Failure(
+        async () =>
+        {
+            var gate = new object();
+            var waiter = Task.Run(() => { lock (gate) Monitor.Wait(gate, 10_020); });
+            await Task.Delay(10_000);
+            var timer = new Timer(_ => Assert.Fail("expired"), null, 30, Timeout.Infinite);
+            lock (gate) Monitor.Pulse(gate);
+            timer.Dispose();
+            await waiter;
+        }));
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void The_task_of_WhenAll_may_or_may_not_complete_with_its_last_part(bool waits) =>
+        Assert.Contains("Assert.False", Failure(() =>
+        {
+            var source = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            var stop = new CancellationTokenSource();
+            var all = Task.WhenAll(source.Task, Task.CompletedTask);
+            if (waits) all = all.WaitAsync(stop.Token);
+            source.SetResult();
+            if (waits) stop.Cancel();
+            Assert.False(all.IsCompletedSuccessfully);
+            return Task.CompletedTask;
+        }));
+
+    [Fact]
+    public void A_wait_can_be_cancelled_while_an_earlier_continuation_of_its_task_runs() =>
+        Assert.Contains("TaskCanceledException", Failure(async () =>
+        {
+            var (source, stop, cell) = (new TaskCompletionSource(), new CancellationTokenSource(), new Cell());
+            var (earlier, wait) = (Stop(), source.Task.WaitAsync(stop.Token));
+            source.SetResult();
+            await earlier;
+            await wait;
+
+            async Task Stop()
+            {
+                await source.Task;
+                _ = Task.Run(() => stop.Cancel());
+                cell.Value = 1;
+            }
+        }));
+
+    [Theory, InlineData("channel"), InlineData("task"), InlineData("semaphore")]
+    public void A_wait_can_succeed_after_its_token_is_seen_to_be_cancelled(string kind) =>
+        Assert.Contains("Assert.True", Failure(async () =>
+        {
+            var (stop, channel) = (new CancellationTokenSource(), Channel.CreateUnbounded<int>());
+            var (source, slots) = (new TaskCompletionSource(), new SemaphoreSlim(0));
+            var wait = kind == "channel" ? channel.Reader.ReadAsync(stop.Token).AsTask()
+                : kind == "task" ? source.Task.WaitAsync(stop.Token) : slots.WaitAsync(stop.Token);
+            await Task.WhenAll(Task.Run(() => stop.Cancel()), Task.Run(() =>
+            {
+                if (!stop.IsCancellationRequested) return;
+                if (kind == "channel") channel.Writer.TryWrite(1);
+                else if (kind == "task") source.SetResult();
+                else slots.Release();
+            }));
+            await wait.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Assert.True(wait.IsCanceled);
+        }));
+
+    [Fact]
+    public void A_linked_token_is_cancelled_after_its_parent() => Assert.Contains("Assert.True", Failure(() =>
+    {
+        var parent = new CancellationTokenSource();
+        var linked = CancellationTokenSource.CreateLinkedTokenSource(parent.Token);
+        return Task.WhenAll(Task.Run(() => parent.Cancel()),
+            Task.Run(() => Assert.True(!parent.IsCancellationRequested || linked.IsCancellationRequested)));
+    }));
+
+    [Fact]
+    public void A_wait_that_got_its_slot_ignores_a_later_cancellation() => Assert.True(CoyoteTest.Explore(async () =>
+    {
+        var (stop, slots) = (new CancellationTokenSource(), new SemaphoreSlim(0));
+        var wait = slots.WaitAsync(stop.Token);
+        slots.Release();
+        stop.Cancel();
+        await wait;
+    }).IsComplete);
+
+    [Theory, InlineData(0), InlineData(1)]
+    public void Either_of_two_waits_for_a_token_can_end_first(int first) => Assert.Contains("Assert.Same", Failure(
+        async () =>
+        {
+            var stop = new CancellationTokenSource();
+            var (token, waits) = (stop.Token, new Task[2]);
+            await Task.WhenAll(Task.Run(() => Wait(0)), Task.Run(() => Wait(1)));
+            var any = Task.WhenAny(waits);
+            stop.Cancel();
+            Assert.Same(waits[first], await any);
+
+            void Wait(int own) => waits[own] = Task.Delay(Timeout.Infinite, token);
+        }));
+
+    [Fact]
+    public void A_method_of_the_library_races_as_a_callback_for_dropped_items() => Assert.Contains("Assert.False",
+        Failure(() =>
+        {
+            var dropped = new ConcurrentQueue<int>();
+            var channel = Channel.CreateBounded<int>(
+                new BoundedChannelOptions(1) { FullMode = BoundedChannelFullMode.DropOldest }, dropped.Enqueue);
+            channel.Writer.TryWrite(1);
+            return Task.WhenAll(
+                Task.Run(() => channel.Writer.TryWrite(2)), Task.Run(() => Assert.False(dropped.IsEmpty)));
+        }));
+
+    [Fact]
+    public void A_method_of_the_library_races_as_a_continuation() => Assert.Contains("Assert.False", Failure(() =>
+    {
+        var (channel, stop) = (Channel.CreateUnbounded<int>(), new CancellationTokenSource());
+        channel.Reader.WaitToReadAsync().GetAwaiter().OnCompleted(stop.Cancel);
+        channel.Writer.TryWrite(1);
+        Assert.False(stop.IsCancellationRequested);
+        return Task.CompletedTask;
+    }));
+
+    [Fact]
+    public void An_await_races_with_a_token_that_completes_its_source() => Assert.Contains("Assert.True", Failure(() =>
+    {
+        var (source, stop) = (new TaskCompletionSource(), new CancellationTokenSource());
+        stop.Token.Register(source.SetResult);
+        return Task.WhenAll(Task.Run(() => stop.Cancel()), Task.Run(() =>
+        {
+            var cell = new Cell();
+            _ = Set(cell);
+            Assert.True(cell.Value == 1);
+        }));
+
+        async Task Set(Cell cell)
+        {
+            await source.Task;
+            cell.Value = 1;
+        }
+    }));
+
+    [Fact]
+    public void A_source_may_hide_its_task() =>
+        Assert.True(CoyoteTest.Explore(() => new Signal().SetResult(1)).IsComplete);
+
+    [Fact]
+    public void A_stored_awaiter_is_not_taken_for_a_later_one() => Assert.Contains("Assert.True", Failure(() =>
+    {
+        var channel = Channel.CreateUnbounded<int>();
+        var read = channel.Reader.ReadAsync();
+        return Task.WhenAll(Task.Run(() => channel.Writer.TryWrite(1)), Task.Run(() => Check(read)));
+
+        static void Check(ValueTask<int> read)
+        {
+            var awaiter = read.GetAwaiter();
+            _ = new ValueTask().GetAwaiter();
+            Assert.True(awaiter.IsCompleted);
+        }
+    }));
+
+    [Theory, InlineData(1), InlineData(2)]
+    public void A_described_state_need_not_cover_an_item_that_a_task_has_received(int wrong) =>
+        Assert.Contains("Assert.NotEqual", Failure(() =>
+        {
+            var (channel, last) = (Channel.CreateUnbounded<int>(), 0);
+            CoyoteTest.DescribeState(() => last);
+            return Task.WhenAll(Read(), Task.Run(() =>
+            {
+                channel.Writer.TryWrite(last = 1 + Generator.Create().NextInteger(2));
+            }));
+
+            async Task Read()
+            {
+                var item = await channel.Reader.ReadAsync();
+                last = 0;
+                await Task.Delay(10_000);
+                Assert.NotEqual(wrong, item);
+            }
+        }));
+
+    [Fact]
+    public void A_run_can_end_inside_a_continuation_that_runs_at_once() => Assert.True(CoyoteTest.Explore(async () =>
+    {
+        var (source, cell) = (new TaskCompletionSource(), new Cell());
+        CoyoteTest.DescribeState(() => cell.Value);
+        var (waiter, other) = (Wait(), Task.Run(() => cell.Value = 1));
+        source.SetResult();
+        await Task.WhenAll(waiter, other);
+
+        async Task Wait()
+        {
+            await source.Task;
+            cell.Value = 1;
+        }
+    }).IsComplete);
+}
