@@ -70,10 +70,7 @@ public sealed class GroupMember(
                     checker.Offsets.Acknowledge(partition, offset);
                 },
                 Trace = access.MemberTrace,
-                Assigned = (generation, partitions) =>
-                {
-                    if (checker.Owners.GenerationsOnlyRise) checker.Owners.Assign(name, generation, partitions);
-                },
+                Assigned = (generation, partitions) => checker.Owners.AssignIfLasting(name, generation, partitions),
             };
             await using var reader = _reader = new GroupReader(cluster, access.NewKafkaClient(), Workload.Group,
                 new([Workload.Keyed, Workload.Plain, Workload.Compacted], [assignor], IsStatic ? name : null), reading,

@@ -13,8 +13,12 @@ public sealed class OwnerChecker(Findings findings)
         new(ImmutableDictionary<TopicPartition, (string, int)>.Empty, findings);
     private volatile bool _hasOffsets;
 
-    /// <summary>Until the group has offsets, it is deleted when it is empty, and its generations begin again.</summary>
-    internal bool GenerationsOnlyRise => _hasOffsets;
+    /// <summary>Like <see cref="Assign"/>, but only once the group has offsets. Until then it is deleted when it is
+    /// empty, and its generations begin again.</summary>
+    internal void AssignIfLasting(string member, int generation, IEnumerable<TopicPartition> partitions)
+    {
+        if (_hasOffsets) Assign(member, generation, partitions);
+    }
 
     /// <summary>Records the partitions assigned to a group member. Reports a violation if two members got the same
     /// partition in one generation.</summary>

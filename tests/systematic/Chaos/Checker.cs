@@ -27,6 +27,19 @@ public class CheckerTests
     }
 
     [Fact]
+    public void A_generation_may_come_again_only_until_the_group_has_offsets()
+    {
+        _checker.Owners.AssignIfLasting("a", 1, [new("plain", 0)]);
+        _checker.Owners.AssignIfLasting("b", 1, [new("plain", 0)]);
+        _checker.Owners.BeginCommit("b", 1)(new("plain", 0));
+        Assert.True(_checker.IsClean);
+
+        _checker.Owners.AssignIfLasting("b", 2, [new("plain", 0)]);
+        _checker.Owners.AssignIfLasting("a", 2, [new("plain", 0)]);
+        Assert.False(_checker.IsClean);
+    }
+
+    [Fact]
     public void A_former_owner_may_commit_only_until_its_successor_has_the_partition()
     {
         _checker.Owners.BeginCommit("a", 1)(new("plain", 0));
