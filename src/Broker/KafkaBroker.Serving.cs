@@ -35,6 +35,7 @@ public sealed partial class KafkaBroker
             {
                 Tls = (_cluster!.Tls, _audit),
                 Logins = logins,
+                InterceptLogin = InterceptLogin,
                 Features = () => _cluster.Features,
                 Limits = NewConnectionLimits(),
             };

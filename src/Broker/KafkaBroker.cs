@@ -83,6 +83,9 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     /// <summary>Lets a test stand between the connections and the handler of their requests.</summary>
     internal Func<IRequestHandler, IRequestHandler> Intercept { get; init; } = handler => handler;
 
+    /// <inheritdoc cref="KafkaServer.InterceptLogin"/>
+    internal LoginInterceptor? InterceptLogin { get; init; }
+
     internal StorageLimits Storage { get; init; } = new();
 
     /// <summary>The parts that a test looks into. They exist once the broker has started.</summary>

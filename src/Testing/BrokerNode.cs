@@ -7,12 +7,14 @@ using Reference.Testing.Machines;
 namespace Reference.Testing;
 
 /// <summary>A broker of a test cluster.</summary>
-internal sealed class BrokerNode(Surroundings cluster, int id) : TestServer(cluster, "broker", id)
+internal sealed class BrokerNode(Surroundings cluster, int id, Port port) : TestServer(cluster, "broker", id, port)
 {
     private volatile Started? _started;
     private ClusterView _lastView = ClusterView.Unknown;
 
     public BrokerSettings Settings { get; set; } = null!;
+
+    public ResponseDelay Delay { get; } = new();
 
     /// <summary>The broker's parts, or null while it is down or starting.</summary>
     public BrokerParts? Parts => _started?.Parts;
@@ -30,6 +32,14 @@ internal sealed class BrokerNode(Surroundings cluster, int id) : TestServer(clus
     private protected override string? Role =>
         Parts is null ? "hasn't registered yet" : View.Controller == Id ? "is the controller" : null;
 
+    public override void DelayResponses(TimeSpan delay)
+    {
+        Cluster.ThrowIfDisposed();
+        ArgumentOutOfRangeException.ThrowIfLessThan(delay, TimeSpan.Zero);
+        Delay.Set(delay);
+        Log($"delays its responses by {delay}");
+    }
+
     public PartitionView? Partition(string topic, int index) =>
         View.Topics.GetValueOrDefault(topic)?.GetValueOrDefault(index);
 
@@ -46,11 +56,13 @@ internal sealed class BrokerNode(Surroundings cluster, int id) : TestServer(clus
     private protected override async Task BootAsync(ServerProcess process)
     {
         var settings = Settings with { LogDir = process.Disk.Root };
+        var interceptor = new Interceptor(Cluster, this, process.SkippingClock, Log);
         var broker =
             new KafkaBroker(settings, process.Network, process.Disk, process.Clock, process.Log, BrokerObservers.None)
             {
                 GroupClock = process.SkippingClock,
-                Intercept = handler => Cluster.Faults.Around(handler, Log),
+                Intercept = interceptor.Around,
+                InterceptLogin = interceptor.OnLoginResponse,
             };
         await broker.StartAsync().ConfigureAwait(false);
         broker.Parts.Cluster.ViewChanged += (_, _, _) => Cluster.Notify();

@@ -6,8 +6,8 @@ using Reference.Testing.Machines;
 namespace Reference.Testing;
 
 /// <summary>An ensemble server of a test cluster.</summary>
-internal sealed class EnsembleNode(Surroundings cluster, int id, ZooKeeperSessions sessions)
-    : TestServer(cluster, "ensemble server", id)
+internal sealed class EnsembleNode(Surroundings cluster, int id, Port port, ZooKeeperSessions sessions)
+    : TestServer(cluster, "ensemble server", id, port)
 {
     private volatile Started? _started;
 

@@ -1,9 +1,9 @@
 namespace Reference.Testing;
 
-/// <summary>The requests of clients that a test can disturb. The numbers are Kafka's API keys.</summary>
+/// <summary>The requests of clients. The numbers are Kafka's API keys.</summary>
 public enum KafkaRequest
 {
-    /// <summary>Appends records. With acks=0 it has no response, and is never disturbed.</summary>
+    /// <summary>Appends records. With acks=0 it has no response that a fault could hit.</summary>
     Produce = 0,
 
     /// <summary>Reads records.</summary>
@@ -59,4 +59,41 @@ public enum KafkaRequest
 
     /// <summary>Joins a group, stays in it or leaves it, with <c>group.protocol=consumer</c>.</summary>
     ConsumerGroupHeartbeat = 68,
+
+    // The responses to these can be lost or late, but can't get an error.
+    DescribeGroups = 15,
+    ListGroups = 16,
+    SaslHandshake = 17,
+    ApiVersions = 18,
+    DeleteRecords = 21,
+    OffsetForLeaderEpoch = 23,
+    WriteTxnMarkers = 27,
+    DescribeAcls = 29,
+    CreateAcls = 30,
+    DeleteAcls = 31,
+    DescribeConfigs = 32,
+    AlterConfigs = 33,
+    AlterReplicaLogDirs = 34,
+    DescribeLogDirs = 35,
+    SaslAuthenticate = 36,
+    CreatePartitions = 37,
+    DeleteGroups = 42,
+    ElectLeaders = 43,
+    IncrementalAlterConfigs = 44,
+    AlterPartitionReassignments = 45,
+    ListPartitionReassignments = 46,
+    OffsetDelete = 47,
+    DescribeClientQuotas = 48,
+    AlterClientQuotas = 49,
+    DescribeUserScramCredentials = 50,
+    AlterUserScramCredentials = 51,
+    DescribeQuorum = 55,
+    UpdateFeatures = 57,
+    DescribeCluster = 60,
+    DescribeProducers = 61,
+    DescribeTransactions = 65,
+    ListTransactions = 66,
+    ConsumerGroupDescribe = 69,
+    ListConfigResources = 74,
+    DescribeTopicPartitions = 75,
 }

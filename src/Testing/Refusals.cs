@@ -1,13 +1,22 @@
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
+using static Reference.Testing.KafkaRequest;
 
 namespace Reference.Testing;
 
 /// <summary>Builds responses that have an error wherever a broker would put it.</summary>
 internal static class Refusals
 {
+    /// <summary>The requests that can get an error.</summary>
+    public static readonly ImmutableArray<KafkaRequest> Requests =
+    [
+        Produce, Fetch, ListOffsets, Metadata, OffsetCommit, OffsetFetch, FindCoordinator, JoinGroup, Heartbeat,
+        ConsumerGroupHeartbeat, LeaveGroup, SyncGroup, CreateTopics, DeleteTopics, InitProducerId, AddPartitionsToTxn,
+        AddOffsetsToTxn, EndTxn, TxnOffsetCommit,
+    ];
+
     /// <summary>Returns the response, or null if it has no place for the error.</summary>
-    public static Message? Of(Message request, ErrorCode error) => request switch
+    public static Message? Of(Message? request, ErrorCode error) => request switch
     {
         ProduceRequest r => new ProduceResponse { Topics = [.. r.Topics.Select(t => Of(t, error))] },
         FetchRequest { Topics.Length: > 0 } r =>

@@ -16,8 +16,11 @@ public sealed class RequestFault
 
     internal KafkaRequest Request { get; }
 
-    /// <summary>The error in the response, or null if the response is lost.</summary>
+    /// <summary>The error in the response, or null if the response is lost or late.</summary>
     internal ErrorCode? Error { get; }
+
+    /// <summary>How late the response is, or null if it is lost or has an error.</summary>
+    internal TimeSpan? Delay { get; init; }
 
     /// <summary>Waits until <see cref="HasHappened"/> is true.</summary>
     /// <exception cref="TimeoutException">Too few such requests came.</exception>

@@ -89,7 +89,7 @@ internal static class ServerSettings
         null => Unknown(key,
             [.. table.Rows.Where(r => r.Treatment == Treatment.Obeyed).Select(r => r.Name).Except(ChosenByCluster)]),
         var row when ChosenByCluster.Contains(row.Name) => $"Remove {Properties.Shown(key)}: the cluster chooses ids, "
-            + "addresses and folders itself, and opens no admin ports.",
+            + "addresses and folders itself, and opens no admin ports. For ports, set BrokerPorts or EnsemblePorts.",
         { Treatment: Treatment.Meaningless } row => $"Remove {Properties.Shown(key)}, which has no effect: {row.Note}.",
         { MayBeEmpty: false } when string.IsNullOrWhiteSpace(value) => $"{Properties.Shown(key)} has no value.",
         _ => null,

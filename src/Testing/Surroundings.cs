@@ -22,6 +22,10 @@ internal sealed class Surroundings(TestClusterOptions options)
 
     public RequestFaults Faults { get; } = new();
 
+    public VersionLimits Versions { get; } = new();
+
+    public RequestHistory History { get; } = new();
+
     /// <summary>The cluster's own folder, or null if its files are in memory.</summary>
     public string? Folder { get; } =
         options.Folder is { } parent ? Path.GetFullPath(Path.Combine(parent, $"cluster-{Guid.NewGuid():N}")) : null;

@@ -1,11 +1,9 @@
-using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Reference.Broker.Cluster;
 using Reference.Broker.Groups;
 using Reference.Broker.Settings;
 using Reference.Hosting;
 using Reference.Replication.Groups;
-using Reference.Wire.Protocol;
 
 namespace Reference.Testing;
 
@@ -17,31 +15,6 @@ public sealed partial class TestCluster
     /// <summary>The time on the servers' clocks: the machine's time, plus all of <see cref="AdvanceClockAsync"/>.
     /// </summary>
     public DateTimeOffset Now => DateTimeOffset.FromUnixTimeMilliseconds(_cluster.Time.WallMs);
-
-    /// <summary>Makes a broker carry out the next such request of any client, and then close the connection instead of
-    /// responding. The client can't know whether the request has taken effect.</summary>
-    public RequestFault LoseNextResponse(KafkaRequest request) => AddFault(request, error: null, times: 1);
-
-    /// <summary>Makes the brokers answer the next such requests of any client with an error, without carrying them
-    /// out.</summary>
-    /// <param name="request">The kind of request.</param>
-    /// <param name="error">Kafka's number of the error, such as 19 for NOT_ENOUGH_REPLICAS.</param>
-    /// <param name="times">How many requests fail.</param>
-    public RequestFault FailNextRequest(KafkaRequest request, int error, int times = 1)
-    {
-        ArgumentOutOfRangeException.ThrowIfLessThan(times, 1);
-        return error is -1 or (> 0 and <= short.MaxValue)
-            ? AddFault(request, (ErrorCode)error, times)
-            : throw new ArgumentOutOfRangeException(nameof(error), $"Brokers can't send the error {error}. Kafka's "
-                + $"errors are -1, and 1 to {short.MaxValue}. Other negative numbers are a client's own errors.");
-    }
-
-    /// <inheritdoc cref="FailNextRequest(KafkaRequest, int, int)"/>
-    /// <param name="request">The kind of request.</param>
-    /// <param name="error">A member of any enum with Kafka's numbers, such as <c>Confluent.Kafka.ErrorCode</c>.</param>
-    /// <param name="times">How many requests fail.</param>
-    public RequestFault FailNextRequest(KafkaRequest request, Enum error, int times = 1) =>
-        FailNextRequest(request, Convert.ToInt32(error, CultureInfo.InvariantCulture), times);
 
     /// <summary>Makes a consumer group rebalance, as if a member had joined and left. The members hear of it with their
     /// next heartbeats. The method doesn't wait for them, because they may need the test to poll.</summary>
@@ -75,15 +48,6 @@ public sealed partial class TestCluster
             await Task.WhenAll(_cluster.Brokers.Select(broker => broker.CatchUpAsync())).ConfigureAwait(false);
             await Task.WhenAll(silent.Select(_sessions.EndAsync)).ConfigureAwait(false);
         });
-    }
-
-    private RequestFault AddFault(KafkaRequest request, ErrorCode? error, int times)
-    {
-        _cluster.ThrowIfDisposed();
-        return Enum.IsDefined(request)
-            ? _cluster.Faults.Add(new(_cluster, request, error, times))
-            : throw new ArgumentOutOfRangeException(nameof(request),
-                $"There is no request {request}. {Existing("requests", Enum.GetNames<KafkaRequest>())}");
     }
 
     /// <summary>Returns false if the group's coordinator isn't ready.</summary>

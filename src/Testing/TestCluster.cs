@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Hosting;
 using Reference.Hosting.Tls;
+using Reference.Testing.Machines;
 
 namespace Reference.Testing;
 
@@ -50,7 +51,7 @@ public sealed partial class TestCluster : IAsyncDisposable
 
     /// <summary>Starts a cluster, and waits until it serves. By default it has three brokers and one ensemble server,
     /// with their files in memory.</summary>
-    /// <exception cref="ArgumentException">An option or a setting is wrong.</exception>
+    /// <exception cref="ArgumentException">An option or a setting is wrong, or a chosen port is in use.</exception>
     public static async Task<TestCluster> StartAsync(TestClusterOptions? options = null)
     {
         Check(options ??= new());
@@ -110,6 +111,7 @@ public sealed partial class TestCluster : IAsyncDisposable
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Brokers, MaxServers);
         ArgumentOutOfRangeException.ThrowIfLessThan(options.EnsembleServers, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.EnsembleServers, MaxServers);
+        ClientPorts.Check(options);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero);
         if (options.Folder is not null) ArgumentException.ThrowIfNullOrWhiteSpace(options.Folder);
     }
@@ -124,8 +126,11 @@ public sealed partial class TestCluster : IAsyncDisposable
 
     private void Plan(TestClusterOptions options)
     {
-        for (var id = 1; id <= options.EnsembleServers; id++) _cluster.Ensemble.Add(new(_cluster, id, _sessions));
-        for (var id = 1; id <= options.Brokers; id++) _cluster.Brokers.Add(new(_cluster, id));
+        var ports = ClientPorts.Reserve(options);
+        for (var id = 1; id <= options.EnsembleServers; id++)
+            _cluster.Ensemble.Add(new(_cluster, id, PortOf(id, options.EnsemblePorts), _sessions));
+        for (var id = 1; id <= options.Brokers; id++)
+            _cluster.Brokers.Add(new(_cluster, id, PortOf(id, options.BrokerPorts)));
         if (options.Secure)
         {
             _secretsFolder = Directory.CreateTempSubdirectory("reference-secrets-").FullName;
@@ -138,6 +143,8 @@ public sealed partial class TestCluster : IAsyncDisposable
             server.Settings = ServerSettings.Of(server, _cluster.Ensemble, options, _secrets);
         foreach (var broker in _cluster.Brokers)
             broker.Settings = ServerSettings.Of(broker, ZooKeeper, options, _secrets);
+
+        Port PortOf(int id, IList<int> chosen) => ports.GetValueOrDefault(chosen.ElementAtOrDefault(id - 1)) ?? new();
     }
 
     private async Task StartServersAsync()

@@ -9,6 +9,13 @@ public sealed class TestClusterOptions
     /// <summary>The number of ZooKeeper servers.</summary>
     public int EnsembleServers { get; init; } = 1;
 
+    /// <summary>The ports for Kafka clients: one for each broker, in the order of their ids. With an empty list, and
+    /// for each 0, the cluster chooses a free port.</summary>
+    public IList<int> BrokerPorts { get; init; } = [];
+
+    /// <summary>The ports for ZooKeeper clients, like <see cref="BrokerPorts"/>.</summary>
+    public IList<int> EnsemblePorts { get; init; } = [];
+
     /// <summary>Whether the cluster uses TLS, logins and ACLs. <see cref="TestCluster.ClientSettings"/> then log in as
     /// the super user <c>admin</c>, who can add users with SCRAM, and grant them rights.</summary>
     public bool Secure { get; init; }

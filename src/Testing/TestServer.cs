@@ -31,8 +31,8 @@ public abstract class TestServer
     private volatile ServerState _state = ServerState.Down;
     private string? _failure;
 
-    private protected TestServer(Surroundings cluster, string kind, int id) =>
-        (Cluster, Id, _name) = (cluster, id, $"{kind} {id}");
+    private protected TestServer(Surroundings cluster, string kind, int id, Port clientPort) =>
+        (Cluster, Id, ClientPort, _name) = (cluster, id, clientPort, $"{kind} {id}");
 
     /// <summary>The server's <c>broker.id</c> or <c>myid</c>. Each kind counts from 1.</summary>
     public int Id { get; }
@@ -43,7 +43,7 @@ public abstract class TestServer
     /// <summary>Whether the server runs.</summary>
     public ServerState State => _state;
 
-    internal Port ClientPort { get; } = new();
+    internal Port ClientPort { get; }
 
     internal Port PeerPort { get; } = new();
 
@@ -106,6 +106,14 @@ public abstract class TestServer
     /// <summary>Ends <see cref="Pause"/> or <see cref="CutOff"/>. What was sent meanwhile arrives late.</summary>
     /// <exception cref="InvalidOperationException">The server is down.</exception>
     public void Resume() => Become(ServerState.Running, process => process.Resume());
+
+    /// <summary>Makes a broker hold back each response to a client, also after a restart. It still carries out requests
+    /// at once, and answers other brokers at once. Each call sends the responses that the last one holds back.
+    /// </summary>
+    /// <param name="delay">The time on the cluster's clock, or zero for no delay.</param>
+    /// <exception cref="InvalidOperationException">The server isn't a broker.</exception>
+    public virtual void DelayResponses(TimeSpan delay) =>
+        throw new InvalidOperationException($"Only a broker can delay its responses. Pause {this}, or cut it off.");
 
     /// <summary>Kills the server unless it is down, and deletes all its files. It stays down until
     /// <see cref="RestartAsync"/>.</summary>

@@ -11,3 +11,6 @@ public interface IRequestHandler
     /// connection.</exception>
     ValueTask<Message?> Handle(Api api, Message request, Caller caller);
 }
+
+/// <summary>Returns what a client gets for a response of its login. A failure closes the connection.</summary>
+internal delegate ValueTask<Message?> LoginInterceptor(Api api, Message response, Caller caller);

@@ -54,6 +54,9 @@ public sealed class KafkaServer(
     /// <summary>Returns the cluster's feature levels, for a client that asks for versions before its login.</summary>
     internal Func<FinalizedFeatures> Features { get; init; } = () => FinalizedFeatures.None;
 
+    /// <summary>Lets a test see and change the responses of a login, whose requests never reach the handler.</summary>
+    internal LoginInterceptor? InterceptLogin { get; init; }
+
     public int ConnectionCount
     {
         get
@@ -182,6 +185,7 @@ public sealed class KafkaServer(
             Listener = listener,
             Logins = listener is null ? null : Logins.GetValueOrDefault(listener),
             Features = Features,
+            InterceptLogin = InterceptLogin,
         };
         bool isOpen;
         lock (_gate) isOpen = !_ended && !_turnsAllAway && _connections.Add(connection);

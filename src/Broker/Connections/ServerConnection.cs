@@ -50,6 +50,9 @@ public sealed class ServerConnection(
     /// <inheritdoc cref="KafkaServer.Features"/>
     internal Func<FinalizedFeatures> Features { get; init; } = () => FinalizedFeatures.None;
 
+    /// <inheritdoc cref="KafkaServer.InterceptLogin"/>
+    internal LoginInterceptor? InterceptLogin { get; init; }
+
     /// <summary>Processes the client's requests until the connection ends. An invalid request closes the connection,
     /// but this method throws no exception.</summary>
     [Rule("LIMIT-CONNECT-3")]
@@ -160,14 +163,16 @@ public sealed class ServerConnection(
 
     void ILoginAnswers.TellVersions(RequestHeader header, ApiVersionsRequest? request) => Send(request is not null
         ? new(Apis.ApiVersions, header, ApiVersionsAnswer.To(request, header.Version, Features()))
-        : new(Apis.ApiVersions, header with { Version = 0 }, ApiVersionsAnswer.Unsupported()));
+        : new(Apis.ApiVersions, header, ApiVersionsAnswer.Unsupported()));
 
     void ILoginAnswers.Send(LoginAnswer answer) => Send(answer);
 
     private void Send(LoginAnswer answer)
     {
         _budget.Take(0);
-        _replies.Post(new(answer.Api, answer.Header, new(answer.Message), null, 0, times.NowUs, IsBare: answer.IsBare));
+        var response = InterceptLogin?.Invoke(answer.Api, answer.Message, CallerOf(answer.Header, 0))
+            ?? new(answer.Message);
+        _replies.Post(new(answer.Api, answer.Header, response, null, 0, times.NowUs, IsBare: answer.IsBare));
     }
 
     private void Begin(Reply reply)
@@ -204,7 +209,7 @@ public sealed class ServerConnection(
                 throw new MalformedRequestException(
                     $"{api.Key} {header.Version} isn't supported, only versions {api.First} to {api.Last}");
             frame.Dispose();
-            return new(api, header with { Version = 0 }, new(ApiVersionsAnswer.Unsupported()), null, 0, receivedUs);
+            return new(api, header, new(ApiVersionsAnswer.Unsupported()), null, 0, receivedUs);
         }
         if (api.FlexibleRequestHeader(header.Version)) RequestHeader.SkipTags(ref reader);
         var request = api.ReadRequest(ref reader, header.Version);
@@ -217,14 +222,7 @@ public sealed class ServerConnection(
     /// <summary>A failure shows in the result, and ends the connection after the earlier responses.</summary>
     private ValueTask<Message?> Handle(Api api, RequestHeader header, Message request, int bytes)
     {
-        var (version, correlation, client) = (header.Version, header.CorrelationId, header.ClientId);
-        var caller = new Caller(number, version, correlation, client, _host, connection, _closed.Token)
-        {
-            Listener = Listener,
-            Principal = _principal,
-            RequestBytes = bytes,
-            Pause = _pause,
-        };
+        var caller = CallerOf(header, bytes);
         try
         {
             return handler.Handle(api, request, caller);
@@ -234,6 +232,15 @@ public sealed class ServerConnection(
             return ValueTask.FromException<Message?>(e);
         }
     }
+
+    private Caller CallerOf(RequestHeader header, int bytes) =>
+        new(number, header.Version, header.CorrelationId, header.ClientId, _host, connection, _closed.Token)
+        {
+            Listener = Listener,
+            Principal = _principal,
+            RequestBytes = bytes,
+            Pause = _pause,
+        };
 
     /// <summary>Returns whether requests of the given type only read data. The broker starts a read-only request only
     /// after it has completed the connection's earlier requests.</summary>
@@ -306,7 +313,9 @@ public sealed class ServerConnection(
         {
             writer.Int32(reply.Header.CorrelationId);
             if (reply.Api.FlexibleResponseHeader(reply.Header.Version)) writer.UnsignedVarint(0);
-            reply.Api.WriteResponse(writer, answer, reply.Header.Version);
+            // Every client can read version 0, and learns from it which version to ask in.
+            var refusesVersion = answer is ApiVersionsResponse { Error: ErrorCode.UnsupportedVersion };
+            reply.Api.WriteResponse(writer, answer, refusesVersion ? (short)0 : reply.Header.Version);
         }
         writer.EndFrame();
     }

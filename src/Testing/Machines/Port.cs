@@ -3,13 +3,19 @@ using System.Net.Sockets;
 
 namespace Reference.Testing.Machines;
 
-/// <summary>A free loopback port, which stays reserved for one server. While the server is down, the port refuses
+/// <summary>A loopback port, which stays reserved for one server. While the server is down, the port refuses
 /// connections, and the operating system gives it to nobody else.</summary>
 internal sealed class Port : IDisposable
 {
-    private Socket? _reservation = Bind(new(IPAddress.Loopback, 0));
+    private Socket? _reservation;
 
-    public Port() => Endpoint = (IPEndPoint)_reservation.LocalEndPoint!;
+    /// <param name="number">The port, or 0 for any free one.</param>
+    /// <exception cref="SocketException">The port is in use, or this user may not open it.</exception>
+    public Port(int number = 0)
+    {
+        _reservation = Bind(new(IPAddress.Loopback, number));
+        Endpoint = (IPEndPoint)_reservation.LocalEndPoint!;
+    }
 
     public IPEndPoint Endpoint { get; }
 

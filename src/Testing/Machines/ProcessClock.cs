@@ -23,7 +23,12 @@ internal sealed class ProcessClock(ClusterTime time, Gate awake, bool skips) : I
     {
         if (cancellation.IsCancellationRequested) return Task.FromCanceled(cancellation);
         if (ms <= 0 && awake.IsOpen) return Task.CompletedTask;
-        var sleep = new Sleep(NowMs + Math.Min(ms, long.MaxValue / 2));
+        return Until(NowMs + Math.Min(ms, long.MaxValue / 2), cancellation);
+    }
+
+    public Task Until(long dueMs, CancellationToken cancellation)
+    {
+        var sleep = new Sleep(dueMs);
         lock (_sleeps)
         {
             if (_isDisposed) return sleep.Task;

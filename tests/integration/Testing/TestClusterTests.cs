@@ -97,6 +97,11 @@ public sealed class TestClusterTests
         await Refused("a client's own errors",
             () => cluster.FailNextRequest(KafkaRequest.Produce, Confluent.Kafka.ErrorCode.Local_TimedOut).WaitAsync());
         await Refused("EnsembleServers", () => TestCluster.StartAsync(new() { EnsembleServers = 0 }));
+        await Refused("delay",
+            () => cluster.DelayNextResponse(KafkaRequest.Fetch, Timeout.InfiniteTimeSpan).WaitAsync());
+        await Refused("requests that can are: Produce, ",
+            () => cluster.FailNextRequest(KafkaRequest.DescribeConfigs, 1).WaitAsync());
+        await Refused("There is no request 4.", () => cluster.LoseNextResponse((KafkaRequest)4).WaitAsync());
         await Refused("time", () => cluster.AdvanceClockAsync(TimeSpan.FromSeconds(-1)));
 
         static async Task Refused(string message, Func<Task> mistake) =>

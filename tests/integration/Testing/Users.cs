@@ -11,18 +11,18 @@ internal static class Users
 {
     public static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
-    public static IProducer<Null, string> Producer(this TestCluster cluster, ProducerConfig? config = null)
+    public static IProducer<Null, string> Producer(
+        this TestCluster cluster, ProducerConfig? config = null, string? bootstrap = null)
     {
         config ??= new();
-        (config.BootstrapServers, config.Acks) = (cluster.BootstrapServers, Acks.All);
+        (config.BootstrapServers, config.Acks) = (bootstrap ?? cluster.BootstrapServers, Acks.All);
         config.MessageTimeoutMs = (int)Patience.TotalMilliseconds;
         return new ProducerBuilder<Null, string>(config).SetLogHandler((_, _) => { }).Build();
     }
 
     public static ConsumerBuilder<Null, string> Consumer(this TestCluster cluster, int heartbeatMs = 100) =>
-        new ConsumerBuilder<Null, string>(new ConsumerConfig
+        new ConsumerBuilder<Null, string>(new ConsumerConfig(cluster.ClientSettings)
         {
-            BootstrapServers = cluster.BootstrapServers,
             GroupId = "readers",
             AutoOffsetReset = AutoOffsetReset.Earliest,
             EnableAutoCommit = false,

@@ -1,0 +1,78 @@
+using Reference.Broker.Connections;
+using Reference.Hosting;
+using Reference.Testing.Machines;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Testing;
+
+/// <summary>Stands between one process of a broker and its clients. It lists their requests, and applies the test's
+/// limits, faults and delays. The requests of other brokers pass untouched.</summary>
+internal sealed class Interceptor(Surroundings cluster, BrokerNode node, ProcessClock clock, Action<string> log)
+{
+    public IRequestHandler Around(IRequestHandler broker) => new Handler(this, broker);
+
+    /// <summary>A login has already dealt with its request, so no error can be injected.</summary>
+    public ValueTask<Message?> OnLoginResponse(Api api, Message response, Caller caller) =>
+        Serve(api, request: null, caller, _ => new(response));
+
+    /// <param name="respond">Returns the response. It gets the one with a fault's error, or null.</param>
+    private ValueTask<Message?> Serve(
+        Api api, Message? request, Caller caller, Func<Message?, ValueTask<Message?>> respond)
+    {
+        if (caller.Listener == ServerSettings.PeerListener) return respond(null);
+        // A test may skip time as soon as it sees the request, and that must count towards the delays.
+        var skippedMs = cluster.Time.SkippedMs;
+        if (cluster.Versions.Refuse(api.Key, caller.Version) is { } refused)
+            return DeliverAsync(refused, fault: null, skippedMs, caller.Closed);
+        cluster.History.Add(new(node.Id, (KafkaRequest)api.Key, caller.Version, caller.ClientId,
+            DateTimeOffset.FromUnixTimeMilliseconds(cluster.Time.WallMs)));
+        var hit = cluster.Faults.Take(api, request);
+        if (hit is var (fault, _)) log($"{Describe(fault)} {api.Key} of client {caller.ClientId}");
+        return DeliverAsync(respond(hit?.Refusal), hit?.Fault, skippedMs, caller.Closed);
+    }
+
+    private static string Describe(RequestFault fault) => fault switch
+    {
+        { Error: { } error } => $"answers with {error} to",
+        { Delay: { } delay } => $"delays by {delay} the response to",
+        _ => "loses the response to",
+    };
+
+    /// <summary>Lets the request take effect first. A cancelled response makes the broker close the connection.
+    /// </summary>
+    private async ValueTask<Message?> DeliverAsync(
+        ValueTask<Message?> responding, RequestFault? fault, long skippedMs, CancellationToken closed)
+    {
+        var response = await responding.ConfigureAwait(false);
+        if (fault is { Error: null, Delay: null })
+        {
+            response?.Dispose();
+            throw new OperationCanceledException();
+        }
+        if (response is null) return null;
+        await node.Delay.WaitAsync(clock, SystemClock.Instance.NowMs + skippedMs, fault?.Delay ?? default, closed)
+            .ConfigureAwait(false);
+        if (response is ApiVersionsResponse versions) cluster.Versions.ShowIn(versions);
+        return response;
+    }
+
+    private sealed class Handler(Interceptor interceptor, IRequestHandler broker) : IRequestHandler
+    {
+        public ValueTask<Message?> Handle(Api api, Message request, Caller caller) =>
+            interceptor.Serve(api, request, caller, refusal => refusal switch
+            {
+                null => broker.Handle(api, request, caller),
+                MetadataResponse metadata => WithBrokersAsync(metadata.Topics, caller),
+                _ => new(refusal),
+            });
+
+        /// <summary>Clients ignore metadata without brokers, so the errors go into a real response.</summary>
+        private async ValueTask<Message?> WithBrokersAsync(MetadataTopic[] topics, Caller caller)
+        {
+            var response = await broker.Handle(Apis.Metadata, new MetadataRequest(), caller).ConfigureAwait(false);
+            ((MetadataResponse)response!).Topics = topics;
+            return response;
+        }
+    }
+}

@@ -1,0 +1,199 @@
+using System.Net;
+using Confluent.Kafka;
+using Reference.Clients.Kafka;
+using Reference.Hosting;
+using Reference.Integration.Ensemble;
+using Reference.Testing;
+using Reference.Wire.Messages;
+using Xunit.Abstractions;
+using ApiKey = Reference.Wire.Protocol.ApiKey;
+
+namespace Reference.Integration.Testing;
+
+/// <summary>Tests how a <see cref="TestCluster"/> delays, limits and lists the requests of clients.</summary>
+public sealed class ClientRequests(ITestOutputHelper output)
+{
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
+
+    [Fact]
+    public async Task A_delayed_request_takes_effect_at_once_and_is_answered_when_its_time_has_passed()
+    {
+        await using var cluster = await StartAsync();
+        using var producer = cluster.Producer();
+        var fault = cluster.DelayNextResponse(KafkaRequest.Produce, Hour);
+
+        var sending = producer.SendAsync("late");
+        await fault.WaitAsync();
+        await cluster.AdvanceClockAsync(Hour / 2);
+        await cluster.SendAsync("prompt");
+        Assert.Equal(["late", "prompt"], (await cluster.ReadAsync()).Order());
+        Assert.False(sending.IsCompleted);
+
+        await cluster.AdvanceClockAsync(Hour / 2);
+        await sending;
+    }
+
+    [Fact]
+    public async Task A_short_delay_ends_by_itself()
+    {
+        await using var cluster = await StartAsync();
+        var fault = cluster.DelayNextResponse(KafkaRequest.Produce, TimeSpan.FromMilliseconds(20));
+        foreach (var broker in cluster.Brokers) broker.DelayResponses(TimeSpan.FromMilliseconds(5));
+
+        await cluster.SendAsync("late");
+
+        Assert.True(fault.HasHappened);
+        Assert.Equal(["late"], await cluster.ReadAsync());
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_slow_broker_stays_slow_after_a_restart_but_only_for_clients(bool secure)
+    {
+        await using var cluster = await StartAsync(secure);
+        var leader = await cluster.LeaderAsync("orders");
+        var slow = cluster.Brokers.First(broker => broker != leader);
+        slow.DelayResponses(Hour);
+        await slow.RestartAsync();
+        await cluster.WaitUntilStableAsync();
+        var config = new AdminClientConfig(cluster.ClientSettings) { BootstrapServers = slow.Address };
+        using var admin = new AdminClientBuilder(config).Build();
+
+        var asking = Users.OnOwnThread(() => admin.GetMetadata(Users.Patience));
+        using var producer = cluster.Producer(new(cluster.ClientSettings), leader.Address);
+        await producer.SendAsync("replicated");
+        await ConfiguredServer.UntilAsync(() => cluster.ServedRequests.Any(served => served.Broker == slow.Id));
+        Assert.False(asking.IsCompleted);
+        Assert.All(cluster.ServedRequests.Where(served => served.Broker == slow.Id),
+            served => Assert.Equal(KafkaRequest.ApiVersions, served.Request));
+
+        slow.DelayResponses(TimeSpan.Zero);
+        Assert.Equal(3, (await asking).Topics.Single().Partitions[0].InSyncReplicas.Length);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task Clients_keep_to_limited_versions_while_brokers_replicate_with_theirs(bool secure)
+    {
+        await using var cluster = await StartAsync(secure);
+        cluster.LimitVersions(KafkaRequest.Produce, max: 7);
+        cluster.LimitVersions(KafkaRequest.Fetch, min: 4, max: 4);
+        cluster.LimitVersions(KafkaRequest.ApiVersions, max: 2);
+        cluster.LimitVersions(KafkaRequest.SaslAuthenticate, max: 0);
+        foreach (var broker in cluster.Brokers) await broker.RestartAsync();
+        await cluster.WaitUntilStableAsync();
+
+        using var producer = cluster.Producer(new(cluster.ClientSettings));
+        await producer.SendAsync("old");
+
+        Assert.Equal(["old"], await cluster.ReadAsync());
+        Assert.Equal([7], VersionsOf(cluster, KafkaRequest.Produce));
+        Assert.Equal([4], VersionsOf(cluster, KafkaRequest.Fetch));
+        Assert.InRange(VersionsOf(cluster, KafkaRequest.ApiVersions).Max(), 0, 2);
+        Assert.Equal(secure ? [0] : [], VersionsOf(cluster, KafkaRequest.SaslAuthenticate));
+    }
+
+    [Fact]
+    public async Task A_connected_client_loses_its_connection_and_then_keeps_to_a_new_limit()
+    {
+        await using var cluster = await StartAsync();
+        using var producer = cluster.Producer();
+        await producer.SendAsync("new");
+        cluster.ClearServedRequests();
+
+        cluster.LimitVersions(KafkaRequest.Produce, max: 3);
+        await producer.SendAsync("old");
+
+        Assert.Equal([3], VersionsOf(cluster, KafkaRequest.Produce));
+        Assert.Equal(["new", "old"], await cluster.ReadAsync());
+    }
+
+    [Fact]
+    public async Task A_limit_holds_at_both_ends_until_it_is_lifted()
+    {
+        await using var cluster = await TestCluster.StartAsync(new() { Brokers = 1 });
+        cluster.LimitVersions(KafkaRequest.Metadata, min: 4, max: 5);
+
+        await AskAsync(4);
+        await AskAsync(5);
+        await Assert.ThrowsAnyAsync<IOException>(() => AskAsync(3));
+        await Assert.ThrowsAnyAsync<IOException>(() => AskAsync(6));
+        cluster.LimitVersions(KafkaRequest.Metadata);
+        await AskAsync(6);
+
+        Assert.Equal([4, 5, 6], VersionsOf(cluster, KafkaRequest.Metadata));
+
+        async Task AskAsync(short version)
+        {
+            using var connection = await KafkaConnection.ConnectAsync(
+                TcpNetwork.Instance, "127.0.0.1", IPEndPoint.Parse(cluster.BootstrapServers).Port, "asker", default);
+            await connection.Send(Apis.Metadata, new MetadataRequest(), version);
+        }
+    }
+
+    [Fact]
+    public async Task Wrong_limits_and_delays_are_refused()
+    {
+        await using var cluster = await TestCluster.StartAsync(new() { Brokers = 1 });
+
+        (int?, int?)[] ranges = [(3, 2), (-1, -1), (null, -1), (0, 5), (5, null), (0, 65_536)];
+        foreach (var (min, max) in ranges)
+            Assert.Contains("its versions 0 to 4", Assert.Throws<ArgumentOutOfRangeException>(
+                () => cluster.LimitVersions(KafkaRequest.Heartbeat, min, max)).Message);
+        Assert.Throws<ArgumentOutOfRangeException>(() => cluster.Broker(1).DelayResponses(-Hour));
+        Assert.Throws<InvalidOperationException>(() => cluster.EnsembleServer(1).DelayResponses(Hour));
+    }
+
+    [Fact]
+    public async Task The_list_has_each_try_of_a_client_and_nothing_of_the_brokers()
+    {
+        await using var cluster = await StartAsync();
+        var leader = await cluster.LeaderAsync("orders");
+        await cluster.AdvanceClockAsync(Hour);
+        var start = cluster.Now;
+        Assert.Empty(cluster.ServedRequests);
+        using var producer = cluster.Producer(new() { ClientId = "shop", RetryBackoffMs = 1 });
+
+        cluster.FailNextRequest(KafkaRequest.Produce, ErrorCode.NotEnoughReplicas, times: 2);
+        await producer.SendAsync("third time lucky");
+
+        var requests = cluster.ServedRequests;
+        Assert.Equal([leader.Id, leader.Id, leader.Id],
+            requests.Where(served => served.Request == KafkaRequest.Produce).Select(served => served.Broker));
+        Assert.Equal(KafkaRequest.ApiVersions, requests[0].Request);
+        Assert.All(requests, served => Assert.Equal("shop", served.ClientId));
+        Assert.All(requests, served => Assert.InRange(served.Time, start, cluster.Now));
+    }
+
+    [Fact]
+    public void The_list_forgets_its_oldest_requests_and_the_end_of_a_long_id()
+    {
+        var (history, id) = (new RequestHistory(), new string('x', 256));
+
+        for (var i = 0; i <= 100_000; i++) history.Add(new(i, KafkaRequest.Fetch, 0, i == 1 ? id : null, default));
+
+        Assert.Equal(Enumerable.Range(1, 100_000), history.ToArray().Select(served => served.Broker));
+        Assert.Equal(id[..255], history.ToArray()[0].ClientId);
+    }
+
+    [Fact]
+    public void Each_request_of_clients_has_its_name_and_number()
+    {
+        ApiKey[] ofBrokers =
+        [
+            ApiKey.LeaderAndIsr, ApiKey.StopReplica, ApiKey.UpdateMetadata, ApiKey.ControlledShutdown,
+            ApiKey.AlterPartition, ApiKey.AllocateProducerIds,
+        ];
+
+        Assert.All(Apis.All.Select(api => api.Key).Except(ofBrokers),
+            key => Assert.Equal($"{key}", $"{(KafkaRequest)key}"));
+    }
+
+    private static int[] VersionsOf(TestCluster cluster, KafkaRequest request) =>
+        [.. cluster.ServedRequests.Where(one => one.Request == request).Select(one => one.Version).Distinct()];
+
+    private async Task<TestCluster> StartAsync(bool secure = false)
+    {
+        var cluster = await TestCluster.StartAsync(new() { Secure = secure, Log = output.WriteLine });
+        await cluster.CreateTopicAsync("orders");
+        return cluster;
+    }
+}
