@@ -9,6 +9,8 @@ namespace Reference.Testing;
 /// <summary>A broker of a test cluster.</summary>
 internal sealed class BrokerNode(Surroundings cluster, int id, Port port) : TestServer(cluster, "broker", id, port)
 {
+    private const int MaxNamedPartitions = 10;
+
     private volatile Started? _started;
     private ClusterView _lastView = ClusterView.Unknown;
 
@@ -31,6 +33,20 @@ internal sealed class BrokerNode(Surroundings cluster, int id, Port port) : Test
 
     private protected override string? Role =>
         Parts is null ? "hasn't registered yet" : View.Controller == Id ? "is the controller" : null;
+
+    private protected override string?[] Tasks => [Role, Led.ToList() switch
+    {
+        [] => null,
+        var led => $"leads {string.Join(", ", led.Take(MaxNamedPartitions))}"
+            + (led.Count > MaxNamedPartitions ? $" and {led.Count - MaxNamedPartitions} more" : ""),
+    }];
+
+    private IEnumerable<string> Led =>
+        from topic in View.Topics
+        orderby topic.Key.StartsWith("__", StringComparison.Ordinal)
+        from partition in topic.Value.Values
+        where partition.Leader == Id
+        select $"{topic.Key}-{partition.Index}";
 
     public override void DelayResponses(TimeSpan delay)
     {

@@ -6,7 +6,8 @@ using Reference.Testing.Machines;
 namespace Reference.Testing;
 
 /// <summary>What the servers of one cluster share: each other, the time, the log, and the way to wait.</summary>
-internal sealed class Surroundings(TestClusterOptions options)
+/// <param name="watch">Gets each line of the log, with the server that wrote it, or with null for a fault.</param>
+internal sealed class Surroundings(TestClusterOptions options, Action<TestServer?, LogLevel, string>? watch)
 {
     private const int PollMs = 5, MaxDescribedPartitions = 50;
 
@@ -30,7 +31,7 @@ internal sealed class Surroundings(TestClusterOptions options)
     public string? Folder { get; } =
         options.Folder is { } parent ? Path.GetFullPath(Path.Combine(parent, $"cluster-{Guid.NewGuid():N}")) : null;
 
-    public bool HasLog => options.Log is not null;
+    public bool HasLog => options.Log is not null || watch is not null;
 
     public bool IsDisposed { get; set; }
 
@@ -42,6 +43,7 @@ internal sealed class Surroundings(TestClusterOptions options)
 
     public void Log(object source, LogLevel level, string text)
     {
+        watch?.Invoke(source as TestServer, level, text);
         if (options.Log is not { } log) return;
         var seconds = (SystemClock.Instance.NowMs - _startMs) / 1000.0;
         var mark = level > LogLevel.Information ? $"{level.ToString().ToUpperInvariant()} " : "";

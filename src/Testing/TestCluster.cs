@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Hosting;
 using Reference.Hosting.Tls;
@@ -25,7 +26,7 @@ public sealed partial class TestCluster : IAsyncDisposable
 
     static TestCluster() => PrecompiledCode.Load(preparesCluster: true);
 
-    private TestCluster(TestClusterOptions options) => _sessions = new(_cluster = new(options));
+    private TestCluster(Surroundings cluster) => _sessions = new(_cluster = cluster);
 
     /// <summary>The addresses of all brokers, for a client's <c>bootstrap.servers</c>.</summary>
     public string BootstrapServers => string.Join(',', Brokers.Select(broker => broker.Address));
@@ -49,13 +50,20 @@ public sealed partial class TestCluster : IAsyncDisposable
     /// <summary>All ZooKeeper servers in the order of their ids, whether they run or not.</summary>
     public IReadOnlyList<TestServer> EnsembleServers => _cluster.Ensemble.AsReadOnly();
 
+    /// <summary>Whether the running servers have a controller, and a leader of the ensemble.</summary>
+    internal bool Serves => Controller is not null && _cluster.Ensemble.Exists(server => server.Leads);
+
     /// <summary>Starts a cluster, and waits until it serves. By default it has three brokers and one ensemble server,
     /// with their files in memory.</summary>
     /// <exception cref="ArgumentException">An option or a setting is wrong, or a chosen port is in use.</exception>
-    public static async Task<TestCluster> StartAsync(TestClusterOptions? options = null)
+    public static Task<TestCluster> StartAsync(TestClusterOptions? options = null) =>
+        StartAsync(options ?? new(), watch: null);
+
+    internal static async Task<TestCluster> StartAsync(
+        TestClusterOptions options, Action<TestServer?, LogLevel, string>? watch)
     {
-        Check(options ??= new());
-        var cluster = new TestCluster(options);
+        Check(options);
+        var cluster = new TestCluster(new(options, watch));
         try
         {
             cluster.Plan(options);
@@ -105,7 +113,7 @@ public sealed partial class TestCluster : IAsyncDisposable
     /// <summary>Describes the state of each server, and the leader and replicas of each partition.</summary>
     public override string ToString() => $"test cluster:{_cluster.Describe()}";
 
-    private static void Check(TestClusterOptions options)
+    internal static void Check(TestClusterOptions options)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(options.Brokers);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Brokers, MaxServers);

@@ -43,6 +43,12 @@ public abstract class TestServer
     /// <summary>Whether the server runs.</summary>
     public ServerState State => _state;
 
+    /// <summary>When the server last started, in UTC on the machine's clock.</summary>
+    internal DateTime StartedAt { get; private set; }
+
+    /// <summary>What the server does for the others in a few words, or why it has failed.</summary>
+    internal string Duties => State == ServerState.Down ? _failure ?? "" : string.Join("; ", Tasks.OfType<string>());
+
     internal Port ClientPort { get; }
 
     internal Port PeerPort { get; } = new();
@@ -54,6 +60,8 @@ public abstract class TestServer
 
     /// <summary>What the server leads, for messages, or null.</summary>
     private protected abstract string? Role { get; }
+
+    private protected virtual string?[] Tasks => [Role];
 
     /// <summary>Ends the server like <c>kill -9</c>: its connections break, and it writes nothing more. Does nothing if
     /// the server is down.</summary>
@@ -142,7 +150,7 @@ public abstract class TestServer
                 Cluster.HasLog ? (level, text) => Cluster.Log(this, level, text) : null);
             ClientPort.Lend();
             PeerPort.Lend();
-            (_process, _state, _failure) = (process, ServerState.Running, null);
+            (_process, _state, _failure, StartedAt) = (process, ServerState.Running, null, DateTime.UtcNow);
         }
         try
         {

@@ -50,6 +50,27 @@ public sealed class PrecompiledPackagesTests(PrecompiledPackagesTests.Feed feed,
         Assert.InRange(await Running.BytesUntilFirstLesson(tab), 1, 3_000_000);
     }
 
+    [Fact]
+    public async Task The_example_for_Aspire_loses_no_order_when_the_dashboard_kills_the_leader()
+    {
+        var example = Installed.InRepository("examples/Aspire");
+        foreach (var file in (await Checkout.Run("git", "-C", example, "ls-files")).Trim().Split('\n'))
+            Copy(Path.Combine(example, file), file);
+        foreach (var client in (string[])["Producer", "Consumer"])
+            Copy(Installed.InRepository("tests/integration/Clients/NativeKafkaLibrary.cs"), $"{client}/Native.cs");
+
+        // Aspire asks for a container engine even if it needs none. It mustn't find this machine's.
+        Assert.Matches("Failed: +0, Passed: +1,", await feed.Run("dotnet", "test", "Aspire/Tests",
+            "-e", $"DOCKER_HOST=unix://{feed.At("no-engine")}", "-e", "ASPIRE_CONTAINER_RUNTIME=docker",
+            "-e", "ASPIRE_CLI_TELEMETRY_OPTOUT=true", "-e", "ASPIRE_DASHBOARD_TELEMETRY_OPTOUT=true"));
+
+        void Copy(string from, string to)
+        {
+            Directory.CreateDirectory(Path.GetDirectoryName(feed.At($"Aspire/{to}"))!);
+            File.Copy(from, feed.At($"Aspire/{to}"));
+        }
+    }
+
     public sealed class Feed : PackageFeed
     {
         protected override string[] PackOptions => [];

@@ -13,12 +13,14 @@ public partial class Structure
     [
         "Kernel", "Zab", "Coordination", "Replication", "Models", "Checking", "Checking.Tools", "Worlds",
         "Specifications", "Labs", "Page", "Hosting", "Wire", "Clients", "Ensemble", "Broker", "Testing", "Chaos",
-        "Deterministic", "Coyote", "Simulation", "Reference",
+        "Deterministic", "Coyote", "Simulation", "Reference", "Aspire",
     ];
 
     private static readonly string[] Cores = ["Zab", "Coordination", "Replication"];
 
-    public static TheoryData<string> All => [.. Projects];
+    /// <summary>Aspire comes last and has one folder, so it can break no rule, and these tests needn't build it.
+    /// </summary>
+    public static TheoryData<string> All => [.. Projects.Except(["Aspire"])];
 
     [Fact]
     public void Every_project_is_listed() => Assert.Equal(
@@ -35,6 +37,17 @@ public partial class Structure
         var allowed = Projects.TakeWhile(p => p != project);
         if (Cores.Contains(project)) allowed = allowed.Except(Cores);
         Assert.Empty(used.Except(allowed));
+    }
+
+    [Fact]
+    public void Only_the_package_for_Aspire_and_its_tests_depend_on_Aspire()
+    {
+        var root = RuleIndex.Root();
+        var projects = File.ReadAllText(Path.Combine(root, "Reference.sln")).Replace('\\', '/').Split('"')
+            .Where(text => text.EndsWith(".csproj", StringComparison.Ordinal));
+        Assert.Equal(["src/Aspire/Aspire.csproj", "tests/aspire/AspireTests.csproj"], projects
+            .Where(project => UseOfAspire().IsMatch(File.ReadAllText(Path.Combine(root, project))))
+            .Order(StringComparer.Ordinal));
     }
 
     [Theory, MemberData(nameof(All))]
@@ -176,6 +189,9 @@ public partial class Structure
 
     [GeneratedRegex(@"^\s*lock \(|\bMonitor\.|\.EnterScope\(", RegexOptions.Multiline)]
     private static partial Regex PlainLock();
+
+    [GeneratedRegex(@"(Reference Include|Sdk)=""[^""]*Aspire")]
+    private static partial Regex UseOfAspire();
 
     [GeneratedRegex(@"^namespace ([\w.]+);", RegexOptions.Multiline)]
     private static partial Regex Namespace();
