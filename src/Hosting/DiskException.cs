@@ -57,8 +57,9 @@ public sealed class DiskException : IOException
             ("its file system is read-only",
             $"Mount it for writing, {ThenRestart}, {OrAnother}. If nobody made it read-only, {MaybeBroken}"),
         Errno.NoPermission or Errno.NotPermitted =>
-            ($"user {Environment.UserName} has no permission there",
-            $"Give the folder to that user (chown), {ThenRestart}, {OrAnother}"),
+            ($"user {Posix.UserName} has no permission to read and write there",
+            $"Give the folder to that user (chown), or run as its owner (user: in a compose file), {ThenRestart}, "
+            + OrAnother),
         Errno.ProcessFiles or Errno.SystemFiles =>
             ("too many files are open", Descriptors.Remedy),
         Errno.InputOutput =>

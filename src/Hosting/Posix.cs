@@ -91,6 +91,23 @@ public static partial class Posix
             : Access(path, Write) != 0 && Path.Exists(path);
     }
 
+    /// <summary>The name of this process's user, or its number if it has none, as in many containers.</summary>
+    internal static string UserName
+    {
+        get
+        {
+            try
+            {
+                if (Environment.UserName is { Length: > 0 } name) return name;
+            }
+            catch (IOException)
+            {
+                // There is no /etc/passwd.
+            }
+            return OperatingSystem.IsWindows() ? "" : $"{EffectiveUser()}";
+        }
+    }
+
     /// <summary>Pauses a process with the signal SIGSTOP, or resumes the process with SIGCONT.</summary>
     public static void Pause(int process, bool paused)
     {
@@ -176,6 +193,9 @@ public static partial class Posix
 
     [LibraryImport("libc", EntryPoint = "access", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int Access(string path, int mode);
+
+    [LibraryImport("libc", EntryPoint = "geteuid")]
+    private static partial uint EffectiveUser();
 
     [LibraryImport("libc", EntryPoint = "setenv", StringMarshalling = StringMarshalling.Utf8)]
     private static partial int SetEnv(string name, string value, int replace);

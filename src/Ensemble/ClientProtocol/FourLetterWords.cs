@@ -274,7 +274,7 @@ public sealed class FourLetterWords
         Line(text, $"os.name={Environment.OSVersion.Platform}");
         Line(text, $"os.arch={System.Runtime.InteropServices.RuntimeInformation.OSArchitecture}");
         Line(text, $"os.version={Environment.OSVersion.Version}");
-        Line(text, $"user.name={Environment.UserName}");
+        Line(text, $"user.name={Posix.UserName}");
         Line(text, $"user.dir={Environment.CurrentDirectory}");
         Line(text, $"os.memory.max={GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / (1024 * 1024)}MB");
     }
