@@ -18,6 +18,9 @@ public sealed partial class KafkaBroker
 {
     private const int PeerResponseMs = 3000;
 
+    /// <summary>Null until the broker has started.</summary>
+    internal TopicCreation? Topics { get; private set; }
+
     /// <summary>Opens the broker's ports, and returns the addresses to advertise.</summary>
     private ImmutableArray<Endpoint> Listen(ImmutableDictionary<string, LoginDesk> logins)
     {
@@ -46,7 +49,7 @@ public sealed partial class KafkaBroker
     private RequestTable StartHandlers()
     {
         var (cluster, partitions, controller) = (_cluster!, _partitions!, _controller!);
-        var topics = new TopicCreation(settings, cluster, controller, clock, _log);
+        var topics = Topics = new TopicCreation(settings, cluster, controller, clock, _log);
         _producerIds = new(cluster);
         var groups = new GroupApis(settings, cluster, _groups!, topics);
         var acls = new AclRequests(_acls, _acls is null ? null : new(_acls, clock, _closing.Token));
@@ -57,7 +60,8 @@ public sealed partial class KafkaBroker
         _quotas.Follow(cluster);
         var inner = new InnerHandlers(partitions.Operators, partitions.Contacts, transactions, _transactions!, acls,
             new CredentialRequests(cluster.Entities), new QuotaRequests(cluster, _quotas), loggers,
-            new FeatureRequests(cluster, _features!, clock), new TransactionSearch(_transactions!, clock));
+            new FeatureRequests(cluster, _features!, clock), new TransactionSearch(_transactions!, clock),
+            _toControllers);
         return new(cluster, partitions, controller, topics, new ConfigDescription(settings, cluster),
             new ConfigAlteration(settings, cluster, partitions.OnClusterChanged), _producerIds, groups,
             new ConsumerZnodes(cluster), new ControllerOrders(cluster, partitions, controller, _log), inner);

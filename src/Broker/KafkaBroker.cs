@@ -5,6 +5,7 @@ using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
 using Reference.Broker.Groups;
 using Reference.Broker.Monitoring;
+using Reference.Broker.Nodes;
 using Reference.Broker.Partitions;
 using Reference.Broker.Quotas;
 using Reference.Broker.Settings;
@@ -40,6 +41,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
     private readonly TaskCompletionSource _registered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private LogDirs? _dirs;
     private EnsembleSession? _session;
+    private ControllerDialer? _toControllers;
     private BrokerCluster? _cluster;
     private FeatureWatch? _features;
     private LogFolders? _folders;
@@ -105,8 +107,8 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         }
         catch (Exception e) when (EnsembleTroubles.IsDenial(e))
         {
-            throw new UserError($"the broker can't use the ensemble at zookeeper.connect={settings.ZooKeeperConnect}: "
-                + EnsembleTroubles.Explain(e));
+            throw new UserError($"the broker can't use the ensemble at {settings.EnsembleKey}="
+                + $"{settings.ZooKeeperConnect}: " + EnsembleTroubles.Explain(e));
         }
     }
 
@@ -172,8 +174,15 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         else if (!settings.BrokerIdGenerationEnable)
             throw new UserError("the broker has no id. Set broker.id, or broker.id.generation.enable=true");
         string[] topics = [.. Dirs.Partitions.Select(p => p.Topic).Distinct()];
-        var check = new ClusterCheck(Dirs.Roots, settings.ZooKeeperConnect, meta?.ClusterId, topics);
-        var ensemble = new EnsembleStart(settings, EnsembleNetwork ?? network, clock, logs.CreateLogger("ensemble"));
+        var check = new ClusterCheck(Dirs.Roots, settings.ZooKeeperConnect, meta?.ClusterId, topics)
+        {
+            Key = settings.EnsembleKey,
+        };
+        var log = logs.CreateLogger("ensemble");
+        if (settings.Node is not null)
+            _toControllers = new(settings, ControllerPort.AsBroker,
+                meta?.ClusterId ?? throw NodeStorage.NotFormatted(Dirs.Roots), EnsembleNetwork ?? network, clock, log);
+        var ensemble = new EnsembleStart(settings, _toControllers ?? EnsembleNetwork ?? network, clock, log);
         _session = ensemble.NewSession();
         var id = await ensemble.OpenAsync(_session, check, _closing.Token).ConfigureAwait(false);
         settings = settings with { BrokerId = id };

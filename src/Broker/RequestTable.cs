@@ -3,6 +3,7 @@ using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
 using Reference.Broker.Groups;
 using Reference.Broker.Monitoring;
+using Reference.Broker.Nodes;
 using Reference.Broker.Partitions;
 using Reference.Broker.Quotas;
 using Reference.Broker.Transactions;
@@ -22,6 +23,7 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
     GroupApis groups, ConsumerZnodes znodes, ControllerOrders orders, InnerHandlers? inner)
 {
     private const short FirstVersionWithGroupNotFound = 6;
+    private const string WithoutRoles = "This broker has zookeeper.connect. The command members shows its ensemble.";
 
     private readonly CoordinatorLookup _lookup = new(cluster, creation);
 
@@ -170,6 +172,9 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
             .OnCluster(Alter, (r, e) => Refusals.Of(r, e, Refusals.Why(e))),
         For(Apis.DeleteAcls, (r, _, to) => to.Acls.DeleteAsync(r))
             .OnCluster(Alter, (r, e) => Refusals.Of(r, e, Refusals.Why(e))),
+        For(Apis.DescribeQuorum, (r, _, to) => to.Controllers?.DescribeQuorumAsync(r) ?? Task.FromResult(
+                new DescribeQuorumResponse { Error = ErrorCode.UnsupportedVersion, ErrorMessage = WithoutRoles }))
+            .OnCluster(Describe, (_, e) => new() { Error = e }),
         For(Apis.DescribeUserScramCredentials, (r, _, to) => to.Credentials.DescribeAsync(r))
             .OnCluster(Describe, Refusals.Of),
         For(Apis.AlterUserScramCredentials, (r, _, to) => to.Credentials.AlterAsync(r))
@@ -320,4 +325,4 @@ internal sealed class RequestTable(BrokerCluster cluster, IPartitions partitions
 /// <see cref="RequestDispatch"/> doesn't take them.</summary>
 internal sealed record InnerHandlers(OperatorRequests Partitions, Contacts Contacts, TransactionApis Transactions,
     TransactionHost Coordinators, AclRequests Acls, CredentialRequests Credentials, QuotaRequests Quotas,
-    LoggerRequests? Loggers, FeatureRequests Features, TransactionSearch Search);
+    LoggerRequests? Loggers, FeatureRequests Features, TransactionSearch Search, ControllerDialer? Controllers);

@@ -31,6 +31,16 @@ public sealed partial class EnsembleLoop : IMonitored
     /// <inheritdoc/>
     public string? WhyNotHealthy => Broadcast.Stall;
 
+    /// <summary>Null unless this server is an established leader.</summary>
+    internal QuorumProgress? Leadership => Volatile.Read(ref _published) is
+    { Broadcast: { Leading: { } leading } s, Service.Leadership: not null }
+        ? new(s.Durable.CurrentEpoch, s.Committed.Value,
+        [
+            .. Broadcast.Rules.MembersOf(s).Voters.Select(id => (id.Value, id.Value == _settings.MyId ? s.LastZxid.Value
+                : leading.Learners.Where(one => one.Id == id).Select(one => one.Position.Value).FirstOrDefault(-1))),
+        ])
+        : null;
+
     /// <inheritdoc/>
     public Task PingAsync() => Broadcast.PingAsync();
 

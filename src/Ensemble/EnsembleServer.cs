@@ -66,6 +66,7 @@ public sealed class EnsembleServer : IDisposable
         else if (settings.ReconfigEnabled) log.LogWarning("reconfigEnabled has no effect: {Why}", settings.WhyFixed);
         if (_clients.PlainAddress is { } plain) log.LogInformation("listening for clients on {Address}", plain);
         if (SecureClientAddress is { } tls) log.LogInformation("listening for clients with TLS on {Address}", tls);
+        if (settings.IsBehindController) return;
         foreach (var warning in
             ExposedPorts.Warnings(settings.Security, _clients.PlainAddress, SecureClientAddress, _host.Peers.Local))
             log.LogWarning("{Warning}", warning);
@@ -79,6 +80,9 @@ public sealed class EnsembleServer : IDisposable
 
     /// <summary>The server's current status.</summary>
     public ServerStatus Status => _loop.Status;
+
+    /// <inheritdoc cref="EnsembleLoop.Leadership"/>
+    internal QuorumProgress? Leadership => _loop.Leadership;
 
     /// <summary>The source of the monitoring data that this server publishes on its admin port.</summary>
     public IMonitored Monitored => _loop;

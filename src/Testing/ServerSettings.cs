@@ -17,7 +17,7 @@ internal static class ServerSettings
     [
         "broker.id", "node.id", "broker.id.generation.enable", "listeners", "advertised.listeners", "log.dir",
         "log.dirs", "listener.security.protocol.map", "inter.broker.listener.name", "control.plane.listener.name",
-        "zookeeper.connect", "dataDir", "dataLogDir", "clientPort", "clientPortAddress", "server.*",
+        "zookeeper.connect", "process.roles", "dataDir", "dataLogDir", "clientPort", "clientPortAddress", "server.*",
         "dynamicConfigFile", "quorumListenOnAllIPs", "admin.enableServer", "admin.serverAddress", "admin.serverPort",
         "secureClientPort", "secureClientPortAddress", "security.inter.broker.protocol", "admin.forceHttps",
         "admin.portUnification", "admin.needClientAuth",

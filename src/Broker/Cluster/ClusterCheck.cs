@@ -19,6 +19,9 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
     /// <summary>When the cluster id was stored, as the first session that was checked has shown it.</summary>
     private Founding? _founding;
 
+    /// <summary>The key that gives <see cref="Connect"/>.</summary>
+    public string Key { get; init; } = "zookeeper.connect";
+
     /// <summary>Checks the ensemble before a broker starts.</summary>
     /// <exception cref="UserError">The ensemble is the wrong one.</exception>
     public async Task BeforeStartAsync(ZooKeeperClient client)
@@ -42,7 +45,7 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
     private void Obey(EnsembleVerdict verdict, string? served)
     {
         if (verdict == EnsembleVerdict.Right) return;
-        var ensemble = $"the ensemble at zookeeper.connect={Connect}";
+        var ensemble = $"the ensemble at {Key}={Connect}";
         var listed = string.Join(", ", Topics.Take(MaxListed)) + (Topics.Count > MaxListed ? ", …" : "");
         throw Refusal(verdict switch
         {
@@ -57,9 +60,9 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
         });
     }
 
-    private static UserError Refusal(string cause) =>
-        new($"{cause}. Correct zookeeper.connect, with the path at its end, or restore the ensemble's data. To give up "
-            + "the records instead, start the broker with an empty log.dirs");
+    private UserError Refusal(string cause) =>
+        new($"{cause}. Correct {Key}, with the path at its end if it has one, or restore the ensemble's data. To give "
+            + "up the records instead, start the broker with an empty log.dirs");
 
     private static async Task<(string? Id, Founding? When)> ReadClusterAsync(ZooKeeperClient client)
     {

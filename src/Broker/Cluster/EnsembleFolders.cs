@@ -39,7 +39,7 @@ public static class EnsembleFolders
             await CreateIfMissing(client, path += $"/{name}").ConfigureAwait(false);
     }
 
-    private static async Task CreateIfMissing(ZooKeeperClient client, string path)
+    internal static async Task CreateIfMissing(ZooKeeperClient client, string path)
     {
         try
         {

@@ -47,6 +47,7 @@ internal sealed class EnsembleStart(BrokerSettings settings, INetwork network, I
                 if (settings.ZooKeeperSetAcl && await KafkaZnodeAcls.AreSecretsOpenAsync(client).ConfigureAwait(false))
                     log.LogWarning("zookeeper.set.acl protects only new znodes, and anybody can read the old ones. "
                         + "Once all brokers have it, run protect --zookeeper.acl secure");
+                await FirstUsers.StoreAsync(client, settings.FirstUsers).ConfigureAwait(false);
                 return settings.BrokerId >= 0
                     ? settings.BrokerId
                     : await BrokerIdentity.GenerateIdAsync(client, settings).ConfigureAwait(false);
@@ -59,9 +60,10 @@ internal sealed class EnsembleStart(BrokerSettings settings, INetwork network, I
             catch (ZooKeeperException e) when (EnsembleTroubles.IsConnectionLost(e))
             {
                 if (clock.NowMs >= deadline)
-                    throw new UserError($"the ensemble at zookeeper.connect={settings.ZooKeeperConnect} doesn't "
-                        + $"respond within {settings.ZooKeeperConnectionTimeoutMs} ms. Start the ensemble, or correct "
-                        + $"the address{TlsAdvice(client)}");
+                    throw new UserError($"the ensemble at {settings.EnsembleKey}={settings.ZooKeeperConnect} doesn't "
+                        + $"respond within {settings.ZooKeeperConnectionTimeoutMs} ms. Start "
+                        + (settings.Node is null ? "the ensemble" : "a majority of the controllers")
+                        + $", or correct the address{TlsAdvice(client)}");
                 // ZooKeeper may still be starting, or the first session may have expired on a busy machine. The session
                 // object then opens a new session itself.
                 await clock.Delay(RetryMs, closing).ConfigureAwait(false);

@@ -17,9 +17,10 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
     private const int ResponseWaitMs = 500;
     private const short FirstVersionWithAutoCreateFlag = 4, FirstVersionWithListenerError = 6;
     private const short FirstVersionThatAsksById = 12;
-    private const int CreationTimeoutMs = 5000;
+    private const int CreationTimeoutMs = 5000, OtherBrokersMs = 5000;
 
     private readonly ConcurrentDictionary<string, Task<ErrorCode>> _inFlight = [];
+    private readonly long _startedMs = clock.NowMs;
 
     /// <summary>Handles a Metadata request, which asks for the cluster's brokers, topics and partitions. The response
     /// has the addresses that brokers use among themselves.</summary>
@@ -111,19 +112,29 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
 
     private CreatableTopic ToCreate(string name) => name switch
     {
-        InternalTopics.ConsumerOffsets => OffsetsTopic.ToCreate(settings),
-        InternalTopics.TransactionState => TransactionsTopic.ToCreate(settings),
+        InternalTopics.ConsumerOffsets => OffsetsTopic.ToCreate(Fitted(name)),
+        InternalTopics.TransactionState => TransactionsTopic.ToCreate(Fitted(name)),
         _ => new() { Name = name },
     };
+
+    /// <summary>Brokers that start together may register a little apart, so they get some time.</summary>
+    private BrokerSettings Fitted(string topic)
+    {
+        var brokers = cluster.View.Brokers.Count;
+        if (!settings.FitsInternalTopics || clock.NowMs - _startedMs < OtherBrokersMs
+            || brokers == 0 || brokers >= settings.OffsetsTopicReplicationFactor)
+            return settings;
+        log.LogWarning("{Topic} gets {Count} replicas, one for each broker. To demand more, set "
+            + "offsets.topic.replication.factor", topic, brokers);
+        return settings with { OffsetsTopicReplicationFactor = brokers };
+    }
 
     private async Task<ErrorCode> Create(string name)
     {
         try
         {
             await Task.Yield();
-            var request = new CreateTopicsRequest { Topics = [ToCreate(name)], TimeoutMs = CreationTimeoutMs };
-            var response = await AskController(request).ConfigureAwait(false);
-            var result = response.Topics[0];
+            var result = await CreateAsync(ToCreate(name)).ConfigureAwait(false);
             log.LogInformation("a client asked for the missing topic {Topic}: {Result}", name,
                 result.Error == ErrorCode.None ? "created" : result.ErrorMessage ?? result.Error.ToString());
             return result.Error;
@@ -144,6 +155,11 @@ public sealed class TopicCreation(BrokerSettings settings, BrokerCluster cluster
             _inFlight.TryRemove(name, out _);
         }
     }
+
+    /// <exception cref="IOException">The controller can't be reached.</exception>
+    internal async Task<CreatableTopicResult> CreateAsync(CreatableTopic topic) =>
+        (await AskController(new() { Topics = [topic], TimeoutMs = CreationTimeoutMs }).ConfigureAwait(false))
+        .Topics[0];
 
     private async Task<CreateTopicsResponse> AskController(CreateTopicsRequest request)
     {

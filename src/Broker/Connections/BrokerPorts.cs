@@ -42,13 +42,22 @@ internal sealed record BrokerPorts(ImmutableDictionary<string, IPEndPoint> Bound
     {
         if (listener.Protocol.UsesTls() && server.Tls?.Listeners.IsUsedBy(listener.Name) != true)
             throw new InvalidOperationException($"the listener {listener.Name} needs TLS, but has no stores");
-        var setting = $"listeners={BrokerListener.Spell(listener.Name, listener.Host, listener.Port)}";
         if (listener.Protocol.UsesSasl() && !server.Logins.ContainsKey(listener.Name))
-            throw new UserError($"{setting} uses SASL, but has no mechanisms: set sasl.enabled.mechanisms");
+            throw new UserError($"{SettingOf(listener)} uses SASL, but has no mechanisms: set sasl.enabled.mechanisms");
+        return Open(listener, address => server.Listen(address, listener.Name));
+    }
+
+    private static string SettingOf(BrokerListener listener) =>
+        $"listeners={BrokerListener.Spell(listener.Name, listener.Host, listener.Port)}";
+
+    /// <exception cref="UserError">The listener's address can't be used.</exception>
+    public static T Open<T>(BrokerListener listener, Func<IPEndPoint, T> listen)
+    {
+        var setting = SettingOf(listener);
         var address = new IPEndPoint(AddressOf(listener.Host, setting), listener.Port);
         try
         {
-            return server.Listen(address, listener.Name);
+            return listen(address);
         }
         catch (AddressInUseException)
         {

@@ -251,7 +251,7 @@ public sealed class ServerConnection(
             or ApiKey.ApiVersions or ApiKey.DescribeLogDirs or ApiKey.DescribeCluster or ApiKey.DescribeProducers
             or ApiKey.DescribeTransactions or ApiKey.ListTransactions or ApiKey.ListPartitionReassignments
             or ApiKey.DescribeAcls or ApiKey.DescribeClientQuotas or ApiKey.DescribeUserScramCredentials
-            or ApiKey.ListConfigResources or ApiKey.DescribeTopicPartitions;
+            or ApiKey.ListConfigResources or ApiKey.DescribeTopicPartitions or ApiKey.DescribeQuorum;
 
     private async Task SendAllAsync()
     {
@@ -284,7 +284,7 @@ public sealed class ServerConnection(
         try
         {
             reply = reply with { Answer = await response.ConfigureAwait(false) };
-            if (reply.Answer is not null) Write(writer, reply, reply.Answer);
+            if (reply.Answer is { } answer) writer.Response(reply.Api, reply.Header, answer, reply.IsBare);
             times.Record(reply.Api.Key, reply.Request, reply.ReceivedUs);
             _sending.Add(reply);
             return true;
@@ -303,21 +303,6 @@ public sealed class ServerConnection(
         if (reply.Answer is null) await FlushAsync(writer).ConfigureAwait(false);       // the responses before it
         End();
         return false;
-    }
-
-    private static void Write(WireWriter writer, Reply reply, Message answer)
-    {
-        writer.BeginFrame();
-        if (reply.IsBare) writer.Raw(((SaslAuthenticateResponse)answer).AuthBytes);
-        else
-        {
-            writer.Int32(reply.Header.CorrelationId);
-            if (reply.Api.FlexibleResponseHeader(reply.Header.Version)) writer.UnsignedVarint(0);
-            // Every client can read version 0, and learns from it which version to ask in.
-            var refusesVersion = answer is ApiVersionsResponse { Error: ErrorCode.UnsupportedVersion };
-            reply.Api.WriteResponse(writer, answer, refusesVersion ? (short)0 : reply.Header.Version);
-        }
-        writer.EndFrame();
     }
 
     private async ValueTask<bool> FlushAsync(WireWriter writer)

@@ -10,13 +10,14 @@ internal static class AuthorizerKeys
     public const string DefaultBuilder = "org.apache.kafka.common.security.authenticator.DefaultKafkaPrincipalBuilder";
 
     private const string OldClassName = "kafka.security.auth.SimpleAclAuthorizer";
+    private const string OfKRaft = "org.apache.kafka.metadata.authorizer.StandardAuthorizer";
     private const string Class = "authorizer.class.name", SuperUsers = "super.users";
     private const string AllowEveryone = "allow.everyone.if.no.acl.found";
 
     public static BrokerKey[] All() =>
     [
         Key(Class, "", s => s.Authorizer is null ? "" : ClassName,
-            $"`{ClassName}` turns ACLs on, and so does its older name `{OldClassName}`."),
+            $"`{ClassName}` turns ACLs on, and so do `{OldClassName}` and `{OfKRaft}`."),
         Key(SuperUsers, null, s => s.Authorizer is { } on ? string.Join(';', on.SuperUsers) : null,
             "The principals that may do everything, separated by `;`. Name the brokers' own principal here."),
         Key(AllowEveryone, "false", s => BrokerKey.Spell(s.Authorizer?.AllowEveryoneIfNoAclFound ?? false),
@@ -32,7 +33,7 @@ internal static class AuthorizerKeys
                 p.Warn(key, $"{key} has no effect without {Class}, so everybody may do everything");
             return null;
         }
-        if (name is not (ClassName or OldClassName))
+        if (name is not (ClassName or OldClassName or OfKRaft))
             p.Report(Class, $"{Class} asks for authorization by a Java class that this broker can't run: write "
                 + $"{ClassName}, which keeps ACLs in the ensemble");
         if (p.Find("authorizer.zookeeper.url") is { } url && url != p.Find("zookeeper.connect"))

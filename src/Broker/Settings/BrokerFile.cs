@@ -23,10 +23,13 @@ internal static class BrokerFile
             var value = key.Row.MayBeEmpty && p.FindEvenEmpty(key.Name) is "" ? "" : p.Find(key.Name, key.Row.Form!);
             if (value is not null) settings = key.With!(settings, value);
         }
-        settings = EnsembleLinkKeys.Read(p, ReadFolders(p, settings));
+        settings = ReadFolders(p, settings);
+        var node = NodeKeys.Read(p, settings);
+        settings = node is null ? EnsembleLinkKeys.Read(p, settings) : NodeKeys.Link(p, settings, node);
 
         // An upgrade must not stop a broker that has data, so it only gets a warning.
-        var hasRun = settings.LogDirs.Any(folder => File.Exists(Path.Combine(folder, "meta.properties")));
+        var hasRun = node is null
+            && settings.LogDirs.Any(folder => File.Exists(Path.Combine(folder, "meta.properties")));
         Objection objection = hasRun ? p.Warn : p.Report;
         settings = new ListenerReader(p, objection).Read(settings);
         settings = settings with
@@ -35,8 +38,11 @@ internal static class BrokerFile
             AdminTls = AdminTls.OfBroker(p),
             PasswordEncoder = p.Find(PasswordEncoder.Key) is { } secret ? new(secret) : null,
             Logins = LoginReader.Read(p,
-                [.. settings.Listeners.Where(l => l.Protocol.UsesSasl()).Select(l => l.Name)],
-                [settings.InterBrokerListenerName, settings.ControlPlaneListenerName]),
+                [.. settings.AllListeners.Where(l => l.Protocol.UsesSasl()).Select(l => l.Name)],
+                node is { IsBroker: false }
+                    ? []
+                    : [settings.InterBrokerListenerName, settings.ControlPlaneListenerName],
+                node?.ListenerNames[0] is { } first && settings.ProtocolOf(first).UsesSasl() ? first : null),
         };
         CheckId(p, settings, objection);
         CheckTimes(p, settings, objection);
@@ -47,10 +53,11 @@ internal static class BrokerFile
             BrokerKeys.Table.Find(key)?.Treatment == Treatment.Obeyed && WhyUnused(key, settings) is null);
         return settings with
         {
-            ZooKeeperConnect = ReadEnsemble(p),
+            ZooKeeperConnect = node?.Connect ?? ReadEnsemble(p),
             Quotas = settings.Quotas.WithListeners(p, settings.Listeners),
             Authorizer = AuthorizerKeys.Read(p),
-            AdminAddress = AdminSettings.Read(p),
+            // A node opens only the ports that its file names.
+            AdminAddress = node is null || p.WithPrefix("admin.").Count > 0 ? AdminSettings.Read(p) : null,
             IgnoredKeys = p.Check(BrokerKeys.Table, key => WhyUnused(key, settings)),
             Warnings = [.. p.Warnings],
             FileValues = p.Keys.Where(key => BrokerKeys.Table.Find(key) is not null)
@@ -61,7 +68,8 @@ internal static class BrokerFile
 
     /// <summary>Returns why a key that brokers obey has no effect beside the file's other keys, or null.</summary>
     private static string? WhyUnused(string key, BrokerSettings settings) =>
-        ListenerTls.WhyUnused(key, settings) ?? settings.Logins.WhyUnused(key);
+        NodeKeys.WhyUnused(key, settings.Node) ?? ListenerTls.WhyUnused(key, settings)
+        ?? settings.Logins.WhyUnused(key);
 
     /// <summary>A pattern matches the keys of plugins, and nobody knows which of those are secret.</summary>
     private static string? ValueToShow(Properties p, string key) =>
@@ -107,7 +115,7 @@ internal static class BrokerFile
     {
         if (p.Find("broker.id") is not null && p.Int("node.id", s.BrokerId, -1) != s.BrokerId)
             p.Report("node.id", "node.id differs from broker.id: give both the same value, or remove one");
-        if (!s.BrokerIdGenerationEnable && s.BrokerId < 0)
+        if (!s.BrokerIdGenerationEnable && s.BrokerId < 0 && s.Node is null)
             p.Report("broker.id.generation.enable", "broker.id.generation.enable=false needs a broker.id of at "
                 + "least 0, which no other broker of the cluster has");
         if (s.BrokerIdGenerationEnable && s.BrokerId > s.ReservedBrokerMaxId)

@@ -6,10 +6,6 @@ namespace Reference.Broker.Settings;
 /// <c>docs/reference/settings.md</c> all come from it.</summary>
 internal static class BrokerKeys
 {
-    private const string UseZooKeeperMode = "Brokers keep their metadata in an ensemble. Start one with the command "
-        + "ensemble, set zookeeper.connect, and remove process.roles, controller.listener.names and the controller's "
-        + "listener";
-
     private static readonly Dictionary<string, BrokerKey> ObeyedByName = ObeyedKeys.All.ToDictionary(key => key.Name);
 
     public static readonly SettingTable Table =
@@ -32,8 +28,6 @@ internal static class BrokerKeys
         Switch("zookeeper.ssl.ocsp.enable", "a check for revoked certificates (security)"),
         Switch("remote.log.storage.system.enable", "tiered storage"),
         Switch("zookeeper.metadata.migration.enable", "a migration to KRaft") with { Advice = "Remove the key" },
-        Plugin("process.roles", "KRaft") with { Default = "", Advice = UseZooKeeperMode },
-        Plugin("controller.listener.names", "KRaft") with { Advice = UseZooKeeperMode },
     ];
 
     private static Setting Plugin(string name, string protection) =>

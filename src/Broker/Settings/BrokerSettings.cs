@@ -45,6 +45,13 @@ public sealed record BrokerSettings
             .Select(listener => listener with { Protocol = ProtocolOf(listener.Name) }),
     ];
 
+    /// <summary>Null unless the file was written for KRaft.</summary>
+    internal NodeSettings? Node { get; init; }
+
+    /// <summary>The listeners of the broker and of the controller, as far as this process has those roles.</summary>
+    internal IEnumerable<BrokerListener> AllListeners =>
+        (Node is { IsBroker: false } ? [] : Listeners).Concat(Node?.Listeners ?? []);
+
     /// <summary>The listener for the controller's commands (<c>control.plane.listener.name</c>), or null if they come
     /// by <see cref="Listener"/>.</summary>
     public string? ControlPlaneListenerName { get; init; }
@@ -73,6 +80,11 @@ public sealed record BrokerSettings
     /// <summary>The addresses of the ZooKeeper servers (<c>zookeeper.connect</c>), for example
     /// <c>host:port,host:port/chroot</c>.</summary>
     public required string ZooKeeperConnect { get; init; }
+
+    /// <summary>The key that names the ensemble, for messages.</summary>
+    internal string EnsembleKey => Node?.ControllersKey ?? "zookeeper.connect";
+
+    internal ImmutableArray<FirstUser> FirstUsers { get; init; } = [];
 
     public int ZooKeeperSessionTimeoutMs { get; init; } = SessionMs;
 
@@ -275,6 +287,10 @@ public sealed record BrokerSettings
     public int OffsetsTopicNumPartitions { get; init; } = 50;
 
     public int OffsetsTopicReplicationFactor { get; init; } = 3;
+
+    /// <summary>Whether internal topics get fewer replicas than the default if the cluster has too few brokers. This is
+    /// for a container whose variables fit two images with different defaults.</summary>
+    internal bool FitsInternalTopics { get; init; }
 
     public int OffsetsTopicSegmentBytes { get; init; } = 100 * 1024 * 1024;
 

@@ -24,10 +24,21 @@ internal sealed class ListenerReader(Properties p, BrokerFile.Objection objectio
         var protocols = ReadProtocols();
         var bound = ReadAddresses(Bound, "PLAINTEXT://:9092");
         var told = p.Find(Told) is null ? bound : ReadAddresses(Told, "");
+        if (settings.Node is { } roles) AddControllerProtocols(roles, protocols, bound ?? []);
         foreach (var listener in bound ?? []) CheckProtocol(listener.Name, protocols);
         if (bound is null || told is null) return settings;
 
         CheckPorts(bound);
+        if (settings.Node is { } node)
+        {
+            settings = ReadController(settings, node, bound, told, protocols);
+            (bound, told) = (bound.FindAll(IsBrokers), told.FindAll(IsBrokers));
+            if (node.IsBroker && told.Count == 0)
+                p.Report(Told, $"a broker needs a listener besides the controller's, in {Bound} and {Told}");
+            if (!node.IsBroker || told.Count == 0) return settings;
+
+            bool IsBrokers(Address address) => !node.ListenerNames.Contains(address.Name);
+        }
         foreach (var stray in told.ExceptBy(bound.Select(b => b.Name), t => t.Name))
             p.Report(Told,
                 $"{Told} names {stray.Name}, but {Bound} has only {Names(bound)}: add it there, or remove it");
@@ -51,9 +62,43 @@ internal sealed class ListenerReader(Properties p, BrokerFile.Objection objectio
             Advertised = advertised,
             OtherListeners = [.. all.Where(l => l != first)],
             ControlPlaneListenerName = controlPlane,
-            Protocols = all.ToImmutableSortedDictionary(l => l.Name,
-                l => SecurityProtocols.Parse(protocols?.GetValueOrDefault(l.Name) ?? Plain)!.Value),
+            Protocols = settings.Protocols.SetItems(ProtocolsOf(all.Select(l => l.Name), protocols)),
         };
+    }
+
+    private static ImmutableSortedDictionary<string, SecurityProtocol> ProtocolsOf(
+        IEnumerable<string> names, Dictionary<string, string>? protocols) => names.ToImmutableSortedDictionary(
+        name => name, name => SecurityProtocols.Parse(protocols?.GetValueOrDefault(name) ?? Plain)!.Value);
+
+    /// <summary>As in Kafka, the controller's listener is plaintext by default only if nothing else is protected.
+    /// </summary>
+    private void AddControllerProtocols(NodeSettings node, Dictionary<string, string>? protocols, List<Address> bound)
+    {
+        var isPlain = p.Find(Map) is null && !bound.Exists(a => a.Name != Plain && protocols!.ContainsKey(a.Name));
+        foreach (var name in node.ListenerNames.Where(name => protocols?.ContainsKey(name) == false))
+        {
+            if (!isPlain)
+                p.Report(NodeKeys.ListenerNames, $"{Map} gives the controller's listener {name} no protocol: add one");
+            protocols![name] = Plain;
+        }
+    }
+
+    private BrokerSettings ReadController(BrokerSettings settings, NodeSettings node, List<Address> bound,
+        List<Address> told, Dictionary<string, string>? protocols)
+    {
+        var own = bound.FindAll(address => node.ListenerNames.Contains(address.Name));
+        if (node.IsController && !own.Exists(address => address.Name == node.ListenerNames[0]))
+            p.Report(Bound, $"a controller needs its listener in {Bound}, such as {node.ListenerNames[0]}://:9093");
+        else if (!node.IsController && own.Count > 0)
+            p.Report(Bound, $"{Bound} has {Names(own)}, but this node is no controller: correct {NodeKeys.Roles}");
+        else if (!node.IsBroker && own.Count < bound.Count)
+            p.Report(Bound, $"{Bound} has {Names(bound.Except(own))}, but this node is no broker: correct "
+                + NodeKeys.Roles);
+
+        var ofControllers = ProtocolsOf(node.ListenerNames, protocols);
+        var listeners = own.Select(a => new BrokerListener(a.Name, a.Host, a.Port,
+            told.Find(t => t.Name == a.Name) is { } t ? (t.Host, t.Port) : null) { Protocol = ofControllers[a.Name] });
+        return settings with { Node = node with { Listeners = [.. listeners] }, Protocols = ofControllers };
     }
 
     /// <summary>Kafka takes the name of the protocol between brokers for the name of their listener.</summary>

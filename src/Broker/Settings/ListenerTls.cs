@@ -47,7 +47,7 @@ internal sealed record ListenerTls(TlsSettings Tls, PrincipalRules Principals)
     /// <summary>Reads the settings of each listener that uses TLS.</summary>
     public static ImmutableSortedDictionary<string, ListenerTls> ReadAll(Properties p, BrokerSettings settings)
     {
-        var all = settings.Listeners.Select(l => l.Name).Where(name => settings.ProtocolOf(name).UsesTls())
+        var all = settings.Protocols.Where(listener => listener.Value.UsesTls()).Select(listener => listener.Key)
             .ToImmutableSortedDictionary(name => name, name => Read(p, settings, name), StringComparer.Ordinal);
         foreach (var key in p.Keys.Where(key => key.EndsWith(Auth, StringComparison.Ordinal)))
         {
@@ -81,16 +81,18 @@ internal sealed record ListenerTls(TlsSettings Tls, PrincipalRules Principals)
     {
         var prefix = PrefixOf(name);
         var keys = new TlsKeys(p, [prefix, ""]);
-        var isForBrokers = name == settings.InterBrokerListenerName || name == settings.ControlPlaneListenerName;
+        var isOpen = settings.AllListeners.Any(listener => listener.Name == name);
+        var isForBrokers = settings.Node?.ListenerNames.Contains(name) != true
+            && (name == settings.InterBrokerListenerName || name == settings.ControlPlaneListenerName);
         var tls = keys.ReadKafka() with
         {
             WhySubjectStays = p.Bool(keys.Key(NewSubject), false) ? null : $"needs {NewSubject}=true",
             AllowsFewerHosts = p.Bool(keys.Key("ssl.allow.san.changes"), false),
-            Roles = TlsRoles.Server,
+            Roles = isOpen ? TlsRoles.Server : TlsRoles.Client,
             MustTrustItself = isForBrokers,
             OwnHost = isForBrokers ? settings.Listeners.First(l => l.Name == name).Advertised?.Host : null,
         };
-        if (tls.Keys is null)
+        if (tls.Keys is null && isOpen)
             p.Report("listeners", $"the listener {name} uses TLS, but has no key store: set ssl.keystore.location");
         if (settings.ProtocolOf(name).UsesSasl() && tls.ClientAuth != ClientAuth.None && keys.Key(Auth) == Auth)
         {

@@ -17,6 +17,9 @@ internal static class LoginKeys
     public static readonly Setting BetweenBrokers =
         Row("sasl.mechanism.inter.broker.protocol", "GSSAPI", "The mechanism with which the broker logs in at others.");
 
+    public static readonly Setting ToControllers = Row("sasl.mechanism.controller.protocol", "GSSAPI",
+        "The mechanism with which a node logs in at controllers: `PLAIN` or `OAUTHBEARER`.");
+
     public static readonly Setting MaxLifetime = Number("connections.max.reauth.ms", Long(0), 0,
         "How long a login lasts until the client must renew it. 0 means for ever.");
 
@@ -71,7 +74,7 @@ internal static class LoginKeys
 
     private static Setting[] Rows() =>
     [
-        BetweenBrokers,
+        BetweenBrokers, ToControllers,
         Row($"listener.name.*.{Jaas}", null, "The login module of a listener and a mechanism, as in "
             + "`listener.name.external.plain.sasl.jaas.config`. It has PLAIN's users and the broker's own login."),
         .. OfListeners(),

@@ -23,10 +23,11 @@ internal sealed class LoginReader(Properties p, JaasFile? file, string listener)
     /// <param name="p">The broker's file, which gets the faults.</param>
     /// <param name="listeners">The listeners that use SASL.</param>
     /// <param name="betweenBrokers">The listeners on which this broker connects to others.</param>
-    public static LoginSettings Read(
-        Properties p, IReadOnlyCollection<string> listeners, IReadOnlyCollection<string?> betweenBrokers)
+    /// <param name="ofControllers">The listener on which this node connects to controllers, if it uses SASL.</param>
+    public static LoginSettings Read(Properties p, IReadOnlyCollection<string> listeners,
+        IReadOnlyCollection<string?> betweenBrokers, string? ofControllers = null)
     {
-        if (listeners.Count == 0) return LoginSettings.None;
+        if (listeners.Count == 0 && ofControllers is null) return LoginSettings.None;
         var file = p.Try(() => JaasFile.Find(p, JavaOptions.OfKafka()), null);
         var settings = LoginSettings.None;
         foreach (var name in listeners)
@@ -38,7 +39,12 @@ internal sealed class LoginReader(Properties p, JaasFile? file, string listener)
                 settings = settings with { Own = settings.Own.Add(name, own) };
             settings = settings with { Keys = settings.Keys.Union(reader._keys) };
         }
-        return settings;
+        if (ofControllers is null) return settings;
+        var toControllers = new LoginReader(p, file, ofControllers);
+        var offer = settings.Listeners.GetValueOrDefault(ofControllers)?.Offer;
+        if (p.Try(() => toControllers.ReadForControllers(offer), null) is { } login)
+            settings = settings with { Own = settings.Own.Add(ofControllers, login) };
+        return settings with { Keys = settings.Keys.Union(toControllers._keys) };
     }
 
     private ListenerLogins? ReadListener()
@@ -130,8 +136,25 @@ internal sealed class LoginReader(Properties p, JaasFile? file, string listener)
         if (mechanism is null || !offer.MaxLifetimesMs.ContainsKey(mechanism))
             throw new UserError($"{p.PlaceOf(BetweenBrokers.Name)} must be a mechanism of the listener {listener}, on "
                 + $"which brokers log in to each other: {string.Join(", ", offer.MaxLifetimesMs.Keys)}");
-        return SaslLogin.Of(mechanism, EntryOf(mechanism), key => p.Find(KeyOf(key, mechanism)), JaasKeyOf(mechanism));
+        return LoginWith(mechanism);
     }
+
+    /// <param name="offer">What the listener offers, or null if this node doesn't open it.</param>
+    private SaslLogin ReadForControllers(LoginOffer? offer)
+    {
+        _keys.Add(ToControllers.Name);
+        var mechanism = p.Find(ToControllers.Name)?.ToUpperInvariant();
+        if (mechanism is not (Mechanisms.Plain or Mechanisms.Bearer)
+            || offer?.MaxLifetimesMs.ContainsKey(mechanism) == false)
+            throw new UserError($"{p.PlaceOf(ToControllers.Name)} must be {Mechanisms.Plain} or {Mechanisms.Bearer}, "
+                + $"and a mechanism of the listener {listener}. SCRAM can't guard controllers, which keep its users");
+        if (offer?.MaxLifetimesMs[mechanism] > 0)
+            p.Warn(MaxLifetime.Name, $"{MaxLifetime.Name} doesn't apply to {listener}, whose logins aren't renewed");
+        return LoginWith(mechanism);
+    }
+
+    private SaslLogin LoginWith(string mechanism) =>
+        SaslLogin.Of(mechanism, EntryOf(mechanism), key => p.Find(KeyOf(key, mechanism)), JaasKeyOf(mechanism));
 
     private string JaasKeyOf(string mechanism) => $"{_prefix}{mechanism.ToLowerInvariant()}.{LoginKeys.Jaas}";
 

@@ -30,7 +30,7 @@ internal static class ObeyedKeys
     [
         .. Identity().Concat(Network()).Concat(Topics()).Concat(Replication()).Concat(Logs()).Concat(Groups())
             .Concat(Transactions()).Concat(QuotaKeys.All()).Concat(AuthorizerKeys.All()).Concat(EnsembleLinkKeys.All())
-            .Concat(LoginKeys.Table.Rows.Select(row => new BrokerKey(row, null, null)))
+            .Concat(NodeKeys.Rows.Concat(LoginKeys.Table.Rows).Select(row => new BrokerKey(row, null, null)))
             .Select(key => key.Row.Default is null && key.Of?.Invoke(Defaults) is { Length: > 0 } otherwise
                 ? key with { Row = key.Row with { Default = otherwise } }
                 : key),
@@ -47,7 +47,8 @@ internal static class ObeyedKeys
             (s, n) => s with { ReservedBrokerMaxId = (int)n }, "Generated ids are larger than this."),
         new(Setting.Obeyed("broker.rack", null, "The rack. Clients learn it, and replicas are spread over racks.")
             with { Form = Name(), MayBeEmpty = true }, s => s.Rack, (s, v) => s with { Rack = v is "" ? null : v }),
-        Joint("zookeeper.connect", s => s.ZooKeeperConnect, "The ensemble, as `host:port,host:port/chroot`. Required."),
+        Joint("zookeeper.connect", s => s.Node is null ? s.ZooKeeperConnect : null,
+            "The ensemble, as `host:port,host:port/chroot`. Required without `process.roles`."),
         Number("zookeeper.session.timeout.ms", Int(100), s => s.ZooKeeperSessionTimeoutMs,
             (s, n) => s with { ZooKeeperSessionTimeoutMs = (int)n },
             "After how long a broker that doesn't reach the ensemble counts as dead. It should outlast `syncLimit` "
@@ -65,7 +66,8 @@ internal static class ObeyedKeys
 
     private static BrokerKey[] Network() =>
     [
-        Joint("listeners", s => string.Join(',', s.Listeners.Select(l => BrokerListener.Spell(l.Name, l.Host, l.Port))),
+        Joint("listeners",
+            s => string.Join(',', s.AllListeners.Select(l => BrokerListener.Spell(l.Name, l.Host, l.Port))),
             "The ports, as `NAME://host:port,…`. Without a host, a listener binds all addresses."),
         Joint("advertised.listeners", s => s.Advertised.Host is "" ? null : string.Join(',',
                 from l in s.Listeners

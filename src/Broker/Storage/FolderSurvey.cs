@@ -8,7 +8,10 @@ namespace Reference.Broker.Storage;
 internal sealed class FolderSurvey
 {
     /// <summary>The log of KRaft's metadata, which remains from a migration that was taken back.</summary>
-    private const string KRaftFolder = "__cluster_metadata-0";
+    public const string KRaftFolder = "__cluster_metadata-0";
+
+    /// <summary>The data folder of the ensemble server that a node with the role <c>controller</c> runs.</summary>
+    public const string EnsembleFolder = "zab-metadata";
 
     private readonly long _ledgerModifiedMs;
 
@@ -81,7 +84,7 @@ internal sealed class FolderSurvey
         else if (LogFiles.PartitionOf(folder) is { } partition) Examine(folder, partition);
         else if (folder.EndsWith(LogFiles.DeletedFolderSuffix, StringComparison.Ordinal))
             throw Foreign(folder, $"ends in {LogFiles.DeletedFolderSuffix} like the folder of a deleted partition");
-        else if (folder != "lost+found") Strangers.Add(folder);
+        else if (folder is not ("lost+found" or EnsembleFolder)) Strangers.Add(folder);
     }
 
     private void Examine(string folder, PartitionId partition)

@@ -22,8 +22,7 @@ public sealed record MetaProperties(int BrokerId, string? ClusterId, string? Dir
         foreach (var line in PropertiesSyntax.Read(TextFile.Read(disk, Name)))
             if (line is { Key: { } key, Value: { } value }) entries[key] = value.Trim();
         if (entries.GetValueOrDefault("version") == "1")
-            throw new UserError($"{Path.Combine(disk.Root, Name)} has the newer format version 1, which Kafka writes "
-                + "in KRaft mode. This broker keeps its metadata in ZooKeeper: choose another log.dirs");
+            throw OfKRaft($"{Path.Combine(disk.Root, Name)}, with its newer format version 1,");
         if (int.TryParse(entries.GetValueOrDefault("version"), CultureInfo.InvariantCulture, out var version)
             && version > 0)
             throw FormatVersion.Newer(disk, Name, version, known: 0);
@@ -34,6 +33,9 @@ public sealed record MetaProperties(int BrokerId, string? ClusterId, string? Dir
             : throw new UserError($"{Path.Combine(disk.Root, Name)} isn't a meta.properties file of version 0. "
                 + $"Choose another log.dirs, or restore the file");
     }
+
+    internal static UserError OfKRaft(string what) => new($"{what} belongs to Kafka's KRaft, whose metadata this "
+        + "server can't read. Nothing was changed. Keep that folder, and choose another log.dirs");
 
     /// <summary>Marks a log directory as belonging to this broker and cluster. Throws an exception if the directory
     /// belongs to another broker or cluster.</summary>

@@ -93,7 +93,9 @@ public sealed partial class KafkaConnection : IDisposable
         }
     }
 
-    internal bool Serves(Api api) => _brokerVersions.ContainsKey(api.Key);
+    internal bool Serves(Api api) => Serves(api.Key);
+
+    internal bool Serves(ApiKey key) => _brokerVersions.ContainsKey(key);
 
     /// <summary>Returns the newest version of a request that the client and the broker both support, up to
     /// <see cref="Api.LastByDefault"/>.</summary>

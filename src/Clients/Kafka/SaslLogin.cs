@@ -29,6 +29,9 @@ public abstract class SaslLogin
     /// <summary>The mechanism's name, such as <c>SCRAM-SHA-256</c>.</summary>
     public string Mechanism { get; }
 
+    /// <summary>The user's name with PLAIN, and otherwise null.</summary>
+    internal virtual string? User => null;
+
     /// <summary>Sends the password itself, so it needs TLS on a network that others can read.</summary>
     public static SaslLogin Plain(string user, string password) => new PlainLogin(user, password);
 
@@ -110,6 +113,8 @@ public abstract class SaslLogin
 
     private sealed class PlainLogin(string user, string password) : SaslLogin(Mechanisms.Plain)
     {
+        internal override string User => user;
+
         private protected override async Task<string?> ProveAsync(Exchange exchange, CancellationToken cancellation)
         {
             await exchange($"\0{user}\0{password}").ConfigureAwait(false);

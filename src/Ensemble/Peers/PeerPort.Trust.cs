@@ -36,7 +36,7 @@ public sealed partial class PeerPort
     [Rule("SEC-ZK-8")]
     private string? MismatchOf(Hello hello, IConnection connection)
     {
-        if (connection is not TlsConnection secured || !_settings.Security.PeerTls!.ChecksHostName) return null;
+        if (connection is not TlsConnection secured || _tls is not { Settings.ChecksHostName: true }) return null;
         var host = _view is not { } view ? _settings.AddressOf(hello.From.Value).Host
             : view.Contacts.TryGetValue(hello.From, out var known) ? known.Host
             : view.Links.AdmitsUnlisted ? HostOfJoiner(hello.Lineage?.Host ?? "", secured)

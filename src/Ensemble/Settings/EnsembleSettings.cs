@@ -197,6 +197,9 @@ public sealed record EnsembleSettings
         : string.Concat(Servers.Keys.Concat(Observers.Keys).Order().Select(id => $"{LineOf(id)}\n"))
             + $"version={ConfigVersion}";
 
+    /// <summary>Whether a controller's listener guards both ports, instead of <see cref="Security"/>.</summary>
+    internal bool IsBehindController { get; init; }
+
     internal EnsembleSecurity Security { get; init; } = EnsembleSecurity.None;
 
     /// <summary>Reads the settings from <c>zoo.cfg</c>. If <paramref name="id"/> is null, the file <c>myid</c> in the

@@ -207,8 +207,8 @@ public static class Apis
         DescribeAcls, CreateAcls, DeleteAcls, DescribeConfigs, AlterConfigs, AlterReplicaLogDirs, DescribeLogDirs,
         SaslAuthenticate, CreatePartitions, DeleteGroups, ElectLeaders, IncrementalAlterConfigs,
         AlterPartitionReassignments, ListPartitionReassignments, OffsetDelete, DescribeClientQuotas, AlterClientQuotas,
-        DescribeUserScramCredentials, AlterUserScramCredentials, AlterPartition, UpdateFeatures, DescribeCluster,
-        DescribeProducers, DescribeTransactions, ListTransactions, AllocateProducerIds,
+        DescribeUserScramCredentials, AlterUserScramCredentials, DescribeQuorum, AlterPartition, UpdateFeatures,
+        DescribeCluster, DescribeProducers, DescribeTransactions, ListTransactions, AllocateProducerIds,
         ConsumerGroupHeartbeat, ConsumerGroupDescribe, ListConfigResources, DescribeTopicPartitions,
     ];
 

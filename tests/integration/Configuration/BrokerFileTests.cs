@@ -50,7 +50,7 @@ public sealed class BrokerFileTests : IDisposable
     [InlineData("security.inter.broker.protocol=SSL", "needs an advertised listener named SSL")]
     [InlineData("authorizer.class.name=com.example.RangerAuthorizer", "asks for authorization")]
     [InlineData("zookeeper.set.acl=True", "asks for ACLs")]
-    [InlineData("process.roles=broker,controller", "set zookeeper.connect")]
+    [InlineData("controller.listener.names=CONTROLLER", "needs process.roles")]
     [InlineData("broker.id=1001", "above reserved.broker.max.id")]
     [InlineData("broker.id=1\nnode.id=2", "differs")]
     [InlineData("broker.id.generation.enable=false", "needs a broker.id")]

@@ -23,6 +23,8 @@ internal sealed class BackgroundProcess : IAsyncDisposable
             .ExecuteAsync(_kill.Token).Task;
     }
 
+    public string Output => string.Join('\n', _lines);
+
     /// <summary>Waits until the program has printed a text that matches a regular expression, and returns this text.
     /// The test fails if the program ends first.</summary>
     public async Task<string> UntilItPrints(string pattern)

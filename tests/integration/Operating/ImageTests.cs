@@ -3,13 +3,12 @@ using Reference.Broker.Settings;
 using Reference.Commands;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
-using Reference.Integration.Clients;
 using Reference.Integration.Hosting;
 
 namespace Reference.Integration.Operating;
 
 /// <summary>Reads the variables of compose files that were written for other images.</summary>
-public sealed class ImageTests : IDisposable
+public sealed partial class ImageTests : IDisposable
 {
     private const string Connect = "KAFKA_ZOOKEEPER_CONNECT=zk:2181";
 
@@ -116,8 +115,8 @@ public sealed class ImageTests : IDisposable
     }
 
     [Theory]
-    [InlineData("KAFKA_PROCESS_ROLES=broker", "KAFKA_PROCESS_ROLES: process.roles=broker is refused")]
-    [InlineData($"{Connect}|KAFKA_CLIENT_USERS=a", "KAFKA_CLIENT_USERS is refused")]
+    [InlineData("KAFKA_PROCESS_ROLES=broker", "KAFKA_PROCESS_ROLES: process.roles needs node.id")]
+    [InlineData($"{Connect}|ALLOW_PLAINTEXT_LISTENER=yes|KAFKA_ZOOKEEPER_PROTOCOL=SSL", "PROTOCOL is refused")]
     [InlineData($"{Connect}|ZOO_MY_ID=1", "both a broker and an ensemble server")]
     [InlineData("ZOO_ENABLE_AUTH=yes", "ZOO_ENABLE_AUTH is refused")]
     [InlineData("ZOO_ENABLE_QUORUM_AUTH=yes", "SASL between servers")]
@@ -129,8 +128,12 @@ public sealed class ImageTests : IDisposable
 
     public void Dispose() => _root.Dispose();
 
-    private ImageVariables Of(string variables) =>
-        new(variables.Split('|').Select(pair => pair.Split('=', 2)).ToDictionary(p => p[0], p => p[1]), _root.Path);
+    private ImageVariables Of(string variables, bool? isCalledBroker = null) => new(
+        variables.Split('|', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split('=', 2))
+            .ToDictionary(p => p[0], p => p[1]), _root.Path) { IsCalledBroker = () => isCalledBroker };
+
+    private static BrokerSettings Started(ImageVariables variables) =>
+        variables.Start.Prepare(BrokerSettings.From(BrokerImage.Read(variables)));
 
     private void Mount(string path, string text)
     {
@@ -138,9 +141,5 @@ public sealed class ImageTests : IDisposable
         File.WriteAllText(_root.At(path), text);
     }
 
-    private void AssertInImage(string folder, string used)
-    {
-        Assert.Equal(Path.GetFullPath(_root.Path + folder), used);
-        Assert.Contains($"WORKDIR /root{folder}", File.ReadLines(Installed.InRepository("deploy/Containerfile")));
-    }
+    private void AssertInImage(string folder, string used) => Assert.Equal(Path.GetFullPath(_root.Path + folder), used);
 }

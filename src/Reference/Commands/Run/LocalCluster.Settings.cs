@@ -14,6 +14,7 @@ public sealed partial class LocalCluster
     private static readonly string[] OwnKeys =
     [
         "broker.id", "node.id", "listeners", "advertised.listeners", "log.dir", "log.dirs", "zookeeper.connect",
+        "process.roles",
         "dataDir", "dataLogDir", "clientPort", "clientPortAddress", "secureClientPort", "secureClientPortAddress",
         AdminPortKey,
     ];

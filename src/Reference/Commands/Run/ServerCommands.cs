@@ -3,7 +3,6 @@ using System.Net;
 using System.Runtime.CompilerServices;
 using Microsoft.Extensions.Logging;
 using Reference.Admin;
-using Reference.Broker;
 using Reference.Broker.Settings;
 using Reference.Ensemble;
 using Reference.Ensemble.Settings;
@@ -59,7 +58,8 @@ public static class ServerCommands
 
     public static Command MakeBroker()
     {
-        var command = new Command("broker", "Run one broker. Example: broker --config server.properties")
+        var command = new Command("broker", "Run one broker, or a node with process.roles. Example: broker --config "
+            + "server.properties")
         {
             Config, Override, Trace, CheckInvariants, UntilStdinEnds,
         };
@@ -85,7 +85,7 @@ public static class ServerCommands
             RefuseWrongArguments(parsed);
             var variables = ImageVariables.OfProcess();
             if (parsed.GetValue(role) is { } named ? named == "broker" : BrokerImage.IsMeant(variables))
-                return RunBrokerAsync(parsed, BrokerImage.Read(variables), variables.FolderChoice);
+                return RunBrokerAsync(parsed, BrokerImage.Read(variables), variables);
             ShortPauses.Restart();
             return RunEnsembleAsync(parsed, EnsembleImage.Read(variables, out var id), id, variables.FolderChoice);
         });
@@ -120,29 +120,17 @@ public static class ServerCommands
             await run;
         });
 
-    private static Task<int> RunBrokerAsync(ParseResult parsed, Properties file, string? note = null) =>
+    private static Task<int> RunBrokerAsync(ParseResult parsed, Properties file, ImageVariables? container = null) =>
         RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
         {
-            if (note is not null) loggers.CreateLogger("container").LogInformation("{Note}", note);
+            if (container?.FolderChoice is { } note) loggers.CreateLogger("container").LogInformation("{Note}", note);
             var settings = Read(parsed, file, loggers, JavaSettings.AddToBroker, BrokerSettings.From) with
             {
                 Trace = parsed.GetValue(Trace),
                 CheckInvariants = parsed.GetValue(CheckInvariants),
             };
-            using var diagnostics = new BrokerDiagnostics(settings);
-            await using var broker = new KafkaBroker(settings, SocketThreads.Use(), new FileDisk(settings.LogDir),
-                new SystemClock(), loggers, diagnostics.Observers)
-            {
-                EnsembleNetwork = TcpNetwork.WithOwnThreads,
-            };
-            // Lock the folder first: if a broker is started twice, that error is clearer than "admin port in use".
-            broker.LockLogDir();
-            using var admin =
-                await OpenAdminPort(settings.AdminAddress, settings.AdminTls, () => broker.Monitored, loggers);
-            await stop.Wait(broker.StartAsync());
-            Exposure.WarnOfListeners(settings, broker.Endpoints, loggers.CreateLogger("config"));
-            if (!stop.Token.IsCancellationRequested) await stop.Wait(broker.Failed);
-            await broker.StopAsync();
+            var start = container?.Start;
+            await new BrokerProcess(loggers, stop, start?.Topics ?? []).RunAsync(start?.Prepare(settings) ?? settings);
         });
 
     private static Properties FileOf(ParseResult parsed)
@@ -151,7 +139,7 @@ public static class ServerCommands
         return Properties.ReadFile(parsed.GetValue(Config)!);
     }
 
-    private static Task<AdminPort?> OpenAdminPort(
+    internal static Task<AdminPort?> OpenAdminPort(
         IPEndPoint? address, AdminTls? tls, Func<IMonitored> server, ILoggerFactory loggers)
     {
         var log = loggers.CreateLogger("admin");

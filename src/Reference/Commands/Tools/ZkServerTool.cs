@@ -13,9 +13,12 @@ internal static class ZkServerTool
         var (folder, rest) = arguments is ["--config", var given, ..]
             ? (given, arguments[2..])
             : (Environment.GetEnvironmentVariable("ZOOCFGDIR"), arguments);
-        return rest is ["status", .. var more]
-            ? StatusAsync(FileOf(folder, more.FirstOrDefault()))
-            : throw new UserError("Usage: zkServer.sh [--config <conf-dir>] status [<file>]");
+        return rest switch
+        {
+            ["status", .. var more] => StatusAsync(FileOf(folder, more.FirstOrDefault())),
+            ["start-foreground", .. var more] => StartTools.StartEnsembleAsync(FileOf(folder, more.FirstOrDefault())),
+            _ => throw new UserError("Usage: zkServer.sh [--config <conf-dir>] {start-foreground|status} [<file>]"),
+        };
     }
 
     /// <summary>Returns the file that the user names, or null if the image's rules decide. The usual images write a

@@ -2,92 +2,146 @@ using System.Text.RegularExpressions;
 using Reference.Broker.Settings;
 using Reference.Hosting;
 using static Reference.Commands.ImageVariables;
+using static Reference.Commands.KafkaImages;
 
 namespace Reference.Commands;
 
-/// <summary>Makes a <c>server.properties</c> as the images of Apache, Confluent and Bitnami do.</summary>
+/// <summary>Makes a <c>server.properties</c> as the images of Apache, Confluent, Bitnami and wurstmeister do.</summary>
 internal static partial class BrokerImage
 {
-    private const string Prefix = "KAFKA_", BitnamiPrefix = "KAFKA_CFG_";
     private const string BitnamiData = "/bitnami/kafka/data", ConfluentData = "/var/lib/kafka/data";
+    private const string Bound = "listeners", Told = "advertised.listeners", Map = "listener.security.protocol.map";
+    private const string OffsetReplicas = "offsets.topic.replication.factor";
 
     private static readonly string[] ConfigFolders =
         ["/mnt/shared/config", "/bitnami/kafka/config", "/opt/bitnami/kafka/config"];
 
-    private static readonly string[] OneAtBitnami =
-    [
-        "offsets.topic.replication.factor", "transaction.state.log.replication.factor", "transaction.state.log.min.isr",
-    ];
+    private static readonly string[] InternalReplicas =
+        [OffsetReplicas, "transaction.state.log.replication.factor", "transaction.state.log.min.isr"];
 
-    /// <summary>Returns whether the container is to be a broker. Only ZooKeeper's image needs no variable.</summary>
+    /// <summary>Returns whether the container is to be a broker. The images of ZooKeeper and of Apache Kafka both
+    /// need no variable, so the container's name may have to decide.</summary>
     /// <exception cref="UserError">It could be either server.</exception>
     public static bool IsMeant(ImageVariables variables)
     {
-        if (!variables.HasAny($"{Prefix}ZOOKEEPER_CONNECT", $"{BitnamiPrefix}ZOOKEEPER_CONNECT")
-            && MountedFile(variables) is null)
-            return variables.Left(Prefix) is not [] && variables.Left("ZOO") is [];
-        if (!EnsembleImage.IsNamed(variables)) return true;
-        throw new UserError("the variables describe both a broker and an ensemble server. Remove those of one, or give "
-            + "the command container broker or container ensemble");
+        var isBroker = HasEither("ZOOKEEPER_CONNECT") || HasEither("PROCESS_ROLES")
+            || MountedFile(variables) is not null;
+        if (isBroker && !EnsembleImage.IsNamed(variables)) return true;
+        if (!isBroker && EnsembleImage.IsSuggested(variables)) return false;
+        return variables.IsCalledBroker() ?? (isBroker
+            ? throw new UserError("the variables describe both a broker and an ensemble server. Remove those of one, "
+                + "or give the command container broker or container ensemble")
+            : variables.Names.Any(OfBrokersAlone().IsMatch));
+
+        bool HasEither(string name) => variables.Has(Prefix + name) || variables.Has(BitnamiPrefix + name);
     }
 
     /// <exception cref="UserError">A variable is refused.</exception>
     public static Properties Read(ImageVariables variables)
     {
+        var images = Candidates(variables);
+        var isBitnami = images.HasFlag(KafkaImage.Bitnami);
         var mounted = MountedFile(variables);
         var file = mounted is null ? Properties.Parse($"{Prefix}*", []) : Properties.ReadFile(mounted);
-        var isBitnami = SuggestBitnami(variables);
-        RefuseScripted(variables);
-        ReadSecrets(variables, file);
-        foreach (var name in variables.Left(Prefix).Except(variables.Left(BitnamiPrefix))) Set(name, Prefix);
-        foreach (var name in variables.Left(BitnamiPrefix)) Set(name, BitnamiPrefix);
-
-        if ((file.Find("log.dirs") ?? file.Find("log.dir")) is null)
+        var wantsKRaft = isBitnami && IsOn(variables.Take("KAFKA_ENABLE_KRAFT") ?? "");
+        if (images.HasFlag(KafkaImage.Wurstmeister)) WurstmeisterImage.RunScripts(variables);
+        if (images != KafkaImage.Bitnami) ReadSecrets(variables, file);
+        // The variables with CFG_ come last, so they win.
+        foreach (var name in variables.Left(Prefix).Except(variables.Left(BitnamiPrefix)).ToList()
+            .Concat(variables.Left(BitnamiPrefix)).Where(name => !IsForScripts(name)))
         {
-            var folder = DataFolder(variables, isBitnami);
-            AddDefault(file, "log.dirs", variables.PathOf(folder));
-            isBitnami |= folder == BitnamiData;
+            if (KeyIn(name, images) is { } key)
+                file.Set(KeyOf(key, BrokerKeys.Table), variables.TakeProperty(name), name);
         }
-        if (isBitnami && mounted is null) foreach (var key in OneAtBitnami) AddDefault(file, key, "1");
-        if (!isBitnami && variables.HasAny($"{Prefix}ADVERTISED_LISTENERS")
-            && file.Find("advertised.listeners") is { } advertised)
-            AddDefault(file, "listeners", Host().Replace(advertised, "://0.0.0.0:"));
-        variables.Finish(file, "they aren't for a broker");
-        return file;
 
-        void Set(string name, string prefix) =>
-            file.Set(KeyOf(name[prefix.Length..], BrokerKeys.Table), variables.TakeProperty(name), name);
+        AddFolder(variables, file, images);
+        if (images.HasFlag(KafkaImage.Wurstmeister)) WurstmeisterImage.AddListeners(file);
+        if (mounted is null || variables.Has($"{Prefix}ADVERTISED_LISTENERS")) AddListeners(file, images);
+        var isAlone = file.Find(NodeKeys.Roles) is null && (wantsKRaft || file.Find("zookeeper.connect") is null);
+        if (mounted is null && (isAlone || (isBitnami && file.Find(NodeKeys.Roles) is not null))) AddNode(file);
+        if (mounted is null && (isAlone || !images.HasFlag(KafkaImage.Confluent)))
+            foreach (var key in InternalReplicas) AddDefault(file, key, "1");
+        variables.Start.FitsInternalTopics = images != KafkaImage.Confluent && file.Find(OffsetReplicas) is null;
+        if (file.Find(NodeKeys.Roles) is not null) ReadCluster(variables, images);
+        if (isBitnami) BitnamiSecurity.AddToBroker(variables, file);
+        variables.Finish(file, $"{NameOf(images)} would ignore them");
+        return file;
     }
+
+    /// <summary>Confluent's image writes its variables into a file before it runs people's own lines, and ours doesn't.
+    /// </summary>
+    public static bool StandsForVariables(string path) => path == "/etc/kafka/kafka.properties" && !File.Exists(path);
+
+    private static string NameOf(KafkaImage images) => $"the image of {images}".Replace(", ", " or ");
+
+    private static bool IsForScripts(string name) => name.StartsWith($"{Prefix}CREATE_TOPICS", StringComparison.Ordinal)
+        || name is "KAFKA_CLUSTER_ID" or "KAFKA_INITIAL_CONTROLLERS" or "KAFKA_ENABLE_KRAFT"
+        || BitnamiSecurity.Variables().IsMatch(name);
 
     private static string? MountedFile(ImageVariables variables) =>
         ConfigFolders.Select(folder => variables.PathOf($"{folder}/server.properties")).FirstOrDefault(File.Exists);
 
-    /// <summary>The other images ignore Bitnami's variables, so their compose files may have stray ones.</summary>
-    private static bool SuggestBitnami(ImageVariables variables) =>
-        variables.HasAny($"{Prefix}ZOOKEEPER_CONNECT")
-            ? variables.Left(BitnamiPrefix).Count * 2 > variables.Left(Prefix).Count
-            : variables.Left(BitnamiPrefix) is not [] || variables.HasAny("ALLOW_PLAINTEXT_LISTENER");
-
-    private static string DataFolder(ImageVariables variables, bool isBitnami)
+    private static void AddFolder(ImageVariables variables, Properties file, KafkaImage images)
     {
-        const string ApacheData = ImageFolders.OfApache;
-        var suggested = isBitnami ? BitnamiData
-            : Directory.Exists(variables.PathOf(ApacheData)) ? ApacheData
+        if ((file.Find("log.dirs") ?? file.Find("log.dir")) is not null) return;
+        var ofWurstmeister = $"/kafka/kafka-logs-{variables.HostName}";
+        (KafkaImage Image, string Folder)[] all =
+        [
+            (KafkaImage.Confluent, ImageFolders.OfApache), (KafkaImage.Confluent, ConfluentData),
+            (KafkaImage.Confluent, "/tmp/kraft-combined-logs"), (KafkaImage.Bitnami, BitnamiData),
+            (KafkaImage.Wurstmeister, ofWurstmeister),
+        ];
+        var suggested = images == KafkaImage.Bitnami ? BitnamiData
+            : Directory.Exists(variables.PathOf(ImageFolders.OfApache)) ? ImageFolders.OfApache
             : ConfluentData;
-        return ImageFolders.Choose(variables, suggested, [ApacheData, ConfluentData, BitnamiData], "meta.properties");
+        var folder = ImageFolders.Choose(variables, suggested,
+            [.. all.Select(one => (one.Folder, images.HasFlag(one.Image)))], "meta.properties");
+        AddDefault(file, "log.dirs", variables.PathOf(folder));
     }
 
-    /// <summary>As unknown keys, these would get a mere warning, and the broker would lack their protection.</summary>
-    private static void RefuseScripted(ImageVariables variables)
+    private static void AddListeners(Properties file, KafkaImage images)
     {
-        const string KRaft = "KAFKA_ENABLE_KRAFT", Protocol = "KAFKA_ZOOKEEPER_PROTOCOL";
-        const string UseKeys = "this server lacks the scripts with which Bitnami's image sets up TLS and logins. "
-            + $"Give Kafka's own keys as {BitnamiPrefix}*, as docs/run/security.md describes them";
-        if (IsOn(variables.Take(KRaft) ?? ""))
-            variables.Refuse(KRaft, $"brokers keep their metadata in an ensemble: set {Prefix}ZOOKEEPER_CONNECT");
-        if (variables.Take(Protocol) is not (null or "" or "PLAINTEXT")) variables.Refuse(Protocol, UseKeys);
-        foreach (var name in variables.Left(Prefix).Where(name => OfBitnamisSecurity().IsMatch(name)))
-            if (variables.Take(name) is not "") variables.Refuse(name, UseKeys);
+        var (bound, told) = (file.Find(Bound), file.Find(Told));
+        if (told is null && bound is not null && images == KafkaImage.Bitnami
+            && file.Find(NodeKeys.Roles) is not "controller")
+            AddDefault(file, Told, bound.Replace("://0.0.0.0:", "://:"));
+        // Bitnami's image listens on Kafka's default port, whichever port it advertises.
+        if (told is not null && !(images == KafkaImage.Bitnami && DefaultListener().IsMatch(told)))
+            AddDefault(file, Bound, Host().Replace(told, "://0.0.0.0:"));
+    }
+
+    /// <summary>Completes the settings of a cluster of one node, for which several images have defaults.</summary>
+    private static void AddNode(Properties file)
+    {
+        if (file.Find(NodeKeys.Roles) is null)
+            file.Warn("", "this is a cluster of one node, because neither process.roles nor zookeeper.connect applies");
+        if ((file.Find(Bound) ?? file.Find(Told) ?? file.Find(NodeKeys.Roles)) is null)
+            AddDefault(file, Told, "PLAINTEXT://localhost:9092");
+        AddDefault(file, NodeKeys.Roles, "broker,controller");
+        AddDefault(file, NodeKeys.ListenerNames, "CONTROLLER");
+        AddDefault(file, Map, $"{ListenerReader.DefaultMap},CONTROLLER:PLAINTEXT,PLAINTEXT_HOST:PLAINTEXT");
+        if (file.Find(NodeKeys.Roles) is "broker") return;
+
+        AddDefault(file, "node.id", file.Text("broker.id", "1"));
+        var (bound, name) = (file.Text(Bound, "PLAINTEXT://:9092"), file.List(NodeKeys.ListenerNames, "")[0]);
+        var own = bound.Split(',', StringSplitOptions.TrimEntries)
+            .FirstOrDefault(listener => listener.StartsWith($"{name}://", StringComparison.OrdinalIgnoreCase));
+        if (own is null) file.Set(Bound, $"{bound},{own = $"{name}://:9093"}", "the image's default");
+        if (file.Find(NodeKeys.BootstrapServers) is null
+            && Voter.AddressIn(own.Replace("://:", "://0.0.0.0:")) is { } at)
+            AddDefault(file, NodeKeys.Voters,
+                $"{file.Find("node.id")}@{Addresses.Join(at.Host is "0.0.0.0" ? "localhost" : at.Host, at.Port)}");
+    }
+
+    private static void ReadCluster(ImageVariables variables, KafkaImage images)
+    {
+        var start = variables.Start;
+        if (images.HasFlag(KafkaImage.Confluent)) start.Cluster = Take("CLUSTER_ID");
+        if (start.Cluster is not null || !images.HasFlag(KafkaImage.Bitnami)) return;
+        (start.Cluster, start.StoredClusterWins) = (Take("KAFKA_CLUSTER_ID") ?? Take("KAFKA_KRAFT_CLUSTER_ID"), true);
+        start.InitialControllers = Take("KAFKA_INITIAL_CONTROLLERS");
+
+        string? Take(string name) => variables.Take(name)?.Trim() is [_, ..] value ? value : null;
     }
 
     /// <summary>Reads the variables that name a store, or a file with its password, in the folder of secrets.</summary>
@@ -97,7 +151,7 @@ internal static partial class BrokerImage
         {
             var (name, store) = (match.Value, $"ssl.{match.Groups[1].Value.ToLowerInvariant()}");
             var path = variables.PathOf($"/etc/kafka/secrets/{variables.Take(name)}");
-            if (!File.Exists(path)) variables.Refuse(name, "it must name a file in /etc/kafka/secrets");
+            if (!File.Exists(path)) file.Warn("", $"{name} has no effect: it must name a file in /etc/kafka/secrets");
             else if (match.Groups[2].Value == "FILENAME") file.Set($"{store}.location", path, name);
             else file.Set($"{store}.password", File.ReadAllText(path).TrimEnd('\n'), name);
         }
@@ -106,8 +160,13 @@ internal static partial class BrokerImage
     [GeneratedRegex("^KAFKA_SSL_(KEY|KEYSTORE|TRUSTSTORE)_(FILENAME|CREDENTIALS)$")]
     private static partial Regex OfSecrets();
 
-    [GeneratedRegex("^KAFKA_((ZOOKEEPER_)?TLS_|(CLIENT|INTER_BROKER|CONTROLLER|ZOOKEEPER|CERTIFICATE)_(USER|PASSW))")]
-    private static partial Regex OfBitnamisSecurity();
+    /// <summary>Files often give ZooKeeper's container other variables of Kafka, such as its host name.</summary>
+    [GeneratedRegex("^(KAFKA_(CFG_.*|(ADVERTISED_)?LISTENERS|(NODE|BROKER)_ID|ENABLE_KRAFT|NUM_PARTITIONS)"
+        + "|ALLOW_PLAINTEXT_LISTENER|CLUSTER_ID)$")]
+    private static partial Regex OfBrokersAlone();
+
+    [GeneratedRegex("^PLAINTEXT://[^,]*$")]
+    private static partial Regex DefaultListener();
 
     [GeneratedRegex("://[^,]*:")]
     private static partial Regex Host();

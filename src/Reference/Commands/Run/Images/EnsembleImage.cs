@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Reference.Ensemble.Settings;
 using Reference.Ensemble.Storage;
 using Reference.Hosting;
@@ -6,11 +7,14 @@ using static Reference.Commands.ImageVariables;
 
 namespace Reference.Commands;
 
-/// <summary>Makes a <c>zoo.cfg</c> as ZooKeeper's official image does, and those of Confluent and Bitnami.</summary>
-internal static class EnsembleImage
+/// <summary>Makes a <c>zoo.cfg</c> as the images of ZooKeeper, Confluent, Bitnami and wurstmeister do.</summary>
+internal static partial class EnsembleImage
 {
     private const string Official = "/data", Confluent = "/var/lib/zookeeper/data", Bitnami = "/bitnami/zookeeper/data";
 
+    private const string DataKey = "dataDir", LogKey = "dataLogDir", Whitelist = "4lw.commands.whitelist";
+
+    private static readonly string[] OfWurstmeister = ["/opt/zookeeper-3.4.13", "/opt/zookeeper-3.4.6"];
     private static readonly string[] Ids = ["ZOO_MY_ID", "ZOO_SERVER_ID", "ZOOKEEPER_SERVER_ID"];
     private static readonly string[] Prefixes = ["ZOO_CFG_", "ZOO_", "ZOOKEEPER_"];
 
@@ -38,50 +42,98 @@ internal static class EnsembleImage
     public static bool IsNamed(ImageVariables variables) =>
         variables.HasAny([.. Ids, "ZOO_SERVERS", "ZOOKEEPER_CLIENT_PORT"]);
 
+    /// <summary>Returns whether anything points to an ensemble server.</summary>
+    public static bool IsSuggested(ImageVariables variables) =>
+        variables.Left("ZOO") is not [] || variables.HasAny("ALLOW_ANONYMOUS_LOGIN")
+        || MountedFile(variables) is not null;
+
     /// <param name="variables">The environment.</param>
     /// <param name="id">The server's id, or null if <c>myid</c> has it or none is needed.</param>
     /// <exception cref="UserError">A variable is refused.</exception>
     public static Properties Read(ImageVariables variables, out int? id)
     {
-        foreach (var name in (string[])["ZOO_ENABLE_AUTH", "ZOO_TLS_CLIENT_ENABLE", "ZOO_TLS_QUORUM_ENABLE"])
-            if (IsOn(variables.Take(name) ?? ""))
-                variables.Refuse(name, "this server lacks the scripts with which Bitnami's image sets up TLS and "
-                    + "logins. Give ZooKeeper's own keys in ZOO_CFG_EXTRA, as docs/run/security.md describes them");
-        string[] folders =
-        [
-            variables.Take("ZOO_CONF_DIR") ?? variables.PathOf("/conf"),
-            variables.PathOf("/opt/bitnami/zookeeper/conf"),
-        ];
-        var mounted = folders.Select(folder => $"{folder}/zoo.cfg").FirstOrDefault(File.Exists);
-        var file = mounted is null ? FromVariables(variables) : Properties.ReadFile(mounted);
-        AddDefault(file, "clientPortAddress", "0.0.0.0");
-        if (file.Find("admin.serverPort") is not null) AddDefault(file, "admin.serverAddress", "0.0.0.0");
-        id = IdOf(variables, file);
-        variables.Finish(file, mounted is null ? "they aren't for an ensemble server" : $"{mounted} has the settings");
+        var mounted = MountedFile(variables);
+        var prefixes = PrefixesOf(variables);
+        variables.Take("ZOO_CONF_DIR");
+        var file = mounted is null ? Properties.Parse("ZOO*", []) : Properties.ReadFile(mounted);
+        if (prefixes.Contains("ZOO_")) BitnamiSecurity.AddToEnsemble(variables, file);
+        if (mounted is null) ReadVariables(variables, file, prefixes);
+        KeepTogether(variables, file);
+        OpenToAll(file);
+        id = IdOf(variables, file, prefixes);
+        variables.Finish(file,
+            mounted is null ? "the image that the others are for would ignore them" : $"{mounted} has the settings");
         return file;
     }
 
-    private static Properties FromVariables(ImageVariables variables)
+    /// <summary>Unlike our own default, ZooKeeper's is to listen on all addresses.</summary>
+    public static void OpenToAll(Properties file)
     {
-        var file = Properties.Parse("ZOO*", []);
-        if (variables.Left("ZOO") is [])
-            file.Warn("", "no variable says what to run, so this is an ensemble of one server. A broker needs "
-                + "KAFKA_ZOOKEEPER_CONNECT, and --help lists the other commands");
-        var suggested = SuggestedFolder(variables);
-        var extra = variables.Take("ZOO_CFG_EXTRA") ?? "";
-        foreach (var prefix in Prefixes)
-            foreach (var name in variables.Left(prefix).Except(Ids))
+        AddDefault(file, "clientPortAddress", "0.0.0.0");
+        if (file.Find("admin.serverPort") is not null) AddDefault(file, "admin.serverAddress", "0.0.0.0");
+    }
+
+    private static string? MountedFile(ImageVariables variables) =>
+        ((string[])["", "/opt/bitnami/zookeeper", .. OfWurstmeister]).Select(home => variables.PathOf($"{home}/conf"))
+        .Prepend(variables.Peek("ZOO_CONF_DIR") ?? variables.PathOf("/conf"))
+        .Select(folder => $"{folder}/zoo.cfg").FirstOrDefault(File.Exists);
+
+    /// <summary>Returns the prefixes that count. Confluent's image reads only its own and can't start without a port,
+    /// and the others don't read Confluent's.</summary>
+    private static string[] PrefixesOf(ImageVariables variables)
+    {
+        var (ofConfluent, ofOthers) = (variables.Left("ZOOKEEPER_").Count, variables.Left("ZOO_").Count);
+        var hasPort = variables.HasAny("ZOOKEEPER_CLIENT_PORT", "ZOOKEEPER_SECURE_CLIENT_PORT");
+        var (ownServers, otherServers) = (variables.Has("ZOOKEEPER_SERVERS"), variables.Has("ZOO_SERVERS"));
+        return (ofOthers > 0 && !hasPort) || (otherServers && !ownServers) ? Prefixes[..2]
+            : hasPort && (ownServers || ofConfluent > ofOthers) ? Prefixes[2..]
+            : Prefixes;
+    }
+
+    private static void ReadVariables(ImageVariables variables, Properties file, string[] prefixes)
+    {
+        var isBare = variables.Left("ZOO") is [] && !variables.HasAny("ALLOW_ANONYMOUS_LOGIN");
+        if (isBare)
+            file.Warn("", "no variable says what to run, so this is an ensemble of one server. For a broker, give the "
+                + "command container broker. --help lists the other commands");
+        var suggested = prefixes is [_] ? Confluent : SuggestedFolder(variables);
+        var extra = prefixes is [_] ? "" : variables.Take("ZOO_CFG_EXTRA") ?? "";
+        foreach (var prefix in prefixes)
+            foreach (var name in variables.Left(prefix).Except(Ids).Where(name => !OfLogins().IsMatch(name)))
                 Set(file, name, name[prefix.Length..],
                     name == $"{prefix}SERVERS" ? variables.Take(name)! : variables.TakeProperty(name));
         AddLines(file, "ZOO_CFG_EXTRA", extra);
 
         // A server that is given only dataDir keeps all there, where its volume is.
-        if (file.Find("dataDir") is null) AddFolders(variables, file, suggested);
+        if (file.Find(DataKey) is null) AddFolders(variables, file, suggested);
+        // wurstmeister's image takes no variables, and its ZooKeeper 3.4 answers these words.
+        if (isBare) AddDefault(file, Whitelist, "ruok,stat,mntr,conf,isro");
         foreach (var (key, value) in DefaultsOf(suggested)) AddDefault(file, key, value);
         if ((file.Find("secureClientPort") ?? file.Find("dynamicConfigFile")) is null
             && !file.WithPrefix("server.").Any(line => line.Value.Contains(';')))
             AddDefault(file, "clientPort", "2181");
-        return file;
+    }
+
+    /// <summary>A server needs both its folders. If only one of them outlasts the container, the other must not be
+    /// used, or the next container would refuse to start.</summary>
+    private static void KeepTogether(ImageVariables variables, Properties file)
+    {
+        if (file.Find(DataKey) is not { } data || file.Find(LogKey) is not { } log
+            || variables.Outlasts(data) == variables.Outlasts(log))
+            return;
+        var (lasting, passing) = variables.Outlasts(data) ? (data, log) : (log, data);
+        var hasOnlyLog = Has(log, StorageNames.Folder) && !Has(log, StorageNames.Members);
+        if (hasOnlyLog || Has(passing, StorageNames.Folder) || Has(passing, StorageNames.MyId))
+        {
+            file.Warn(LogKey, $"{passing} ends with this container, and {lasting} is useless without it. Move its "
+                + "files to a named volume");
+            return;
+        }
+        file.Take(LogKey);
+        file.Set(DataKey, lasting, "the image's default");
+        variables.FolderChoice = $"the log and the snapshots are both in {lasting}, because {passing} isn't mounted";
+
+        static bool Has(string folder, string name) => Path.Exists($"{folder}/{name}");
     }
 
     /// <summary>The other images ignore Bitnami's <c>ALLOW_*</c>, so their own variables count for more.</summary>
@@ -94,17 +146,22 @@ internal static class EnsembleImage
 
     private static void AddFolders(ImageVariables variables, Properties file, string suggested)
     {
-        var folder = ImageFolders.Choose(variables, suggested, [Confluent, Bitnami, Official], StorageNames.Folder);
-        AddDefault(file, "dataDir", variables.PathOf(folder));
-        if (folder == Bitnami) return;
-        AddDefault(file, "dataLogDir", variables.PathOf(folder == Official ? "/datalog" : "/var/lib/zookeeper/log"));
+        var folder = ImageFolders.Choose(variables, suggested,
+            [
+                (Confluent, false), (Bitnami, false), (Official, false),
+                .. OfWurstmeister.Select(home => ($"{home}/data", suggested == Official)),
+            ],
+            StorageNames.Folder);
+        AddDefault(file, DataKey, variables.PathOf(folder));
+        if (folder is not (Official or Confluent)) return;
+        AddDefault(file, LogKey, variables.PathOf(folder == Official ? "/datalog" : "/var/lib/zookeeper/log"));
     }
 
     private static (string Key, string Value)[] DefaultsOf(string folder) => folder switch
     {
-        Bitnami => [("tickTime", "2000"), ("4lw.commands.whitelist", "mntr")],
+        Bitnami => [("tickTime", "2000"), (Whitelist, "mntr")],
         Official => [("tickTime", "2000"), ("initLimit", "5"), ("syncLimit", "2")],
-        _ => [],
+        _ => [(Whitelist, "ruok")],     // Confluent's older versions answer it, and it tells nothing.
     };
 
     private static void Set(Properties file, string variable, string name, string value)
@@ -130,9 +187,9 @@ internal static class EnsembleImage
         }
     }
 
-    private static int? IdOf(ImageVariables variables, Properties file)
+    private static int? IdOf(ImageVariables variables, Properties file, string[] prefixes)
     {
-        foreach (var name in Ids)
+        foreach (var name in Ids.Where(id => prefixes.Any(start => id.StartsWith(start, StringComparison.Ordinal))))
         {
             if (variables.Take(name) is not [_, ..] text) continue;
             if (int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id)) return id;
@@ -142,4 +199,8 @@ internal static class EnsembleImage
         file.Warn("", $"this is server 1, because none of {string.Join(", ", Ids)} is set");
         return 1;
     }
+
+    /// <summary>These count only with <c>ZOO_ENABLE_AUTH</c>, or only for the image's own clients.</summary>
+    [GeneratedRegex("^ZOO_(SERVER|CLIENT)_(USER|PASSWORD)S?$")]
+    private static partial Regex OfLogins();
 }

@@ -1,42 +1,37 @@
-using System.Text.RegularExpressions;
+using Reference.Hosting;
 
 namespace Reference.Commands;
 
 /// <summary>Chooses among the data folders of the usual images. Compose files mix the variables of several images, so
 /// these alone could lead a server off its volume.</summary>
-internal static partial class ImageFolders
+internal static class ImageFolders
 {
     /// <summary>Our image lacks this folder, so it exists only if it is mounted.</summary>
     public const string OfApache = "/tmp/kafka-logs";
 
     /// <param name="variables">Gets the reason for the choice.</param>
     /// <param name="suggested">The folder that the variables suggest, which wins a tie.</param>
-    /// <param name="all">The candidates.</param>
+    /// <param name="all">The candidates, and whether each belongs to an image that fits the variables. The other images
+    /// would leave a mount there alone, so it counts only if it is writable.</param>
     /// <param name="mark">A name that each folder with data has in it.</param>
-    public static string Choose(ImageVariables variables, string suggested, string[] all, string mark)
+    public static string Choose(
+        ImageVariables variables, string suggested, (string Folder, bool Fits)[] all, string mark)
     {
-        string[] folders = [suggested, .. all];
+        List<(string Folder, bool Fits)> folders = [(suggested, true), .. all];
         var (chosen, why) =
-            Array.Find(folders, HoldsData) is { } used ? (used, "it holds data")
-            : Array.Find(folders, folder => IsMounted(variables, folder)) is { } mounted ? (mounted, "it is mounted")
+            folders.Find(one => Path.Exists(variables.PathOf($"{one.Folder}/{mark}"))).Folder is { } used
+                ? (used, "it holds data")
+            : folders.Find(one => IsLasting(one.Folder) && (one.Fits || IsWritable(one.Folder))).Folder is { } mounted
+                ? (mounted, "it is mounted")
             : (suggested, "the variables suggest it");
         variables.FolderChoice = $"the default data folder is {chosen}, because {why}";
         return chosen;
 
-        bool HoldsData(string folder) => Path.Exists(variables.PathOf($"{folder}/{mark}"));
-    }
+        bool IsLasting(string folder) =>
+            folder == OfApache ? Directory.Exists(variables.PathOf(folder)) : variables.Outlasts(folder);
 
-    private static bool IsMounted(ImageVariables variables, string folder)
-    {
-        if (folder == OfApache) return Directory.Exists(variables.PathOf(folder));
-        var table = variables.PathOf("/proc/self/mountinfo");
-        return File.Exists(table) && File.ReadLines(table).Any(line =>
-            line.Split(' ') is [_, _, _, var source, var target, ['r', 'w', ..], ..]
-            && $"{folder}/".StartsWith($"{target}/", StringComparison.Ordinal)
-            && (target.StartsWith("/bitnami", StringComparison.Ordinal) || !Unnamed().IsMatch(source)));
+        bool IsWritable(string folder) => Path.Exists(variables.PathOf(folder))
+            ? !Posix.DeniesWriting(variables.PathOf(folder))
+            : Path.GetDirectoryName(folder) is { } parent && IsWritable(parent);
     }
-
-    /// <summary>Our image's own <c>VOLUME</c> puts such a volume on each folder but Bitnami's.</summary>
-    [GeneratedRegex("/[0-9a-f]{64}(/_data)?$")]
-    private static partial Regex Unnamed();
 }

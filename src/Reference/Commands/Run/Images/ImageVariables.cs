@@ -1,23 +1,41 @@
 using System.Collections;
 using System.Text.RegularExpressions;
 using Reference.Hosting;
+using Reference.Hosting.Jaas;
 
 namespace Reference.Commands;
 
 /// <summary>The variables that a container has for the images of Kafka and ZooKeeper. Each is taken once, and
 /// <see cref="Finish"/> names those that nobody has taken.</summary>
-/// <param name="all">The environment.</param>
+/// <param name="given">The environment.</param>
 /// <param name="root">The folder in which the images' absolute paths begin.</param>
-internal sealed partial class ImageVariables(IReadOnlyDictionary<string, string> all, string root = "")
+internal sealed partial class ImageVariables(IReadOnlyDictionary<string, string> given, string root = "")
 {
-    private readonly SortedSet<string> _left = new(all.Keys.Where(n => OfImages().IsMatch(n)), StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _all = new(given);
+    private readonly SortedSet<string> _left =
+        new(given.Keys.Where(n => OfImages().IsMatch(n)), StringComparer.Ordinal);
+    private readonly Mounts _mounts = new($"{root}/proc/self/mountinfo");
     private readonly List<string> _faults = [];
 
     /// <summary>A line for the log, if <see cref="ImageFolders"/> had to choose.</summary>
     public string? FolderChoice { get; set; }
 
+    public ImageStart Start { get; } = new();
+
+    /// <inheritdoc cref="ContainerName.IsOfBroker"/>
+    public Func<bool?> IsCalledBroker { get; init; } = () => null;
+
+    public string HostName => _all.GetValueOrDefault("HOSTNAME") ?? Environment.MachineName;
+
+    public IEnumerable<string> Names => _all.Keys;
+
+    public bool NamesJaasFile => _all.GetValueOrDefault("KAFKA_OPTS", "").Contains(JaasFile.Key);
+
     public static ImageVariables OfProcess() => new(Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
-        .ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value ?? ""));
+        .ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value ?? ""))
+    {
+        IsCalledBroker = ContainerName.IsOfBroker,
+    };
 
     /// <summary>Turns <c>_</c> into a dot, <c>__</c> into an underscore, and <c>___</c> into a hyphen. If the table
     /// lacks that key, it may have one with the same letters and digits, such as <c>tickTime</c>.</summary>
@@ -40,13 +58,30 @@ internal sealed partial class ImageVariables(IReadOnlyDictionary<string, string>
 
     public string PathOf(string path) => root + path;
 
-    public bool HasAny(params string[] names) => names.Any(all.ContainsKey);
+    /// <inheritdoc cref="Mounts.Outlasts"/>
+    public bool Outlasts(string path) =>
+        _mounts.Outlasts(path.StartsWith(root, StringComparison.Ordinal) ? path[root.Length..] : path);
+
+    public bool HasMountIn(string folder) => _mounts.HasOneIn(folder);
+
+    public bool HasAny(params string[] names) => names.Any(_all.ContainsKey);
+
+    /// <summary>Returns whether a variable has a value. Kubernetes' addresses of services don't count.</summary>
+    public bool Has(string name) => _all.GetValueOrDefault(name) is [_, ..] and not ['t', 'c', 'p', ':', ..];
+
+    public void Put(string name, string value)
+    {
+        _all[name] = value;
+        _left.Add(name);
+    }
 
     /// <summary>Returns the names with a prefix that may be settings, and that haven't been taken.</summary>
     public List<string> Left(string prefix) =>
         [.. _left.Where(name => name.StartsWith(prefix, StringComparison.Ordinal) && WhyNoSetting(name) is null)];
 
-    public string? Take(string name) => _left.Remove(name) ? all[name] : null;
+    public string? Peek(string name) => _all.GetValueOrDefault(name);
+
+    public string? Take(string name) => _left.Remove(name) ? _all[name] : null;
 
     /// <summary>Takes a value that the usual images write into a properties file, where backslashes count.</summary>
     public string TakeProperty(string name)
@@ -77,12 +112,13 @@ internal sealed partial class ImageVariables(IReadOnlyDictionary<string, string>
         OfJava().IsMatch(name) ? "there is no Java, and metrics come from the admin port"
         : OfLogging().IsMatch(name) ? "the log goes to standard output, at the level INFO"
         : OfScripts().IsMatch(name) ? "they are for the other image's own programs"
-        : OfServices().IsMatch(name) || all[name].StartsWith("tcp://", StringComparison.Ordinal)
+        : OfServices().IsMatch(name) || _all[name].StartsWith("tcp://", StringComparison.Ordinal)
             ? "they are addresses of services"
             : null;
 
-    /// <summary>Every server reads <c>KAFKA_OPTS</c> by itself.</summary>
-    [GeneratedRegex("^(?!KAFKA_OPTS$)((KAFKA|ZOO|ZOOKEEPER|CONFLUENT|BITNAMI|JMX)_|CLUSTER_ID$"
+    /// <summary>Every server reads <c>KAFKA_OPTS</c> by itself, and our image sets <c>KAFKA_HOME</c>.</summary>
+    [GeneratedRegex("^(?!KAFKA_(OPTS|HOME)$)((KAFKA|ZOO|ZOOKEEPER|CONFLUENT|BITNAMI|JMX)_|CLUSTER_ID$"
+        + "|(HOSTNAME|PORT|RACK|BROKER_ID)_COMMAND$|CUSTOM_INIT_SCRIPT$"
         + "|ALLOW_(PLAINTEXT_LISTENER|ANONYMOUS_LOGIN|EMPTY_PASSWORD)$)")]
     private static partial Regex OfImages();
 
@@ -92,7 +128,7 @@ internal sealed partial class ImageVariables(IReadOnlyDictionary<string, string>
     [GeneratedRegex("^([A-Z]+_(TOOLS_)?LOG4J|ZOO_LOG_)")]
     private static partial Regex OfLogging();
 
-    [GeneratedRegex("^(CONFLUENT_|BITNAMI_|ALLOW_|CLUSTER_ID$|ZOO_HC_|ZOOKEEPER_SASL_ENABLED$"
+    [GeneratedRegex("^(CONFLUENT_|BITNAMI_|ALLOW_|CLUSTER_ID$|ZOO_HC_|ZOOKEEPER_SASL_ENABLED$|CUSTOM_INIT_"
         + "|[A-Z]+_(VERSION|HOME|DEBUG|CUB_.*|KRAFT_CLUSTER_ID)$)")]
     private static partial Regex OfScripts();
 

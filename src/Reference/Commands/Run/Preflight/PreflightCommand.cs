@@ -2,6 +2,7 @@ using System.CommandLine;
 using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
+using Reference.Broker.Nodes;
 using Reference.Broker.Settings;
 using Reference.Broker.Storage;
 using Reference.Ensemble.Import;
@@ -64,6 +65,12 @@ internal sealed class PreflightCommand
         if (_report.Read(file, BrokerSettings.From) is not { } settings) return;
         CheckStores([.. settings.Tls.Values.Select(listener => listener.Tls), settings.AdminTls?.Tls]);
         _report.Try(() => ConnectionLimits.CheckHosts(settings));
+        if (settings.Node is not null)
+        {
+            _report.Try(() => new NodeStorage(settings).ReadCluster(null));
+            _report.Warn("this file is written for KRaft, so it starts a new cluster: no node of Kafka can be in it");
+            return;
+        }
         if (isOffline && MixCheck.OldProtocol(settings) is { } old)
             _report.Refuse($"with {old}, our broker doesn't start beside Kafka's brokers. Set 3.9 on all brokers "
                 + "first, or stop them all for the move and remove the key");

@@ -1,0 +1,169 @@
+using System.Net;
+using System.Threading.Channels;
+using Microsoft.Extensions.Logging;
+using Reference.Broker.Connections;
+using Reference.Broker.Logins;
+using Reference.Broker.Settings;
+using Reference.Hosting;
+using Reference.Hosting.Tls;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Broker.Nodes;
+
+/// <summary>The network of an ensemble server that has only a controller's listeners, where ZooKeeper has one port for
+/// servers and another for clients.</summary>
+/// <remarks>A connection begins as one to a broker does, with TLS and a SASL login if the listener has them. Then a
+/// node sends an <see cref="Introduction"/>, whose client id is its purpose, a blank, and its cluster's id. The answer
+/// is a frame with the reason for a refusal. If that is empty, the connection goes on in the protocol between servers,
+/// or in ZooKeeper's.</remarks>
+internal sealed class ControllerPort : INetwork, IDisposable
+{
+    public const ApiKey Introduction = (ApiKey)short.MaxValue;
+    public const string AsServer = "server", AsBroker = "broker";
+
+    private const int GreetingMs = 10_000, MaxStrangers = 256;
+
+    private readonly BrokerSettings _settings;
+    private readonly string _cluster;
+    private readonly IClock _clock;
+    private readonly ILogger _log;
+    private readonly BrokerTls _tls;
+    private readonly ControllerDialer _dialer;
+    private readonly Dictionary<string, IListener> _listeners = [];
+    private readonly Channel<IConnection> _servers = Channel.CreateUnbounded<IConnection>();
+    private readonly Channel<IConnection> _brokers = Channel.CreateUnbounded<IConnection>();
+    private readonly CancellationTokenSource _closing = new();
+
+    /// <summary>The connections that haven't introduced themselves, the oldest first.</summary>
+    private readonly List<IConnection> _strangers = [];
+
+    /// <exception cref="UserError">A port or a store can't be used.</exception>
+    public ControllerPort(BrokerSettings settings, string cluster, INetwork network, IClock clock, ILoggerFactory logs)
+    {
+        (_settings, _cluster, _clock, _log) = (settings, cluster, clock, logs.CreateLogger("quorum"));
+        Audit = new(logs, clock);
+        _tls = new(settings, clock, _log);
+        _dialer = new(settings, AsServer, cluster, network, clock, _log);
+        foreach (var listener in settings.Node!.Listeners)
+            _listeners[listener.Name] = BrokerPorts.Open(listener, network.Listen);
+    }
+
+    public ImmutableDictionary<string, IPEndPoint> Endpoints =>
+        _listeners.ToImmutableDictionary(listener => listener.Key, listener => listener.Value.Local);
+
+    private AuditLog Audit { get; }
+
+    public IListener Listen(IPEndPoint endpoint) => new Admitted(_servers, _listeners.First().Value.Local);
+
+    public IListener ListenForClients(IPEndPoint endpoint) => new Admitted(_brokers, _listeners.First().Value.Local);
+
+    public Task<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation) =>
+        _dialer.ConnectAsync(host, port, cancellation);
+
+    /// <summary>Accepts connections until the port is disposed.</summary>
+    /// <param name="describe">Answers DescribeQuorum.</param>
+    /// <exception cref="UserError">The keys for bearer tokens can't be read.</exception>
+    public async Task RunAsync(Func<DescribeQuorumResponse> describe)
+    {
+        var logins = _settings.Logins.Listeners;
+        var desks = await LoginDesk.OpenAllAsync(
+            _settings.Logins with { Listeners = logins.RemoveRange(logins.Keys.Except(_listeners.Keys)) },
+            new NoStoredUsers(), Audit, _clock, _log, _closing.Token).ConfigureAwait(false);
+        await Task.WhenAll([.. _listeners.Keys.Select(AcceptAsync)]).ConfigureAwait(false);
+
+        async Task AcceptAsync(string listener)
+        {
+            var acceptor = new Acceptor(_listeners[listener], _clock, _log);
+            while (await acceptor.AcceptAsync().ConfigureAwait(false) is { } accepted)
+                _ = AdmitAsync(accepted, listener, desks.GetValueOrDefault(listener), describe);
+        }
+    }
+
+    public void Dispose()
+    {
+        _closing.Cancel();
+        foreach (var listener in _listeners.Values) listener.Dispose();
+        foreach (var queue in (Channel<IConnection>[])[_servers, _brokers])
+            for (queue.Writer.TryComplete(); queue.Reader.TryRead(out var waiting);) waiting.Dispose();
+    }
+
+    private async Task AdmitAsync(
+        IConnection accepted, string listener, LoginDesk? desk, Func<DescribeQuorumResponse> describe)
+    {
+        var (connection, remote) = (accepted, accepted.Remote);
+        try
+        {
+            using var deadline = new Deadline(_clock, GreetingMs, accepted.Abort);
+            using var closing = _closing.Token.Register(accepted.Abort);
+            AddStranger(accepted);
+            await Task.Yield();
+            if (_tls.IsUsedBy(listener))
+                connection = await _tls.AcceptAsync(accepted, listener, _closing.Token).ConfigureAwait(false);
+            using var greeting = new NodeGreeting(connection, _settings, _cluster, desk, Audit, describe);
+            if (await greeting.RunAsync().ConfigureAwait(false) is { } purpose
+                && (purpose == AsServer ? _servers : _brokers).Writer.TryWrite(connection))
+                return;
+        }
+        catch (Exception e) when (e is TlsException or MalformedFrameException or MalformedRequestException)
+        {
+            Audit.Refuse(e is TlsException ? RefusalKind.Tls : RefusalKind.Login, $"{remote} on {listener}", e.Message);
+        }
+        catch (Exception e)
+        {
+            if (e is not (IOException or OperationCanceledException))
+                _log.LogError(e, "closed the connection of {Remote} because of a bug in this server", remote);
+        }
+        finally
+        {
+            lock (_strangers) _strangers.Remove(accepted);
+        }
+        connection.Dispose();
+    }
+
+    /// <summary>Closes the oldest stranger if there are too many. Refusing the newest instead would let idle
+    /// connections lock out real nodes.</summary>
+    private void AddStranger(IConnection connection)
+    {
+        IConnection oldest;
+        lock (_strangers)
+        {
+            _strangers.Add(connection);
+            if (_strangers.Count <= MaxStrangers) return;
+            oldest = _strangers[0];
+            _strangers.RemoveAt(0);
+        }
+        Audit.Refuse(RefusalKind.Limit, $"{oldest.Remote}", "too many connections to the controller are no nodes");
+        oldest.Abort();
+    }
+
+    /// <summary>SCRAM's credentials are behind this port, so nobody can log in to it with them.</summary>
+    private sealed class NoStoredUsers : IStoredUsers
+    {
+        public string Seed { get; } = Convert.ToHexString(SecureRandom.Bytes(16));
+
+        public string? SettingOf(string user, string key) => null;
+    }
+
+    private sealed class Admitted(Channel<IConnection> queue, IPEndPoint local) : IListener
+    {
+        private readonly CancellationTokenSource _closed = new();
+
+        public IPEndPoint Local => local;
+
+        public async Task<IConnection?> AcceptAsync(CancellationToken cancellation)
+        {
+            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closed.Token);
+            try
+            {
+                return await queue.Reader.ReadAsync(either.Token).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is ChannelClosedException || _closed.IsCancellationRequested)
+            {
+                return null;
+            }
+        }
+
+        public void Dispose() => _closed.Cancel();
+    }
+}

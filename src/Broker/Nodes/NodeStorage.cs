@@ -1,0 +1,120 @@
+using Reference.Broker.Settings;
+using Reference.Broker.Storage;
+using Reference.Hosting;
+
+namespace Reference.Broker.Nodes;
+
+/// <summary>The folders of a node whose file was written for KRaft. Like Kafka's, they must be formatted before the
+/// first start, so that a forgotten mount doesn't pass for a new node.</summary>
+/// <remarks>Formatting writes a broker's <c>meta.properties</c> into each folder. What the cluster begins with goes
+/// into <c>bootstrap.properties</c> beside it: <c>voters</c>, and <c>user.NAME/MECHANISM</c> for each credential.
+/// </remarks>
+internal sealed class NodeStorage(BrokerSettings settings)
+{
+    private const string Bootstrap = "bootstrap.properties", VotersKey = "voters", UserPrefix = "user.";
+
+    private NodeSettings Node => settings.Node!;
+
+    /// <summary>The folder with a controller's data comes first.</summary>
+    public IReadOnlyList<string> Folders { get; } =
+    [
+        .. (settings.Node!.IsController ? [settings.Node.MetadataDir] : Array.Empty<string>())
+            .Concat(settings.Node.IsBroker ? settings.LogDirs : [])
+            .Select(Path.TrimEndingDirectorySeparator).Distinct(),
+    ];
+
+    /// <summary>Returns the owner of a folder, or null if it isn't formatted. This method only reads.</summary>
+    /// <exception cref="UserError">The folder is one of Kafka's KRaft.</exception>
+    [Rule("CTRL-NODE-3")]
+    public static MetaProperties? OwnerOf(string folder)
+    {
+        if (!Directory.Exists(folder)) return null;
+        using var disk = new FileDisk(folder);
+        return MetaProperties.Read(disk) ?? (Directory.Exists(Path.Combine(folder, FolderSurvey.KRaftFolder))
+            ? throw MetaProperties.OfKRaft(Path.Combine(folder, FolderSurvey.KRaftFolder))
+            : null);
+    }
+
+    public static UserError NotFormatted(string folder) => new($"No readable meta.properties files found in {folder}. "
+        + "If this node is new, run kafka-storage format. Otherwise, mount the disk that has its data");
+
+    /// <summary>Returns the cluster for which folders are formatted, or null if none is. This method only reads.
+    /// </summary>
+    /// <param name="expected">The cluster to which they must belong, or null for any.</param>
+    /// <exception cref="UserError">A folder belongs to another node or cluster, or to Kafka's KRaft.</exception>
+    [Rule("CTRL-NODE-3")]
+    public string? ReadCluster(string? expected)
+    {
+        string? found = null;
+        foreach (var folder in Folders)
+        {
+            if (OwnerOf(folder) is not { } owner) continue;
+            if (owner.BrokerId != settings.BrokerId)
+                throw new UserError($"Stored node id {owner.BrokerId} in {folder} doesn't match node.id="
+                    + $"{settings.BrokerId}. Correct node.id, or give this node a folder of its own");
+            if ((found ?? expected) is { } wanted && owner.ClusterId != wanted)
+                throw new UserError($"Invalid cluster.id in: {Path.Combine(folder, MetaProperties.Name)}. Expected "
+                    + $"{Properties.Shown(wanted)}, but read {Properties.Shown(owner.ClusterId ?? "none")}. Correct "
+                    + "the cluster's id, or give this node a folder of its own");
+            found = owner.ClusterId;
+        }
+        return found;
+    }
+
+    /// <summary>Formats the folders that aren't formatted, and returns them.</summary>
+    /// <param name="voters">The first controllers, if the file doesn't name them.</param>
+    public List<string> Format(string cluster, ImmutableArray<Voter> voters, IEnumerable<FirstUser> users)
+    {
+        ReadCluster(cluster);
+        var blank = Folders.Where(folder => OwnerOf(folder) is null).ToList();
+        if (Node.IsController && blank.Contains(Folders[0])) CheckFirstVoters(voters);
+        var lines = users.Select(user => PropertiesSyntax.Line(
+            $"{UserPrefix}{Uri.EscapeDataString(user.Name)}/{user.Mechanism}", user.Credential)).ToList();
+        if (!voters.IsEmpty) lines.Add(PropertiesSyntax.Line(VotersKey, string.Join(',', voters)));
+        foreach (var folder in blank)
+        {
+            using var disk = new FileDisk(folder);
+            disk.CreateFolder("");
+            if (folder == Folders[0] && lines.Count > 0)
+                TextFile.Replace(disk, Bootstrap, $"{string.Join('\n', lines)}\n");
+            new MetaProperties(settings.BrokerId, cluster, LogDirs.NewId()).CheckAndWrite(disk);
+        }
+        return blank;
+    }
+
+    /// <summary>Returns the cluster's id, and the settings with what formatting has added. This method only reads.
+    /// </summary>
+    /// <exception cref="UserError">The folders aren't formatted for this node.</exception>
+    [Rule("CTRL-NODE-3")]
+    public (string Cluster, BrokerSettings Settings) Open()
+    {
+        if (ReadCluster(null) is not { } cluster || (Node.IsController && OwnerOf(Folders[0]) is null))
+            throw NotFormatted(Folders[0]);
+        var path = Path.Combine(Folders[0], Bootstrap);
+        var first = File.Exists(path) ? Properties.ReadFile(path) : Properties.Parse(path, []);
+        var node = Node.Voters.IsEmpty ? Node with { Voters = Voter.ParseAll(first.List(VotersKey, "")) } : Node;
+        if (node.IsController && node.Voters.IsEmpty)
+            throw new UserError($"{Folders[0]} was formatted with {NodeKeys.Voters}, so that key must stay");
+        return (cluster, settings with
+        {
+            Node = node,
+            ZooKeeperConnect = node.Connect,
+            FirstUsers =
+            [
+                .. from line in first.WithPrefix(UserPrefix)
+                   let names = line.Name.Split('/')
+                   select new FirstUser(Uri.UnescapeDataString(names[0]), names[^1], line.Value),
+            ],
+        });
+    }
+
+    private void CheckFirstVoters(ImmutableArray<Voter> voters)
+    {
+        if (voters.IsEmpty && Node.Voters.IsEmpty)
+            throw new UserError($"Because {NodeKeys.Voters} is not set on this controller, you must specify "
+                + "--standalone or --initial-controllers. To add a controller to a running cluster, list all "
+                + $"controllers in {NodeKeys.Voters} on each node");
+        if (!voters.IsEmpty && voters.All(voter => voter.Id != settings.BrokerId))
+            throw new UserError($"the initial controllers lack this one, whose node.id is {settings.BrokerId}");
+    }
+}

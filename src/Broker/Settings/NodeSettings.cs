@@ -1,0 +1,70 @@
+using System.Globalization;
+using Reference.Hosting;
+
+namespace Reference.Broker.Settings;
+
+/// <summary>What a file that was written for KRaft says about its node. A node with the role <c>controller</c> runs an
+/// ensemble server.</summary>
+/// <param name="ListenerNames">The controllers' listeners. Nodes connect to the first.</param>
+internal sealed record NodeSettings(bool IsBroker, bool IsController, ImmutableArray<string> ListenerNames)
+{
+    /// <summary>The controller's listeners that this node opens.</summary>
+    public ImmutableArray<BrokerListener> Listeners { get; init; } = [];
+
+    public ImmutableArray<Voter> Voters { get; init; } = [];
+
+    /// <summary>Where a node finds controllers if it knows no <see cref="Voters"/>.</summary>
+    public ImmutableArray<(string Host, int Port)> BootstrapServers { get; init; } = [];
+
+    /// <summary>The folder in which a controller keeps its ensemble server's folder.</summary>
+    public string MetadataDir { get; init; } = "";
+
+    /// <summary>How long a controller may be silent before the others go on without it.</summary>
+    public int SilenceMs { get; init; }
+
+    public ImmutableArray<(string Host, int Port)> Controllers =>
+        Voters.IsEmpty ? BootstrapServers : [.. Voters.Select(voter => (voter.Host, voter.Port))];
+
+    /// <summary>The key that names the <see cref="Controllers"/>.</summary>
+    public string ControllersKey => Voters.IsEmpty ? NodeKeys.BootstrapServers : NodeKeys.Voters;
+
+    /// <summary>The <see cref="Controllers"/> in the form of <c>zookeeper.connect</c>.</summary>
+    public string Connect => string.Join(',', Controllers.Select(at => Addresses.Join(at.Host, at.Port)));
+}
+
+/// <summary>A controller that votes, and the address of its listener.</summary>
+internal sealed record Voter(int Id, string Host, int Port)
+{
+    public const string ListForm = "a list such as 1@host-1:9093,2@host-2:9093, with no id or address twice";
+
+    /// <summary>Returns the voters of a text in <see cref="ListForm"/>, or none if it has another form.</summary>
+    public static ImmutableArray<Voter> ParseAll(IReadOnlyCollection<string> items)
+    {
+        ImmutableArray<Voter> all = [.. items.Select(Parse).OfType<Voter>()];
+        return all.DistinctBy(voter => voter.Id).DistinctBy(voter => (voter.Host, voter.Port)).Count() == items.Count
+            ? all
+            : [];
+    }
+
+    /// <summary>Reads <c>host:port</c>. Like Kafka, it skips a listener's name in front.</summary>
+    public static (string Host, int Port)? AddressIn(string text)
+    {
+        text = text.Split("://", 2)[^1];
+        var colon = text.LastIndexOf(':');
+        if (colon < 0) return null;
+        var host = text[..colon] is ['[', .. var inner, ']'] ? inner : text[..colon];
+        return Addresses.IsHost(host) && NumberIn(text[(colon + 1)..]) is > 0 and <= ushort.MaxValue and var port
+            ? (host, port)
+            : null;
+    }
+
+    public override string ToString() => FormattableString.Invariant($"{Id}@{Addresses.Join(Host, Port)}");
+
+    private static Voter? Parse(string text) =>
+        text.Split('@') is [var id, var address] && NumberIn(id) >= 0 && AddressIn(address) is var (host, port)
+            ? new(NumberIn(id), host, port)
+            : null;
+
+    private static int NumberIn(string text) =>
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1;
+}

@@ -1,0 +1,93 @@
+using Reference.Broker.Nodes;
+using Reference.Broker.Settings;
+using Reference.Hosting;
+
+namespace Reference.Integration.Nodes;
+
+public sealed class NodeSettingsTests : IAsyncLifetime
+{
+    private const string Both = "broker,controller";
+
+    private readonly NodeFiles _nodes = new();
+
+    [Theory]
+    [InlineData(Both, "process.roles=observer", "broker, controller or broker,controller")]
+    [InlineData(Both, "node.id=", "needs node.id")]
+    [InlineData(Both, "controller.listener.names=", "needs controller.listener.names")]
+    [InlineData(Both, "controller.quorum.voters=", "needs controller.quorum.voters")]
+    [InlineData(Both, "controller.quorum.voters=1@a", "a list such as 1@host-1:9093")]
+    [InlineData(Both, "controller.quorum.voters=1@a:1,1@b:1", "no id or address twice")]
+    [InlineData(Both, "controller.quorum.voters=2@a:1", "lacks this controller")]
+    [InlineData("broker", "", "names node 1, which is no controller")]
+    [InlineData(Both, "process.roles=controller", "this node is no broker")]
+    [InlineData("broker", $"process.roles={Both}", "a controller needs its listener")]
+    [InlineData("controller", $"process.roles={Both}", "a broker needs a listener besides")]
+    [InlineData(Both, "listener.security.protocol.map=PLAINTEXT:PLAINTEXT", "CONTROLLER no protocol")]
+    [InlineData(Both, "inter.broker.listener.name=CONTROLLER", "one of the advertised listeners: PLAINTEXT")]
+    [InlineData("controller", "listener.security.protocol.map=CONTROLLER:SSL", "has no key store")]
+    [InlineData("controller", "listener.security.protocol.map=CONTROLLER:SASL_PLAINTEXT\n"
+        + "sasl.enabled.mechanisms=SCRAM-SHA-256\nsasl.mechanism.controller.protocol=SCRAM-SHA-256", "SCRAM can't")]
+    public void A_wrong_file_is_refused_with_advice(string roles, string lines, string advice) =>
+        Assert.Contains(advice, Assert.Throws<UserError>(() => Read(roles, lines)).Message);
+
+    [Fact, Trait("Setting", "broker.session.timeout.ms"), Trait("Setting", "initial.broker.registration.timeout.ms")]
+    [Trait("Setting", "controller.quorum.fetch.timeout.ms")]
+    public void KRafts_timeouts_take_the_place_of_ZooKeepers()
+    {
+        var settings = Read(Both, "broker.session.timeout.ms=4000", "initial.broker.registration.timeout.ms=5000",
+            "controller.quorum.fetch.timeout.ms=600", "zookeeper.session.timeout.ms=7000", "zookeeper.connect=zk:1");
+
+        Assert.Equal((4000, 5000), (settings.ZooKeeperSessionTimeoutMs, settings.ZooKeeperConnectionTimeoutMs));
+        Assert.Equal(600, Commands.ControllerNode.EnsembleOf(settings).Alarms.Of(Zab.Alarm.LeaderSilent));
+        Assert.Equal(_nodes.AddressOf(1, "CONTROLLER"), settings.ZooKeeperConnect);
+        Assert.Equal(["zookeeper.connect", "zookeeper.session.timeout.ms"], settings.IgnoredKeys);
+    }
+
+    [Fact]
+    public void A_controller_names_the_keys_that_only_brokers_obey() =>
+        Assert.Contains("num.partitions", Read("controller", "num.partitions=3").IgnoredKeys);
+
+    [Fact, Trait("Rule", "CTRL-NODE-3"), Trait("Setting", "metadata.log.dir")]
+    public void A_node_opens_only_folders_that_are_formatted_for_it()
+    {
+        var apart = $"metadata.log.dir={_nodes.Folder.At("metadata")}";
+        var storage = new NodeStorage(Read(Both, apart));
+        Assert.Contains("No readable meta.properties", Assert.Throws<UserError>(() => storage.Open()).Message);
+        Assert.False(Directory.Exists(_nodes.Folder.At("1")));
+
+        Assert.Equal([_nodes.Folder.At("metadata"), _nodes.Folder.At("1")], storage.Format("ours", [], []));
+        Assert.Equal("ours", storage.Open().Cluster);
+        Assert.Contains("Expected other, but read ours",
+            Assert.Throws<UserError>(() => storage.Format("other", [], [])).Message);
+        Assert.Contains("doesn't match node.id=2", Assert.Throws<UserError>(() =>
+            new NodeStorage(Read(Both, apart, "node.id=2", "controller.quorum.voters=2@a:1")).Open()).Message);
+
+        Directory.Delete(_nodes.Folder.At("metadata"), recursive: true);
+        Assert.Contains("mount the disk", Assert.Throws<UserError>(() => storage.Open()).Message);
+    }
+
+    [Theory, Trait("Rule", "CTRL-NODE-3")]
+    [InlineData("meta.properties", "version=1\nnode.id=1\ncluster.id=ours\n")]
+    [InlineData("__cluster_metadata-0/00000000000000000000.log", "")]
+    public void A_folder_of_the_real_KRaft_is_refused_by_name_and_left_untouched(string file, string text)
+    {
+        var storage = new NodeStorage(Read(Both, $"metadata.log.dir={_nodes.Folder.At("metadata")}"));
+        Directory.CreateDirectory(Path.GetDirectoryName(_nodes.Folder.At($"1/{file}"))!);
+        File.WriteAllText(_nodes.Folder.At($"1/{file}"), text);
+        var before = Directory.GetFileSystemEntries(_nodes.Folder.Path, "*", SearchOption.AllDirectories);
+
+        Assert.Contains("Kafka's KRaft", Assert.Throws<UserError>(() => storage.Open()).Message);
+        Assert.Contains("Kafka's KRaft", Assert.Throws<UserError>(() => storage.Format("ours", [], [])).Message);
+        Assert.Equal(before, Directory.GetFileSystemEntries(_nodes.Folder.Path, "*", SearchOption.AllDirectories));
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _nodes.DisposeAsync();
+
+    private BrokerSettings Read(string roles, params string[] lines)
+    {
+        _nodes.Write(1, roles, [_nodes.Voters(1), .. lines]);
+        return _nodes.SettingsOf(1);
+    }
+}

@@ -1,0 +1,119 @@
+using System.Text.RegularExpressions;
+using Reference.Clients.Kafka;
+using Reference.Commands;
+using Reference.Integration.Clients;
+using Reference.Integration.Operating;
+using Reference.Wire.Protocol;
+using static Reference.Integration.Nodes.NodeFiles;
+
+namespace Reference.Integration.Nodes;
+
+/// <summary>Runs files that are written for KRaft as real processes, with Kafka's names for our commands.</summary>
+[Collection(OwnProcesses.Name), Trait("Tier", "Full")]
+public sealed class NodeTests : IAsyncLifetime
+{
+    private const string Both = "broker,controller";
+
+    private readonly NodeFiles _nodes = new();
+
+    [InstalledFact(Installed.Linux), Trait("Rule", "CTRL-NODE-1"), Trait("Setting", "process.roles")]
+    [Trait("Setting", "controller.listener.names"), Trait("Setting", "controller.quorum.bootstrap.servers")]
+    public async Task Kafkas_quick_start_works_on_one_node_with_only_its_two_ports()
+    {
+        File.WriteAllText(_nodes.PathOf(1), File.ReadAllText(Installed.InRepository("deploy/image/server.properties"))
+            .Replace("://:", "://localhost:").Replace("9092", $"{_nodes.PortOf(1)}")
+            .Replace("9093", $"{_nodes.PortOf(1, "CONTROLLER")}")
+            .Replace("/tmp/kraft-combined-logs", _nodes.Folder.At("1")));
+        var (id, at) =
+            ((await Run("kafka-storage.sh random-uuid")).Trim(), $"--bootstrap-server {_nodes.AddressOf(1)}");
+        await _nodes.FormatAsync(1, $"--standalone -t {id}");
+        Assert.Contains("already formatted",
+            (await TryRun($"kafka-storage.sh format -c {_nodes.PathOf(1)} --standalone -t {id}")).StandardError);
+        await _nodes.StartAsync(1);
+
+        Assert.Equal("Created topic events.\n", await Run($"kafka-topics.sh --create --topic events {at}"));
+        await Run($"kafka-console-producer.sh --topic events {at}", "first\nsecond\n");
+        Assert.Equal("first\nsecond\n",
+            await Run($"kafka-console-consumer.sh --topic events --from-beginning --max-messages 2 --group g {at}"));
+        Assert.Contains(id, await Run($"kafka-cluster.sh cluster-id {at}"));
+        Assert.Single(Regex.Matches(_nodes.OutputOf(1), "ZAB keeps the metadata"));
+        Assert.DoesNotContain("warn: config", _nodes.OutputOf(1));
+
+        var sockets = Operator.AssertSuccess(await Installed.Run("ss", "", "-Hltnp")).Split('\n');
+        var process = Regex.Match(sockets.First(line => line.Contains($":{_nodes.PortOf(1)} ")), @"pid=\d+,").Value;
+        Assert.Equal(2, sockets.Count(line => line.Contains(process)));
+    }
+
+    [Fact, Trait("Setting", "controller.quorum.voters")]
+    public async Task Killing_each_of_three_nodes_in_turn_loses_nothing()
+    {
+        int[] ids = [1, 2, 3];
+        foreach (var id in ids) _nodes.Write(id, Both, _nodes.Voters(ids), "broker.session.timeout.ms=3000");
+        await Task.WhenAll(ids.Select(id => _nodes.FormatAsync(id)));
+        await _nodes.StartAsync(ids);
+        var bootstrap = string.Join(',', ids.Select(id => _nodes.AddressOf(id)));
+        var at = $"--bootstrap-server {bootstrap}";
+        await Run($"kafka-topics.sh --create --topic t --partitions 3 --replication-factor 3 {at}");
+        using var client = ClusterProbe.Client(bootstrap);
+        using var producer = new Producer(client, new() { Idempotent = true });
+        var (sent, isOver) = (0, false);
+        var writing = WriteAsync();
+
+        foreach (var id in ids)
+        {
+            await _nodes.KillAsync(id);
+            await MoreAreWrittenAsync();
+            Assert.Matches($@"LeaderId: +[^{id} ]", await Run($"kafka-metadata-quorum.sh {at} describe --status"));
+            await _nodes.StartAsync(id);
+            await Operator.Until(async () =>
+                await Run($"kafka-topics.sh --describe --under-replicated-partitions {at}") == "");
+        }
+        Volatile.Write(ref isOver, true);
+        await writing;
+
+        var read =
+            await Run($"kafka-console-consumer.sh --topic t --from-beginning --max-messages {sent} --group g {at}");
+        Assert.Equal(Enumerable.Range(0, sent), read.TrimEnd().Split('\n').Select(int.Parse).Order());
+
+        async Task WriteAsync()
+        {
+            for (; !Volatile.Read(ref isOver); Interlocked.Increment(ref sent))
+            {
+                var value = System.Text.Encoding.ASCII.GetBytes($"{sent}");
+                Assert.Equal(ErrorCode.None, (await producer.SendAsync("t", null, value, sent % 3)).Error);
+            }
+        }
+
+        Task MoreAreWrittenAsync()
+        {
+            var wanted = Volatile.Read(ref sent) + 6;
+            return Operator.Until(() => Task.FromResult(writing.IsCompleted || Volatile.Read(ref sent) >= wanted));
+        }
+    }
+
+    [Fact]
+    public async Task The_first_users_of_a_controller_can_log_in_at_a_broker_and_stay_deleted()
+    {
+        _nodes.Write(1, "controller", _nodes.Voters(1));
+        _nodes.Write(2, "broker", _nodes.Voters(1));
+        await _nodes.FormatAsync(1, "-t ours --add-scram SCRAM-SHA-256=[name=ann,password=secret]");
+        await _nodes.FormatAsync(2);
+        await _nodes.StartAsync(1, 2);
+        var users = $"kafka-configs.sh --bootstrap-server {_nodes.AddressOf(2)} --entity-type users";
+        await Operator.Until(async () => (await Run($"{users} --describe")).Contains("ann"));
+
+        await Run($"{users} --entity-name ann --alter --delete-config SCRAM-SHA-256");
+        await _nodes.KillAsync(1);
+        await _nodes.KillAsync(2);
+        await _nodes.StartAsync(1);
+        await _nodes.StartAsync(2);
+
+        Assert.DoesNotContain("ann", await Run($"{users} --describe"));
+        Assert.Matches("ClusterId: +ours\nLeaderId: +1", await Run(
+            $"kafka-metadata-quorum.sh --bootstrap-controller {_nodes.AddressOf(1, "CONTROLLER")} describe --status"));
+    }
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync() => await _nodes.DisposeAsync();
+}

@@ -1,0 +1,144 @@
+using Reference.Broker.Nodes;
+using Reference.Broker.Settings;
+using Reference.Commands;
+using Reference.Ensemble.Settings;
+using Reference.Hosting;
+using Reference.Integration.Clients;
+
+namespace Reference.Integration.Operating;
+
+/// <summary>This part tests the defaults of each image, and the variables that it ignores.</summary>
+public sealed partial class ImageTests
+{
+    private const string Told = "KAFKA_ADVERTISED_LISTENERS=PLAINTEXT://k:9092";
+    private const string Bound = "KAFKA_LISTENERS=PLAINTEXT://:9092";
+    private const string Bitnamis = "KAFKA_CFG_ZOOKEEPER_CONNECT=zk:2181";
+    private const string Node =
+        "KAFKA_PROCESS_ROLES=broker,controller|KAFKA_NODE_ID=1|KAFKA_CONTROLLER_LISTENER_NAMES=C"
+        + $"|KAFKA_CONTROLLER_QUORUM_VOTERS=1@k:9093|{Bound},C://:9093|{Told}";
+
+    [Theory]
+    [InlineData(3, false, $"{Connect}|{Told}")]
+    [InlineData(3, false, $"{Connect}|{Told}|{Bound}|CONFLUENT_METRICS_ENABLE=false")]
+    [InlineData(3, false, Node)]
+    [InlineData(1, false, Bitnamis)]
+    [InlineData(1, false, $"{Connect}|ALLOW_PLAINTEXT_LISTENER=yes")]
+    [InlineData(1, false, $"{Connect}|KAFKA_ADVERTISED_HOST_NAME=k")]
+    [InlineData(3, true, $"{Connect}|{Told}|{Bound}")]
+    [InlineData(2, false, $"{Connect}|{Told}|{Bound}|KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=2")]
+    public void Internal_topics_get_the_images_default_or_fit_the_cluster_if_images_differ(
+        int replicas, bool fits, string variables)
+    {
+        var settings = Started(Of(variables));
+        Assert.Equal((replicas, fits), (settings.OffsetsTopicReplicationFactor, settings.FitsInternalTopics));
+    }
+
+    [Theory]
+    [InlineData($"{Connect}|{Told}", "KAFKA_CFG_NUM_PARTITIONS=7")]
+    [InlineData($"{Connect}|{Told}", "KAFKA_CREATE_TOPICS=a:1:1")]
+    [InlineData($"{Connect}|{Told}", "KAFKA_ENABLE_KRAFT=yes")]
+    [InlineData($"{Connect}|{Told}", "KAFKA_CLIENT_USERS=a")]
+    [InlineData(Node, "KAFKA_KRAFT_CLUSTER_ID=other")]
+    [InlineData(Bitnamis, "KAFKA_MIN_INSYNC_REPLICAS=7")]
+    [InlineData(Bitnamis, "KAFKA_CREATE_TOPICS=a:1:1")]
+    [InlineData(Bitnamis, "KAFKA_CLIENT_PASSWORDS=a")]
+    public void A_variable_that_its_image_would_ignore_changes_nothing_and_is_named(string variables, string stray)
+    {
+        var (plain, mixed) = (Of(variables), Of($"{variables}|{stray}"));
+        var (expected, actual) = (BrokerImage.Read(plain), BrokerImage.Read(mixed));
+
+        Assert.Equal(expected.Keys.Select(key => (key, expected.Find(key))),
+            actual.Keys.Select(k => (k, actual.Find(k))));
+        Assert.Equal((0, null), (mixed.Start.Topics.Count, mixed.Start.Cluster));
+        Assert.Contains(stray.Split('=')[0], Assert.Single(actual.Warnings));
+    }
+
+    [Theory]
+    [InlineData(22181, "ZOOKEEPER_CLIENT_PORT=22181|ZOOKEEPER_TICK_TIME=2000|ZOO_PORT_NUMBER=7")]
+    [InlineData(2181, "ZOO_MY_ID=1|ZOO_SERVERS=server.1=a:1:2|ZOOKEEPER_CLIENT_PORT=7")]
+    public void An_ensemble_server_ignores_the_variables_of_another_image(int port, string variables) => Assert.Equal(
+        port, EnsembleSettings.From(EnsembleImage.Read(Of(variables), out var id), id).ClientAddress.Port);
+
+    [InstalledFact(Installed.Linux)]
+    public void Wurstmeisters_variables_give_the_listeners_the_id_and_the_topics()
+    {
+        var variables = Of($"{Connect}|HOSTNAME_COMMAND=echo outside|BROKER_ID_COMMAND=expr 3 + 4"
+            + "|KAFKA_ADVERTISED_PORT=1|KAFKA_BROKER_RACK=_{HOSTNAME_COMMAND}-rack"
+            + "|KAFKA_CREATE_TOPICS=a:3:2, b:1:1:compact");
+        var settings = Started(variables);
+
+        Assert.Equal((("", 9092), ("outside", 1)), (settings.Listener, settings.Advertised));
+        Assert.Equal((7, "outside-rack"), (settings.BrokerId, settings.Rack));
+        Assert.Equal(["a 3 2 ", "b 1 1 compact"], variables.Start.Topics.Select(
+            t => $"{t.Name} {t.PartitionCount} {t.ReplicationFactor} {t.Configs.FirstOrDefault()?.Value}"));
+        Assert.Empty(settings.Warnings);
+    }
+
+    [Theory]
+    [InlineData("", null, false)]
+    [InlineData("", true, true)]
+    [InlineData("KAFKA_ADVERTISED_HOST_NAME=k", null, false)]
+    [InlineData("ALLOW_PLAINTEXT_LISTENER=yes", null, true)]
+    [InlineData($"{Connect}|ZOOKEEPER_CLIENT_PORT=2181", true, true)]
+    [InlineData($"{Connect}|ZOOKEEPER_CLIENT_PORT=2181", false, false)]
+    [InlineData("ZOOKEEPER_CLIENT_PORT=2181", true, false)]
+    public void The_containers_name_decides_only_what_its_variables_leave_open(
+        string variables, bool? isCalledBroker, bool isBroker) =>
+        Assert.Equal(isBroker, BrokerImage.IsMeant(Of(variables, isCalledBroker)));
+
+    [Theory]
+    [InlineData("", "1@localhost:9093")]
+    [InlineData("KAFKA_ENABLE_KRAFT=yes|KAFKA_BROKER_ID=4|KAFKA_CFG_LISTENERS=PLAINTEXT://0.0.0.0:1",
+        "4@localhost:9093")]
+    [InlineData("KAFKA_CFG_PROCESS_ROLES=broker,controller|KAFKA_CFG_LISTENERS=PLAINTEXT://:1,CONTROLLER://:2"
+        + "|KAFKA_CFG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=localhost:2", "1@localhost:2")]
+    public void A_broker_without_ensemble_or_voters_is_a_cluster_of_one_node(string variables, string voter) =>
+        Assert.Equal(voter, $"{Assert.Single(new NodeStorage(Started(Of(variables))).Open().Settings.Node!.Voters)}");
+
+    [Fact]
+    public void A_container_formats_new_folders_and_refuses_those_of_another_cluster()
+    {
+        Assert.Equal("one", new NodeStorage(Started(Of($"{Node}|CLUSTER_ID=one"))).Open().Cluster);
+        Assert.Equal("one", new NodeStorage(Started(Of(Node))).Open().Cluster);
+        Assert.Contains("Expected two, but read one",
+            Assert.Throws<UserError>(() => Started(Of($"{Node}|CLUSTER_ID=two"))).Message);
+    }
+
+    [Fact]
+    public void Bitnamis_users_can_log_in_and_its_default_user_is_not_added_to_them()
+    {
+        var settings = Started(Of($"{Bitnamis}|KAFKA_CFG_LISTENERS=PLAINTEXT://k:1,SASL_PLAINTEXT://k:2"
+            + "|KAFKA_CLIENT_USERS=ann,bo|KAFKA_CLIENT_PASSWORDS=a\"\\,b"));
+
+        Assert.Equal([new("ann", "a\"\\"), new("bo", "b")],
+            settings.Logins.Listeners["SASL_PLAINTEXT"].Passwords.ToList());
+        Assert.Equal(["ann", "bo", "ann", "bo"], settings.FirstUsers.Select(user => user.Name));
+    }
+
+    [Theory]
+    [InlineData("/data", "/data", null)]
+    [InlineData("/datalog", "/datalog", null)]
+    [InlineData("/data /datalog", "/data", "/datalog")]
+    [InlineData("", "/data", "/datalog")]
+    public void If_only_one_of_a_servers_folders_has_a_named_volume_all_is_kept_there(
+        string named, string data, string? log)
+    {
+        Mount("proc/self/mountinfo", string.Join('\n', ((string[])["/data", "/datalog"]).Select(folder =>
+            $"2 1 8:1 /volumes/{(named.Split(' ').Contains(folder) ? "mine" : new('a', 64))}/_data {folder} rw -")));
+        var file = EnsembleImage.Read(Of("ZOO_MY_ID=1"), out _);
+
+        Assert.Equal((data, log),
+            (file.Find("dataDir")![_root.Path.Length..], file.Find("dataLogDir")?[_root.Path.Length..]));
+    }
+
+    [Fact]
+    public void A_log_that_is_already_in_an_unnamed_volume_stays_there_with_a_warning()
+    {
+        Mount("proc/self/mountinfo", "2 1 8:1 /volumes/mine/_data /data rw -");
+        Mount("datalog/version-2/log.1", "");
+        var file = EnsembleImage.Read(Of("ZOO_MY_ID=1"), out _);
+
+        Assert.EndsWith("/datalog", file.Find("dataLogDir"));
+        Assert.Contains("ends with this container", Assert.Single(file.Warnings));
+    }
+}
