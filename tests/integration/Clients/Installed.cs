@@ -47,6 +47,7 @@ internal static class Installed
     public const string Qemu = "/usr/bin/qemu-aarch64-static", ArmLibraries = "/usr/aarch64-linux-gnu";
     public const string Actionlint = "artifacts/actionlint/bin/actionlint";
     public const string Compose = "/usr/bin/docker-compose";
+    public const string Buildah = "/usr/bin/buildah", Crun = "/usr/bin/crun";
     public const string KubernetesSchemas = "tests/integration/Operating/Schemas";
 
     private static readonly TimeSpan Limit = TimeSpan.FromMinutes(6);
@@ -55,7 +56,7 @@ internal static class Installed
     /// missing.</summary>
     public static string? SkipReason(string client) => client switch
     {
-        Kcat or Python or Gcc or Cmake or Prometheus or Compose or Wine =>
+        Kcat or Python or Gcc or Cmake or Prometheus or Compose or Wine or Buildah or Crun =>
             File.Exists(client) ? null : $"the package {Path.GetFileName(client)} isn't installed",
         Linux => OperatingSystem.IsLinux() ? null : "only Linux has what this tests",
         Qemu => File.Exists(Qemu) && File.Exists($"{ArmLibraries}/lib/libstdc++.so.6")

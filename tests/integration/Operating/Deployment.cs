@@ -1,4 +1,5 @@
 using Reference.Broker.Settings;
+using Reference.Commands;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
 using Reference.Hosting.Tls;
@@ -25,6 +26,21 @@ public sealed class Deployment
     [InstalledFact(Installed.Compose)]
     public async Task The_compose_file_matches_its_schema() => Operator.AssertSuccess(await Installed.Run(
         Installed.Compose, "", "-f", Installed.InRepository("deploy/compose/compose.yaml"), "config"));
+
+    [InstalledFact(Installed.Linux), Trait("Tier", "Full")]
+    public async Task The_image_has_each_tool_and_hides_none_of_our_commands()
+    {
+        using var folder = new TemporaryFolder();
+        var script = Installed.InRepository("deploy/image/assemble.sh");
+        Operator.AssertSuccess(await Installed.Run(script, "", "/bin/echo", folder.Path));
+        var programs = new DirectoryInfo(folder.At("programs/usr/bin")).GetFiles();
+
+        Assert.Equal(ToolNames.All.Select(tool => tool.Name).Order(),
+            programs.Where(p => p.LinkTarget == "../../Reference").Select(p => p.Name.Replace(".sh", "")).Distinct()
+                .Order());
+        // The entry point makes an exception for this name.
+        Assert.Equal(["groups"], programs.Select(p => p.Name).Intersect(CommandList.All.Select(c => c.Name)));
+    }
 
     [Fact]
     public void The_servers_accept_the_settings_for_Compose()

@@ -62,6 +62,18 @@ public sealed class NativeExecutable(NativeBuild build) : IDisposable
         Assert.DoesNotMatch(@"\.so\b", mapped);
     }
 
+    [InstalledFact(Installed.Gcc, Installed.Cmake, Installed.StaticOpenSsl, Installed.Buildah, Installed.Crun)]
+    [Trait("Tier", "Nightly")]
+    public async Task Compose_files_for_the_usual_images_run_on_ours_and_keep_their_data()
+    {
+        await build.StaticFileAsync(_folder.At("static"));
+        var folder = Installed.InRepository("tests/integration/Operating/Compose");
+        Operator.AssertSuccess(await Installed.Run($"{folder}/unpack.sh", "", _folder.At("image")));
+        foreach (var file in Directory.GetFiles(folder, "*.yaml"))
+            Operator.AssertSuccess(
+                await Installed.Run(Installed.Python, "", $"{folder}/run.py", _folder.At("image"), file, "--again"));
+    }
+
     [InstalledFact(Installed.Gcc), Trait("Tier", "Full")]
     public async Task The_explorer_reaches_a_fixpoint()
     {
