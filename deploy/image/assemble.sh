@@ -4,7 +4,8 @@
 set -euo pipefail
 here=$(dirname "$(realpath "$0")") executable=$(realpath "$1")
 rm -rf "${2:?}"/{programs,writable}
-for program in bash busybox nc.openbsd; do
+programs=(bash busybox nc.openbsd getent grep nohup printenv)
+for program in "${programs[@]}"; do
   type -P $program >/dev/null || { echo "The image needs $program: install busybox and netcat-openbsd."; exit 1; }
 done
 mkdir -p "$2"/{programs/usr/{bin,share/doc},writable}
@@ -13,11 +14,11 @@ cd "$2/programs"
 ln -s usr/bin bin
 install "$executable" Reference
 install "$here/entrypoint" usr/bin
-for program in bash busybox nc.openbsd; do
+for program in "${programs[@]}"; do
   install "$(type -P $program)" usr/bin
   for library in $(ldd usr/bin/$program 2>/dev/null | grep -o '/[^ ]*'); do install -D "$library" ".$library"; done
 done
-for package in bash busybox busybox-static netcat-openbsd libc6 libtinfo6 libbsd0 libmd0; do
+for package in bash busybox busybox-static netcat-openbsd coreutils grep lib{c6,tinfo6,bsd0,md0,pcre2-8-0}; do
   [ ! -e /usr/share/doc/$package/copyright ] || cp /usr/share/doc/$package/copyright usr/share/doc/$package
 done
 # In Confluent's images sh is bash, and scripts rely on it. BusyBox's nc lacks -z.
@@ -46,6 +47,7 @@ ln -s kafka opt/kafka_2.13-2.8.1
 install -D -m 644 "$here/server.properties" opt/kafka/config/server.properties
 mkdir -p opt/kafka/config/kraft etc/kafka/secrets
 sed '/^#/d; s/bootstrap.servers=/voters=1@/' "$here/server.properties" >opt/kafka/config/kraft/server.properties
+cp -r opt/kafka/config/kraft etc/kafka
 printf 'dataDir=/tmp/zookeeper\nclientPort=2181\nmaxClientCnxns=0\n' |
   tee opt/kafka/config/zookeeper.properties >etc/kafka/zookeeper.properties
 

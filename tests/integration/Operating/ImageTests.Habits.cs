@@ -38,6 +38,7 @@ public sealed partial class ImageTests
     [InlineData($"{Connect}|{Told}", "KAFKA_CREATE_TOPICS=a:1:1")]
     [InlineData($"{Connect}|{Told}", "KAFKA_ENABLE_KRAFT=yes")]
     [InlineData($"{Connect}|{Told}", "KAFKA_CLIENT_USERS=a")]
+    [InlineData($"{Connect}|{Told}|{Bound}", "HOSTNAME_COMMAND=docker info")]
     [InlineData(Node, "KAFKA_KRAFT_CLUSTER_ID=other")]
     [InlineData(Bitnamis, "KAFKA_MIN_INSYNC_REPLICAS=7")]
     [InlineData(Bitnamis, "KAFKA_CREATE_TOPICS=a:1:1")]
@@ -51,6 +52,28 @@ public sealed partial class ImageTests
             actual.Keys.Select(k => (k, actual.Find(k))));
         Assert.Equal((0, null), (mixed.Start.Topics.Count, mixed.Start.Cluster));
         Assert.Contains(stray.Split('=')[0], Assert.Single(actual.Warnings));
+    }
+
+    [Theory]
+    [InlineData($"{Bitnamis}|KAFKA_AUTHORIZER_CLASS_NAME=a", "authorizer.class.name", "a")]
+    [InlineData($"{Connect}|{Told}|KAFKA_CFG_LOG_RETENTION_MS=-1", "log.retention.ms", "-1")]
+    [InlineData($"{Bitnamis}|KAFKA_CFG_NUM_PARTITIONS=2|KAFKA_NUM_PARTITIONS=3", "num.partitions", "3")]
+    public void Protections_count_in_either_spelling_and_Bitnamis_older_name_wins(
+        string variables, string key, string value) => Assert.Equal(value, BrokerImage.Read(Of(variables)).Find(key));
+
+    [Fact]
+    public void The_default_four_letter_words_give_way_to_a_Java_option()
+    {
+        const string Key = "4lw.commands.whitelist", Port = "ZOOKEEPER_CLIENT_PORT=1";
+        Assert.Equal("ruok", EnsembleImage.Read(Of(Port), out _).Find(Key));
+        Assert.Null(EnsembleImage.Read(Of($"{Port}|KAFKA_OPTS=-Dzookeeper.{Key}=stat"), out _).Find(Key));
+    }
+
+    [Fact]
+    public void A_tmpfs_for_the_log_gets_no_snapshots()
+    {
+        Mount("proc/self/mountinfo", "2 1 0:9 / /datalog rw - tmpfs tmpfs rw");
+        Assert.EndsWith("/data", EnsembleImage.Read(Of("ZOO_MY_ID=1"), out _).Find("dataDir"));
     }
 
     [Theory]
@@ -107,8 +130,9 @@ public sealed partial class ImageTests
     [Fact]
     public void Bitnamis_users_can_log_in_and_its_default_user_is_not_added_to_them()
     {
+        Mount("secret", "a\"\\,b\n");
         var settings = Started(Of($"{Bitnamis}|KAFKA_CFG_LISTENERS=PLAINTEXT://k:1,SASL_PLAINTEXT://k:2"
-            + "|KAFKA_CLIENT_USERS=ann,bo|KAFKA_CLIENT_PASSWORDS=a\"\\,b"));
+            + $"|KAFKA_CLIENT_USERS=ann,bo|KAFKA_CLIENT_PASSWORDS_FILE={_root.At("secret")}"));
 
         Assert.Equal([new("ann", "a\"\\"), new("bo", "b")],
             settings.Logins.Listeners["SASL_PLAINTEXT"].Passwords.ToList());

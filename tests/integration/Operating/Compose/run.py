@@ -271,7 +271,9 @@ assert services, "no service has one of the usual images"
 open(f"{work}/hosts", "w").write(f"127.0.0.1 localhost\n{HOST} host.docker.internal\n" + "".join(
     f"{HOST if one.spec.get('network_mode') == 'host' else one.address} {' '.join(one.names)}\n"
     for one in services.values()))
-run("sh", "-ec", f"""mount -t tmpfs tmpfs /run; mount --bind {work}/hosts /etc/hosts; ip link set lo up
+# The containers need no cgroups, and crun doesn't start where it sees both of their versions.
+run("sh", "-ec", f"""mount -t tmpfs tmpfs /sys/fs/cgroup; mount -t tmpfs tmpfs /run
+    mount --bind {work}/hosts /etc/hosts; ip link set lo up
     ip link add name bridge type bridge; ip addr add {HOST}/16 dev bridge; ip link set dev bridge up""")
 for one in services.values():
     one.connect()

@@ -39,8 +39,9 @@ internal sealed partial class BitnamiSecurity(ImageVariables variables, Properti
 
     private void AddToBroker()
     {
-        if (Mounted("kafka_jaas.conf") is { } jaas && !variables.NamesJaasFile) AddDefault(file, JaasFile.Key, jaas);
-        var hasJaas = variables.NamesJaasFile || file.Find(JaasFile.Key) is not null;
+        var hasJaas = variables.Mentions($"-D{JaasFile.Key}");
+        if (Mounted("kafka_jaas.conf") is { } jaas && !hasJaas) AddDefault(file, JaasFile.Key, jaas);
+        hasJaas |= file.Find(JaasFile.Key) is not null;
         var toEnsemble = file.Find("zookeeper.connect") is null ? "" : Value("KAFKA_ZOOKEEPER_PROTOCOL") ?? "";
         if (toEnsemble.Contains("SSL")) variables.Refuse("KAFKA_ZOOKEEPER_PROTOCOL", UseKeys);
         if (toEnsemble.Contains("SASL") && !hasJaas) AddJaas("Client", Module(Digest, Login("ZOOKEEPER", "user"), []));
@@ -132,7 +133,15 @@ internal sealed partial class BitnamiSecurity(ImageVariables variables, Properti
             (Value(name) ?? "").Split([',', ';', ' '], StringSplitOptions.RemoveEmptyEntries);
     }
 
-    private string? Value(string name) => (variables.Take(name) ?? variables.Peek(name)) is [_, ..] set ? set : null;
+    /// <summary>Each variable has a twin that names a file with its value.</summary>
+    private string? Value(string name)
+    {
+        var (value, path) = (Given(name), Given($"{name}_FILE"));
+        if (path is not null && !File.Exists(path)) variables.Refuse($"{name}_FILE", "it must name a file");
+        return File.Exists(path) ? File.ReadAllText(path).TrimEnd('\r', '\n') : value;
+
+        string? Given(string one) => (variables.Take(one) ?? variables.Peek(one)) is [_, ..] set ? set : null;
+    }
 
     private string? Mounted(string name) =>
         Folders.Select(folder => variables.PathOf($"{folder}/{name}")).FirstOrDefault(File.Exists);

@@ -46,13 +46,9 @@ internal static partial class BrokerImage
         var wantsKRaft = isBitnami && IsOn(variables.Take("KAFKA_ENABLE_KRAFT") ?? "");
         if (images.HasFlag(KafkaImage.Wurstmeister)) WurstmeisterImage.RunScripts(variables);
         if (images != KafkaImage.Bitnami) ReadSecrets(variables, file);
-        // The variables with CFG_ come last, so they win.
-        foreach (var name in variables.Left(Prefix).Except(variables.Left(BitnamiPrefix)).ToList()
-            .Concat(variables.Left(BitnamiPrefix)).Where(name => !IsForScripts(name)))
-        {
-            if (KeyIn(name, images) is { } key)
+        foreach (var name in variables.Left(Prefix).Where(name => !IsForScripts(name)).OrderBy(Rank))
+            if (KeyIn(name, variables.Peek(name)!, images) is { } key)
                 file.Set(KeyOf(key, BrokerKeys.Table), variables.TakeProperty(name), name);
-        }
 
         AddFolder(variables, file, images);
         if (images.HasFlag(KafkaImage.Wurstmeister)) WurstmeisterImage.AddListeners(file);
@@ -72,6 +68,12 @@ internal static partial class BrokerImage
     /// </summary>
     public static bool StandsForVariables(string path) => path == "/etc/kafka/kafka.properties" && !File.Exists(path);
 
+    /// <summary>A later variable wins. At Bitnami, that is the one without <c>CFG_</c>. But folders were written with
+    /// the id and the place that the other gives.</summary>
+    private static int Rank(string name) => name is "KAFKA_BROKER_ID" or "KAFKA_NODE_ID" or "KAFKA_LOG_DIRS" ? 0
+        : name.StartsWith(BitnamiPrefix, StringComparison.Ordinal) ? 1
+        : 2;
+
     private static string NameOf(KafkaImage images) => $"the image of {images}".Replace(", ", " or ");
 
     private static bool IsForScripts(string name) => name.StartsWith($"{Prefix}CREATE_TOPICS", StringComparison.Ordinal)
@@ -84,18 +86,16 @@ internal static partial class BrokerImage
     private static void AddFolder(ImageVariables variables, Properties file, KafkaImage images)
     {
         if ((file.Find("log.dirs") ?? file.Find("log.dir")) is not null) return;
-        var ofWurstmeister = $"/kafka/kafka-logs-{variables.HostName}";
-        (KafkaImage Image, string Folder)[] all =
-        [
-            (KafkaImage.Confluent, ImageFolders.OfApache), (KafkaImage.Confluent, ConfluentData),
-            (KafkaImage.Confluent, "/tmp/kraft-combined-logs"), (KafkaImage.Bitnami, BitnamiData),
-            (KafkaImage.Wurstmeister, ofWurstmeister),
-        ];
-        var suggested = images == KafkaImage.Bitnami ? BitnamiData
-            : Directory.Exists(variables.PathOf(ImageFolders.OfApache)) ? ImageFolders.OfApache
-            : ConfluentData;
-        var folder = ImageFolders.Choose(variables, suggested,
-            [.. all.Select(one => (one.Folder, images.HasFlag(one.Image)))], "meta.properties");
+        // Confluent's image can't start on a folder that it may not write, but Apache's leaves that folder alone.
+        var isApache = Directory.Exists(variables.PathOf(ImageFolders.OfApache))
+            || (file.Find(NodeKeys.Roles) is not null && !ImageFolders.IsWritable(variables, ConfluentData));
+        var folder = ImageFolders.Choose(variables, file,
+            images == KafkaImage.Bitnami ? BitnamiData : isApache ? ImageFolders.OfApache : ConfluentData,
+            [
+                ImageFolders.OfApache, ConfluentData, BitnamiData, "/tmp/kraft-combined-logs",
+                $"/kafka/kafka-logs-{variables.HostName}",
+            ],
+            "meta.properties");
         AddDefault(file, "log.dirs", variables.PathOf(folder));
     }
 

@@ -82,11 +82,12 @@ internal static partial class EnsembleImage
     /// and the others don't read Confluent's.</summary>
     private static string[] PrefixesOf(ImageVariables variables)
     {
+        var holdsData = variables.Peek("ZOO_DATA_DIR") is { } named && Path.Exists($"{named}/{StorageNames.Folder}");
         var (ofConfluent, ofOthers) = (variables.Left("ZOOKEEPER_").Count, variables.Left("ZOO_").Count);
         var hasPort = variables.HasAny("ZOOKEEPER_CLIENT_PORT", "ZOOKEEPER_SECURE_CLIENT_PORT");
         var (ownServers, otherServers) = (variables.Has("ZOOKEEPER_SERVERS"), variables.Has("ZOO_SERVERS"));
         return (ofOthers > 0 && !hasPort) || (otherServers && !ownServers) ? Prefixes[..2]
-            : hasPort && (ownServers || ofConfluent > ofOthers) ? Prefixes[2..]
+            : hasPort && !holdsData && (ownServers || ofConfluent > ofOthers) ? Prefixes[2..]
             : Prefixes;
     }
 
@@ -106,8 +107,9 @@ internal static partial class EnsembleImage
 
         // A server that is given only dataDir keeps all there, where its volume is.
         if (file.Find(DataKey) is null) AddFolders(variables, file, suggested);
-        // wurstmeister's image takes no variables, and its ZooKeeper 3.4 answers these words.
-        if (isBare) AddDefault(file, Whitelist, "ruok,stat,mntr,conf,isro");
+        // Older versions of each image answer ruok, which tells nothing. wurstmeister's has only such a version.
+        var words = isBare ? "ruok,stat,mntr,conf,isro" : suggested == Bitnami ? "ruok,mntr" : "ruok";
+        if (!variables.Mentions($"-Dzookeeper.{Whitelist}")) AddDefault(file, Whitelist, words);
         foreach (var (key, value) in DefaultsOf(suggested)) AddDefault(file, key, value);
         if ((file.Find("secureClientPort") ?? file.Find("dynamicConfigFile")) is null
             && !file.WithPrefix("server.").Any(line => line.Value.Contains(';')))
@@ -146,12 +148,8 @@ internal static partial class EnsembleImage
 
     private static void AddFolders(ImageVariables variables, Properties file, string suggested)
     {
-        var folder = ImageFolders.Choose(variables, suggested,
-            [
-                (Confluent, false), (Bitnami, false), (Official, false),
-                .. OfWurstmeister.Select(home => ($"{home}/data", suggested == Official)),
-            ],
-            StorageNames.Folder);
+        var folder = ImageFolders.Choose(variables, file, suggested,
+            [Confluent, Bitnami, Official, .. OfWurstmeister.Select(home => $"{home}/data")], StorageNames.Folder);
         AddDefault(file, DataKey, variables.PathOf(folder));
         if (folder is not (Official or Confluent)) return;
         AddDefault(file, LogKey, variables.PathOf(folder == Official ? "/datalog" : "/var/lib/zookeeper/log"));
@@ -159,9 +157,9 @@ internal static partial class EnsembleImage
 
     private static (string Key, string Value)[] DefaultsOf(string folder) => folder switch
     {
-        Bitnami => [("tickTime", "2000"), (Whitelist, "mntr")],
+        Bitnami => [("tickTime", "2000")],
         Official => [("tickTime", "2000"), ("initLimit", "5"), ("syncLimit", "2")],
-        _ => [(Whitelist, "ruok")],     // Confluent's older versions answer it, and it tells nothing.
+        _ => [],
     };
 
     private static void Set(Properties file, string variable, string name, string value)
@@ -201,6 +199,6 @@ internal static partial class EnsembleImage
     }
 
     /// <summary>These count only with <c>ZOO_ENABLE_AUTH</c>, or only for the image's own clients.</summary>
-    [GeneratedRegex("^ZOO_(SERVER|CLIENT)_(USER|PASSWORD)S?$")]
+    [GeneratedRegex("^ZOO_(SERVER|CLIENT)_(USER|PASSWORD)S?(_FILE)?$")]
     private static partial Regex OfLogins();
 }

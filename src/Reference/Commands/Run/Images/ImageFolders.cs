@@ -10,28 +10,34 @@ internal static class ImageFolders
     public const string OfApache = "/tmp/kafka-logs";
 
     /// <param name="variables">Gets the reason for the choice.</param>
+    /// <param name="file">Gets a warning for a mount that is passed over.</param>
     /// <param name="suggested">The folder that the variables suggest, which wins a tie.</param>
-    /// <param name="all">The candidates, and whether each belongs to an image that fits the variables. The other images
-    /// would leave a mount there alone, so it counts only if it is writable.</param>
+    /// <param name="all">The candidates. A mount on another than the suggested one may be a leftover that the original
+    /// image never used, so it counts only if it is writable.</param>
     /// <param name="mark">A name that each folder with data has in it.</param>
-    public static string Choose(
-        ImageVariables variables, string suggested, (string Folder, bool Fits)[] all, string mark)
+    public static string Choose(ImageVariables variables, Properties file, string suggested, string[] all, string mark)
     {
-        List<(string Folder, bool Fits)> folders = [(suggested, true), .. all];
+        string[] folders = [suggested, .. all];
+        var mounts = Array.FindAll(folders, IsMounted);
         var (chosen, why) =
-            folders.Find(one => Path.Exists(variables.PathOf($"{one.Folder}/{mark}"))).Folder is { } used
-                ? (used, "it holds data")
-            : folders.Find(one => IsLasting(one.Folder) && (one.Fits || IsWritable(one.Folder))).Folder is { } mounted
+            Array.Find(folders, HoldsData) is { } used ? (used, "it holds data")
+            : Array.Find(mounts, one => one == suggested || IsWritable(variables, one)) is { } mounted
                 ? (mounted, "it is mounted")
             : (suggested, "the variables suggest it");
+        if (mounts is [var denied, ..] && !mounts.Contains(chosen) && !IsWritable(variables, denied))
+            file.Warn("", $"the data ends with this container, because user {Posix.UserName} can't write the mounted "
+                + $"folder {denied}. Give it to that user (chown), or run as root");
         variables.FolderChoice = $"the default data folder is {chosen}, because {why}";
         return chosen;
 
-        bool IsLasting(string folder) =>
-            folder == OfApache ? Directory.Exists(variables.PathOf(folder)) : variables.Outlasts(folder);
+        bool HoldsData(string folder) => Path.Exists(variables.PathOf($"{folder}/{mark}"));
 
-        bool IsWritable(string folder) => Path.Exists(variables.PathOf(folder))
-            ? !Posix.DeniesWriting(variables.PathOf(folder))
-            : Path.GetDirectoryName(folder) is { } parent && IsWritable(parent);
+        bool IsMounted(string folder) => variables.Outlasts(folder)
+            || (folder == OfApache && Directory.Exists(variables.PathOf(folder)) && !HoldsData(folder));
     }
+
+    /// <summary>Returns whether this user can write a folder, or create it.</summary>
+    public static bool IsWritable(ImageVariables variables, string folder) => Path.Exists(variables.PathOf(folder))
+        ? !Posix.DeniesWriting(variables.PathOf(folder))
+        : Path.GetDirectoryName(folder) is { } parent && IsWritable(variables, parent);
 }

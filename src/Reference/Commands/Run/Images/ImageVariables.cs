@@ -1,7 +1,6 @@
 using System.Collections;
 using System.Text.RegularExpressions;
 using Reference.Hosting;
-using Reference.Hosting.Jaas;
 
 namespace Reference.Commands;
 
@@ -28,8 +27,6 @@ internal sealed partial class ImageVariables(IReadOnlyDictionary<string, string>
     public string HostName => _all.GetValueOrDefault("HOSTNAME") ?? Environment.MachineName;
 
     public IEnumerable<string> Names => _all.Keys;
-
-    public bool NamesJaasFile => _all.GetValueOrDefault("KAFKA_OPTS", "").Contains(JaasFile.Key);
 
     public static ImageVariables OfProcess() => new(Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
         .ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value ?? ""))
@@ -68,6 +65,8 @@ internal sealed partial class ImageVariables(IReadOnlyDictionary<string, string>
 
     /// <summary>Returns whether a variable has a value. Kubernetes' addresses of services don't count.</summary>
     public bool Has(string name) => _all.GetValueOrDefault(name) is [_, ..] and not ['t', 'c', 'p', ':', ..];
+
+    public bool Mentions(string text) => _all.Values.Any(value => value.Contains(text));
 
     public void Put(string name, string value)
     {

@@ -21,6 +21,10 @@ internal static partial class KafkaImages
 {
     public const string Prefix = "KAFKA_", BitnamiPrefix = "KAFKA_CFG_";
 
+    /// <summary>A file that has one of these only with <c>CFG_</c> hardly works with another image.</summary>
+    private static readonly string[] Needed =
+        ["CONTROLLER_LISTENER_NAMES", "CONTROLLER_QUORUM_VOTERS", "LISTENER_SECURITY_PROTOCOL_MAP"];
+
     /// <summary>Returns at least one image.</summary>
     public static KafkaImage Candidates(ImageVariables variables)
     {
@@ -29,7 +33,8 @@ internal static partial class KafkaImages
         var hasAddress = Has("ADVERTISED_LISTENERS") || Has("LISTENERS") || hasHost;
         var ofBitnami = variables.Left(BitnamiPrefix).Count;
         var mayBeBitnami = variables.Has("ALLOW_PLAINTEXT_LISTENER") || variables.HasMountIn("/bitnami")
-            || ofBitnami * 2 > variables.Left(Prefix).Count;
+            || ofBitnami * 2 > variables.Left(Prefix).Count
+            || Needed.Any(key => variables.Has(BitnamiPrefix + key) && !Has(key));
         if ((mayBeBitnami || ofBitnami > 0 || Has("ENABLE_KRAFT")) && !((withZooKeeper || withRoles) && hasAddress))
             return KafkaImage.Bitnami;
 
@@ -39,23 +44,26 @@ internal static partial class KafkaImages
         if (!Has("ADVERTISED_LISTENERS") || Has("PORT") || Has("ADVERTISED_PORT") || variables.HasMountIn("/kafka")
             || variables.Has("HOSTNAME_COMMAND") || variables.Has("PORT_COMMAND"))
             return images | KafkaImage.Wurstmeister;
-        return variables.Names.Any(OfConfluent().IsMatch) || variables.HasMountIn("/var/lib/kafka")
+        return variables.Names.Any(OfConfluent().IsMatch)
+            || (variables.HasMountIn("/var/lib/kafka") && !Has("CREATE_TOPICS"))
             ? images | KafkaImage.Confluent
             : images | KafkaImage.Confluent | KafkaImage.Wurstmeister;
 
         bool Has(string name) => variables.Has(Prefix + name);
     }
 
-    /// <summary>Returns the part of a variable's name that spells a key, or null if these images ignore it.</summary>
-    public static string? KeyIn(string name, KafkaImage images)
+    /// <summary>Returns the part of a variable's name that spells a key, or null if it is to be ignored.</summary>
+    public static string? KeyIn(string name, string value, KafkaImage images)
     {
-        var isBitnami = images.HasFlag(KafkaImage.Bitnami);
-        if (name.StartsWith(BitnamiPrefix, StringComparison.Ordinal))
-            return !isBitnami ? null : name[BitnamiPrefix.Length..].Replace("SASL_SSL", "SASL__SSL")
-                .Replace("SASL_PLAINTEXT", "SASL__PLAINTEXT");
-        var key = name[Prefix.Length..];
-        return images != KafkaImage.Bitnami ? key : key switch
+        var isOfBitnami = name.StartsWith(BitnamiPrefix, StringComparison.Ordinal);
+        var key = isOfBitnami
+            ? ProtocolInName().Replace(name[BitnamiPrefix.Length..], "SASL__$1")
+            : name[Prefix.Length..];
+        if (isOfBitnami ? images.HasFlag(KafkaImage.Bitnami) : images != KafkaImage.Bitnami) return key;
+        return key switch
         {
+            _ when Protects(key, value) => key,
+            _ when isOfBitnami => null,
             "LOGS_DIRS" => "LOG_DIRS",
             "SEGMENT_BYTES" => "LOG_SEGMENT_BYTES",
             "MAX_MESSAGE_BYTES" => "MESSAGE_MAX_BYTES",
@@ -63,6 +71,18 @@ internal static partial class KafkaImages
             _ => AlsoAtBitnami().IsMatch(key) ? key : null,
         };
     }
+
+    /// <summary>If the guess of the image is wrong, ignoring such a variable would open a door or lose records.
+    /// </summary>
+    private static bool Protects(string key, string value) => OfSecurity().IsMatch(key)
+        || (key.StartsWith("LOG_RETENTION_", StringComparison.Ordinal) && value is "-1")
+        || (key is "LOG_DIR" or "LOG_DIRS" && File.Exists($"{value.Split(',')[0]}/meta.properties"));
+
+    [GeneratedRegex("^(AUTHORIZER_|SUPER_USERS$|ALLOW_EVERYONE_|ZOOKEEPER_SET_ACL$)|(^|_)(SSL|SASL)_")]
+    private static partial Regex OfSecurity();
+
+    [GeneratedRegex("(?<=^LISTENER_NAME_)SASL_(SSL|PLAINTEXT)")]
+    private static partial Regex ProtocolInName();
 
     [GeneratedRegex("^((KAFKA_)?CONFLUENT_|KAFKA_SSL_.*_(FILENAME|CREDENTIALS)$)")]
     private static partial Regex OfConfluent();

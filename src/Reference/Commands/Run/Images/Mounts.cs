@@ -12,8 +12,8 @@ internal sealed partial class Mounts(string table)
            let fields = line.Split(' ')
            where fields is [_, _, _, _, not "/", ['r', 'w', ..], ..]
            // Our image's own VOLUME puts an unnamed volume on each folder but Bitnami's.
-           select (fields[4],
-               fields[4].StartsWith("/bitnami", StringComparison.Ordinal) || !Unnamed().IsMatch(fields[3])),
+           select (fields[4], !line.Contains(" - tmpfs ")
+               && (fields[4].StartsWith("/bitnami", StringComparison.Ordinal) || !Unnamed().IsMatch(fields[3]))),
     ];
 
     /// <summary>Returns whether a path is on a writable volume that the user has asked for, and that the next container

@@ -19,12 +19,13 @@ internal static class WurstmeisterImage
             if (!variables.Has(name) && Run(variables, command) is { } value) variables.Put(name, value);
         foreach (var command in (string[])["HOSTNAME_COMMAND", "PORT_COMMAND"])
         {
-            if (Run(variables, command) is not { } value) continue;
+            var givesHost = command == "HOSTNAME_COMMAND" && !variables.Has("KAFKA_LISTENERS")
+                && !variables.Has("KAFKA_ADVERTISED_HOST_NAME");
+            if (!(givesHost || variables.Mentions($"_{{{command}}}")) || Run(variables, command) is not { } value)
+                continue;
             foreach (var name in variables.Left(KafkaImages.Prefix))
                 variables.Put(name, variables.Take(name)!.Replace($"_{{{command}}}", value));
-            if (command == "HOSTNAME_COMMAND" && !variables.Has("KAFKA_LISTENERS")
-                && !variables.Has("KAFKA_ADVERTISED_HOST_NAME"))
-                variables.Put("KAFKA_ADVERTISED_HOST_NAME", value);
+            if (givesHost) variables.Put("KAFKA_ADVERTISED_HOST_NAME", value);
         }
 
         var separators = variables.Take($"{Topics}_SEPARATOR") is [_, ..] given ? given : ",";
