@@ -62,7 +62,7 @@ internal sealed class EnsembleStart(BrokerSettings settings, INetwork network, I
                 if (clock.NowMs >= deadline)
                     throw new UserError($"the ensemble at {settings.EnsembleKey}={settings.ZooKeeperConnect} doesn't "
                         + $"respond within {settings.ZooKeeperConnectionTimeoutMs} ms. Start "
-                        + (settings.Node is null ? "the ensemble" : "a majority of the controllers")
+                        + (settings.Node is null ? "the ensemble" : "all controllers (later, a majority will do)")
                         + $", or correct the address{TlsAdvice(client)}");
                 // ZooKeeper may still be starting, or the first session may have expired on a busy machine. The session
                 // object then opens a new session itself.

@@ -17,7 +17,8 @@ internal static class FirstUsers
         if (await client.ExistsAsync(Stored).ConfigureAwait(false) is not null) return;
         foreach (var user in users)
             await EntityConfigs.WriteAsync(client, $"users/{EntityNames.Encode(user.Name)}",
-                config => config.SetItem(user.Mechanism, user.Credential)).ConfigureAwait(false);
+                config => config.ContainsKey(user.Mechanism) ? null : config.Add(user.Mechanism, user.Credential))
+                .ConfigureAwait(false);
         await EnsembleFolders.CreateIfMissing(client, Stored).ConfigureAwait(false);
     }
 }

@@ -45,6 +45,9 @@ internal sealed class BrokerTls(BrokerSettings settings, IClock clock, ILogger l
         foreach (var key in keys)
         {
             if (!isOwn) return $"Cannot update {Properties.Shown(key)} for all brokers. Name one broker.";
+            if (settings.Node?.ListenerNames.Any(
+                name => key.StartsWith(ListenerTls.PrefixOf(name), StringComparison.Ordinal)) == true)
+                return $"Cannot update {Properties.Shown(key)}. Replace the file that the controller's listener reads.";
             if (ListenerTls.WhyUnused(key, _contexts.Keys) is { } why)
                 return $"Cannot update {Properties.Shown(key)}, because {why}.";
         }

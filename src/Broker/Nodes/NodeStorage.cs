@@ -6,9 +6,9 @@ namespace Reference.Broker.Nodes;
 
 /// <summary>The folders of a node whose file was written for KRaft. Like Kafka's, they must be formatted before the
 /// first start, so that a forgotten mount doesn't pass for a new node.</summary>
-/// <remarks>Formatting writes a broker's <c>meta.properties</c> into each folder. What the cluster begins with goes
-/// into <c>bootstrap.properties</c> beside it: <c>voters</c>, and <c>user.NAME/MECHANISM</c> for each credential.
-/// </remarks>
+/// <remarks>Formatting writes a broker's <c>meta.properties</c> into each folder. <c>bootstrap.properties</c> beside
+/// it marks the folder as a node's, and has what the cluster begins with: <c>version=1</c>, <c>voters</c>, and
+/// <c>user.NAME/MECHANISM</c> for each credential.</remarks>
 internal sealed class NodeStorage(BrokerSettings settings)
 {
     private const string Bootstrap = "bootstrap.properties", VotersKey = "voters", UserPrefix = "user.";
@@ -24,15 +24,17 @@ internal sealed class NodeStorage(BrokerSettings settings)
     ];
 
     /// <summary>Returns the owner of a folder, or null if it isn't formatted. This method only reads.</summary>
-    /// <exception cref="UserError">The folder is one of Kafka's KRaft.</exception>
+    /// <exception cref="UserError">The folder is one of Kafka's KRaft, or of a broker without roles.</exception>
     [Rule("CTRL-NODE-3")]
     public static MetaProperties? OwnerOf(string folder)
     {
         if (!Directory.Exists(folder)) return null;
         using var disk = new FileDisk(folder);
-        return MetaProperties.Read(disk) ?? (Directory.Exists(Path.Combine(folder, FolderSurvey.KRaftFolder))
-            ? throw MetaProperties.OfKRaft(Path.Combine(folder, FolderSurvey.KRaftFolder))
-            : null);
+        var (owner, ofRaft) = (MetaProperties.Read(disk), Path.Combine(folder, FolderSurvey.KRaftFolder));
+        if (owner is null) return Directory.Exists(ofRaft) ? throw MetaProperties.OfKRaft(ofRaft) : null;
+        return disk.Exists(Bootstrap) ? owner : throw new UserError($"{folder} belongs to a broker with "
+            + $"zookeeper.connect, whose metadata is in that ensemble. Nothing was changed. Set that key instead of "
+            + $"{NodeKeys.Roles}, or choose another log.dirs");
     }
 
     public static UserError NotFormatted(string folder) => new($"No readable meta.properties files found in {folder}. "
@@ -45,6 +47,11 @@ internal sealed class NodeStorage(BrokerSettings settings)
     [Rule("CTRL-NODE-3")]
     public string? ReadCluster(string? expected)
     {
+        var others = Node.IsController ? settings.LogDirs.Select(Path.TrimEndingDirectorySeparator) : [];
+        if (others.Except([Folders[0]]).FirstOrDefault(
+            folder => Directory.Exists(Path.Combine(folder, FolderSurvey.EnsembleFolder))) is { } earlier)
+            throw new UserError($"Found unexpected metadata location: this controller's data is in {earlier}, and not "
+                + $"in {Folders[0]}. Set {NodeKeys.MetadataDir}={earlier}");
         string? found = null;
         foreach (var folder in Folders)
         {
@@ -63,7 +70,7 @@ internal sealed class NodeStorage(BrokerSettings settings)
 
     /// <summary>Formats the folders that aren't formatted, and returns them.</summary>
     /// <param name="voters">The first controllers, if the file doesn't name them.</param>
-    public List<string> Format(string cluster, ImmutableArray<Voter> voters, IEnumerable<FirstUser> users)
+    public List<string> Format(string cluster, ImmutableArray<Voter> voters, IReadOnlyList<FirstUser> users)
     {
         ReadCluster(cluster);
         var blank = Folders.Where(folder => OwnerOf(folder) is null).ToList();
@@ -75,8 +82,9 @@ internal sealed class NodeStorage(BrokerSettings settings)
         {
             using var disk = new FileDisk(folder);
             disk.CreateFolder("");
-            if (folder == Folders[0] && lines.Count > 0)
-                TextFile.Replace(disk, Bootstrap, $"{string.Join('\n', lines)}\n");
+            TextFile.Replace(disk, Bootstrap, $"{string.Join('\n', lines.Prepend("version=1"))}\n");
+            if (users.Count > 0 && !OperatingSystem.IsWindows())
+                File.SetUnixFileMode(Path.Combine(folder, Bootstrap), UnixFileMode.UserRead | UnixFileMode.UserWrite);
             new MetaProperties(settings.BrokerId, cluster, LogDirs.NewId()).CheckAndWrite(disk);
         }
         return blank;
@@ -88,14 +96,16 @@ internal sealed class NodeStorage(BrokerSettings settings)
     [Rule("CTRL-NODE-3")]
     public (string Cluster, BrokerSettings Settings) Open()
     {
-        if (ReadCluster(null) is not { } cluster || (Node.IsController && OwnerOf(Folders[0]) is null))
-            throw NotFormatted(Folders[0]);
-        var path = Path.Combine(Folders[0], Bootstrap);
-        var first = File.Exists(path) ? Properties.ReadFile(path) : Properties.Parse(path, []);
-        var node = Node.Voters.IsEmpty ? Node with { Voters = Voter.ParseAll(first.List(VotersKey, "")) } : Node;
+        var cluster = ReadCluster(null);
+        if (Folders.FirstOrDefault(folder => OwnerOf(folder) is null) is { } blank) throw NotFormatted(blank);
+        var first = Properties.ReadFile(Path.Combine(Folders[0], Bootstrap));
+        first.OneOf("version", "1", "1");
+        var voters = Voter.ParseAll(first.List(VotersKey, ""));
+        var node = !Node.Voters.IsEmpty || !Node.IsController ? Node
+            : Node with { Voters = voters is [_] ? [Node.AsOnlyVoter(settings.BrokerId)] : voters };
         if (node.IsController && node.Voters.IsEmpty)
             throw new UserError($"{Folders[0]} was formatted with {NodeKeys.Voters}, so that key must stay");
-        return (cluster, settings with
+        return (cluster!, settings with
         {
             Node = node,
             ZooKeeperConnect = node.Connect,
@@ -111,9 +121,9 @@ internal sealed class NodeStorage(BrokerSettings settings)
     private void CheckFirstVoters(ImmutableArray<Voter> voters)
     {
         if (voters.IsEmpty && Node.Voters.IsEmpty)
-            throw new UserError($"Because {NodeKeys.Voters} is not set on this controller, you must specify "
-                + "--standalone or --initial-controllers. To add a controller to a running cluster, list all "
-                + $"controllers in {NodeKeys.Voters} on each node");
+            throw new UserError($"Because {NodeKeys.Voters} is not set on this controller, it can't join a running "
+                + "cluster. For that, list all controllers in that key on each node. For a new cluster, you must "
+                + "specify --standalone or --initial-controllers");
         if (!voters.IsEmpty && voters.All(voter => voter.Id != settings.BrokerId))
             throw new UserError($"the initial controllers lack this one, whose node.id is {settings.BrokerId}");
     }

@@ -63,10 +63,14 @@ internal static class NodeKeys
         {
             Voters = Voter.ParseAll(p.List(Voters, "")),
             BootstrapServers = [.. p.List(BootstrapServers, "").Select(Voter.AddressIn).OfType<(string, int)>()],
+            ControllersKey = p.Find(Voters) is null ? BootstrapServers : Voters,
             MetadataDir = p.Folder(MetadataDir) ?? settings.LogDir,
             SilenceMs = TimeOf(p, Silence),
         };
         CheckControllers(p, node, settings.BrokerId);
+        if (!node.IsBroker && p.Find("authorizer.class.name") is not null)
+            p.Warn("authorizer.class.name", "this authorizer guards only the controller's listener. Brokers check all "
+                + "requests of clients, so they need authorizer.class.name too");
         return node;
     }
 

@@ -25,11 +25,19 @@ internal sealed record NodeSettings(bool IsBroker, bool IsController, ImmutableA
     public ImmutableArray<(string Host, int Port)> Controllers =>
         Voters.IsEmpty ? BootstrapServers : [.. Voters.Select(voter => (voter.Host, voter.Port))];
 
-    /// <summary>The key that names the <see cref="Controllers"/>.</summary>
-    public string ControllersKey => Voters.IsEmpty ? NodeKeys.BootstrapServers : NodeKeys.Voters;
+    /// <summary>The key by which the file names the controllers.</summary>
+    public string ControllersKey { get; init; } = NodeKeys.Voters;
 
     /// <summary>The <see cref="Controllers"/> in the form of <c>zookeeper.connect</c>.</summary>
     public string Connect => string.Join(',', Controllers.Select(at => Addresses.Join(at.Host, at.Port)));
+
+    /// <summary>Returns this controller as the voter of a cluster that has no other.</summary>
+    public Voter AsOnlyVoter(int id)
+    {
+        var own = Listeners.First(listener => listener.Name == ListenerNames[0]);
+        var (host, port) = own.Advertised ?? (own.Host, own.Port);
+        return new(id, host is "" or "0.0.0.0" or "::" ? "localhost" : host, port);
+    }
 }
 
 /// <summary>A controller that votes, and the address of its listener.</summary>
@@ -46,13 +54,14 @@ internal sealed record Voter(int Id, string Host, int Port)
             : [];
     }
 
-    /// <summary>Reads <c>host:port</c>. Like Kafka, it skips a listener's name in front.</summary>
+    /// <summary>Reads <c>host:port</c>. Like Kafka, it skips a listener's name in front, and takes no host for this
+    /// one.</summary>
     public static (string Host, int Port)? AddressIn(string text)
     {
         text = text.Split("://", 2)[^1];
         var colon = text.LastIndexOf(':');
         if (colon < 0) return null;
-        var host = text[..colon] is ['[', .. var inner, ']'] ? inner : text[..colon];
+        var host = text[..colon] is ['[', .. var inner, ']'] ? inner : colon == 0 ? "localhost" : text[..colon];
         return Addresses.IsHost(host) && NumberIn(text[(colon + 1)..]) is > 0 and <= ushort.MaxValue and var port
             ? (host, port)
             : null;

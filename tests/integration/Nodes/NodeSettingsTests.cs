@@ -81,6 +81,25 @@ public sealed class NodeSettingsTests : IAsyncLifetime
         Assert.Equal(before, Directory.GetFileSystemEntries(_nodes.Folder.Path, "*", SearchOption.AllDirectories));
     }
 
+    [Fact, Trait("Rule", "CTRL-NODE-3")]
+    public void No_second_ensemble_is_founded_beside_data_that_another_one_knows()
+    {
+        var (a, b) = (_nodes.Folder.At("a"), _nodes.Folder.At("b"));
+        new NodeStorage(Read(Both, $"log.dirs={a}")).Format("ours", [], []);
+        Directory.CreateDirectory(Path.Combine(a, "zab-metadata"));
+        Assert.Contains($"found in {b}", Refusal($"log.dirs={a},{b}"));
+        Assert.Contains($"metadata.log.dir={a}", Refusal($"log.dirs={b},{a}"));
+
+        File.Delete(Path.Combine(a, "bootstrap.properties"));
+        Assert.Contains("a broker with zookeeper.connect", Refusal($"log.dirs={a}"));
+
+        string Refusal(string line) => Assert.Throws<UserError>(() => new NodeStorage(Read(Both, line)).Open()).Message;
+    }
+
+    [Fact]
+    public void A_voter_without_a_host_is_on_this_machine() =>
+        Assert.Equal("localhost:9093", Read(Both, "controller.quorum.voters=1@:9093").ZooKeeperConnect);
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync() => await _nodes.DisposeAsync();

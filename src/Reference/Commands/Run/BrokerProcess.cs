@@ -30,10 +30,10 @@ internal sealed class BrokerProcess(ILoggerFactory loggers, StopSignal stop, IRe
             + "servers of an ensemble");
         var dialer = new ControllerDialer(
             settings, ControllerPort.AsBroker, cluster, TcpNetwork.Instance, SystemClock.Instance, log);
-        // A controller that has run stays, whoever has taken another's address since.
+        // A controller that has had a quorum stays, whoever has taken another's address since.
+        var joined = Path.Combine(ControllerNode.FolderOf(node), "joined");
         using var starting = CancellationTokenSource.CreateLinkedTokenSource(stop.Token);
-        if (!node.IsController || !Directory.Exists(ControllerNode.FolderOf(node)))
-            _watched.Add(dialer.RefuseKRaftAsync(starting.Token));
+        if (!node.IsController || !File.Exists(joined)) _watched.Add(dialer.RefuseKRaftAsync(starting.Token));
 
         await using var controller = node.IsController ? new ControllerNode(settings, cluster, loggers) : null;
         if (controller is not null)
@@ -43,18 +43,24 @@ internal sealed class BrokerProcess(ILoggerFactory loggers, StopSignal stop, IRe
         }
         if (node.IsBroker)
         {
-            await RunBrokerAsync(settings, starting.Cancel);
+            await RunBrokerAsync(settings, OnJoined);
             return;
         }
         using var admin = await ServerCommands.OpenAdminPort(
             settings.AdminAddress, settings.AdminTls, () => controller!.Monitored, loggers);
         using var ended = new CancellationTokenSource();
         await WaitAsync(ControllerNode.JoinAsync(settings, dialer, log, ended.Token));
-        if (!stop.Token.IsCancellationRequested)
-            log.LogInformation("controller {Id} of cluster {Cluster} has a quorum", settings.BrokerId, cluster);
-        await starting.CancelAsync();
+        OnJoined();
         await ended.CancelAsync();
         await WaitAsync(controller!.Failed);
+
+        void OnJoined()
+        {
+            if (stop.Token.IsCancellationRequested) return;
+            starting.Cancel();
+            if (node.IsController) File.WriteAllText(joined, "");
+            if (!node.IsBroker) log.LogInformation("cluster {Cluster} has a quorum", cluster);
+        }
     }
 
     private async Task RunBrokerAsync(BrokerSettings settings, Action started)

@@ -66,10 +66,10 @@ internal sealed class ControllerNode : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        _port.Dispose();
         _server.Stop();
         await _serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);      // Failed has reported it.
         _server.Dispose();
-        _port.Dispose();
     }
 
     public static EnsembleSettings EnsembleOf(BrokerSettings settings)

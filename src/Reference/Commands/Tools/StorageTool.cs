@@ -33,16 +33,6 @@ internal static partial class StorageTool
             ? voters
             : throw new UserError($"the initial controllers must be {Voter.ListForm}");
 
-    /// <summary>Returns the only voter of a new cluster, which is this node.</summary>
-    public static ImmutableArray<Voter> Standalone(BrokerSettings settings)
-    {
-        var node = settings.Node!;
-        if (node.Listeners.FirstOrDefault(listener => listener.Name == node.ListenerNames[0]) is not { } own)
-            throw new UserError("--standalone needs the role controller");
-        var (host, port) = own.Advertised ?? (own.Host, own.Port);
-        return [new(settings.BrokerId, host is "" or "0.0.0.0" or "::" ? "localhost" : host, port)];
-    }
-
     /// <summary>Returns whether a node looks for controllers only at itself, so that it is a cluster's first.</summary>
     public static bool IsOwnBootstrapServer(NodeSettings node)
     {
@@ -80,10 +70,12 @@ internal static partial class StorageTool
             if (((Option[])[alone, initial, none]).Count(parsed.Has) > 1)
                 throw new UserError(
                     "give only one of --standalone, --initial-controllers and --no-initial-controllers");
-            var voters = parsed.Has(alone) ? Standalone(settings)
+            var node = settings.Node!;
+            if (parsed.Has(alone) && !node.IsController) throw new UserError("--standalone needs the role controller");
+            var voters = parsed.Has(alone) ? node.Voters is [_] ? [] : [node.AsOnlyVoter(settings.BrokerId)]
                 : parsed.GetValue(initial) is { } list ? InitialControllers(list)
                 : [];
-            if (!voters.IsEmpty && !settings.Node!.Voters.IsEmpty)
+            if (!voters.IsEmpty && !node.Voters.IsEmpty)
                 throw new UserError($"You cannot specify {NodeKeys.Voters} and format the node with "
                     + "--initial-controllers or --standalone");
             if (parsed.Has(release) || parsed.Has(feature))

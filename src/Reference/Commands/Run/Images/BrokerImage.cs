@@ -127,8 +127,7 @@ internal static partial class BrokerImage
         var own = bound.Split(',', StringSplitOptions.TrimEntries)
             .FirstOrDefault(listener => listener.StartsWith($"{name}://", StringComparison.OrdinalIgnoreCase));
         if (own is null) file.Set(Bound, $"{bound},{own = $"{name}://:9093"}", "the image's default");
-        if (file.Find(NodeKeys.BootstrapServers) is null
-            && Voter.AddressIn(own.Replace("://:", "://0.0.0.0:")) is { } at)
+        if (file.Find(NodeKeys.BootstrapServers) is null && Voter.AddressIn(own) is { } at)
             AddDefault(file, NodeKeys.Voters,
                 $"{file.Find("node.id")}@{Addresses.Join(at.Host is "0.0.0.0" ? "localhost" : at.Host, at.Port)}");
     }

@@ -38,7 +38,7 @@ internal sealed class ImageStart
         storage.Format(cluster,
             !node.Voters.IsEmpty || !node.IsController ? []
             : InitialControllers is { } list ? StorageTool.InitialControllers(list)
-            : StorageTool.IsOwnBootstrapServer(node) ? StorageTool.Standalone(settings)
+            : StorageTool.IsOwnBootstrapServer(node) ? [node.AsOnlyVoter(settings.BrokerId)]
             : [],
             Users);
         return settings;
