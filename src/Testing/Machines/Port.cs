@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Net.Sockets;
 
@@ -7,6 +8,10 @@ namespace Reference.Testing.Machines;
 /// connections, and the operating system gives it to nobody else.</summary>
 internal sealed class Port : IDisposable
 {
+    /// <summary>The ports of all clusters in this process. Linux lets two sockets reserve a port on which nobody
+    /// listens, so a successful reservation doesn't show that the port is free.</summary>
+    private static readonly ConcurrentDictionary<int, Port> Taken = new();
+
     private Socket? _reservation;
 
     /// <param name="number">The port, or 0 for any free one.</param>
@@ -15,6 +20,9 @@ internal sealed class Port : IDisposable
     {
         _reservation = Bind(new(IPAddress.Loopback, number));
         Endpoint = (IPEndPoint)_reservation.LocalEndPoint!;
+        if (Taken.TryAdd(Endpoint.Port, this) || number == 0) return;
+        Unbind();
+        throw new SocketException((int)SocketError.AddressAlreadyInUse);
     }
 
     public IPEndPoint Endpoint { get; }
@@ -22,7 +30,7 @@ internal sealed class Port : IDisposable
     /// <summary>Lets the server listen. Only Linux allows that beside the reservation.</summary>
     public void Lend()
     {
-        if (!OperatingSystem.IsLinux()) Dispose();
+        if (!OperatingSystem.IsLinux()) Unbind();
     }
 
     /// <summary>Reserves the port again after the server has ended. On macOS it stays free, because a reserved port
@@ -40,9 +48,15 @@ internal sealed class Port : IDisposable
         }
     }
 
-    public void Dispose() => Interlocked.Exchange(ref _reservation, null)?.Dispose();
+    public void Dispose()
+    {
+        Unbind();
+        Taken.TryRemove(KeyValuePair.Create(Endpoint.Port, this));
+    }
 
     public override string ToString() => Endpoint.ToString();
+
+    private void Unbind() => Interlocked.Exchange(ref _reservation, null)?.Dispose();
 
     private static Socket Bind(IPEndPoint endpoint)
     {

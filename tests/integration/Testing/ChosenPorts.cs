@@ -41,6 +41,18 @@ public sealed class ChosenPorts
         Assert.Contains($"The port {port} is in use.", e.Message);
     }
 
+    [Fact]
+    public async Task The_port_of_a_killed_broker_is_refused_to_another_cluster()
+    {
+        TestClusterOptions options = new() { Brokers = 1, BrokerPorts = [Ports.Free()] };
+        await using var cluster = await TestCluster.StartAsync(options);
+        cluster.Broker(1).Kill();
+
+        var e = await Assert.ThrowsAsync<ArgumentException>(() => TestCluster.StartAsync(options));
+
+        Assert.Contains($"The port {options.BrokerPorts[0]} is in use.", e.Message);
+    }
+
     [Theory]
     [InlineData(new[] { 9092 }, new int[0], "BrokerPorts.Count is 1, but Brokers is 3.")]
     [InlineData(new int[0], new[] { 0, 0 }, "EnsemblePorts.Count is 2, but EnsembleServers is 1.")]
