@@ -21,15 +21,17 @@ internal sealed class Interceptor(Surroundings cluster, BrokerNode node, Process
         Api api, Message? request, Caller caller, Func<Message?, ValueTask<Message?>> respond)
     {
         if (caller.Listener == ServerSettings.PeerListener) return respond(null);
-        // A test may skip time as soon as it sees the request, and that must count towards the delays.
-        var skippedMs = cluster.Time.SkippedMs;
+        // A read-only request has waited for earlier responses. That wait counts towards the delays, which would
+        // otherwise add up, and so does all time that the test skips after the request's arrival.
+        var waitedMs = (SystemClock.Instance.NowUs - caller.ReceivedUs) / 1000;
+        var shiftMs = cluster.Time.SkippedBefore(caller.ReceivedUs) - waitedMs;
         if (cluster.Versions.Refuse(api.Key, caller.Version) is { } refused)
-            return DeliverAsync(refused, fault: null, skippedMs, caller.Closed);
+            return DeliverAsync(refused, fault: null, shiftMs, caller.Closed);
         cluster.History.Add(new(node.Id, (KafkaRequest)api.Key, caller.Version, caller.ClientId,
             DateTimeOffset.FromUnixTimeMilliseconds(cluster.Time.WallMs)));
         var hit = cluster.Faults.Take(api, request);
         if (hit is var (fault, _)) log($"{Describe(fault)} {api.Key} of client {caller.ClientId}");
-        return DeliverAsync(respond(hit?.Refusal), hit?.Fault, skippedMs, caller.Closed);
+        return DeliverAsync(respond(hit?.Refusal), hit?.Fault, shiftMs, caller.Closed);
     }
 
     private static string Describe(RequestFault fault) => fault switch
@@ -41,8 +43,9 @@ internal sealed class Interceptor(Surroundings cluster, BrokerNode node, Process
 
     /// <summary>Lets the request take effect first. A cancelled response makes the broker close the connection.
     /// </summary>
+    /// <param name="shiftMs">Turns the machine's time at which the response is ready into the delays' start.</param>
     private async ValueTask<Message?> DeliverAsync(
-        ValueTask<Message?> responding, RequestFault? fault, long skippedMs, CancellationToken closed)
+        ValueTask<Message?> responding, RequestFault? fault, long shiftMs, CancellationToken closed)
     {
         var response = await responding.ConfigureAwait(false);
         if (fault is { Error: null, Delay: null })
@@ -51,7 +54,7 @@ internal sealed class Interceptor(Surroundings cluster, BrokerNode node, Process
             throw new OperationCanceledException();
         }
         if (response is null) return null;
-        await node.Delay.WaitAsync(clock, SystemClock.Instance.NowMs + skippedMs, fault?.Delay ?? default, closed)
+        await node.Delay.WaitAsync(clock, SystemClock.Instance.NowMs + shiftMs, fault?.Delay ?? default, closed)
             .ConfigureAwait(false);
         if (response is ApiVersionsResponse versions) cluster.Versions.ShowIn(versions);
         return response;

@@ -39,7 +39,7 @@ public sealed partial class TestCluster
     public RequestFault FailNextRequest(KafkaRequest request, Enum error, int times = 1) =>
         FailNextRequest(request, Convert.ToInt32(error, CultureInfo.InvariantCulture), times);
 
-    /// <summary>Makes the brokers carry out the next such requests of any client at once, but hold back the responses.
+    /// <summary>Makes the brokers carry out the next such requests of any client, but hold back the responses.
     /// Later responses on the same connection wait behind them.</summary>
     /// <param name="request">The kind of request.</param>
     /// <param name="delay">The time on the cluster's clock, so <see cref="AdvanceClockAsync"/> shortens it.</param>
@@ -54,6 +54,8 @@ public sealed partial class TestCluster
     /// <summary>Makes all brokers offer clients only some versions of a request, also after a restart. A request of
     /// another version closes its connection, so a connected client learns of the limit when it connects again. Each
     /// call replaces the request's last limit. Among themselves, the brokers still use all versions.</summary>
+    /// <remarks>The versions -1 to -1 turn a request off, unless it is <see cref="KafkaRequest.ApiVersions"/>.
+    /// </remarks>
     /// <param name="request">The kind of request.</param>
     /// <param name="min">The oldest version, or null for the oldest that brokers have.</param>
     /// <param name="max">The newest version, or null for the newest that brokers have.</param>
@@ -63,6 +65,12 @@ public sealed partial class TestCluster
         _cluster.ThrowIfDisposed();
         var api = ApiOf(request);
         var (first, last) = (min ?? api.First, max ?? api.Last);
+        if (first == -1 && last == -1 && api.Key != ApiKey.ApiVersions)
+        {
+            _cluster.Versions.Set(api.Key, Versions.None);
+            _cluster.Log("test", LogLevel.Information, $"clients get no version of {request}");
+            return;
+        }
         if (first < api.First || last > api.Last || first > last)
             throw new ArgumentOutOfRangeException(first < api.First || first > api.Last ? nameof(min) : nameof(max),
                 $"{request} can't be limited to the versions {first} to {last}. "

@@ -115,9 +115,9 @@ public abstract class TestServer
     /// <exception cref="InvalidOperationException">The server is down.</exception>
     public void Resume() => Become(ServerState.Running, process => process.Resume());
 
-    /// <summary>Makes a broker hold back each response to a client, also after a restart. It still carries out requests
-    /// at once, and answers other brokers at once. Each call sends the responses that the last one holds back.
-    /// </summary>
+    /// <summary>Makes a broker hold back each response to a client, also after a restart. As on a slow network, the
+    /// delays of requests that are in flight together overlap. The broker still makes changes at once, and answers
+    /// other brokers at once. Each call sends the responses that the last one holds back.</summary>
     /// <param name="delay">The time on the cluster's clock, or zero for no delay.</param>
     /// <exception cref="InvalidOperationException">The server isn't a broker.</exception>
     public virtual void DelayResponses(TimeSpan delay) =>

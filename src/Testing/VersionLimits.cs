@@ -19,12 +19,14 @@ internal sealed class VersionLimits
         return key == ApiKey.ApiVersions
             ? new(ApiVersionsAnswer.Unsupported())
             : ValueTask.FromException<Message?>(new MalformedRequestException(
-                $"{key} {version} isn't supported, because the test allows only {limit.First} to {limit.Last}"));
+                $"{key} {version} isn't supported, because the test "
+                + (limit == Versions.None ? "has turned it off" : $"allows only {limit.First} to {limit.Last}")));
     }
 
     public void ShowIn(ApiVersionsResponse response)
     {
         foreach (var api in response.Apis)
             if (_limits.TryGetValue((ApiKey)api.Key, out var limit)) (api.First, api.Last) = (limit.First, limit.Last);
+        response.Apis = Array.FindAll(response.Apis, api => api.First <= api.Last);
     }
 }

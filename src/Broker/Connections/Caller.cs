@@ -32,6 +32,9 @@ public readonly record struct Caller(
     /// <summary>The size of the request on the wire.</summary>
     internal int RequestBytes { get; init; }
 
+    /// <summary>When the request arrived, on the broker's clock. A read-only request may begin much later.</summary>
+    internal long ReceivedUs { get; init; }
+
     /// <summary>Lets a quota hold back the connection's further requests.</summary>
     internal ConnectionPause? Pause { get; init; }
 

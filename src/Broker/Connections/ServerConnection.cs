@@ -170,15 +170,16 @@ public sealed class ServerConnection(
     private void Send(LoginAnswer answer)
     {
         _budget.Take(0);
-        var response = InterceptLogin?.Invoke(answer.Api, answer.Message, CallerOf(answer.Header, 0))
+        var nowUs = times.NowUs;
+        var response = InterceptLogin?.Invoke(answer.Api, answer.Message, CallerOf(answer.Header, 0, nowUs))
             ?? new(answer.Message);
-        _replies.Post(new(answer.Api, answer.Header, response, null, 0, times.NowUs, IsBare: answer.IsBare));
+        _replies.Post(new(answer.Api, answer.Header, response, null, 0, nowUs, IsBare: answer.IsBare));
     }
 
     private void Begin(Reply reply)
     {
         if (reply.Request is { } request && !IsReadOnly(reply.Api.Key))
-            reply = reply with { Response = Handle(reply.Api, reply.Header, request, reply.Bytes) };
+            reply = reply with { Response = Handle(reply, request) };
         _budget.Take(reply.Bytes);
         _replies.Post(reply);
     }
@@ -220,12 +221,12 @@ public sealed class ServerConnection(
     }
 
     /// <summary>A failure shows in the result, and ends the connection after the earlier responses.</summary>
-    private ValueTask<Message?> Handle(Api api, RequestHeader header, Message request, int bytes)
+    private ValueTask<Message?> Handle(Reply reply, Message request)
     {
-        var caller = CallerOf(header, bytes);
+        var caller = CallerOf(reply.Header, reply.Bytes, reply.ReceivedUs);
         try
         {
-            return handler.Handle(api, request, caller);
+            return handler.Handle(reply.Api, request, caller);
         }
         catch (Exception e)
         {
@@ -233,12 +234,13 @@ public sealed class ServerConnection(
         }
     }
 
-    private Caller CallerOf(RequestHeader header, int bytes) =>
+    private Caller CallerOf(RequestHeader header, int bytes, long receivedUs) =>
         new(number, header.Version, header.CorrelationId, header.ClientId, _host, connection, _closed.Token)
         {
             Listener = Listener,
             Principal = _principal,
             RequestBytes = bytes,
+            ReceivedUs = receivedUs,
             Pause = _pause,
         };
 
@@ -268,7 +270,7 @@ public sealed class ServerConnection(
                     continue;
                 }
                 if (reply.Response is null && !BriefWork.Is(reply.Request)) await SocketThreads.LeaveAsync();
-                var response = reply.Response ?? Handle(reply.Api, reply.Header, reply.Request!, reply.Bytes);
+                var response = reply.Response ?? Handle(reply, reply.Request!);
                 var sendsFirst = !broken && writer.Length > 0 && !response.IsCompleted;
                 if (sendsFirst) broken = !await FlushAsync(writer).ConfigureAwait(false);
                 if (!await WriteAsync(writer, reply, response).ConfigureAwait(false)) broken = true;

@@ -34,6 +34,23 @@ public sealed class ClientRequests(ITestOutputHelper output)
     }
 
     [Fact]
+    public async Task The_delays_of_reads_on_one_connection_overlap()
+    {
+        await using var cluster = await TestCluster.StartAsync(new() { Brokers = 1 });
+        using var connection = await ConnectAsync(cluster);
+        cluster.Broker(1).DelayResponses(Hour);
+
+        var reads = Task.WhenAll(connection.Send(Apis.Metadata, new()), connection.Send(Apis.Metadata, new()));
+        // A heartbeat begins at once, so it shows that the reads before it have arrived.
+        var heartbeat = connection.Send(Apis.Heartbeat, new());
+        await ConfiguredServer.UntilAsync(() => VersionsOf(cluster, KafkaRequest.Heartbeat).Length > 0);
+        Assert.False(reads.IsCompleted);
+        await cluster.AdvanceClockAsync(Hour);
+
+        await Task.WhenAll(reads, heartbeat).WaitAsync(Users.Patience);
+    }
+
+    [Fact]
     public async Task A_short_delay_ends_by_itself()
     {
         await using var cluster = await StartAsync();
@@ -123,10 +140,23 @@ public sealed class ClientRequests(ITestOutputHelper output)
 
         async Task AskAsync(short version)
         {
-            using var connection = await KafkaConnection.ConnectAsync(
-                TcpNetwork.Instance, "127.0.0.1", IPEndPoint.Parse(cluster.BootstrapServers).Port, "asker", default);
+            using var connection = await ConnectAsync(cluster);
             await connection.Send(Apis.Metadata, new MetadataRequest(), version);
         }
+    }
+
+    [Fact]
+    public async Task A_request_that_is_turned_off_is_neither_offered_nor_served()
+    {
+        await using var cluster = await TestCluster.StartAsync(new() { Brokers = 1 });
+        using var connection = await ConnectAsync(cluster);
+
+        cluster.LimitVersions(KafkaRequest.Metadata, -1, -1);
+
+        var offered = (await connection.Send(Apis.ApiVersions, new(), 0)).Apis.Select(api => (ApiKey)api.Key).ToList();
+        Assert.Contains(ApiKey.Produce, offered);
+        Assert.DoesNotContain(ApiKey.Metadata, offered);
+        await Assert.ThrowsAnyAsync<IOException>(() => connection.Send(Apis.Metadata, new MetadataRequest()));
     }
 
     [Fact]
@@ -134,10 +164,11 @@ public sealed class ClientRequests(ITestOutputHelper output)
     {
         await using var cluster = await TestCluster.StartAsync(new() { Brokers = 1 });
 
-        (int?, int?)[] ranges = [(3, 2), (-1, -1), (null, -1), (0, 5), (5, null), (0, 65_536)];
+        (int?, int?)[] ranges = [(3, 2), (-1, 0), (null, -1), (0, 5), (5, null), (0, 65_536)];
         foreach (var (min, max) in ranges)
             Assert.Contains("its versions 0 to 4", Assert.Throws<ArgumentOutOfRangeException>(
                 () => cluster.LimitVersions(KafkaRequest.Heartbeat, min, max)).Message);
+        Assert.Throws<ArgumentOutOfRangeException>(() => cluster.LimitVersions(KafkaRequest.ApiVersions, -1, -1));
         Assert.Throws<ArgumentOutOfRangeException>(() => cluster.Broker(1).DelayResponses(-Hour));
         Assert.Throws<InvalidOperationException>(() => cluster.EnsembleServer(1).DelayResponses(Hour));
     }
@@ -186,6 +217,9 @@ public sealed class ClientRequests(ITestOutputHelper output)
         Assert.All(Apis.All.Select(api => api.Key).Except(ofBrokers),
             key => Assert.Equal($"{key}", $"{(KafkaRequest)key}"));
     }
+
+    private static Task<KafkaConnection> ConnectAsync(TestCluster cluster) => KafkaConnection.ConnectAsync(
+        TcpNetwork.Instance, "127.0.0.1", IPEndPoint.Parse(cluster.BootstrapServers).Port, "asker", default);
 
     private static int[] VersionsOf(TestCluster cluster, KafkaRequest request) =>
         [.. cluster.ServedRequests.Where(one => one.Request == request).Select(one => one.Version).Distinct()];
