@@ -111,6 +111,8 @@ public sealed class NodeTests : IAsyncLifetime
         Assert.DoesNotContain("ann", await Run($"{users} --describe"));
         Assert.Matches("ClusterId: +ours\nLeaderId: +1", await Run(
             $"kafka-metadata-quorum.sh --bootstrap-controller {_nodes.AddressOf(1, "CONTROLLER")} describe --status"));
+        Assert.Equal("Cluster ID: ours\n",
+            await Run($"kafka-cluster.sh cluster-id -C {_nodes.AddressOf(1, "CONTROLLER")}"));
     }
 
     public Task InitializeAsync() => Task.CompletedTask;

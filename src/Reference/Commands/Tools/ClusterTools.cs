@@ -47,16 +47,19 @@ internal static class ClusterTools
             Bootstrap = { Aliases = { "-b" }, Recursive = true },
             CommandConfig = { Aliases = { "-c", "--config" }, Recursive = true },
         };
-        var command = ClientCommands.Make("kafka-cluster", "Show the id of a cluster.", options.Options,
+        var controllers = new ControllerOptions(options) { Bootstrap = { Aliases = { "-C" } } };
+        var command = ClientCommands.Make("kafka-cluster", "Show the id of a cluster.",
+            [.. options.Options, controllers.Bootstrap],
             _ => throw new UserError("name the action, which is cluster-id"));
         var id = new Command("cluster-id", "Show the id of the cluster.");
-        id.SetAction((parsed, _) => options.RunAsync(parsed, async (_, admin) =>
-        {
-            Screen.Line(Printable.Of($"Cluster ID: {(await admin.MetadataAsync([])).ClusterId}"));
-            return ExitCodes.Success;
-        }));
+        id.SetAction((parsed, _) => parsed.Has(controllers.Bootstrap)
+            ? controllers.RunAsync(parsed, (_, cluster) => Task.FromResult<string[]?>(Lines(cluster.ClusterId)))
+            : options.RunAsync(parsed,
+                async (_, admin) => ControllerOptions.Print(Lines((await admin.MetadataAsync([])).ClusterId))));
         command.Add(id);
         return command;
+
+        static string[] Lines(string? clusterId) => [$"Cluster ID: {clusterId}"];
     }
 
     private static async Task<string> VersionsAsync(ClusterClient cluster, MetadataBroker broker)

@@ -9,17 +9,10 @@ namespace Reference.Commands;
 /// <summary>The tool <c>kafka-metadata-quorum</c>, which shows the servers that keep a cluster's metadata.</summary>
 internal static class QuorumTool
 {
-    private const int AnswerMs = 2000, RetryMs = 100;
-
     public static Command Make()
     {
         var options = new AdminOptions { Bootstrap = { Recursive = true }, CommandConfig = { Recursive = true } };
-        var controller = new Option<string>("--bootstrap-controller")
-        {
-            Description = "Instead of brokers: nodes with the role controller.",
-            HelpName = "addresses",
-            Recursive = true,
-        };
+        var controllers = new ControllerOptions(options);
         var status = new Option<bool>("--status") { Description = "Show the leader, the voters and their lag." };
         var replication = new Option<bool>("--replication") { Description = "Show a line for each server." };
         var readable = new Option<bool>("--human-readable") { Description = "With --replication: times as ages." };
@@ -28,63 +21,34 @@ internal static class QuorumTool
         {
             parsed.OneOf(status, replication);
             parsed.OnlyWith([replication], readable);
-            if (parsed.Has(controller))
-            {
-                var target = ClientProperties.From(parsed, options.CommandConfig).Target(parsed, controller);
-                return ClientCommands.WithCluster(target, async _ => Print(await AskControllersAsync(target)));
-            }
+            if (parsed.Has(controllers.Bootstrap)) return controllers.RunAsync(parsed, AskAsync);
             return options.RunAsync(parsed, async (_, admin) =>
             {
                 var (quorum, nodes) = await admin.DescribeQuorumAsync();
-                return Print(((await admin.MetadataAsync([])).ClusterId, quorum, nodes));
+                return ControllerOptions.Print(Lines((await admin.MetadataAsync([])).ClusterId, quorum, nodes));
             });
 
-            int Print((string? Cluster, QuorumPartition Quorum, QuorumNode[] Nodes) answer)
+            async Task<string[]?> AskAsync(KafkaConnection controller, DescribeClusterResponse cluster)
             {
-                var (cluster, quorum, nodes) = answer;
-                var lines = parsed.Has(status)
-                    ? Status(cluster, quorum, nodes)
-                    : Replication(quorum, parsed.Has(readable) ? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() : null);
-                foreach (var line in lines) Console.Out.WriteLine(Printable.Of(line));
-                return ExitCodes.Success;
+                var answer = await controller.Send(Apis.DescribeQuorum, new());
+                if (answer.Error != ErrorCode.None) throw new KafkaException(answer.Error, "the quorum");
+                return answer.Topics is [{ Partitions: [{ Error: ErrorCode.None } quorum] }]
+                    ? Lines(cluster.ClusterId, quorum, answer.Nodes)
+                    : null;
+            }
+
+            string[] Lines(string? clusterId, QuorumPartition quorum, QuorumNode[] nodes)
+            {
+                long? nowMs = parsed.Has(readable) ? DateTimeOffset.UtcNow.ToUnixTimeMilliseconds() : null;
+                return parsed.Has(status) ? Status(clusterId, quorum, nodes) : Replication(quorum, nowMs).ToArray();
             }
         });
         var command = ClientCommands.Make("kafka-metadata-quorum",
             "Show the servers that keep the metadata. The command members changes them.",
-            [.. options.Options, controller],
+            [.. options.Options, controllers.Bootstrap],
             _ => throw new UserError("name the action, which is describe"));
         command.Add(describe);
         return command;
-    }
-
-    /// <summary>Only the leader describes the quorum, but each controller names the others.</summary>
-    private static async Task<(string?, QuorumPartition, QuorumNode[])> AskControllersAsync(ClientTarget target)
-    {
-        var (known, clock) = (target.Addresses.ToList(), SystemClock.Instance);
-        var deadline = clock.NowMs + KafkaTool.PatienceMs;
-        for (var attempt = 0; clock.NowMs < deadline; attempt++)
-        {
-            var (host, port) = known[attempt % known.Count];
-            using var late = new CancellationTokenSource(AnswerMs);
-            try
-            {
-                using var asked =
-                    await KafkaConnection.ConnectAsync(target.Network, host, port, target.ClientId, late.Token);
-                var cluster = await asked.Send(Apis.DescribeCluster, new() { EndpointType = 2 }).WaitAsync(late.Token);
-                if (cluster.Error != ErrorCode.None) throw new KafkaException(cluster.Error, "--bootstrap-controller");
-                var answer = await asked.Send(Apis.DescribeQuorum, new()).WaitAsync(late.Token);
-                if (answer.Error != ErrorCode.None) throw new KafkaException(answer.Error, "the quorum");
-                if (answer.Topics is [{ Partitions: [{ Error: ErrorCode.None } quorum] }])
-                    return (cluster.ClusterId, quorum, answer.Nodes);
-                known.AddRange([.. cluster.Brokers.Select(other => (other.Host, other.Port)).Except(known)]);
-            }
-            catch (Exception e) when (e is OperationCanceledException || (e is IOException io && !io.IsFinal()))
-            {
-                // That controller may be starting.
-            }
-            await Task.Delay(RetryMs);
-        }
-        throw new IOException($"no controller at {target.Bootstrap} has a leader");
     }
 
     internal static string[] Status(string? clusterId, QuorumPartition quorum, QuorumNode[] nodes)
