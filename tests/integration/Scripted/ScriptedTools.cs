@@ -1,3 +1,6 @@
+using System.Net;
+using System.Net.Sockets;
+using System.Text;
 using CliWrap;
 using CliWrap.Buffered;
 using Reference.Commands;
@@ -30,6 +33,7 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
     {
         var topics = $"kafka-topics.sh {Server} --topic quick";
         Assert.Equal("Created topic quick.\n", await Run($"{topics} --create --config retention.ms=5000"));
+        await TryRun($"{topics} --create --if-not-exists --disable-rack-aware").Fails(0, "aware has no effect");
         Assert.StartsWith("Error while executing topic command : Topic 'quick' already exists.\n",
             await TryRun($"{topics} --create").Fails(1, "org.apache.kafka.common.errors.TopicExistsException"));
         Assert.Matches(@"^Topic: quick\tTopicId: \S{22}\tPartitionCount: 1\tReplicationFactor: 1\tConfigs: .*"
@@ -59,6 +63,24 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
     }
 
     [Fact]
+    public async Task Missing_keys_and_offsets_are_treated_as_in_Kafka()
+    {
+        var topic = $"{Server} --topic keyed";
+        await TryRun($"kafka-console-producer {topic} --property parse.key=true", "k\tv\nbare\n")
+            .Fails(1, "No key separator found on line number 2");
+        Assert.Equal("keyed:0:1\n", await Run(
+            $"kafka-run-class.sh kafka.tools.GetOffsetShell --broker-list {broker.Bootstrap} --topic keyed --time -1"));
+        await TryRun("kafka-run-class kafka.tools.JmxTool").Fails(1, "kafka.tools.JmxTool is refused");
+
+        await Run($"kafka-console-consumer {topic} --group keys --from-beginning --max-messages 1");
+        Assert.StartsWith("Request succeeded for deleting offsets from group keys.\n\nTOPIC",
+            await Run($"kafka-consumer-groups {topic} --group keys --delete-offsets"));
+        await using var consumer = new BackgroundProcess(ClusterProcess.OwnProgram,
+            $"kafka-console-consumer {topic} --partition 0 --offset 999".Split(' '));
+        await consumer.UntilItPrints("has no offset 999, so reading goes on at 1");
+    }
+
+    [Fact]
     public async Task Old_scripts_create_topics_although_they_cannot_reach_a_broker()
     {
         var (connect, closed) = ($"{broker.ZooKeeper}/old", Ports.Free());
@@ -85,6 +107,10 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
             await Run($"kafka-topics {ensemble} --describe --topic found"));
         await Run($"kafka-configs {ensemble} --alter --topic found --add-config retention.ms=9");
         Assert.Equal("", await Run($"kafka-topics {ensemble} --delete --topic found"));
+
+        var acls = $"acls --list --authorizer-properties zookeeper.connect={broker.ZooKeeper}";
+        await TryRun($"kafka-{acls}").Fails(1, "SecurityDisabledException");
+        await TryRun(acls).Fails(2, "only through the brokers");
     }
 
     [Fact]
@@ -117,6 +143,39 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
         await TryRun($"dub wait {closed.Replace(':', ' ')} 0").Fails(1, "takes no connection");
     }
 
+    [Theory, InlineData("sr-ready", "/config", "compatibilityLevel"), InlineData("connect-ready", "/", "version")]
+    public async Task A_service_is_ready_once_it_has_its_page(string action, string path, string word)
+    {
+        using var service = new TcpListener(IPAddress.Loopback, 0);
+        service.Start();
+        var waiting = Run($"cub {action} 127.0.0.1 {((IPEndPoint)service.LocalEndpoint).Port} 60");
+        string[] responses = [$"503 Starting\r\n\r\n{word}", "200 OK\r\n\r\nanother page", $"200 OK\r\n\r\n{word}"];
+
+        var asked = 0;
+        while (service.AcceptTcpClientAsync() is var next && await Task.WhenAny(next, waiting) == next)
+        {
+            using var client = await next;
+            using var reader = new StreamReader(client.GetStream());
+            if (await reader.ReadLineAsync() != $"GET {path} HTTP/1.1") continue;
+            await client.GetStream().WriteAsync(Encoding.UTF8.GetBytes($"HTTP/1.0 {responses[Math.Min(asked++, 2)]}"));
+        }
+
+        await waiting;
+        Assert.InRange(asked, responses.Length, int.MaxValue);
+    }
+
+    [Fact]
+    public async Task Controllers_are_asked_with_the_settings_of_the_file()
+    {
+        using var folder = new TemporaryFolder();
+        File.WriteAllText(folder.At("admin"), "default.api.timeout.ms=1\ntheirs=1\n");
+        var describe = $"kafka-metadata-quorum --bootstrap-controller 127.0.0.1:{Ports.Free()} describe --status";
+
+        await TryRun($"{describe} {Server}").Fails(1, "can't be combined with --bootstrap-server");
+        Assert.Contains("theirs has no effect",
+            await TryRun($"{describe} --command-config {folder.At("admin")}").Fails(1, "no controller at"));
+    }
+
     [Fact]
     public async Task The_status_of_an_ensemble_server_is_asked_at_the_port_of_its_file_or_its_variables()
     {
@@ -138,6 +197,8 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
     public async Task The_shell_answers_on_the_lines_that_scripts_pick_and_returns_the_last_outcome()
     {
         Assert.Equal("[1]", (await Run($"zookeeper-shell {broker.ZooKeeper} ls /brokers/ids")).Split('\n')[5]);
+        Assert.Matches("(?s)\n/\n.*/brokers\n.*/zookeeper\n.*/brokers/ids/1\n",
+            await Run($"zkCli.sh -server {broker.ZooKeeper} ls -R /"));
         var printed = await TryRun($"zkCli.sh -server {broker.ZooKeeper}",
                 "create /a\ncreate -s /a/ x\nset /a 'b c'\nget -s /a\ndelete /a\ndeleteall /a\nstat /a\nquit\nls /\n")
             .Fails(1, "Created /a\nCreated /a/0000000000\nNode not empty: /a\nNode does not exist: /a\n");

@@ -12,6 +12,7 @@ public sealed class ToolArgumentsTests
     [InlineData("--list true || exit 1", "--list")]
     [InlineData("--partitions -1 --topic @list -- --delete", "--partitions -1 --topic @list")]
     [InlineData("--delete --force --name t", "--delete --topic t")]
+    [InlineData("--delete --forc --nam t", "--delete --topic t")]
     public void Options_are_read_however_Kafka_takes_them(string typed, string meant) =>
         Assert.Equal(meant.Split(' '), Translate(typed));
 

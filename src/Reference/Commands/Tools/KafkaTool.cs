@@ -14,6 +14,9 @@ internal sealed class KafkaTool : ParserConfiguration
     /// <summary>How long Kafka's tools wait for a cluster. Scripts start them while the brokers still start.</summary>
     public const int PatienceMs = 60_000;
 
+    /// <summary>The option in which <c>kafka-acls</c> names an ensemble, and the setting that does it.</summary>
+    public const string AuthorizerProperties = "--authorizer-properties", Connect = "zookeeper.connect";
+
     private const string Ensemble = "--zookeeper";
 
     public KafkaTool() => (ResponseFileTokenReplacer, EnablePosixBundling) = (null, false);
@@ -33,7 +36,7 @@ internal sealed class KafkaTool : ParserConfiguration
 
     /// <summary>Returns the ensemble that a tool's user has named instead of brokers, or null.</summary>
     public static StoredCluster? EnsembleOf(ParseResult parsed) =>
-        Of(parsed) is not null && ValueOf(parsed, Ensemble) is { } connect
+        Of(parsed) is not null && (ValueOf(parsed, Ensemble) ?? ConnectOfAuthorizer(parsed)) is { } connect
             ? new(connect, ValueOf(parsed, "--zk-tls-config-file"), PatienceMs)
             : null;
 
@@ -94,9 +97,16 @@ internal sealed class KafkaTool : ParserConfiguration
         return Fail(exception, words + explanation);
     }
 
+    private static string? ConnectOfAuthorizer(ParseResult parsed) => ValuesOf(parsed, AuthorizerProperties)
+        .Select(pair => ClientProperties.Split(AuthorizerProperties, pair))
+        .Where(pair => pair.Name == Connect).Select(pair => pair.Value.Trim()).LastOrDefault();
+
     private static string? ValueOf(ParseResult parsed, string name) =>
+        ValuesOf(parsed, name) is [var value] ? value : null;
+
+    private static string[] ValuesOf(ParseResult parsed, string name) =>
         parsed.CommandResult.Command.Options.FirstOrDefault(option => option.Name == name) is { } known
-        && parsed.GetResult(known) is { Implicit: false, Tokens: [var value] }
-            ? value.Value
-            : null;
+        && parsed.GetResult(known) is { Implicit: false } given
+            ? given.Tokens.Select(token => token.Value).ToArray()
+            : [];
 }

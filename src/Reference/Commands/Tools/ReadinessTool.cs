@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Net.Sockets;
+using System.Text;
 using Reference.Hosting;
 
 namespace Reference.Commands;
@@ -7,7 +8,7 @@ namespace Reference.Commands;
 /// <summary>The parts of Confluent's tools <c>cub</c>, <c>ub</c> and <c>dub</c> that wait for a server.</summary>
 internal sealed class ReadinessTool
 {
-    private const int RetryMs = 100, ConnectMs = 3000, MaxSeconds = int.MaxValue / 1000;
+    private const int RetryMs = 100, AttemptMs = 3000, MaxSeconds = int.MaxValue / 1000, MaxPageBytes = 1 << 20;
 
     private readonly Argument<int> _seconds = Number("timeout", MaxSeconds, "How many seconds to wait.");
 
@@ -15,7 +16,12 @@ internal sealed class ReadinessTool
     {
         var (tool, command) = (new ReadinessTool(), new Command(name, "Wait until a server is ready."));
         if (name != "dub") command.Add(tool.KafkaReady());
-        if (name == "cub") command.Add(tool.EnsembleReady());
+        if (name == "cub")
+        {
+            command.Add(tool.EnsembleReady());
+            command.Add(tool.PageReady("sr-ready", "Schema Registry", "/config", "compatibilityLevel"));
+            command.Add(tool.PageReady("connect-ready", "Kafka Connect", "/", "version"));
+        }
         else command.Add(tool.Wait());
         return command;
     }
@@ -98,26 +104,47 @@ internal sealed class ReadinessTool
         return command;
     }
 
-    private Command Wait()
+    private Command Wait() => Poll(new("wait", "Wait until a port takes connections."), "takes no connection",
+        async (host, port, late) => (await TcpNetwork.Instance.ConnectAsync(host, port, late)).Dispose());
+
+    /// <summary>Waits until a service has a page with a certain word.</summary>
+    private Command PageReady(string name, string service, string path, string word) =>
+        Poll(new(name, $"Wait until {service} answers over HTTP."), "isn't ready", async (host, port, late) =>
+        {
+            using var http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false })
+            {
+                MaxResponseContentBufferSize = MaxPageBytes,
+            };
+            if (!Uri.TryCreate($"http://{Addresses.Join(host, port)}{path}", UriKind.Absolute, out var url))
+                throw new UserError(Printable.Of($"'{host}' must be a host"));
+            if (!Encoding.UTF8.GetString(await http.GetByteArrayAsync(url, late)).Contains(word))
+                throw new IOException($"its page {path} lacks the word {word}");
+        });
+
+    /// <summary>Makes a command repeat a probe of a host and port, until the probe throws no exception.</summary>
+    private Command Poll(Command command, string failure, Func<string, int, CancellationToken, Task> probe)
     {
         var (host, port) = (new Argument<string>("host"), Number("port", ushort.MaxValue, "The port."));
-        var command = new Command("wait", "Wait until a port takes connections.") { host, port, _seconds };
+        command.Add(host);
+        command.Add(port);
+        command.Add(_seconds);
         command.SetAction(async (parsed, _) =>
         {
             var (name, number) = (parsed.GetValue(host)!, parsed.GetValue(port));
             if (!Addresses.IsHost(name)) throw new UserError(Printable.Of($"'{name}' must be a host"));
             for (var deadline = Environment.TickCount64 + TimeoutMs(parsed); ; await Task.Delay(RetryMs))
             {
-                using var attempt = new CancellationTokenSource(ConnectMs);
+                using var attempt = new CancellationTokenSource(AttemptMs);
                 try
                 {
-                    using var connection = await TcpNetwork.Instance.ConnectAsync(name, number, attempt.Token);
+                    await probe(name, number, attempt.Token);
                     return ExitCodes.Success;
                 }
-                catch (Exception e) when (e is IOException or SocketException or OperationCanceledException)
+                catch (Exception e)
+                    when (e is IOException or SocketException or HttpRequestException or OperationCanceledException)
                 {
                     if (Environment.TickCount64 >= deadline)
-                        throw new CommandFailure(Printable.Of($"{name}:{number} takes no connection: {e.Message}"));
+                        throw new CommandFailure(Printable.Of($"{name}:{number} {failure}: {e.Message}"));
                 }
             }
         });

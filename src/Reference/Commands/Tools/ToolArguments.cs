@@ -46,8 +46,7 @@ internal sealed class ToolArguments(Command command, IReadOnlyDictionary<string,
     private void AddOption(string[] halves)
     {
         var (name, value) = (halves[0].TrimStart('-'), halves.ElementAtOrDefault(1));
-        if (renamed.GetValueOrDefault(name, name) is not { } ours) return;
-        var option = Find(ours);
+        if (Find(name) is not { } option) return;
         if (option.Arity.MaximumNumberOfValues == 0 || option is Option<bool> or Option<bool?>)
         {
             _spelled.Add(value is null ? option.Name : $"{option.Name}={value}");
@@ -63,24 +62,29 @@ internal sealed class ToolArguments(Command command, IReadOnlyDictionary<string,
     }
 
     /// <summary>Hidden options don't make an abbreviation ambiguous, so <c>--partition</c> means <c>--partitions</c>
-    /// to <c>kafka-topics</c>, as in old scripts.</summary>
-    private Option Find(string name)
+    /// to <c>kafka-topics</c>, as in old scripts. Returns null for a flag that asks for what the command always does.
+    /// </summary>
+    private Option? Find(string name)
     {
         if (_options.Find(option => NamesOf(option).Contains(name)) is { } exact) return exact;
         if (name == "bootstrap-controller")
             throw new UserError("--bootstrap-controller is refused, because our controllers only describe their "
                 + "quorum: give a broker in --bootstrap-server");
-        var longer = _options.FindAll(o => NamesOf(o).Any(full => full.StartsWith(name, StringComparison.Ordinal)));
+        var longer = _options.FindAll(o => NamesOf(o).Any(IsMeant));
         if (longer.Exists(option => !option.Hidden)) longer.RemoveAll(option => option.Hidden);
         if (longer is [var only]) return only;
+        if (longer is [] && renamed.Any(other => other.Value is null && IsMeant(other.Key))) return null;
         throw new UserError(longer.Count > 1
             ? $"{Shown(name)} is ambiguous: write {string.Join(" or ", longer.Select(option => option.Name))}"
             : $"{Shown(name)} is not a recognized option."
                 + Misspelling.Hint($"--{name}", _options.Where(o => !o.Hidden).Select(o => o.Name))
                 + " --help lists those that this program has.");
 
-        static IEnumerable<string> NamesOf(Option option) =>
-            option.Aliases.Append(option.Name).Select(full => full.TrimStart('-'));
+        bool IsMeant(string full) => full.StartsWith(name, StringComparison.Ordinal);
+
+        IEnumerable<string> NamesOf(Option option) =>
+            option.Aliases.Append(option.Name).Select(full => full.TrimStart('-'))
+                .Concat(renamed.Where(other => $"--{other.Value}" == option.Name).Select(other => other.Key));
     }
 
     /// <summary>A password with a blank falls into several words.</summary>

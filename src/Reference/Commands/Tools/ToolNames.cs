@@ -56,6 +56,7 @@ internal static class ToolNames
         Kafka("kafka-cluster", ClusterTools.MakeCluster, new()),
         Kafka("kafka-metadata-quorum", QuorumTool.Make, new()),
         Kafka("kafka-storage", StorageTool.Make, new()),
+        new("kafka-run-class", ToolFamily.Kafka, RunClassAsync),
         new("kafka-server-start", ToolFamily.Kafka, StartTools.StartKafkaAsync),
         new("zookeeper-server-start", ToolFamily.Kafka, StartTools.StartZooKeeperAsync),
         new("zookeeper-shell", ToolFamily.Kafka, ZnodeShell.RunAsKafkasAsync),
@@ -78,6 +79,15 @@ internal static class ToolNames
     private static string StartedAs() => OperatingSystem.IsLinux() && File.Exists("/proc/self/cmdline")
         ? Posix.OwnArguments.FirstOrDefault("")
         : Environment.GetCommandLineArgs()[0];
+
+    private static Task<int> RunClassAsync(string[] arguments) => arguments switch
+    {
+        ["kafka.tools.GetOffsetShell" or "org.apache.kafka.tools.GetOffsetShell", .. var rest] =>
+            Root.RunAsync(["kafka-get-offsets", .. rest]),
+        [var other, ..] => throw new UserError(Printable.Of(
+            $"{other} is refused: this program can't load Java classes, and has only kafka.tools.GetOffsetShell")),
+        _ => throw new UserError("USAGE: kafka-run-class kafka.tools.GetOffsetShell [options]"),
+    };
 
     private static Tool Kafka(string name, Func<Command> make, KafkaTool tool) =>
         new(name, ToolFamily.Kafka, arguments => tool.RunAsync(name, make(), arguments));

@@ -12,8 +12,8 @@ namespace Reference.Commands;
 internal sealed partial class ZnodeShell(ZooKeeperClient client)
 {
     private const int UsualTimeoutMs = 30_000, NotFound = 127;
-    private const string Usage = "The commands are: ls PATH, get [-s] PATH, stat PATH, create [-s] [-e] PATH [DATA], "
-        + "set PATH DATA, delete PATH, deleteall PATH and quit";
+    private const string Usage = "The commands are: ls [-R] PATH, get [-s] PATH, stat PATH, "
+        + "create [-s] [-e] PATH [DATA], set PATH DATA, delete PATH, deleteall PATH and quit";
 
     public static Task<int> RunAsKafkasAsync(string[] arguments) => arguments is [not ['-', ..], ..]
         ? RunAsync(["-server", .. arguments])
@@ -93,6 +93,11 @@ internal sealed partial class ZnodeShell(ZooKeeperClient client)
                 var children = await client.GetChildrenAsync(Valid(path));
                 Print($"[{string.Join(", ", children.Order(StringComparer.Ordinal))}]");
                 break;
+            case ("ls", ["-R"], [var path]):
+                var top = await ChildPathsAsync(Valid(path));
+                Print(path);
+                await ListAllAsync(top);
+                break;
             case ("get", [] or ["-s"], [var path]):
                 var znode = await client.GetDataAsync(Valid(path));
                 Print(znode.Data.IsNone ? "null" : Encoding.UTF8.GetString(znode.Data.Span));
@@ -126,6 +131,27 @@ internal sealed partial class ZnodeShell(ZooKeeperClient client)
                 return NotFound;
         }
         return ExitCodes.Success;
+    }
+
+    private async Task<string[]> ChildPathsAsync(string path) =>
+        (await client.GetChildrenAsync(path)).Order(StringComparer.Ordinal)
+        .Select(child => $"{path.TrimEnd('/')}/{child}").ToArray();
+
+    /// <summary>Prints siblings before their descendants, as ZooKeeper does.</summary>
+    private async Task ListAllAsync(string[] siblings)
+    {
+        foreach (var path in siblings) Print(path);
+        foreach (var path in siblings)
+        {
+            try
+            {
+                await ListAllAsync(await ChildPathsAsync(path));
+            }
+            catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
+            {
+                // Somebody has deleted it meanwhile.
+            }
+        }
     }
 
     private async Task DeleteAllAsync(string path)

@@ -141,7 +141,7 @@ internal sealed class ClientProperties
             return ensemble.AddressesAsync(protocol, wanted: 1).GetAwaiter().GetResult() is [_, ..] found
                 ? string.Join(',', found)
                 : throw new CommandFailure($"no broker with a {protocol.Name()} listener has registered in the "
-                    + "ensemble of --zookeeper: check its chroot, or give --bootstrap-server and --command-config");
+                    + "ensemble: check its chroot, or give --bootstrap-server and --command-config");
         return string.Join(',', (given ?? throw new UserError("--bootstrap-server must be specified"))
             .Split([',', ' ', '\t', '\r', '\n'], StringSplitOptions.RemoveEmptyEntries)
             .Select(part => part.Split("://", 2)[^1])

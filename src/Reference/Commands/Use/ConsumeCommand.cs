@@ -187,8 +187,9 @@ public static class ConsumeCommand
                 ? offset
                 : throw new UserError($"--offset {text}: must be earliest, latest, or a number from 0 on"),
         };
-        // Whoever names an offset wants to hear that it doesn't exist.
-        var settings = GroupProperties.Fetching(properties, new(), start >= 0 && !properties.Has(Reset) ? null : reset);
+        // Whoever names an offset wants to hear that it doesn't exist. Kafka's tool goes on elsewhere.
+        var insists = start >= 0 && !properties.Has(Reset) && properties.Tool is null;
+        var settings = GroupProperties.Fetching(properties, new(), insists ? null : reset);
         return (_, job) => job.ReadAsync(settings, parsed.GetValue(Partition), start, parsed.Has(ToEnd));
     }
 

@@ -85,10 +85,11 @@ public sealed class GroupsCommand
                 g => g.GroupType.Equals(Consumer, StringComparison.OrdinalIgnoreCase) ? Consumer : Classic);
             string[] names = parsed.Has(_group) ? [.. parsed.GetValue(_group)!.Distinct()]
                 : [.. types.Keys.Where(name => Chosen(parsed, _type, Types).Contains(types[name]))];
-            if (action == _delete) return await Delete(admin, names, isTool: target.Tool is not null);
+            var isTool = target.Tool is not null;
+            if (action == _delete) return await Delete(admin, names, isTool);
             if (action == _reset) return await _offsetReset.RunAsync(parsed, admin, names);
             if (action == _deleteOffsets)
-                return await DeleteOffsets(admin, names[0], parsed.GetValue(_offsetReset.Topic)!);
+                return await DeleteOffsets(admin, names[0], parsed.GetValue(_offsetReset.Topic)!, isTool);
             if (action == _list && !parsed.Has(_state)) return List(names, parsed.Has(_type) ? types : null);
             var reports = await GroupReport.ReadAsync(cluster, names, timeoutMs);
             return target.Tool is null ? Report(parsed, reports, types) : ReportAsTool(parsed, reports, types);
@@ -211,11 +212,14 @@ public sealed class GroupsCommand
         return isTool || outcomes.TrueForAll(group => group.Error == ErrorCode.None) ? 0 : 1;
     }
 
-    private static async Task<int> DeleteOffsets(AdminClient admin, string group, string[] given)
+    private static async Task<int> DeleteOffsets(AdminClient admin, string group, string[] given, bool isTool)
     {
         var topics = (await admin.MetadataAsync()).Topics.ToDictionary(topic => topic.Name);
         var partitions = given.SelectMany(text => OffsetReset.PartitionsIn(GivenOptions.Name("--topic", text), topics));
         var results = await admin.DeleteOffsetsAsync(group, [.. partitions.Distinct()]);
+        var hasSucceeded = results.Values.All(error => error == ErrorCode.None);
+        if (isTool && hasSucceeded)
+            Screen.Line($"Request succeeded for deleting offsets from group {Printable.Of(group)}.\n");
         Screen.Columns(["TOPIC", "PARTITION", "STATUS"], [.. results.OrderBy(r => r.Key).Select(r => new[]
         {
             r.Key.Topic, $"{r.Key.Partition}", r.Value switch
@@ -225,6 +229,6 @@ public sealed class GroupsCommand
                 var error => $"Error: {error}",
             },
         })]);
-        return results.Values.All(error => error == ErrorCode.None) ? 0 : 1;
+        return hasSucceeded ? 0 : 1;
     }
 }

@@ -16,7 +16,8 @@ internal sealed class LineFormat
     private readonly byte[]? _keySeparator, _headersEnd, _nullMarker;
     private readonly byte[] _nameSeparator = [];
     private readonly JavaPattern? _headersSeparator;
-    private readonly bool _ignoresErrors;
+    private readonly bool _ignoresErrors, _isTool;
+    private long _lineNumber;
 
     /// <param name="properties">The settings of the reader.</param>
     /// <param name="keysAreOptional">Whether to look for keys without <c>parse.key</c>, and to accept lines that have
@@ -38,6 +39,7 @@ internal sealed class LineFormat
         if (marks.Keys.All(key => key == NullMarker))
             properties.WithoutEffect("it needs parse.key=true or parse.headers=true", IgnoreError);
         _ignoresErrors = properties.Bool(IgnoreError, isLenient);
+        _isTool = properties.Tool is not null;
 
         byte[] Mark(string key, string otherwise)
         {
@@ -52,6 +54,7 @@ internal sealed class LineFormat
     /// <exception cref="InvalidDataException">A separator is missing.</exception>
     public (byte[]? Key, byte[]? Value, IReadOnlyList<RecordHeader> Headers) Parse(ReadOnlySpan<byte> line)
     {
+        _lineNumber++;
         var headers = Cut(ref line, _headersEnd, Delimiter);
         var key = Cut(ref line, _keySeparator, KeySeparator);
         return (key, OrNull(line), headers is null ? [] : Headers(headers));
@@ -86,6 +89,7 @@ internal sealed class LineFormat
     private byte[]? OrNull(ReadOnlySpan<byte> field) =>
         _nullMarker is not null && field.SequenceEqual(_nullMarker) ? null : field.ToArray();
 
-    private static InvalidDataException Missing(string setting) =>
-        new($"it lacks the {setting}. Correct the line, or add --property ignore.error=true");
+    private InvalidDataException Missing(string setting) =>
+        new((_isTool ? $"No {setting.Replace('.', ' ')} found on line number {_lineNumber}" : $"it lacks the {setting}")
+            + ". Correct the line, or add --property ignore.error=true");
 }

@@ -60,6 +60,7 @@ internal sealed class TopicsCommand
     private readonly Option<string?> _topicId =
         new("--topic-id") { Description = "With --describe: the id of a topic, instead of its name.", HelpName = "id" };
     private readonly Option<string?> _sizeLimit = new("--partition-size-limit-per-response") { Hidden = true };
+    private readonly Option<bool> _noRacks = new("--disable-rack-aware") { Hidden = true };
     private readonly TopicDescription _description = new();
 
     public Command Build() => ClientCommands.Make("topics",
@@ -67,7 +68,7 @@ internal sealed class TopicsCommand
         [
             .. _cluster.Options, _create, _list, _describe, _alter, _delete, _topic, _partitions, _factor,
             _assignment, _config, _deleteConfig, _ifNotExists, _ifExists, _excludeInternal, .. _description.Options,
-            _topicId, _sizeLimit,
+            _topicId, _sizeLimit, _noRacks,
         ], RunAsync);
 
     private Task<int> RunAsync(ParseResult parsed)
@@ -151,6 +152,8 @@ internal sealed class TopicsCommand
             throw new UserError("--alter needs --partitions with the new number of partitions"
                 + (parsed.Has(_assignment) ? "" : ", or --config or --delete-config"));
         if (parsed.Has(_sizeLimit)) Screen.Warn($"{_sizeLimit.Name} has no effect: one response has all partitions");
+        if (parsed.Has(_noRacks))
+            Screen.Warn($"{_noRacks.Name} has no effect: to ignore racks, give {_assignment.Name}");
         _ = (Changes(parsed), Assignment(parsed));
     }
 

@@ -21,8 +21,9 @@ internal sealed class AclsCommand
     private readonly Option<string[]> _principals =
         AclOptions.Several("--principal", "User:name", "With --list: show only the ACLs that name this principal.");
     private readonly Option<bool> _force = new("--force") { Description = "Don't ask before removing." };
-    private readonly Option<string[]> _direct =
-        new("--authorizer", "--authorizer-properties", "--zk-tls-config-file") { Hidden = true };
+    private readonly Option<string[]> _ensemble = new(KafkaTool.AuthorizerProperties) { Hidden = true };
+    private readonly Option<string?> _authorizer = new("--authorizer") { Hidden = true };
+    private readonly Option<string?> _ensembleTls = new("--zk-tls-config-file") { Hidden = true };
 
     public static Command Make() => new AclsCommand().Build();
 
@@ -32,14 +33,12 @@ internal sealed class AclsCommand
             + "Example: acls --add --allow-principal User:alice --producer --topic orders",
         [
             .. _cluster.Options, _list, _add, _remove, .. _acls.ForResources, .. _acls.ForEntries, _principals, _force,
-            _direct,
+            _ensemble, _authorizer, _ensembleTls,
         ], RunAsync);
 
     private Task<int> RunAsync(ParseResult parsed)
     {
-        if (parsed.Has(_direct))
-            throw new UserError("this command changes ACLs only through the brokers. Name an administrator in their "
-                + "super.users, and give --bootstrap-server and --command-config");
+        if (parsed.Has(_ensemble) || parsed.Has(_authorizer) || parsed.Has(_ensembleTls)) CheckEnsemble(parsed);
         var action = parsed.OneOf(_list, _add, _remove);
         parsed.OnlyWith([_add, _remove], _acls.ForEntries);
         parsed.OnlyWith([_list], _principals);
@@ -53,6 +52,19 @@ internal sealed class AclsCommand
             return _cluster.RunAsync(parsed, (_, admin) => RemoveAsync(admin, acls, parsed.Has(_force)));
         foreach (var (resource, entries) in acls) AclOptions.CheckNew(resource, entries);
         return _cluster.RunAsync(parsed, (_, admin) => AddAsync(admin, acls));
+    }
+
+    /// <summary>Old scripts name the ensemble, in which the tool then finds the brokers.</summary>
+    private void CheckEnsemble(ParseResult parsed)
+    {
+        if (KafkaTool.EnsembleOf(parsed) is null)
+            throw new UserError("this command changes ACLs only through the brokers. Name an administrator in their "
+                + "super.users, and give --bootstrap-server and --command-config");
+        parsed.NotWith(_ensemble, "both name the cluster", _cluster.Bootstrap);
+        if (parsed.GetValue(_authorizer) is { } type && !type.EndsWith("AclAuthorizer", StringComparison.Ordinal))
+            throw new UserError(Printable.Of($"--authorizer {type}: this program has only Kafka's AclAuthorizer"));
+        foreach (var (key, _) in parsed.GetValue(_ensemble)!.Select(p => ClientProperties.Split(_ensemble.Name, p)))
+            if (key != KafkaTool.Connect) Screen.Warn($"{key} has no effect, because the brokers store the ACLs");
     }
 
     private static async Task<int> ListAsync(AdminClient admin, NamedResource[] resources, string[] principals)
