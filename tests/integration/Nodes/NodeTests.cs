@@ -92,6 +92,25 @@ public sealed class NodeTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_standalone_node_gets_two_more_controllers_by_edited_voters()
+    {
+        _nodes.Write(1, Both, $"controller.quorum.bootstrap.servers={_nodes.AddressOf(1, "CONTROLLER")}");
+        await _nodes.FormatAsync(1, "-t ours --standalone");
+        await _nodes.StartAsync(1);
+        var at = $"--bootstrap-server {_nodes.AddressOf(1)}";
+        await Run($"kafka-topics.sh --create --topic kept {at}");
+
+        await _nodes.KillAsync(1);
+        foreach (var id in (int[])[1, 2, 3]) _nodes.Write(id, id == 1 ? Both : "controller", _nodes.Voters(1, 2, 3));
+        await Task.WhenAll(_nodes.FormatAsync(2), _nodes.FormatAsync(3));
+        await _nodes.StartAsync(2, 3, 1);
+
+        await Operator.Until(async () =>
+            Regex.Count(await Run($"kafka-metadata-quorum.sh {at} describe --replication"), "Follower") == 2);
+        Assert.Equal("kept\n", await Run($"kafka-topics.sh --list {at}"));
+    }
+
+    [Fact]
     public async Task The_first_users_of_a_controller_can_log_in_at_a_broker_and_stay_deleted()
     {
         _nodes.Write(1, "controller", _nodes.Voters(1));

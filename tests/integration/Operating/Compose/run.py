@@ -78,7 +78,8 @@ class Service:
             self.variables |= env_file(file if isinstance(file, str) else file["path"])
         self.variables |= given if isinstance(given, dict) else pairs(given)
         networks = spec.get("networks") if isinstance(spec.get("networks"), dict) else {}
-        self.names = [name, spec.get("container_name", name), spec.get("hostname", name)] + [
+        self.hostname = spec.get("hostname", secrets.token_hex(6))
+        self.names = [self.hostname, name, spec.get("container_name", name)] + [
             alias for network in networks.values() if network for alias in network.get("aliases", [])]
         self.fixed = [network["ipv4_address"] for network in networks.values() if "ipv4_address" in network]
 
@@ -100,10 +101,8 @@ class Service:
             if len(ends) > 1 and ends[-2].isdigit():
                 forward(int(ends[-2]), (self.address, int(ends[-1])))
 
-    def mounts(self, hostname):
-        hosts = f"{self.bundle}/hosts"
-        open(hosts, "w").write(f"{open('/etc/hosts').read()}{self.address} {hostname}\n")
-        found = {"/etc/hosts": (hosts, "ro")}
+    def mounts(self):
+        found = {"/etc/hosts": (f"{work}/hosts", "ro")}
         volumes = [[v.get("source"), v["target"]] if isinstance(v, dict) else v.split(":")
                    for v in self.spec.get("volumes") or []]
         for source, target, *mode in [[None, path] for path in image["Volumes"]] + [
@@ -135,7 +134,7 @@ class Service:
         self.bundle = f"{work}/{self.id}"
         os.mkdir(self.bundle)
         run("cp", "-a", root, f"{self.bundle}/root")
-        hostname = self.spec.get("hostname", self.id)
+        hostname = self.hostname
         command = words("command") if "command" in self.spec else [] if "entrypoint" in self.spec else image["Cmd"]
         user = [int({"root": 0, "appuser": 1000}.get(part, part) or 1000)
                 for part in self.spec.get("user", image["User"]).split(":")] + [0]
@@ -148,7 +147,7 @@ class Service:
                 "user": {"uid": user[0], "gid": user[1]}, "cwd": self.spec.get("working_dir", "/"),
                 "capabilities": {kind: rights for kind in ("bounding", "effective", "permitted")}},
             "mounts": [{"destination": "/proc", "type": "proc", "source": "proc"},
-                       {"destination": "/dev", "type": "tmpfs", "source": "tmpfs"}] + self.mounts(hostname),
+                       {"destination": "/dev", "type": "tmpfs", "source": "tmpfs"}] + self.mounts(),
             "linux": {"namespaces": [{"type": kind} for kind in ("pid", "mount", "uts")]
                       + ([{"type": "network", "path": f"/run/netns/{self.space}"}] if self.space else [])}}
         json.dump(config, open(f"{self.bundle}/config.json", "w"))
