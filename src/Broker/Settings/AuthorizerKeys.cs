@@ -17,7 +17,7 @@ internal static class AuthorizerKeys
     public static BrokerKey[] All() =>
     [
         Key(Class, "", s => s.Authorizer is null ? "" : ClassName,
-            $"`{ClassName}` turns ACLs on, and so do `{OldClassName}` and `{OfKRaft}`."),
+            $"`{ClassName}` turns ACLs on, and so do `{OldClassName}` and, with `process.roles`, `{OfKRaft}`."),
         Key(SuperUsers, null, s => s.Authorizer is { } on ? string.Join(';', on.SuperUsers) : null,
             "The principals that may do everything, separated by `;`. Name the brokers' own principal here."),
         Key(AllowEveryone, "false", s => BrokerKey.Spell(s.Authorizer?.AllowEveryoneIfNoAclFound ?? false),
@@ -33,7 +33,7 @@ internal static class AuthorizerKeys
                 p.Warn(key, $"{key} has no effect without {Class}, so everybody may do everything");
             return null;
         }
-        if (name is not (ClassName or OldClassName or OfKRaft))
+        if (name is not (ClassName or OldClassName) && (name != OfKRaft || p.Find(NodeKeys.Roles) is null))
             p.Report(Class, $"{Class} asks for authorization by a Java class that this broker can't run: write "
                 + $"{ClassName}, which keeps ACLs in the ensemble");
         if (p.Find("authorizer.zookeeper.url") is { } url && url != p.Find("zookeeper.connect"))

@@ -96,9 +96,11 @@ internal sealed class ListenerReader(Properties p, BrokerFile.Objection objectio
                 + NodeKeys.Roles);
 
         var ofControllers = ProtocolsOf(node.ListenerNames, protocols);
-        var listeners = own.Select(a => new BrokerListener(a.Name, a.Host, a.Port,
-            told.Find(t => t.Name == a.Name) is { } t ? (t.Host, t.Port) : null) { Protocol = ofControllers[a.Name] });
+        var listeners = own.Select(a =>
+            new BrokerListener(a.Name, a.Host, a.Port, Advertised(a.Name)) { Protocol = ofControllers[a.Name] });
         return settings with { Node = node with { Listeners = [.. listeners] }, Protocols = ofControllers };
+
+        (string, int)? Advertised(string name) => told.Find(t => t.Name == name) is { } t ? (t.Host, t.Port) : null;
     }
 
     /// <summary>Kafka takes the name of the protocol between brokers for the name of their listener.</summary>

@@ -8,8 +8,8 @@ namespace Reference.Testing.Machines;
 /// connections, and the operating system gives it to nobody else.</summary>
 internal sealed class Port : IDisposable
 {
-    /// <summary>The ports of all clusters in this process. Linux lets two sockets reserve a port on which nobody
-    /// listens, so a successful reservation doesn't show that the port is free.</summary>
+    /// <summary>The chosen ports of all clusters in this process. Linux lets two sockets reserve a port on which
+    /// nobody listens, so a successful reservation doesn't show that the port is free.</summary>
     private static readonly ConcurrentDictionary<int, Port> Taken = new();
 
     private Socket? _reservation;
@@ -20,7 +20,7 @@ internal sealed class Port : IDisposable
     {
         _reservation = Bind(new(IPAddress.Loopback, number));
         Endpoint = (IPEndPoint)_reservation.LocalEndPoint!;
-        if (Taken.TryAdd(Endpoint.Port, this) || number == 0) return;
+        if (number == 0 || Taken.TryAdd(number, this)) return;
         Unbind();
         throw new SocketException((int)SocketError.AddressAlreadyInUse);
     }

@@ -123,6 +123,7 @@ public sealed partial class EveryRequest
     private Sample[] OfOperators() =>
     [
         Of(Apis.DescribeCluster, () => new()),
+        Of(Apis.DescribeQuorum, () => new(), OnCluster(Describing)),
         Of(Apis.DescribeAcls, () => new(), OnCluster(Describing)),
         Changing(Apis.CreateAcls, () => new() { Creations = [Allow("eve", All, ResourceType.Topic, "*")] },
             OnCluster(Alter)),

@@ -38,7 +38,7 @@ public sealed partial class ImageTests
     [InlineData($"{Connect}|{Told}", "KAFKA_CREATE_TOPICS=a:1:1")]
     [InlineData($"{Connect}|{Told}", "KAFKA_ENABLE_KRAFT=yes")]
     [InlineData($"{Connect}|{Told}", "KAFKA_CLIENT_USERS=a")]
-    [InlineData($"{Connect}|{Told}|{Bound}", "HOSTNAME_COMMAND=docker info")]
+    [InlineData($"{Connect}|{Told}|{Bound}|KAFKA_PORT=9092", "HOSTNAME_COMMAND=docker info")]
     [InlineData(Node, "KAFKA_KRAFT_CLUSTER_ID=other")]
     [InlineData(Bitnamis, "KAFKA_MIN_INSYNC_REPLICAS=7")]
     [InlineData(Bitnamis, "KAFKA_CREATE_TOPICS=a:1:1")]

@@ -130,7 +130,10 @@ public sealed partial class ImageTests : IDisposable
 
     private ImageVariables Of(string variables, bool? isCalledBroker = null) => new(
         variables.Split('|', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split('=', 2))
-            .ToDictionary(p => p[0], p => p[1]), _root.Path) { IsCalledBroker = () => isCalledBroker };
+            .ToDictionary(p => p[0], p => p[1]), _root.Path)
+    {
+        IsCalledBroker = () => isCalledBroker,
+    };
 
     private static BrokerSettings Started(ImageVariables variables) =>
         variables.Start.Prepare(BrokerSettings.From(BrokerImage.Read(variables)));

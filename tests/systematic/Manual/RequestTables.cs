@@ -10,7 +10,7 @@ namespace Reference.Systematic.Manual;
 internal static class RequestTables
 {
     /// <summary>What a broker of Kafka 3.9 with ZooKeeper serves: the message definitions of Apache Kafka that name
-    /// the listener <c>zkBroker</c>. Two more come from Kafka 4.</summary>
+    /// the listener <c>zkBroker</c>. Five more come from Kafka 4.</summary>
     private static readonly (string Purpose, string Requests)[] OfKafka =
     [
         ("records", "Produce Fetch ListOffsets Metadata ApiVersions InitProducerId OffsetForLeaderEpoch"),
@@ -18,7 +18,7 @@ internal static class RequestTables
             + "DescribeGroups ListGroups DeleteGroups OffsetDelete ConsumerGroupHeartbeat ConsumerGroupDescribe"),
         ("topics and settings", "CreateTopics DeleteTopics DeleteRecords CreatePartitions DescribeConfigs "
             + "AlterConfigs IncrementalAlterConfigs DescribeCluster DescribeProducers UpdateFeatures "
-            + "ListConfigResources DescribeTopicPartitions"),
+            + "ListConfigResources DescribeTopicPartitions DescribeQuorum"),
         ("transactions", "AddPartitionsToTxn AddOffsetsToTxn EndTxn WriteTxnMarkers TxnOffsetCommit "
             + "DescribeTransactions ListTransactions"),
         ("moving partitions", "AlterPartitionReassignments ListPartitionReassignments ElectLeaders "
@@ -50,7 +50,7 @@ internal static class RequestTables
         if (unexplained.Count > 0)
             throw new InvalidOperationException($"give the reason for {List(unexplained)} in {nameof(RequestTables)}");
         return $"Brokers serve {served.Count} of {groups.Sum(group => group.Names.Length)} request types: those of "
-            + "Kafka 3.9 with ZooKeeper, and four more of Kafka 4.\n\n" + GeneratedPart.Table(
+            + "Kafka 3.9 with ZooKeeper, and five more of Kafka 4.\n\n" + GeneratedPart.Table(
             [
                 ["purpose", "served, with versions"],
                 .. groups.Where(group => group.Names.Any(served.ContainsKey)).Select(group => new[]
