@@ -196,19 +196,24 @@ def all_run():
     return all(service.process.poll() in (None, 0) or service.is_healthy() for service in services.values())
 
 
-def try_brokers(expected):
-    """Returns the topics of the cluster of each broker. kcat uses the first listener that it can reach."""
-    def kcat(broker, *arguments, **options):
-        login = [word for setting in spec.get("x-client", []) for word in ("-X", setting)]
-        return run("timeout", "30", "kcat", "-b", broker, *login, *arguments, check=False, **options)
+def kcat(broker, *arguments, **options):
+    login = [word for setting in spec.get("x-client", []) for word in ("-X", setting)]
+    return run("timeout", "30", "kcat", "-b", broker, *login, *arguments, check=False, **options)
 
+
+def topics_at(brokers):
+    return {one["topic"] for broker in brokers for one in json.loads(kcat(broker, "-L", "-J").stdout)["topics"]}
+
+
+def try_brokers(expected):
+    """Returns an address of each broker, that of the first listener which kcat can reach."""
     def reach(service):
         for port in re.findall(r"://\S+:(\d+)", re.findall("serves clients at (.*)", service.log())[-1]) + ["9092"]:
             for broker in f"{service.address}:{port}", f"localhost:{port}":
                 if kcat(broker, "-L", "-m", "1").returncode == 0:
                     return broker
 
-    topics = set()
+    brokers = []
     for service in [service for service in services.values() if "serves clients at" in service.log()]:
         broker, topic = until(f"a listener of {service.name}", lambda: reach(service)), f"trial-{service.name}"
         if kcat(broker, "-P", "-t", topic, "-X", "message.timeout.ms=9000", input="a\nb\n").returncode != 0:
@@ -216,8 +221,8 @@ def try_brokers(expected):
             assert kcat(broker, "-P", "-t", topic, input="a\nb\n").returncode == 0, f"{service.name} takes no record"
         read = kcat(broker, "-G", secrets.token_hex(4), "-X", "auto.offset.reset=earliest", "-c", str(expected), topic)
         assert len(read.stdout.split()) == expected, f"a group reads {read.stdout!r} at {service.name}: {read.stderr}"
-        topics |= {one["topic"] for one in json.loads(kcat(broker, "-L", "-J").stdout)["topics"]}
-    return topics
+        brokers.append(broker)
+    return brokers
 
 
 def try_ensemble(expected):
@@ -241,14 +246,14 @@ def has_settled(service):
 def try_all(expected):
     up()
     until("all services", lambda: all_run() and all(map(has_settled, services.values())))
-    topics = try_brokers(expected)
-    if not topics:
+    brokers = try_brokers(expected)
+    if not brokers:
         try_ensemble(expected)
     for service in services.values():
         wanted = re.findall(r"--create\b[^&;|\n]*?--topic[ =]['\"]?([\w.-]+)", str(service.spec).replace("\\n", "\n"))
         if "wurstmeister" in service.spec["image"]:
             wanted += re.findall(r"([\w.-]+):\d+:\d", service.variables.get("KAFKA_CREATE_TOPICS", ""))
-        assert set(wanted) <= topics, f"{service.name} hasn't created {set(wanted) - topics}"
+        until(f"{service.name} to create {wanted}", lambda: not wanted or set(wanted) <= topics_at(brokers))
     assert all_run()
 
 
