@@ -123,7 +123,8 @@ internal static partial class BrokerImage
         if (file.Find(NodeKeys.Roles) is "broker") return;
 
         AddDefault(file, "node.id", file.Text("broker.id", "1"));
-        var (bound, name) = (file.Text(Bound, "PLAINTEXT://:9092"), file.List(NodeKeys.ListenerNames, "")[0]);
+        var bound = file.Text(Bound, "PLAINTEXT://:9092");
+        var name = file.Text(NodeKeys.ListenerNames, "").Split(',')[0].Trim();
         var own = bound.Split(',', StringSplitOptions.TrimEntries)
             .FirstOrDefault(listener => listener.StartsWith($"{name}://", StringComparison.OrdinalIgnoreCase));
         if (own is null) file.Set(Bound, $"{bound},{own = $"{name}://:9093"}", "the image's default");
@@ -150,8 +151,9 @@ internal static partial class BrokerImage
         {
             var (name, store) = (match.Value, $"ssl.{match.Groups[1].Value.ToLowerInvariant()}");
             var path = variables.PathOf($"/etc/kafka/secrets/{variables.Take(name)}");
-            if (!File.Exists(path)) file.Warn("", $"{name} has no effect: it must name a file in /etc/kafka/secrets");
-            else if (match.Groups[2].Value == "FILENAME") file.Set($"{store}.location", path, name);
+            // A store that is missing, or lacks its password, stops the start only if a listener needs it.
+            if (match.Groups[2].Value == "FILENAME") file.Set($"{store}.location", path, name);
+            else if (!File.Exists(path)) file.Warn("", $"{name} must name a file in /etc/kafka/secrets");
             else file.Set($"{store}.password", File.ReadAllText(path).TrimEnd('\n'), name);
         }
     }
