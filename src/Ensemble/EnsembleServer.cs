@@ -29,7 +29,7 @@ public sealed class EnsembleServer : IDisposable
         var recovered = folders.Recover(loggers.CreateLogger("storage"));
         try
         {
-            settings = settings with { EarlierLines = EarlierLines.Read(folders.Disk) };
+            settings = EarlierLines.AddTo(settings, folders.Disk);
             BroadcastLoop.CheckFolder(settings, recovered.Durable, loggers.CreateLogger("ensemble"));
             folders.Remember(settings, recovered.Durable);
         }

@@ -69,6 +69,7 @@ internal sealed partial class BroadcastLoop
         return new(new(zab), new(lines, ServerLines.Stored)
         {
             EarlierLines = settings.EarlierLines,
+            WasEdited = settings.WasEdited,
             AdmitsUnlisted = settings.ReconfigEnabled,
             StandaloneEnabled = settings.StandaloneEnabled,
             HasPlainPort = settings.Security.HasPlainPort,

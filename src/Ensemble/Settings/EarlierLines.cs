@@ -10,15 +10,31 @@ internal static class EarlierLines
 {
     public const string Name = "version-2/servers";
 
+    /// <summary>A line of its own in the file, once the server has started with a changed line.</summary>
+    public const string EditedMark = "edited";
+
     private const int MaxBytes = 1 << 20;
 
     /// <summary>Returns the lines that can be read. The file is only a hint, so damage stops no server.</summary>
-    public static ImmutableArray<ServerLine> Read(IDisk disk)
+    public static ImmutableArray<ServerLine> Read(IDisk disk) => Parse(TextIn(disk));
+
+    public static bool HasMark(IDisk disk, string mark) => TextIn(disk).Split('\n').Contains(mark);
+
+    /// <summary>Returns the settings with what the file says about earlier starts.</summary>
+    public static EnsembleSettings AddTo(EnsembleSettings settings, IDisk disk)
     {
-        if (!disk.Exists(Name)) return [];
+        var earlier = Read(disk);
+        var differs = !earlier.IsEmpty
+            && !settings.PeerLines.All(line => earlier.Any(old => old.Id == line.Id && old.Value == line.Value));
+        return settings with { EarlierLines = earlier, WasEdited = differs || HasMark(disk, EditedMark) };
+    }
+
+    public static string TextIn(IDisk disk)
+    {
+        if (!disk.Exists(Name)) return "";
         using var file = disk.Open(Name, create: false);
         var bytes = new byte[Math.Min(file.Length, MaxBytes)];
-        return Parse(Encoding.UTF8.GetString(bytes, 0, file.Read(0, bytes)));
+        return Encoding.UTF8.GetString(bytes, 0, file.Read(0, bytes));
     }
 
     /// <summary>Returns a server's line from a folder that isn't open yet, or null.</summary>
@@ -38,5 +54,8 @@ internal static class EarlierLines
         lines.DistinctBy(line => line.Id).OrderBy(line => line.Id).Select(line => $"{line.Node}={line.Value}\n"));
 
     private static ImmutableArray<ServerLine> Parse(string text) =>
-        [.. text.Split('\n').Select(ServerLines.OrNull).OfType<ServerLine>().DistinctBy(line => line.Node)];
+    [
+        .. text.Split('\n').Where(line => line.Contains('=')).Select(ServerLines.OrNull).OfType<ServerLine>()
+            .DistinctBy(line => line.Node),
+    ];
 }

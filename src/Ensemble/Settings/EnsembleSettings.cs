@@ -152,6 +152,9 @@ public sealed record EnsembleSettings
     /// <summary>The lines with which the server has run before. They come from its data folder.</summary>
     internal ImmutableArray<ServerLine> EarlierLines { get; init; } = [];
 
+    /// <inheritdoc cref="ReconfigSettings.WasEdited"/>
+    internal bool WasEdited { get; init; }
+
     /// <summary>The lines of all voters and observers, with the ids of the peer protocol.</summary>
     internal ImmutableArray<ServerLine> PeerLines =>
     [

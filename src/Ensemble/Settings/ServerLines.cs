@@ -26,7 +26,7 @@ internal static partial class ServerLines
     {
         try
         {
-            return text.Length == 0 ? null : Of(text);
+            return Of(text);
         }
         catch (UserError)
         {

@@ -63,7 +63,8 @@ internal sealed class ServerFolders : IDisposable
     {
         var kept = settings.EarlierLines.Where(line => disk.Founders is not null || line.Id == settings.MyId);
         var text = EarlierLines.TextOf(settings.PeerLines.Concat(kept));
-        if (settings.FollowsFiles && text != EarlierLines.TextOf(settings.EarlierLines))
+        if (settings.WasEdited) text += $"{EarlierLines.EditedMark}\n";
+        if (settings.FollowsFiles && text != EarlierLines.TextIn(_data))
             AtomicFile.Write(_data, EarlierLines.Name, Encoding.UTF8.GetBytes(text));
     }
 

@@ -18,9 +18,6 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
     /// the server connects to nobody. The other members find it if it is the original.</summary>
     private bool NamesNoHost => settings.Lines.All(line => IsOwn(line) && line.IsWildcard);
 
-    private bool WasEdited => !settings.EarlierLines.IsEmpty
-        && !settings.Lines.All(line => settings.EarlierLines.Any(old => old.Id == line.Id && old.Value == line.Value));
-
     public ReconfigStep Take(ReconfigState s, ReconfigInput input) => input switch
     {
         FolderRead i => OnFolderRead(s, i.Disk),
@@ -105,7 +102,7 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
 
         // Once lines may differ, only one server of a pair may know where the other is, so both connect.
         var mayDiffer = settings.AdmitsUnlisted || members.At != Zxid.Zero || node.Durable.Founders is not null
-            || asked?.HasServersOf(members) == false || WasEdited;
+            || asked?.HasServersOf(members) == false || settings.WasEdited;
         var listens = settings.AdmitsUnlisted || (!peers.IsEmpty && (mayDiffer || members.Counts(Self)));
         return new(members, contacts, ClosesOldPort: false)
         {

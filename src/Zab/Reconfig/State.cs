@@ -8,6 +8,10 @@ internal sealed record ReconfigSettings(ImmutableArray<ServerLine> Lines, LinePa
     /// <summary>The lines with which the server has run before.</summary>
     public ImmutableArray<ServerLine> EarlierLines { get; init; } = [];
 
+    /// <summary>Whether a line has changed, at this start or an earlier one. Peers may still have the old
+    /// line.</summary>
+    public bool WasEdited { get; init; }
+
     /// <summary>The setting <c>reconfigEnabled</c>: whether a server that no line lists may connect.</summary>
     public bool AdmitsUnlisted { get; init; } = true;
 

@@ -153,6 +153,8 @@ public sealed class EditedFilesTests : IAsyncLifetime
         _peerPorts[1] = Ports.Free();
 
         await Restart(1, [1, 2, 3]);
+        await _servers[1].ServingAsync();
+        await Restart(1, [1, 2, 3]);
 
         await _servers[1].ServingAsync();
         Assert.Null(_servers[1].Server.Status.Members);
