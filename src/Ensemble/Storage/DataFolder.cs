@@ -60,16 +60,20 @@ public static class DataFolder
     /// <param name="myId">The id, or null for a standalone server that nobody has given one.</param>
     /// <param name="members">The ids of all servers.</param>
     /// <param name="mayHaveChanged">Whether the members may have changed since the folder was created.</param>
-    internal static void Claim(IDisk disk, long? myId, long[] members, bool mayHaveChanged = false)
+    /// <returns>The founders that the caller must store once it accepts the folder, or null.</returns>
+    internal static ImmutableSortedSet<NodeId>? Claim(
+        IDisk disk, long? myId, long[] members, bool mayHaveChanged = false)
     {
         if (myId is { } id) Check(disk, StorageNames.MyId, Text(id), "server", "dataDir");
-        if (mayHaveChanged && myId is { } self)
-            FoundersFile.Reconcile(disk, new((int)self), [.. members.Select(member => new NodeId((int)member))]);
-        if (FoundersFile.Read(disk) is not null) return;
+        var founders = mayHaveChanged && myId is { } self
+            ? FoundersFile.Reconcile(disk, new((int)self), [.. members.Select(member => new NodeId((int)member))])
+            : null;
+        if (founders is not null || FoundersFile.Read(disk) is not null) return founders;
 
         // A standalone server without an id can use the data of any server that was alone.
-        if (myId is null && Read(disk, StorageNames.Members) is [_, ..] found && !found.Contains(',')) return;
+        if (myId is null && Read(disk, StorageNames.Members) is [_, ..] found && !found.Contains(',')) return null;
         Check(disk, StorageNames.Members, string.Join(",", members.Select(Text)), "the ensemble of servers", "dataDir");
+        return null;
     }
 
     /// <summary>Does the same as <see cref="Claim"/> for the server of a user's state machine.</summary>

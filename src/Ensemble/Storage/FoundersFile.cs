@@ -27,24 +27,24 @@ internal static class FoundersFile
         AtomicFile.Write(disk, StorageNames.Members, Encoding.ASCII.GetBytes(TextOf(founders)));
 
     /// <summary>Lets a server start although its config file lists other voters than its data folder. A folder that has
-    /// been used keeps its voters, as the founders. If the file stays as it is, the caller refuses the
-    /// folder.</summary>
+    /// been used keeps its voters, which this method returns as the founders to store. If it returns null and the file
+    /// stays as it is, the caller refuses the folder.</summary>
     [Rule("ZAB-RECONF-11")]
-    public static void Reconcile(IDisk disk, NodeId self, ImmutableSortedSet<NodeId> listed)
+    public static ImmutableSortedSet<NodeId>? Reconcile(IDisk disk, NodeId self, ImmutableSortedSet<NodeId> listed)
     {
         var stored = IdsIn(ForeignFiles.TextOf(disk, StorageNames.Members).Split('\n')[0]);
-        if (stored.Min.Value < 0 || stored.SetEquals(listed)) return;
+        if (stored.Min.Value < 0 || stored.SetEquals(listed)) return null;
         if (!disk.Exists(StorageNames.AcceptedEpoch) && Recovery.EpochIn(disk, StorageNames.CurrentEpoch) == 0)
         {
             AtomicFile.Write(disk, StorageNames.Members, Encoding.ASCII.GetBytes($"{string.Join(',', listed)}\n"));
-            return;
+            return null;
         }
 
         // Version 0 has no checksum, and a damaged list must not pass for an edit of the config file.
         var earlier = EarlierLines.Read(disk);
-        if (!earlier.IsEmpty && !stored.SetEquals(earlier.Where(l => !l.IsObserver).Select(l => l.Node))) return;
-        if (!WasStandaloneWithAnotherId()) Write(disk, stored);
-        else if (listed.Count > 1 && listed.Contains(self)) Write(disk, [self]);
+        if (!earlier.IsEmpty && !stored.SetEquals(earlier.Where(l => !l.IsObserver).Select(l => l.Node))) return null;
+        if (!WasStandaloneWithAnotherId()) return stored;
+        return listed.Count > 1 && listed.Contains(self) ? [self] : null;
 
         // An observer's folder also names one other voter, and so does a copy of a server that is still listed.
         bool WasStandaloneWithAnotherId() => stored.Count == 1 && stored.Min != self

@@ -12,6 +12,9 @@ internal sealed class ServerFolders : IDisposable
     private readonly IDisk _data, _logs;
     private readonly bool _isObserver;
 
+    /// <summary>Founders that aren't stored yet, so that a refused start leaves <c>members</c> as it was.</summary>
+    private readonly ImmutableSortedSet<Zab.NodeId>? _founders;
+
     /// <summary>Checks both folders before it changes either, and locks them.</summary>
     /// <exception cref="UserError">A folder is in use, or its files aren't this server's.</exception>
     public ServerFolders(EnsembleSettings settings, IDisk data, ILogger log, IDisk? logDisk = null)
@@ -35,7 +38,7 @@ internal sealed class ServerFolders : IDisposable
             long[] members = [.. settings.Servers.Keys.Select(settings.ConfiguredIdOf)];
             var id = settings.ConfiguredIdOf(settings.MyId);
             if (settings.HostsMachine) DataFolder.ClaimForMachine(data, id, members);
-            else DataFolder.Claim(data, settings.HasOwnId ? id : null, members, settings.FollowsFiles);
+            else _founders = DataFolder.Claim(data, settings.HasOwnId ? id : null, members, settings.FollowsFiles);
             if (_logs != data && members.Length + settings.Observers.Count > 1) DataFolder.ClaimLogs(_logs, id);
             LogFolder.Settle(data, _logs, log);
         }
@@ -54,13 +57,16 @@ internal sealed class ServerFolders : IDisposable
     {
         var recovered = Recovery.Run(Disk, log, _isObserver);
         LogFolder.Record(_data, _logs);
-        return recovered;
+        return recovered.Durable.Founders is null && _founders is not null
+            ? recovered with { Durable = recovered.Durable with { Founders = _founders } }
+            : recovered;
     }
 
-    /// <summary>Stores the server's lines. The earlier lines of unlisted servers stay if they may still be
-    /// members.</summary>
+    /// <summary>Stores the founders and the server's lines, once the folder is accepted. The earlier lines of unlisted
+    /// servers stay if they may still be members.</summary>
     public void Remember(EnsembleSettings settings, Zab.Durable disk)
     {
+        if (_founders is not null && FoundersFile.Read(_data) is null) FoundersFile.Write(_data, _founders);
         var kept = settings.EarlierLines.Where(line => disk.Founders is not null || line.Id == settings.MyId);
         var text = EarlierLines.TextOf(settings.PeerLines.Concat(kept));
         if (settings.WasEdited) text += $"{EarlierLines.EditedMark}\n";

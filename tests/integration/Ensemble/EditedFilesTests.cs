@@ -235,6 +235,7 @@ public sealed class EditedFilesTests : IAsyncLifetime
         Assert.Contains($":{original}:", Assert.Throws<UserError>(() => Start(1, [1, 4, 5])).Message);
         File.Delete(_folder.At($"1/{EarlierLines.Name}"));
         Assert.Contains("ensemble of servers {1,2,3}", Assert.Throws<UserError>(() => Start(1, [1, 4, 5])).Message);
+        Assert.Equal("1,2,3\n", File.ReadAllText(_folder.At("1/version-2/members")));
     }
 
     public Task InitializeAsync() => Task.CompletedTask;
