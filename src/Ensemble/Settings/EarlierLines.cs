@@ -13,6 +13,9 @@ internal static class EarlierLines
     /// <summary>A line of its own in the file, once the server has started with a changed line.</summary>
     public const string EditedMark = "edited";
 
+    /// <summary>The file's only line if the server has run alone, without <c>server.N</c> lines.</summary>
+    public const string StandaloneMark = "standalone";
+
     private const int MaxBytes = 1 << 20;
 
     /// <summary>Returns the lines that can be read. The file is only a hint, so damage stops no server.</summary>

@@ -64,16 +64,24 @@ public static class DataFolder
     internal static ImmutableSortedSet<NodeId>? Claim(
         IDisk disk, long? myId, long[] members, bool mayHaveChanged = false)
     {
-        if (myId is { } id) Check(disk, StorageNames.MyId, Text(id), "server", "dataDir");
+        // Reconcile must see whether the folder had an id, and a server that it refuses must get none.
+        var hadId = disk.Exists(StorageNames.MyId);
+        if (hadId) CheckId();
         var founders = mayHaveChanged && myId is { } self
             ? FoundersFile.Reconcile(disk, new((int)self), [.. members.Select(member => new NodeId((int)member))])
             : null;
+        if (!hadId) CheckId();
         if (founders is not null || FoundersFile.Read(disk) is not null) return founders;
 
         // A standalone server without an id can use the data of any server that was alone.
         if (myId is null && Read(disk, StorageNames.Members) is [_, ..] found && !found.Contains(',')) return null;
         Check(disk, StorageNames.Members, string.Join(",", members.Select(Text)), "the ensemble of servers", "dataDir");
         return null;
+
+        void CheckId()
+        {
+            if (myId is { } id) Check(disk, StorageNames.MyId, Text(id), "server", "dataDir");
+        }
     }
 
     /// <summary>Does the same as <see cref="Claim"/> for the server of a user's state machine.</summary>

@@ -43,13 +43,27 @@ internal static class FoundersFile
         // Version 0 has no checksum, and a damaged list must not pass for an edit of the config file.
         var earlier = EarlierLines.Read(disk);
         if (!earlier.IsEmpty && !stored.SetEquals(earlier.Where(l => !l.IsObserver).Select(l => l.Node))) return null;
-        if (!WasStandaloneWithAnotherId()) return stored;
-        return listed.Count > 1 && listed.Contains(self) ? [self] : null;
+        if (stored.Count > 1 || stored.Min == self || earlier.Length > 1 || !Recovery.HasVoteIn(disk)) return stored;
 
-        // An observer's folder also names one other voter, and so does a copy of a server that is still listed.
-        bool WasStandaloneWithAnotherId() => stored.Count == 1 && stored.Min != self
-            && (earlier.IsEmpty || (earlier.Length == 1 && !listed.Contains(stored.Min)))
-            && Recovery.HasVoteIn(disk);
+        RequireNewIdIsSafe(disk, stored.Min, hadLine: !earlier.IsEmpty, listed);
+        return listed.Count > 1 && listed.Contains(self) ? [self] : null;
+    }
+
+    /// <summary>A server that was alone may take its folder to another id. But an observer's folder also names one
+    /// other voter, and so does a copy of a server that is still listed. Either would found a second
+    /// ensemble.</summary>
+    private static void RequireNewIdIsSafe(IDisk disk, NodeId voter, bool hadLine, ImmutableSortedSet<NodeId> listed)
+    {
+        if (hadLine && listed.Contains(voter))
+            throw new UserError($"{disk.Root}: this folder was server {voter}'s: give it that id. If it is a copy, "
+                + "give this server an empty dataDir instead");
+
+        // Only a server that is alone runs without the file myid.
+        if (hadLine || !disk.Exists(StorageNames.MyId) || EarlierLines.HasMark(disk, EarlierLines.StandaloneMark))
+            return;
+        throw new UserError($"{disk.Root} holds the data of the ensemble of servers {voter}, and doesn't show whether "
+            + $"it was that server's or an observer's. If it was server {voter}'s, give it that id. Or start once with "
+            + "the old lines and the old myid, if there was one, and then edit them");
     }
 
     private static ImmutableSortedSet<NodeId> IdsIn(string line) => [.. line.Split(',')

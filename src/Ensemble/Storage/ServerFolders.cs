@@ -69,7 +69,8 @@ internal sealed class ServerFolders : IDisposable
         if (_founders is not null && FoundersFile.Read(_data) is null) FoundersFile.Write(_data, _founders);
         var kept = settings.EarlierLines.Where(line => disk.Founders is not null || line.Id == settings.MyId);
         var text = EarlierLines.TextOf(settings.PeerLines.Concat(kept));
-        if (settings.WasEdited) text += $"{EarlierLines.EditedMark}\n";
+        if (text.Length == 0 && disk.Founders is null) text = $"{EarlierLines.StandaloneMark}\n";
+        else if (settings.WasEdited) text += $"{EarlierLines.EditedMark}\n";
         if (settings.FollowsFiles && text != EarlierLines.TextIn(_data))
             AtomicFile.Write(_data, EarlierLines.Name, Encoding.UTF8.GetBytes(text));
     }

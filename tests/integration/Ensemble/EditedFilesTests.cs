@@ -96,7 +96,7 @@ public sealed class EditedFilesTests : IAsyncLifetime
     }
 
     [Theory, InlineData(1, false), InlineData(1, true), InlineData(0, false), InlineData(2, false)]
-    public async Task A_standalone_server_grows_to_three_under_any_id_and_shrinks_again(int id, bool hasLine)
+    public async Task A_standalone_server_grows_to_three_under_its_id_or_a_new_one_and_shrinks_again(int id, bool hasLine)
     {
         int[] all = id == 0 ? [0, 2, 3] : [1, 2, 3], alone = hasLine ? [id] : [];
         Start(id, alone, hasId: false);
@@ -238,6 +238,51 @@ public sealed class EditedFilesTests : IAsyncLifetime
         Assert.Equal("1,2,3\n", File.ReadAllText(_folder.At("1/version-2/members")));
     }
 
+    [Theory, InlineData(3), InlineData(4)]
+    public async Task An_observer_whose_folder_lacks_its_earlier_lines_must_start_once_with_them(int other)
+    {
+        foreach (var id in (int[])[3, 2]) Start(id, [3], more: Line(2, "observer"));
+        await Mark(2);
+        await Stop(2);
+        File.Delete(_folder.At($"2/{EarlierLines.Name}"));
+
+        Assert.Contains("start once with the old lines", Assert.Throws<UserError>(() => Start(2, [2, other])).Message);
+
+        await Start(2, [3], more: Line(2, "observer")).ServingAsync();
+        foreach (var id in (int[])[2, 3]) await Restart(id, [2, 3]);
+        await UntilVoters(2, 3);
+    }
+
+    /// <summary>A folder without <c>myid</c> can't be an observer's.</summary>
+    [Theory, InlineData(1, true), InlineData(2, false)]
+    public async Task A_standalone_folder_of_an_older_release_grows_as_server_1_or_without_myid(int id, bool hasMyId)
+    {
+        Start(id, [], hasId: false);
+        await Mark(id);
+        await Stop(id);
+        File.Delete(_folder.At($"{id}/{EarlierLines.Name}"));
+
+        Start(id, [1, 2], hasMyId, givenId: id);
+        Start(3 - id, [1, 2]);
+
+        await UntilVoters(1, 2);
+    }
+
+    [Fact]
+    public async Task A_standalone_server_with_a_line_is_refused_under_another_id_while_its_own_is_listed()
+    {
+        Start(1, [1], hasId: false);
+        await Mark(1);
+        await Stop(1);
+
+        var refusal = Assert.Throws<UserError>(() => Start(1, [1, 2, 3], hasId: false, givenId: 2));
+
+        Assert.Contains("this folder was server 1's: give it that id", refusal.Message);
+        Assert.False(File.Exists(_folder.At("1/myid")));
+        foreach (var id in (int[])[1, 2, 3]) Start(id, [1, 2, 3]);
+        await UntilVoters(1, 2, 3);
+    }
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
@@ -251,7 +296,7 @@ public sealed class EditedFilesTests : IAsyncLifetime
 
     private string CfgOf(int id) => _folder.At($"zoo{id}.cfg");
 
-    private ConfiguredServer Start(int id, int[] voters, bool hasId = true, params string[] more)
+    private ConfiguredServer Start(int id, int[] voters, bool hasId = true, int? givenId = null, params string[] more)
     {
         File.WriteAllLines(CfgOf(id),
         [
@@ -259,7 +304,7 @@ public sealed class EditedFilesTests : IAsyncLifetime
             "syncLimit=50", "initLimit=50", "maxSessionTimeout=60000", .. voters.Select(one => Line(one)), .. more,
         ]);
         if (hasId) WithId(_folder.At($"{id}"), id);
-        return _servers[id] = new(EnsembleSettings.From(Properties.ReadFile(CfgOf(id))));
+        return _servers[id] = new(EnsembleSettings.From(Properties.ReadFile(CfgOf(id)), givenId));
     }
 
     private async Task Stop(params int[] ids)
