@@ -44,7 +44,7 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
     {
         var hasAllAddresses = stored.IsRequested
             ? zab.Settings.Version >= stored.Version
-            : stored.Voters.Remove(Self).All(zab.Configured.Has);
+            : stored.Voters.Union(stored.Observers).Remove(Self).All(zab.Configured.Has);
         if (hasAllAddresses || NamesNoHost) return null;
 
         var logged = disk.History.Configurations.SelectMany(members => members.Addresses).Select(settings.Parse)

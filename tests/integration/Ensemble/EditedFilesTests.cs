@@ -283,6 +283,24 @@ public sealed class EditedFilesTests : IAsyncLifetime
         await UntilVoters(1, 2, 3);
     }
 
+    [Fact, Trait("Rule", "ZAB-RECONF-10")]
+    public async Task Lines_without_a_logged_observer_are_refused_at_other_addresses_and_remove_it_at_the_same()
+    {
+        await Found(1);
+        await Stop(1);
+        foreach (var id in (int[])[1, 2, 4]) Start(id, [1, 2], more: Line(4, "observer"));
+        await UntilVoters(1, 2);
+        await Stop(1, 2);
+        int[] original = [.. _peerPorts];
+        (_peerPorts[1], _peerPorts[2]) = (Ports.Free(), Ports.Free());
+
+        Assert.Contains(Line(4, "observer"), Assert.Throws<UserError>(() => Start(1, [1, 2])).Message);
+
+        original.CopyTo(_peerPorts, 0);
+        foreach (var id in (int[])[1, 2]) Start(id, [1, 2]);
+        await UntilAsync(() => _servers[1].Server.Status.Members is { IsJoint: false, Observers.IsEmpty: true });
+    }
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
