@@ -58,7 +58,12 @@ internal sealed partial class BroadcastLoop
         if (s.IsStalled) return "The others elect one without this server if they are a majority";
         if (members.HasQuorum(s.HasVote ? voters.Append(self) : voters))
             return "The servers with a vote are electing one";
-        if (!s.Durable.HasPast && s.Ballots.Values.All(b => !b.HasAcceptedEpoch))
+        var withPast = s.Ballots.Where(b => b.Value.HasAcceptedEpoch).Select(b => b.Key).ToList();
+        if (s.Durable.AcceptedEpoch == 0 && withPast.Count > 0 && !withPast.Exists(members.Counts))
+            return $"Server {string.Join(" and ", withPast)} is no voter but has data, so empty voters begin no new "
+                + "ensemble. Start the voters with their data. To begin anew without any data, stop all servers and "
+                + $"empty their data folders, also that of server {string.Join(" and ", withPast)}";
+        if (!s.Durable.HasPast && withPast.Count == 0)
             return $"Start all servers. If this ensemble is new and one of them can't run yet, create an empty file "
                 + $"'{StorageNames.Initialize}' in the data folders of {majority} others and restart these servers";
         var unlisted = members.Voters.All(Rules.Configured.Has) ? ""

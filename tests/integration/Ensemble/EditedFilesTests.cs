@@ -301,6 +301,19 @@ public sealed class EditedFilesTests : IAsyncLifetime
         await UntilAsync(() => _servers[1].Server.Status.Members is { IsJoint: false, Observers.IsEmpty: true });
     }
 
+    [Fact, Trait("Rule", "ZAB-VOTE-2")]
+    public async Task Emptied_voters_name_the_observer_whose_data_keeps_them_from_beginning_anew()
+    {
+        foreach (var id in (int[])[1, 2, 4]) Start(id, [1, 2], more: Line(4, "observer"));
+        await Mark(4);
+        await Stop(1, 2);
+        foreach (var id in (int[])[1, 2]) Directory.Delete(_folder.At($"{id}"), recursive: true);
+
+        Start(1, [1, 2], more: Line(4, "observer"));
+
+        await UntilWarned(1, "Server 4 is no voter but has data");
+    }
+
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync()
