@@ -51,11 +51,15 @@ internal partial class Reconfigurer
         members.HasQuorum(holders);
 
     /// <summary>Returns whether this server must stop, because its file puts it into another ensemble than its folder.
-    /// If two sole voters list each other, neither is outnumbered, so the one with the higher id stops.</summary>
+    /// Each sole voter is an ensemble of its own, so it adds to no majority. If two of them list each other, the one
+    /// with the higher id stops.</summary>
     [Rule("ZAB-RECONF-13")]
-    protected virtual bool IsInAnotherEnsemblesPlace(MemberConfig members, ZabChanged i) =>
-        !members.IsRequested && (zab.Configured.HasQuorum(i.Foreign.Keys)
-            || (members.HasQuorum([Self]) && i.Foreign.Any(other => other.Value && other.Key < Self)));
+    protected virtual bool IsInAnotherEnsemblesPlace(MemberConfig members, ZabChanged i)
+    {
+        var alone = i.Foreign.Where(other => other.Value).Select(other => other.Key).ToList();
+        return !members.IsRequested && (zab.Configured.HasQuorum(i.Foreign.Keys.Except(alone))
+            || alone.Exists(id => zab.Configured.HasQuorum([id]) || (members.HasQuorum([Self]) && id < Self)));
+    }
 
     /// <summary>Returns the servers whose files have the same ids and roles as this one. Addresses may differ, because
     /// a server's own host is often 0.0.0.0.</summary>

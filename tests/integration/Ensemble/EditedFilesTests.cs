@@ -207,18 +207,20 @@ public sealed class EditedFilesTests : IAsyncLifetime
         Assert.All(_servers.Values, server => Assert.NotNull(server.Server.Status.Service.Tree.Find("/mark")));
     }
 
-    [Fact, Trait("Rule", "ZAB-RECONF-13")]
-    public async Task Of_two_standalone_servers_that_list_each_other_the_one_with_the_higher_id_stops()
+    [Theory, Trait("Rule", "ZAB-RECONF-13"), InlineData(2), InlineData(3)]
+    public async Task Of_standalone_servers_that_list_each_other_all_stop_but_the_one_with_the_lowest_id(int count)
     {
-        await Task.WhenAll(Start(1, []).ServingAsync(), Start(2, []).ServingAsync());
+        int[] all = [.. Enumerable.Range(1, count)];
+        await Task.WhenAll(all.Select(id => Start(id, []).ServingAsync()));
         await Mark(1);
+        await Stop(all);
 
-        foreach (var id in (int[])[1, 2]) await Restart(id, [1, 2]);
+        foreach (var id in all) Start(id, all);
 
-        Assert.Contains("holds the data of another ensemble", await FailureOf(2));
-        Directory.Delete(_folder.At("2"), recursive: true);
-        Start(2, [1, 2]);
-        await UntilVoters(1, 2);
+        foreach (var id in all[1..]) Assert.Contains("holds the data of another ensemble", await FailureOf(id));
+        foreach (var id in all[1..]) Directory.Delete(_folder.At($"{id}"), recursive: true);
+        foreach (var id in all[1..]) Start(id, all);
+        await UntilVoters(all);
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-10")]

@@ -35,6 +35,18 @@ public class EditedFilesTests
     public void A_server_that_admits_only_its_own_voters_never_grows() => Assert.Equal("ZAB-LIVE-6",
         BrokenBy(new([1], [1, 2, 3], (zab, settings) => new AdmitsOnlyVoters(new(zab), settings))));
 
+    [Theory, Trait("Rule", "ZAB-RECONF-13"), InlineData(true), InlineData(false)]
+    public void Two_servers_of_another_ensemble_stop_a_sole_voter_but_two_other_sole_voters_do_not(bool areAlone)
+    {
+        var rules = new FileEdit([1], [1, 2, 3]).RulesOf(new(1), isEdited: true, isFounder: true);
+        var report = new ZabChanged(Peer.Recover(Durable.New with { Founders = [new(1)] }), false, true)
+        {
+            Foreign = ImmutableSortedDictionary<NodeId, bool>.Empty.Add(new(2), areAlone).Add(new(3), areAlone),
+        };
+
+        Assert.Equal(!areAlone, rules.Take(rules.Initial, report).Effects is [RefuseStart]);
+    }
+
     private static string? BrokenBy(FileEdit edit) => Explore(edit).Violation?.Broken.Invariant;
 
     private static Exploration Explore(params FileEdit[] edits) =>
