@@ -125,6 +125,8 @@ public sealed partial class PeerPort
             return $"the other server's ensemble began with the voters {string.Join(", ", hello.Members)}, and this "
                 + $"one's with {string.Join(", ", founders)}: a server that is to join needs an empty data folder, and "
                 + "server.N lines for itself and the present members";
+        if (!theirs.ReadsFiles && view.Members.At != Zxid.Zero && !view.Members.IsRequested)
+            return $"edited files have changed the members, but server {hello.From} runs an older release: upgrade it";
         if (own.HasForkedFrom(theirs) || theirs.HasForkedFrom(own))
             return $"server {(own.HasForkedFrom(theirs) ? _self : hello.From)} has begun an ensemble of its own: stop "
                 + "it, empty its data folder, and give it server.N lines for all present members";

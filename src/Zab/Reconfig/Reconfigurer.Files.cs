@@ -36,8 +36,14 @@ internal partial class Reconfigurer
             .Select(l => l.Id).Append(Self);
         if (isInForce || !IsAgreedAmong(asked, HoldersOf(asked, i).Intersect(ready))) return new(s, []);
 
+        // An older release sends no file. With reconfigEnabled, it would rewrite its file as after a request.
+        var silent = i.Zab.Connected.Except(i.Files.Keys).Where(id => present.Has(id) || asked.Has(id)).ToList();
         return new(s, zab.ObjectionTo(i.Zab, asked) switch
         {
+            null when silent.Intersect(ready).Any() => [new WarnOperator($"the server.N lines ask for the voters "
+                + $"{asked}, but server {string.Join(" and ", silent.Intersect(ready))} runs an older release: "
+                + "upgrade it")],
+            null when silent.Count > 0 => [],       // The file may be on its way.
             null => [new ProposeChange(WithLeavers(asked, zab.Corrected(present)),
                 ServerLine.TextOf(asked with { Version = Zxid.Zero }, settings.Parse))],
             Objection.FixedMember => [new WarnOperator($"the server.N lines ask for the voters {asked}, but "

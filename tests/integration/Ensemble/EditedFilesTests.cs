@@ -4,6 +4,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Clients.ZooKeeper;
 using Reference.Coordination;
 using Reference.Ensemble.ClientProtocol;
+using Reference.Ensemble.Peers;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
 using Reference.Integration.Hosting;
@@ -314,6 +315,25 @@ public sealed class EditedFilesTests : IAsyncLifetime
         Start(1, [1, 2], more: Line(4, "observer"));
 
         await UntilWarned(1, "Server 4 is no voter but has data");
+    }
+
+    [Fact]
+    public async Task After_edited_files_have_changed_the_members_a_peer_that_sends_no_file_is_refused()
+    {
+        await Found(1);
+        foreach (var id in (int[])[1, 2]) await Restart(id, [1, 2]);
+        await UntilVoters(1, 2);
+        await Stop(2);
+        using var link = await TcpNetwork.Instance.ConnectAsync("127.0.0.1", _peerPorts[1], default);
+        var lineage = new Lineage(HasPast: true, IsAlone: false, default, "127.0.0.1") { ReadsFiles = false };
+        var writer = new FrameWriter(link, _ => link.Abort());
+
+        writer.Begin();
+        new Hello(new(2), new(1), 0, [new(1)]) { Lineage = lineage }.Write(writer);
+        writer.End();
+        writer.Flush();
+
+        await UntilWarned(1, "server 2 runs an older release");
     }
 
     public Task InitializeAsync() => Task.CompletedTask;

@@ -47,6 +47,27 @@ public class EditedFilesTests
         Assert.Equal(!areAlone, rules.Take(rules.Initial, report).Effects is [RefuseStart]);
     }
 
+    [Theory, Trait("Rule", "ZAB-RECONF-11"), InlineData(true), InlineData(false)]
+    public void A_leader_changes_the_members_only_if_each_linked_member_has_sent_its_file(bool hasSent)
+    {
+        var rules = new FileEdit([1, 2, 3], [2, 3]).RulesOf(new(3), isEdited: true, isFounder: true);
+        var leader = Given.Established(Given.Server(3));
+        var follower = leader.Leading!.Learners[0] with { HasVote = true, Stage = LearnerStage.Serving };
+        leader = leader with
+        {
+            Durable = leader.Durable with { Founders = [new(1), new(2), new(3)] },
+            Connected = [new(1), new(2)],
+            Leading = leader.Leading with { Learners = [follower with { Id = new(1) }, follower with { Id = new(2) }] },
+        };
+        var files = leader.Connected.Add(new(3)).Where(id => hasSent || id.Value != 1)
+            .ToImmutableSortedDictionary(id => id, _ => rules.Zab.Configured);
+
+        var effects = rules.Take(rules.Initial, new ZabChanged(leader, false, true) { Files = files }).Effects;
+
+        Assert.Equal(hasSent, effects.OfType<ProposeChange>().Any());
+        Assert.Equal(!hasSent, effects.OfType<WarnOperator>().Any(e => e.Warning.Contains("server 1 runs an older")));
+    }
+
     private static string? BrokenBy(FileEdit edit) => Explore(edit).Violation?.Broken.Invariant;
 
     private static Exploration Explore(params FileEdit[] edits) =>
