@@ -27,7 +27,7 @@ internal static class ReconfigInvariants
 
     [Rule("ZAB-INV-33")]
     public static readonly Invariant<(ImmutableArray<Entry> Acknowledged, History Leader)> EditsLoseNoWrite =
-        new("ZAB-INV-33", "whichever files the servers have, each new leader has all acknowledged writes",
+        new("ZAB-INV-33", "during an edit of the files, each new leader has all acknowledged writes",
             at => at.Acknowledged.All(at.Leader.Entries.Contains));
 
     [Rule("ZAB-LIVE-6")]
