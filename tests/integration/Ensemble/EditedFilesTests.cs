@@ -97,7 +97,7 @@ public sealed class EditedFilesTests : IAsyncLifetime
     }
 
     [Theory, InlineData(1, false), InlineData(1, true), InlineData(0, false), InlineData(2, false)]
-    public async Task A_standalone_server_grows_to_three_under_its_id_or_a_new_one_and_shrinks_again(int id, bool hasLine)
+    public async Task A_standalone_server_grows_to_three_under_its_id_or_another_and_shrinks_again(int id, bool hasLine)
     {
         int[] all = id == 0 ? [0, 2, 3] : [1, 2, 3], alone = hasLine ? [id] : [];
         Start(id, alone, hasId: false);
@@ -277,11 +277,13 @@ public sealed class EditedFilesTests : IAsyncLifetime
         Start(1, [1], hasId: false);
         await Mark(1);
         await Stop(1);
+        Directory.Move(_folder.At("1"), _folder.At("2"));
 
-        var refusal = Assert.Throws<UserError>(() => Start(1, [1, 2, 3], hasId: false, givenId: 2));
+        var refusal = Assert.Throws<UserError>(() => Start(2, [1, 2, 3], hasId: false, givenId: 2));
 
         Assert.Contains("this folder was server 1's: give it that id", refusal.Message);
-        Assert.False(File.Exists(_folder.At("1/myid")));
+        Assert.False(File.Exists(_folder.At("2/myid")));
+        Directory.Move(_folder.At("2"), _folder.At("1"));
         foreach (var id in (int[])[1, 2, 3]) Start(id, [1, 2, 3]);
         await UntilVoters(1, 2, 3);
     }
