@@ -32,7 +32,12 @@ internal sealed class FileEdit(
                 BoundsFailover = true,
                 Addresses = lines.Union(earlier).ToImmutableSortedDictionary(line => line.Node, line => line.Value),
             };
-            var settings = new ReconfigSettings(lines, Parse) { EarlierLines = earlier, AdmitsUnlisted = false };
+            var settings = new ReconfigSettings(lines, Parse)
+            {
+                EarlierLines = earlier,
+                WasEdited = isFounder && !voters.IsSubsetOf(Before.Voters),
+                AdmitsUnlisted = false,
+            };
             return make?.Invoke(zab, settings) ?? new(new(zab), settings);
         });
 
