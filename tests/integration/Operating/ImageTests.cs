@@ -118,7 +118,8 @@ public sealed partial class ImageTests : IDisposable
     [InlineData("KAFKA_PROCESS_ROLES=broker", "KAFKA_PROCESS_ROLES: process.roles needs node.id")]
     [InlineData($"{Connect}|ALLOW_PLAINTEXT_LISTENER=yes|KAFKA_ZOOKEEPER_PROTOCOL=SSL", "PROTOCOL is refused")]
     [InlineData($"{Connect}|ZOO_MY_ID=1", "both a broker and an ensemble server")]
-    [InlineData($"{Connect}|KAFKA_ADVERTISED_LISTENERS=SSL://k:1|KAFKA_SSL_TRUSTSTORE_FILENAME=no", "secrets/no")]
+    [InlineData($"{Connect}|KAFKA_ADVERTISED_LISTENERS=SSL://k:1|KAFKA_INTER_BROKER_LISTENER_NAME=SSL"
+        + "|KAFKA_SSL_KEYSTORE_FILENAME=no", "secrets/no")]
     [InlineData("ZOO_ENABLE_AUTH=yes", "ZOO_ENABLE_AUTH is refused")]
     [InlineData("ZOO_ENABLE_QUORUM_AUTH=yes", "SASL between servers")]
     [InlineData("ZOO_MY_ID=one", "ZOO_MY_ID is refused")]
