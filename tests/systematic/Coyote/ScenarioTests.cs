@@ -84,7 +84,7 @@ public class ClusterScenarioTests(Xunit.Abstractions.ITestOutputHelper output)
         Assert.True(switching.Choices * plain.Steps > plain.Choices * switching.Steps, "locks added no choices");
     }
 
-    [Fact, Trait("Tier", "Full")]
+    [Fact, Trait("Tier", "Nightly")]
     public void The_explorer_tries_every_order_of_the_small_scenario()
     {
         var all = Shared.Value.Exhaust(new(Scenario.Small), seed: 1);
