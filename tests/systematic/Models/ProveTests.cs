@@ -6,8 +6,8 @@ namespace Reference.Systematic.Models;
 
 public class ProveTests
 {
-    /// <summary>The solver with which the last release was proved.</summary>
-    private const string ReleasedSolver = "Z3 version 4.8.12 ";
+    /// <summary>The solver that has verified the proofs of <c>eng/proved-commit</c>.</summary>
+    private const string ProvedWith = "Z3 version 4.8.12 ";
 
     public static TheoryData<string> Models =>
         [.. ProvedModel.In(Path.Combine(RuleIndex.Root(), ProvedModel.InRepository)).Select(model => model.Name)];
@@ -21,15 +21,15 @@ public class ProveTests
     }
 
     [SolverTheory, MemberData(nameof(Models)), Trait("Tier", "Full")]
-    public async Task A_model_is_proved_unless_its_files_and_tools_equal_those_of_the_last_release(string model)
+    public async Task A_model_is_proved_unless_its_files_and_tools_equal_those_of_the_proved_commit(string model)
     {
         var source = $"{ProvedModel.InRepository}/{model}.*";
         Assert.Contains($"/{model}.dfy", await Run(0, "git", "ls-files", "--cached", "--others", "--", source));
 
-        var changed = await ChangedSinceRelease(source, $"{CompiledModels.InRepository}/{model}.g.cs",
+        var changed = await ChangedSinceProof(source, $"{CompiledModels.InRepository}/{model}.g.cs",
             ".config/dotnet-tools.json", "src/Reference/Commands/Check/Proofs", ":!*/ProveCommand.cs");
 
-        if (changed != "" || !(await Run(0, "z3", "--version")).StartsWith(ReleasedSolver))
+        if (changed != "" || !(await Run(0, "z3", "--version")).StartsWith(ProvedWith))
             await Dafny_verifies_each_model_and_its_generated_code_is_up_to_date(model);
     }
 
@@ -47,11 +47,11 @@ public class ProveTests
         string guard, int code, string why) =>
         Assert.Contains(why, await Prove(code, "--guards", guard));
 
-    /// <summary>Lists the files that differ from the release's, also those that Git doesn't know yet.</summary>
-    private static async Task<string> ChangedSinceRelease(params string[] paths)
+    /// <summary>Lists the files that differ from the proved commit's, also those that Git doesn't know yet.</summary>
+    private static async Task<string> ChangedSinceProof(params string[] paths)
     {
-        var release = File.ReadAllText(Path.Combine(RuleIndex.Root(), "eng/released-commit")).Trim();
-        return await Run(0, "git", ["diff", "--name-only", release, "--", .. paths])
+        var proved = File.ReadAllText(Path.Combine(RuleIndex.Root(), "eng/proved-commit")).Trim();
+        return await Run(0, "git", ["diff", "--name-only", proved, "--", .. paths])
             + await Run(0, "git", ["ls-files", "--others", "--", .. paths]);
     }
 
