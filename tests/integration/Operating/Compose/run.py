@@ -136,7 +136,7 @@ class Service:
         run("cp", "-a", root, f"{self.bundle}/root")
         hostname = self.hostname
         command = words("command") if "command" in self.spec else [] if "entrypoint" in self.spec else image["Cmd"]
-        user = [int({"root": 0, "appuser": 1000}.get(part, part) or 1000)
+        user = [int({"root": 0, "appuser": 1000, "": 1000}.get(part, part))
                 for part in self.spec.get("user", image["User"]).split(":")] + [0]
         rights = ["CAP_CHOWN", "CAP_DAC_OVERRIDE", "CAP_FOWNER"] if user[0] == 0 else []
         config = {

@@ -9,7 +9,8 @@ services:
     image: zookeeper:3.9
     command: zkServer.sh start-foreground
     environment: {ZOO_MY_ID: 2, ZOO_SERVERS: *servers}
-    volumes: ["two:/data", "two-log:/datalog"]
+    user: root      # Docker creates these folders for root.
+    volumes: ["./two:/data", "./two-log:/datalog"]
     healthcheck: {test: "./bin/zkCli.sh ls /"}
   zoo3:
     image: zookeeper:3.9
