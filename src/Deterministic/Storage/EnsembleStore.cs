@@ -69,13 +69,11 @@ internal sealed class EnsembleStore : IStore
         // The storage reports only what it has flushed, so the model stays as it is.
     }
 
-    /// <summary>Nothing can miss a snapshot that once was ahead of the log, or whose installation was the last write.
-    /// </summary>
+    /// <summary>Nothing can miss a snapshot that once was ahead of the log.</summary>
     public IEnumerable<(string Path, int[] Boundaries)> Files() =>
     [
         .. Recovery.LogFiles(_run.Disk).Select(file => (file.Name, RecordsIn(file.Name))),
-        .. Recovery.Zxids(_run.Disk, "snapshot.")
-            .Where(_ => !_hasSkippedLog && !_states.Take(2).Any(state => state.IsInstalled))
+        .. Recovery.Zxids(_run.Disk, "snapshot.").Where(_ => !_hasSkippedLog)
             .Select(zxid => (SnapshotFile.NameOf(zxid), (int[])[0])),
     ];
 
@@ -135,7 +133,7 @@ internal sealed class EnsembleStore : IStore
     private void Write(Write write, State after)
     {
         _run.Note($"write {write}");
-        _states.Add(after with { IsInstalled = write is InstallSnapshot });
+        _states.Add(after);
         if (write is not Zab.Append) _unpersistedCuts = _states.Count - 1;
         _storage.Add(write);
     }
@@ -189,8 +187,6 @@ internal sealed class EnsembleStore : IStore
 
     private sealed record State(int Accepted, int Current, bool HasVote, ImmutableList<long> Zxids)
     {
-        public bool IsInstalled { get; init; }
-
         public bool Matches(State other) => Zxids.SequenceEqual(other.Zxids)
             && (Accepted, Current, HasVote) == (other.Accepted, other.Current, other.HasVote);
 

@@ -85,7 +85,6 @@ public sealed class EnsembleStorage : IDisposable
                 }
                 else if (batch[i] is { } write)
                 {
-                    _log.SaveEnd();     // An epoch may rely on a snapshot that was installed just before.
                     if (write is AdoptFounders adopted) SaveFounders(adopted.Founders);
                     else await PersistAsync(write).ConfigureAwait(false);
                     PublishSize();
@@ -201,6 +200,7 @@ public sealed class EnsembleStorage : IDisposable
         _log.Add(LogRecordKind.InstallSnapshot, _last = write.Zxid, []);
         await _log.SyncAsync().ConfigureAwait(false);
         file.Publish();
+        _log.SaveEnd();     // From here on, recovery notices if the record or its snapshot is gone.
     }
 
     private void SaveFounders(ImmutableSortedSet<NodeId> founders)

@@ -185,10 +185,12 @@ public sealed class StorageTests
         using var folder = new TemporaryFolder();
         await using var server = new ServerOnDisk(folder);
         await server.WriteAsync([.. NewEpoch, Entry(1, 1), Entry(1, 2)]);
+        using var earlier = folder.Copy();
         await server.WriteAsync(new InstallSnapshot(Zxid.Of(2, 7), new(new byte[] { 5, 6 })));
 
         using (var before = folder.Copy())
         {
+            File.Copy(earlier.At(StorageNames.LogEnd), before.At(StorageNames.LogEnd), overwrite: true);
             File.Move(before.At("version-2/snapshot.200000007"), before.At("version-2/snapshot.200000007.install.tmp"));
             await using (var kept = new ServerOnDisk(before))
             {
@@ -206,6 +208,23 @@ public sealed class StorageTests
         Assert.Equal(Zxid.Of(2, 7), installed.Recovered.Durable.History.Base);
         Assert.Equal(["2.8"], installed.History);
         Assert.Equal([5, 6], installed.Recovered.Snapshot!.Value.ToArray());
+    }
+
+    [Fact]
+    public async Task A_log_that_lost_the_record_of_its_last_installed_snapshot_counts_as_data_loss()
+    {
+        using var folder = new TemporaryFolder();
+        await using var server = new ServerOnDisk(folder);
+        await server.WriteAsync([.. NewEpoch, Entry(1, 1), Entry(1, 2)]);
+        using var earlier = folder.Copy();
+        await server.WriteAsync(new InstallSnapshot(Zxid.Of(1, 1), new(new byte[1])));
+        using var damaged = folder.Copy();
+        var log = Path.GetRelativePath(earlier.Path, Directory.GetFiles(earlier.At("version-2"), "log.*").Single());
+        File.Copy(earlier.At(log), damaged.At(log), overwrite: true);
+
+        await using var restarted = new ServerOnDisk(damaged);
+
+        Assert.False(restarted.Recovered.Durable.HasVote);
     }
 
     [Theory, InlineData(true), InlineData(false)]
