@@ -33,8 +33,7 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
     }
 
     /// <summary>Returns the id of the leader that the ensemble has stored for a partition, or −1.</summary>
-    public int LeaderOf(PartitionId id) =>
-        (_store.Read(MetadataKey.Partition(id)).Node?.Value as PartitionEntry)?.State.Leader.Value ?? -1;
+    public int LeaderOf(PartitionId id) => StateOf(id)?.Leader.Value ?? -1;
 
     public bool IsRegistered(int broker) => _tree?.Find($"/brokers/ids/{broker}") is not null;
 
@@ -56,6 +55,9 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
         Check(MetadataStore.StepInvariants, (before, _store), "the ensemble", what);
         foreach (var partition in _partitions.Values) partition.CheckIsr();
     }
+
+    private PartitionState? StateOf(PartitionId id) =>
+        (_store.Read(MetadataKey.Partition(id)).Node?.Value as PartitionEntry)?.State;
 
     private void Assign(string topic, Coordination.Node? znode)
     {
@@ -148,14 +150,14 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
         {
             if (_committer is null) return;
             var promised = Math.Min(_committer.Settings.MinInSync, after.Length);
-            watch.Check([MoveProperties.MovesKeepAcknowledgedRecords], (before.Count(HadCommitted),
+            var trusted = MoveProperties.Trusted(before, watch.StateOf(id));
+            watch.Check([MoveProperties.MovesKeepAcknowledgedRecords], (trusted.Count(HadCommitted),
                 after.Count(HadCommitted), promised), $"{Last}, and the ensemble", $"a move to {BrokerSet.Of(after)}");
         }
 
         public void CheckIsr()
         {
-            if (_committer is null
-                || watch._store.Read(MetadataKey.Partition(id)).Node?.Value is not PartitionEntry { State: var stored }
+            if (_committer is null || watch.StateOf(id) is not { } stored
                 || stored.LeaderEpoch != _committer.EnteredEpoch) return;
             foreach (var member in stored.Isr)
                 if (!HadCommitted(member))

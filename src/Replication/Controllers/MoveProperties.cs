@@ -7,7 +7,8 @@ internal static class MoveProperties
 {
     /// <summary>
     /// <c>Before</c> and <c>After</c> count the replicas that hold a given acknowledged record, before and after a
-    /// change of the assignment. <c>Promised</c> is <c>min.insync.replicas</c>.
+    /// change of the assignment. Only those that are <see cref="Trusted"/> count before it. <c>Promised</c> is
+    /// <c>min.insync.replicas</c>.
     /// </summary>
     [Rule("CTRL-INV-17")]
     public static readonly Invariant<(int Before, int After, int Promised)> MovesKeepAcknowledgedRecords =
@@ -31,4 +32,9 @@ internal static class MoveProperties
     public static readonly Invariant<(bool IsReplica, bool HasLog)> FormerReplicasAreEmptied =
         new("CTRL-LIVE-10", "a registered broker deletes the log of a partition that has moved away",
             broker => broker.IsReplica || !broker.HasLog);
+
+    /// <summary>Returns the replicas that a clean election could choose. Another one may have a record too, but it
+    /// has lagged or may have lost data, so nothing depends on its copy.</summary>
+    public static ImmutableArray<BrokerId> Trusted(ImmutableArray<BrokerId> replicas, PartitionState? stored) =>
+        stored is null ? [] : [.. replicas.Where(stored.Isr.Union(stored.Elr).Union(stored.LastKnown).Contains)];
 }

@@ -60,9 +60,10 @@ public sealed partial record ClusterWorld
             broken ??= Check(MoveProperties.CandidatesAreReplicas, (state, replicas), _ => Outsider(state, replicas));
         if (old.All(replicas.Contains)) return this with { _broken = broken };
 
+        var trusted = MoveProperties.Trusted(old, StateOf(before));
         foreach (var promise in _replicas.Ask(0, static (r, _) => r.Observed).Acknowledged)
         {
-            var copies = (Holders(old, promise).Count(), Holders(replicas, promise).Count(),
+            var copies = (Holders(trusted, promise).Count(), Holders(replicas, promise).Count(),
                 Math.Min(_setup.Partition.MinInSync, replicas.Length));
             broken ??= Check(MoveProperties.MovesKeepAcknowledgedRecords, copies, _ => LeftBehind(promise, replicas));
         }

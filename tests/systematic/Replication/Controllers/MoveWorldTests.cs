@@ -2,6 +2,8 @@ using Reference.Checking;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Worlds.Clusters;
+using Reference.Worlds.Nodes;
+using Reference.Worlds.Partitions;
 
 namespace Reference.Systematic.Replication.Controllers;
 
@@ -24,6 +26,44 @@ public class MoveWorldTests
 
         string? BrokenBy(Type wrong, params ImmutableArray<string> checks) =>
             Explore(Rules.Correct.With(wrong), reduced, checks).Violation?.Broken.Invariant;
+    }
+
+    /// <summary>Broker 3 acknowledges a record while broker 2 lags, and then loses power.</summary>
+    [Fact, Trait("Rule", "CTRL-INV-17")]
+    public void Cancelling_may_drop_a_replica_that_may_have_lost_records()
+    {
+        const string Routine =
+            "store serves,order arrives,retry,store takes ISR,store answers,session of the dead ends,start again";
+        var setup = ClusterWorlds.Cluster(controllers: 1, shrinks: 1, expiries: 0)
+            .Moving(from: [1, 2], to: [2, 3], requests: 2);
+        var world = ClusterWorld.Start(setup with { Reduced = false });
+
+        Play("lag", broker: 1, () => Stored().Isr.Count == 1);
+        Play("move partition", broker: 1, () => Stored().Isr.Contains(new(3)), thirdFetches: true);
+        Play("produce", broker: 1, () => world.Replicas.Observed.Acknowledged.Any(), thirdFetches: true);
+        Play("!crash", broker: 3, () => Stored() is { Isr.Count: 1, Elr.IsEmpty: true });
+        Play("cancel move", broker: 1,
+            () => world.Stored.Read(MetadataKey.Topic("t")).Node?.Value is TopicAssignment { Partitions: [[_, _]] });
+
+        Assert.Null(world.Broken);
+
+        void Play(string first, int broker, Func<bool> isDone, bool thirdFetches = false)
+        {
+            world = world.After(world.ListMoves().First(move => KindOf(move) == first && move.Owner == broker - 1))!;
+            for (var steps = 0; !isDone() || world.ListMoves().Exists(IsRoutine); steps++)
+            {
+                Assert.True(steps < 200, $"{first} hasn't reached its goal");
+                var moves = world.ListMoves();
+                world = world.After(moves.Where(IsRoutine).Concat(
+                    moves.Where(move => thirdFetches && move.Owner == 2 && KindOf(move) is "ask" or "fetch")).First())!;
+            }
+        }
+
+        static bool IsRoutine(Move move) => Routine.Split(',').Contains(KindOf(move));
+
+        static string KindOf(Move move) => ClusterWorld.Kinds[move.Kind];
+
+        PartitionState Stored() => world.Stored.StateOf(new("t", 0))!;
     }
 
     private static Exploration Explore(Rules rules, bool reduced, params ImmutableArray<string> checks)
