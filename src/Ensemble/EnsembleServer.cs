@@ -120,6 +120,9 @@ public sealed class EnsembleServer : IDisposable
     /// <summary>Stops the server cleanly. The server completes its writes and closes its connections.</summary>
     public void Stop() => _loop.Stop();
 
+    /// <inheritdoc cref="BroadcastHost.SettleAsync"/>
+    internal Task SettleAsync() => _host.SettleAsync();
+
     /// <inheritdoc/>
     public void Dispose()
     {

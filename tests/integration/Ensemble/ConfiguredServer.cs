@@ -90,6 +90,12 @@ internal sealed class ConfiguredServer : IAsyncDisposable
     {
         Server.Stop();
         using (_disk)
-        using (Server) await Running;
+        using (Server)
+        {
+            // A server that fails doesn't wait for its writes, and the test may go on with its folder.
+            await Running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Server.SettleAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Running;
+        }
     }
 }
