@@ -200,7 +200,7 @@ public sealed class EnsembleStorage : IDisposable
         _log.Add(LogRecordKind.InstallSnapshot, _last = write.Zxid, []);
         await _log.SyncAsync().ConfigureAwait(false);
         file.Publish();
-        _log.SaveEnd();     // From here on, recovery notices if the record or its snapshot is gone.
+        _log.SyncEnd();     // From here on, recovery notices if the record or its snapshot is gone.
     }
 
     private void SaveFounders(ImmutableSortedSet<NodeId> founders)

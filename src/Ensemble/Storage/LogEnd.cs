@@ -5,9 +5,10 @@ namespace Reference.Ensemble.Storage;
 
 /// <summary>Keeps a file that records how far the transaction log has been synced. If the log ends before that position
 /// after a restart, the disk has lost data.</summary>
-/// <remarks>The file is written after each sync of the log, but is synced only before the log is shortened. So it may
-/// be out of date, but it never names an offset that wasn't synced. Its format is big-endian: the log file's sequence
-/// number int64, the offset after its last synced record int64, and the CRC-32C of both.</remarks>
+/// <remarks>The file is written after each sync of the log, but is synced only before the log is shortened and after
+/// a snapshot is installed. So it may be out of date, but it never names an offset that wasn't synced. Its format is
+/// big-endian: the log file's sequence number int64, the offset after its last synced record int64, and the CRC-32C of
+/// both.</remarks>
 public sealed class LogEnd(IDisk disk) : IDisposable
 {
     private const int Numbers = 16, Length = Numbers + 4;
@@ -41,6 +42,14 @@ public sealed class LogEnd(IDisk disk) : IDisposable
         var checksum = BinaryPrimitives.ReadUInt32BigEndian(bytes.AsSpan(Numbers));
         if (checksum != Crc32C.Of(bytes.AsSpan(0, Numbers))) return null;
         return (BinaryPrimitives.ReadInt64BigEndian(bytes), BinaryPrimitives.ReadInt64BigEndian(bytes.AsSpan(8)));
+    }
+
+    /// <summary>Removes the position of a log that is gone, beside which a new log would look too short.</summary>
+    internal static void Forget(IDisk disk)
+    {
+        if (!disk.Exists(StorageNames.LogEnd)) return;
+        disk.Delete(StorageNames.LogEnd);
+        disk.FlushFolder(StorageNames.Folder);
     }
 
     /// <inheritdoc/>

@@ -101,6 +101,13 @@ public sealed class LogFile : IDisposable
     /// server doesn't sync.</summary>
     public void SaveEnd() => _synced.Save(Sequence, _end);
 
+    /// <summary>Saves the position like <see cref="SaveEnd"/>, and also syncs it.</summary>
+    internal void SyncEnd()
+    {
+        SaveEnd();
+        _synced.Flush();
+    }
+
     /// <inheritdoc/>
     public void Dispose()
     {

@@ -117,7 +117,11 @@ public static class Recovery
     private static (History, LogFile) ReadLog(IDisk disk, Zxid baseZxid, List<Zxid> snapshots, ILogger log)
     {
         var files = LogFiles(disk);
-        if (files.Count == 0) return (new(baseZxid, []), LogFile.Create(disk, 1, new(baseZxid.Value + 1)));
+        if (files.Count == 0)
+        {
+            LogEnd.Forget(disk);
+            return (new(baseZxid, []), LogFile.Create(disk, 1, new(baseZxid.Value + 1)));
+        }
 
         var obsolete = CountObsolete(files, baseZxid);
         if (obsolete == 0 && files[0].First.Value > baseZxid.Value + 1)

@@ -227,6 +227,50 @@ public sealed class StorageTests
         Assert.False(restarted.Recovered.Durable.HasVote);
     }
 
+    [Fact]
+    public async Task The_saved_end_of_a_removed_log_says_nothing_about_the_next_log()
+    {
+        using var folder = new TemporaryFolder();
+        await using (var first = new ServerOnDisk(folder)) await first.WriteAsync([.. NewEpoch, Entry(1, 1)]);
+        foreach (var name in (string[])[FirstLog, StorageNames.AcceptedEpoch, StorageNames.CurrentEpoch])
+            File.Delete(folder.At(name));
+        await using var server = new ServerOnDisk(folder);
+        await server.WriteAsync(NewEpoch);
+        using var killed = folder.Copy();
+
+        await using var restarted = new ServerOnDisk(killed);
+
+        Assert.True(restarted.Recovered.Durable.HasVote);
+    }
+
+    [Fact]
+    public async Task A_missing_snapshot_from_the_leader_is_noticed_after_a_power_failure()
+    {
+        var left = 0;
+        for (var seed = 0; seed < 20; seed++)
+        {
+            var disk = new MemoryDisk(SystemClock.Instance) { KeepsAnySubset = true };
+            disk.CreateFolder(StorageNames.Folder);
+            disk.FlushFolder("");
+            using var storage = new EnsembleStorage(disk, Recovery.Run(disk, NullLogger.Instance), 3, Persisted,
+                SystemClock.Instance, NullLogger.Instance);
+            Write[] writes = [.. NewEpoch, new InstallSnapshot(Zxid.Of(1, 7), new(new byte[1]))];
+            left = writes.Length;
+            foreach (var write in writes) storage.Add(write);
+            storage.Start();
+            await Assert.ThrowsAsync<OperationCanceledException>(storage.RunAsync);
+            disk.LosePower(new(seed));
+            disk.Delete(SnapshotFile.NameOf(Zxid.Of(1, 7)));
+
+            Assert.False(Recovery.Run(disk, NullLogger.Instance).Durable.HasVote, $"seed {seed}");
+        }
+
+        void Persisted(int count)
+        {
+            if ((left -= count) == 0) throw new OperationCanceledException("the power fails");
+        }
+    }
+
     [Theory, InlineData(true), InlineData(false)]
     public async Task A_missing_snapshot_from_the_leader_counts_as_data_loss_unless_a_later_one_replaced_it(
         bool isReplaced)
