@@ -114,14 +114,15 @@ public sealed class EnsembleServer : IDisposable
     }
 
     /// <summary>Runs the server until <see cref="Stop"/> is called. If an error forces the server to stop, this method
-    /// throws the error's exception.</summary>
+    /// throws the error's exception at once. Call <see cref="SettleAsync"/> before you use the folder again.</summary>
     public Task RunAsync() => _host.RunAsync(_ownLine is null ? _clients.RunAsync : ServeAsync, _clients.Dispose);
 
     /// <summary>Stops the server cleanly. The server completes its writes and closes its connections.</summary>
     public void Stop() => _loop.Stop();
 
-    /// <inheritdoc cref="BroadcastHost.SettleAsync"/>
-    internal Task SettleAsync() => _host.SettleAsync();
+    /// <summary>After <see cref="RunAsync"/> has ended or failed, waits until the server no longer writes to its
+    /// folder.</summary>
+    public Task SettleAsync() => _host.SettleAsync();
 
     /// <inheritdoc/>
     public void Dispose()
