@@ -80,12 +80,16 @@ internal static class CommandList
 
     public static IEnumerable<ListedCommand> All => Groups.SelectMany(group => group.Commands);
 
+    /// <summary>Says that the native executable can't do something, and how to run the command instead.</summary>
+    public static string CompilerAdvice(string what, string name) =>
+        $"{what} compiles code while it runs, and a native executable has no compiler. "
+        + $"Use: dotnet run -c Release --project src/Reference -- {name}";
+
     /// <summary>Creates a stub for a command that isn't available in the native executable. The stub tells the user how
     /// to run the command with <c>dotnet run</c>.</summary>
     private static Command NeedsCompiler(string name)
     {
-        var advice = $"The command {name} compiles code while it runs, and a native executable has no compiler. "
-            + $"Use: dotnet run -c Release --project src/Reference -- {name}";
+        var advice = CompilerAdvice($"The command {name}", name);
         var command = new Command(name, advice) { new Argument<string[]>("arguments") { Hidden = true } };
         command.SetAction(int (_) => throw new UserError(advice));
         return command;

@@ -92,6 +92,17 @@ public sealed class NativeExecutable(NativeBuild build) : IDisposable
     public async Task A_command_that_needs_a_compiler_says_how_to_run_it() =>
         Assert.Contains("dotnet run", (await Run("break", "ZAB-SYNC-9", "--naive")).StandardError);
 
+    [InstalledFact(Installed.Gcc), Trait("Tier", "Full")]
+    public async Task A_saved_run_that_needs_a_compiler_says_how_to_replay_it()
+    {
+        File.WriteAllText(_folder.At("saved.json"), """{ "command": "storage", "seed": 1 }""");
+
+        var replayed = await Run("replay", _folder.At("saved.json"));
+
+        Assert.Equal(2, replayed.ExitCode);
+        Assert.Contains("dotnet run -c Release --project src/Reference -- replay", replayed.StandardError);
+    }
+
     public void Dispose() => _folder.Dispose();
 
     private async Task<BufferedCommandResult> Run(params string[] arguments) =>

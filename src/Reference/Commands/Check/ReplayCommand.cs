@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Runtime.CompilerServices;
 using Reference.Checking.Tools;
 using Reference.Deterministic.Storage;
+using Reference.Hosting;
 
 namespace Reference.Commands;
 
@@ -45,6 +46,9 @@ public static class ReplayCommand
                 return StorageCommand.Replay(file);
             if (!Directory.Exists(file) && CounterexampleFile.IsCounterexample(file))
                 return OfRun(runs.Repeat(file, parsed));
+            if (!RuntimeFeature.IsDynamicCodeSupported && File.Exists(file) && IsJson(file))
+                throw new UserError($"{file} is no trace, and no run of a world. "
+                    + CommandList.CompilerAdvice("A replay of simulate, coyote or storage", "replay FILE"));
             return TraceCheck.Run(file, (line, _) => Console.Out.WriteLine(line)) ? 0 : 1;
         }
         catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException
@@ -54,6 +58,12 @@ public static class ReplayCommand
                 + "process wrote with --trace");
             return 2;
         }
+    }
+
+    private static bool IsJson(string path)
+    {
+        using var file = File.OpenText(path);
+        return file.Peek() == '{';
     }
 
     /// <summary>A saved run is meant to fail, so a script must be able to tell its passing from a trace's.</summary>
