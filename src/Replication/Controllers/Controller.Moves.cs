@@ -30,11 +30,14 @@ public partial class Controller
 
     /// <summary>
     /// Returns a partition's replicas during a reassignment: the target replicas, then the original ones. A replica
-    /// that only a superseded reassignment added is dropped, unless it is a candidate for a clean election.
+    /// that only a superseded reassignment added is dropped, unless it may have the only complete log.
     /// </summary>
     [Rule("CTRL-MOVE-2")]
     protected virtual ImmutableArray<BrokerId> ReplicasDuring(PartitionMove move, PartitionView view) =>
-        [.. move.Target.Union(view.Replicas.Where(r => move.Origin.Contains(r) || Candidates(view.State).Contains(r)))];
+    [
+        .. move.Target.Union(view.Replicas.Where(r =>
+            move.Origin.Contains(r) || Candidates(view.State, view.Replicas).Contains(r))),
+    ];
 
     /// <summary>
     /// A reassignment is complete when the partition has a leader, and all target replicas are in the ISR.
@@ -50,7 +53,7 @@ public partial class Controller
     [Rule("CTRL-MOVE-4")]
     protected virtual bool MayReturn(
         ControllerState s, PartitionId id, PartitionState? state, ImmutableArray<BrokerId> origin) =>
-        Candidates(state).All(origin.Contains)
+        Candidates(state, s.Partitions[id].Replicas).All(origin.Contains)
         || (state!.Leader != BrokerId.None
             && origin.Count(state.Isr.Contains) >= Math.Min(MinInsyncReplicas(s, id.Topic), origin.Length));
 
@@ -89,9 +92,14 @@ public partial class Controller
     private static bool IsMoving(TopicView topic) =>
         topic.IsChanging || !topic.Wishes.IsEmpty || !topic.Assignment!.Moves.IsEmpty;
 
-    /// <summary>The replicas that could become the leader without an unclean election.</summary>
-    private static BrokerSet Candidates(PartitionState? state) =>
-        state?.Isr.Union(state.Elr).Union(state.LastKnown) ?? BrokerSet.Empty;
+    /// <summary>
+    /// The replicas that could become the leader without an unclean election. If there is none, any replica may have
+    /// the best log that is left, so all of them count.
+    /// </summary>
+    private static BrokerSet Candidates(PartitionState? state, ImmutableArray<BrokerId> replicas) =>
+        state is null ? BrokerSet.Empty
+        : HasNoCandidate(state) ? BrokerSet.Of(replicas)
+        : state.Isr.Union(state.Elr).Union(state.LastKnown);
 
     private static Placement PlacementOf(ControllerState s, PartitionId id)
     {

@@ -34,7 +34,9 @@ internal static class MoveProperties
             broker => broker.IsReplica || !broker.HasLog);
 
     /// <summary>Returns the replicas that a clean election could choose. Another one may have a record too, but it
-    /// has lagged or may have lost data, so nothing depends on its copy.</summary>
+    /// has lagged or may have lost data, so its copy matters only if a clean election could choose nobody.</summary>
     public static ImmutableArray<BrokerId> Trusted(ImmutableArray<BrokerId> replicas, PartitionState? stored) =>
-        stored is null ? [] : [.. replicas.Where(stored.Isr.Union(stored.Elr).Union(stored.LastKnown).Contains)];
+        stored?.Isr.Union(stored.Elr).Union(stored.LastKnown) is { IsEmpty: false } electable
+            ? [.. replicas.Where(electable.Contains)]
+            : replicas;
 }

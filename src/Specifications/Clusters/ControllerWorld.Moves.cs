@@ -171,8 +171,9 @@ public sealed partial class ControllerWorld
                 && replicas.Except(target).All(p.Replicas.Contains));
     }
 
-    /// <summary>The replicas that could lead without an unclean election.</summary>
-    private static BrokerSet Hopes(Partition p) => p.State is { } state ? Candidates(state).Union(state.LastKnown) : [];
+    /// <summary>The replicas that could lead without an unclean election, or all of them if none could.</summary>
+    private static BrokerSet Hopes(Partition p) => p.State is not { } state ? []
+        : Candidates(state).Union(state.LastKnown) is { IsEmpty: false } clean ? clean : BrokerSet.Of(p.Replicas);
 
     /// <summary>A move may end when its target is in sync. A return may also end if it loses no candidate, or when
     /// enough of the origin is in sync.</summary>

@@ -116,6 +116,29 @@ public class ControllerMoveTests
         cluster.AssertHealed();
     }
 
+    [Theory, Trait("Rule", "CTRL-MOVE-4"), Trait("Rule", "CTRL-MOVE-2")]
+    [InlineData(true, "0:[2,3] moving from [2] to [2]", "0:[2]")]
+    [InlineData(false, "0:[4,3,2] moving from [2] to [4]", "0:[4]")]
+    public void An_added_replica_stays_while_no_replica_is_known_to_be_complete(
+        bool cancels, string waiting, string ended)
+    {
+        var cluster = WithTopic(2);
+        cluster.Move(3);
+        cluster.Lose(2);
+        cluster.Start(new(2), lost: new([T0]));
+        cluster.Run();
+        Assert.StartsWith("leader -1", $"{cluster.StateOf("t")}");
+
+        Assert.Equal(ErrorCode.None, cancels ? cluster.Cancel() : cluster.Move(4));
+        Assert.Equal(waiting, cluster.Placement());
+        Assert.Contains(T0, cluster.Nodes[new(3)].Replicas.Keys);
+
+        Assert.Equal(ErrorCode.None, cluster.Elect(unclean: true));
+        if (cluster.Placement() != ended) cluster.SetIsr(2, 3);
+        Assert.Equal(ended, cluster.Placement());
+        cluster.AssertHealed();
+    }
+
     [Fact, Trait("Rule", "CTRL-MOVE-2")]
     public void A_new_reassignment_replaces_the_one_in_progress()
     {
