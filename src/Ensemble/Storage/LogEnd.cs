@@ -5,10 +5,9 @@ namespace Reference.Ensemble.Storage;
 
 /// <summary>Keeps a file that records how far the transaction log has been synced. If the log ends before that position
 /// after a restart, the disk has lost data.</summary>
-/// <remarks>The file is written after each sync of the log, but is synced only before the log is shortened and after
-/// a snapshot is installed. So it may be out of date, but it never names an offset that wasn't synced. Its format is
-/// big-endian: the log file's sequence number int64, the offset after its last synced record int64, and the CRC-32C of
-/// both.</remarks>
+/// <remarks>The file is written after each sync of the log, but is synced only at a start and after a snapshot is
+/// installed. So it may be out of date, but it never names an offset that wasn't synced. Its format is big-endian: the
+/// log file's sequence number int64, the offset after its last synced record int64, and the CRC-32C of both.</remarks>
 public sealed class LogEnd(IDisk disk) : IDisposable
 {
     private const int Numbers = 16, Length = Numbers + 4;

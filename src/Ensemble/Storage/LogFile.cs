@@ -67,9 +67,9 @@ public sealed class LogFile : IDisposable
         var file = disk.Open(content.Name, create: false);
         var synced = new LogEnd(disk);
         synced.Save(content.Sequence, end);
+        synced.Flush();
         if (end < content.Used)
         {
-            synced.Flush();
             file.SetLength(end);
             file.Preallocate(content.Used);
             file.Flush();

@@ -243,8 +243,8 @@ public sealed class StorageTests
         Assert.True(restarted.Recovered.Durable.HasVote);
     }
 
-    [Fact]
-    public async Task A_missing_snapshot_from_the_leader_is_noticed_after_a_power_failure()
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_missing_snapshot_from_the_leader_is_noticed_after_a_power_failure(bool wasKilled)
     {
         var left = 0;
         for (var seed = 0; seed < 20; seed++)
@@ -259,6 +259,14 @@ public sealed class StorageTests
             foreach (var write in writes) storage.Add(write);
             storage.Start();
             await Assert.ThrowsAsync<OperationCanceledException>(storage.RunAsync);
+            if (wasKilled)
+            {
+                // The process has died before it saved the end, and the next one has only recovered.
+                using var end = new LogEnd(disk);
+                end.Save(1, LogFormat.FileHeader);
+                end.Flush();
+                Recovery.Run(disk, NullLogger.Instance).Log.Dispose();
+            }
             disk.LosePower(new(seed));
             disk.Delete(SnapshotFile.NameOf(Zxid.Of(1, 7)));
 
