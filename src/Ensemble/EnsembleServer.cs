@@ -114,15 +114,19 @@ public sealed class EnsembleServer : IDisposable
     }
 
     /// <summary>Runs the server until <see cref="Stop"/> is called. If an error forces the server to stop, this method
-    /// throws the error's exception at once. Call <see cref="SettleAsync"/> before you use the folder again.</summary>
+    /// throws the error's exception at once, and its last writes may go on (<see cref="SettleAsync"/>).</summary>
     public Task RunAsync() => _host.RunAsync(_ownLine is null ? _clients.RunAsync : ServeAsync, _clients.Dispose);
 
     /// <summary>Stops the server cleanly. The server completes its writes and closes its connections.</summary>
     public void Stop() => _loop.Stop();
 
     /// <summary>After <see cref="RunAsync"/> has ended or failed, waits until the server no longer writes to its
-    /// folder.</summary>
-    public Task SettleAsync() => _host.SettleAsync();
+    /// folder. After that and <see cref="Dispose"/>, the folder can be opened again or deleted.</summary>
+    public async Task SettleAsync()
+    {
+        await _host.SettleAsync().ConfigureAwait(false);
+        if (_ownLine is not null) await _ownLine.Done.ConfigureAwait(false);
+    }
 
     /// <inheritdoc/>
     public void Dispose()
