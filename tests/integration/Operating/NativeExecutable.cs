@@ -97,9 +97,10 @@ public sealed class NativeExecutable(NativeBuild build) : IDisposable
     {
         File.WriteAllText(_folder.At("saved.json"), """{ "command": "storage", "seed": 1 }""");
 
-        var replayed = await Run("replay", _folder.At("saved.json"));
+        var replayed = await Run("replay", _folder.At("saved.json"), _folder.At("next"));
 
         Assert.Equal(2, replayed.ExitCode);
+        Assert.Contains("next: can't be replayed", replayed.StandardError);
         Assert.Contains("dotnet run -c Release --project src/Reference -- replay", replayed.StandardError);
     }
 

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Runtime.CompilerServices;
 using Reference.Checking.Tools;
 using Reference.Deterministic.Storage;
-using Reference.Hosting;
 
 namespace Reference.Commands;
 
@@ -47,8 +46,12 @@ public static class ReplayCommand
             if (!Directory.Exists(file) && CounterexampleFile.IsCounterexample(file))
                 return OfRun(runs.Repeat(file, parsed));
             if (!RuntimeFeature.IsDynamicCodeSupported && File.Exists(file) && IsJson(file))
-                throw new UserError($"{file} is no trace, and no run of a world. "
-                    + CommandList.CompilerAdvice("A replay of simulate, coyote or storage", "replay FILE"));
+            {
+                Console.Error.WriteLine(CommandList.CompilerAdvice(
+                    $"{file}: can't be replayed. If simulate, coyote or storage has saved it, its replay",
+                    "replay FILE"));
+                return ExitCodes.WrongUsage;
+            }
             return TraceCheck.Run(file, (line, _) => Console.Out.WriteLine(line)) ? 0 : 1;
         }
         catch (Exception e) when (e is IOException or InvalidDataException or UnauthorizedAccessException
