@@ -36,7 +36,8 @@ internal static class MoveProperties
     /// <summary>Returns the replicas that a clean election could choose. Another one may have a record too, but it
     /// has lagged or may have lost data, so its copy matters only if a clean election could choose nobody.</summary>
     public static ImmutableArray<BrokerId> Trusted(ImmutableArray<BrokerId> replicas, PartitionState? stored) =>
-        stored?.Isr.Union(stored.Elr).Union(stored.LastKnown) is { IsEmpty: false } electable
+        stored is null ? []
+        : stored.Isr.Union(stored.Elr).Union(stored.LastKnown) is { IsEmpty: false } electable
             ? [.. replicas.Where(electable.Contains)]
             : replicas;
 }

@@ -115,6 +115,28 @@ public sealed class Reassigning : IDisposable
     }
 
     [Fact]
+    public async Task Cancelling_says_so_if_the_move_must_go_on_because_the_old_replica_has_lost_its_disk()
+    {
+        await using var cluster = await TestCluster.StartAsync(new() { Brokers = 2 });
+        await cluster.Run("topics --create --topic orders --replica-assignment 1");
+        await cluster.Run("produce --topic orders", Megabytes);
+        var plan = $"reassign --reassignment-json-file {Stored(PlanFor(2))}";
+        await cluster.Run($"{plan} --execute --throttle 1");
+        cluster.Broker(1).EmptyDisk();
+        await cluster.Broker(1).RestartAsync();
+        using var client = ClusterProbe.Client(cluster.BootstrapServers);
+        await Operator.Until(async () =>
+            (await new AdminClient(client).MetadataAsync(["orders"])).Topics is [{ Partitions: [{ Isr: [] }] }]);
+
+        var cancelled = await cluster.TryRun($"{plan} --cancel");
+
+        Assert.Equal(0, cancelled.ExitCode);
+        Assert.Contains("orders-0 keeps moving", cancelled.StandardError);
+        await cluster.Run("leader-election --election-type unclean --topic orders --partition 0");
+        await Operator.Until(async () => await cluster.Run("reassign --list") == "No partition reassignments found.\n");
+    }
+
+    [Fact]
     public async Task A_drain_can_be_refused_or_cancelled_and_abandons_a_target_broker_that_stays_down()
     {
         await using var cluster = await TestCluster.StartAsync();

@@ -133,8 +133,12 @@ public class ControllerMoveTests
         Assert.Equal(waiting, cluster.Placement());
         Assert.Contains(T0, cluster.Nodes[new(3)].Replicas.Keys);
 
+        var first = cancels ? 2 : 4;
+        cluster.Lose(first);
         Assert.Equal(ErrorCode.None, cluster.Elect(unclean: true));
-        if (cluster.Placement() != ended) cluster.SetIsr(2, 3);
+        Assert.StartsWith("leader 3", $"{cluster.StateOf("t")}");
+        cluster.Start(new(first));
+        cluster.SetIsr(first, 3);
         Assert.Equal(ended, cluster.Placement());
         cluster.AssertHealed();
     }

@@ -120,6 +120,9 @@ internal sealed class Reassignment(AdminClient admin)
             Screen.Warn($"the move of {ended} has just ended");
             refused.Remove(ended);
         }
+        foreach (var waiting in moving.Except(refused.Keys).Intersect((await admin.ListMovesAsync()).Keys))
+            Screen.Warn($"{waiting} keeps moving until its old replicas have caught up, because a new one may have "
+                + "records that they lack. That needs a leader: if the partition has none, see the controller's log");
         ThrowIfAny("Error cancelling partition reassignments for:", refused);
     }
 
