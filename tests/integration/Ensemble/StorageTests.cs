@@ -219,8 +219,7 @@ public sealed class StorageTests
         using var earlier = folder.Copy();
         await server.WriteAsync(new InstallSnapshot(Zxid.Of(1, 1), new(new byte[1])));
         using var damaged = folder.Copy();
-        var log = Path.GetRelativePath(earlier.Path, Directory.GetFiles(earlier.At("version-2"), "log.*").Single());
-        File.Copy(earlier.At(log), damaged.At(log), overwrite: true);
+        File.Copy(earlier.At(FirstLog), damaged.At(FirstLog), overwrite: true);
 
         await using var restarted = new ServerOnDisk(damaged);
 
