@@ -11,6 +11,8 @@ public sealed partial class TestCluster
     private const int LookUpMs = 1000, RetryMs = 20;
 
     /// <summary>Creates a topic, and waits until all running brokers know the leader of each partition.</summary>
+    /// <remarks>As in Kafka, a failed broker gets replicas until its ZooKeeper session ends. If a partition could get
+    /// only such replicas, the method first waits for that end.</remarks>
     /// <param name="topic">The topic's name.</param>
     /// <param name="partitions">The number of partitions.</param>
     /// <param name="replicationFactor">The number of replicas. The default is <c>default.replication.factor</c>, which
@@ -25,6 +27,8 @@ public sealed partial class TestCluster
         ArgumentOutOfRangeException.ThrowIfLessThan(replicationFactor ?? 1, 1, nameof(replicationFactor));
         if (settings?.Keys.Except(TopicConfigs.Names).FirstOrDefault() is { } unknown)
             throw new ArgumentException(ServerSettings.Unknown(unknown, [.. TopicConfigs.Names]), nameof(settings));
+        var controller = await FindControllerAsync().ConfigureAwait(false);
+        var replicas = replicationFactor ?? controller.Settings.DefaultReplicationFactor;
         var creatable = new CreatableTopic
         {
             Name = topic,
@@ -33,6 +37,8 @@ public sealed partial class TestCluster
             Configs = [.. settings?.Select(s => new TopicSetting { Name = s.Key, Value = s.Value }) ?? []],
         };
         var shown = Properties.Shown(topic);
+        await _cluster.Until("the ZooKeeper sessions of failed brokers to end", () => FailedButRegistered() < replicas)
+            .ConfigureAwait(false);
         var result = await _cluster.Run($"the controller to create the topic {shown}", () => CreateAsync(creatable))
             .ConfigureAwait(false);
         // The controller goes on after the request's timeout, and the cluster's own may be longer.
@@ -64,6 +70,9 @@ public sealed partial class TestCluster
             await FindLeaderAsync(topic, partition).ConfigureAwait(false);
         return leader;
     }
+
+    private int FailedButRegistered() => _cluster.Brokers.Count(broker => broker.State != ServerState.Running
+        && _cluster.RunningBrokers.Any(running => running.View.Brokers.ContainsKey(broker.Id)));
 
     private BrokerNode? LeaderOf(string topic, int partition) =>
         _cluster.Agreed(broker => broker.Partition(topic, partition)?.Leader);

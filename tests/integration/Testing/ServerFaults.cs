@@ -95,6 +95,37 @@ public sealed class ServerFaults(ITestOutputHelper output)
         Assert.Equal(["before", "after"], await cluster.ReadAsync());
     }
 
+    [Theory, InlineData(ServerState.Down), InlineData(ServerState.Paused), InlineData(ServerState.CutOff)]
+    public async Task A_new_topic_has_no_partition_that_only_a_failed_broker_stores(ServerState state)
+    {
+        await using var cluster = await TestCluster.StartAsync(new() { Brokers = 2, Log = output.WriteLine });
+        var controller = await cluster.ControllerAsync();
+        var failed = cluster.Brokers.Single(broker => broker != controller);
+
+        if (state == ServerState.Down) failed.Kill();
+        else if (state == ServerState.Paused) failed.Pause();
+        else failed.CutOff();
+        var creating = cluster.CreateTopicAsync("orders", partitions: 2, replicationFactor: 1);
+        await cluster.AdvanceClockAsync(TimeSpan.FromSeconds(10));
+        await creating;
+
+        Assert.Same(controller, await cluster.LeaderAsync("orders", 0));
+        Assert.Same(controller, await cluster.LeaderAsync("orders", 1));
+    }
+
+    [Fact]
+    public async Task A_killed_broker_gets_replicas_of_a_new_topic_while_it_is_registered()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            new() { Brokers = 2, BrokerSettings = { ["zookeeper.session.timeout.ms"] = "60000" } });
+        var controller = await cluster.ControllerAsync();
+
+        cluster.Brokers.Single(broker => broker != controller).Kill();
+        await cluster.CreateTopicAsync("orders");
+
+        Assert.Matches($@"orders-0: led by {controller}, replicas \[(1, 2|2, 1)\]", $"{cluster}");
+    }
+
     [Fact, Trait("Tier", "Full")]
     public async Task A_broker_that_is_cut_off_notices_timeouts_and_a_paused_one_does_not()
     {
