@@ -1,7 +1,9 @@
 using Reference.Broker.Cluster;
 using Reference.Hosting;
+using Reference.Replication;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
+using ReplicaPlacement = Reference.Replication.Controllers.ReplicaPlacement;
 using TopicConfigs = Reference.Replication.Controllers.TopicConfigs;
 
 namespace Reference.Testing;
@@ -11,8 +13,7 @@ public sealed partial class TestCluster
     private const int LookUpMs = 1000, RetryMs = 20;
 
     /// <summary>Creates a topic, and waits until all running brokers know the leader of each partition.</summary>
-    /// <remarks>As in Kafka, a failed broker gets replicas until its ZooKeeper session ends. If a partition could get
-    /// only such replicas, the method first waits for that end.</remarks>
+    /// <remarks>If enough brokers run, each partition gets a running replica.</remarks>
     /// <param name="topic">The topic's name.</param>
     /// <param name="partitions">The number of partitions.</param>
     /// <param name="replicationFactor">The number of replicas. The default is <c>default.replication.factor</c>, which
@@ -27,8 +28,6 @@ public sealed partial class TestCluster
         ArgumentOutOfRangeException.ThrowIfLessThan(replicationFactor ?? 1, 1, nameof(replicationFactor));
         if (settings?.Keys.Except(TopicConfigs.Names).FirstOrDefault() is { } unknown)
             throw new ArgumentException(ServerSettings.Unknown(unknown, [.. TopicConfigs.Names]), nameof(settings));
-        var controller = await FindControllerAsync().ConfigureAwait(false);
-        var replicas = replicationFactor ?? controller.Settings.DefaultReplicationFactor;
         var creatable = new CreatableTopic
         {
             Name = topic,
@@ -36,9 +35,8 @@ public sealed partial class TestCluster
             ReplicationFactor = short.CreateSaturating(replicationFactor ?? -1),
             Configs = [.. settings?.Select(s => new TopicSetting { Name = s.Key, Value = s.Value }) ?? []],
         };
+        AvoidFailedBrokers(creatable);
         var shown = Properties.Shown(topic);
-        await _cluster.Until("the ZooKeeper sessions of failed brokers to end", () => FailedButRegistered() < replicas)
-            .ConfigureAwait(false);
         var result = await _cluster.Run($"the controller to create the topic {shown}", () => CreateAsync(creatable))
             .ConfigureAwait(false);
         // The controller goes on after the request's timeout, and the cluster's own may be longer.
@@ -71,14 +69,26 @@ public sealed partial class TestCluster
         return leader;
     }
 
-    private int FailedButRegistered() => _cluster.Brokers.Count(broker => broker.State != ServerState.Running
-        && _cluster.RunningBrokers.Any(running => running.View.Brokers.ContainsKey(broker.Id)));
-
     private BrokerNode? LeaderOf(string topic, int partition) =>
         _cluster.Agreed(broker => broker.Partition(topic, partition)?.Leader);
 
     private Task<BrokerNode> FindLeaderAsync(string topic, int partition) =>
         _cluster.Until($"a leader of {topic}-{partition}", () => LeaderOf(topic, partition));
+
+    /// <summary>As in Kafka, the controller places replicas on a failed broker until its ZooKeeper session ends. If a
+    /// partition could get only such replicas, and so no leader, this assigns the topic to running brokers.</summary>
+    private void AvoidFailedBrokers(CreatableTopic topic)
+    {
+        if (_cluster.RunningBrokers is not [{ Settings: var settings }, ..] running) return;
+        var replicas = topic.ReplicationFactor == -1 ? settings.DefaultReplicationFactor : topic.ReplicationFactor;
+        if (replicas > _cluster.Brokers.Count - running.Length) return;
+        if (replicas > running.Length || topic.PartitionCount > settings.MaxPartitionsPerTopic) return;
+        var placed = ReplicaPlacement.Of([.. running.Select(broker => new BrokerId(broker.Id))], topic.PartitionCount,
+            replicas, new(Random.Shared.Next(), Random.Shared.Next()));
+        topic.Assignments = [.. placed.Select((brokers, index) =>
+            new ReplicaAssignment { Index = index, BrokerIds = [.. brokers.Select(broker => broker.Value)] })];
+        (topic.PartitionCount, topic.ReplicationFactor) = (-1, -1);
+    }
 
     private async Task<CreatableTopicResult> CreateAsync(CreatableTopic topic)
     {

@@ -113,6 +113,19 @@ public sealed class ServerFaults(ITestOutputHelper output)
         Assert.Same(controller, await cluster.LeaderAsync("orders", 1));
     }
 
+    [Theory, InlineData("no name!", 1, "may only contain"), InlineData("orders", int.MaxValue, "too many")]
+    public async Task A_wrong_topic_is_refused_also_after_a_fault(string topic, int partitions, string reason)
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            new() { Brokers = 2, BrokerSettings = { ["zookeeper.session.timeout.ms"] = "60000" } });
+        var controller = await cluster.ControllerAsync();
+        cluster.Brokers.Single(broker => broker != controller).Kill();
+
+        var e = await Assert.ThrowsAsync<ArgumentException>(() => cluster.CreateTopicAsync(topic, partitions, 1));
+
+        Assert.Contains(reason, e.Message);
+    }
+
     [Fact]
     public async Task A_killed_broker_gets_replicas_of_a_new_topic_while_it_is_registered()
     {
