@@ -208,8 +208,8 @@ public sealed partial class ControllerHost
                     report.Partition, string.Join(',', report.Replicas),
                     $"If you can restore the lost files, stop the broker with this disk, copy the folder "
                     + $"{report.Partition} back into its log.dirs, and start the broker. After that, or to accept the "
-                    + $"loss, set unclean.leader.election.enable=true for the topic {report.Partition.Topic}. Its "
-                    + $"first live replica then leads with the records that it has, so stop those that have fewer");
+                    + $"loss, stop the replicas with fewer records than another, because the first live one will "
+                    + $"lead. Then set unclean.leader.election.enable=true for the topic {report.Partition.Topic}");
                 break;
             case CannotElect:
                 _deadlock = $"no broker can become the controller, because {MetadataKey.ControllerEpoch.Path} doesn't "

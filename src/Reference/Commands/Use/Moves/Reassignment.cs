@@ -122,7 +122,8 @@ internal sealed class Reassignment(AdminClient admin)
         }
         foreach (var waiting in moving.Except(refused.Keys).Intersect((await admin.ListMovesAsync()).Keys))
             Screen.Warn($"{waiting} keeps moving until its old replicas have caught up, because a new one may have "
-                + "records that they lack. That needs a leader: if the partition has none, see the controller's log");
+                + "records that they lack. That needs a leader: if the partition has none, start its brokers, and "
+                + "then see the controller's log");
         ThrowIfAny("Error cancelling partition reassignments for:", refused);
     }
 
