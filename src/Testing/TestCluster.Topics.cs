@@ -92,11 +92,17 @@ public sealed partial class TestCluster
 
     private async Task<CreatableTopicResult> CreateAsync(CreatableTopic topic)
     {
+        var mayHaveCreated = false;
         while (true)
         {
             if (await FindControllerAsync().ConfigureAwait(false) is not { Parts: { } parts }) continue;
+            var wasUnknown = CountOf(topic.Name) == 0;
             var response = await parts.Controller.CreateTopicsAsync(new() { Topics = [topic] }).ConfigureAwait(false);
-            if (response.Topics[0].Error != ErrorCode.NotController) return response.Topics[0];
+            var result = response.Topics[0];
+            if (result.Error == ErrorCode.TopicAlreadyExists && mayHaveCreated) return new() { Name = topic.Name };
+            if (result.Error != ErrorCode.NotController) return result;
+            // A controller that resigns answers NOT_CONTROLLER even if it has stored the topic.
+            mayHaveCreated |= wasUnknown;
             await Task.Delay(RetryMs).ConfigureAwait(false);
         }
     }

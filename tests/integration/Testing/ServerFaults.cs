@@ -113,6 +113,21 @@ public sealed class ServerFaults(ITestOutputHelper output)
         Assert.Same(controller, await cluster.LeaderAsync("orders", 1));
     }
 
+    /// <summary>A controller that reaches no other broker resigns, and so interrupts the creation.</summary>
+    [Fact]
+    public async Task The_last_running_broker_creates_a_topic_once()
+    {
+        await using var cluster = await TestCluster.StartAsync(new() { Log = output.WriteLine });
+        var controller = await cluster.ControllerAsync();
+        foreach (var broker in cluster.Brokers.Where(broker => broker != controller)) broker.Kill();
+
+        await cluster.CreateTopicAsync("orders", replicationFactor: 1);
+
+        Assert.Same(controller, await cluster.LeaderAsync("orders"));
+        var e = await Assert.ThrowsAsync<ArgumentException>(() => cluster.CreateTopicAsync("orders", 1, 1));
+        Assert.Contains("already exists", e.Message);
+    }
+
     [Theory, InlineData("no name!", 1, "may only contain"), InlineData("orders", int.MaxValue, "too many")]
     public async Task A_wrong_topic_is_refused_also_after_a_fault(string topic, int partitions, string reason)
     {
