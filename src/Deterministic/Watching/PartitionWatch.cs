@@ -125,6 +125,9 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
             copy.State = now;
             if (now.Lead is { } lead) _starts.TryAdd(now.EnteredEpoch, lead.EpochStart);
             if (now.Lead is not null && before.Lead is null) watch.Changing(copy.Broker.Value, id);
+            if (input is LeaderAndIsrReceived { State.Version: 0 } first)
+                watch.Check([ClusterInvariants.NewPartitionsOutliveADisk],
+                    (first.State, first.Replicas.Count, now.Settings.MinInSync), $"{id}", input);
             if (input is ProduceReceived { Acks: Acks.All } produce) copy.Waiting.Add(produce.Token);
             foreach (var effect in step.Effects) Add(copy, before, input, effect);
             if (now.Lead is not null && now.HighWatermark > (_committer?.HighWatermark ?? 0))

@@ -52,6 +52,12 @@ public static class ClusterInvariants
             "a command from the latest controller contains the stored partition state, or an older state",
             at => at.Stored is { } stored && (at.Sent == stored || CanPrecede(at.Sent, stored)));
 
+    [Rule("CTRL-INV-24")]
+    internal static readonly Invariant<(PartitionState First, int Replicas, int MinInSync)> NewPartitionsOutliveADisk =
+        new("CTRL-INV-24",
+            "a new partition that must keep two copies can still elect a leader if any one disk is lost",
+            at => Math.Min(at.Replicas, at.MinInSync) < 2 || at.First.Isr.Union(at.First.Elr).Count > 1);
+
     private static bool CanPrecede(PartitionState older, PartitionState newer) =>
         older.Version < newer.Version
         && (older.LeaderEpoch < newer.LeaderEpoch

@@ -31,7 +31,7 @@ public partial class Controller
         if (known is not null && IsSameIncarnation(known, found))
         {
             var updated = known with { Version = found.Version, Registration = found.Registration };
-            return Done(s with { Brokers = s.Brokers.SetItem(id, updated) });
+            return Done(UpdateRegistration(s, updated));
         }
         return (known is null ? Done(s) : OnBrokerGone(s, id))
             .Then(s => OnBrokerRegistered(s, found)).Then(s => WatchDisksOf(s, found));
@@ -152,7 +152,17 @@ public partial class Controller
         if (broker.Epoch != m.Epoch)
             return OnBrokerGone(s, m.Broker).Then(s => Read(s, [MetadataKey.Broker(m.Broker)]));
         var cleared = broker with { Version = broker.Version + 1, Registration = WithoutLossReport(broker) };
-        return Done(s with { Brokers = s.Brokers.SetItem(m.Broker, cleared) });
+        return Done(UpdateRegistration(s, cleared));
+    }
+
+    /// <summary>New partitions may have waited for the end of the broker's report (CTRL-ELR-2).</summary>
+    private ControllerState UpdateRegistration(ControllerState s, RegisteredBroker broker)
+    {
+        var updated = s with { Brokers = s.Brokers.SetItem(broker.Id, broker) };
+        if (MayLackRecords(broker) || !MayLackRecords(s.Brokers[broker.Id])) return updated;
+        var waiting = s.Partitions.Where(p => p.Value is { State: null, IsLoaded: true, IsWriting: false }
+            && p.Value.Replicas.Contains(broker.Id));
+        return updated with { ToCheck = s.ToCheck.Union(waiting.Select(p => p.Key)) };
     }
 
     /// <summary>Returns whether a broker is registered and accepts connections. Only such a broker can lead

@@ -76,7 +76,8 @@ public partial class Controller
     private PartitionState? Decide(ControllerState s, PartitionId id, PartitionView view)
     {
         if (PassedOver(s, id, view) is { IsEmpty: false } passed) s = s with { Doubted = s.Doubted.Union(passed) };
-        return view.State is null ? FirstState(s, view) : NextState(s, id, view, view.State);
+        if (view.State is not null) return NextState(s, id, view, view.State);
+        return FirstState(s, view) is { } first ? WithFirstElr(s, id, view, first) : null;
     }
 
     /// <summary>Chooses the first leader and ISR of a new partition, or returns null if no replica is live. The live
@@ -91,6 +92,18 @@ public partial class Controller
         var settled = live.RemoveAll(r => MayLackRecords(s.Brokers[r]));
         live = settled.IsEmpty ? [.. live.Take(1)] : settled;
         return live.IsEmpty ? null : new(live[0], LeaderEpoch.First, BrokerSet.Of(live), BrokerSet.Empty, s.Epoch, 0);
+    }
+
+    /// <summary>A first ISR below <c>min.insync.replicas</c> commits nothing, so all other replicas are eligible.
+    /// Returns null while one of them reports a loss, because it can be eligible only once that is cleared.</summary>
+    [Rule("CTRL-ELR-2")]
+    protected virtual PartitionState? WithFirstElr(
+        ControllerState s, PartitionId id, PartitionView view, PartitionState first)
+    {
+        var elr = NextElr(s, id, first.Leader, BrokerSet.Of(view.Replicas), BrokerSet.Empty, first.Isr);
+        if (elr.IsEmpty) return first;
+        var isReported = view.Replicas.Any(r => s.Brokers.TryGetValue(r, out var broker) && MayLackRecords(broker));
+        return isReported ? null : first with { Elr = elr };
     }
 
     private PartitionState? NextState(ControllerState s, PartitionId id, PartitionView view, PartitionState current)

@@ -99,8 +99,10 @@ public sealed partial class ControllerWorld
         var best = p.Replicas.Where(IsLive)
             .GroupBy(r => (IsStopping(r), MayLack: ReportsLoss(HeardBroker(r)))).MinBy(alike => alike.Key);
         Require("CTRL-LEAD-2", "the first ISR has all the fittest replicas, but at most one that may lack records",
-            best is not null && first.Leader == best.First() && first.Elr.IsEmpty
+            best is not null && first.Leader == best.First()
             && first.Isr.Equals(BrokerSet.Of(best.Take(best.Key.MayLack ? 1 : int.MaxValue))));
+        Require("CTRL-ELR-2", "all replicas of a new partition are eligible, unless it can commit without them",
+            first.Isr.Count >= MinInSync(p) ? first.Elr.IsEmpty : p.Replicas.All(Candidates(first).Contains));
     }
 
     private void CheckSuccession(Partition p, PartitionState old, PartitionState next)

@@ -43,6 +43,9 @@ public sealed record ClusterSetup(Rules Rules, IsrSetup Partition, int Controlle
     /// <summary>Whether the operator may also ask by the znode <c>/admin/reassign_partitions</c>.</summary>
     public bool ReassignsByZnode { get; init; }
 
+    /// <summary>Whether a run begins without the topic, so that faults can precede its creation.</summary>
+    internal bool CreatesTopicLater { get; init; }
+
     /// <summary>The replicas with which the partition is created.</summary>
     public ImmutableArray<BrokerId> FirstReplicas { get; init; } = [.. Partition.AllBrokers];
 

@@ -22,6 +22,9 @@ public sealed partial record ClusterWorld
         if (StateOf(before) is { } was && StateOf(after) is { } now)
             broken ??= Check(ClusterInvariants.NewLeadersWereInSync, (was, now.Leader),
                 _ => IneligibleLeader(Diagram, was, now));
+        else if (StateOf(after) is { } first)
+            broken ??= Check(ClusterInvariants.NewPartitionsOutliveADisk,
+                (first, _setup.FirstReplicas.Length, _setup.Partition.MinInSync), _ => OnlyCandidate(first));
         var reached = _reached;
         if (ControllerEpochIn(after) > ControllerEpochIn(before) && ControllerEpochIn(before) > 0) reached |= Goal(0);
         if (StateOf(after)?.Leader == BrokerId.None) reached |= Goal(5);

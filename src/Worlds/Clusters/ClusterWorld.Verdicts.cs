@@ -75,6 +75,11 @@ public sealed partial record ClusterWorld
         new($"Yet the controller sends “{PartitionText.Label(sent)}” to broker {send.To}.",
             "The next controller won't know about this command.", send.Request.Controller.Value));
 
+    private Verdict OnlyCandidate(PartitionState first) => new("One lost disk can stop a partition for good.",
+        new("The partition is new.", "Nothing is committed, so no replica lacks a record.", Diagram.Ensemble),
+        new($"Yet only broker {first.Leader} may ever lead it.",
+            "If it loses its disk before another replica joins, nobody is elected.", first.Leader.Value));
+
     private Verdict LogDeleted(int i) => new("A log is deleted by mistake.",
         new("The topic exists.", "The ensemble has no request to delete it.", Diagram.Ensemble),
         new($"Yet broker {i + 1} has deleted its log.", "It obeyed a request that it should have refused.", i + 1));

@@ -76,7 +76,7 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
         var partition = setup.Partition with { HasControllers = true };
         var world = new ClusterWorld(
             setup with { Partition = partition }, new(partition.Seed), IsrWorld.StartWithoutPartition(partition));
-        world = world.CreateTopic();
+        if (!setup.CreatesTopicLater) world = world.CreateTopic();
         for (var i = 0; i < partition.Brokers; i++) world = world.OpenSession(i);
         world = world.FinishMove(world);
         var moves = new List<Move>();

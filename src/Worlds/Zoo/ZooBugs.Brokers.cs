@@ -130,6 +130,11 @@ public static partial class ZooBugs
             [typeof(RolesOutliveRegistration)], HalfDeadWorlds.Disks, ByExplorer, "CTRL-INV-22"),
         new("E27", "CTRL-LEAD-10", "A silent broker holds up a busy controller.",
             [typeof(AwaitsEveryBroker)], TimedClusterWorlds.Busy, ByExplorer, "CTRL-TIME-3"),
+        new("E32", "CTRL-ELR-2", "A replica that is away when its partition is created can't be elected.",
+            [typeof(NewPartitionWithoutElr)],
+            Entries.Cluster("cluster-new",
+                rules => Cluster(rules, brokers: 2, controllers: 1) with { CreatesTopicLater = true }),
+            ByExplorer, "CTRL-INV-24"),
     ];
 
     private static ZooBug[] Groups() =>

@@ -479,6 +479,42 @@ public class ControllerTests
         Assert.Equal("leader 2 epoch 0 isr [1,2] controller 1 v0", cluster.StateOf("t")!.ToString());
     }
 
+    [Fact, Trait("Rule", "CTRL-ELR-2")]
+    public void A_replica_that_was_down_at_creation_leads_after_the_only_isr_member_loses_its_disk()
+    {
+        var cluster = Started();
+        KillAndExpire(cluster, Three);
+        Assert.Equal(ErrorCode.None, cluster.Create(SmallCluster.Topic("t", MinIsrTwo, 2, 3)).Error);
+        KillAndExpire(cluster, Two);
+
+        cluster.Write(0,
+            new CreateEntry(MetadataKey.Broker(Two), new BrokerRegistration([]) { Lost = new([new("t", 0)]) }),
+            new CreateEntry(MetadataKey.Broker(Three), new BrokerRegistration([])));
+        cluster.Run(retry: false);
+
+        Assert.Equal(Three, cluster.StateOf("t")!.Leader);
+    }
+
+    [Theory, Trait("Rule", "CTRL-ELR-2")]
+    [InlineData(new[] { 1, 2 }, "leader 1 epoch 0 isr [1,2] controller 1 v0")]
+    [InlineData(new[] { 3, 2 }, "leader 2 epoch 0 isr [2] elr [3] controller 1 v0")]
+    public void A_new_partition_below_min_insync_replicas_waits_until_a_loss_report_is_cleared(
+        int[] replicas, string expected)
+    {
+        var cluster = Started(settings => new(settings with { MinInsyncReplicas = 2 }));
+        KillAndExpire(cluster, Two);
+        KillAndExpire(cluster, Three);
+        cluster.Disconnect(One);
+        cluster.Write(0,
+            new CreateEntry(MetadataKey.Topic("t"), new TopicAssignment([[.. replicas.Select(r => new BrokerId(r))]])),
+            new CreateEntry(MetadataKey.Broker(Two), new BrokerRegistration([], TailKept: false)));
+
+        cluster.Connect(One);
+        cluster.Run(retry: false);
+
+        Assert.Equal(expected, cluster.StateOf("t")!.ToString());
+    }
+
     [Theory, Trait("Rule", "CTRL-LEAD-2")]
     [InlineData(new[] { 3, 2, 1 }, "leader 1 epoch 0 isr [1] controller 1 v0")]
     [InlineData(new[] { 3, 2 }, "leader 3 epoch 0 isr [3] controller 1 v0")]
