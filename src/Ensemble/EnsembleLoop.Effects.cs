@@ -55,6 +55,8 @@ public sealed partial class EnsembleLoop : IReplicatedService
     ReadOnlyMemory<byte> IReplicatedService.TransactionFor(ProposeChange change) => Encode(
         new(EmptyTransaction.Header with { Xid = 1, WallMs = _clock.WallMs }, MemberChange.OperationOf(change))).Bytes;
 
+    long? IReplicatedService.WallMsOf(Payload transaction) => TransactionOf(transaction).Header.WallMs;
+
     void IReplicatedService.Take(object input) => Take((Service.Input)input);
 
     void IReplicatedService.Receive(NodeId from, object message) =>

@@ -42,6 +42,7 @@ public sealed class EnsembleServer : IDisposable
         _trace?.Veil = new(
             hidesAll: settings.Security.IsOn || settings.SuperDigest is not null, SecureRandom.Bytes(VeilKeyBytes));
         _loop = new EnsembleLoop(settings, recovered, clock, _trace, hooks?.Steps, loggers.CreateLogger("ensemble"));
+        if (hooks is not null) _loop.Broadcast.NewId = hooks.NextRandom();
         _host = new(_loop.Broadcast, settings, folders.Disk, recovered, network, clock, loggers);
         var (log, audit) = (loggers.CreateLogger("clients"), new AuditLog(loggers, clock));
         _host.Peers.Audit = audit;

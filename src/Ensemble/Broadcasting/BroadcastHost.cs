@@ -21,14 +21,18 @@ internal sealed class BroadcastHost : IDisposable
     {
         _loop = loop;
         loop.Storage = _storage =
-            new(disk, recovered, settings.SnapRetainCount, loop.OnPersisted, clock, loggers.CreateLogger("storage"));
+            new(disk, recovered, settings.SnapRetainCount, loop.OnPersisted, clock, loggers.CreateLogger("storage"))
+            {
+                IdStored = loop.OnIdStored,
+            };
         if (settings.ReadOnlyModeEnabled) loop.CommitNote = new(disk);
         _peers = OpenPort(loop.PeerAddress?.Port ?? 0,
             () => new PeerPort(settings, network, clock, loop, loop.OnOpened, loggers.CreateLogger("peers"),
                 loop.Rules.Settings.AllowsChanges, loop.PeerAddress)
             {
                 PingLoop = loop.PingAsync,
-                MetOtherEnsemble = loop.OnOtherEnsemble,
+                CallFailed = loop.OnCallFailed,
+                OwnOrigin = () => loop.Origin,
             });
         loop.KeepLinks = _peers.Follow;
     }

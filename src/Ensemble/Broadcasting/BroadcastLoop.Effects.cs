@@ -28,6 +28,7 @@ internal sealed partial class BroadcastLoop
         var step = _broadcast.Take(input);
         if (step.Ignored is { } why && _logger.IsEnabled(LogLevel.Debug))
             _logger.LogDebug("{Input} ignored: {Why}", input, why);
+        if (MayChangeOrigin(input)) AgreeOnId();
         var (early, later) = _order.Split(step.Effects, _isActive);
         foreach (var message in early) Run(message);
         if (!early.IsEmpty) foreach (var link in _links.Values) link.Flush();
@@ -69,6 +70,7 @@ internal sealed partial class BroadcastLoop
             case Disconnect e:
                 _logger.LogInformation("closing the link to server {Peer}: {Why}", e.Peer, e.Why);
                 if (_links.Remove(e.Peer, out var closing)) closing.Close(e.Why);
+                _origins = _origins.Remove(e.Peer);
                 break;
             case Restore e:
                 _snapshots.Written(SplitSnapshot.LengthOf(e.Content.Bytes));
@@ -82,12 +84,14 @@ internal sealed partial class BroadcastLoop
             case Activate e:
                 (_nextWarningMs, _isActive) = (null, true);
                 _logger.LogInformation("epoch {Epoch} is established, led by server {Leader}", e.Epoch, e.Leader);
+                AgreeOnId();
                 _service.Activate(e.Epoch, e.Leader);
                 break;
             case Depose e:
                 _logger.LogInformation("left the epoch: {Why}", e.Why);
                 _isActive = false;
                 _proposals.Clear();
+                AgreeOnId();
                 _service.Depose(e.Why);
                 break;
             default:

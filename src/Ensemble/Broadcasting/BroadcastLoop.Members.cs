@@ -15,7 +15,6 @@ internal sealed partial class BroadcastLoop
     private (MemberConfig?, bool, object, Phase, bool, bool, bool, bool, object, object, object, int) _reported;
     private ImmutableSortedDictionary<NodeId, MemberConfig> _files =
         ImmutableSortedDictionary<NodeId, MemberConfig>.Empty;
-    private ImmutableSortedDictionary<NodeId, bool> _foreign = ImmutableSortedDictionary<NodeId, bool>.Empty;
 
     public Peer Rules { get; }
 
@@ -36,10 +35,6 @@ internal sealed partial class BroadcastLoop
         if (effects is [RefuseStart refusal]) throw new UserError($"{settings.DataDir} {refusal.Why}");
         if (effects is [WarnOperator e]) log.LogWarning("{Warning}", e.Warning);
     }
-
-    /// <summary>Any thread can report that another ensemble answers at a peer's address.</summary>
-    public void OnOtherEnsemble(NodeId peer, bool isAlone) =>
-        _loop.Inbox.Post(new(null, new OtherEnsembleMet(peer, isAlone)));
 
     /// <summary>Returns a <see cref="ProposeChange"/> or a <see cref="RefuseChange"/>.</summary>
     public ReconfigEffect Decide(ReconfigRequested request) => _reconfig.Take(request).Effects.Single();
@@ -110,7 +105,9 @@ internal sealed partial class BroadcastLoop
         var report = new ZabChanged(s, _isActive, hasFounders)
         {
             Files = _settings.FollowsFiles ? _files.SetItem(Rules.Settings.Self, Rules.Configured) : _files.Clear(),
-            Foreign = _foreign,
+            Foreign = _foreign.ToImmutableSortedDictionary(peer => peer.Key, peer => peer.Value.IsAlone),
+            ForeignOrigins =
+                _foreign.ToImmutableSortedDictionary(peer => peer.Key, peer => (peer.Value.Id, peer.Value.Prevails)),
         };
         foreach (var effect in _reconfig.Take(report).Effects) Run(effect, s.Durable);
     }
@@ -127,12 +124,12 @@ internal sealed partial class BroadcastLoop
                 Take(new Proposed(new(_service.TransactionFor(change)) { Members = change.Wanted }));
                 break;
             case RefuseStart refusal:
-                throw new UserError($"{_settings.DataDir} {refusal.Why}");
+                // A controller's data lies inside its node's folder, whose partitions are of that ensemble too.
+                var folder = _settings.IsBehindController ? Path.GetDirectoryName(_settings.DataDir) : null;
+                throw new UserError($"{folder ?? _settings.DataDir} {refusal.Why}");
             default:
                 ApplyMembers?.Invoke(effect);
                 break;
         }
     }
-
-    private sealed record OtherEnsembleMet(NodeId Peer, bool IsAlone);
 }

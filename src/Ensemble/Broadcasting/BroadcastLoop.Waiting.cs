@@ -32,9 +32,11 @@ internal sealed partial class BroadcastLoop
         if (id.Value == _settings.MyId && s.IsStalled) return $"server {id} (this one) waits for its disk";
         if (id.Value == _settings.MyId)
             return $"server {id} (this one) {DescribeVote(s.HasVote, s.Durable.AcceptedEpoch > 0)}";
+        if (_foreign.ContainsKey(id)) return $"server {id} belongs to another ensemble";
         if (!s.Ballots.TryGetValue(id, out var ballot))
             return s.Connected.Contains(id) && _files.GetValueOrDefault(id)?.HasServersOf(Rules.Configured) == false
                 ? $"server {id} has other server.N lines"
+                : _origins.GetValueOrDefault(id) is { IsBlank: true } ? $"server {id} has an empty data folder"
                 : $"server {id} doesn't respond";
         return $"server {id} {DescribeVote(ballot.Standing != Standing.Joining, ballot.HasAcceptedEpoch)}"
             + (ballot is { Standing: Standing.Joining, HasAcceptedEpoch: true } ? ", or waits for its disk" : "");
@@ -50,11 +52,13 @@ internal sealed partial class BroadcastLoop
         var self = Rules.Settings.Self;
         var voters = s.Ballots.Where(b => b.Value.Standing != Standing.Joining).Select(b => b.Key);
         var majority = (members.Voters.Count / 2 + 1).ToString(CultureInfo.InvariantCulture);
+        if (_foreign.Values.FirstOrDefault() is { } other)
+            return $"Start the servers that don't respond. Also, {other.Refusal}";
         if (members.IsJoint) return $"The change {members} needs a majority of both the old and the new voters";
         if (members.Observers.Contains(self))
             return $"This server is an observer. It needs a leader and a link to {majority} voters, which must list it";
         if (!members.Counts(self))
-            return "This server is no member. If the members have moved, empty its folder and give it their lines";
+            return "This server is no member. If the members have moved, give it a new folder and their lines";
         if (s.IsStalled) return "The others elect one without this server if they are a majority";
         if (members.HasQuorum(s.HasVote ? voters.Append(self) : voters))
             return "The servers with a vote are electing one";
@@ -62,15 +66,21 @@ internal sealed partial class BroadcastLoop
         if (s.Durable.AcceptedEpoch == 0 && withPast.Count > 0 && !withPast.Exists(members.Counts))
             return $"Server {string.Join(" and ", withPast)} is no voter but has data, so empty voters begin no new "
                 + "ensemble. Start the voters with their data. To begin anew without any data, stop all servers and "
-                + $"empty their data folders, also that of server {string.Join(" and ", withPast)}";
+                + $"move their data folders aside, also that of server {string.Join(" and ", withPast)}";
         if (!s.Durable.HasPast && withPast.Count == 0)
             return $"Start all servers. If this ensemble is new and one of them can't run yet, create an empty file "
                 + $"'{StorageNames.Initialize}' in the data folders of {majority} others and restart these servers";
         var unlisted = members.Voters.All(Rules.Configured.Has) ? ""
             : ", even if the server.N lines no longer list them, since only a majority can remove a voter";
+        var withData = string.Join(" and ", s.Durable.AcceptedEpoch > 0 ? withPast.Append(self).Order() : withPast);
+        var blank = _origins.SetItem(self, _origin).Where(o => o.Value is { IsBlank: true }).Select(o => o.Key);
+        var leftover = withData != "" && members.HasQuorum(blank)
+            ? $". But if the ensemble is meant to be new, move the data folder of server {withData} aside"
+            : "";
         return $"It takes {majority} servers with a vote: start those that don't respond{unlisted}. If their data is "
             + $"gone for good, stop all servers, copy the folder '{StorageNames.Folder}' of the server with the newest "
             + "data to the others in the place of theirs, and start all servers. With dataLogDir, do the same with the "
-            + $"files {StorageNames.LogPrefix}* there. Data that only the lost folders contained is then lost";
+            + $"files {StorageNames.LogPrefix}* there. Data that only the lost folders contained is then lost"
+            + leftover;
     }
 }

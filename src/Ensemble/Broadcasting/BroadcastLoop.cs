@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Reference.Ensemble.Origins;
 using Reference.Ensemble.Peers;
 using Reference.Ensemble.Settings;
 using Reference.Ensemble.Storage;
@@ -43,6 +44,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         _broadcast = new(Peer.Recover(durable), Rules.Take, ObserversOf(Rules.Settings, durable, observer));
         _snapshots = new(settings, recovered.SnapshotBytes);
         PeerAddress = FirstAddress(reconfigurer);
+        _origin = OriginOf(_storedId = recovered.Id, FirstTransaction());
     }
 
     /// <summary>This task fails if the server can't write a snapshot. The server must then stop.</summary>
@@ -59,6 +61,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
     /// <summary>Runs until <see cref="Stop"/> is called.</summary>
     public Task RunAsync()
     {
+        BeginProbe();
         _loop.Inbox.Post(new(null, new Started()));
         if (CommitNote is not null) _loop.Inbox.Post(new(null, new CommitRecalled(CommitNote.Zxid)));
         return _loop.RunAsync();
@@ -130,12 +133,18 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
     }
 
     private void PostAlarm(object alarm) => _loop.Inbox.Post(new(null,
-        alarm is Alarm own ? new AlarmFired(own) : alarm as WriteOverdue ?? _service.InputFor(alarm)));
+        alarm is Alarm own ? new AlarmFired(own)
+        : alarm is WriteOverdue or ProbeOverdue ? alarm
+        : _service.InputFor(alarm)));
 
     private void Handle(Item item)
     {
+        if (Defers(item)) return;
         switch (item.Event)
         {
+            case Notification vote when IsCurrent(item.Link):
+                Take(new Received(item.Link!.Peer, WithoutUnprovenFounders(item.Link.Peer, vote)));
+                break;
             case Message message when IsCurrent(item.Link):
                 Take(new Received(item.Link!.Peer, message));
                 if (message is Pong) PostponeSynchronizationLimit(item.Link.Peer);
@@ -167,8 +176,18 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
             case MemberConfig file when IsCurrent(item.Link):
                 _files = _files.SetItem(item.Link!.Peer, file);
                 break;
-            case OtherEnsembleMet met:
-                _foreign = _foreign.SetItem(met.Peer, met.IsAlone);
+            case Origin origin when IsCurrent(item.Link):
+                OnOrigin(item.Link!.Peer, origin);
+                break;
+            case EnsembleId stored:
+                (_storedId, _overdueAtMs) = (stored, null);
+                AgreeOnId();
+                break;
+            case CallFailed call:
+                OnProbed(call.Peer, _links.ContainsKey(call.Peer) ? null : call.Other);
+                break;
+            case ProbeOverdue:
+                _unprobed = [];
                 break;
             case SnapshotWritten written:
                 OnSnapshotWritten(written);
@@ -179,6 +198,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
             case Stopped:
                 foreach (var link in _links.Values) link.Close("this server is stopping");
                 _links.Clear();
+                _deferred?.Clear();
                 break;
             case var input when item.Link is null:
                 _service.Take(input);
@@ -188,6 +208,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
                 break;
         }
 
+        if (_foreignLinks.Count > 0) EndForeignLinks();
         while (_proposals.TryDequeue(out var proposal)) Take(new Proposed(proposal));
         if (_snapshots.IsDue) RequestSnapshot();
     }
@@ -203,6 +224,8 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         }
         _links[link.Peer] = link;
         _logger.LogInformation("connected to server {Peer}, protocol version {Version}", link.Peer, link.Version);
+        link.Send(_origin);
+        OnOrigin(link.Peer, link.Origin);
         Take(new Connected(link.Peer));
         ExchangeFiles(link);
     }
@@ -216,13 +239,14 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
 
     private void Disconnect(NodeId peer)
     {
-        _files = _files.Remove(peer);
+        (_files, _origins) = (_files.Remove(peer), _origins.Remove(peer));
         Take(new Disconnected(peer));
         _service.LinkEnded(peer);
     }
 
     private void Flush()
     {
+        EndProbeIfDone();
         // A snapshot needs no note, and the proof of ZAB allows none before that snapshot is on disk.
         if (State.Delivered > State.Durable.History.Base) CommitNote?.Advance(State.Delivered);
         if (Rules.Settings.AllowsChanges) ReportZab();

@@ -31,6 +31,9 @@ internal interface IReplicatedService
     /// <summary>Returns the transaction that carries a change which the config files ask for.</summary>
     ReadOnlyMemory<byte> TransactionFor(Zab.Reconfig.ProposeChange change) => default;
 
+    /// <summary>Returns when the leader made a transaction, if transactions say so.</summary>
+    long? WallMsOf(Payload transaction) => null;
+
     /// <summary>Handles an input from <see cref="BroadcastLoop.Add"/> or <see cref="InputFor"/>.</summary>
     void Take(object input);
 

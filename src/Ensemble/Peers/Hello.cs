@@ -1,5 +1,6 @@
 using System.Buffers;
 using MessagePack;
+using Reference.Ensemble.Origins;
 using Reference.Hosting;
 using Reference.Zab;
 
@@ -9,8 +10,8 @@ namespace Reference.Ensemble.Peers;
 /// and the list of all members of the ensemble.</summary>
 /// <remarks>The frame contains MessagePack values in this order: a fixed text, the lowest version of the protocol
 /// that the sender speaks, the sender, the receiver, the incarnation, an array of the members' ids, and the highest
-/// version. A sender with only one version may omit the last. A <see cref="Lineage"/> may follow, and a reader ignores
-/// anything else.</remarks>
+/// version. A sender with only one version may omit the last. A <see cref="Lineage"/> and an <see cref="Origin"/>
+/// may follow, and a reader ignores anything else.</remarks>
 /// <param name="From">The server that sends the frame.</param>
 /// <param name="To">The server that the sender wants to reach.</param>
 /// <param name="Incarnation">A number that changes when the sender restarts.</param>
@@ -42,6 +43,9 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
     /// <summary>The handshake's fields for reconfig. Null if the sender's members are fixed.</summary>
     internal Lineage? Lineage { get; init; }
 
+    /// <summary>Null if the sender runs a release whose ensembles have no id.</summary>
+    internal Origin? Origin { get; init; }
+
     private string ServerList => HostsMachine ? "lists of servers" : "server.N lines";
 
     /// <summary>The highest version that both the sender and this server speak. The link uses it.</summary>
@@ -59,6 +63,7 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
         foreach (var member in Members) writer.Write(member.Value);
         writer.Write(Versions.Highest);
         Lineage?.Write(ref writer);
+        Origin?.Write(ref writer);
         writer.Flush();
     }
 
@@ -85,6 +90,9 @@ public sealed record Hello(NodeId From, NodeId To, long Incarnation, ImmutableSo
                 Versions = (lowest, highest),
                 HostsMachine = magic == MachineMagic,
                 Lineage = Lineage.Read(ref reader),
+                Origin = !reader.End && reader.NextMessagePackType == MessagePackType.Array
+                    ? Origin.Read(ref reader)
+                    : null,
             };
         }
         catch (Exception e) when (e is MessagePackSerializationException or EndOfStreamException or OverflowException)

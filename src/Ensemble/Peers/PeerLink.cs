@@ -1,5 +1,6 @@
 using MessagePack;
 using Microsoft.Extensions.Logging;
+using Reference.Ensemble.Origins;
 using Reference.Ensemble.Storage;
 using Reference.Hosting;
 using Reference.Wire.Peers;
@@ -44,7 +45,7 @@ internal sealed record LinkDrains;
 /// first byte of each frame is its kind. Kind 1 is a message of ZAB, and kind 2 is a message of the service. Kind 3 is
 /// a part of a snapshot. Kind 4 ends a snapshot, and contains its zxid and any members. Kind 5 is a heartbeat. It has a
 /// second byte if a part of a frame has arrived since the last one, and older releases ignore that byte. Kind 6 has
-/// the members in the sender's config file.
+/// the members in the sender's config file, and kind 7 its <see cref="Origins.Origin"/>.
 /// </remarks>
 public sealed class PeerLink(
     NodeId peer, IConnection connection, FrameReader reader, ILinkEvents events, ILogger logger)
@@ -60,6 +61,7 @@ public sealed class PeerLink(
     private const long MaxQueuedBytes = 256L << 20;
 
     private const byte Broadcast = 1, Service = 2, SnapshotChunk = 3, SnapshotEnd = 4, Beat = 5, ConfigFile = 6;
+    private const byte OriginChange = 7;
     private const int ChecksPerLimit = 4, MessageOverhead = 16;
 
     private readonly Gate _gate = new();
@@ -88,6 +90,9 @@ public sealed class PeerLink(
     /// <inheritdoc cref="Lineage.ReadsFiles"/>
     internal bool ReadsFiles { get; init; }
 
+    /// <summary>The origin in the peer's greeting, or null if one end of this link doesn't know origins.</summary>
+    internal Origin? Origin { get; init; }
+
     private FrameWriter Writer => _writer ??= new(connection, e => Close(e.Message));
 
     /// <summary>Queues a message for the server at the other end of this link. The method <see cref="Flush"/> sends the
@@ -96,6 +101,7 @@ public sealed class PeerLink(
     {
         events.AssertInside();
         if (message is Propose { Txn.Members: { } members } && !CanCarry(members)) return;
+        if (Origin is null && message is Origin) return;
         if (!AllowsChanges) message = WithoutChanges(message);
         using (_gate.Enter())
         {
@@ -290,6 +296,9 @@ public sealed class PeerLink(
             case ConfigFile when ReadsFiles:
                 events.Received(this, MemberConfigCodec.Read(ref content));
                 break;
+            case OriginChange when Origin is not null:
+                events.Received(this, Origin.Read(ref content));
+                break;
             case Beat:
                 if (!content.End) events.Received(this, new LinkDrains());
                 break;
@@ -310,10 +319,17 @@ public sealed class PeerLink(
     {
         _hasSent = true;
         Writer.Begin();
-        Writer.WriteRaw([message is Message ? Broadcast : message is MemberConfig ? ConfigFile : Service]);
+        Writer.WriteRaw([message switch
+        {
+            Message => Broadcast,
+            MemberConfig => ConfigFile,
+            Origins.Origin => OriginChange,
+            _ => Service,
+        }]);
         var content = new MessagePackWriter(Writer);
         if (message is Message broadcast) ZabCodec.Write(ref content, broadcast);
         else if (message is MemberConfig file) MemberConfigCodec.Write(ref content, file);
+        else if (message is Origin origin) origin.Write(ref content);
         else if (message is Payload transaction) content.Write(transaction);
         else ServiceMessageCodec.Write(ref content, (Coordination.Message)message);
         content.Flush();

@@ -19,10 +19,6 @@ public sealed partial class PeerPort
     private readonly TaskCompletionSource? _closed;
     private volatile View? _view;
 
-    /// <summary>Is told of a peer at whose address another ensemble answers, and whether that is a sole
-    /// voter.</summary>
-    internal Action<NodeId, bool> MetOtherEnsemble { get; init; } = (_, _) => { };
-
     private sealed record View(
         KeepLinks Links, Lineage Lineage, ImmutableSortedDictionary<NodeId, (string Host, int Port)> Contacts)
     {
@@ -86,6 +82,7 @@ public sealed partial class PeerPort
         lock (_gate)
         {
             if (_view.Links.Dialed.Contains(peer)) return _view.Contacts[peer];
+            if (_suspects.Remove(peer) && _view.Contacts.TryGetValue(peer, out var address)) return address;
             _dialed.Remove(peer);
             return null;
         }
@@ -113,36 +110,17 @@ public sealed partial class PeerPort
     }
 
     /// <summary>Returns why this server refuses a link to the sender of a handshake, or null if it accepts.</summary>
-    [Rule("ZAB-RECONF-8"), Rule("ZAB-RECONF-10")]
+    [Rule("ZAB-RECONF-10")]
     private string? RefusalOf(Hello hello, View view)
     {
-        var (founders, own) = (view.Members.Founders, view.Lineage);
+        var founders = view.Members.Founders;
         if (hello.Lineage is not { } theirs)
             return view.Members.At == Zxid.Zero
                 ? hello.Refusal(_self, founders, view.Members.Observers.Contains(hello.From))
                 : $"the members have changed, but server {hello.From} runs an older release: upgrade it";
-        if (HasOtherFounders(hello, view))
-            return $"the other server's ensemble began with the voters {string.Join(", ", hello.Members)}, and this "
-                + $"one's with {string.Join(", ", founders)}: a server that is to join needs an empty data folder, and "
-                + "server.N lines for itself and the present members";
         if (!theirs.ReadsFiles && view.Members.At != Zxid.Zero && !view.Members.IsRequested)
             return $"edited files have changed the members, but server {hello.From} runs an older release: upgrade it";
-        if (own.HasForkedFrom(theirs) || theirs.HasForkedFrom(own))
-            return $"server {(own.HasForkedFrom(theirs) ? _self : hello.From)} has begun an ensemble of its own: stop "
-                + "it, empty its data folder, and give it server.N lines for all present members";
         return hello.Refusal(_self, hello.Members, isObserver: true);
-    }
-
-    private static bool HasOtherFounders(Hello hello, View view) =>
-        view.Lineage.HasPast && hello.Lineage is { HasPast: true } && !view.Members.Founders.SetEquals(hello.Members);
-
-    /// <summary>Only the answer to this server's own call counts, so nobody can stop it by connecting to it.</summary>
-    [Rule("ZAB-RECONF-13")]
-    private void ReportOtherEnsemble(Hello answer)
-    {
-        if (_view is { } view && answer.Lineage is { } theirs
-            && (HasOtherFounders(answer, view) || (view.Lineage.HasPast && view.Lineage.HasForkedFrom(theirs))))
-            MetOtherEnsemble(answer.From, theirs.IsAlone);
     }
 
     private void Start(Func<Task> run)

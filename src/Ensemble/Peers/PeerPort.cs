@@ -133,20 +133,23 @@ public sealed partial class PeerPort : IDisposable
     private async Task DialAsync(NodeId peer)
     {
         var pause = FirstPauseMs;
+        (bool HasFailed, OtherEnsemble? Other) reported = default;
         while (!_ended.IsCancellationRequested && AddressToDial(peer) is var (host, port))
         {
             if (IsLinked(peer))
             {
+                reported = default;
                 await PauseAsync(MaxPauseMs).ConfigureAwait(false);
                 continue;
             }
-            var (address, wasOpened) = (Addresses.Join(host, port), false);
+            var (address, wasOpened, wasRefused) = (Addresses.Join(host, port), false, false);
+            OtherEnsemble? other = null;
             try
             {
                 using var connection = await ConnectAsync(host, port).ConfigureAwait(false);
                 using var end = AbortWhenPortCloses(connection);
                 using var claim = ClaimLink(peer, connection, givesWay: true);
-                var link = await StartHandshakeAsync(peer, connection).ConfigureAwait(false);
+                var link = await StartHandshakeAsync(peer, connection, met => other = met).ConfigureAwait(false);
                 if (link.Version < Hello.WithBeats) connection.KeepAlive(ProbeSeconds);
                 wasOpened = true;
                 await RunAsync(link).ConfigureAwait(false);
@@ -155,12 +158,17 @@ public sealed partial class PeerPort : IDisposable
             {
                 if (IsNews($"{peer} {e.Message}"))
                     _logger.LogWarning("no link to server {Peer} at {Address}: {Reason}", peer, address, e.Message);
-                if (_settings.Security.DialsWithTls) await PauseAsync(PauseAfterHandshakeMs).ConfigureAwait(false);
+                wasRefused = true;
             }
             catch (Exception e) when (e is IOException or OperationCanceledException)
             {
                 _logger.LogDebug("no link to server {Peer} at {Address}: {Reason}", peer, address, e.Message);
             }
+            if (!wasOpened && reported != (true, other)) CallFailed(peer, other);
+            reported = (!wasOpened, other);
+            if (other is not null) CallBack(peer);
+            if (wasRefused && _settings.Security.DialsWithTls)
+                await PauseAsync(PauseAfterHandshakeMs).ConfigureAwait(false);
             pause = wasOpened ? FirstPauseMs : Math.Min(pause * 2, MaxPauseMs);
             await PauseAsync(pause).ConfigureAwait(false);
         }
@@ -185,7 +193,7 @@ public sealed partial class PeerPort : IDisposable
         return await network.ConnectAsync(host, port, tooLong.Token).ConfigureAwait(false);
     }
 
-    private async Task<PeerLink> StartHandshakeAsync(NodeId peer, IConnection connection)
+    private async Task<PeerLink> StartHandshakeAsync(NodeId peer, IConnection connection, Action<OtherEnsemble?> met)
     {
         using var deadline = new Deadline(_clock, _settings.SyncLimit * _settings.TickTime, connection.Abort);
         await SendHelloAsync(connection, peer).ConfigureAwait(false);
@@ -197,7 +205,7 @@ public sealed partial class PeerPort : IDisposable
             throw new MalformedFrameException("the other server refused the link: its log says why. Perhaps its lines "
                 + "don't list this server yet. If the reason is the version of the protocol, the server is too old. "
                 + Hello.FullRestart);
-        if (hello.From == peer) ReportOtherEnsemble(hello);
+        if (hello.From == peer) met(OtherEnsembleOf(hello));
         if (RefusalOf(hello) is { } why) throw new MalformedFrameException(why);
         if (hello.From != peer) throw new MalformedFrameException($"this address belongs to server {hello.From}");
         return LinkTo(hello, connection, reader);
@@ -256,7 +264,10 @@ public sealed partial class PeerPort : IDisposable
         if (RefusalOf(hello) is { } why)
         {
             // Answer anyway, so that a joining server can work out and log why it was refused.
-            if (hello.Lineage is not null) await SendHelloAsync(connection, hello.From).ConfigureAwait(false);
+            var isForeign = OtherEnsembleOf(hello) is not null;
+            if (isForeign) CallBack(hello.From);
+            if (isForeign || hello.Lineage is not null)
+                await SendHelloAsync(connection, hello.From).ConfigureAwait(false);
             throw new MalformedFrameException(why);
         }
         if (_view?.Links.Admits(hello.From) == false)
@@ -277,6 +288,7 @@ public sealed partial class PeerPort : IDisposable
 
     private string? RefusalOf(Hello hello) => hello.HostsMachine != _settings.HostsMachine
         ? "one of the two servers serves znodes, and the other a state machine of its own: correct the addresses"
+        : OtherEnsembleOf(hello) is { } other ? other.Refusal
         : _view is { } view ? RefusalOf(hello, view)
         : hello.Refusal(_self, _members, isObserver: _settings.Observers.ContainsKey(hello.From.Value));
 
@@ -287,6 +299,7 @@ public sealed partial class PeerPort : IDisposable
             HostsMachine = hello.HostsMachine,
             AllowsChanges = _view is not null && hello.Lineage is not null,
             ReadsFiles = _view is not null && hello.Lineage is { ReadsFiles: true },
+            Origin = OwnOrigin() is null ? null : hello.Origin,
         };
 
     private async Task SendHelloAsync(IConnection connection, NodeId to)
@@ -296,7 +309,7 @@ public sealed partial class PeerPort : IDisposable
         writer.Begin();
         var view = _view;
         var hello = new Hello(_self, to, _incarnation, view?.Members.Founders ?? _members) { Lineage = view?.Lineage };
-        (hello with { HostsMachine = _settings.HostsMachine }).Write(writer);
+        (hello with { HostsMachine = _settings.HostsMachine, Origin = OwnOrigin() }).Write(writer);
         writer.End();
         writer.Flush();
         await writer.DrainedAsync().ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Logging;
+using Reference.Ensemble.Origins;
 using Reference.Hosting;
 using Reference.Hosting.Monitoring;
 using Reference.Wire.Peers;
@@ -19,7 +20,7 @@ public sealed class EnsembleStorage : IDisposable
     private readonly ILogger _logger;
     private readonly int _retain;
     private readonly Action<int> _persisted;
-    private readonly MessageQueue<Write?> _inbox = new(int.MaxValue);
+    private readonly MessageQueue<object?> _inbox = new(int.MaxValue);
     private LogFile _log;
     private Zxid _last;
     private int _acceptedEpoch;
@@ -56,6 +57,11 @@ public sealed class EnsembleStorage : IDisposable
     /// <summary>Queues a write. The next call to <see cref="Start"/> begins the write.</summary>
     public void Add(Write write) => _inbox.Add(write);
 
+    /// <summary>Queues the ensemble's id like a write, which <see cref="IdStored"/> reports.</summary>
+    internal void Add(EnsembleId id) => _inbox.Add(id);
+
+    internal Action<EnsembleId> IdStored { get; init; } = _ => { };
+
     /// <summary>Starts the queued writes. If earlier writes are still in progress, the queued writes begin after
     /// them.</summary>
     public void Start() => _inbox.Wake();
@@ -83,7 +89,12 @@ public sealed class EnsembleStorage : IDisposable
                     _persisted(records);
                     _log.SaveEnd();
                 }
-                else if (batch[i] is { } write)
+                else if (batch[i] is EnsembleId id)
+                {
+                    await IdFile.WriteAsync(_disk, id).ConfigureAwait(false);
+                    IdStored(id);
+                }
+                else if (batch[i] is Write write)
                 {
                     if (write is AdoptFounders adopted) SaveFounders(adopted.Founders);
                     else await PersistAsync(write).ConfigureAwait(false);
@@ -147,7 +158,7 @@ public sealed class EnsembleStorage : IDisposable
 
     private void PublishSize() => Volatile.Write(ref _logSize, _log.Size);
 
-    private int AddRecords(List<Write?> batch, int from)
+    private int AddRecords(List<object?> batch, int from)
     {
         var i = from;
         for (; i < batch.Count; i++)

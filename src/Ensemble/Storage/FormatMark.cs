@@ -33,7 +33,7 @@ internal static class FormatMark
         var isBinary = start.StartsWith(OfLog) || start.StartsWith(OfSnapshot);
         var found = isBinary ? InHeader(start) : InLine(start);
         var known = start.StartsWith(OfSnapshot) ? 2
-            : isBinary || path is StorageNames.LogDir or StorageNames.Members ? 1 : 0;
+            : isBinary || path is StorageNames.LogDir or StorageNames.Members or StorageNames.EnsembleId ? 1 : 0;
         if (found <= known) return;
         throw new UserError($"{Path.Combine(disk.Root, path)} has format version {found}, which is newer than this "
             + $"release's version {known}. Nothing was changed: start the newer release on this folder. "

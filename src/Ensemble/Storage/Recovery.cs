@@ -16,6 +16,8 @@ public sealed record Recovered(Durable Durable, ReadOnlyMemory<byte>? Snapshot, 
     internal IEnumerable<ReadOnlyMemory<byte>>? SnapshotParts { get; init; }
 
     internal long SnapshotBytes { get; init; }
+
+    internal Origins.EnsembleId? Id { get; init; }
 }
 
 /// <summary>Restores the state of an ensemble server from its newest snapshot and its log.</summary>

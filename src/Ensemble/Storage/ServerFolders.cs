@@ -40,6 +40,7 @@ internal sealed class ServerFolders : IDisposable
             if (settings.HostsMachine) DataFolder.ClaimForMachine(data, id, members);
             else _founders = DataFolder.Claim(data, settings.HasOwnId ? id : null, members, settings.FollowsFiles);
             if (_logs != data && members.Length + settings.Observers.Count > 1) DataFolder.ClaimLogs(_logs, id);
+            if (_logs != data) IdFile.ClaimLogs(data, _logs);
             LogFolder.Settle(data, _logs, log);
         }
         catch
@@ -55,7 +56,8 @@ internal sealed class ServerFolders : IDisposable
     /// <inheritdoc cref="Recovery.Run(IDisk, ILogger)"/>
     public Recovered Recover(ILogger log)
     {
-        var recovered = Recovery.Run(Disk, log, _isObserver);
+        var id = IdFile.Read(_data);
+        var recovered = Recovery.Run(Disk, log, _isObserver) with { Id = id };
         LogFolder.Record(_data, _logs);
         return recovered.Durable.Founders is null && _founders is not null
             ? recovered with { Durable = recovered.Durable with { Founders = _founders } }

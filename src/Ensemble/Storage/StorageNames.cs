@@ -12,7 +12,7 @@ public static class StorageNames
     public const string LogEnd = Folder + "/logEnd", Initialize = "initialize";
     public const string MyId = "myid", Members = Folder + "/members", Lock = "lock";
     internal const string LogDir = Folder + "/logDir", LogOwner = Folder + "/owner", LogPrefix = Folder + "/log.";
-    internal const string Committed = Folder + "/committed";
+    internal const string Committed = Folder + "/committed", EnsembleId = Folder + "/ensembleId";
 
     /// <summary>Returns the zxid in the name of a log file or snapshot, or null if the name has another form.</summary>
     public static Zxid? ZxidOf(string name, string prefix)
@@ -27,7 +27,7 @@ public static class StorageNames
 
     /// <summary>Returns whether a path in <see cref="Folder"/> is one that a server gives to its files.</summary>
     internal static bool IsData(string path) =>
-        path is Members or LogDir or LogOwner or Settings.EarlierLines.Name || IsState(path);
+        path is Members or EnsembleId or LogDir or LogOwner or Settings.EarlierLines.Name || IsState(path);
 
     /// <summary>Returns whether a path names a part of the server's state, not of the folder's identity.</summary>
     internal static bool IsState(string path) => path is AcceptedEpoch or CurrentEpoch or LogEnd or Committed

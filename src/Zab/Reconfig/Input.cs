@@ -37,4 +37,8 @@ internal sealed record ZabChanged(NodeState Zab, bool IsServing, bool HasStoredF
     /// voter.</summary>
     public ImmutableSortedDictionary<NodeId, bool> Foreign { get; init; } =
         ImmutableSortedDictionary<NodeId, bool>.Empty;
+
+    /// <summary>The ids of those ensembles, and whether each is more likely than ours to be the wanted one.</summary>
+    public ImmutableSortedDictionary<NodeId, (ulong? Id, bool Prevails)> ForeignOrigins { get; init; } =
+        ImmutableSortedDictionary<NodeId, (ulong?, bool)>.Empty;
 }

@@ -57,14 +57,18 @@ internal partial class Reconfigurer
         members.HasQuorum(holders);
 
     /// <summary>Returns whether this server must stop, because its file puts it into another ensemble than its folder.
-    /// Each sole voter is an ensemble of its own, so it adds to no majority. If two of them list each other, the one
-    /// with the higher id stops.</summary>
+    /// Servers of different ensembles add up to no majority, and each sole voter is an ensemble of its own. If two of
+    /// those list each other, one prevails.</summary>
     [Rule("ZAB-RECONF-13")]
     protected virtual bool IsInAnotherEnsemblesPlace(MemberConfig members, ZabChanged i)
     {
         var alone = i.Foreign.Where(other => other.Value).Select(other => other.Key).ToList();
-        return !members.IsRequested && (zab.Configured.HasQuorum(i.Foreign.Keys.Except(alone))
-            || alone.Exists(id => zab.Configured.HasQuorum([id]) || (members.HasQuorum([Self]) && id < Self)));
+        var ensembles = i.Foreign.Keys.Except(alone).GroupBy(id => OriginOf(id).Id);
+        return !members.IsRequested && (ensembles.Any(zab.Configured.HasQuorum) || alone.Exists(id =>
+            zab.Configured.HasQuorum([id]) || (members.HasQuorum([Self]) && OriginOf(id).Prevails)));
+
+        (ulong? Id, bool Prevails) OriginOf(NodeId id) =>
+            i.ForeignOrigins.TryGetValue(id, out var origin) ? origin : (null, id < Self);
     }
 
     /// <summary>Returns the servers whose files have the same ids and roles as this one. Addresses may differ, because

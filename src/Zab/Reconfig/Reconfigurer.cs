@@ -77,7 +77,9 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
         var members = zab.MembersOf(i.Zab);
         if (IsInAnotherEnsemblesPlace(members, i))
             return new(s, [new RefuseStart("holds the data of another ensemble than that of server "
-                + $"{string.Join(" and ", i.Foreign.Keys)}: give this server an empty dataDir, or correct its lines")]);
+                + $"{string.Join(" and ", i.Foreign.Keys)}: move this folder aside and start with a new one, or "
+                + "correct this server's lines. If this is the data that you want, move the other ensemble's folders "
+                + "aside instead")]);
 
         var isCommitted = i.Zab.Phase == Phase.Broadcast && members.At <= i.Zab.Committed;
         var step = isCommitted && i.IsServing && (members.At == Zxid.Zero || i.HasStoredFounders)

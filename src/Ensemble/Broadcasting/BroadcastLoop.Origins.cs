@@ -1,0 +1,145 @@
+using Microsoft.Extensions.Logging;
+using Reference.Ensemble.Origins;
+using Reference.Ensemble.Peers;
+using Reference.Hosting;
+using Reference.Zab;
+
+namespace Reference.Ensemble.Broadcasting;
+
+/// <summary>This part of the event loop drives <see cref="IdAgreement"/>, and keeps the servers of other ensembles away
+/// from ZAB.</summary>
+internal sealed partial class BroadcastLoop
+{
+    private const int MaxProbeMs = 2000;
+
+    private volatile Origin _origin;
+    private ImmutableSortedDictionary<NodeId, Origin?> _origins = ImmutableSortedDictionary<NodeId, Origin?>.Empty;
+    private ImmutableSortedDictionary<NodeId, OtherEnsemble> _foreign =
+        ImmutableSortedDictionary<NodeId, OtherEnsemble>.Empty;
+    private EnsembleId? _storedId;
+
+    /// <summary>The peers whose links end after the present input, because ZAB takes one step at a time.</summary>
+    private readonly Queue<NodeId> _foreignLinks = [];
+
+    /// <summary>The inputs that ZAB doesn't get while a sole voter asks the other servers in its file.</summary>
+    private List<Item>? _deferred;
+    private ImmutableSortedSet<NodeId> _unprobed = [];
+
+    /// <summary>Any thread can read it.</summary>
+    public Origin Origin => _origin;
+
+    /// <summary>The id that this server proposes if it leads an ensemble without one.</summary>
+    public ulong NewId { get; set; } = SecureRandom.Next();
+
+    private NodeId Self => Rules.Settings.Self;
+
+    public void OnIdStored(EnsembleId id) => _loop.Inbox.Post(new(null, id));
+
+    /// <summary>Any thread can report a call that has opened no link, and whether another ensemble answered.</summary>
+    public void OnCallFailed(NodeId peer, OtherEnsemble? other) =>
+        _loop.Inbox.Post(new(null, new CallFailed(peer, other)));
+
+    private Origin OriginOf(EnsembleId? id, (Zxid, long) first) => new(id,
+        IsStored: (id?.Value, id?.Epoch, id?.IsCommitted)
+            == (_storedId?.Value, _storedId?.Epoch, _storedId?.IsCommitted),
+        HasEnteredEpoch: State.Durable.CurrentEpoch > 0, HasData: State.LastZxid != Zxid.Zero,
+        HasQuorum: _isActive && !IsAlone, first);
+
+    private bool IsAlone => Rules.MembersOf(State).HasQuorum([Self]);
+
+    private (Zxid, long) FirstTransaction() => State.Durable.History.Entries.FirstOrDefault(e => !e.Txn.Bytes.IsEmpty)
+        is { Txn: { } txn } first && _service.WallMsOf(txn) is { } wallMs ? (first.Zxid, wallMs) : default;
+
+    /// <summary>Spares the steps that only replicate writes. Heartbeats catch what such a step may have changed, such
+    /// as the voters.</summary>
+    private bool MayChangeOrigin(Input input) => !_isActive || !_origin.HasData
+        || input is AlarmFired or Zab.Received { Message: AckEpoch };
+
+    /// <summary>Stores and announces a changed id. The host calls this before it carries out the effects of a step that
+    /// may depend on the id.</summary>
+    private void AgreeOnId()
+    {
+        var known = _origin.Id;
+        var id = new IdAgreement(Self, State, Rules.MembersOf(State), _origin, _origins).Next(NewId, _clock.WallMs);
+        if (id != known) Storage.Add(id!);
+        if (id is { IsCommitted: true } && known is not { IsCommitted: true })
+            _logger.LogInformation("the ensemble has the id {Id}", id.Name);
+        if (OriginOf(id, _origin.First) is var origin && origin == _origin) return;
+        _origin = origin;
+        foreach (var link in _links.Values) link.Send(origin);
+        foreach (var peer in _origins.Keys) CloseIfForeign(peer);
+    }
+
+    private void OnOrigin(NodeId peer, Origin? origin)
+    {
+        _origins = _origins.SetItem(peer, origin);
+        CloseIfForeign(peer);
+        AgreeOnId();
+    }
+
+    /// <summary>A link between two ensembles exists if one of its servers was still blank when it opened.</summary>
+    [Rule("ZAB-ID-2")]
+    private void CloseIfForeign(NodeId peer)
+    {
+        if (_origins[peer] is not { } theirs || !new OriginCheck(Self, _origin, peer, theirs).Refuses()) return;
+        _origins = _origins.Remove(peer);
+        _foreignLinks.Enqueue(peer);
+    }
+
+    private void EndForeignLinks()
+    {
+        const string Why = "the other server belongs to another ensemble";
+        while (_foreignLinks.TryDequeue(out var peer))
+        {
+            if (!_links.TryGetValue(peer, out var link)) continue;
+            link.Close(Why);
+            Forget(link, Why);
+        }
+    }
+
+    /// <summary>A new server adopts the founders of the first peer that has any, for good. A leftover folder has no
+    /// leader, so the founders of a listed peer count only once that peer has one.</summary>
+    [Rule("ZAB-ID-4")]
+    private Notification WithoutUnprovenFounders(NodeId peer, Notification m) =>
+        State.Durable is { HasPast: false, HasVote: false } && Rules.Configured.Has(peer)
+        && m is { Standing: Standing.Looking or Standing.Joining, HasAcceptedEpoch: true, Members: { } members }
+            ? m with { Members = members with { Founders = Rules.Configured.Founders } }
+            : m;
+
+    /// <summary>A sole voter needs nobody to serve its folder, so it first calls the other voters in its file.
+    /// </summary>
+    [Rule("ZAB-ID-3")]
+    private void BeginProbe()
+    {
+        if (!IsAlone || Rules.MembersOf(State).IsRequested) return;
+        _unprobed = Rules.Configured.Voters.Remove(Self);
+        if (_unprobed.IsEmpty) return;
+        _deferred = [];
+        _alarms.Set(new ProbeOverdue(), MaxProbeMs);
+    }
+
+    private void OnProbed(NodeId peer, OtherEnsemble? other) => (_unprobed, _foreign) =
+        (_unprobed.Remove(peer), other is null ? _foreign.Remove(peer) : _foreign.SetItem(peer, other));
+
+    /// <summary>Returns whether an item has to wait for the end of the probe.</summary>
+    private bool Defers(Item item)
+    {
+        if (_deferred is null || (item.Link is null && item.Event is not Input)) return false;
+        if (item.Event is LinkOpened) OnProbed(item.Link!.Peer, null);
+        if (item.Event is Notification) _deferred.RemoveAll(old => old.Link == item.Link && old.Event is Notification);
+        _deferred.Add(item);
+        return true;
+    }
+
+    private void EndProbeIfDone()
+    {
+        if (_deferred is not { } items || !_unprobed.IsEmpty || _foreign.Values.Any(other => other.Prevails)) return;
+        ReportZab();        // The server may have to stop.
+        _deferred = null;
+        items.ForEach(Handle);
+    }
+
+    private sealed record CallFailed(NodeId Peer, OtherEnsemble? Other);
+
+    private sealed record ProbeOverdue;
+}

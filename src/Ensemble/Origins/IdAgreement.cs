@@ -1,0 +1,90 @@
+using Reference.Zab;
+
+namespace Reference.Ensemble.Origins;
+
+/// <summary>The rules by which the servers agree on one <see cref="EnsembleId"/>. They are single-decree Paxos, with
+/// ZAB's epochs as ballots. The id is no transaction, because an older release would leave it out of its snapshots.
+/// </summary>
+/// <param name="Self">This server.</param>
+/// <param name="Zab">Its state.</param>
+/// <param name="Members">The configuration by which it counts quorums.</param>
+/// <param name="Own">What it tells its peers.</param>
+/// <param name="Peers">What its linked peers have told it. Null stands for an older release.</param>
+internal readonly record struct IdAgreement(
+    NodeId Self, NodeState Zab, MemberConfig Members, Origin Own, ImmutableSortedDictionary<NodeId, Origin?> Peers)
+{
+    /// <summary>Returns the id that the server must store before any later write, and tell before any later message.
+    /// </summary>
+    /// <param name="random">The value of a new id, if one is needed.</param>
+    /// <param name="wallMs">The time.</param>
+    [Rule("ZAB-ID-1")]
+    public EnsembleId? Next(ulong random, long wallMs)
+    {
+        var id = Own.Committed ?? Learned() ?? (Zab.Leading is null ? Accepted() : Led(random, wallMs)) ?? Own.Id;
+        return id is { IsCommitted: true } ? WithPending(id) : id;
+    }
+
+    /// <summary>A server without data may have links to two ensembles, so it takes a new id only from its leader,
+    /// unless that runs an older release.</summary>
+    private EnsembleId? Learned()
+    {
+        var takesAny = Own.HasData
+            || (Zab.Epoch != 0 && Peers.TryGetValue(Zab.Vote.Candidate, out var leader) && leader is null);
+        foreach (var peer in Peers.Values)
+            if (peer?.Committed is { } id && (takesAny || id.Value == Own.Id?.Value)) return id;
+        return null;
+    }
+
+    private EnsembleId? Accepted() =>
+        Zab.Epoch != 0 && Peers.GetValueOrDefault(Zab.Vote.Candidate)?.Id is { } id
+            && (id.IsCommitted || id.Epoch == Zab.Epoch)
+            ? id
+            : null;
+
+    private EnsembleId? Led(ulong random, long wallMs)
+    {
+        if (Zab.Phase == Phase.Discovery) return null;
+        SortedDictionary<NodeId, Origin> promised = new() { [Self] = Own };
+        foreach (var learner in Zab.Leading!.Learners)
+            if (learner is { HasVote: true, Stage: >= LearnerStage.Promised }
+                && Peers.GetValueOrDefault(learner.Id) is { } origin)
+                promised[learner.Id] = origin;
+
+        if (Own.Id is { } id && id.Epoch == Zab.Epoch) return Commit(id, promised);
+        return Members.HasQuorum(promised.Keys) ? Propose(promised.Values, random, wallMs) : null;
+    }
+
+    /// <summary>An earlier leader may have committed the latest proposal that the quorum knows, so that one stays.
+    /// </summary>
+    private EnsembleId Propose(IEnumerable<Origin> quorum, ulong random, long wallMs)
+    {
+        var latest = quorum.Select(origin => origin.Id).OfType<EnsembleId>().MaxBy(id => (id.IsCommitted, id.Epoch));
+        return new(latest?.Value ?? random, latest?.SinceMs ?? (Own.SinceMs > 0 ? Own.SinceMs : wallMs), Zab.Epoch)
+        {
+            PrecedesData = Zab.SyncedCurrentEpoch == 0 && !Own.HasData,
+            Pending = [.. Members.Voters, .. Members.Former.Where(Members.Counts), .. Members.Observers],
+        };
+    }
+
+    private EnsembleId? Commit(EnsembleId id, SortedDictionary<NodeId, Origin> promised)
+    {
+        var holders = promised.Where(server => server.Value is { IsStored: true, Id: { } stored }
+            && (stored.Value, stored.Epoch) == (id.Value, id.Epoch));
+        return Zab.IsEstablished && Members.HasQuorum(holders.Select(server => server.Key))
+            ? id with { IsCommitted = true }
+            : null;
+    }
+
+    /// <summary>An older release gets data without the id, and must still be let in after its upgrade.</summary>
+    [Rule("ZAB-ID-2")]
+    private EnsembleId WithPending(EnsembleId id)
+    {
+        foreach (var (peer, origin) in Peers)
+        {
+            if (origin is null) id = id with { Pending = id.Pending.Add(peer), PrecedesData = false };
+            else if (origin is { IsStored: true, Committed: not null })
+                id = id with { Pending = id.Pending.Remove(peer) };
+        }
+        return id;
+    }
+}

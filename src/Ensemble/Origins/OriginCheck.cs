@@ -1,0 +1,53 @@
+using System.Globalization;
+using Reference.Zab;
+
+namespace Reference.Ensemble.Origins;
+
+/// <summary>Compares the origins of two servers' data. Both servers come to the same results.</summary>
+internal readonly record struct OriginCheck(NodeId Self, Origin Own, NodeId Peer, Origin Theirs)
+{
+    /// <summary>Whether each of the two servers is its ensemble's only voter.</summary>
+    public bool AreAlone { get; init; }
+
+    /// <summary>Whether it is probably this server that has the wrong folder. A working quorum is right. Otherwise the
+    /// older folder is the leftover, unless the other is that of a standalone server which nobody has used.</summary>
+    [Rule("ZAB-ID-3")]
+    public bool IsOwnMisplaced => RankOf(Self, Own).CompareTo(RankOf(Peer, Theirs)) < 0;
+
+    public string Finding => IsOwnMisplaced
+        ? $"this server's data folder is of another ensemble ({Describe(Own)}) than server {Peer}'s "
+            + $"({Describe(Theirs)})"
+        : $"server {Peer}'s data folder is of another ensemble ({Describe(Theirs)}) than this server's "
+            + $"({Describe(Own)})";
+
+    public static string AdviceFor(NodeId server) => $"Unless it has the data that you want, stop server {server}, "
+        + "move its data folder aside, and start it with a new one and the addresses of all present members";
+
+    [Rule("ZAB-ID-2")]
+    public bool Refuses() => (Own.Id is null || Own.Id.Value != Theirs.Id?.Value) && AreOfTwoEnsembles();
+
+    private bool AreOfTwoEnsembles()
+    {
+        if (Own.Committed is not null && Theirs.Committed is not null) return true;
+
+        // Within an ensemble, a zxid stands for one transaction.
+        if (Own.First != default && Own.First.Zxid == Theirs.First.Zxid) return Own.First != Theirs.First;
+        return Excludes(Own.Committed, Peer, Theirs) || Excludes(Theirs.Committed, Self, Own);
+    }
+
+    /// <summary>Returns whether a server that lacks the id would have it if it belonged to that ensemble.</summary>
+    private static bool Excludes(EnsembleId? id, NodeId server, Origin origin) =>
+        id is not null && !origin.IsBlank && (!id.Pending.Contains(server) || (id.PrecedesData && origin.HasData));
+
+    private (bool, bool, long, int) RankOf(NodeId server, Origin origin)
+    {
+        var isUnused = AreAlone && !origin.HasData;
+        return (origin.HasQuorum, !isUnused, isUnused ? 0 : origin.SinceMs, -server.Value);
+    }
+
+    private static string Describe(Origin origin) => (origin.Id is { } id ? $"id {id.Name}" : "no id")
+        + (origin.SinceMs > 0 && origin.SinceMs < DateTimeOffset.MaxValue.ToUnixTimeMilliseconds()
+            ? string.Create(CultureInfo.InvariantCulture,
+                $", in use at {DateTimeOffset.FromUnixTimeMilliseconds(origin.SinceMs):u}")
+            : "");
+}

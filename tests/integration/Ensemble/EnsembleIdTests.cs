@@ -1,0 +1,78 @@
+using Reference.Ensemble.Origins;
+using Reference.Ensemble.Storage;
+using Reference.Hosting;
+using static Reference.Integration.Ensemble.ConfiguredServer;
+
+namespace Reference.Integration.Ensemble;
+
+[Trait("Rule", "ZAB-ID-1")]
+public sealed class EnsembleIdTests : EditedEnsemble
+{
+    private static readonly int[] All = [1, 2, 3];
+
+    /// <summary>The folders are as a crash leaves them. The next epoch begins while server 1 is down.</summary>
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public async Task A_crash_during_the_agreement_leaves_one_id(bool hadQuorum)
+    {
+        await Found(All);
+        await UntilAsync(() => All.All(id => Servers[id].Server.Status.Service.Tree.Find("/mark") is not null));
+        await Stop(All);
+        var proposed = new EnsembleId(42, SinceMs: 1, Epoch: 1) { Pending = [new(1), new(2), new(3)] };
+        await Store(1, proposed with { IsCommitted = hadQuorum });
+        await Store(2, hadQuorum ? proposed : null);
+        await Store(3, null);
+
+        await Task.WhenAll(All[1..].Select(id => Start(id, All).ServingAsync()));
+        await Start(1, All).ServingAsync();
+        await Stop(All);
+
+        var agreed = Assert.Single(All.Select(Stored).DistinctBy(id => (id!.Value, id.IsCommitted)))!;
+        Assert.Equal((true, hadQuorum), (agreed.IsCommitted, agreed.Value == proposed.Value));
+    }
+
+    [Theory, Trait("Rule", "ZAB-ID-2")]
+    [InlineData(true, false, false), InlineData(true, true, true), InlineData(false, false, true)]
+    public void Data_without_an_id_passes_only_for_a_member_that_may_have_missed_the_upgrade(
+        bool isPending, bool precedesData, bool isRefused)
+    {
+        var id = new EnsembleId(42, 1, 1)
+        {
+            IsCommitted = true,
+            PrecedesData = precedesData,
+            Pending = isPending ? [new(2)] : [],
+        };
+        var without = new Origin(null, IsStored: true, HasEnteredEpoch: true, HasData: true, HasQuorum: false, default);
+
+        Assert.Equal(isRefused, new OriginCheck(new(1), without with { Id = id }, new(2), without).Refuses());
+        Assert.Equal(isRefused, new OriginCheck(new(2), without, new(1), without with { Id = id }).Refuses());
+    }
+
+    [Fact]
+    public async Task Each_flipped_byte_of_the_file_is_reported()
+    {
+        Directory.CreateDirectory(Folder.At("1/version-2"));
+        await Store(1, new(42, 1, 1) { Pending = [new(2)] });
+        var path = Folder.At($"1/{StorageNames.EnsembleId}");
+        var bytes = File.ReadAllBytes(path);
+
+        for (var at = 0; at < bytes.Length; at++)
+        {
+            File.WriteAllBytes(path, [.. bytes[..at], (byte)(bytes[at] ^ 1), .. bytes[(at + 1)..]]);
+            Assert.Contains("ensembleId", Assert.Throws<CorruptFileException>(() => Stored(1)).Message);
+        }
+    }
+
+    private EnsembleId? Stored(int server)
+    {
+        using var disk = new FileDisk(Folder.At($"{server}"));
+        return IdFile.Read(disk);
+    }
+
+    private async Task Store(int server, EnsembleId? id)
+    {
+        using var disk = new FileDisk(Folder.At($"{server}"));
+        if (id is null) disk.Delete(StorageNames.EnsembleId);
+        else await IdFile.WriteAsync(disk, id);
+    }
+}
