@@ -124,6 +124,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         var endpoints = Listen(logins);
         await Register(check.Cluster, endpoints).ConfigureAwait(false);
         _session!.CheckLaterSessions((check with { Cluster = _cluster!.ClusterId }).BeforeSessionAsync);
+        await check.RememberAsync(_session.Client).ConfigureAwait(false);
         _log.LogInformation("broker {Id} of cluster {Cluster} serves clients at {Endpoints}",
             settings.BrokerId, _cluster.ClusterId, string.Join(", ", endpoints));
     }
@@ -177,6 +178,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         var check = new ClusterCheck(Dirs.Roots, settings.ZooKeeperConnect, meta?.ClusterId, topics)
         {
             Key = settings.EnsembleKey,
+            Surveys = Dirs.Surveys,
         };
         var log = logs.CreateLogger("ensemble");
         if (settings.Node is not null)

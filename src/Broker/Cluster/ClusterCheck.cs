@@ -1,11 +1,14 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Reference.Broker.Storage;
 using Reference.Clients.ZooKeeper;
 using Reference.Hosting;
+using Reference.Replication;
 using Reference.Replication.Admission;
 using Reference.Replication.Controllers;
 
 namespace Reference.Broker.Cluster;
 
-/// <summary>Makes sure that the ensemble is the one that knows a broker's partitions. The check only reads.</summary>
+/// <summary>Makes sure that the ensemble is the one that knows a broker's partitions.</summary>
 /// <param name="Folders">The broker's <c>log.dirs</c>.</param>
 /// <param name="Connect">The broker's <c>zookeeper.connect</c>.</param>
 /// <param name="Cluster">The cluster to which the folders belong, or null if they don't say.</param>
@@ -22,15 +25,41 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
     /// <summary>The key that gives <see cref="Connect"/>.</summary>
     public string Key { get; init; } = "zookeeper.connect";
 
+    /// <summary>The folders, each of which may be left from an earlier cluster with the same id.</summary>
+    public IReadOnlyList<FolderSurvey> Surveys { get; init; } = [];
+
     /// <summary>Checks the ensemble before a broker starts.</summary>
     /// <exception cref="UserError">The ensemble is the wrong one.</exception>
     public async Task BeforeStartAsync(ZooKeeperClient client)
     {
         if (Topics.Count == 0 && Cluster is null) return;       // a new broker has nothing to compare
-        var (served, _) = await ReadClusterAsync(client).ConfigureAwait(false);
+        var (served, founding) = await ReadClusterAsync(client).ConfigureAwait(false);
         var topics = await Task.WhenAll([.. Topics.Select(topic => client.ExistsAsync(MetadataKey.Topic(topic).Path))])
             .ConfigureAwait(false);
         Obey(Rules.BeforeStart(Cluster, Topics.Count, served, topics.Count(stat => stat is not null)), served);
+        if (founding is null) return;
+        foreach (var folder in Surveys)
+            if (await IsLeftoverAsync(client, folder, founding).ConfigureAwait(false))
+                throw new UserError($"{folder.Disk.Root} holds the partitions of an earlier cluster that also had the "
+                    + $"id {served}: neither its file {FoundingFile.Name} nor the ids of its topics fit the ensemble "
+                    + $"at {Key}={Connect}. Nothing was changed. Move that folder aside and start with a new one, or "
+                    + $"correct {Key}");
+    }
+
+    /// <summary>Notes in the folders which cluster a registered broker has joined. If the ensemble doesn't respond, the
+    /// next start does that.</summary>
+    public async Task RememberAsync(ZooKeeperClient client)
+    {
+        try
+        {
+            if (await ReadClusterAsync(client).ConfigureAwait(false) is not (_, { } founding)) return;
+            await Task.Yield();     // The client's thread must not wait for the disk.
+            foreach (var folder in Surveys) FoundingFile.Update(folder.Disk, founding);
+        }
+        catch (ZooKeeperException e) when (EnsembleTroubles.IsConnectionLost(e))
+        {
+            // Until then, the ids of the topics show whose the folders are.
+        }
     }
 
     /// <summary>Checks the ensemble before a running broker uses a new session.</summary>
@@ -40,6 +69,35 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
         var (served, founding) = await ReadClusterAsync(client).ConfigureAwait(false);
         _founding ??= founding;
         Obey(Rules.BeforeSession(Cluster, served, isAnotherZnode: founding != _founding), served);
+    }
+
+    private static async Task<bool> IsLeftoverAsync(ZooKeeperClient client, FolderSurvey folder, Founding founding)
+    {
+        var isSameFounding = FoundingFile.Matches(folder.Disk, founding);
+        if (isSameFounding == true) return false;
+        List<bool?> haveSameId = [];
+        foreach (var partition in folder.Partitions.DistinctBy(partition => partition.Topic))
+        {
+            var own = PartitionMetadata.Read(folder.Disk, $"{partition}", NullLogger.Instance);
+            var served = await ReadTopicIdAsync(client, partition.Topic).ConfigureAwait(false);
+            haveSameId.Add(own == TopicUuid.None || served == TopicUuid.None ? null : own == served);
+            if (haveSameId[^1] == true) break;
+        }
+        return Rules.IsLeftover(isSameFounding, haveSameId);
+    }
+
+    private static async Task<TopicUuid> ReadTopicIdAsync(ZooKeeperClient client, string topic)
+    {
+        try
+        {
+            var key = MetadataKey.Topic(topic);
+            var (data, stat) = await client.GetDataAsync(key.Path).ConfigureAwait(false);
+            return ((TopicAssignment)ZnodeJson.Read(key, data.Memory, stat.Version)).Id;
+        }
+        catch (Exception e) when (e is InvalidDataException or ZooKeeperException { Error: ZooKeeperError.NoNode })
+        {
+            return TopicUuid.None;
+        }
     }
 
     private void Obey(EnsembleVerdict verdict, string? served)
@@ -61,8 +119,8 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
     }
 
     private UserError Refusal(string cause) =>
-        new($"{cause}. Correct {Key}, with the path at its end if it has one, or restore the ensemble's data. To give "
-            + "up the records instead, start the broker with an empty log.dirs");
+        new($"{cause}. Correct {Key}, with the path at its end if it has one, or restore the ensemble's data. To go "
+            + "on without the records instead, move their folders aside and start the broker with an empty log.dirs");
 
     private static async Task<(string? Id, Founding? When)> ReadClusterAsync(ZooKeeperClient client)
     {
@@ -78,7 +136,4 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
             return (null, null);
         }
     }
-
-    /// <summary>Two new ensembles tend to use the same zxids, so the time counts too.</summary>
-    private sealed record Founding(long Czxid, long CtimeMs);
 }

@@ -44,6 +44,17 @@ internal class EnsembleCheck
         return isAnotherZnode ? EnsembleVerdict.FoundedAgain : EnsembleVerdict.Right;
     }
 
+    /// <summary>Returns whether a folder is of an earlier cluster that had the same id. One topic with the right id
+    /// disproves that, because the znodes may have been copied to a new ensemble.</summary>
+    /// <param name="isSameFounding">Whether the folder knows the very znode with the cluster id, or null if it doesn't
+    /// say.</param>
+    /// <param name="haveSameId">For each topic in the folder, whether the ensemble has the same id for it, or null if
+    /// one of the two has none.</param>
+    [Rule("CTRL-REG-6")]
+    public virtual bool IsLeftover(bool? isSameFounding, IReadOnlyList<bool?> haveSameId) =>
+        isSameFounding != true && !haveSameId.Contains(true)
+        && (isSameFounding is null ? haveSameId.Contains(false) : haveSameId.Count > 0);
+
     private static bool IsOther(string? mine, string? served) =>
         mine is not null && served is not null && mine != served;
 }

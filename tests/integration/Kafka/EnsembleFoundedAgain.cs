@@ -8,6 +8,32 @@ namespace Reference.Integration.Kafka;
 [Trait("Rule", "CTRL-REG-6"), Trait("Tier", "Full")]
 public sealed class EnsembleFoundedAgain
 {
+    [Theory, InlineData(true), InlineData(false)]
+    public async Task A_folder_of_an_earlier_cluster_with_the_same_id_and_topic_is_refused(bool hasFoundingFile)
+    {
+        using var folder = new Hosting.TemporaryFolder();
+        await using var ensemble = TestEnsemble.Start();
+        foreach (var cluster in (string[])["old", "new"])
+        {
+            Directory.CreateDirectory(folder.At(cluster));
+            File.WriteAllText(folder.At($"{cluster}/meta.properties"), "version=0\nbroker.id=1\ncluster.id=fixed\n");
+            await using var broker = await Start(cluster, cluster);
+            await broker.CreateAsync("t", [1]);
+            await Operator.Until(() => Task.FromResult(File.Exists(folder.At($"{cluster}/t-0/partition.metadata"))));
+        }
+        if (!hasFoundingFile) File.Delete(folder.At("old/cluster-founding"));
+
+        var refusal = await Assert.ThrowsAsync<UserError>(async () => await (await Start("new", "old")).DisposeAsync());
+
+        Assert.StartsWith($"{folder.At("old")} holds the partitions of an earlier cluster", refusal.Message);
+        // As after its znodes were copied to a new ensemble, the id of the topic shows that the folder fits.
+        File.Copy(folder.At("new/cluster-founding"), folder.At("old/cluster-founding"), overwrite: true);
+        await (await Start("old", "old")).DisposeAsync();
+
+        Task<TestBroker> Start(string cluster, string data) =>
+            TestBroker.StartAsync(1, $"{ensemble.Connect}/{cluster}", folder: folder.At(data));
+    }
+
     [Fact]
     public async Task A_running_broker_stops_if_its_cluster_id_was_stored_anew_while_it_was_away()
     {

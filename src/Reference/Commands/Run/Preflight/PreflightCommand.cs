@@ -83,7 +83,10 @@ internal sealed class PreflightCommand
         if (!isOffline && settings.ZooKeeperConnect != "")
             await _report.TryAsync(() => znodes.RunAsync(new(
                 string.Join(',', settings.LogDirs), settings.ZooKeeperConnect, meta?.ClusterId,
-                [.. surveys.SelectMany(survey => survey.Partitions, (_, partition) => partition.Topic).Distinct()])));
+                [.. surveys.SelectMany(survey => survey.Partitions, (_, partition) => partition.Topic).Distinct()])
+            {
+                Surveys = surveys,
+            }));
         _report.Try(() => LogFolders.Open(surveys, SystemClock.Instance,
             topic => LogSettings.Of(znodes.SettingsOf(topic)) with { IndexIntervalBytes = IndexIntervalBytes },
             BootId.Read(), NullLogger.Instance, []));
