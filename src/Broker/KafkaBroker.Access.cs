@@ -1,6 +1,7 @@
 using Reference.Broker.Access;
 using Reference.Broker.Connections;
 using Reference.Broker.Logins;
+using Reference.Broker.Nodes;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -10,10 +11,15 @@ namespace Reference.Broker;
 public sealed partial class KafkaBroker
 {
     private AclWatch? _acls;
+    private ProtectionWatch? _protection;
 
-    private Task LoadAclsAsync() => settings.Authorizer is null
-        ? Task.CompletedTask
-        : (_acls = new(_cluster!, clock, _closing.Token)).StartAsync(_session!);
+    private async Task LoadAclsAsync()
+    {
+        if (settings.Authorizer is not null)
+            await (_acls = new(_cluster!, clock, _closing.Token)).StartAsync(_session!).ConfigureAwait(false);
+        _protection = new(_cluster!, _toControllers, _acls is null ? null : () => _acls.Acls, clock, _log);
+        await _protection.StartAsync(_session!, _closing.Token).ConfigureAwait(false);
+    }
 
     private async Task<ImmutableDictionary<string, LoginDesk>> OpenLoginsAsync()
     {

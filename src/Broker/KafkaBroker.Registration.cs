@@ -37,6 +37,7 @@ public sealed partial class KafkaBroker
                 Transactions = _transactions,
                 Audit = _audit,
                 Acls = _acls,
+                Protection = _protection,
                 Quotas = _quotas,
                 Disks = WatchDisks(),
             };

@@ -52,7 +52,10 @@ public sealed partial class KafkaBroker
         var topics = Topics = new TopicCreation(settings, cluster, controller, clock, _log);
         _producerIds = new(cluster);
         var groups = new GroupApis(settings, cluster, _groups!, topics);
-        var acls = new AclRequests(_acls, _acls is null ? null : new(_acls, clock, _closing.Token));
+        var acls = new AclRequests(_acls, _acls is null ? null : new(_acls, clock, _closing.Token))
+        {
+            WhyRefused = () => _protection!.Mismatch,
+        };
         // A program that hosts a broker and brings its own loggers also decides their levels.
         var loggers = logs is LogLevels levels ? new LoggerRequests(settings.BrokerId, levels) : null;
         var transactions = StartTransactions(topics);

@@ -184,7 +184,10 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         if (settings.Node is not null)
             _toControllers = new(settings, ControllerPort.AsBroker,
                 meta?.ClusterId ?? throw NodeStorage.NotFormatted(Dirs.Roots), EnsembleNetwork ?? network, clock, log);
-        var ensemble = new EnsembleStart(settings, _toControllers ?? EnsembleNetwork ?? network, clock, log);
+        _toControllers?.Known.KeepIn(disk);
+        var ensemble = _toControllers is null
+            ? new EnsembleStart(settings, EnsembleNetwork ?? network, clock, log)
+            : new(settings, _toControllers, clock, log, _toControllers.Known.Unlisted);
         _session = ensemble.NewSession();
         var id = await ensemble.OpenAsync(_session, check, _closing.Token).ConfigureAwait(false);
         settings = settings with { BrokerId = id };
@@ -193,6 +196,8 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         {
             ClusterId = meta?.ClusterId ?? "",
         };
+        if (_toControllers is not null)
+            _cluster.Background.Run(_toControllers.Known.FollowAsync(_session, _closing.Token));
         return check;
     }
 

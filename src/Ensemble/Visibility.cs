@@ -6,3 +6,5 @@ using System.Runtime.CompilerServices;
 [assembly: InternalsVisibleTo("Reference.Deterministic")]
 // The program imports the folders of Apache ZooKeeper.
 [assembly: InternalsVisibleTo("Reference")]
+// A node with the role controller runs an ensemble server.
+[assembly: InternalsVisibleTo("Reference.Broker")]

@@ -16,11 +16,18 @@ public sealed class FileDisk : IDisk, IDisposable
 
     /// <summary>Gives access to a folder, and creates the folder if it doesn't exist.</summary>
     /// <exception cref="DiskException">The folder can't be created.</exception>
-    public FileDisk(string root)
+    public FileDisk(string root) : this(root, creates: true)
+    {
+    }
+
+    private FileDisk(string root, bool creates)
     {
         Root = Path.GetFullPath(root);
-        MakeFolder(Root);
+        if (creates) MakeFolder(Root);
     }
+
+    /// <summary>Gives access to a folder that may not exist.</summary>
+    internal static IDisk At(string root) => new FileDisk(root, creates: false);
 
     /// <inheritdoc/>
     public string Root { get; }
@@ -51,6 +58,12 @@ public sealed class FileDisk : IDisk, IDisposable
 
     /// <inheritdoc/>
     public void CreateFolder(string folder) => MakeFolder(Full(folder));
+
+    void IDisk.KeepPrivate(string path)
+    {
+        if (!OperatingSystem.IsWindows())
+            File.SetUnixFileMode(Full(path), UnixFileMode.UserRead | UnixFileMode.UserWrite);
+    }
 
     /// <inheritdoc/>
     public IFile Open(string path, bool create) => RunOnPath(path, full =>

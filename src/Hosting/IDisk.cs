@@ -36,6 +36,12 @@ public interface IDisk
     /// <summary>Renames a folder. Until <see cref="FlushFolder"/> is called, a crash can undo the renaming.</summary>
     void RenameFolder(string from, string to);
 
+    /// <summary>Lets only this process's user read and write a file.</summary>
+    internal void KeepPrivate(string path)
+    {
+        // Only a real file system has other users.
+    }
+
     /// <summary>Deletes a file if it exists.</summary>
     void Delete(string path);
 

@@ -95,3 +95,8 @@ public sealed class AddressInUseException(IPEndPoint endpoint) : IOException($"{
     /// there.</summary>
     public IPEndPoint Endpoint { get; } = endpoint;
 }
+
+/// <summary>Reports that the name service has no address for a host. Waiting seldom helps, so servers log it.</summary>
+internal sealed class UnknownHostException(string host, int port, Exception cause) : IOException(
+    $"can't connect to {Addresses.Join(host, port)}: the look-up of {host} has failed ({cause.Message}). Correct that "
+    + "name, or make it resolve on this machine", cause);

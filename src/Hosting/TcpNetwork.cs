@@ -102,6 +102,9 @@ public sealed class TcpNetwork : INetwork
             await SocketThreads.LeaveAsync();
             if (e is SocketException { SocketErrorCode: SocketError.ConnectionRefused })
                 throw new ConnectionRefusedException(host, port);
+            if ((e as SocketException)?.SocketErrorCode
+                is SocketError.HostNotFound or SocketError.TryAgain or SocketError.NoData or SocketError.NoRecovery)
+                throw new UnknownHostException(host, port, e);
             throw new IOException($"can't connect to {Addresses.Join(host, port)}: {e.Message}", e);
         }
         catch (Exception e) when (e is OperationCanceledException or IOException)

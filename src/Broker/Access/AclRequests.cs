@@ -12,6 +12,9 @@ internal sealed class AclRequests(AclWatch? watch, AclWriter? writer)
     private const string BadFilter = "The filter has an unknown resource type, pattern type, operation or permission.";
     private const string Disabled = "This broker has no authorizer. Set authorizer.class.name to turn ACLs on.";
 
+    /// <summary>Returns why a new ACL would protect nothing, or null.</summary>
+    public Func<string?> WhyRefused { get; init; } = () => null;
+
     /// <summary>Shows what this broker enforces. It catches up first if it can, so that a client sees what it has just
     /// changed through another broker.</summary>
     public async Task<DescribeAclsResponse> DescribeAsync(AclBindingFilter r)
@@ -41,6 +44,7 @@ internal sealed class AclRequests(AclWatch? watch, AclWriter? writer)
     public async Task<CreateAclsResponse> CreateAsync(CreateAclsRequest r)
     {
         if (writer is null) return Refusals.Of(r, ErrorCode.SecurityDisabled, Disabled);
+        if (WhyRefused() is { } why) return Refusals.Of(r, ErrorCode.SecurityDisabled, $"{why}.");
         var asked = r.Creations.Select(AclOf).Select(acl => (Acl: acl, Fault: FaultOf(acl))).ToList();
         ImmutableArray<Acl> added = [.. asked.Where(one => one.Fault is null).Select(one => one.Acl)];
         AclEdit edit = new([.. added.Select(acl => acl.Resource).Distinct()], added, []);

@@ -7,7 +7,9 @@ using Reference.Hosting;
 namespace Reference.Broker.Cluster;
 
 /// <summary>Connects a starting broker to the ensemble.</summary>
-internal sealed class EnsembleStart(BrokerSettings settings, INetwork network, IClock clock, ILogger log)
+/// <param name="otherServers">Returns servers that the settings don't list.</param>
+internal sealed class EnsembleStart(BrokerSettings settings, INetwork network, IClock clock, ILogger log,
+    Func<IEnumerable<(string Host, int Port)>>? otherServers = null)
 {
     private const int RetryMs = 50;
 
@@ -17,6 +19,7 @@ internal sealed class EnsembleStart(BrokerSettings settings, INetwork network, I
     private readonly ZooKeeperClientSettings _client = settings.EnsembleAccess.ApplyTo(new()
     {
         Connect = settings.ZooKeeperConnect,
+        OtherServers = otherServers,
         SessionTimeoutMs = settings.ZooKeeperSessionTimeoutMs,
         MaxFrameBytes = KafkaZnodeAcls.MaxResponseBytes,
         DefaultAcl = settings.ZooKeeperSetAcl ? KafkaZnodeAcls.Of : _ => AclList.Open,

@@ -3,6 +3,7 @@ using Reference.Broker.Access;
 using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
 using Reference.Broker.Groups;
+using Reference.Broker.Nodes;
 using Reference.Broker.Partitions;
 using Reference.Broker.Quotas;
 using Reference.Broker.Transactions;
@@ -30,6 +31,8 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
 
     internal AclWatch? Acls { get; init; }
 
+    internal ProtectionWatch? Protection { get; init; }
+
     internal QuotaAccounts? Quotas { get; init; }
 
     /// <inheritdoc/>
@@ -52,7 +55,7 @@ public sealed class BrokerMonitor(BrokerCluster cluster, EnsembleSession session
     /// <inheritdoc/>
     public string? WhyNotHealthy => Disks?.Trouble
         ?? registrar.Trouble ?? cluster.Troubles.Current ?? controller.Trouble ?? controller.WhoLacks(cluster.Features)
-        ?? partitions.Statistics.RefusedReplicas.Trouble;
+        ?? partitions.Statistics.RefusedReplicas.Trouble ?? Protection?.Mismatch;
 
     /// <inheritdoc/>
     public Task PingAsync() =>

@@ -18,7 +18,7 @@ namespace Reference.Broker.Nodes;
 internal sealed class ControllerDialer(
     BrokerSettings settings, string purpose, string cluster, INetwork plain, IClock clock, ILogger log) : INetwork
 {
-    private const int BetweenReportsMs = 10_000, BetweenProbesMs = 500, ProbeMs = 5000, MaxRefusalBytes = 4096;
+    private const int BetweenReportsMs = 10_000, BetweenProbesMs = 500, ProbeMs = 5000, MaxAnswerBytes = 1 << 20;
 
     /// <summary>Vote, which only Raft has.</summary>
     private const ApiKey OfRaft = (ApiKey)52;
@@ -28,6 +28,8 @@ internal sealed class ControllerDialer(
 
     private long _nextReportMs = long.MinValue;
 
+    public KnownControllers Known { get; } = new(settings.Node!, clock, log);
+
     private INetwork LoggedIn => settings.Logins.Own.TryGetValue(settings.Node!.ListenerNames[0], out var login)
         ? new SaslNetwork(_secured, login, clock)
         : _secured;
@@ -35,23 +37,33 @@ internal sealed class ControllerDialer(
     public IListener Listen(IPEndPoint endpoint) => throw new NotSupportedException("a dialer opens no ports");
 
     [Rule("CTRL-NODE-2")]
-    public async Task<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation)
+    public Task<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation) =>
+        ConnectAsync(host, port, purpose, answer => answer is "", cancellation);
+
+    /// <summary>Asks all controllers whom they admit, and returns the answers that come in time.</summary>
+    public async Task<Protection[]> InquireAsync()
     {
-        IConnection? connection = null;
-        try
+        using var late = new CancellationTokenSource();
+        using var deadline = new Deadline(clock, settings.Node!.SilenceMs, late.Cancel);
+        return [.. (await Task.WhenAll([.. Known.All.Select(AskAsync)]).ConfigureAwait(false)).OfType<Protection>()];
+
+        async Task<Protection?> AskAsync((string Host, int Port) at)
         {
-            connection = await LoggedIn.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
-            using (cancellation.Register(connection.Abort)) await IntroduceAsync(connection).ConfigureAwait(false);
-            return connection;
+            Protection? told = null;
+            try
+            {
+                using var connection = await ConnectAsync(at.Host, at.Port, ControllerPort.Inquiry,
+                    answer => (told = Read(answer)) is not null, late.Token).ConfigureAwait(false);
+            }
+            catch (Exception e) when (e is IOException or OperationCanceledException)
+            {
+                // The caller asks again.
+            }
+            return told;
         }
-        catch (IOException e)
-        {
-            connection?.Dispose();
-            cancellation.ThrowIfCancellationRequested();
-            if (e is TlsException { IsVerdict: true } or LoginRefusedException or MalformedFrameException)
-                Report(Addresses.Join(host, port), e.Message);
-            throw new IOException(e.Message, e);
-        }
+
+        static Protection? Read(string answer) =>
+            answer == ControllerPort.NoPurpose ? Protection.OfOlderRelease : Protection.Parse(answer);
     }
 
     /// <summary>Asks each controller until it has answered once, and completes when all have or when cancelled.
@@ -61,7 +73,10 @@ internal sealed class ControllerDialer(
     public async Task RefuseKRaftAsync(CancellationToken cancellation)
     {
         var probes = settings.Node!.Controllers.Select(at => ProbeAsync(at.Host, at.Port, cancellation));
-        await foreach (var probe in Task.WhenEach(probes).ConfigureAwait(false)) await probe.ConfigureAwait(false);
+        if (await FirstAsync(probes).ConfigureAwait(false) is { } address)
+            throw new UserError($"{address} in {settings.Node.ControllersKey} is a controller of Kafka's KRaft, whose "
+                + "quorum this node can't join. Nothing was changed there. Run this program on all nodes of a new "
+                + "cluster, and copy the records over");
     }
 
     /// <summary>Passes a client's request on to the controller that leads.</summary>
@@ -71,15 +86,10 @@ internal sealed class ControllerDialer(
             return new() { Error = ErrorCode.UnknownTopicOrPartition };
         using var over = new CancellationTokenSource();
         using var deadline = new Deadline(clock, ProbeMs, over.Cancel);
-        var answers = settings.Node!.Controllers.Select(at => AskAsync(at.Host, at.Port, over.Token));
-        await foreach (var answer in Task.WhenEach(answers).ConfigureAwait(false))
-        {
-            if (await answer.ConfigureAwait(false) is not { Topics: [{ Partitions: [{ Error: ErrorCode.None }] }] } led)
-                continue;
-            await over.CancelAsync().ConfigureAwait(false);
-            return led;
-        }
-        return new() { Error = ErrorCode.NotLeaderOrFollower, ErrorMessage = "no controller leads at present" };
+        var led =
+            await FirstAsync(Known.All.Select(at => AskAsync(at.Host, at.Port, over.Token))).ConfigureAwait(false);
+        await over.CancelAsync().ConfigureAwait(false);
+        return led ?? new() { Error = ErrorCode.NotLeaderOrFollower, ErrorMessage = "no controller leads at present" };
 
         async Task<DescribeQuorumResponse?> AskAsync(string host, int port, CancellationToken cancellation)
         {
@@ -87,8 +97,9 @@ internal sealed class ControllerDialer(
             {
                 using var connection = await KafkaConnection.ConnectAsync(LoggedIn, host, port, purpose, cancellation)
                     .ConfigureAwait(false);
-                return await connection.Send(Apis.DescribeQuorum, request).WaitAsync(cancellation)
-                    .ConfigureAwait(false);
+                var answer =
+                    await connection.Send(Apis.DescribeQuorum, request).WaitAsync(cancellation).ConfigureAwait(false);
+                return answer is { Topics: [{ Partitions: [{ Error: ErrorCode.None }] }] } ? answer : null;
             }
             catch (Exception e) when (e is IOException or OperationCanceledException)
             {
@@ -97,7 +108,20 @@ internal sealed class ControllerDialer(
         }
     }
 
-    private async Task ProbeAsync(string host, int port, CancellationToken cancellation)
+    /// <summary>Returns the first result that isn't null, as soon as there is one.</summary>
+    private static async Task<T?> FirstAsync<T>(IEnumerable<Task<T?>> tasks) where T : class
+    {
+        for (var open = tasks.ToList(); open.Count > 0;)
+        {
+            var ended = await Task.WhenAny([.. open]).ConfigureAwait(false);
+            if (await ended.ConfigureAwait(false) is { } result) return result;
+            open.Remove(ended);
+        }
+        return null;
+    }
+
+    /// <summary>Returns the address if it is that of one of Kafka's controllers.</summary>
+    private async Task<string?> ProbeAsync(string host, int port, CancellationToken cancellation)
     {
         do
         {
@@ -107,10 +131,7 @@ internal sealed class ControllerDialer(
             {
                 using var connection =
                     await KafkaConnection.ConnectAsync(_secured, host, port, purpose, late.Token).ConfigureAwait(false);
-                if (!connection.Serves(OfRaft)) return;
-                throw new UserError($"{Addresses.Join(host, port)} in {settings.Node!.ControllersKey} is a controller "
-                    + "of Kafka's KRaft, whose quorum this node can't join. Nothing was changed there. Run this "
-                    + "program on all nodes of a new cluster, and copy the records over");
+                return connection.Serves(OfRaft) ? Addresses.Join(host, port) : null;
             }
             catch (Exception e) when (e is IOException or OperationCanceledException)
             {
@@ -118,22 +139,46 @@ internal sealed class ControllerDialer(
             }
         }
         while (await clock.TryDelay(BetweenProbesMs, cancellation).ConfigureAwait(false));
+        return null;
     }
 
-    private async Task IntroduceAsync(IConnection connection)
+    /// <summary>Connects, and introduces this node.</summary>
+    /// <param name="accepts">Returns false if the controller's answer is a refusal.</param>
+    private async Task<IConnection> ConnectAsync(
+        string host, int port, string why, Func<string, bool> accepts, CancellationToken cancellation)
+    {
+        IConnection? connection = null;
+        try
+        {
+            connection = await LoggedIn.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
+            using var aborting = cancellation.Register(connection.Abort);
+            var answer = await IntroduceAsync(connection, why).ConfigureAwait(false);
+            return accepts(answer) ? connection : throw new MalformedFrameException(Properties.Shown(answer));
+        }
+        catch (IOException e)
+        {
+            connection?.Dispose();
+            cancellation.ThrowIfCancellationRequested();
+            if (e is UnknownHostException) throw;
+            if (e is TlsException { IsVerdict: true } or LoginRefusedException or MalformedFrameException)
+                Report(Addresses.Join(host, port), e.Message);
+            throw new IOException(e.Message, e);
+        }
+    }
+
+    private async Task<string> IntroduceAsync(IConnection connection, string why)
     {
         using var writer = new WireWriter();
         writer.BeginFrame();
-        new RequestHeader(ControllerPort.Introduction, 0, 0, $"{purpose} {cluster}").Write(writer, flexible: false);
+        new RequestHeader(ControllerPort.Introduction, 0, 0, $"{why} {cluster}").Write(writer, flexible: false);
         writer.EndFrame();
         await connection.SendAsync(writer).ConfigureAwait(false);
 
         // The other side sends nothing more before we do, so this reader takes no bytes of the next protocol.
-        using var frames = new FrameSource(connection, MaxRefusalBytes);
+        using var frames = new FrameSource(connection, MaxAnswerBytes);
         using var answer = await frames.ReadAsync().ConfigureAwait(false) ?? throw new MalformedFrameException(
             "it closed the connection. Its listener may need TLS or a login, or be that of a broker or of KRaft");
-        if (!answer.Bytes.IsEmpty)
-            throw new MalformedFrameException(Properties.Shown(Encoding.UTF8.GetString(answer.Bytes.Span)));
+        return Encoding.UTF8.GetString(answer.Bytes.Span);
     }
 
     /// <summary>Callers take a failure for an outage and try again in silence, but a refusal needs an operator.

@@ -1,5 +1,4 @@
 using System.Net;
-using System.Threading.Channels;
 using Microsoft.Extensions.Logging;
 using Reference.Broker.Connections;
 using Reference.Broker.Logins;
@@ -16,32 +15,38 @@ namespace Reference.Broker.Nodes;
 /// <remarks>A connection begins as one to a broker does, with TLS and a SASL login if the listener has them. Then a
 /// node sends an <see cref="Introduction"/>, whose client id is its purpose, a blank, and its cluster's id. The answer
 /// is a frame with the reason for a refusal. If that is empty, the connection goes on in the protocol between servers,
-/// or in ZooKeeper's.</remarks>
+/// or in ZooKeeper's. An inquiry is answered with the controller's <see cref="Protection"/> instead.</remarks>
 internal sealed class ControllerPort : INetwork, IDisposable
 {
     public const ApiKey Introduction = (ApiKey)short.MaxValue;
-    public const string AsServer = "server", AsBroker = "broker";
+    public const string AsServer = "server", AsBroker = "broker", Inquiry = "inquiry";
+
+    /// <summary>The refusal of an unknown purpose.</summary>
+    public const string NoPurpose = "it names no purpose";
 
     private const int GreetingMs = 10_000, MaxStrangers = 256;
 
     private readonly BrokerSettings _settings;
     private readonly string _cluster;
+    private readonly ControllerAccess _access;
     private readonly IClock _clock;
     private readonly ILogger _log;
     private readonly BrokerTls _tls;
     private readonly ControllerDialer _dialer;
     private readonly Dictionary<string, IListener> _listeners = [];
-    private readonly Channel<IConnection> _servers = Channel.CreateUnbounded<IConnection>();
-    private readonly Channel<IConnection> _brokers = Channel.CreateUnbounded<IConnection>();
+    private readonly AdmittedConnections _servers = new(), _brokers = new();
     private readonly CancellationTokenSource _closing = new();
 
     /// <summary>The connections that haven't introduced themselves, the oldest first.</summary>
     private readonly List<IConnection> _strangers = [];
 
     /// <exception cref="UserError">A port or a store can't be used.</exception>
-    public ControllerPort(BrokerSettings settings, string cluster, INetwork network, IClock clock, ILoggerFactory logs)
+    public ControllerPort(BrokerSettings settings, string cluster, ControllerAccess access, INetwork network,
+        IClock clock, ILoggerFactory logs)
     {
-        (_settings, _cluster, _clock, _log) = (settings, cluster, clock, logs.CreateLogger("quorum"));
+        (_settings, _cluster, _access, _clock, _log) = (settings, cluster, access, clock, logs.CreateLogger("quorum"));
+        access.Changed += _servers.Review;
+        access.Changed += _brokers.Review;
         Audit = new(logs, clock);
         _tls = new(settings, clock, _log);
         _dialer = new(settings, AsServer, cluster, network, clock, _log);
@@ -54,9 +59,9 @@ internal sealed class ControllerPort : INetwork, IDisposable
 
     private AuditLog Audit { get; }
 
-    public IListener Listen(IPEndPoint endpoint) => new Admitted(_servers, _listeners.First().Value.Local);
+    public IListener Listen(IPEndPoint endpoint) => _servers.Listen(_listeners.First().Value.Local);
 
-    public IListener ListenForClients(IPEndPoint endpoint) => new Admitted(_brokers, _listeners.First().Value.Local);
+    public IListener ListenForClients(IPEndPoint endpoint) => _brokers.Listen(_listeners.First().Value.Local);
 
     public Task<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation) =>
         _dialer.ConnectAsync(host, port, cancellation);
@@ -84,8 +89,8 @@ internal sealed class ControllerPort : INetwork, IDisposable
     {
         _closing.Cancel();
         foreach (var listener in _listeners.Values) listener.Dispose();
-        foreach (var queue in (Channel<IConnection>[])[_servers, _brokers])
-            for (queue.Writer.TryComplete(); queue.Reader.TryRead(out var waiting);) waiting.Dispose();
+        _servers.Dispose();
+        _brokers.Dispose();
     }
 
     private async Task AdmitAsync(
@@ -100,9 +105,9 @@ internal sealed class ControllerPort : INetwork, IDisposable
             await Task.Yield();
             if (_tls.IsUsedBy(listener))
                 connection = await _tls.AcceptAsync(accepted, listener, _closing.Token).ConfigureAwait(false);
-            using var greeting = new NodeGreeting(connection, _settings, _cluster, desk, Audit, describe);
-            if (await greeting.RunAsync().ConfigureAwait(false) is { } purpose
-                && (purpose == AsServer ? _servers : _brokers).Writer.TryWrite(connection))
+            using var greeting = new NodeGreeting(connection, _settings, _cluster, _access, desk, Audit, describe);
+            if (await greeting.RunAsync().ConfigureAwait(false) is var (purpose, who)
+                && (purpose == AsServer ? _servers : _brokers).TryAdd(connection, () => _access.Refusal(who) is null))
                 return;
         }
         catch (Exception e) when (e is TlsException or MalformedFrameException or MalformedRequestException)
@@ -143,27 +148,5 @@ internal sealed class ControllerPort : INetwork, IDisposable
         public string Seed { get; } = Convert.ToHexString(SecureRandom.Bytes(16));
 
         public string? SettingOf(string user, string key) => null;
-    }
-
-    private sealed class Admitted(Channel<IConnection> queue, IPEndPoint local) : IListener
-    {
-        private readonly CancellationTokenSource _closed = new();
-
-        public IPEndPoint Local => local;
-
-        public async Task<IConnection?> AcceptAsync(CancellationToken cancellation)
-        {
-            using var either = CancellationTokenSource.CreateLinkedTokenSource(cancellation, _closed.Token);
-            try
-            {
-                return await queue.Reader.ReadAsync(either.Token).ConfigureAwait(false);
-            }
-            catch (Exception e) when (e is ChannelClosedException || _closed.IsCancellationRequested)
-            {
-                return null;
-            }
-        }
-
-        public void Dispose() => _closed.Cancel();
     }
 }

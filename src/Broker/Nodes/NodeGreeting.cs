@@ -10,8 +10,9 @@ namespace Reference.Broker.Nodes;
 
 /// <summary>Serves a connection to a <see cref="ControllerPort"/> while it speaks Kafka's protocol.</summary>
 /// <param name="desk">The listener's logins, or null if it has no SASL.</param>
-internal sealed class NodeGreeting(IConnection connection, BrokerSettings settings, string cluster, LoginDesk? desk,
-    AuditLog audit, Func<DescribeQuorumResponse> describe) : ILoginAnswers, IDisposable
+internal sealed class NodeGreeting(IConnection connection, BrokerSettings settings, string cluster,
+    ControllerAccess access, LoginDesk? desk, AuditLog audit, Func<DescribeQuorumResponse> describe)
+    : ILoginAnswers, IDisposable
 {
     private const int MaxFrameBytes = 64 * 1024;
     private const sbyte OfControllers = 2;
@@ -21,9 +22,9 @@ internal sealed class NodeGreeting(IConnection connection, BrokerSettings settin
 
     private readonly WireWriter _answers = new();
 
-    /// <summary>Returns the purpose of a node that is admitted, or null if the connection must end.</summary>
+    /// <summary>Returns the node that is admitted, or null if the connection must end.</summary>
     /// <exception cref="MalformedRequestException">A controller doesn't serve the request.</exception>
-    public async Task<string?> RunAsync()
+    public async Task<(string Purpose, string Principal)?> RunAsync()
     {
         using var frames = new FrameSource(connection, MaxFrameBytes);
         using var login = desk is null ? null : new ConnectionLogin(desk, connection, this);
@@ -33,14 +34,16 @@ internal sealed class NodeGreeting(IConnection connection, BrokerSettings settin
             using (frame)
             {
                 if (login is null || await login.PassesAsync(frame.Bytes).ConfigureAwait(false))
-                    end = Answer(frame.Bytes, login?.Principal
-                        ?? (connection.CertificateSubject is { } name ? $"User:{name}" : Caller.Anonymous));
+                    end = Answer(frame.Bytes, Principal());
             }
             await connection.SendAsync(_answers).ConfigureAwait(false);
             _answers.Clear();
-            if (end.IsOver) return end.Purpose;
+            if (end.IsOver) return end.Purpose is null ? null : (end.Purpose, Principal());
         }
         return null;
+
+        string Principal() =>
+            login?.Principal ?? (connection.CertificateSubject is { } name ? $"User:{name}" : Caller.Anonymous);
     }
 
     public void Send(LoginAnswer answer) => _answers.Response(answer.Api, answer.Header, answer.Message, answer.IsBare);
@@ -65,7 +68,7 @@ internal sealed class NodeGreeting(IConnection connection, BrokerSettings settin
             TellVersions(header, Apis.ApiVersions.Serves(header.Version) ? new() : null);
         else if (header.Key == ApiKey.DescribeQuorum && Apis.DescribeQuorum.Serves(header.Version))
             Send(new(Apis.DescribeQuorum, header,
-                IsTrusted(principal) ? describe() : new() { Error = ErrorCode.ClusterAuthorizationFailed }));
+                access.Refusal(principal) is null ? describe() : new() { Error = ErrorCode.ClusterAuthorizationFailed }));
         else if (header.Key == ApiKey.DescribeCluster && Apis.DescribeCluster.Serves(header.Version))
             Send(new(Apis.DescribeCluster, header, new DescribeClusterResponse
             {
@@ -85,30 +88,23 @@ internal sealed class NodeGreeting(IConnection connection, BrokerSettings settin
     [Rule("CTRL-NODE-2")]
     private string? Admit(string introduction, string principal)
     {
-        var words = introduction.Split(' ', 2);
-        var refusal =
-            !IsTrusted(principal) ? $"{principal} isn't in super.users"
-            : words is not [ControllerPort.AsServer or ControllerPort.AsBroker, var its] ? "it names no purpose"
-            : its != cluster ? $"INCONSISTENT_CLUSTER_ID: the controller is formatted for cluster {cluster}, and the "
-                + $"node that connects for {its}"
-            : null;
+        var (words, own) = (introduction.Split(' ', 2), access.Own);
+        var refusal = access.Refusal(principal) ?? words switch
+        {
+            not [ControllerPort.AsServer or ControllerPort.AsBroker or ControllerPort.Inquiry, _] =>
+                ControllerPort.NoPurpose,
+            [_, var its] when its != cluster => "INCONSISTENT_CLUSTER_ID: the controller is formatted for cluster "
+                + $"{cluster}, and the node that connects for {its}",
+            _ => null,
+        };
         if (refusal is not null) audit.Refuse(RefusalKind.Access, $"{connection.Remote}", Properties.Shown(refusal));
+        var answer = refusal is not null ? Properties.Shown(refusal)
+            : words[0] == ControllerPort.Inquiry ? (own with { Caller = principal }).ToJson()
+            : own.IsUndecided ? "its folder is new, so it waits to hear from the other controllers whom to admit"
+            : "";
         _answers.BeginFrame();
-        _answers.Raw(Encoding.UTF8.GetBytes(Properties.Shown(refusal ?? "")));
+        _answers.Raw(Encoding.UTF8.GetBytes(answer));
         _answers.EndFrame();
-        return refusal is null ? words[0] : null;
+        return answer is "" ? words[0] : null;
     }
-
-    /// <summary>Whoever is admitted can change all metadata, the ACLs too. A cluster works only if this node's own
-    /// principal may do that, so that one needn't be a super user.</summary>
-    private bool IsTrusted(string principal) =>
-        settings.Authorizer is not { } authorizer || authorizer.SuperUsers.Contains(principal)
-        || principal == OwnPrincipal;
-
-    private string? OwnPrincipal => settings.Node!.ListenerNames[0] is var listener
-        && settings.Logins.Own.TryGetValue(listener, out var login)
-            ? login.User is { } user ? $"User:{user}" : null
-            : settings.Tls.GetValueOrDefault(listener)?.Tls.ClientAuth is null or Hosting.Tls.ClientAuth.None
-                ? Caller.Anonymous
-                : null;
 }

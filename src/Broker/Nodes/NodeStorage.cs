@@ -1,5 +1,6 @@
 using Reference.Broker.Settings;
 using Reference.Broker.Storage;
+using Reference.Ensemble.Settings;
 using Reference.Hosting;
 
 namespace Reference.Broker.Nodes;
@@ -9,9 +10,15 @@ namespace Reference.Broker.Nodes;
 /// <remarks>Formatting writes a broker's <c>meta.properties</c> into each folder. <c>bootstrap.properties</c> beside
 /// it marks the folder as a node's, and has what the cluster begins with: <c>version=1</c>, <c>voters</c>, and
 /// <c>user.NAME/MECHANISM</c> for each credential.</remarks>
-internal sealed class NodeStorage(BrokerSettings settings)
+/// <param name="folders">Returns the folder at a path, without creating it.</param>
+internal sealed class NodeStorage(BrokerSettings settings, Func<string, IDisk> folders)
 {
     private const string Bootstrap = "bootstrap.properties", VotersKey = "voters", UserPrefix = "user.";
+
+    /// <summary>Uses the machine's file system.</summary>
+    public NodeStorage(BrokerSettings settings) : this(settings, FileDisk.At)
+    {
+    }
 
     private NodeSettings Node => settings.Node!;
 
@@ -23,15 +30,16 @@ internal sealed class NodeStorage(BrokerSettings settings)
             .Select(Path.TrimEndingDirectorySeparator).Distinct(),
     ];
 
+    public static string EnsembleDir(NodeSettings node) => Path.Combine(node.MetadataDir, FolderSurvey.EnsembleFolder);
+
     /// <summary>Returns the owner of a folder, or null if it isn't formatted. This method only reads.</summary>
     /// <exception cref="UserError">The folder is one of Kafka's KRaft, or of a broker without roles.</exception>
     [Rule("CTRL-NODE-3")]
-    public static MetaProperties? OwnerOf(string folder)
+    public MetaProperties? OwnerOf(string folder)
     {
-        if (!Directory.Exists(folder)) return null;
-        using var disk = new FileDisk(folder);
+        var disk = folders(folder);
         var (owner, ofRaft) = (MetaProperties.Read(disk), Path.Combine(folder, FolderSurvey.KRaftFolder));
-        if (owner is null) return Directory.Exists(ofRaft) ? throw MetaProperties.OfKRaft(ofRaft) : null;
+        if (owner is null) return Has(folder, FolderSurvey.KRaftFolder) ? throw MetaProperties.OfKRaft(ofRaft) : null;
         return disk.Exists(Bootstrap) ? owner : throw new UserError($"{folder} belongs to a broker with "
             + $"zookeeper.connect, whose metadata is in that ensemble. Nothing was changed. Set that key instead of "
             + $"{NodeKeys.Roles}, or choose another log.dirs");
@@ -48,8 +56,7 @@ internal sealed class NodeStorage(BrokerSettings settings)
     public string? ReadCluster(string? expected)
     {
         var others = Node.IsController ? settings.LogDirs.Select(Path.TrimEndingDirectorySeparator) : [];
-        if (others.Except([Folders[0]]).FirstOrDefault(
-            folder => Directory.Exists(Path.Combine(folder, FolderSurvey.EnsembleFolder))) is { } earlier)
+        if (others.Except(Folders.Take(1)).FirstOrDefault(one => Has(one, FolderSurvey.EnsembleFolder)) is { } earlier)
             throw new UserError($"Found unexpected metadata location: this controller's data is in {earlier}, and not "
                 + $"in {Folders[0]}. Set {NodeKeys.MetadataDir}={earlier}");
         string? found = null;
@@ -65,6 +72,7 @@ internal sealed class NodeStorage(BrokerSettings settings)
                     + "the cluster's id, or give this node a folder of its own");
             found = owner.ClusterId;
         }
+        if (Node.IsController) CheckListed();
         return found;
     }
 
@@ -80,11 +88,10 @@ internal sealed class NodeStorage(BrokerSettings settings)
         if (!voters.IsEmpty) lines.Add(PropertiesSyntax.Line(VotersKey, string.Join(',', voters)));
         foreach (var folder in blank)
         {
-            using var disk = new FileDisk(folder);
+            var disk = folders(folder);
             disk.CreateFolder("");
-            TextFile.Replace(disk, Bootstrap, $"{string.Join('\n', lines.Prepend("version=1"))}\n");
-            if (users.Count > 0 && !OperatingSystem.IsWindows())
-                File.SetUnixFileMode(Path.Combine(folder, Bootstrap), UnixFileMode.UserRead | UnixFileMode.UserWrite);
+            NodeFile.Replace(disk, Bootstrap, $"{string.Join('\n', lines.Prepend("version=1"))}\n");
+            if (users.Count > 0) disk.KeepPrivate(Bootstrap);
             new MetaProperties(settings.BrokerId, cluster, LogDirs.NewId()).CheckAndWrite(disk);
         }
         return blank;
@@ -98,7 +105,8 @@ internal sealed class NodeStorage(BrokerSettings settings)
     {
         var cluster = ReadCluster(null);
         if (Folders.FirstOrDefault(folder => OwnerOf(folder) is null) is { } blank) throw NotFormatted(blank);
-        var first = Properties.ReadFile(Path.Combine(Folders[0], Bootstrap));
+        var first = Properties.Parse(Path.Combine(Folders[0], Bootstrap), [NodeFile.Read(folders(Folders[0]), Bootstrap,
+            $"Copy it from another controller. With {NodeKeys.Voters}, the line version=1 alone will do", "version=")]);
         first.OneOf("version", "1", "1");
         var voters = Voter.ParseAll(first.List(VotersKey, ""));
         var node = !Node.Voters.IsEmpty || !Node.IsController ? Node
@@ -116,6 +124,19 @@ internal sealed class NodeStorage(BrokerSettings settings)
                    select new FirstUser(Uri.UnescapeDataString(names[0]), names[^1], line.Value),
             ],
         });
+    }
+
+    private bool Has(string folder, string name) => folders(folder).List("").Contains(name);
+
+    /// <summary>A controller that the file no longer lists must go on voting until the others have removed it.
+    /// </summary>
+    [Rule("CTRL-NODE-1")]
+    private void CheckListed()
+    {
+        var id = settings.BrokerId;
+        if (id < 0 || Node.Voters.IsEmpty || Node.Voters.Any(voter => voter.Id == id)) return;
+        if (EarlierLines.Lists(folders(EnsembleDir(Node)), id)) return;
+        throw new UserError($"{NodeKeys.Voters} lacks this controller: add {id}@HOST:PORT, or correct node.id");
     }
 
     private void CheckFirstVoters(ImmutableArray<Voter> voters)

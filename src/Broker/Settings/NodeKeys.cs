@@ -110,10 +110,8 @@ internal static class NodeKeys
             p.Report(p.Invalid(BootstrapServers, p.Text(BootstrapServers, ""), "a list such as host-1:9093"));
         else if (node.Controllers.IsEmpty)
             p.Report(Roles, $"{Roles} needs {Voters}, such as 1@localhost:9093, or {BootstrapServers}");
-        else if (id >= 0 && !node.Voters.IsEmpty && node.Voters.Any(voter => voter.Id == id) != node.IsController)
-            p.Report(Voters, node.IsController
-                ? $"{Voters} lacks this controller: add {id}@HOST:PORT, or correct node.id"
-                : $"{Voters} names node {id}, which is no controller: correct node.id or {Roles}");
+        else if (node is { IsBroker: true, IsController: false } && node.Voters.Any(voter => voter.Id == id))
+            p.Report(Voters, $"{Voters} names node {id}, which is no controller: correct node.id or {Roles}");
     }
 
     private static Setting Time(string name, string otherwise, string meaning) =>

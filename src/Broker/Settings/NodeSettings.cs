@@ -22,6 +22,9 @@ internal sealed record NodeSettings(bool IsBroker, bool IsController, ImmutableA
     /// <summary>How long a controller may be silent before the others go on without it.</summary>
     public int SilenceMs { get; init; }
 
+    /// <summary>After how many transactions a controller takes a snapshot, or null for ZooKeeper's default.</summary>
+    public int? SnapCount { get; init; }
+
     public ImmutableArray<(string Host, int Port)> Controllers =>
         Voters.IsEmpty ? BootstrapServers : [.. Voters.Select(voter => (voter.Host, voter.Port))];
 

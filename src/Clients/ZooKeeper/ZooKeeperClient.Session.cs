@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Runtime.ExceptionServices;
 using Microsoft.Extensions.Logging;
 using Reference.Coordination;
+using Reference.Hosting;
 using Reference.Hosting.Tls;
 using Reference.Wire.Jute;
 
@@ -21,6 +22,9 @@ public sealed partial class ZooKeeperClient
     private long _lastZxid;
     private int _nextServer;
     private bool _closing;
+
+    private ImmutableArray<(string Host, int Port)> Servers =>
+        _settings.OtherServers is { } others ? _servers.AddRange(others()) : _servers;
 
     private bool HasEnded => State is ClientState.Expired or ClientState.AuthFailed or ClientState.Closed;
 
@@ -96,13 +100,14 @@ public sealed partial class ZooKeeperClient
         var pauseMs = FirstPauseMs;
         for (var tried = 1; !HasEnded; tried++)
         {
-            var server = _servers[_nextServer];
-            _nextServer = (_nextServer + 1) % _servers.Length;
+            var servers = Servers;
+            var server = servers[_nextServer % servers.Length];
+            _nextServer = (_nextServer + 1) % servers.Length;
             if (await TryServerAsync(server.Host, server.Port).ConfigureAwait(false) is { } link) return link;
 
             var now = _clock.NowMs;
             FailWaiting(call => call.DeadlineMs <= now, ZooKeeperError.ConnectionLoss);
-            if (tried % _servers.Length != 0 || HasEnded) continue;
+            if (tried % servers.Length != 0 || HasEnded) continue;
             await PauseAsync(pauseMs).ConfigureAwait(false);
             pauseMs = Math.Min(2 * pauseMs, MaxPauseMs);
         }
@@ -128,6 +133,10 @@ public sealed partial class ZooKeeperClient
         {
             NoteRefusal($"no TLS connection to {host}:{port}: {e.Message}");
         }
+        catch (UnknownHostException e)
+        {
+            NoteRefusal($"no address for a server: {e.Message}");
+        }
         catch (IOException e)
         {
             _log.LogDebug("{Host}:{Port} doesn't serve session 0x{Session:x}: {Why}",
@@ -150,7 +159,7 @@ public sealed partial class ZooKeeperClient
     /// <summary>Returns the timeout for connecting to one server, in milliseconds. The value is a fraction of the
     /// session timeout, so that the client has time to try every server. The client uses the same timeout for its
     /// request to close the session.</summary>
-    private long ConnectTimeoutMs() => Math.Max(100, TimeoutMs / Math.Max(2, _servers.Length));
+    private long ConnectTimeoutMs() => Math.Max(100, TimeoutMs / Math.Max(2, Servers.Length));
 
     private async Task<bool> HandshakeAsync(ServerLink link)
     {

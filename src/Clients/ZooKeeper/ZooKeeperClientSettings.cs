@@ -34,6 +34,9 @@ public sealed record ZooKeeperClientSettings
     /// <summary>The stores for connections with TLS, or null for plain connections.</summary>
     internal TlsContext? Tls { get; init; }
 
+    /// <summary>Returns the servers that the client has learnt of, besides those of <see cref="Connect"/>.</summary>
+    internal Func<IEnumerable<(string Host, int Port)>>? OtherServers { get; init; }
+
     /// <summary>Returns the ACL for a new znode at a path, if the request names none.</summary>
     internal Func<string, AclList> DefaultAcl { get; init; } = _ => AclList.Open;
 }

@@ -154,7 +154,7 @@ public sealed partial class PeerPort : IDisposable
                 wasOpened = true;
                 await RunAsync(link).ConfigureAwait(false);
             }
-            catch (IOException e) when (e is MalformedFrameException or TlsException)
+            catch (IOException e) when (e is MalformedFrameException or TlsException or UnknownHostException)
             {
                 if (IsNews($"{peer} {e.Message}"))
                     _logger.LogWarning("no link to server {Peer} at {Address}: {Reason}", peer, address, e.Message);

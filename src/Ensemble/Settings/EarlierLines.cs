@@ -21,6 +21,8 @@ internal static class EarlierLines
     /// <summary>Returns the lines that can be read. The file is only a hint, so damage stops no server.</summary>
     public static ImmutableArray<ServerLine> Read(IDisk disk) => Parse(TextIn(disk));
 
+    public static bool Lists(IDisk disk, int id) => Read(disk).Any(line => line.Id == id);
+
     public static bool HasMark(IDisk disk, string mark) => TextIn(disk).Split('\n').Contains(mark);
 
     /// <summary>Returns the settings with what the file says about earlier starts.</summary>

@@ -39,6 +39,11 @@ internal static partial class ServerLines
     /// <summary>Returns the data of <c>/zookeeper/config</c>.</summary>
     public static string TextOf(MemberConfig members) => ServerLine.TextOf(members, Stored);
 
+    /// <summary>Returns the servers in the data of <c>/zookeeper/config</c>.</summary>
+    public static IEnumerable<(int Id, string Host, int Port)> PeersIn(string config) => config.Split('\n')
+        .Where(text => text.StartsWith(Prefix, StringComparison.Ordinal)).Select(OrNull).OfType<ServerLine>()
+        .Select(line => (line.Node.Value, line.Host, line.Port));
+
     /// <summary>Returns the valid lines of a file in the order of their ids, and reports the others.</summary>
     public static List<ServerLine> ReadAll(Properties p)
     {

@@ -102,7 +102,8 @@ public sealed class ControllerPortTests : IAsyncLifetime
     private ControllerNode Open(int id, int[] voters, params string[] lines)
     {
         _nodes.Write(id, "controller", [_nodes.Voters(voters), .. lines]);
-        return new(_nodes.SettingsOf(id), "ours", NullLoggerFactory.Instance);
+        return new(_nodes.SettingsOf(id), "ours", TcpNetwork.Instance, FileDisk.At(_nodes.Folder.At($"{id}")),
+            SystemClock.Instance, NullLoggerFactory.Instance);
     }
 
     private ControllerDialer Dialer(string[] lines, string cluster = "ours", int[]? voters = null)

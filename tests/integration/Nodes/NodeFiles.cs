@@ -1,8 +1,11 @@
 using CliWrap.Buffered;
+using Reference.Broker;
+using Reference.Broker.Nodes;
 using Reference.Broker.Settings;
 using Reference.Commands;
 using Reference.Hosting;
 using Reference.Integration.Clients;
+using Reference.Integration.Ensemble;
 using Reference.Integration.Hosting;
 using Reference.Integration.Operating;
 using Reference.Integration.ZooKeeper.Servers;
@@ -13,6 +16,7 @@ namespace Reference.Integration.Nodes;
 internal sealed class NodeFiles : IAsyncDisposable
 {
     private readonly Dictionary<int, BackgroundProcess> _running = [];
+    private readonly Dictionary<int, (KafkaNode Node, Warnings Log)> _hosted = [];
     private readonly Dictionary<(int Id, string Listener), int> _ports = [];
 
     public TemporaryFolder Folder { get; } = new();
@@ -53,6 +57,21 @@ internal sealed class NodeFiles : IAsyncDisposable
     public Task StartAsync(params int[] ids) =>
         Task.WhenAll(ids.Select(id => Start(id).UntilItPrints("serves clients at|has a quorum")));
 
+    /// <summary>Formats a node, and runs it in the test's own process.</summary>
+    public async Task<KafkaNode> RunAsync(int id)
+    {
+        var (settings, log, clock) = (SettingsOf(id), new Warnings(), SystemClock.Instance);
+        new NodeStorage(settings).Format("ours", [], []);
+        var node = new KafkaNode(settings, TcpNetwork.Instance, FileDisk.At, clock, log,
+            own => new(own, TcpNetwork.Instance, new FileDisk(own.LogDir), clock, log, BrokerObservers.None));
+        _hosted[id] = (node, log);
+        node.Open();
+        await Task.Run(node.StartAsync).WaitAsync(TimeSpan.FromSeconds(90));
+        return node;
+    }
+
+    public Warnings WarningsOf(int id) => _hosted[id].Log;
+
     public string OutputOf(int id) => _running[id].Output;
 
     public async Task KillAsync(int id)
@@ -63,6 +82,7 @@ internal sealed class NodeFiles : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         foreach (var id in _running.Keys.ToList()) await KillAsync(id);
+        foreach (var (node, _) in _hosted.Values.Reverse()) await node.DisposeAsync();
         Folder.Dispose();
     }
 }

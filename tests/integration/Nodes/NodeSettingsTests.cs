@@ -28,7 +28,48 @@ public sealed class NodeSettingsTests : IAsyncLifetime
     [InlineData("controller", "listener.security.protocol.map=CONTROLLER:SASL_PLAINTEXT\n"
         + "sasl.enabled.mechanisms=SCRAM-SHA-256\nsasl.mechanism.controller.protocol=SCRAM-SHA-256", "SCRAM can't")]
     public void A_wrong_file_is_refused_with_advice(string roles, string lines, string advice) =>
-        Assert.Contains(advice, Assert.Throws<UserError>(() => Read(roles, lines)).Message);
+        Assert.Contains(advice, Assert.Throws<UserError>(() => new NodeStorage(Read(roles, lines)).Open()).Message);
+
+    [Fact, Trait("Tier", "Full")]
+    public async Task Preflight_ends_with_a_verdict_whatever_the_values_of_a_nodes_keys_are()
+    {
+        var cases = from roles in new[] { "broker", "controller", Both }
+                    from key in NodeKeys.Rows.Select(row => row.Name).Concat(["node.id", "listeners", "log.dirs"])
+                    from value in new[] { "", ",", "controler", "-1", "broker,broker", "1@", "A://:1" }
+                    select (roles, Line: $"{key}={value}");
+        List<string> files = [];
+        foreach (var (roles, line) in cases)
+        {
+            _nodes.Write(1, roles, _nodes.Voters(roles == "broker" ? 2 : 1), line);
+            files.Add(_nodes.Folder.At($"{files.Count}"));
+            File.Move(_nodes.PathOf(1), $"{files[^1]}.p");
+        }
+
+        foreach (var some in files.Chunk(files.Count / 3))
+        {
+            var ran =
+                await NodeFiles.TryRun($"preflight --offline{string.Concat(some.Select(f => $" --broker {f}.p"))}");
+            Assert.Equal((1, ""), (ran.ExitCode, ran.StandardError));
+            Assert.Contains("process.roles=controler is refused", ran.StandardOutput);
+        }
+    }
+
+    [Fact]
+    public void A_flipped_bit_in_bootstrap_properties_is_reported_with_the_files_name()
+    {
+        var storage = new NodeStorage(Read(Both));
+        storage.Format("ours", [], [new("ann", "SCRAM-SHA-256", "salt=a")]);
+        var path = Path.Combine(_nodes.Folder.At("1"), "bootstrap.properties");
+        var bytes = File.ReadAllBytes(path);
+        for (var bit = 0; bit < 8 * bytes.Length; bit++)
+        {
+            File.WriteAllBytes(path, [.. bytes.Select((b, at) => (byte)(at == bit / 8 ? b ^ (1 << (bit % 8)) : b))]);
+            Assert.Equal(path, Assert.Throws<CorruptFileException>(() => storage.Open()).File);
+        }
+
+        File.WriteAllBytes(path, bytes[(Array.IndexOf(bytes, (byte)'\n') + 1)..]);     // as in data format 9
+        Assert.Equal("ann", Assert.Single(storage.Open().Settings.FirstUsers).Name);
+    }
 
     [Fact, Trait("Setting", "broker.session.timeout.ms"), Trait("Setting", "initial.broker.registration.timeout.ms")]
     [Trait("Setting", "controller.quorum.fetch.timeout.ms")]
@@ -38,7 +79,7 @@ public sealed class NodeSettingsTests : IAsyncLifetime
             "controller.quorum.fetch.timeout.ms=600", "zookeeper.session.timeout.ms=7000", "zookeeper.connect=zk:1");
 
         Assert.Equal((4000, 5000), (settings.ZooKeeperSessionTimeoutMs, settings.ZooKeeperConnectionTimeoutMs));
-        Assert.Equal(600, Commands.ControllerNode.EnsembleOf(settings).Alarms.Of(Zab.Alarm.LeaderSilent));
+        Assert.Equal(600, ControllerNode.EnsembleOf(settings).Alarms.Of(Zab.Alarm.LeaderSilent));
         Assert.Equal(_nodes.AddressOf(1, "CONTROLLER"), settings.ZooKeeperConnect);
         Assert.Equal(["zookeeper.connect", "zookeeper.session.timeout.ms"], settings.IgnoredKeys);
     }

@@ -110,6 +110,60 @@ public sealed class NodeTests : IAsyncLifetime
         Assert.Equal("kept\n", await Run($"kafka-topics.sh --list {at}"));
     }
 
+    [Fact, Trait("Rule", "CTRL-NODE-1")]
+    public async Task Three_controllers_shrink_to_one_by_files_that_list_only_that_one()
+    {
+        await StartThreeControllersAsync();
+
+        foreach (var id in (int[])[1, 2, 3])
+        {
+            await _nodes.KillAsync(id);
+            _nodes.Write(id, "controller", _nodes.Voters(1));
+        }
+        await _nodes.StartAsync(1, 2, 3);
+        var quorum = $"kafka-metadata-quorum.sh --bootstrap-controller {_nodes.AddressOf(1, "CONTROLLER")} describe";
+        await Operator.Until(async () => await TryRun($"{quorum} --replication") is { ExitCode: 0 } ran
+            && !ran.StandardOutput.Contains("Follower"));
+        await _nodes.KillAsync(2);
+        await _nodes.KillAsync(3);
+
+        _nodes.Write(4, "broker", _nodes.Voters(1));
+        await _nodes.FormatAsync(4);
+        await _nodes.StartAsync(4);
+        await Run($"kafka-topics.sh --create --topic t --bootstrap-server {_nodes.AddressOf(4)}");
+    }
+
+    [Fact, Trait("Rule", "CTRL-NODE-4")]
+    public async Task A_broker_works_and_restarts_after_its_only_bootstrap_server_has_stopped()
+    {
+        await StartThreeControllersAsync();
+        _nodes.Write(4, "broker", $"controller.quorum.bootstrap.servers={_nodes.AddressOf(1, "CONTROLLER")}");
+        await _nodes.FormatAsync(4);
+        await _nodes.StartAsync(4);
+        var at = $"--bootstrap-server {_nodes.AddressOf(4)}";
+
+        await _nodes.KillAsync(1);
+        await Run($"kafka-topics.sh --create --if-not-exists --topic t {at}");
+        Assert.Matches("LeaderId: +[23]", await Run($"kafka-metadata-quorum.sh {at} describe --status"));
+
+        await _nodes.KillAsync(4);
+        await _nodes.StartAsync(4);
+        await Operator.Until(async () => await Run($"kafka-topics.sh --list {at}") == "t\n");
+    }
+
+    [Theory, InlineData(Both), InlineData("controller")]
+    public async Task A_voter_whose_name_does_not_resolve_is_named_in_the_log(string roles)
+    {
+        // A label of more than 63 characters fails without a question to any name server.
+        var host = $"{new string('a', 64)}.invalid";
+        _nodes.Write(1, roles, $"controller.quorum.voters=1@{host}:{_nodes.PortOf(1, "CONTROLLER")}");
+        await _nodes.FormatAsync(1);
+
+        await _nodes.Start(1).UntilItPrints($"the look-up of {host} has failed");
+
+        Assert.DoesNotContain("doesn't respond", _nodes.OutputOf(1));
+    }
+
     [Fact]
     public async Task The_first_users_of_a_controller_can_log_in_at_a_broker_and_stay_deleted()
     {
@@ -137,4 +191,12 @@ public sealed class NodeTests : IAsyncLifetime
     public Task InitializeAsync() => Task.CompletedTask;
 
     public async Task DisposeAsync() => await _nodes.DisposeAsync();
+
+    private async Task StartThreeControllersAsync()
+    {
+        int[] ids = [1, 2, 3];
+        foreach (var id in ids) _nodes.Write(id, "controller", _nodes.Voters(ids));
+        await Task.WhenAll(ids.Select(id => _nodes.FormatAsync(id)));
+        await _nodes.StartAsync(ids);
+    }
 }

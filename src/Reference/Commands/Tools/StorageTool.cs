@@ -89,7 +89,7 @@ internal static partial class StorageTool
         NodeStorage storage, string cluster, ImmutableArray<Voter> voters, FirstUser[] users, bool skipsFormatted)
     {
         storage.ReadCluster(cluster);
-        if (!skipsFormatted && storage.Folders.FirstOrDefault(one => NodeStorage.OwnerOf(one) is not null) is { } done)
+        if (!skipsFormatted && storage.Folders.FirstOrDefault(one => storage.OwnerOf(one) is not null) is { } done)
             throw new UserError($"Log directory {done} is already formatted. Use --ignore-formatted to ignore this "
                 + "directory and format the others.");
         var formatted = storage.Format(cluster, voters, users);
@@ -101,7 +101,7 @@ internal static partial class StorageTool
     {
         var storage = new NodeStorage(settings);
         var cluster = storage.ReadCluster(null);
-        var blank = storage.Folders.Where(folder => NodeStorage.OwnerOf(folder) is null).ToList();
+        var blank = storage.Folders.Where(folder => storage.OwnerOf(folder) is null).ToList();
         foreach (var folder in storage.Folders.Except(blank)) Screen.Line($"Found log directory:\n  {folder}\n");
         if (cluster is not null) Screen.Line($"Found metadata: {{cluster.id={cluster}, node.id={settings.BrokerId}}}");
         foreach (var folder in blank) Screen.Line($"Found problem:\n  {folder} is not formatted.\n");

@@ -1,0 +1,78 @@
+using Microsoft.Extensions.Logging;
+using Reference.Broker.Nodes;
+using Reference.Broker.Settings;
+using Reference.Ensemble;
+using Reference.Hosting;
+using Reference.Hosting.Monitoring;
+
+namespace Reference.Broker;
+
+/// <summary>Runs what a <c>server.properties</c> describes: a broker, a controller, or both.</summary>
+/// <param name="folders">Returns the folder at a path of the settings, without creating it.</param>
+/// <param name="newBroker">Creates the broker, from the settings with what formatting has added.</param>
+internal sealed class KafkaNode(BrokerSettings settings, INetwork network, Func<string, IDisk> folders, IClock clock,
+    ILoggerFactory logs, Func<BrokerSettings, KafkaBroker> newBroker) : IAsyncDisposable
+{
+    private readonly BackgroundTasks _parts = new();
+    private readonly CancellationTokenSource _starting = new();
+
+    public EnsembleTestHooks? Hooks { get; init; }
+
+    /// <summary>Null without that role, and before <see cref="Open"/>.</summary>
+    public KafkaBroker? Broker { get; private set; }
+
+    /// <inheritdoc cref="Broker"/>
+    public ControllerNode? Controller { get; private set; }
+
+    public IMonitored Monitored => Broker?.Monitored ?? Controller!.Server.Monitored;
+
+    /// <summary>Fails if an error stops one of the roles, and never completes otherwise.</summary>
+    public Task Failed => _parts.Failed;
+
+    /// <summary>Checks and locks the folders, and lets a controller look for its quorum.</summary>
+    /// <exception cref="UserError">A folder or a port can't be used.</exception>
+    public void Open()
+    {
+        if (settings.Node is { } node)
+        {
+            (var cluster, settings) = new NodeStorage(settings, folders).Open();
+            var log = logs.CreateLogger("quorum");
+            log.LogInformation("this file is written for KRaft, but ZAB keeps the metadata here: the controllers are "
+                + "the servers of an ensemble");
+            if (node.IsController)
+            {
+                Controller = new(settings, cluster, network, folders(NodeStorage.EnsembleDir(node)), clock, logs, Hooks);
+                _parts.Run(Controller.Failed);
+            }
+            // A controller that has had a quorum stays, whoever has taken another's address since.
+            if (Controller is not { HasJoinedBefore: true })
+                _parts.Run(new ControllerDialer(settings, ControllerPort.AsBroker, cluster, network, clock, log)
+                    .RefuseKRaftAsync(_starting.Token));
+            if (!node.IsBroker) return;
+        }
+        (Broker = newBroker(settings)).LockLogDir();
+    }
+
+    /// <summary>Completes when the broker serves, or else when the controllers have a quorum.</summary>
+    public async Task StartAsync()
+    {
+        var first = await Task.WhenAny(Broker?.StartAsync() ?? Controller!.Joined, Failed).ConfigureAwait(false);
+        await first.ConfigureAwait(false);
+        await _starting.CancelAsync().ConfigureAwait(false);
+        if (Broker is not null) _parts.Run(Broker.Failed);
+    }
+
+    /// <summary>Stops the broker first, because it may need this controller to hand over its partitions.</summary>
+    public async Task StopAsync()
+    {
+        if (Broker is not null) await Broker.StopAsync().ConfigureAwait(false);
+        await DisposeAsync().ConfigureAwait(false);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _starting.Cancel();
+        if (Broker is not null) await Broker.DisposeAsync().ConfigureAwait(false);
+        if (Controller is not null) await Controller.DisposeAsync().ConfigureAwait(false);
+    }
+}

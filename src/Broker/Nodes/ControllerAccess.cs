@@ -1,0 +1,110 @@
+using Microsoft.Extensions.Logging;
+using Reference.Broker.Cluster;
+using Reference.Broker.Connections;
+using Reference.Broker.Settings;
+using Reference.Hosting;
+using Reference.Hosting.Tls;
+
+namespace Reference.Broker.Nodes;
+
+/// <summary>Knows whom a controller's port admits. Whoever is admitted can change all metadata, the ACLs too, so a
+/// controller without an authorizer follows those of the brokers.</summary>
+/// <remarks>The port opens before there is a quorum to ask, so the answer is kept in the file <c>admitted</c>.
+/// </remarks>
+internal sealed class ControllerAccess
+{
+    private const string Name = "admitted";
+    private const int BetweenInquiriesMs = 200;
+
+    private readonly BrokerSettings _settings;
+    private readonly IDisk _disk;
+    private readonly IClock _clock;
+    private readonly ILogger _log;
+    private readonly bool _authenticates;
+    private volatile Protection _own;
+
+    /// <param name="isNew">Whether the controller hasn't had a quorum on this folder.</param>
+    public ControllerAccess(BrokerSettings settings, IDisk disk, bool isNew, IClock clock, ILogger log)
+    {
+        (_settings, _disk, _clock, _log) = (settings, disk, clock, log);
+        _authenticates = settings.Node!.Listeners.Any(listener => Authenticates(listener.Name));
+        var stored = !disk.Exists(Name) ? null : Protection.Parse(NodeFile.Read(disk, Name,
+            "Give this controller the brokers' authorizer.class.name and super.users, and then delete this file"));
+        _own = stored ?? new(settings.BrokerId, IsController: true, null)
+        {
+            IsUndecided = isNew && FollowsBrokers && settings.Node.Voters.Length > 1,
+        };
+        _own = _own with { Id = settings.BrokerId };
+        if (!FollowsBrokers)
+            _own = _own with
+            {
+                SuperUsers = [.. _authenticates ? settings.Authorizer!.SuperUsers : [], .. OwnPrincipal],
+            };
+    }
+
+    /// <summary>Raised when fewer principals may be admitted than before.</summary>
+    public event Action? Changed;
+
+    public Protection Own => _own;
+
+    private bool FollowsBrokers => _authenticates && _settings.Authorizer is null;
+
+    /// <summary>The principal with which this node connects, if its file shows that. A cluster works only if it gets
+    /// through, so it needn't be a super user.</summary>
+    private string[] OwnPrincipal => _settings.Node!.ListenerNames[0] is var first && !Authenticates(first)
+        ? [Caller.Anonymous]
+        : _settings.Logins.Own.GetValueOrDefault(first)?.User is { } user ? [$"User:{user}"] : [];
+
+    /// <summary>Returns why a principal isn't admitted, or null if it is.</summary>
+    [Rule("CTRL-NODE-2")]
+    public string? Refusal(string principal) =>
+        _own.SuperUsers?.Contains(principal) != false || OwnPrincipal.Contains(principal) ? null
+        : !FollowsBrokers ? $"{principal} isn't in super.users"
+        : $"{principal} isn't in super.users of the running brokers. If it is a node, add it there, or give this "
+            + "controller authorizer.class.name and super.users of its own";
+
+    /// <summary>A new folder may replace a lost one, so its controller admits whom another admits. It admits everybody
+    /// only if all voters are new.</summary>
+    [Rule("CTRL-NODE-5")]
+    public async Task DecideAsync(ControllerDialer controllers, CancellationToken closing)
+    {
+        while (_own.IsUndecided)
+        {
+            var others = Array.FindAll(await controllers.InquireAsync().ConfigureAwait(false), a => a.Id != _own.Id);
+            var strictest = others.Where(other => !other.IsUndecided).MinBy(other => other.SuperUsers is null);
+            if (strictest is not null || others.Length >= _settings.Node!.Voters.Length - 1)
+                Adopt(new(_own.Id, IsController: true, strictest?.SuperUsers) { Nodes = (strictest ?? _own).Nodes });
+            else await _clock.Delay(BetweenInquiriesMs, closing).ConfigureAwait(false);
+        }
+    }
+
+    public Task FollowAsync(EnsembleSession session, ControllerDialer controllers, CancellationToken closing)
+    {
+        var znodes = new ProtectionZnodes(controllers);
+        return new ZnodeFollower("follow the brokers' authorizers", _clock, _log).RunAsync(session,
+            async (client, watcher) =>
+            {
+                var cluster = await znodes.ReadAsync(client, watcher).ConfigureAwait(false);
+                await Task.Yield();     // leave the client's reader, which must not wait for a disk
+                var next = (cluster?.Servers ?? []).Where(server => server.OwnPrincipal is not null).Aggregate(_own,
+                    (own, server) => own with { Nodes = own.Nodes.SetItem(server.Id, server.OwnPrincipal!) });
+                Adopt(FollowsBrokers ? next with { SuperUsers = cluster?.AdmittedBy(next) } : next);
+                if (cluster is not null) await znodes.PublishAsync(client, _own).ConfigureAwait(false);
+                return !znodes.MissesController;
+            }, closing);
+    }
+
+    private void Adopt(Protection next)
+    {
+        if (next.ToJson() == _own.ToJson()) return;
+        if (_authenticates) NodeFile.Replace(_disk, Name, next.ToJson());
+        (var before, _own) = (_own, next);
+        if (next.SuperUsers is not { } users || before.SuperUsers?.SequenceEqual(users) == true) return;
+        Changed?.Invoke();
+        _log.LogWarning("this controller has no authorizer.class.name, so it admits the nodes and the brokers' super "
+            + "users: {Principals}", Properties.Shown(string.Join(';', users)));
+    }
+
+    private bool Authenticates(string listener) => _settings.ProtocolOf(listener).UsesSasl()
+        || _settings.Tls.GetValueOrDefault(listener)?.Tls.ClientAuth is not (null or ClientAuth.None);
+}

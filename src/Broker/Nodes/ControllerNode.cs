@@ -1,0 +1,145 @@
+using System.Net;
+using Microsoft.Extensions.Logging;
+using Reference.Broker.Cluster;
+using Reference.Broker.Settings;
+using Reference.Broker.Storage;
+using Reference.Ensemble;
+using Reference.Ensemble.Settings;
+using Reference.Hosting;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Broker.Nodes;
+
+/// <summary>The role <c>controller</c> of a file that was written for KRaft: an ensemble server behind the controller's
+/// listener.</summary>
+[Rule("CTRL-NODE-1")]
+internal sealed class ControllerNode : IAsyncDisposable
+{
+    private const int SilentTicks = 4, SyncTicks = 40;
+    private const string JoinedMark = "joined";
+
+    private readonly BrokerSettings _settings;
+    private readonly ControllerAccess _access;
+    private readonly ControllerPort _port;
+    private readonly ControllerDialer _controllers;
+    private readonly EnsembleSession _session;
+    private readonly BackgroundTasks _parts = new();
+    private readonly CancellationTokenSource _closing = new();
+    private readonly Task _serving;
+
+    /// <param name="disk">The ensemble server's folder.</param>
+    /// <exception cref="UserError">A port or the folder can't be used.</exception>
+    public ControllerNode(BrokerSettings settings, string cluster, INetwork network, IDisk disk, IClock clock,
+        ILoggerFactory logs, EnsembleTestHooks? hooks = null)
+    {
+        var log = logs.CreateLogger("quorum");
+        (_settings, HasJoinedBefore) = (settings, disk.Exists(JoinedMark));
+        _access = new(settings, disk, isNew: !HasJoinedBefore, clock, log);
+        _controllers = new(settings, ControllerPort.AsBroker, cluster, network, clock, log);
+        _port = new(settings, cluster, _access, network, clock, logs);
+        try
+        {
+            disk.CreateFolder("");
+            Server = EnsembleServer.Open(EnsembleOf(settings), _port, disk, clock, logs, hooks);
+        }
+        catch
+        {
+            _port.Dispose();
+            throw;
+        }
+        var start = new EnsembleStart(settings with { ZooKeeperConnectionTimeoutMs = int.MaxValue }, _controllers,
+            clock, log, _controllers.Known.Unlisted);
+        _session = start.NewSession();
+        _parts.Run(_serving = Server.RunAsync());
+        _parts.Run(_port.RunAsync(Describe));
+        _parts.Run(_session.Faulted);
+        _parts.Run(Joined = JoinAsync());
+
+        // Stores what the cluster begins with, as a starting broker does.
+        async Task JoinAsync()
+        {
+            await _access.DecideAsync(_controllers, _closing.Token).ConfigureAwait(false);
+            _closing.Token.ThrowIfCancellationRequested();
+            await start.OpenAsync(_session, new("", settings.ZooKeeperConnect, null, []), _closing.Token)
+                .WaitAsync(_closing.Token).ConfigureAwait(false);
+            _parts.Run(_controllers.Known.FollowAsync(_session, _closing.Token));
+            _parts.Run(_access.FollowAsync(_session, _controllers, _closing.Token));
+            if (!HasJoinedBefore) TextFile.Replace(disk, JoinedMark, "");
+            if (!settings.Node!.IsBroker) log.LogInformation("cluster {Cluster} has a quorum", cluster);
+        }
+    }
+
+    public EnsembleServer Server { get; }
+
+    /// <summary>Whether an earlier process on this folder has had a quorum.</summary>
+    public bool HasJoinedBefore { get; }
+
+    /// <summary>Completes when the controllers have a quorum.</summary>
+    public Task Joined { get; }
+
+    /// <summary>Fails if an error stops the controller.</summary>
+    public Task Failed => _parts.Failed;
+
+    public IReadOnlyDictionary<string, IPEndPoint> Endpoints => _port.Endpoints;
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_closing.IsCancellationRequested) return;
+        await _closing.CancelAsync().ConfigureAwait(false);
+        await _session.DisposeAsync().ConfigureAwait(false);
+        _port.Dispose();
+        Server.Stop();
+        await _serving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);      // Failed has reported it.
+        Server.Dispose();
+    }
+
+    public static EnsembleSettings EnsembleOf(BrokerSettings settings) => new()
+    {
+        MyId = settings.BrokerId,
+        DataDir = NodeStorage.EnsembleDir(settings.Node!),
+        Servers = settings.Node!.Voters.ToImmutableSortedDictionary(v => v.Id, v => (v.Host, v.Port)),
+        StandaloneEnabled = false,
+        TickTime = settings.Node.SilenceMs / SilentTicks,
+        SyncLimit = SilentTicks,
+        InitLimit = SyncTicks,
+        GivenSnapCount = settings.Node.SnapCount,
+        MinSessionTimeout = 1,
+        MaxSessionTimeout = int.MaxValue,
+        MaxClientCnxns = 0,
+        // The controller's port takes the place of both of ZooKeeper's.
+        IsBehindController = true,
+        ClientAddress = new(IPAddress.Any, 0),
+        QuorumListenOnAllIPs = true,
+        Trace = settings.Node.IsBroker && settings.Trace is { } path ? $"{path}.controller" : settings.Trace,
+        CheckInvariants = settings.CheckInvariants,
+    };
+
+    /// <summary>Offsets are zxids.</summary>
+    private DescribeQuorumResponse Describe()
+    {
+        var quorum = new QuorumPartition { Error = ErrorCode.NotLeaderOrFollower };
+        if (Server.Leadership is { } led)
+            quorum = new()
+            {
+                LeaderId = _settings.BrokerId,
+                LeaderEpoch = int.CreateSaturating(led.Epoch),
+                HighWatermark = led.Committed,
+                CurrentVoters =
+                    [.. led.Voters.Select(v => new QuorumReplica { ReplicaId = v.Id, LogEndOffset = v.End })],
+            };
+        var node = _settings.Node!;
+        return new()
+        {
+            Topics = [new() { Name = DescribeQuorumRequest.MetadataTopic, Partitions = [quorum] }],
+            Nodes =
+            [
+                .. node.Voters.Select(voter => new QuorumNode
+                {
+                    NodeId = voter.Id,
+                    Listeners = [new() { Name = node.ListenerNames[0], Host = voter.Host, Port = (short)voter.Port }],
+                }),
+            ],
+        };
+    }
+}

@@ -1,0 +1,85 @@
+using System.Net;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Reference.Broker.Cluster;
+using Reference.Broker.Settings;
+using Reference.Clients.ZooKeeper;
+using Reference.Coordination;
+using Reference.Ensemble.Settings;
+using Reference.Hosting;
+
+namespace Reference.Broker.Nodes;
+
+/// <summary>The controllers that a node can connect to: those of its file, and the members that they name.</summary>
+/// <remarks>A broker keeps the latter in the file <c>controllers</c>, below the list from which it has learnt them.
+/// They count only while that list stays the same, or a copy of the folder would find the original cluster.</remarks>
+[Rule("CTRL-NODE-4")]
+internal sealed class KnownControllers(NodeSettings node, IClock clock, ILogger log)
+{
+    private const string Name = "controllers";
+
+    private volatile Voter[] _unlisted = [];
+    private IDisk? _disk;
+
+    public IEnumerable<(string Host, int Port)> All => node.Controllers.Concat(Unlisted());
+
+    public IEnumerable<(string Host, int Port)> Unlisted() => _unlisted.Select(voter => (voter.Host, voter.Port));
+
+    /// <summary>Takes what an earlier process has stored in a folder, and stores later changes there.</summary>
+    public void KeepIn(IDisk disk)
+    {
+        _disk = disk;
+        TryFile(() =>
+        {
+            if (disk.Exists(Name) && NodeFile.Read(disk, Name, "Delete it").Split('\n') is [var listed, .. var others]
+                && listed == node.Connect)
+                _unlisted = [.. Voter.ParseAll(others)];
+        });
+    }
+
+    public Task FollowAsync(EnsembleSession session, CancellationToken closing) =>
+        new ZnodeFollower("learn the controllers", clock, log).RunAsync(session, async (client, watcher) =>
+        {
+            Learn(await ReadMembersAsync(client, watcher).ConfigureAwait(false));
+            return true;
+        }, closing);
+
+    /// <summary>For a member that the node's file lists, the file's address wins.</summary>
+    public async Task<Voter[]> ReadMembersAsync(ZooKeeperClient client, Action<WatchedEvent> watcher)
+    {
+        var config = await client.GetDataAsync(Paths.Config, watcher).ConfigureAwait(false);
+        await Task.Yield();     // leave the client's reader, which must not wait for a disk
+        return
+        [
+            .. from peer in ServerLines.PeersIn(Encoding.UTF8.GetString(config.Data.Span))
+               select node.Voters.FirstOrDefault(voter => voter.Id == peer.Id) ?? new(peer.Id, peer.Host, peer.Port),
+        ];
+    }
+
+    private void Learn(Voter[] members)
+    {
+        // What a controller on another machine calls localhost may be another cluster here.
+        var isNear = node.Controllers.Any(at => IsLocal(at.Host));
+        var unlisted = Array.FindAll(members,
+            member => !node.Controllers.Contains((member.Host, member.Port)) && (isNear || !IsLocal(member.Host)));
+        if (unlisted.SequenceEqual(_unlisted)) return;
+        _unlisted = unlisted;
+        if (_disk is not null)
+            TryFile(() => NodeFile.Replace(_disk, Name, $"{node.Connect}\n{string.Join<Voter>('\n', unlisted)}"));
+    }
+
+    private static bool IsLocal(string host) => host is "localhost" or "0.0.0.0" or "::"
+        || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
+
+    private void TryFile(Action use)
+    {
+        try
+        {
+            use();
+        }
+        catch (IOException e)
+        {
+            log.LogWarning("this node can start only through {Key}: {Reason}", node.ControllersKey, e.Message);
+        }
+    }
+}

@@ -1,0 +1,97 @@
+using System.Text;
+using Reference.Broker.Cluster;
+using Reference.Clients.ZooKeeper;
+using Reference.Coordination;
+using Reference.Replication.Controllers;
+
+namespace Reference.Broker.Nodes;
+
+/// <summary>Publishes one server's <see cref="Protection"/>, and reads that of the others.</summary>
+/// <remarks>Each is an ephemeral sequential znode that never changes, and a server's latest one counts. The first
+/// broker with an authorizer creates their folder, so a cluster without ACLs stores nothing.</remarks>
+/// <param name="controllers">Null in a cluster with <c>zookeeper.connect</c>.</param>
+internal sealed class ProtectionZnodes(ControllerDialer? controllers)
+{
+    private const string Folder = "/cluster/protection";
+
+    private Dictionary<string, Entry> _entries = [];
+    private string? _principal;
+
+    /// <summary>Whether a controller has answered the last read neither by a znode nor directly.</summary>
+    public bool MissesController { get; private set; }
+
+    /// <summary>Whether a controller can't tell its protection.</summary>
+    public bool HasOlderController { get; private set; }
+
+    public static Task CreateFolderAsync(ZooKeeperClient client) => EnsembleFolders.CreateIfMissing(client, Folder);
+
+    /// <summary>Returns null if no broker has ever had an authorizer.</summary>
+    public async Task<ClusterProtection?> ReadAsync(ZooKeeperClient client, Action<WatchedEvent> watcher)
+    {
+        await client.SyncAsync().ConfigureAwait(false);
+        if (await client.ExistsAsync(Folder, watcher).ConfigureAwait(false) is null) return null;
+        var names = await client.GetChildrenAsync(Folder, watcher).ConfigureAwait(false);
+        var read = await Task.WhenAll([.. names.Select(name => ReadAsync(client, name))]).ConfigureAwait(false);
+        _entries = read.OfType<Entry>().ToDictionary(entry => entry.Name);
+        ImmutableArray<Protection> published = [.. Latest.Select(entry => entry.Value).DistinctBy(one => one.Name)];
+        if (controllers is null) return new(published);
+
+        var brokers = await client.GetChildrenAsync(MetadataKey.Brokers.Path, watcher).ConfigureAwait(false);
+        var members = await controllers.Known.ReadMembersAsync(client, watcher).ConfigureAwait(false);
+        var hasAllMembers = members.All(member => published.Any(one => one.IsController && one.Id == member.Id));
+        var answers = hasAllMembers && _principal is not null ? [] : await InquireAsync().ConfigureAwait(false);
+        var all = published.Concat(answers.Where(one => one.Caller is not null)).DistinctBy(one => one.Name).ToList();
+        var older = answers.Count(answer => answer.Caller is null);
+        HasOlderController = older > 0;
+        MissesController = all.Count(one => one.IsController) + older < members.Length
+            || (_principal is null && !HasOlderController);
+        return new([.. all])
+        {
+            Members = [.. members.Select(member => member.Id)],
+            IsComplete = hasAllMembers
+                && !brokers.Except(published.Where(one => !one.IsController).Select(one => $"{one.Id}")).Any(),
+        };
+    }
+
+    /// <summary>Publishes a server's protection with its principal, unless the last read has found just that. Returns
+    /// whether it had.</summary>
+    public async Task<bool> PublishAsync(ZooKeeperClient client, Protection own)
+    {
+        var json = (_principal is null ? own : own with { Nodes = own.Nodes.SetItem(own.Id, _principal) }).ToJson();
+        var earlier = Latest.Where(entry => entry.Session == client.SessionId).ToList();
+        if (earlier is [var last, ..] && last.Value.ToJson() == json) return true;
+        await client.CreateAsync($"{Folder}/server-", Blob.Wrap(Encoding.UTF8.GetBytes(json)),
+            CreateMode.EphemeralSequential).ConfigureAwait(false);
+        foreach (var entry in earlier) await client.DeleteAsync($"{Folder}/{entry.Name}").ConfigureAwait(false);
+        return false;
+    }
+
+    private IEnumerable<Entry> Latest => _entries.Values.OrderByDescending(entry => entry.Name, StringComparer.Ordinal);
+
+    /// <summary>Only the controllers know under which name their listener admits this node.</summary>
+    private async Task<Protection[]> InquireAsync()
+    {
+        var answers = await controllers!.InquireAsync().ConfigureAwait(false);
+        if (answers.Select(answer => answer.Caller).OfType<string>().Distinct().ToList() is [var agreed])
+            _principal = agreed;
+        return answers;
+    }
+
+    private async Task<Entry?> ReadAsync(ZooKeeperClient client, string name)
+    {
+        if (_entries.TryGetValue(name, out var known)) return known;
+        try
+        {
+            var (data, stat) = await client.GetDataAsync($"{Folder}/{name}").ConfigureAwait(false);
+            return Protection.Parse(Encoding.UTF8.GetString(data.Span)) is { } value && stat.EphemeralOwner != 0
+                ? new(name, stat.EphemeralOwner, value)
+                : null;
+        }
+        catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
+        {
+            return null;
+        }
+    }
+
+    private sealed record Entry(string Name, long Session, Protection Value);
+}
