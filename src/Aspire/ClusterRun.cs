@@ -62,7 +62,8 @@ internal sealed class ClusterRun(
     {
         resource.Started.SetResult(cluster);
         Log(server: null, LogLevel.Information,
-            $"Kafka serves at {cluster.BootstrapServers}, and ZooKeeper at {cluster.ZooKeeper}");
+            $"Kafka serves at {cluster.BootstrapServers}"
+            + (options.Layout == ClusterLayout.ZooKeeper ? $", and ZooKeeper at {cluster.ZooKeeper}" : ""));
         await PublishAsync(new ConnectionStringAvailableEvent(resource, services)).ConfigureAwait(false);
         await _states.PublishUpdateAsync(resource,
             shown => shown with { State = KnownResourceStates.Running, StartTimeStamp = DateTime.UtcNow })

@@ -31,7 +31,8 @@ public static class KafkaClusterExtensions
         ServerResource[] servers =
         [
             .. Enumerable.Range(1, options.Brokers).Select(id => ServerResource.Add(cluster, isBroker: true, id)),
-            .. Enumerable.Range(1, options.EnsembleServers).Select(id => ServerResource.Add(cluster, false, id)),
+            .. Enumerable.Range(1, options.Layout == ClusterLayout.CombinedNodes ? 0 : options.EnsembleServers)
+                .Select(id => ServerResource.Add(cluster, false, id)),
         ];
         var check = $"{name}_check";
         builder.Services.AddHealthChecks().AddCheck(check, cluster.Resource.CheckHealth);

@@ -1,12 +1,13 @@
 using Reference.Broker;
 using Reference.Broker.Cluster;
 using Reference.Broker.Settings;
+using Reference.Ensemble;
 using Reference.Replication;
 using Reference.Testing.Machines;
 
 namespace Reference.Testing;
 
-/// <summary>A broker of a test cluster.</summary>
+/// <summary>A broker of a test cluster, which may also be a controller.</summary>
 internal sealed class BrokerNode(Surroundings cluster, int id, Port port) : TestServer(cluster, "broker", id, port)
 {
     private const int MaxNamedPartitions = 10;
@@ -28,6 +29,8 @@ internal sealed class BrokerNode(Surroundings cluster, int id, Port port) : Test
     public bool IsKnown => Parts?.Cluster.SelfEpoch is { } epoch && epoch != BrokerEpoch.Unknown
         && Cluster.RunningBrokers.All(other => other.Parts is null
             || (other.View.Brokers.TryGetValue(Id, out var seen) && seen.Epoch == epoch && seen.Listeners is not null));
+
+    private protected override EnsembleServer? EnsembleServer => _started?.Node.Controller?.Server;
 
     private protected override bool HasJoined => IsKnown;
 
@@ -71,23 +74,22 @@ internal sealed class BrokerNode(Surroundings cluster, int id, Port port) : Test
 
     private protected override async Task BootAsync(ServerProcess process)
     {
-        var settings = Settings with { LogDir = process.Disk.Root };
         var interceptor = new Interceptor(Cluster, this, process.SkippingClock, Log);
-        var broker =
+        var node = process.OpenNode(Settings, Cluster.Id, settings =>
             new KafkaBroker(settings, process.Network, process.Disk, process.Clock, process.Log, BrokerObservers.None)
             {
                 GroupClock = process.SkippingClock,
                 Intercept = interceptor.Around,
                 InterceptLogin = interceptor.OnLoginResponse,
-            };
-        await broker.StartAsync().ConfigureAwait(false);
-        broker.Parts.Cluster.ViewChanged += (_, _, _) => Cluster.Notify();
-        Adopt(process, broker.Failed, () => _started = new(process, broker, broker.Parts));
+            });
+        await node.StartAsync().ConfigureAwait(false);
+        node.Broker!.Parts.Cluster.ViewChanged += (_, _, _) => Cluster.Notify();
+        Adopt(process, node.Failed, () => _started = new(process, node, node.Broker.Parts));
     }
 
-    private protected override Task ShutDownAsync() => _started?.Broker.StopAsync() ?? Task.CompletedTask;
+    private protected override Task ShutDownAsync() => _started?.Node.StopAsync() ?? Task.CompletedTask;
 
     private protected override void OnEnded() => (_lastView, _started) = (View, null);
 
-    private sealed record Started(ServerProcess Process, KafkaBroker Broker, BrokerParts Parts);
+    private sealed record Started(ServerProcess Process, KafkaNode Node, BrokerParts Parts);
 }

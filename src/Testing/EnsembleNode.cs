@@ -1,5 +1,4 @@
 using Reference.Ensemble;
-using Reference.Ensemble.ClientProtocol;
 using Reference.Ensemble.Settings;
 using Reference.Testing.Machines;
 
@@ -13,20 +12,7 @@ internal sealed class EnsembleNode(Surroundings cluster, int id, Port port, ZooK
 
     public EnsembleSettings Settings { get; set; } = null!;
 
-    public bool IsServing => Mode is not (ServerMode.Looking or ServerMode.ReadOnly);
-
-    /// <summary>A server that has lost its disk serves a moment before it can vote again.</summary>
-    public bool IsReady => IsServing && _started?.Server.Monitored.WhyNotReady is null;
-
-    public bool Leads => Mode is ServerMode.Leader or ServerMode.Standalone;
-
-    private protected override bool HasJoined =>
-        IsServing || Cluster.Ensemble.Count(s => s.State == ServerState.Running) <= Cluster.Ensemble.Count / 2;
-
-    private protected override string? Role => Leads ? "leads the ensemble" : IsServing ? null : "has no leader";
-
-    private ServerMode Mode =>
-        State == ServerState.Running && _started is { } started ? started.Server.Status.Mode : ServerMode.Looking;
+    private protected override EnsembleServer? EnsembleServer => _started?.Server;
 
     private protected override Task BootAsync(ServerProcess process)
     {

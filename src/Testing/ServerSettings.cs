@@ -11,7 +11,7 @@ internal static class ServerSettings
 {
     public const string PeerListener = "REPLICATION";
 
-    private const int MaxDefaultReplicas = 3;
+    private const int MaxDefaultReplicas = 3, SessionMs = 6000, ControllerIds = 1000;
 
     private static readonly string[] ChosenByCluster =
     [
@@ -23,27 +23,47 @@ internal static class ServerSettings
         "admin.portUnification", "admin.needClientAuth",
     ];
 
+    private static readonly string[] ChosenForNodes =
+        [NodeKeys.ListenerNames, NodeKeys.Voters, NodeKeys.BootstrapServers, NodeKeys.MetadataDir];
+
     public static BrokerSettings Of(
-        BrokerNode broker, string ensemble, TestClusterOptions options, ClusterSecrets? secrets)
+        BrokerNode broker, List<TestServer> ensemble, TestClusterOptions options, ClusterSecrets? secrets)
     {
-        var replicas = Math.Min(options.Brokers, MaxDefaultReplicas);
-        var protocol = secrets is null ? "PLAINTEXT" : "SASL_SSL";
+        var (replicas, protocol) = (Math.Min(options.Brokers, MaxDefaultReplicas), ProtocolWith(secrets));
         var listeners = $"{PeerListener}://{broker.PeerPort},{protocol}://{broker.ClientPort}";
+        string[] link = options.Layout != ClusterLayout.ZooKeeper ? NodeLines(broker, ensemble, options, secrets) :
+        [
+            $"broker.id={broker.Id}", $"zookeeper.connect={string.Join(',', ensemble.Select(one => one.Address))}",
+            $"zookeeper.session.timeout.ms={SessionMs}", MapOf(protocol),
+        ];
         string[] lines =
         [
-            $"broker.id={broker.Id}", $"zookeeper.connect={ensemble}", "log.dirs=test-cluster",
-            $"listeners={listeners}", $"advertised.listeners={listeners}", $"inter.broker.listener.name={PeerListener}",
-            $"listener.security.protocol.map={PeerListener}:{protocol},{protocol}:{protocol}",
+            .. link, $"listeners={listeners}{(broker.ControllerPort is { } own ? $",CONTROLLER://{own}" : "")}",
+            $"advertised.listeners={listeners}", $"inter.broker.listener.name={PeerListener}",
             $"default.replication.factor={replicas}", $"offsets.topic.replication.factor={replicas}",
             "offsets.topic.num.partitions=3", "group.initial.rebalance.delay.ms=0", "log.cleaner.backoff.ms=500",
-            "zookeeper.session.timeout.ms=6000", "admin.enableServer=false", .. secrets?.BrokerLines ?? [],
+            "log.dirs=test-cluster", "admin.enableServer=false", .. secrets?.BrokerLines ?? [],
         ];
         return Read(nameof(options.BrokerSettings), lines, options.BrokerSettings, BrokerKeys.Table,
             BrokerSettings.From);
     }
 
+    /// <summary>Of the test's settings, a controller gets its own timeouts and the authorizer's keys.</summary>
+    public static BrokerSettings Of(
+        ControllerOnlyNode controller, List<TestServer> all, TestClusterOptions options, ClusterSecrets? secrets)
+    {
+        string[] lines =
+        [
+            .. NodeLines(controller, all, options, secrets), $"listeners=CONTROLLER://{controller.ClientPort}",
+            .. secrets?.BrokerLines ?? [],
+        ];
+        var given =
+            options.BrokerSettings.Where(one => one.Key.Split('.')[0] is "controller" or "authorizer" or "super");
+        return Read(nameof(options.BrokerSettings), lines, given.ToDictionary(), BrokerKeys.Table, BrokerSettings.From);
+    }
+
     public static EnsembleSettings Of(
-        EnsembleNode server, IEnumerable<EnsembleNode> all, TestClusterOptions options, ClusterSecrets? secrets)
+        EnsembleNode server, List<TestServer> all, TestClusterOptions options, ClusterSecrets? secrets)
     {
         var port = secrets is null ? "clientPort" : "secureClientPort";
         string[] lines =
@@ -63,6 +83,33 @@ internal static class ServerSettings
         $"There is no setting {Properties.Shown(key)}. "
         + (SettingTable.Nearest(key, known) is (var nearest, true) ? $"Did you mean {nearest}? " : "")
         + $"The settings are: {string.Join(", ", known.Order(StringComparer.Ordinal))}.";
+
+    private static string ProtocolWith(ClusterSecrets? secrets) => secrets is null ? "PLAINTEXT" : "SASL_SSL";
+
+    private static string MapOf(string protocol) =>
+        $"listener.security.protocol.map={PeerListener}:{protocol},{protocol}:{protocol}";
+
+    private static string[] NodeLines(
+        TestServer node, List<TestServer> controllers, TestClusterOptions options, ClusterSecrets? secrets)
+    {
+        ArgumentNullException.ThrowIfNull(options.BrokerSettings);
+        if (options.BrokerSettings.Keys.FirstOrDefault(key =>
+            ChosenForNodes.Contains(key) || key.StartsWith("zookeeper.", StringComparison.Ordinal)) is { } unused)
+            throw new ArgumentException(
+                $"Remove {Properties.Shown(unused)}: the cluster connects its nodes itself.", nameof(options));
+        var roles =
+            node is not BrokerNode ? "controller" : node.ControllerPort is null ? "broker" : "broker,controller";
+        var voters = controllers.Select(one => $"{IdOf(one)}@{one.ControllerPort ?? one.ClientPort}");
+        return
+        [
+            $"{NodeKeys.Roles}={roles}", $"node.id={IdOf(node)}", $"{NodeKeys.Voters}={string.Join(',', voters)}",
+            $"{NodeKeys.ListenerNames}=CONTROLLER",
+            $"{MapOf(ProtocolWith(secrets))},CONTROLLER:{ProtocolWith(secrets)}",
+            $"broker.session.timeout.ms={SessionMs}", secrets is null ? "" : "sasl.mechanism.controller.protocol=PLAIN",
+        ];
+
+        static int IdOf(TestServer server) => server.Id + (server is BrokerNode ? 0 : ControllerIds);
+    }
 
     private static T Read<T>(string option, string[] lines, IDictionary<string, string> given, SettingTable table,
         Func<Properties, T> read)

@@ -17,7 +17,13 @@ internal sealed class Surroundings(TestClusterOptions options, Action<TestServer
 
     public List<BrokerNode> Brokers { get; } = [];
 
-    public List<EnsembleNode> Ensemble { get; } = [];
+    /// <summary>A combined node is among these and among the brokers.</summary>
+    public List<TestServer> Ensemble { get; } = [];
+
+    public bool HasNodes { get; } = options.Layout != ClusterLayout.ZooKeeper;
+
+    /// <summary>The id with which nodes are formatted.</summary>
+    public string Id { get; } = Broker.Storage.LogDirs.NewId();
 
     public ClusterTime Time { get; } = new();
 
@@ -35,7 +41,7 @@ internal sealed class Surroundings(TestClusterOptions options, Action<TestServer
 
     public bool IsDisposed { get; set; }
 
-    public IEnumerable<TestServer> Servers => [.. Brokers, .. Ensemble];
+    public IEnumerable<TestServer> Servers => [.. Brokers.Union(Ensemble)];
 
     public BrokerNode[] RunningBrokers => [.. Brokers.Where(broker => broker.State == ServerState.Running)];
 

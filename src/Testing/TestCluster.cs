@@ -42,7 +42,10 @@ public sealed partial class TestCluster : IAsyncDisposable
     public string? SecretsFolder => _secrets?.Folder;
 
     /// <summary>The connection string for ZooKeeper clients.</summary>
-    public string ZooKeeper => string.Join(',', EnsembleServers.Select(server => server.Address));
+    /// <exception cref="InvalidOperationException">The servers are nodes, which admit no such clients.</exception>
+    public string ZooKeeper => _cluster.HasNodes
+        ? throw new InvalidOperationException("Nodes admit no ZooKeeper clients. Remove TestClusterOptions.Layout.")
+        : string.Join(',', EnsembleServers.Select(server => server.Address));
 
     /// <summary>All brokers in the order of their ids, whether they run or not.</summary>
     public IReadOnlyList<TestServer> Brokers => _cluster.Brokers.AsReadOnly();
@@ -119,6 +122,11 @@ public sealed partial class TestCluster : IAsyncDisposable
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Brokers, MaxServers);
         ArgumentOutOfRangeException.ThrowIfLessThan(options.EnsembleServers, 1);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.EnsembleServers, MaxServers);
+        if (!Enum.IsDefined(options.Layout)) throw new ArgumentException("There is no such Layout.", nameof(options));
+        if (options.Layout == ClusterLayout.CombinedNodes)
+            ArgumentOutOfRangeException.ThrowIfGreaterThan(options.EnsembleServers, options.Brokers);
+        if (options is { Layout: not ClusterLayout.ZooKeeper, EnsembleSettings.Count: > 0 })
+            throw new ArgumentException("Nodes have no zoo.cfg. Remove EnsembleSettings.", nameof(options));
         ClientPorts.Check(options);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero);
         if (options.Folder is not null) ArgumentException.ThrowIfNullOrWhiteSpace(options.Folder);
@@ -135,10 +143,16 @@ public sealed partial class TestCluster : IAsyncDisposable
     private void Plan(TestClusterOptions options)
     {
         var ports = ClientPorts.Reserve(options);
-        for (var id = 1; id <= options.EnsembleServers; id++)
-            _cluster.Ensemble.Add(new(_cluster, id, PortOf(id, options.EnsemblePorts), _sessions));
+        var combined = options.Layout == ClusterLayout.CombinedNodes ? options.EnsembleServers : 0;
         for (var id = 1; id <= options.Brokers; id++)
-            _cluster.Brokers.Add(new(_cluster, id, PortOf(id, options.BrokerPorts)));
+            _cluster.Brokers.Add(new(_cluster, id, PortOf(id, options.BrokerPorts))
+            {
+                ControllerPort = id <= combined ? PortOf(id, options.EnsemblePorts) : null,
+            });
+        for (var id = 1; id <= options.EnsembleServers; id++)
+            _cluster.Ensemble.Add(id <= combined ? _cluster.Brokers[id - 1]
+                : _cluster.HasNodes ? new ControllerOnlyNode(_cluster, id, PortOf(id, options.EnsemblePorts))
+                : new EnsembleNode(_cluster, id, PortOf(id, options.EnsemblePorts), _sessions));
         if (options.Secure)
         {
             _secretsFolder = Directory.CreateTempSubdirectory("reference-secrets-").FullName;
@@ -147,18 +161,21 @@ public sealed partial class TestCluster : IAsyncDisposable
             var tls = new TlsContext(_secrets.Client, SystemClock.Instance, NullLogger.Instance);
             _sessions.Network = tls.Over(TcpNetwork.Instance);
         }
-        foreach (var server in _cluster.Ensemble)
+        foreach (var server in _cluster.Ensemble.OfType<EnsembleNode>())
+            server.Settings = ServerSettings.Of(server, _cluster.Ensemble, options, _secrets);
+        foreach (var server in _cluster.Ensemble.OfType<ControllerOnlyNode>())
             server.Settings = ServerSettings.Of(server, _cluster.Ensemble, options, _secrets);
         foreach (var broker in _cluster.Brokers)
-            broker.Settings = ServerSettings.Of(broker, ZooKeeper, options, _secrets);
+            broker.Settings = ServerSettings.Of(broker, _cluster.Ensemble, options, _secrets);
 
         Port PortOf(int id, IList<int> chosen) => ports.GetValueOrDefault(chosen.ElementAtOrDefault(id - 1)) ?? new();
     }
 
     private async Task StartServersAsync()
     {
-        foreach (var server in _cluster.Ensemble) await server.StartAsync().ConfigureAwait(false);
-        foreach (var server in _cluster.Ensemble) await server.JoinAsync().ConfigureAwait(false);
+        var apart = _cluster.Ensemble.FindAll(server => server is not BrokerNode);
+        foreach (var server in apart) await server.StartAsync().ConfigureAwait(false);
+        foreach (var server in apart) await server.JoinAsync().ConfigureAwait(false);
         await Task.WhenAll(_cluster.Brokers.Select(broker => broker.StartAsync())).ConfigureAwait(false);
         foreach (var broker in _cluster.Brokers) await broker.JoinAsync().ConfigureAwait(false);
     }

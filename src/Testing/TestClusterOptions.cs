@@ -6,7 +6,10 @@ public sealed class TestClusterOptions
     /// <summary>The number of brokers. With 0, only the ensemble runs.</summary>
     public int Brokers { get; init; } = 3;
 
-    /// <summary>The number of ZooKeeper servers.</summary>
+    /// <summary>Whether the servers are brokers and ZooKeeper servers, or nodes with <c>process.roles</c>.</summary>
+    public ClusterLayout Layout { get; init; }
+
+    /// <summary>The number of ZooKeeper servers, or of controllers.</summary>
     public int EnsembleServers { get; init; } = 1;
 
     /// <summary>The ports for Kafka clients: one for each broker, in the order of their ids. With an empty list, and

@@ -1,4 +1,6 @@
 using Microsoft.Extensions.Logging;
+using Reference.Ensemble;
+using Reference.Ensemble.ClientProtocol;
 using Reference.Hosting;
 using Reference.Testing.Machines;
 
@@ -53,15 +55,33 @@ public abstract class TestServer
 
     internal Port PeerPort { get; } = new();
 
+    /// <summary>The port of a combined node's controller, or null.</summary>
+    internal Port? ControllerPort { get; init; }
+
+    /// <summary>Whether the server serves as a part of the ensemble.</summary>
+    internal bool IsServing => Mode is not (ServerMode.Looking or ServerMode.ReadOnly);
+
+    /// <summary>An ensemble server that has lost its disk serves a moment before it can vote again.</summary>
+    internal bool IsReady => IsServing && EnsembleServer?.Monitored.WhyNotReady is null;
+
+    internal bool Leads => Mode is ServerMode.Leader or ServerMode.Standalone;
+
     private protected Surroundings Cluster { get; }
 
+    /// <summary>The ensemble server in the current process, if it has one.</summary>
+    private protected abstract EnsembleServer? EnsembleServer { get; }
+
     /// <summary>Whether the others know the server's current process, as far as they can.</summary>
-    private protected abstract bool HasJoined { get; }
+    private protected virtual bool HasJoined =>
+        IsServing || Cluster.Ensemble.Count(s => s.State == ServerState.Running) <= Cluster.Ensemble.Count / 2;
 
     /// <summary>What the server leads, for messages, or null.</summary>
-    private protected abstract string? Role { get; }
+    private protected virtual string? Role => Leads ? "leads the ensemble" : IsServing ? null : "has no leader";
 
     private protected virtual string?[] Tasks => [Role];
+
+    private ServerMode Mode =>
+        State == ServerState.Running && EnsembleServer is { } server ? server.Status.Mode : ServerMode.Looking;
 
     /// <summary>Ends the server like <c>kill -9</c>: its connections break, and it writes nothing more. Does nothing if
     /// the server is down.</summary>
@@ -150,6 +170,7 @@ public abstract class TestServer
                 Cluster.HasLog ? (level, text) => Cluster.Log(this, level, text) : null);
             ClientPort.Lend();
             PeerPort.Lend();
+            ControllerPort?.Lend();
             (_process, _state, _failure, StartedAt) = (process, ServerState.Running, null, DateTime.UtcNow);
         }
         try
@@ -175,6 +196,7 @@ public abstract class TestServer
         End(_process, what: null);
         ClientPort.Dispose();
         PeerPort.Dispose();
+        ControllerPort?.Dispose();
         _disk = null;
     }
 
@@ -233,6 +255,7 @@ public abstract class TestServer
             OnEnded();
             ClientPort.TakeBack();
             PeerPort.TakeBack();
+            ControllerPort?.TakeBack();
         }
         if (what is not null) Log(failure is null ? what : $"{what}: {failure}");
     }

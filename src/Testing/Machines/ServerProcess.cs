@@ -1,4 +1,7 @@
 using Microsoft.Extensions.Logging;
+using Reference.Broker;
+using Reference.Broker.Nodes;
+using Reference.Broker.Settings;
 using Reference.Hosting;
 
 namespace Reference.Testing.Machines;
@@ -31,6 +34,22 @@ internal sealed class ServerProcess
     public ProcessClock SkippingClock { get; }
 
     public Task Ended => _ended.Task;
+
+    /// <summary>Opens a broker or a node on this process's disk. A node formats it if it is empty.</summary>
+    public KafkaNode OpenNode(BrokerSettings settings, string cluster, Func<BrokerSettings, KafkaBroker> newBroker)
+    {
+        settings = settings with { LogDir = Disk.Root };
+        if (settings.Node is { } roles)
+        {
+            settings = settings with { Node = roles with { MetadataDir = Disk.Root } };
+            new NodeStorage(settings, FolderAt).Format(cluster, [], []);
+        }
+        var node = new KafkaNode(settings, Network, FolderAt, Clock, Log, newBroker);
+        node.Open();
+        return node;
+
+        IDisk FolderAt(string path) => Subfolder.At(Disk, path);
+    }
 
     public void CutOff()
     {

@@ -1,10 +1,12 @@
-using Reference.Hosting;
+namespace Reference.Hosting;
 
-namespace Reference.Deterministic.Machines;
-
-/// <summary>A folder of a simulated disk, which a broker uses as one of its <c>log.dirs</c>.</summary>
-internal sealed class Subfolder(Disk disk, string name) : IDisk
+/// <summary>A folder of a simulated disk, which a server uses as a disk of its own.</summary>
+internal sealed class Subfolder(IDisk disk, string name) : IDisk
 {
+    /// <summary>Returns the folder at a path that begins with the disk's root.</summary>
+    public static IDisk At(IDisk disk, string path) =>
+        path == disk.Root ? disk : new Subfolder(disk, path[(disk.Root.Length + 1)..].Replace('\\', '/'));
+
     public string Root => $"{disk.Root}/{name}";
 
     bool IDisk.SimulatesStalls => disk.SimulatesStalls;
@@ -27,7 +29,7 @@ internal sealed class Subfolder(Disk disk, string name) : IDisk
 
     public void FlushFolder(string folder) => disk.FlushFolder(Full(folder));
 
-    public IDisposable TryLock(string path) => disk.TryLock(Full(path));
+    public IDisposable? TryLock(string path) => disk.TryLock(Full(path));
 
     public int? LockedBy(string path) => null;
 
