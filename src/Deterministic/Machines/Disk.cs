@@ -37,6 +37,31 @@ internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock), IDis
 
     public void LosePower() => LosePower(scheduler.Random);
 
+    /// <summary>Returns the content of each file.</summary>
+    public Dictionary<string, byte[]> Copy() => Files.ToDictionary(path => path, path =>
+    {
+        var bytes = new byte[Find(path).Length];
+        Find(path).Read(0, bytes);
+        return bytes;
+    });
+
+    /// <summary>Replaces all files by a <see cref="Copy"/>.</summary>
+    public void Restore(Dictionary<string, byte[]> files)
+    {
+        (var wasFull, IsFull) = (IsFull, false);
+        Erase();
+        foreach (var (path, bytes) in files)
+        {
+            CreateFolder(path[..Math.Max(0, path.LastIndexOf('/'))]);
+            using var file = Open(path, create: true);
+            file.Write(0, bytes.AsSpan().TrimEnd((byte)0));
+            file.SetLength(bytes.Length);
+            file.Flush();
+        }
+        FlushFolder("");
+        IsFull = wasFull;
+    }
+
     /// <summary>Holds up the asynchronous flushes that begin before a task has ended.</summary>
     public void StallFlushes(Task until) =>
         _stall = _stall.IsCompleted ? until : Substitutes.ForTask.WhenAll((Task[])[_stall, until]);

@@ -87,19 +87,27 @@ internal sealed class Machine
         await running;
     }
 
+    /// <summary>Runs a broker, or a node with <c>process.roles</c>.</summary>
     public async Task RunBroker(BrokerSettings settings, ILoggerFactory logs, IDisk[] logDirs,
-        Func<BrokerObservers, BrokerObservers>? addObservers = null, StorageLimits? storage = null)
+        Func<BrokerObservers, BrokerObservers>? addObservers = null, StorageLimits? storage = null,
+        EnsembleTestHooks? hooks = null)
     {
         using var watch = new BrokerDiagnostics(settings);
         var observers = addObservers?.Invoke(watch.Observers) ?? watch.Observers;
-        await using var broker = new KafkaBroker(settings, Network, logDirs[0], Clock, logs, observers)
+        await using var node = new KafkaNode(settings, Network, FolderAt, Clock, logs, NewBroker) { Hooks = hooks };
+        node.Open();
+        EnsembleServer = node.Controller?.Server;
+        await await WhenAny(node.StartAsync(), _stop.Task);
+        _isServing = () => !IsStopping;
+        if (!IsStopping) await await WhenAny(node.Failed, _stop.Task);
+        await node.StopAsync();
+
+        KafkaBroker NewBroker(BrokerSettings own) => new(own, Network, logDirs[0], Clock, logs, observers)
         {
             OtherDisks = logDirs[1..],
             Storage = storage ?? new(),
         };
-        await await WhenAny(broker.StartAsync(), _stop.Task);
-        _isServing = () => !IsStopping;
-        if (!IsStopping) await await WhenAny(broker.Failed, _stop.Task);
-        await broker.StopAsync();
     }
+
+    public IDisk FolderAt(string path) => Subfolder.At(Disk, path);
 }

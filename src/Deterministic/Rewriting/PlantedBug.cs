@@ -28,6 +28,12 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Reference.Broker.Groups.GroupHost", nameof(Mistakes.Set)),
         new("unflushed-epoch", "An ensemble server renames the file with its epoch, but doesn't flush the folder.",
             "Reference.Ensemble.Storage.AtomicFile", nameof(Mistakes.FlushFolder)),
+        LeftOut("open-controller", "A controller without an authorizer admits every client that logs in.",
+            "Broker.Nodes.ControllerAccess", "MoveNext", "get_FollowsBrokers"),
+        LeftOut("only-the-seed", "A broker knows only the controllers that its file lists.",
+            "Broker.Nodes.KnownControllers", "MoveNext", "Learn"),
+        LeftOut("refused-leaver", "A controller doesn't start with the file that removes it.",
+            "Broker.Nodes.NodeStorage", "CheckListed", "Lists"),
     ];
 
     /// <summary>The bugs for the check of the storage. Each leaves out a call.</summary>

@@ -41,20 +41,21 @@ internal sealed class ClusterRun
         Scheduler.Calls = Traps = new(this, places);
         Partitions = new(Checker.Report) { Changing = (broker, id) => Cues.Give(Plan.PerKind + broker, $"{id}") };
         Theorems = new(Checker.Report);
-        Servers = [.. Plan.MachinesOf(plan.Mix).Select(machine => new Server(this, machine))];
+        Servers = [.. Plan.MachinesOf(plan.Mix).Select(plan.HostOf).Distinct().Select(host => new Server(this, host))];
+        EnsembleServers = [.. Servers.Where(server => server.IsInEnsemble)];
         _byMachine = Servers.ToDictionary(server => server.Machine);
-        var ensemble = Servers.Except(Brokers).ToLookup(s => s.IsObserver || s.IsJoiner, s => s.Id);
+        var ensemble = EnsembleServers.ToLookup(s => s.IsObserver || s.IsJoiner || !Founders.Contains(s), s => s.Id);
         // With fewer than three voters, a lost disk would stop the ensemble for good.
         if (plan.Mix is { ChangesMembers: true })
-            Members = new([.. Servers.Except(Brokers).Select(s => s.PeerAddress)], Plan.PerKind, MembersMs, plan.Seed);
+            Members = new([.. EnsembleServers.Select(s => s.PeerAddress)], Plan.PerKind, MembersMs, plan.Seed);
         Ensemble = new(ensemble[false], ensemble[true], Checker.Report)
         {
             Committed = (Action<Coordination.ServerState>)Partitions.Committed + Theorems.Committed,
             Starting = Theorems.Starting,
         };
         _clientClock = new(Scheduler);
-        _access = new(Network.Of(Plan.Clients), _clientClock,
-            [.. Servers.Except(Brokers).Where(s => !s.IsGuarded).Select(s => (s.Name, s.Address))],
+        _access = new(NetworkOf(NodeConfig.User), _clientClock,
+            [.. EnsembleServers.Where(s => !s.IsGuarded).Select(s => (s.Name, s.Address))],
             [.. Brokers.Select(b => b.Endpoint)]);
     }
 
@@ -65,6 +66,17 @@ internal sealed class ClusterRun
     public Network Network { get; }
 
     public ImmutableArray<Server> Servers { get; }
+
+    /// <summary>The machines with an ensemble server, or with the role <c>controller</c>.</summary>
+    public ImmutableArray<Server> EnsembleServers { get; }
+
+    /// <summary>The ensemble servers with which the cluster begins.</summary>
+    public ImmutableArray<Server> Founders =>
+        Plan.Mix is { BeginsAlone: true } ? EnsembleServers[..1] : EnsembleServers;
+
+    public NodeConfig NodeConfig => field ??= new(this);
+
+    public HostOperator Operator => field ??= new(this, _access);
 
     public EnsembleWatch Ensemble { get; }
 
@@ -85,7 +97,7 @@ internal sealed class ClusterRun
 
     public Checker Checker { get; } = new(Workload.Producers(AllReplicas));
 
-    private IEnumerable<Server> Brokers => Servers.Where(server => server.IsBroker);
+    public IEnumerable<Server> Brokers => Servers.Where(server => server.IsBroker);
 
     private long Acknowledged => Checker.Records.Acknowledged + Checker.Znodes.Acknowledged;
 
@@ -97,7 +109,7 @@ internal sealed class ClusterRun
         return plan => JsonSerializer.Serialize(new ClusterRun(JsonSerializer.Deserialize<Plan>(plan)!, all).Run());
     }
 
-    public Server ServerOn(int machine) => _byMachine[machine];
+    public Server ServerOn(int machine) => _byMachine[Plan.HostOf(machine)];
 
     public void Log(int machine, string source, string text) =>
         _log.Add(new(Scheduler.NowUs / 1000, machine, source, text));
@@ -143,7 +155,9 @@ internal sealed class ClusterRun
 
     private async Task RunAsync()
     {
-        foreach (var server in Servers) server.Start();
+        if (Plan.Faults.Any(fault => fault.Procedure == Procedure.MountEarlierFolder))
+            await Operator.RunEarlierClusterAsync();
+        await Operator.FoundAsync();
         if (!await AwaitRecovery()) return;
         var injector = new Injector(this);
         var pace = PaceOf(injector);
@@ -178,6 +192,11 @@ internal sealed class ClusterRun
         if (Brokers.Any()) await CheckIdleLatency();
     }
 
+    /// <param name="user">The login at the controllers' port, if the run has one.</param>
+    private INetwork NetworkOf(string user) => Servers[0].IsNode
+        ? NodeConfig.ForClients(Network.Of(Plan.Clients), _clientClock, user)
+        : Network.Of(Plan.Clients);
+
     private Crowd NewCrowd()
     {
         var visit = new Visit(_access, new(Plan.Seed), Checker, _answered)
@@ -185,6 +204,7 @@ internal sealed class ClusterRun
             IsSecured = Plan.Mix is { IsSecured: true },
             Guarded = Servers[^1] is { IsGuarded: true } last
                 ? _access with { Servers = [(last.Name, last.Address)] } : null,
+            TenantAtControllers = Servers[0].IsNode ? NetworkOf(Tenant.User) : null,
             BrokerClocks = [.. Brokers.Select(broker => broker.Clock)],
             AwaitCue = Cues.AwaitAsync,
             Stretch = Stretched,
@@ -262,7 +282,7 @@ internal sealed class ClusterRun
     /// <summary>Returns a reason why the cluster hasn't recovered, or null if it has.</summary>
     public async Task<string?> FindProblem()
     {
-        if (Servers.FirstOrDefault(server => !server.IsReady) is { } down) return $"{down.Name} doesn't serve";
+        if (Servers.FirstOrDefault(s => s.ShouldRun && !s.IsReady) is { } down) return $"{down.Name} doesn't serve";
         if (Servers.SelectMany(server => server.FailedCalls).FirstOrDefault(call => call.StoresRecords) is { } failed)
             return $"{failed.Server.Name} still serves, although {failed}";
         foreach (var broker in Brokers)

@@ -47,6 +47,8 @@ internal sealed class Injector(ClusterRun run)
                 await LiveWith([.. phase]);
             return;
         }
+        var operated = OperateAsync(faults.FindAll(fault => fault.Procedure is not null));
+        faults = faults.FindAll(fault => fault.Procedure is null);
         var timed = faults.FindAll(fault => fault.Trap is null);
         var (never, begun) = (new TaskCompletionSource().Task, timed.ConvertAll(_ => new TaskCompletionSource()));
         var ended = timed.Count == 0 && faults.Count > 0 ? Sleep(TrapsAloneMs)
@@ -54,6 +56,16 @@ internal sealed class Injector(ClusterRun run)
                 fault.Relieves && i > 0 ? begun[i - 1].Task : Task.CompletedTask, begun[i],
                 timed.ElementAtOrDefault(i + 1) is { Relieves: true } ? begun[i + 1].Task : never)));
         await Substitutes.ForTask.WhenAll([ended, .. faults.Except(timed).Select(fault => SetTrap(fault, ended))]);
+        await operated;
+    }
+
+    private async Task OperateAsync(List<Fault> procedures)
+    {
+        if (procedures is not [var first, ..]) return;
+        var server = run.ServerOn(first.Machine);
+        if (IsDataMissing && await run.AwaitRecovery()) Recovered();
+        _lostData.Add((server, IsReal: true));
+        foreach (var fault in procedures) await run.Operator.PerformAsync(fault.Procedure!.Value, server);
     }
 
     /// <summary>Injects faults that end only once the clients have shown that they can live with them.</summary>
@@ -102,6 +114,7 @@ internal sealed class Injector(ClusterRun run)
             fault = fault with { Cue = nameof(Zab.MemberConfig) };
         if (fault.Cue is not null && await run.Cues.AwaitAsync(fault.Cue, CueMs) is > 0 and var machine)
             fault = fault with { Machine = machine };
+        fault = fault with { Machine = run.Plan.HostOf(fault.Machine), Other = run.Plan.HostOf(fault.Other) };
         var server = run.ServerOn(fault.Machine);
         var hit = new Hit(server, fault, relieved);
         _faulty.Add(server);
@@ -145,6 +158,7 @@ internal sealed class Injector(ClusterRun run)
 
     private bool TryAdmit(Server server, FaultKind kind)
     {
+        if (run.Plan.Mix is { HasOperator: true } && kind is FaultKind.EmptyDisk or FaultKind.RottenDisk) return false;
         var losesData = kind is FaultKind.EmptyDisk or FaultKind.RottenDisk
             || (kind == FaultKind.PowerLoss && server.IsBroker && !run.Plan.BrokersFlush);
         // After a power failure, a broker reports possible data loss even if it had flushed everything. If another

@@ -30,6 +30,10 @@ internal enum Fourth { None, Observer, Voter, Joiner }
 [JsonConverter(typeof(JsonStringEnumConverter<Shape>))]
 internal enum Shape { Whole, NoBrokers, OneEnsembleServer }
 
+/// <summary>Whether the servers are nodes with <c>process.roles</c>, and whether each has both roles.</summary>
+[JsonConverter(typeof(JsonStringEnumConverter<Nodes>))]
+internal enum Nodes { None, Apart, Combined }
+
 /// <summary>How one run differs from others. A run that leaves out some faults and clients gets deeper with the rest
 /// (swarm testing: Groce et al., ISSTA 2012).</summary>
 /// <param name="Visitors">The bits of <see cref="Visiting"/>.</param>
@@ -91,6 +95,15 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
 
     public Shape Shape { get; init; }
 
+    public Nodes Nodes { get; init; }
+
+    /// <summary>Whether the <see cref="HostOperator"/> is at work. Nobody else destroys disks then, since the ensemble
+    /// may have a single voter.</summary>
+    public bool HasOperator { get; init; }
+
+    /// <summary>Whether the ensemble is founded with one voter, and grows by edited files.</summary>
+    public bool BeginsAlone { get; init; }
+
     public GroupProtocols Protocols { get; init; }
 
     /// <summary>By what the clients multiply their pauses. That makes a run cheaper, and many faults wait for a request
@@ -121,7 +134,13 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
             Focus.Calls => !isSecured && random.Next(2) == 0 ? Shape.NoBrokers : Shape.OneEnsembleServer,
             _ => Shape.Whole,
         };
-        var changesMembers = run % 10 is 5 or 6 or 8 && !LivesWith(focus) && shape != Shape.OneEnsembleServer;
+        // Controllers have no observers and no reconfig, so they take the runs without a fourth server.
+        var nodes = Fourths[run % Fourths.Length] != Fourth.None ? Nodes.None
+            : run % Fourths.Length == 4 && shape != Shape.NoBrokers ? Nodes.Combined : Nodes.Apart;
+        if (nodes == Nodes.Combined) shape = Shape.Whole;
+        var hasOperator = run % Foci.Length is 7 or 12 or 15;
+        var hasFourth = shape != Shape.OneEnsembleServer && !hasOperator;
+        var changesMembers = run % 10 is 5 or 6 or 8 && !LivesWith(focus) && hasFourth;
         var counters = shape == Shape.NoBrokers ? MinCountersWithoutBrokers : MinCounters;
         return new(focus, visitors & (int)(isOnEnsemble ? Visiting.OfEnsemble : Visiting.All),
             random.Any(1, 2) * (isOnEnsemble || shape == Shape.NoBrokers ? 40 : 500),
@@ -131,13 +150,16 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
             IsSecured = isSecured,
             Shape = shape,
             Protocols = Groups[run % Groups.Length],
-            Fourth = shape == Shape.OneEnsembleServer ? Fourth.None
+            Nodes = nodes,
+            HasOperator = hasOperator,
+            BeginsAlone = hasOperator && run % 2 == 1,
+            Fourth = !hasFourth ? Fourth.None
                 : changesMembers && run % 10 == 5 ? Fourth.Joiner : Fourths[run % Fourths.Length],
             ChangesMembers = changesMembers,
-            HasReadOnlyMode = hasReadOnlyMode,
+            HasReadOnlyMode = hasReadOnlyMode && nodes == Nodes.None && !hasOperator,
             HasRacks = hasRacks,
             LastCounter = isOnEnsemble ? (uint)random.Next(counters, 2 * counters) : uint.MaxValue,
-            MovesEnsembleLogs = random.Next(3) == 0,
+            MovesEnsembleLogs = random.Next(3) == 0 && !hasOperator,
             Preallocates = random.Next(5) == 0,
             StallsDiskThreads = !LivesWith(focus) && random.Next(2) == 0,
             HasSlowLinks = run % 4 != 3,

@@ -7,7 +7,7 @@ namespace Reference.Deterministic.Runs;
 public enum FaultKind
 {
     Kill, Shutdown, Pause, PowerLoss, EmptyDisk, RottenDisk, FullDisk, StalledDisk, OneWayLink, Isolation, Reset,
-    ClockJump, CrawlingDisk, Refusal, Unreachable, Severance, DeadLinks, ThinLinks, AtCall, SlowMove,
+    ClockJump, CrawlingDisk, Refusal, Unreachable, Severance, DeadLinks, ThinLinks, AtCall, SlowMove, Operator,
 }
 
 /// <summary>A fault that hits one machine for a while.</summary>
@@ -36,6 +36,10 @@ public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, i
     /// <summary>The call at which a fault of the kind <see cref="FaultKind.AtCall"/> begins, on any machine.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal Trap? Trap { get; init; }
+
+    /// <summary>What a fault of the kind <see cref="FaultKind.Operator"/> does, once the last one has ended.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    internal Procedure? Procedure { get; init; }
 }
 
 /// <summary>Contains all inputs of one run of a simulated cluster. The same inputs always give the same run.</summary>
@@ -90,12 +94,14 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
             {
                 Focus.Calm => Enumerable.Range(0, run.Length).SelectMany(minute => FaultsOf(minute, random))
                     .Concat(traps.AmongBursts(mix.Shape, run.Length)),
-                Focus.HalfDead => LastingFaults.Draw(run.Length, random),
+                Focus.HalfDead => LastingFaults.Draw(run.Length, random)
+                    .Where(fault => mix.Nodes != Nodes.Combined || IsBroker(fault.Machine)),
                 Focus.Calls => traps.Alone(mix.Shape, run.Length),
                 _ => new Bursts(mix, random).Draw(run.Length).Concat(traps.AmongBursts(mix.Shape, run.Length)),
             };
             var hasTwoLogDirs = mix.Shape != Shape.NoBrokers && runSeed % (mix.Focus == Focus.Calls ? 2 : 3) == 0;
             if (hasTwoLogDirs && !mix.LivesWithFaults) faults = faults.Concat(SlowMoves(run.Length, random));
+            if (mix.HasOperator) faults = faults.Concat(Procedures(mix, run.Length, new(runSeed)));
             yield return new(runSeed, run.Length, random.Next(2) == 0, [.. faults])
             {
                 Mix = mix,
@@ -119,6 +125,10 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
         .Where(machine => IsBroker(machine) ? mix?.Shape != Shape.NoBrokers
             : machine == 1 || mix?.Shape != Shape.OneEnsembleServer)
         .Concat(mix is { Fourth: not Fourth.None } ? [FourthServer] : []);
+
+    /// <summary>With combined nodes, the brokers' machines also stand for those of the ensemble.</summary>
+    internal int HostOf(int machine) =>
+        Mix is { Nodes: Nodes.Combined } && machine is > 0 and <= PerKind ? machine + PerKind : machine;
 
     /// <summary>Returns simplified versions of this plan of faults, for example with a fault removed. Each version is
     /// returned with several random seeds, because a simplification changes the timing and can hide a bug.</summary>
@@ -148,6 +158,15 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
         Faults = [.. minutes.SelectMany((old, now) => Faults.Where(fault => fault.AtMs / MinuteMs == old)
             .Select(fault => fault with { AtMs = fault.AtMs + (now - old) * MinuteMs }))],
     };
+
+    /// <summary>Spreads all procedures over a run. Those of one minute concern the same server.</summary>
+    private static IEnumerable<Fault> Procedures(Mix mix, int minutes, Random random)
+    {
+        var (all, machines) = (Enum.GetValues<Procedure>(), random.GetItems([.. MachinesOf(mix)], minutes));
+        random.Shuffle(all);
+        return all.Where(one => one != Procedure.MountEarlierFolder).Select((procedure, i) =>
+            new Fault(i % minutes * MinuteMs, 0, FaultKind.Operator, machines[i % minutes]) { Procedure = procedure });
+    }
 
     private static IEnumerable<Fault> SlowMoves(int minutes, Random random) =>
         from minute in Enumerable.Range(0, minutes)

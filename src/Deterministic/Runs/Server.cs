@@ -1,4 +1,5 @@
 using System.Net;
+using Reference.Broker.Nodes;
 using Reference.Broker.Settings;
 using Reference.Broker.Storage;
 using Reference.Deterministic.Machines;
@@ -10,13 +11,13 @@ using Reference.Hosting;
 
 namespace Reference.Deterministic.Runs;
 
-/// <summary>Simulates a machine that runs the production code of an ensemble server or a broker.</summary>
+/// <summary>Simulates a machine that runs the production code of an ensemble server, a broker or a node.</summary>
 /// <remarks>The settings make log segments small and snapshots frequent, so that even a short run creates many of both.
 /// Idle followers fetch rarely, which speeds up the simulation. Timeouts that detect failures have their default
 /// values in a calm run, and are short in others.</remarks>
 internal sealed class Server
 {
-    private const int PeerPort = 2888, RestartUs = 2_000_000;
+    private const int PeerPort = 2888, RestartUs = 2_000_000, ControllerIds = 10;
 
     private static readonly StorageLimits AsIfLarge =
         new() { LogsWithoutJournal = 2, OpenFiles = 16, MoveStepBytes = 200 };
@@ -28,7 +29,8 @@ internal sealed class Server
     public Server(ClusterRun run, int machine)
     {
         (_run, Machine) = (run, machine);
-        var slownessMs = IsBroker ? run.Plan.DiskSlownessMs : (run.Plan.Mix?.EnsembleSlownessMs ?? 0) * Id;
+        var slownessMs =
+            IsBroker ? run.Plan.DiskSlownessMs : (run.Plan.Mix?.EnsembleSlownessMs ?? 0) * Plan.IdOf(machine);
         string[] mounts = IsBroker && run.Plan.HasTwoLogDirs ? ["a", "b"] : [""];
         _machine = new(run.Scheduler, run.Network, machine,
             clock => new(run.Scheduler, clock) { SlownessUs = slownessMs * 1000L, Mounts = mounts });
@@ -60,7 +62,29 @@ internal sealed class Server
 
     public bool IsBroker => Plan.IsBroker(Machine);
 
-    public int Id => Plan.IdOf(Machine);
+    public bool IsNode => _run.Plan.Mix is { Nodes: not Nodes.None };
+
+    public bool IsInEnsemble => !IsBroker || _run.Plan.Mix is { Nodes: Nodes.Combined };
+
+    /// <summary>Controllers and brokers can't share a <c>node.id</c>.</summary>
+    public int Id => Plan.IdOf(Machine) + (IsNode && !IsBroker ? ControllerIds : 0);
+
+    /// <summary>The ensemble servers that this server's config file lists.</summary>
+    public ImmutableArray<Server> Voters { get => field.IsDefault ? _run.EnsembleServers : field; set; }
+
+    /// <summary>Whether this machine runs no ensemble server at present. A combined node is then only a broker.
+    /// </summary>
+    public bool IsRetired { get; set; }
+
+    public bool ShouldRun => IsBroker || !IsRetired;
+
+    /// <summary>The operator's mistake for which the server may refuse to run, or null.</summary>
+    public Mistake? Mistake { get; set; }
+
+    /// <summary>Whether the server's steps count as those of the run's cluster.</summary>
+    public bool IsWatched { get; set; } = true;
+
+    public bool IsHurried => _run.Plan.Mix is { Focus: not Focus.Calm };
 
     /// <summary>Whether this ensemble server serves nobody without a login.</summary>
     public bool IsGuarded => IsSecured && Machine == Plan.FourthServer;
@@ -82,15 +106,16 @@ internal sealed class Server
     /// <summary>The host and port to which clients connect.</summary>
     public (string Host, int Port) Endpoint => (Network.HostOf(Machine), IsBroker ? 9092 : 2181);
 
-    public string Address => $"{Endpoint.Host}:{Endpoint.Port}";
+    /// <summary>Where ZooKeeper's clients connect.</summary>
+    public string Address => $"{Endpoint.Host}:{(IsNode ? NodeConfig.Port : Endpoint.Port)}";
 
     /// <summary>Starts the server's simulated process, unless it already runs or a fault keeps it down.</summary>
     public void Start()
     {
-        if (Process is not null || Outages > 0) return;
+        if (Process is not null || Outages > 0 || !ShouldRun) return;
         Log(LogLine.OfRepair, "the process starts");
         FailedCalls.Clear();
-        _machine.Start(IsBroker ? RunBroker : RunEnsembleServer, OnCrash);
+        _machine.Start(IsBroker || IsNode ? RunBroker : RunEnsembleServer, OnCrash);
     }
 
     /// <summary>Asks the process to shut down, like SIGTERM.</summary>
@@ -118,7 +143,14 @@ internal sealed class Server
         folder.FlushFolder("");
     }
 
-    private bool IsHurried => _run.Plan.Mix is { Focus: not Focus.Calm };
+    /// <summary>Ends the role of a server that is no member any more, and deletes its part of the disk.</summary>
+    public void Retire()
+    {
+        IsRetired = true;
+        if (!IsBroker) EmptyDisk();
+        else LogDirs[0].DeleteFolder(FolderSurvey.EnsembleFolder);
+        Disk.FlushFolder("");
+    }
 
     private bool IsSecured => _run.Plan.Mix is { IsSecured: true };
 
@@ -133,6 +165,7 @@ internal sealed class Server
         Log(LogLine.OfFault, $"the process ends: {e.Message}");
         Kill();
         if (e is CorruptFileException or UserError && IsCorrupted) EmptyDisk();
+        else if (e is UserError && Mistake is not null) Mistake.Refusal = e.Message;
         else if (!(e is DiskException disk && (disk.IsFull || FailedCalls.Count > 0))) _run.Crashed(this, e);
         _run.Scheduler.After(RestartUs, Start);
     }
@@ -154,8 +187,7 @@ internal sealed class Server
         };
         if (IsHurried) settings = settings with { TickTime = 300, MinSessionTimeout = 600 };
         if (IsSecured) settings = Security.AddTo(settings, IsGuarded);
-        var steps = _run.Ensemble.Of(Id, cue => _run.Cues.Give(Machine, cue));
-        var hooks = new EnsembleTestHooks(steps, () => (ulong)_run.Scheduler.Random.NextInt64());
+        var hooks = NewHooks();
         _hasDataLogDir |= _run.Plan.Mix is { MovesEnsembleLogs: true } && _run.Scheduler.Random.Next(4) == 0;
         if (_hasDataLogDir)
         {
@@ -167,20 +199,24 @@ internal sealed class Server
             () => EnsembleServer.Open(settings, _machine.Network, Disk, Clock, Logs, hooks));
     }
 
+    private EnsembleTestHooks NewHooks() => new(
+        IsWatched ? _run.Ensemble.Of(Id, cue => _run.Cues.Give(Machine, cue)) : null!,
+        () => (ulong)_run.Scheduler.Random.NextInt64());
+
     private ImmutableSortedDictionary<int, (string, int)> Peers(bool areObservers) =>
-        _run.Servers
-            .Where(server => !server.IsBroker && server.IsObserver == areObservers && (IsJoiner || !server.IsJoiner))
+        Voters
+            .Where(server => server.IsObserver == areObservers && (IsJoiner || !server.IsJoiner))
             .ToImmutableSortedDictionary(server => server.Id, server => (server.Endpoint.Host, PeerPort));
 
     private Task RunBroker()
     {
         var settings = new BrokerSettings
         {
-            BrokerId = Id,
+            BrokerId = Id + (Mistake?.IdOffset ?? 0),
             Listener = Endpoint,
             Advertised = Endpoint,
             LogDir = LogDirs[0].Root,
-            ZooKeeperConnect = string.Join(',', _run.Servers.Where(s => !s.IsBroker).Select(s => s.Address)),
+            ZooKeeperConnect = string.Join(',', _run.EnsembleServers.Select(s => s.Address)),
             ZooKeeperConnectionTimeoutMs = 10 * Plan.MinuteMs,
             CheckInvariants = true,
             MinInsyncReplicas = 2,
@@ -217,8 +253,12 @@ internal sealed class Server
             };
         if (_run.Plan.Mix is { HasRacks: true })
             settings = settings with { Rack = $"{Id % 2 + 1}", RackAwareFetch = true };
-        if (IsSecured) settings = Security.AddTo(settings);
-        return _machine.RunBroker(settings, Logs, LogDirs, own => own with
+        if (IsSecured && IsBroker) settings = Security.AddTo(settings);
+        if (IsNode) settings = _run.NodeConfig.AddTo(settings, this);
+        // Like a container, a node formats its empty folders at each start.
+        if (IsNode && (Mistake ?? new()).Cluster is { } cluster)
+            new NodeStorage(settings, _machine.FolderAt).Format(cluster, [], []);
+        return _machine.RunBroker(settings, Logs, LogDirs, own => !IsWatched ? own : own with
         {
             // Odd topics may lose records by their settings, and come back under the same name.
             Replicas = (id, first) =>
@@ -230,6 +270,6 @@ internal sealed class Server
             Controller = (given, first) => _run.Cues.AddTo(Machine, own.Controller(given, first)),
             Groups = (partition, given) => _run.Cues.AddTo(Machine, own.Groups(partition, given)),
             Transactions = (partition, given) => _run.Cues.AddTo(Machine, own.Transactions(partition, given)),
-        }, Id % 2 == 0 ? null : AsIfLarge);
+        }, Id % 2 == 0 ? null : AsIfLarge, IsInEnsemble ? NewHooks() : null);
     }
 }

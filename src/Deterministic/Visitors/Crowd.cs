@@ -55,7 +55,7 @@ internal sealed class Crowd(Visit visit, Visiting kinds)
         Start(Visiting.DefaultProducer, producer, 50);
         Start(Visiting.Users, new Tenant(visit), 600);
         Start(Visiting.Users, new CarelessLogin(visit), 600);
-        Start(Visiting.Users, new EnsembleLogin(visit), 1500);
+        if (visit.TenantAtControllers is null) Start(Visiting.Users, new EnsembleLogin(visit), 1500);
     }
 
     /// <summary>Demands that each visitor gets through its protocol once more, then stops it and reads back.</summary>

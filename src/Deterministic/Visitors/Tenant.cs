@@ -164,7 +164,8 @@ internal sealed class Tenant(Visit visit) : Visitor(visit)
             SessionTimeoutMs = TimeoutMs,
             Login = OneIn(2) ? new("broker", "wrong") : null,
         };
-        await using var znodes = new ZooKeeperClient(settings, Visit.Access.Network, Clock, NullLogger.Instance);
+        var network = Visit.TenantAtControllers ?? Visit.Access.Network;
+        await using var znodes = new ZooKeeperClient(settings, network, Clock, NullLogger.Instance);
         znodes.Start();
         try
         {

@@ -13,6 +13,9 @@ internal sealed record Visit(ClusterAccess Access, Random Random, Checker Checke
 {
     public required bool IsSecured { get; init; }
 
+    /// <summary>The network on which the tenant logs in at the controllers' port, or null without nodes.</summary>
+    public INetwork? TenantAtControllers { get; init; }
+
     /// <summary>The ensemble server that serves nobody without a login, if there is one.</summary>
     public required ClusterAccess? Guarded { get; init; }
 

@@ -13,7 +13,8 @@ namespace Reference.Systematic.Deterministic;
 /// takes seconds to compile the server code.</summary>
 public class SimulatorTests
 {
-    private static readonly Simulator Correct = new(), Buggy = new(PlantedBug.Named("early-ack", "lost-wake-up"));
+    internal static readonly Simulator Correct = new();
+    private static readonly Simulator Buggy = new(PlantedBug.Named("early-ack", "lost-wake-up"));
     private static readonly Lazy<Simulator> Slow = new(() => new(PlantedBug.Named("stranded-writes", "deaf-link")));
 
     [Fact]

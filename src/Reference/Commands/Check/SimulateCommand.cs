@@ -140,6 +140,8 @@ public static class SimulateCommand
         Screen.Line($"fewest in one minute: faults {report.FewestFaults}, client requests {report.FewestRequests}");
         Screen.Line($"with idle time skipped, {runs.Sum(run => run.SimulatedMs) / 60_000.0:N1} minutes passed on the "
             + $"clocks of {Checking.Words.Count(runs.Count, "cluster")}");
+        Screen.Line($"clusters of nodes with process.roles: {runs.Count(run => run.Plan.Mix!.Nodes != Nodes.None)}; "
+            + $"with an operator who edits files and swaps disks: {runs.Count(run => run.Plan.Mix!.HasOperator)}");
         PrintCoverage("rules ran", simulator.Rules.Count, report.RulesNeverRun);
         PrintCoverage("requests and versions were answered", Simulator.Requests.Count(), report.RequestsNeverAnswered);
         PrintCoverage("places called a disk or a link", simulator.Places.Count, report.PlacesNeverCalled);

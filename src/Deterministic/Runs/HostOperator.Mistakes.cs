@@ -1,0 +1,127 @@
+using System.Text.RegularExpressions;
+using Reference.Chaos;
+using Reference.Clients.Kafka;
+using Reference.Wire.Messages;
+
+namespace Reference.Deterministic.Runs;
+
+/// <summary>Why a server isn't the one that the cluster knows.</summary>
+internal sealed record Mistake
+{
+    /// <summary>What the server's file adds to its id.</summary>
+    public int IdOffset { get; init; }
+
+    /// <summary>The cluster for which a node's empty folders are formatted, or null if they aren't.</summary>
+    public string? Cluster { get; init; } = NodeConfig.Cluster;
+
+    /// <summary>The error with which the server has last ended.</summary>
+    public string? Refusal { get; set; }
+}
+
+/// <summary>This part makes people's mistakes. None may harm data, and undoing each must heal the cluster.</summary>
+internal sealed partial class HostOperator
+{
+    private const int MistypedBy = 20, MaxEarlierEpochs = 12;
+
+    private readonly Dictionary<Server, Dictionary<string, byte[]>> _earlierFolders = [];
+
+    /// <summary>Runs a cluster with the same names, addresses and ids, and removes all but copies of its folders.
+    /// </summary>
+    public async Task RunEarlierClusterAsync()
+    {
+        foreach (var server in run.Servers) server.IsWatched = false;
+        await FoundAsync();
+        // Sometimes its history looks more recent than that of the next cluster.
+        for (var epochs = Random.Next(MaxEarlierEpochs); epochs > 0 && await run.AwaitRecovery(); epochs--)
+            All.ToList().ForEach(server => run.Network.Reset(server.Machine));
+        if (await run.AwaitRecovery() && run.Brokers.Any())
+        {
+            using var client = access.NewKafkaClient();
+            await new AdminClient(client).CreateTopicsAsync(
+                new CreatableTopic { Name = Workload.Plain, PartitionCount = 1, ReplicationFactor = Plan.PerKind });
+            await PauseAsync();
+        }
+        foreach (var server in run.Servers)
+        {
+            server.Kill();
+            (_earlierFolders[server], server.IsWatched) = (server.Disk.Copy(), true);
+            server.EmptyDisk();
+        }
+    }
+
+    /// <summary>The remaining server is no majority, so it must wait for the others.</summary>
+    private async Task StopLeaversFirstAsync(Server staying)
+    {
+        foreach (var server in All.Remove(staying)) await StopAsync(server, "leaves it down");
+        await EditAsync([staying], [staying]);
+        await PauseAsync();
+        if (staying.IsReady) Report($"{staying.Name} serves alone, although it is one of three voters");
+        foreach (var server in All.Remove(staying)) server.Outages--;
+        await ShrinkAndGrowAsync(staying);
+    }
+
+    /// <summary>Removes voters from some files, so that the others are stale, and takes that back at any moment.
+    /// </summary>
+    private async Task RollBackAsync()
+    {
+        var edited = Shuffled(All)[Random.Next(All.Length)..];
+        await EditAsync(edited, All.RemoveRange(Shuffled(All)[Random.Next(1, All.Length)..]));
+        await PauseAsync();
+        await EditAsync(edited, All);
+        await AwaitVotersAsync(All);
+    }
+
+    /// <summary>A plain ensemble server has its id in its folder, so there is nothing to mistype.</summary>
+    private async Task MistypeIdAsync(Server server)
+    {
+        if (!server.IsNode && !server.IsBroker) return;
+        await ExpectRefusalAsync(server, "mistypes its id", new() { IdOffset = MistypedBy }, () => { });
+        await UndoAsync(server, () => { });
+    }
+
+    private async Task MountEarlierFolderAsync(Server server)
+    {
+        Dictionary<string, byte[]> own = [];
+        await ExpectRefusalAsync(server, "mounts its folder of the earlier cluster", new(), () =>
+        {
+            own = server.Disk.Copy();
+            server.Disk.Restore(_earlierFolders[server]);
+        });
+        await UndoAsync(server, () => server.Disk.Restore(own));
+    }
+
+    /// <summary>Such a node waits for its own cluster, since it can't know which side is wrong.</summary>
+    private async Task FormatForOtherClusterAsync(Server server)
+    {
+        if (!server.IsNode) return;
+        await MakeAsync(server, "formats a new volume for another cluster", new() { Cluster = "2" }, server.EmptyDisk);
+        await PauseAsync();
+        if (server.IsReady) Report($"{server.Name} serves, although it is formatted for another cluster");
+        await UndoAsync(server, server.EmptyDisk);
+    }
+
+    private async Task ExpectRefusalAsync(Server server, string what, Mistake mistake, Action change)
+    {
+        List<string> logs = [];
+        await MakeAsync(server, what, mistake, change + (() => logs.AddRange(server.Disk.Files.Where(IsLog))));
+        await UntilAsync(() => mistake.Refusal is not null || server.IsReady, $"{server.Name} reports no mistake");
+        if (mistake.Refusal is not { } advice) Report($"{server.Name} serves after the operator {what}");
+        else if (!advice.Contains(server.Disk.Root, StringComparison.Ordinal) || Destructive().IsMatch(advice))
+            Report($"{server.Name} gives advice that names no folder, or destroys data: {advice}");
+        else if (logs.Except(server.Disk.Files).FirstOrDefault() is { } lost)
+            Report($"{server.Name} has deleted {lost} in a folder that it refuses");
+
+        bool IsLog(string path) => path.EndsWith(".log", StringComparison.Ordinal);
+    }
+
+    private static Task MakeAsync(Server server, string what, Mistake mistake, Action change) =>
+        RestartAsync(server, what, change + (() => (server.Mistake, server.IsWatched) = (mistake, false)));
+
+    private static Task UndoAsync(Server server, Action change) => RestartAsync(server,
+        "gives it the right file and volume", change + (() => (server.Mistake, server.IsWatched) = (null, true)));
+
+    private void Report(string what) => run.Checker.Report(ProblemKind.BrokenInvariant, what);
+
+    [GeneratedRegex(@"\b(empty|delete|erase) (it|its|the|this|that)\b", RegexOptions.IgnoreCase)]
+    private static partial Regex Destructive();
+}
