@@ -28,6 +28,14 @@ public sealed record Report(int Seed, string? Bug, int Minutes, long Steps, int 
     [JsonInclude]
     internal IReadOnlyList<string> RulesNeverRun { get; init; } = [];
 
+    /// <summary>The kinds of input that no core has taken.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<string> InputsNeverTaken { get; init; } = [];
+
+    /// <summary>The branches of the cores that no run has taken. A line may have several.</summary>
+    [JsonInclude]
+    internal IReadOnlyList<string> BranchesNeverTaken { get; init; } = [];
+
     /// <summary>The offered requests to which no misbehaving client got a response.</summary>
     [JsonInclude]
     internal IReadOnlyList<string> RequestsNeverAnswered { get; init; } = [];

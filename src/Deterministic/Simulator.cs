@@ -22,7 +22,8 @@ public sealed class Simulator
     /// <param name="bugs">The bugs to put into the servers.</param>
     public Simulator(params PlantedBug[] bugs)
     {
-        _run = Rewriter.Load(bugs, instrument: (Action<Mono.Cecil.ModuleDefinition>)_probes.AddTo + _places.AddTo)
+        var instrument = (Action<Mono.Cecil.ModuleDefinition>)Cores.AddTo + _probes.AddTo + _places.AddTo;
+        _run = Rewriter.Load(bugs, instrument: instrument)
             .LoadFromAssemblyName(typeof(ClusterRun).Assembly.GetName())
             .GetType(typeof(ClusterRun).FullName!)!
             .GetMethod(nameof(ClusterRun.Runner))!.CreateDelegate<Func<string, Func<string, string>>>()
@@ -31,6 +32,8 @@ public sealed class Simulator
 
     /// <summary>The rules that servers and clients can execute.</summary>
     internal IReadOnlyCollection<string> Rules => _probes.Rules;
+
+    internal CoreProbes Cores { get; } = new();
 
     internal IReadOnlyList<Place> Places => _places.All;
 

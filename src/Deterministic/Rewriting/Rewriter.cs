@@ -17,7 +17,7 @@ internal static class Rewriter
     /// <summary>The assemblies that use the rewritten ones, and so must be loaded beside them.</summary>
     private static readonly string[] Copied = ["Models", "Worlds", "Deterministic"];
 
-    private static readonly string[] Protocols = ["Reference.Zab", "Reference.Coordination", "Reference.Replication"];
+    public static readonly string[] Protocols = ["Reference.Zab", "Reference.Coordination", "Reference.Replication"];
 
     private static readonly ILookup<string, System.Reflection.MethodInfo> Replacements = typeof(Substitutes)
         .GetNestedTypes().Where(type => !type.IsDefined(typeof(ObsoleteAttribute), inherit: false))
@@ -103,8 +103,10 @@ internal static class Rewriter
 
     /// <summary>Returns whether a type of another assembly carries rules that a subclass can replace.</summary>
     private static bool IsCore(TypeReference type) => Protocols.Contains(type.Scope.Name) && !type.IsArray
-        && type.Resolve() is { IsSealed: false, HasGenericParameters: false } core && core.Methods.Any(method =>
-            method.IsVirtual && method.CustomAttributes.Any(a => a.AttributeType.Name == nameof(RuleAttribute)));
+        && type.Resolve() is { IsSealed: false, HasGenericParameters: false } core && core.Methods.Any(IsRule);
+
+    public static bool IsRule(MethodDefinition method) =>
+        method.IsVirtual && method.CustomAttributes.Any(a => a.AttributeType.Name == nameof(RuleAttribute));
 
     /// <summary>Lets other threads run at a call that synchronizes. Returns false for other calls.</summary>
     private static bool AddSwitch(MethodDefinition caller, Instruction call, MethodReference called, bool preempts)
@@ -141,7 +143,7 @@ internal static class Rewriter
 
     /// <summary>Inserts the IL instruction <c>added</c> before <c>old</c>. Jumps that targeted <c>old</c> are
     /// redirected to the inserted instruction.</summary>
-    private static void Precede(MethodDefinition method, Instruction old, Instruction added)
+    public static void Precede(MethodDefinition method, Instruction old, Instruction added)
     {
         method.Body.SimplifyMacros();       // use long jumps, because inserted code moves jump targets farther away
         (old.OpCode, old.Operand, added.OpCode, added.Operand) = (added.OpCode, added.Operand, old.OpCode, old.Operand);

@@ -23,7 +23,7 @@ internal sealed class ClusterRun
     private readonly List<LogLine> _log = [];
     private readonly List<Minute> _minutes = [];
     private readonly HashSet<string> _answered = [];
-    private readonly string?[] _rules = RuleProbes.Hits.New();
+    private readonly Reached _reached = new();
     private readonly Dictionary<int, Server> _byMachine;
     private readonly ClusterAccess _access;
     private readonly Clock _clientClock;
@@ -131,7 +131,7 @@ internal sealed class ClusterRun
         });
         Scheduler.After((Plan.Minutes + MinutesToFinish) * 1000L * Plan.MinuteMs,
             () => Scheduler.Fail($"a client still waits, {MinutesToFinish} minutes after the last fault"));
-        return Scheduler.RunOnThreads(() => RuleProbes.Hits.Use(_rules),
+        return Scheduler.RunOnThreads(() => RuleProbes.Hits.Use(_reached),
             () => _isOver || !Checker.IsClean || Scheduler.Steps > (Plan.Minutes + 1L) * MaxStepsPerMinute, Conclude);
     }
 
@@ -148,7 +148,8 @@ internal sealed class ClusterRun
         {
             SimulatedMs = Scheduler.NowUs / 1000,
             Theorems = theorems,
-            Covered = [.. _rules.OfType<string>().SelectMany(rules => rules.Split(' ')).Union(_answered)
+            Branches = _reached.Branches,
+            Covered = [.. _reached.Names.Union(_answered)
                 .Union(Traps.Called).Union(Traps.Hits).Order(StringComparer.Ordinal)],
         };
     }

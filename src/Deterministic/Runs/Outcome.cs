@@ -23,6 +23,10 @@ public sealed record Outcome(Plan Plan, string? Problem, IReadOnlyList<string> F
     [JsonInclude]
     internal IReadOnlyList<string> Covered { get; init; } = [];
 
+    /// <inheritdoc cref="Reached.Branches"/>
+    [JsonInclude]
+    internal byte[] Branches { get; init; } = [];
+
     /// <summary>How much simulated time has passed.</summary>
     [JsonInclude]
     internal long SimulatedMs { get; init; }

@@ -97,7 +97,7 @@ internal sealed partial class Places
     }
 
     /// <summary>Returns the class and the method in the source code, also for lambdas and state machines.</summary>
-    private static (TypeDefinition Type, string Method) SourceOf(MethodDefinition method)
+    public static (TypeDefinition Type, string Method) SourceOf(MethodDefinition method)
     {
         var (type, name) = (method.DeclaringType, method.Name);
         for (; type.Name.StartsWith('<'); type = type.DeclaringType)

@@ -1,3 +1,4 @@
+using System.Runtime.CompilerServices;
 using Mono.Cecil;
 using Mono.Cecil.Cil;
 
@@ -7,8 +8,6 @@ namespace Reference.Deterministic.Watching;
 /// class does, begins with a call of <see cref="Hits.Add"/>.</summary>
 public sealed class RuleProbes
 {
-    private const int MaxProbes = 4096;
-
     /// <summary>Invariants and progress properties have numbers, too, but servers don't execute them.</summary>
     private static readonly string[] NoRules = ["-INV-", "-LIVE-", "-TIME-"];
 
@@ -46,17 +45,20 @@ public sealed class RuleProbes
         .Select(attribute => (string)attribute.ConstructorArguments[0].Value)
         .Where(rule => !NoRules.Any(rule.Contains));
 
-    /// <summary>The rules that a run has executed.</summary>
+    /// <summary>What the probes in the rewritten code call.</summary>
     public static class Hits
     {
         [ThreadStatic]
-        private static string?[]? _rules;
+        private static Reached? _run;
 
-        public static void Add(int probe, string rules) => (_rules ??= New())[probe] ??= rules;
+        public static void Add(int probe, string rules) => _run?.Rules[probe] ??= rules;
 
-        internal static string?[] New() => new string?[MaxProbes];
+        public static void AddInput(object input) => _run?.Inputs.Add(input.GetType());
 
-        /// <summary>Lets the current thread add to a run's rules.</summary>
-        internal static void Use(string?[] rules) => _rules = rules;
+        [MethodImpl(MethodImplOptions.NoInlining)]      // Thousands of copies would slow down the compiler.
+        public static void AddBranch(int branch) => _run?.Branches[branch / 8] |= (byte)(1 << branch % 8);
+
+        /// <summary>Lets the current thread add to what a run has reached.</summary>
+        internal static void Use(Reached run) => _run = run;
     }
 }

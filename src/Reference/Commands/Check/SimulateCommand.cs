@@ -130,6 +130,8 @@ public static class SimulateCommand
         var report = Report.Of(seed, bug, runs) with
         {
             RulesNeverRun = [.. simulator.Rules.Except(covered)],
+            InputsNeverTaken = [.. simulator.Cores.Inputs.Except(covered)],
+            BranchesNeverTaken = [.. simulator.Cores.NeverTaken(runs.ConvertAll(run => run.Branches))],
             RequestsNeverAnswered = [.. Simulator.Requests.Except(covered)],
             PlacesNeverCalled = [.. simulator.Places.Select(place => place.Name).Except(covered)],
             CallsNeverHit = [.. faultsOfCalls.Except(covered)],
@@ -143,6 +145,8 @@ public static class SimulateCommand
         Screen.Line($"clusters of nodes with process.roles: {runs.Count(run => run.Plan.Mix!.Nodes != Nodes.None)}; "
             + $"with an operator who edits files and swaps disks: {runs.Count(run => run.Plan.Mix!.HasOperator)}");
         PrintCoverage("rules ran", simulator.Rules.Count, report.RulesNeverRun);
+        PrintCoverage("kinds of input reached a core", simulator.Cores.Inputs.Count, report.InputsNeverTaken);
+        PrintCoverage("branches of the cores were taken", simulator.Cores.Branches, report.BranchesNeverTaken);
         PrintCoverage("requests and versions were answered", Simulator.Requests.Count(), report.RequestsNeverAnswered);
         PrintCoverage("places called a disk or a link", simulator.Places.Count, report.PlacesNeverCalled);
         PrintCoverage("faults hit those calls", faultsOfCalls.Count, report.CallsNeverHit);
