@@ -49,7 +49,7 @@ internal class MemoryDisk(IClock clock) : IDisk
     }
 
     /// <summary>The paths of all files.</summary>
-    public IEnumerable<string> Files => Current.Keys.Where(IsFile);
+    public IEnumerable<string> Files => from name in Current where name.Value is not null select name.Key;
 
     private Names Current => _versions[^1];
 
@@ -66,6 +66,17 @@ internal class MemoryDisk(IClock clock) : IDisk
         foreach (var file in Current.Values) file?.LosePages(random, Survives);
 
         bool Survives() => random.Next(4) < keptQuarters;
+    }
+
+    /// <summary>Returns what a power failure could leave at this moment, and leaves this disk as it is.</summary>
+    /// <param name="random">Chooses what survives.</param>
+    /// <param name="nameOf">Returns a path's name in the copy, or null to leave it out.</param>
+    public MemoryDisk CopyAfterPowerLoss(Random random, Func<string, string?> nameOf)
+    {
+        var names = Nothing.ToBuilder();
+        foreach (var (path, file) in _versions[random.Next(_versions.Count)])
+            if (nameOf(path) is { } name) names[name] = file?.CopyAfterPowerLoss(random);
+        return new(clock) { _versions = [names.ToImmutable()] };
     }
 
     public void Erase() => (_versions, _tree) = ([Nothing], KeepsAnySubset ? new() : null);

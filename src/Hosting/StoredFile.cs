@@ -94,6 +94,14 @@ internal sealed class StoredFile
         int EarlierState() => random.Next(2) * random.Next(count);
     }
 
+    public StoredFile CopyAfterPowerLoss(Random random)
+    {
+        var copy = new StoredFile { _bytes = [.. _bytes], Length = Length };
+        copy._unflushed.AddRange(_unflushed);
+        copy.LosePower(random);
+        return copy;
+    }
+
     public void FlipBit(int at, int bit) => _bytes[at] ^= (byte)(1 << bit);
 
     private Span<byte> Stored(int at, int count) =>

@@ -33,6 +33,11 @@ internal sealed record Property(string Rule, string Claim)
             "a member reads the last acknowledged offset or a later one, whichever broker coordinates the group"),
         OneOwnerPerPartition = new("GROUP-INV-6", "two members of one generation never own the same partition"),
         HealthyMembersStay = new("GROUP-INV-7", "a member that sends heartbeats in time stays in its group"),
+        OneReaderPerPartition = new("GROUP-INV-13", "two members of a group never read the same partition"),
+        FormerOwnersCommitNothing = new("GROUP-INV-14", "a member commits nothing for its successor's partition"),
+        OwnersCanCommit = new("GROUP-INV-15", "a member can commit for a partition as long as it keeps it"),
+        MembersCanComeBack = new("GROUP-INV-17", "a member can join again, and a static one can restart"),
+        GroupSettles = new("GROUP-LIVE-3", "without faults, each subscribed partition gets one reader that wants it"),
         EphemeralsEndWithTheirSession = new("COORD-INV-1", "every ephemeral znode has a live session"),
         NamesNeverRepeat = new("COORD-INV-11", "the name of a sequential znode is never reused"),
         ReadsNeverGoBack = new("COORD-INV-12", "a session never reads an older state than it has read before"),
@@ -44,10 +49,12 @@ internal sealed record Property(string Rule, string Claim)
             "a write takes effect before the responses on its session's later connections, or never");
 
     public Violation Broken(Harm harm, string facts) => new(this, harm, facts);
+
+    public Broken BrokenBy(string facts) => new(Rule, Claim, facts);
 }
 
 /// <summary>Observations that contradict a property.</summary>
 internal sealed record Violation(Property Property, Harm Harm, string Facts)
 {
-    public Broken Broken => new(Property.Rule, Property.Claim, Facts);
+    public Broken Broken => Property.BrokenBy(Facts);
 }

@@ -13,6 +13,8 @@ internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock), IDis
     private (string Prefix, Task Until) _hang = ("", Task.CompletedTask);
     private (Func<string, CallKind, bool> Hits, int MaxUs, Task Until) _crawl =
         ((_, _) => false, 0, Task.CompletedTask);
+    private readonly List<(Process Process, Task Done)> _flushes = [];
+    private long _flushesBegun;
     private Task _stall = Task.CompletedTask;
     private Task? _ofThisCall;
     private bool _failsThisCall, _crawlsThisCall;
@@ -34,6 +36,19 @@ internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock), IDis
 
     /// <summary>How much longer than usual each asynchronous flush takes.</summary>
     public long SlownessUs { get; set; }
+
+    /// <summary>How many writes have failed because the disk was full.</summary>
+    public int Refusals { get; private set; }
+
+    /// <summary>Counts the asynchronous flushes.</summary>
+    public (int Running, long Ended) Flushes
+    {
+        get
+        {
+            _flushes.RemoveAll(flush => flush.Done.IsCompleted || flush.Process.IsDead);
+            return (_flushes.Count, _flushesBegun - _flushes.Count);
+        }
+    }
 
     public void LosePower() => LosePower(scheduler.Random);
 
@@ -92,7 +107,12 @@ internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock), IDis
 
     protected override bool MayChange() => scheduler.IsOnOwnThread();
 
-    protected override int RoomFor(int bytes) => IsFull ? scheduler.Random.Next(bytes) : bytes;
+    protected override int RoomFor(int bytes)
+    {
+        if (!IsFull) return bytes;
+        Refusals++;
+        return scheduler.Random.Next(bytes);
+    }
 
     protected override void BeforeCall(string path, CallKind kind = CallKind.Ordinary)
     {
@@ -101,10 +121,15 @@ internal class Disk(Scheduler scheduler, IClock clock) : MemoryDisk(clock), IDis
         delay.GetAwaiter().GetResult();
     }
 
-    protected override Task WaitForFlush(string path) =>
-        (Begin(path, CallKind.Stores) ?? _stall) is { IsCompletedSuccessfully: false } delay
+    protected override Task WaitForFlush(string path)
+    {
+        var done = (Begin(path, CallKind.Stores) ?? _stall) is { IsCompletedSuccessfully: false } delay
             ? FlushAfter(delay)
             : FlushTime();
+        _flushes.Add((Process.Running, done));
+        _flushesBegun++;
+        return done;
+    }
 
     /// <summary>Returns what a server's call has to wait for, or the error with which it ends, if anything.</summary>
     private Task? Begin(string path, CallKind kind)

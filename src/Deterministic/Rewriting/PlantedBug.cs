@@ -14,7 +14,7 @@ namespace Reference.Deterministic.Rewriting;
 /// <param name="Call">The name of the method whose calls are replaced.</param>
 public sealed record PlantedBug(string Name, string Description, string Type, string Call)
 {
-    private const string Getter = "get_";
+    private const string Getter = "get_", AnyMethod = "*";
 
     public static ImmutableArray<PlantedBug> All { get; } =
     [
@@ -92,18 +92,43 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Clients.ZooKeeper.ZooKeeperClient/<GiveUpIfSilentAsync>", "MoveNext", "Abort"),
     ];
 
+    /// <summary>The bugs that break one of the <see cref="Watching.Hosts.HostProperties"/>.</summary>
+    internal static ImmutableArray<PlantedBug> OfDuties { get; } =
+    [
+        LeftOut("unfair-session", "A fetch session always serves its partitions in the same order.",
+            "Broker.Partitions.FetchSession", "NoteSent", "GoesLast"),
+        LeftOut("unfair-fetcher", "A follower without a session always asks for its partitions in the same order.",
+            "Broker.Partitions.LeaderFetcher", "Deliver", "GoesLast"),
+        LeftOut("renewed-deadline", "An ensemble server counts a disk's stall from its latest input.",
+            "Ensemble.Broadcasting.BroadcastLoop", "WatchDisk", "get_HasValue"),
+        LeftOut("unwatched-flush", "A broker doesn't count the time that producers wait for a flush.",
+            "Broker.Partitions.HostedPartition", AnyMethod, "CountAwaitedFlushes"),
+        LeftOut("no-flush-deadline", "An append doesn't start the time of flush.ms.",
+            "Broker.Partitions.HostedPartition", "OnAppended", "SetFlushDeadline"),
+        LeftOut("unstored-epoch", "A new leader epoch stays in memory.",
+            "Broker.Storage.PartitionLog", "StoreEpoch", "Store"),
+        LeftOut("stale-checkpoint", "The checkpoint file keeps its old high watermarks.",
+            "Broker.Partitions.Checkpoints", "NoteHighWatermark", "NoteHighWatermark"),
+        LeftOut("unstored-members", "An ensemble server logs a reconfig without its members.",
+            "Ensemble.Storage.EnsembleStorage", "AddRecords", "get_Members"),
+        LeftOut("unstored-regex", "A member's record lacks its regular expression.",
+            "Wire.Offsets.ConsumerRecords", AnyMethod, "get_Regex"),
+        LeftOut("unstored-rack", "A broker's znode lacks its rack.", "Broker.Cluster.ZnodeJson", AnyMethod, "get_Rack"),
+    ];
+
     /// <summary>The method from which the call is left out, or null if a mistake replaces the call. A call that is
-    /// left out returns false, if anything.</summary>
+    /// left out returns false or null, if anything.</summary>
     private string? Caller { get; init; }
 
     public static PlantedBug[] Named(params string?[] names) =>
-        [.. All.Concat(OfStorage).Concat(OfDeadlines).Concat(OfSlowCalls).Where(bug => names.Contains(bug.Name))];
+        [.. All.Concat([.. OfStorage, .. OfDeadlines, .. OfSlowCalls, .. OfDuties]).Where(b => names.Contains(b.Name))];
 
     internal void PlantIn(ModuleDefinition module)
     {
         if (!Type.StartsWith(module.Assembly.Name.Name + ".", StringComparison.Ordinal)) return;
         var calls = module.GetTypes().Where(type => type.FullName.StartsWith(Type, StringComparison.Ordinal))
-            .SelectMany(type => type.Methods).Where(method => method.HasBody && (Caller ?? method.Name) == method.Name)
+            .SelectMany(type => type.Methods)
+            .Where(method => method.HasBody && (Caller is null or AnyMethod || Caller == method.Name))
             .SelectMany(method => method.Body.Instructions.Where(IsCall).Select(call => (method.Body, call))).ToList();
         if (calls.Count == 0) throw new InvalidOperationException($"{Type} no longer calls {Call}");
         foreach (var (body, call) in calls) Plant(body, call, module);
@@ -114,7 +139,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
 
     private static IEnumerable<Instruction> Nothing(MethodReference called) => Enumerable
         .Repeat(OpCodes.Pop, called.Parameters.Count + (called.HasThis ? 1 : 0))
-        .Concat(called.ReturnType.MetadataType == MetadataType.Void ? [] : [OpCodes.Ldc_I4_0])
+        .Concat(called.ReturnType.MetadataType == MetadataType.Void ? []
+            : [called.ReturnType.IsValueType ? OpCodes.Ldc_I4_0 : OpCodes.Ldnull])
         .Select(code => Instruction.Create(code));
 
     private bool IsCall(Instruction i) => i.Operand is MethodReference called && called.Name == Call

@@ -34,7 +34,9 @@ internal sealed class ClusterRun
     private ClusterRun(Plan plan, IReadOnlyList<Place> places)
     {
         (Plan, Scheduler) = (plan, new(plan.Seed));
-        if (plan.Bug is { } bug) Scheduler.Rules = ZooBugs.Find(bug)!.AddTo(Scheduler.Rules);
+        if (plan.Bug is { } bug)
+            (Scheduler.Rules, Scheduler.ActiveBugs) =
+                (ZooBugs.Find(bug)?.AddTo(Scheduler.Rules) ?? Scheduler.Rules, [bug]);
         Scheduler.LastCounter = plan.Mix?.LastCounter ?? uint.MaxValue;
         if (plan.Mix is { IsSecured: true }) Scheduler.SigningKeys = IdentityProvider.Keys;
         Network = new(Scheduler) { Sent = OnSent, SlowWriteOneIn = plan.Mix is null ? 0 : 16, SlowsRefusals = true };
@@ -207,6 +209,7 @@ internal sealed class ClusterRun
                 ? _access with { Servers = [(last.Name, last.Address)] } : null,
             TenantAtControllers = Servers[0].IsNode ? NetworkOf(Tenant.User) : null,
             BrokerClocks = [.. Brokers.Select(broker => broker.Clock)],
+            HasStalls = Plan is { HasTwoLogDirs: true, Mix.StallsDiskThreads: true },
             AwaitCue = Cues.AwaitAsync,
             Stretch = Stretched,
         };

@@ -76,7 +76,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     internal bool HasDefaultTopics { get; init; }
 
-    /// <summary>The id of a known bug from the zoo that is planted in the servers, or null.</summary>
+    /// <summary>The run's only bug, if any: an id from the zoo, or one of the simulator's planted bugs.</summary>
     [JsonInclude]
     internal string? Bug { get; init; }
 

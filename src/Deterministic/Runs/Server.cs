@@ -5,6 +5,7 @@ using Reference.Broker.Storage;
 using Reference.Deterministic.Machines;
 using Reference.Deterministic.Scheduling;
 using Reference.Deterministic.Visitors;
+using Reference.Deterministic.Watching.Hosts;
 using Reference.Ensemble;
 using Reference.Ensemble.Settings;
 using Reference.Hosting;
@@ -98,6 +99,8 @@ internal sealed class Server
 
     public bool IsServing => _machine.IsServing;
 
+    public bool IsStopping => _machine.IsStopping;
+
     /// <summary>An ensemble server that has lost its disk serves a moment before it can vote again.</summary>
     public bool IsReady => IsServing && _machine.EnsembleServer?.Monitored.WhyNotReady is null;
 
@@ -154,6 +157,8 @@ internal sealed class Server
 
     private bool IsSecured => _run.Plan.Mix is { IsSecured: true };
 
+    private Visiting Visitors => (Visiting)(_run.Plan.Mix?.Visitors ?? 0);
+
     private MachineLog Logs => new(Log) { Failed = e => _run.Crashed(this, e) };
 
     public void Log(string source, string text) => _run.Log(Machine, source, text);
@@ -187,7 +192,8 @@ internal sealed class Server
         };
         if (IsHurried) settings = settings with { TickTime = 300, MinSessionTimeout = 600 };
         if (IsSecured) settings = Security.AddTo(settings, IsGuarded);
-        var hooks = NewHooks();
+        settings = Crowd.AddLimitsTo(settings, Visitors);
+        var hooks = NewHooks(settings);
         _hasDataLogDir |= _run.Plan.Mix is { MovesEnsembleLogs: true } && _run.Scheduler.Random.Next(4) == 0;
         if (_hasDataLogDir)
         {
@@ -199,8 +205,8 @@ internal sealed class Server
             () => EnsembleServer.Open(settings, _machine.Network, Disk, Clock, Logs, hooks));
     }
 
-    private EnsembleTestHooks NewHooks() => new(
-        IsWatched ? _run.Ensemble.Of(Id, cue => _run.Cues.Give(Machine, cue)) : null!,
+    private EnsembleTestHooks NewHooks(EnsembleSettings settings) => new(!IsWatched ? null!
+        : new EnsembleDuties(new(_run, this), settings, _run.Ensemble.Of(Id, cue => _run.Cues.Give(Machine, cue))),
         () => (ulong)_run.Scheduler.Random.NextInt64());
 
     private ImmutableSortedDictionary<int, (string, int)> Peers(bool areObservers) =>
@@ -253,12 +259,14 @@ internal sealed class Server
             };
         if (_run.Plan.Mix is { HasRacks: true })
             settings = settings with { Rack = $"{Id % 2 + 1}", RackAwareFetch = true };
+        settings = Crowd.AddLimitsTo(settings, Visitors);
         if (IsSecured && IsBroker) settings = Security.AddTo(settings);
         if (IsNode) settings = _run.NodeConfig.AddTo(settings, this);
         // Like a container, a node formats its empty folders at each start.
         if (IsNode && (Mistake ?? new()).Cluster is { } cluster)
             new NodeStorage(settings, _machine.FolderAt).Format(cluster, [], []);
-        return _machine.RunBroker(settings, Logs, LogDirs, own => !IsWatched ? own : own with
+        var duties = new BrokerDuties(new(_run, this), settings);
+        return _machine.RunBroker(settings, Logs, LogDirs, own => !IsWatched ? own : duties.AddTo(own with
         {
             // Odd topics may lose records by their settings, and come back under the same name.
             Replicas = (id, first) =>
@@ -270,6 +278,6 @@ internal sealed class Server
             Controller = (given, first) => _run.Cues.AddTo(Machine, own.Controller(given, first)),
             Groups = (partition, given) => _run.Cues.AddTo(Machine, own.Groups(partition, given)),
             Transactions = (partition, given) => _run.Cues.AddTo(Machine, own.Transactions(partition, given)),
-        }, Id % 2 == 0 ? null : AsIfLarge, IsInEnsemble ? NewHooks() : null);
+        }), Id % 2 == 0 ? null : AsIfLarge, IsInEnsemble ? NewHooks(ControllerNode.EnsembleOf(settings)) : null);
     }
 }

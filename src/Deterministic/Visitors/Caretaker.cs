@@ -12,6 +12,8 @@ internal sealed class Caretaker(Visit visit) : Visitor(visit)
     private const string Name = $"{OddRequests.Prefix}-caretaker";
     private const sbyte TransactionKey = 1;
 
+    private int _ids;
+
     private AdminClient Admin => field ??= new(Cluster, TimeoutMs);
 
     protected override async Task StepAsync()
@@ -20,7 +22,7 @@ internal sealed class Caretaker(Visit visit) : Visitor(visit)
         {
             await Cluster.RefreshAsync([]);
             await Any<Func<Task>>(FindByTimeAsync, StoreOffsetInZnodeAsync, SetAndRemoveQuotaAsync,
-                CommitToDeletedTopicAsync)();
+                CommitToDeletedTopicAsync, DeleteOffsetAsync, RepeatEndAsync)();
             Successes++;
         }
         catch (KafkaException)
@@ -53,6 +55,55 @@ internal sealed class Caretaker(Visit visit) : Visitor(visit)
             }, validateOnly: false);
     }
 
+    /// <summary>Commits an offset without a member. Returns the coordinator, if it has accepted that.</summary>
+    private async Task<int?> CommitAsync(string group, string topic)
+    {
+        var found = await Ask(Any(1, 2, 3), Apis.FindCoordinator, new() { Key = group });
+        if (found.Error != ErrorCode.None) return null;
+        var committed = await Ask(found.NodeId, Apis.OffsetCommit,
+            new() { GroupId = group, Topics = [new() { Name = topic, Partitions = [new()] }] }, first: 1);
+        return committed.Topics[0].Partitions[0].Error == ErrorCode.None ? found.NodeId : null;
+    }
+
+    private async Task DeleteOffsetAsync()
+    {
+        var group = $"{Name}-{++_ids}";
+        if (await CommitAsync(group, Workload.Keyed) is not { } coordinator) return;
+        OffsetFetchTopic[] topics = [new() { Name = Workload.Keyed, Partitions = [0] }];
+        var isDeleted = OneIn(2)
+            ? await Ask(coordinator, Apis.DeleteGroups, new() { Groups = [group] }) is { Results: [{ Error: 0 }] }
+            : await Ask(coordinator, Apis.OffsetDelete, new() { GroupId = group, Topics = topics })
+                is { Error: 0, Topics: [{ Partitions: [{ Error: 0 }] }] };
+        var fetched = await Ask(coordinator, Apis.OffsetFetch, new() { GroupId = group, Topics = topics }, first: 1);
+        if (isDeleted && fetched.Topics is [{ Partitions: [{ Offset: >= 0 }] }])
+            Visit.Checker.Report(ProblemKind.WentBack, $"group {group} still has an offset that was deleted");
+    }
+
+    /// <summary>Acts as a producer that loses its responses. It ends a transaction several times, and then asks
+    /// for the next epoch several times (KIP-360).</summary>
+    private async Task RepeatEndAsync()
+    {
+        var name = $"{Name}-{++_ids}";
+        var found = await Ask(Any(1, 2, 3), Apis.FindCoordinator, new() { Key = name, KeyType = TransactionKey }, 1);
+        if (found.Error != ErrorCode.None) return;
+        InitProducerIdRequest init = new() { TransactionalId = name, TransactionTimeoutMs = TimeoutMs };
+        if (await Ask(found.NodeId, Apis.InitProducerId, init) is not { Error: 0 } producer) return;
+        var (id, epoch) = (init.ProducerId, init.ProducerEpoch) = (producer.ProducerId, producer.ProducerEpoch);
+        await Ask(found.NodeId, Apis.AddOffsetsToTxn,
+            new() { TransactionalId = name, ProducerId = id, ProducerEpoch = epoch, GroupId = Name });
+
+        HashSet<bool> outcomes = [];
+        for (var (version, left) = (Any(Apis.EndTxn.First, Apis.EndTxn.Last), Random.Next(5)); left > 0; left--)
+        {
+            EndTxnRequest end =
+                new() { TransactionalId = name, ProducerId = id, ProducerEpoch = epoch, Committed = OneIn(2) };
+            if (await AskIn(version, found.NodeId, Apis.EndTxn, end, TimeoutMs) is { Error: 0 })
+                outcomes.Add(end.Committed);
+        }
+        if (outcomes.Count > 1) Visit.Checker.Report(ProblemKind.Altered, $"{name} both committed and aborted");
+        for (var left = 2; left > 0; left--) await Ask(found.NodeId, Apis.InitProducerId, init, first: 3);
+    }
+
     private async Task CommitToDeletedTopicAsync()
     {
         var found = await Ask(Any(1, 2, 3), Apis.FindCoordinator, new() { Key = Name, KeyType = TransactionKey }, 1);
@@ -68,6 +119,7 @@ internal sealed class Caretaker(Visit visit) : Visitor(visit)
             ProducerEpoch = epoch,
             Topics = [new() { Name = Name, Partitions = [0] }],
         }, TimeoutMs);
+        await CommitAsync(Name, Name);
         await Admin.DeleteTopicsAsync(Name);
         await Cluster.AskOnceAsync(found.NodeId, Apis.EndTxn,
             new() { TransactionalId = Name, ProducerId = id, ProducerEpoch = epoch, Committed = true }, TimeoutMs);

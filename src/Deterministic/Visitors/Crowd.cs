@@ -1,5 +1,7 @@
+using Reference.Broker.Settings;
 using Reference.Clients.Kafka;
 using Reference.Deterministic.Scheduling;
+using Reference.Ensemble.Settings;
 using Reference.Wire.Messages;
 
 namespace Reference.Deterministic.Visitors;
@@ -25,6 +27,29 @@ internal sealed class Crowd(Visit visit, Visiting kinds)
     private readonly List<(Visitor Visitor, Task Run)> _running = [];
     private readonly CancellationTokenSource _stop = new();
 
+    /// <summary>Lowers the limits that the visitors are to reach.</summary>
+    public static BrokerSettings AddLimitsTo(BrokerSettings settings, Visiting kinds)
+    {
+        var protocol = settings.Consumers.Protocol with { MaxSize = Subscribers.MaxSize };
+        if (kinds.HasFlag(Visiting.CarelessMembers))
+            settings = settings with { Consumers = settings.Consumers with { Protocol = protocol } };
+        return !kinds.HasFlag(Visiting.Streamer) ? settings : settings with
+        {
+            ReplicaFetchResponseMaxBytes = BacklogReader.ResponseBytes,
+            // Broker 3 has a session for only one follower, so the other must order its partitions itself.
+            FetchSessionSlots = settings.BrokerId == 3 ? 1 : settings.FetchSessionSlots,
+        };
+    }
+
+    /// <summary>Lets the fuzzer's containers and its znodes with a time to live expire within a run.</summary>
+    public static EnsembleSettings AddLimitsTo(EnsembleSettings settings, Visiting kinds) =>
+        !kinds.HasFlag(Visiting.ZooKeeperFuzzer) ? settings : settings with
+        {
+            ExtendedTypesEnabled = true,
+            ContainerCheckIntervalMs = 2000,
+            ContainerMaxNeverUsedIntervalMs = 3000,
+        };
+
     public async Task StartAsync()
     {
         if (kinds == Visiting.Nobody) return;
@@ -32,7 +57,10 @@ internal sealed class Crowd(Visit visit, Visiting kinds)
         {
             using var client = visit.Access.NewKafkaClient();
             await new AdminClient(client).CreateTopicsAsync(
-                Topic(CarelessProducer.Topic, CarelessMember.Partitions), Topic(Streamer.Topic, Streamer.Partitions));
+            [
+                Topic(CarelessProducer.Topic, CarelessMember.Partitions), Topic(Streamer.Topic, Streamer.Partitions),
+                Trimmer.Topic, .. kinds.HasFlag(Visiting.CarelessMembers) ? Subscribers.Topics : [],
+            ]);
         }
         var group = new CarelessMember.Group();
         // The fuzzers need many requests to reach each kind, so their pauses don't grow with the others'.
@@ -40,16 +68,18 @@ internal sealed class Crowd(Visit visit, Visiting kinds)
         Start(Visiting.KafkaFuzzer, new KafkaFuzzer(steady), 200);
         Start(Visiting.Impostor, new Impostor(visit), 400);
         Start(Visiting.CarelessProducer, new CarelessProducer(visit), 300);
+        Start(Visiting.CarelessProducer, new Trimmer(visit), 300);
         for (var i = 1; i <= 3; i++)
             Start(Visiting.CarelessMembers,
                 new CarelessMember(visit, group, $"member {i}", i == 3 ? "static" : null), 400);
+        Start(Visiting.CarelessMembers, new Subscribers(visit), 300);
         Start(Visiting.ZooKeeperFuzzer, new ZooKeeperFuzzer(steady), 600);
         Start(Visiting.SessionMover, new SessionMover(visit), 2000);
         Start(Visiting.StaleReader, new StaleReader(visit), 600);
         for (var partition = 0; partition < Streamer.Partitions; partition++)
             Start(Visiting.Streamer, new Streamer(visit, partition), 1);
         Start(Visiting.Operator, new Operator(visit), 8000);
-        Start(Visiting.Operator, new Caretaker(visit), 12_000);
+        Start(Visiting.Operator, new Caretaker(visit), 6000);
         var producer = new DefaultProducer(visit);
         if (kinds.HasFlag(Visiting.DefaultProducer)) await producer.CreateTopicsAsync();
         Start(Visiting.DefaultProducer, producer, 50);
@@ -71,6 +101,7 @@ internal sealed class Crowd(Visit visit, Visiting kinds)
         await Substitutes.ForTask.WhenAll(_running.Select(running => running.Run));
         foreach (var (visitor, _) in _running) await visitor.ReadBackAsync();
         if (kinds.HasFlag(Visiting.CarelessMembers)) await SlowConsumer.CheckAsync(visit);
+        if (kinds.HasFlag(Visiting.Streamer) && !visit.HasStalls) await BacklogReader.CheckAsync(visit);
 
         IEnumerable<Visitor> Stuck() => _running.Select(r => r.Visitor).Where(v => v.Successes < v.OwedSuccesses);
     }

@@ -47,7 +47,7 @@ internal sealed class OddRequests(Random random, Func<long> wallMs)
         if (response is JoinGroupResponse { MemberId: not (null or "") } member)
             (_heard["MemberId"], _heard["GenerationId"]) = (member.MemberId, member.GenerationId);
         if (response is MetadataResponse metadata)
-            foreach (var topic in metadata.Topics.Where(topic => topic.Name?.StartsWith(Prefix) == true))
+            foreach (var topic in metadata.Topics.Where(topic => topic.Name is $"{Prefix}-0" or $"{Prefix}-1"))
                 _heard["TopicId"] = topic.TopicId;
     }
 

@@ -21,6 +21,9 @@ internal sealed record Visit(ClusterAccess Access, Random Random, Checker Checke
 
     public required IReadOnlyList<Machines.Clock> BrokerClocks { get; init; }
 
+    /// <summary>Whether partitions wait for their log folders now and then, even after the last fault.</summary>
+    public bool HasStalls { get; init; }
+
     /// <summary>Waits for a cue for some milliseconds, and returns the machine that gives it, or 0.</summary>
     public required Func<string, int, Task<int>> AwaitCue { get; init; }
 

@@ -83,6 +83,8 @@ internal sealed class ZooKeeperFuzzer(Visit visit) : Visitor(visit)
                     Credentials = Blob.Of(Encoding.ASCII.GetBytes(Any("odd:right", "odd:wrong", ""))),
                 },
                 CreateRecord create => (T)(object)(create with { Flags = Any(0, 0, 0, 0, 1, 2, 3, 4, 5, 6, -1) }),
+                CreateTtlRecord ttl when random.Next(4) > 0 =>
+                    (T)(object)(ttl with { Create = ttl.Create with { Flags = Any(5, 6) }, TtlMs = Any(1, 3000) }),
                 _ => record,
             };
         }

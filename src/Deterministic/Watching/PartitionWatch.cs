@@ -2,6 +2,7 @@ using Reference.Broker.Cluster;
 using Reference.Broker.Settings;
 using Reference.Checking;
 using Reference.Checking.Observed;
+using Reference.Deterministic.Watching.Hosts;
 using Reference.Hosting;
 using Reference.Replication;
 using Reference.Replication.Controllers;
@@ -17,7 +18,9 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
     private readonly Dictionary<PartitionId, Partition> _partitions = [];
     private readonly Dictionary<string, TopicAssignment> _assignments = [];
     private MetadataStore _store = MetadataStore.Empty;
-    private Coordination.Tree? _tree;
+
+    /// <summary>The znodes after the latest transaction.</summary>
+    public TreeVersion Tree { get; private set; } = new(null);
 
     /// <summary>Receives the id of a broker that begins to lead a partition, or to change its ISR.</summary>
     public Action<int, PartitionId> Changing { get; init; } = (_, _) => { };
@@ -35,12 +38,16 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
     /// <summary>Returns the id of the leader that the ensemble has stored for a partition, or −1.</summary>
     public int LeaderOf(PartitionId id) => StateOf(id)?.Leader.Value ?? -1;
 
-    public bool IsRegistered(int broker) => _tree?.Find($"/brokers/ids/{broker}") is not null;
+    /// <summary>Returns the end of that leader's log.</summary>
+    public long? EndOf(PartitionId id) =>
+        _partitions[id].Copies.FindLast(copy => copy.Broker.Value == LeaderOf(id))?.State.Log.End;
+
+    public bool IsRegistered(int broker) => Tree.Find($"/brokers/ids/{broker}") is not null;
 
     /// <summary>Takes the changes of the transaction that an ensemble server has just applied.</summary>
     public void Committed(Coordination.ServerState server)
     {
-        (var before, var entries, _tree) = (_store, _store.Entries, server.Committed.Tree);
+        (var before, var entries, Tree) = (_store, _store.Entries, Tree.Add(server.Committed.Tree));
         foreach (var change in server.LastApplied!.Changes)
             if (change.Path.Split('/') is ["", "brokers", "topics", var topic])
                 Assign(topic, server.Committed.Tree.Find(change.Path));

@@ -15,7 +15,10 @@ public class SimulatorTests
 {
     internal static readonly Simulator Correct = new();
     private static readonly Simulator Buggy = new(PlantedBug.Named("early-ack", "lost-wake-up"));
-    private static readonly Lazy<Simulator> Slow = new(() => new(PlantedBug.Named("stranded-writes", "deaf-link")));
+
+    /// <summary>Each plan names the one bug that takes effect.</summary>
+    private static readonly Lazy<Simulator> Planted =
+        new(() => new([.. PlantedBug.OfSlowCalls, .. PlantedBug.OfDuties]));
 
     [Fact]
     public void Two_runs_of_one_plan_are_identical_and_correct()
@@ -104,6 +107,7 @@ public class SimulatorTests
         FirstFinding(new(1, 1, BrokersFlush: false,
             [.. Enumerable.Range(0, 5).Select(i => new Fault(10_000 * i, 8000, FaultKind.SlowMove, 4 + i % 3))])
         {
+            Bug = "stranded-writes",
             HasTwoLogDirs = true,
         }));
 
@@ -111,6 +115,7 @@ public class SimulatorTests
     public void A_slow_link_that_counts_as_silent_is_found() => Assert.Contains("doesn't get 60,000 bytes",
         FirstFinding(new(1, 1, BrokersFlush: false, [new(0, 0, FaultKind.ThinLinks, 1)])
         {
+            Bug = "deaf-link",
             Mix = new(Focus.HalfDead, 0, ZnodeMs: 500, SnapCount: 300, 0) { Shape = Shape.NoBrokers },
         }));
 
@@ -219,6 +224,6 @@ public class SimulatorTests
         Assert.Contains("a thread that the scheduler doesn't control", scheduler.Failure);
     }
 
-    private static string FirstFinding(Plan plan) => Enumerable.Range(1, 50)
-        .Select(seed => Slow.Value.Run(plan with { Seed = seed })).First(run => run.HasFailed).Findings[0];
+    internal static string FirstFinding(Plan plan) => Enumerable.Range(1, 50)
+        .Select(seed => Planted.Value.Run(plan with { Seed = seed })).First(run => run.HasFailed).Findings[0];
 }

@@ -1,0 +1,73 @@
+using Reference.Broker;
+using Reference.Broker.Settings;
+using Reference.Deterministic.Visitors;
+using Reference.Replication;
+using Reference.Replication.Controllers;
+using Reference.Replication.Replicas;
+
+namespace Reference.Deterministic.Watching.Hosts;
+
+/// <summary>Watches the hosts of all cores in a broker's process, and checks what concerns several replicas: that they
+/// take turns in a fetcher, and that the broker withdraws once their oldest flush is overdue.</summary>
+internal sealed class BrokerDuties(WatchedHost host, BrokerSettings settings)
+{
+    /// <summary>A stall counts from 3 s on (LIMIT-DISK-3), and the broker looks twice a second.</summary>
+    private const int ShortestStallMs = 3000, NoticeMs = 1000;
+    private const string Withdrawal = "the broker's withdrawal", OldestFlush = "the oldest flush";
+
+    private readonly Dictionary<PartitionId, ReplicaDuties> _replicas = [];
+    private readonly MetadataDuties<RegistrarState> _registrar = new(host);
+
+    // A partition may also miss the response that is under way, and one response can serve all others.
+    private readonly Turns _turns =
+        new($"{host.Server.Name}, as a follower,", mostPassed: 3 * BacklogReader.PerLeader, host.Run.Checker.Report);
+
+    private long _flushesEnded;
+
+    public BrokerObservers AddTo(BrokerObservers others)
+    {
+        host.Timers.Ticked += WatchStall;
+        return others with
+        {
+            // The fuzzer's topics have any settings, and names that aren't those of their folders.
+            Replicas = (id, first) => id.Topic.StartsWith(OddRequests.Prefix) ? others.Replicas(id, first)
+                : [.. others.Replicas(id, first), Replica(id, first)],
+            Controller = (given, first) =>
+                [.. others.Controller(given, first), new MetadataDuties<ControllerState>(host)],
+            Registrar = (given, first) => [.. others.Registrar(given, first), _registrar],
+            Groups = (index, given) =>
+                [.. others.Groups(index, given), Coordinator(new(InternalTopics.ConsumerOffsets, index))],
+            Transactions = (index, given) =>
+                [.. others.Transactions(index, given), Coordinator(new(InternalTopics.TransactionState, index))],
+        };
+    }
+
+    private ReplicaDuties Replica(PartitionId id, ReplicaState first) =>
+        _replicas[id] = new(host, settings, id, first) { Served = () => CountTurn(id) };
+
+    private CoordinatorDuties Coordinator(PartitionId log) =>
+        new(host, () => _replicas.GetValueOrDefault(log), settings.OffsetsCommitTimeoutMs);
+
+    private void CountTurn(PartitionId served) => _turns.Add([served.Partition],
+        from other in _replicas
+        where other.Key.Topic == served.Topic && other.Value.IsFetching
+            && other.Value.State.Partition?.Leader == _replicas[served].State.Partition!.Leader
+            && other.Value.State.Log.End < host.Run.Partitions.EndOf(other.Key)
+        select other.Key.Partition);
+
+    /// <summary>A broker that knows of no other stays, so this needs a run in which the others are healthy.</summary>
+    private void WatchStall()
+    {
+        var (running, ended) = host.Disk.Flushes;
+        var isStalled = running > 0 && ended == _flushesEnded && host.Run.Plan.Mix is { LivesWithFaults: true }
+            && _registrar.State?.Phase == RegistrarPhase.Registered && _replicas.Values.Any(AwaitsFlush);
+        _flushesEnded = ended;
+        if (!isStalled) host.Timers.End(Withdrawal, OldestFlush);
+        else host.Timers.Begin(Withdrawal, OldestFlush,
+            Math.Max(settings.ReplicaLagTimeMaxMs, ShortestStallMs) + NoticeMs);
+    }
+
+    private static bool AwaitsFlush(ReplicaDuties replica) =>
+        replica.State is { Lead: not null, Settings.Acknowledges: AcknowledgementPoint.Flushed, Log: var log }
+        && log.Flushed < log.End;
+}

@@ -1,0 +1,100 @@
+using Reference.Hosting;
+using Reference.Replication.Groups;
+using Reference.Replication.Transactions;
+using Reference.Wire.Offsets;
+
+namespace Reference.Deterministic.Watching.Hosts;
+
+/// <summary>Checks that a coordinator's records are committed in its log when it hears so, that it hears of each append
+/// in time, and that its timers fire.</summary>
+/// <param name="replica">Returns this broker's replica of the coordinator's log, if it has one.</param>
+/// <param name="appendMs">How long an append may wait for the followers.</param>
+internal sealed class CoordinatorDuties(WatchedHost host, Func<ReplicaDuties?> replica, int appendMs)
+    : IStepObserver<CoordinatorState, GroupInput, GroupEffect>,
+        IStepObserver<TransactionsState, TransactionInput, TransactionEffect>
+{
+    private const string Result = "the result of the append";
+
+    private readonly Dictionary<object, (IFingerprinted[] Records, long From)> _appends = [];
+
+    /// <summary>How far the coordinator's time is ahead of the machine's. Its inputs show that.</summary>
+    private long _aheadMs;
+
+    private long NowMs
+    {
+        get => host.Server.Clock.NowMs + _aheadMs;
+        set => _aheadMs = value - host.Server.Clock.NowMs;
+    }
+
+    public void Stepped(CoordinatorState before, GroupInput input, in Step<CoordinatorState, GroupEffect> step)
+    {
+        switch (input)
+        {
+            case LogRead i: NowMs = i.NowMs; break;
+            case SessionDue i: host.Timers.End(nameof(SessionDue), (i.Group, i.Member)); break;
+            case RebalanceDue i: host.Timers.End(nameof(RebalanceDue), i.Group); break;
+            case AppendFailed i: End(i.Append); break;
+            case Appended i: End(i.Append, batch => OffsetsRecords.Read(batch.Span, Skip, Skip)); break;
+        }
+        foreach (var effect in step.Effects)
+            switch (effect)
+            {
+                case SetSessionAlarm e: SetAlarm(nameof(SessionDue), (e.Group, e.Member), e.AtMs); break;
+                case SetRebalanceAlarm e: SetAlarm(nameof(RebalanceDue), e.Group, e.AtMs); break;
+                case Append e: Begin(e.Number, [.. e.Records.Cast<IFingerprinted>()]); break;
+                case AppendMarker e: Begin(e.Number, [new MarkerRecord(e.Marker.Producer.Id, e.Marker.Commit)]); break;
+            }
+    }
+
+    public void Stepped(TransactionsState before, TransactionInput input,
+        in Step<TransactionsState, TransactionEffect> step)
+    {
+        switch (input)
+        {
+            case TransactionRequest i: NowMs = i.NowMs; break;
+            case RetryDue i: host.Timers.End(nameof(RetryDue), i.Id); break;
+            case HoldDue i: host.Timers.End(nameof(HoldDue), i.Id); break;
+            case StoreFailed i: End((i.Id, i.Epoch)); break;
+            case RecordStored i: End((i.Id, i.Epoch), batch => TransactionRecords.Read(batch.Span, Skip, Skip)); break;
+        }
+        foreach (var effect in step.Effects)
+            switch (effect)
+            {
+                case SetRetryAlarm e: SetAlarm(nameof(RetryDue), e.Id, NowMs + e.AfterMs); break;
+                case SetHoldAlarm e: SetAlarm(nameof(HoldDue), e.Id, e.AtMs); break;
+                case Store { IsAwaited: true } e: Begin((e.Record.Id, e.Epoch), [e.Record]); break;
+            }
+    }
+
+    private void Skip(long offset, string why) =>
+        host.Report(HostProperties.StoredIsWhatWasAsked, $"a coordinator's record {offset} can't be read: {why}");
+
+    private void SetAlarm(string input, object of, long atMs) => host.Timers.Renew(input, of, atMs - NowMs);
+
+    private void Begin(object append, IFingerprinted[] records)
+    {
+        if (replica()?.State is not { Lead: not null } leader) return;
+        _appends[append] = (records, leader.Log.End);
+        host.DiskWork.Renew(Result, append, appendMs);
+    }
+
+    /// <param name="read">Reads a batch of the log. Null if the append has failed.</param>
+    private void End(object append, Func<ReadOnlyMemory<byte>, System.Collections.IEnumerable>? read = null)
+    {
+        host.DiskWork.End(Result, append);
+        if (!_appends.Remove(append, out var asked) || read is null || host.IsExcused) return;
+        if (replica() is not { State.Lead: not null } leader
+            || leader.Files.Read(asked.From, leader.State.HighWatermark) is not { } batches) return;
+
+        // A failover must find all of an append or nothing, so its records share a batch.
+        var stored = batches.ConvertAll(batch => read(batch).Cast<IFingerprinted>().ToArray());
+        if (!stored.Exists(batch => HashesOf(batch).AsSpan().IndexOf(HashesOf(asked.Records)) >= 0))
+            host.Report(HostProperties.StoredIsWhatWasAsked, $"a coordinator was told that {Describe(asked.Records)} "
+                + $"is committed, but its log has {Describe(stored.SelectMany(batch => batch))}");
+    }
+
+    private static ulong[] HashesOf(IFingerprinted[] records) =>
+        Array.ConvertAll(records, record => Fingerprint.Of(record));
+
+    private static string Describe(IEnumerable<IFingerprinted> records) => $"[{string.Join(", ", records)}]";
+}

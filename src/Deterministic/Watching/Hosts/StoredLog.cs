@@ -1,0 +1,75 @@
+using System.Text;
+using Reference.Broker.Storage;
+using Reference.Hosting;
+using Reference.Replication;
+using Reference.Wire.Batches;
+
+namespace Reference.Deterministic.Watching.Hosts;
+
+/// <summary>Reads a partition's files without the broker's code, and without calls that a fault could hit.</summary>
+internal sealed class StoredLog(MemoryDisk disk, PartitionId id)
+{
+    private const string Segment = ".log";
+
+    private readonly string _folder = $"{id}";
+
+    /// <summary>The offset after the last batch.</summary>
+    public long End => Segments is [.., var (first, path)]
+        ? BatchesIn(BytesOf(path)).Select(batch => batch.Next).LastOrDefault(first)
+        : 0;
+
+    public List<(int Epoch, long Start)> Epochs =>
+        [.. LinesOf(disk.Files.Where(IsOwn), LeaderEpochFile.Name).Select(w => (int.Parse(w[0]), long.Parse(w[1])))];
+
+    private List<(long First, string Path)> Segments =>
+    [
+        .. disk.Files.Where(path => path.EndsWith(Segment, StringComparison.Ordinal) && IsOwn(path))
+            .Select(path => (long.Parse(Path.GetFileNameWithoutExtension(path)), path)),
+    ];
+
+    public static IEnumerable<(long Next, int Count, ReadOnlyMemory<byte> Bytes)> BatchesIn(ReadOnlyMemory<byte> bytes)
+    {
+        while (bytes.Length >= RecordBatch.HeaderSize)
+        {
+            var batch = new RecordBatch(bytes.Span);
+            var size = batch.Size;
+            if (size < RecordBatch.HeaderSize || size > bytes.Length) yield break;
+            yield return (batch.NextOffset, batch.Count, bytes[..size]);
+            bytes = bytes[size..];
+        }
+    }
+
+    public StoredLog AfterPowerLoss(Random random) =>
+        new(disk.CopyAfterPowerLoss(random, path => IsOwn(path) ? path : null), id);
+
+    /// <summary>Returns the batches in a range of offsets, or null if records are missing, as after a compaction.
+    /// </summary>
+    public List<ReadOnlyMemory<byte>>? Read(long from, long end)
+    {
+        var segments = Segments;
+        var batches = segments.Skip(segments.FindLastIndex(segment => segment.First <= from))
+            .SelectMany(segment => BatchesIn(BytesOf(segment.Path)))
+            .Where(batch => from < batch.Next && batch.Next <= end).ToList();
+        return batches.Sum(batch => batch.Count) < end - from ? null : batches.ConvertAll(batch => batch.Bytes);
+    }
+
+    /// <summary>Returns the partition's offsets in all checkpoint files of a name. None counts as 0.</summary>
+    public IEnumerable<long> Checkpoints(string name) => LinesOf(disk.Files, name)
+        .Where(words => $"{words[0]}-{words[1]}" == _folder).Select(words => long.Parse(words[2])).DefaultIfEmpty();
+
+    private bool IsOwn(string path) => Path.GetFileName(Path.GetDirectoryName(path.AsSpan())).SequenceEqual(_folder);
+
+    /// <summary>Returns the words of each line after the version and the count.</summary>
+    private IEnumerable<string[]> LinesOf(IEnumerable<string> paths, string name) =>
+        from path in paths
+        where path.EndsWith(name, StringComparison.Ordinal)
+        from line in Encoding.UTF8.GetString(BytesOf(path)).Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(2)
+        select line.Split(' ');
+
+    private byte[] BytesOf(string path)
+    {
+        var bytes = new byte[disk.Find(path).Length];
+        disk.Find(path).Read(0, bytes);
+        return bytes;
+    }
+}

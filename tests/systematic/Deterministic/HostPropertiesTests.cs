@@ -1,0 +1,64 @@
+using Reference.Deterministic.Runs;
+using Reference.Deterministic.Visitors;
+using static Reference.Systematic.Deterministic.SimulatorTests;
+using Plan = Reference.Deterministic.Runs.Plan;
+
+namespace Reference.Systematic.Deterministic;
+
+/// <summary>Each plan has just the visitors or the fault that its bug needs, so that nearly any seed finds it.
+/// </summary>
+[Trait("Tier", "Full")]
+public class HostPropertiesTests
+{
+    private static readonly Mix Ensemble =
+        new(Focus.Ensemble, 0, ZnodeMs: 80, SnapCount: 300, 0) { Shape = Shape.NoBrokers };
+
+    internal static Plan Visited(Visiting visitors, string? bug) => new(1, Minutes: 0, BrokersFlush: false, [])
+    {
+        Bug = bug,
+        Mix = new(Focus.Brokers, (int)visitors, ZnodeMs: 500, SnapCount: 300, 0)
+        {
+            Shape = Shape.OneEnsembleServer,
+            HasRacks = true,
+            Leisure = 4,
+        },
+    };
+
+    [Theory, Trait("Rule", "LIMIT-INV-3"), InlineData("unfair-session"), InlineData("unfair-fetcher")]
+    public void A_partition_that_gets_no_turn_in_fetches_is_found(string bug) =>
+        Assert.StartsWith("LIMIT-INV-3", FirstFinding(Visited(Visiting.Streamer, bug)));
+
+    [Fact, Trait("Rule", "LIMIT-INV-4")]
+    public void A_flush_that_misses_flush_ms_is_found() =>
+        Assert.Contains("a flush was due", FirstFinding(Visited(Visiting.Streamer, "no-flush-deadline")));
+
+    [Fact, Trait("Rule", "LIMIT-INV-4")]
+    public void A_WriteOverdue_that_later_inputs_postpone_is_found() => Assert.Contains("WriteOverdue was due",
+        FirstFinding(new(1, 1, BrokersFlush: false, [new(0, 5000, FaultKind.StalledDisk, 1)])
+        {
+            Bug = "renewed-deadline",
+            Mix = Ensemble,
+        }));
+
+    [Fact, Trait("Rule", "LIMIT-INV-4")]
+    public void A_broker_that_stays_although_its_flushes_stall_is_found() => Assert.Contains("withdrawal was due",
+        FirstFinding(new(1, 1, BrokersFlush: true, [new(0, 0, FaultKind.StalledDisk, 4)])
+        {
+            Bug = "unwatched-flush",
+            Mix = new(Focus.HalfDead, 0, ZnodeMs: 500, SnapCount: 300, 0) { Shape = Shape.OneEnsembleServer },
+        }));
+
+    [Theory, Trait("Rule", "LIMIT-INV-5")]
+    [InlineData("unstored-epoch", "leader-epoch-checkpoint"), InlineData("unstored-rack", "/brokers/ids")]
+    [InlineData("stale-checkpoint", "replication-offset-checkpoint"), InlineData("unstored-regex", "ConsumerRecord")]
+    public void A_broker_that_stores_less_than_its_core_has_asked_is_found(string bug, string where) =>
+        Assert.Matches($"^LIMIT-INV-5.*{where}", FirstFinding(Visited(Visiting.CarelessMembers, bug)));
+
+    [Fact, Trait("Rule", "LIMIT-INV-5")]
+    public void A_reconfig_that_is_logged_without_its_members_is_found() => Assert.Matches("^LIMIT-INV-5.*members",
+        FirstFinding(new(1, 1, BrokersFlush: false, [])
+        {
+            Bug = "unstored-members",
+            Mix = Ensemble with { Fourth = Fourth.Voter, ChangesMembers = true },
+        }));
+}

@@ -1,0 +1,33 @@
+using Reference.Deterministic.Visitors;
+using static Reference.Systematic.Deterministic.HostPropertiesTests;
+using static Reference.Systematic.Deterministic.SimulatorTests;
+
+namespace Reference.Systematic.Deterministic;
+
+[Trait("Tier", "Full")]
+public class VisitorTests
+{
+    // With E28, a member misses either a new partition, or a revocation, for which it is then removed.
+    [Theory]
+    [InlineData("E28", "GROUP-LIVE-3|GROUP-INV-7|GROUP-INV-13"), InlineData("E29", "GROUP-INV-17")]
+    [InlineData("E30", "GROUP-INV-17"), InlineData("E31", "GROUP-INV-15")]
+    public void The_subscribers_notice_a_bug_of_the_consumer_protocol(string bug, string property) =>
+        Assert.Matches(property, FirstFinding(Visited(Visiting.CarelessMembers, bug)));
+
+    [Fact]
+    public void The_lists_of_unreached_inputs_and_branches_shrink_by_what_a_visitor_does()
+    {
+        const string Input = "Groups.RegexMatched", Method = "Groups.ConsumerGroups.OnRegexMatched (";
+
+        var without = Correct.Run(Visited(Visiting.Nobody, bug: null));
+        var with = Correct.Run(Visited(Visiting.CarelessMembers | Visiting.Streamer, bug: null));
+
+        Assert.Empty(with.Findings);
+        Assert.Contains(Input, Correct.Cores.Inputs.Except(without.Covered));
+        Assert.Contains(Input, with.Covered);
+        Assert.InRange(Unreached(without.Branches, with.Branches), 0, Unreached(without.Branches) - 1);
+
+        static int Unreached(params byte[][] runs) =>
+            Correct.Cores.NeverTaken(runs).Count(branch => branch.StartsWith(Method, StringComparison.Ordinal));
+    }
+}
