@@ -74,7 +74,7 @@ public sealed class Workload(ClusterAccess access, short acks, Pace pace, int se
 
     /// <summary>The ZooKeeper clients that write znodes.</summary>
     public ImmutableArray<ZnodeWriter> Znodes { get; } =
-        [.. Enumerable.Range(1, ZnodeWriters)
+        [.. Enumerable.Range(1, access.Servers.Count > 0 ? ZnodeWriters : 0)
             .Select(id => new ZnodeWriter(id, access, pace, seed + id, checker.Znodes))];
 
     /// <summary>

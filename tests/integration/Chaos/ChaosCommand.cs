@@ -27,6 +27,14 @@ public sealed class ChaosCommandTests
         Assert.Matches("acknowledged ([0-9]{3,}), read back \\1, lost 0, .* ended by themselves 0", output);
     }
 
+    [Theory, InlineData("--network"), InlineData("--reconfig"), InlineData("--znodes=1")]
+    public async Task Options_that_need_ZooKeeper_clients_are_refused_for_nodes(string option)
+    {
+        var (exitCode, output) = await RunAsync("--nodes", "apart", option);
+        Assert.Equal(2, exitCode);
+        Assert.Contains("don't go with --nodes", output, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task The_command_reports_a_deliberate_loss_and_a_damaged_trace_and_keeps_all_files()
     {
@@ -97,7 +105,7 @@ public sealed class ChaosCommandTests
         await File.WriteAllBytesAsync($"{trace}.damaged", bytes);
     }
 
-    private static Task<(int ExitCode, string Output)> RunAsync(params string[] options) =>
+    internal static Task<(int ExitCode, string Output)> RunAsync(params string[] options) =>
         RunAsync(options, Environment.GetEnvironmentVariable("PATH"));
 
     private static async Task<(int ExitCode, string Output)> RunAsync(string[] options, string? path)

@@ -70,12 +70,18 @@ public static class ChaosCommand
             Description = "Keep changing which ensemble servers are voters. With fewer than three, one fault can pause "
                 + "the service.",
         };
+        var nodes = new Option<string?>("--nodes")
+        {
+            Description = "Run nodes with process.roles: three that have both roles, or three controllers apart from "
+                + "three brokers.",
+        };
+        nodes.AcceptOnlyFromAmong("combined", "apart");
         var command = new Command("chaos", "Run a cluster, and kill and pause its processes at random while clients "
             + "write. Then check that nothing acknowledged is lost, and replay the traces of all processes. "
             + "Example: chaos --minutes 15 --seed 1. Exit code 0: the cluster kept all its guarantees. 1: the cluster "
             + "violated a guarantee, or the replay failed.")
         {
-            minutes, seed, rate, acks, lose, dir, logDirs, secure, partitions, znodes, network, reconfig,
+            minutes, seed, rate, acks, lose, dir, logDirs, secure, partitions, znodes, network, reconfig, nodes,
         };
         minutes.CustomParser = argument => NumberRange.Read(argument, minutes.Name, MinMinutes, MaxMinutes);
         seed.CustomParser = argument => NumberRange.Read(argument, seed.Name, 0, int.MaxValue);
@@ -95,6 +101,7 @@ public static class ChaosCommand
                 Partitions = parsed.GetValue(partitions),
                 Znodes = parsed.GetValue(znodes),
                 ChangesMembers = parsed.GetValue(reconfig),
+                Nodes = parsed.GetValue(nodes) is { } layout ? Enum.Parse<NodeLayout>(layout, ignoreCase: true) : null,
             };
             return RunAsync(options, parsed.GetValue(dir), parsed.GetValue(logDirs), parsed.GetValue(secure),
                 parsed.GetValue(network));
@@ -113,6 +120,9 @@ public static class ChaosCommand
             throw new UserError("--secure makes certificates only for loopback, so it doesn't go with --network");
         if (isCrooked && options.ChangesMembers)
             throw new UserError("the times that --network demands need three voters, so it doesn't go with --reconfig");
+        if (options.Nodes is not null && (isCrooked || options.ChangesMembers || options.Znodes > 0))
+            throw new UserError("--network, --reconfig and --znodes need ZooKeeper clients, which can't connect to "
+                + "nodes, so they don't go with --nodes");
         if (isCrooked) Namespaces.EnterHub();
         using var network = isCrooked ? new Namespaces(2 * LocalCluster.Size) : null;
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-chaos-").FullName;
@@ -120,6 +130,7 @@ public static class ChaosCommand
         await using var cluster = LocalCluster.OnFreePorts(folder, new(Trace: true, CheckInvariants: true)
         {
             Network = network,
+            Nodes = options.Nodes,
             Overrides = isCrooked ? NetworkAttack.Timeouts : [],
         });
         cluster.SpreadLogs(logDirs);

@@ -25,6 +25,9 @@ public sealed record ChaosOptions(int Seed, TimeSpan Duration, int PerSecond, sh
 
     /// <summary>Whether a client keeps changing the members of the ensemble.</summary>
     public bool ChangesMembers { get; init; }
+
+    /// <inheritdoc cref="LocalCluster.Nodes"/>
+    internal NodeLayout? Nodes { get; init; }
 }
 
 /// <summary>Runs the command <c>chaos</c>. Clients write while processes are killed and paused. After the cluster has
@@ -45,6 +48,8 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
     /// <summary>Grows with the data, since a server that starts writes all of it to its trace.</summary>
     private TimeSpan HealTimeout => TimeSpan.FromSeconds(90 + (options.Partitions / 100) + (options.Znodes / 4000));
 
+    private bool HasZnodes => cluster.Nodes is null;
+
     /// <summary>Runs the cluster, its clients and the faults. Returns true if the checks found no problem.</summary>
     public async Task<bool> RunAsync()
     {
@@ -55,7 +60,7 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         cluster.Override("group.consumer.heartbeat.interval.ms=1000");
         try
         {
-            Print("starting three ensemble servers and three brokers, each in its own process");
+            Print($"starting {string.Join(", ", cluster.Processes.Select(p => p.Name))}, each in its own process");
             injector.StartAll();
             await ClusterProbe.WaitUntilServing(cluster, cancellation);
             await FillAsync();
@@ -71,7 +76,7 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             })
             {
                 await work.StartAsync();
-                Print($"producers, consumers, ZooKeeper clients and administrators are "
+                Print($"producers, consumers{(HasZnodes ? ", ZooKeeper clients" : "")} and administrators are "
                     + $"running: the faults now go on for {options.Duration.TotalMinutes:0.#} minutes");
                 await Attack(injector, work);
                 hasHealed = await Heal(injector, work);
@@ -152,7 +157,7 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             _ballast?.WriteAsync(stop.Token) ?? Task.CompletedTask);
         var mustChangeCertificates = cluster.Secrets is not null;
         using var ofNetwork = NetworkAttack.Draw(options.Seed, cluster).GetEnumerator();
-        foreach (var attack in FaultPlan.Draw(options.Seed, cluster.Brokers.First().DataFolders.Count))
+        foreach (var attack in FaultPlan.Draw(options.Seed, cluster.Brokers.First().DataFolders.Count).Select(Fit))
         {
             if (mustChangeCertificates && _clock.Elapsed >= end - (options.Duration / 2))
             {
@@ -175,6 +180,17 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
         await stop.CancelAsync();
         await reports;
     }
+
+    /// <summary>A combined node gets the fault of its broker, or else that of its controller.</summary>
+    private Attack Fit(Attack attack) => cluster.Nodes != NodeLayout.Combined ? attack : attack with
+    {
+        Faults =
+        [
+            .. attack.Faults.OrderByDescending(fault => fault.Process)
+                .Select(fault => fault with { Process = fault.Process % LocalCluster.Size })
+                .DistinctBy(fault => fault.Process),
+        ],
+    };
 
     /// <summary>The stated times need a healthy majority, so all replicas must be in sync before and after.</summary>
     private async Task AttackNetwork(NetworkAttack attack, Workload work)
@@ -225,10 +241,12 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             await Task.Delay(50, stop).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
         Print($"longest time without an acknowledgement while at most one server and one broker were down: "
-            + $"{records.Longest.TotalSeconds:F1} s for records, {znodes.Longest.TotalSeconds:F1} s for znodes (from "
-            + $"{records.LongestBegan.TotalSeconds:F1} s and {znodes.LongestBegan.TotalSeconds:F1} s on)");
+            + Longest(records, "records") + (HasZnodes ? $", {Longest(znodes, "znodes")}" : ""));
         ReportPause("records", pauses.Longest(ofZnodes: false), NetworkAttack.RecordPause);
-        ReportPause("znodes", pauses.Longest(ofZnodes: true), NetworkAttack.ZnodePause);
+        if (HasZnodes) ReportPause("znodes", pauses.Longest(ofZnodes: true), NetworkAttack.ZnodePause);
+
+        static string Longest(OutageMeter meter, string service) =>
+            $"{meter.Longest.TotalSeconds:F1} s for {service} (from {meter.LongestBegan.TotalSeconds:F1} s on)";
     }
 
     private void ReportPause(string service, (string Who, OutageMeter Meter) longest, TimeSpan stated)
@@ -274,7 +292,9 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
     /// sync.</summary>
     private async Task<IReadOnlyList<string>> FindProblems()
     {
-        foreach (var server in cluster.Ensemble)
+        if (cluster.Nodes is not null && !await ClusterProbe.EnsembleServes(cluster, cancellation))
+            return ["not all controllers follow a leader"];
+        foreach (var server in cluster.ZooKeepers)
             if (await ClusterProbe.ModeOf(cluster, server, cancellation) is not ("leader" or "follower"))
                 return [$"{server.Name} doesn't serve"];
         foreach (var broker in cluster.Brokers)
@@ -292,8 +312,8 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
             _checker.NotHealed($"{writer} still waits for a response, {HealTimeout.TotalSeconds} s after it stopped");
         using var client = Access.NewKafkaClient();
         if (options.LosesRecords) await LoseRecords(client);
-        Print($"reading everything back: {_checker.Records.Acknowledged} records "
-            + $"and {_checker.Znodes.Written.Count} znodes");
+        Print($"reading everything back: {_checker.Records.Acknowledged} records"
+            + (HasZnodes ? $" and {_checker.Znodes.Written.Count} znodes" : ""));
         await new Readback(Access, _checker).CheckAllAsync(work);
         if (_ballast is null) return;
         Print($"reading back {_ballast.Summary}");
@@ -324,7 +344,7 @@ public sealed class ChaosRun(LocalCluster cluster, ChaosOptions options, Cancell
     }
 
     private ClusterAccess Access => new(cluster.KafkaNetwork, SystemClock.Instance,
-        [.. cluster.Ensemble.Select(server => (server.Name, server.Address))],
+        [.. cluster.ZooKeepers.Select(server => (server.Name, server.Address))],
         ClusterProbe.ParseAddresses(cluster.Bootstrap, "the brokers"))
     {
         EnsembleNetwork = cluster.EnsembleNetwork,

@@ -1,14 +1,17 @@
 using System.Diagnostics;
 using System.Globalization;
+using Reference.Broker.Storage;
 using Reference.Hosting;
 using Reference.Live;
 
 namespace Reference.Commands;
 
-/// <summary>One process of a local cluster. The process is an ensemble server or a broker.</summary>
+/// <summary>One process of a local cluster. The process is an ensemble server, a broker or a node.</summary>
 public sealed class ClusterProcess(ServerKind kind, int id, int port, string folder, bool trace, bool checkInvariants)
     : ILocalServer, IDisposable
 {
+    private const string ClusterId = "bG9jYWwtY2x1c3Rlci1pZA";
+
     private Process? _process;
     private int _startCount;
 
@@ -23,7 +26,7 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
 
     public ServerKind Kind { get; } = kind;
 
-    /// <summary>The id of the ensemble server or of the broker, from 1 to 3.</summary>
+    /// <summary>The id of the ensemble server or of the broker, from 1 to 3. Mere controllers have 4 to 6.</summary>
     public int Id { get; } = id;
 
     /// <summary>The port where clients connect.</summary>
@@ -49,13 +52,23 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
     internal IReadOnlyList<string> Overrides { get; set; } = [];
 
     /// <summary>The name of the process and of its folder, such as <c>broker-1</c>.</summary>
-    public string Name => $"{(Kind == ServerKind.Ensemble ? "ensemble" : "broker")}-{Id}";
+    public string Name { get; internal init; } = $"{(kind == ServerKind.Ensemble ? "ensemble" : "broker")}-{id}";
+
+    /// <summary>Whether its file has <c>process.roles</c>.</summary>
+    internal bool IsNode { get; init; }
+
+    /// <summary>Null unless this is a node with the role <c>controller</c>.</summary>
+    internal int? ControllerPort { get; init; }
+
+    internal bool ReadsZooCfg => Kind == ServerKind.Ensemble && !IsNode;
+
+    private string Command => ReadsZooCfg ? "ensemble" : "broker";
 
     /// <summary>The address where clients connect.</summary>
     public string Address => $"{Host}:{Port}";
 
     /// <summary>The path of the configuration file.</summary>
-    public string Configuration => Path.Combine(Folder, Kind == ServerKind.Ensemble ? "zoo.cfg" : "server.properties");
+    public string Configuration => Path.Combine(Folder, ReadsZooCfg ? "zoo.cfg" : "server.properties");
 
     /// <summary>The path of the file to which the process logs.</summary>
     public string LogFile => Path.Combine(Folder, "server.log");
@@ -74,17 +87,18 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
     public Task<int> Ended { get; private set; } = Task.FromResult(0);
 
     /// <summary>The command-line arguments with which a user can start this server manually.</summary>
-    public string CommandLine => $"{(Kind == ServerKind.Ensemble ? "ensemble" : "broker")} --config {Configuration}";
+    public string CommandLine => $"{Command} --config {Configuration}";
 
     /// <summary>Starts the process. Its output goes to <see cref="LogFile"/>.</summary>
     public void Start()
     {
+        if (IsNode && !DataFolders.All(data => File.Exists(Path.Combine(data, MetaProperties.Name)))) Format();
         _startCount++;
         var start = ProgramFile.StartInfo(Program);
         if (Launcher is [var launcher, ..])
             start = new(launcher, [.. Launcher.Skip(1), start.FileName, .. start.ArgumentList]);
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
-        start.ArgumentList.Add(Kind == ServerKind.Ensemble ? "ensemble" : "broker");
+        start.ArgumentList.Add(Command);
         start.ArgumentList.Add("--config");
         start.ArgumentList.Add(Configuration);
         start.ArgumentList.Add("--until-stdin-ends");
@@ -180,6 +194,18 @@ public sealed class ClusterProcess(ServerKind kind, int id, int port, string fol
 
     /// <inheritdoc/>
     public void Dispose() => _process?.Dispose();
+
+    /// <summary>Formats a node's new folders, as its operator would.</summary>
+    private void Format()
+    {
+        var start = ProgramFile.StartInfo(
+            Program, "kafka-storage", "format", "--ignore-formatted", "-t", ClusterId, "-c", Configuration);
+        start.RedirectStandardOutput = start.RedirectStandardError = true;
+        using var tool = Process.Start(start)!;
+        var errors = tool.StandardError.ReadToEnd();
+        tool.WaitForExit();
+        if (tool.ExitCode != 0) throw new UserError($"the folders of {Name} can't be formatted: {errors.Trim()}");
+    }
 
     private IEnumerable<string> ReadShared()
     {

@@ -22,16 +22,21 @@ public sealed partial class LocalCluster
     private static readonly string[] ShortTimeouts =
         ["initLimit=67", "syncLimit=7", "zookeeper.session.timeout.ms=1000", "zookeeper.session.timeout.ms=3000"];
 
+    private static readonly string[] BrokerDefaults =
+        ["default.replication.factor=3", "min.insync.replicas=2", "group.initial.rebalance.delay.ms=0"];
+
     private readonly bool _isPatient;
 
     /// <summary>A broker gives each ensemble server a third of this time to connect, and a process's first TLS
     /// handshake is slow.</summary>
     private int BrokerSessionMs => _isPatient ? 18_000 : Secrets is null ? 1000 : 3000;
 
+    private string Protocol => Secrets is null ? "PLAINTEXT" : "SASL_SSL";
+
     private string ClientPortKey => Secrets is null ? "clientPort" : "secureClientPort";
 
     private static SettingTable KeysOf(ClusterProcess process) =>
-        process.Kind == ServerKind.Broker ? BrokerKeys.Table : ZooKeeperKeys.Table;
+        process.ReadsZooCfg ? ZooKeeperKeys.Table : BrokerKeys.Table;
 
     internal void Override(string assignment)
     {
@@ -57,6 +62,12 @@ public sealed partial class LocalCluster
         foreach (var process in _processes)
         {
             Directory.CreateDirectory(process.DataFolders[0]);
+            if (process.IsNode)
+            {
+                File.WriteAllLines(process.Configuration,
+                    [.. NodeLines(process), $"{AdminPortKey}={process.AdminPort}"]);
+                continue;
+            }
             var myId = Path.Combine(process.DataFolders[0], "myid");
             if (process.Kind == ServerKind.Ensemble && !File.Exists(myId)) File.WriteAllText(myId, $"{process.Id}\n");
             var lines = process.Kind == ServerKind.Ensemble ? EnsembleLines(process) : BrokerLines(process);
@@ -84,12 +95,12 @@ public sealed partial class LocalCluster
 
     private string[] BrokerLines(ClusterProcess broker) =>
     [
-        $"broker.id={broker.Id}", $"listeners={(Secrets is null ? "PLAINTEXT" : "SASL_SSL")}://{broker.Address}",
+        $"broker.id={broker.Id}", $"listeners={Protocol}://{broker.Address}",
         PropertiesSyntax.Line("log.dirs", string.Join(',', broker.DataFolders)),
         $"zookeeper.connect={EnsembleAddresses}",
         // The connection timeout is long, because nothing restarts a broker that gives up on the ensemble.
         "zookeeper.connection.timeout.ms=600000", $"zookeeper.session.timeout.ms={BrokerSessionMs}",
-        "default.replication.factor=3", "min.insync.replicas=2", "group.initial.rebalance.delay.ms=0",
+        .. BrokerDefaults,
         .. Secrets is null ? [] : Secrets.BrokerLines.Prepend("security.inter.broker.protocol=SASL_SSL"),
     ];
 

@@ -23,6 +23,9 @@ internal sealed record ClusterOptions(bool Trace, bool CheckInvariants)
 
     /// <summary>Where the servers run, unless they share this process's loopback.</summary>
     public Namespaces? Network { get; init; }
+
+    /// <inheritdoc cref="LocalCluster.Nodes"/>
+    public NodeLayout? Nodes { get; init; }
 }
 
 /// <summary>Three ensemble servers and three brokers on this machine, each in its own process. One folder contains
@@ -43,9 +46,9 @@ public sealed partial class LocalCluster : IAsyncDisposable
 
     private LocalCluster(string folder, int brokerPort, int ensemblePort, ClusterOptions options)
     {
-        (Folder, _isPatient) = (folder, options.IsPatient);
-        for (var id = 1; id <= Size; id++) Add(ServerKind.Ensemble, id, ensemblePort, options);
-        for (var id = 1; id <= Size; id++) Add(ServerKind.Broker, id, brokerPort, options);
+        (Folder, _isPatient, Nodes) = (folder, options.IsPatient, options.Nodes);
+        if (Nodes != NodeLayout.Combined) Add(ServerKind.Ensemble, ensemblePort, ensemblePort, options);
+        Add(ServerKind.Broker, brokerPort, ensemblePort, options);
         foreach (var assignment in options.Overrides) Override(assignment);
         Directory.CreateDirectory(folder);
         if (options.IsSecured) Secure();
@@ -184,14 +187,27 @@ public sealed partial class LocalCluster : IAsyncDisposable
 
     internal static int PeerPortOf(ClusterProcess server) => server.Port + PeerPortOffset;
 
-    private void Add(ServerKind kind, int id, int firstPort, ClusterOptions options)
+    private void Add(ServerKind kind, int firstPort, int ensemblePort, ClusterOptions options)
     {
-        var folder = Path.Combine(Folder, $"{(kind == ServerKind.Ensemble ? "ensemble" : "broker")}-{id}");
-        _processes.Add(new(kind, id, firstPort + id - 1, folder, options.Trace, options.CheckInvariants)
+        var (name, firstId, isController) = (kind, Nodes) switch
         {
-            Host = options.Network is null ? $"{IPAddress.Loopback}" : Namespaces.HostOf(_processes.Count),
-            Launcher = options.Network?.Entering(_processes.Count) ?? [],
-        });
+            (ServerKind.Ensemble, null) => ("ensemble", 1, false),
+            (ServerKind.Ensemble, _) => ("controller", Size + 1, true),
+            (_, NodeLayout.Combined) => ("node", 1, true),
+            _ => ("broker", 1, false),
+        };
+        for (var (at, id) = (0, firstId); at < Size; at++, id++)
+        {
+            var folder = Path.Combine(Folder, $"{name}-{id}");
+            _processes.Add(new(kind, id, firstPort + at, folder, options.Trace, options.CheckInvariants)
+            {
+                Name = $"{name}-{id}",
+                IsNode = Nodes is not null,
+                ControllerPort = isController ? ensemblePort + at : null,
+                Host = options.Network is null ? $"{IPAddress.Loopback}" : Namespaces.HostOf(_processes.Count),
+                Launcher = options.Network?.Entering(_processes.Count) ?? [],
+            });
+        }
     }
 
     private static string PortOptionOf(ClusterProcess process) =>

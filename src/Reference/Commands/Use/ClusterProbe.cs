@@ -7,6 +7,7 @@ using Reference.Clients.Kafka;
 using Reference.Hosting;
 using Reference.Hosting.Tls;
 using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
 
 namespace Reference.Commands;
 
@@ -85,7 +86,9 @@ public static class ClusterProbe
     public static async Task<ClusterProcess?> EnsembleLeader(LocalCluster cluster,
         CancellationToken cancellation = default)
     {
-        foreach (var server in cluster.Ensemble)
+        if (await QuorumOf(cluster, cancellation) is { } quorum)
+            return cluster.Controllers.First(node => node.Id == quorum.LeaderId);
+        foreach (var server in cluster.ZooKeepers)
             if (server.IsRunning && await ModeOf(cluster, server, cancellation) == "leader") return server;
         return null;
     }
@@ -123,8 +126,23 @@ public static class ClusterProbe
     private static bool IsHost(string host) => IPAddress.TryParse(host, out _)
         || (host.Length <= MaxHostLength && host.All(c => char.IsLetterOrDigit(c) || c is '.' or '-' or '_'));
 
-    private static async Task<bool> EnsembleServes(LocalCluster cluster, CancellationToken cancellation)
+    /// <summary>Returns what the leader of the controllers says about them, or null if there is none.</summary>
+    private static async Task<QuorumPartition?> QuorumOf(LocalCluster cluster, CancellationToken cancellation)
     {
+        foreach (var node in cluster.Controllers)
+        {
+            var answer = await AskAsync(cluster.KafkaNetwork, $"{node.Host}:{node.ControllerPort}",
+                controller => controller.Send(Apis.DescribeQuorum, new()), cancellation);
+            if (answer?.Topics is [{ Partitions: [{ Error: ErrorCode.None } quorum] }]) return quorum;
+        }
+        return null;
+    }
+
+    /// <summary>Returns whether the ensemble servers, or the controllers, all follow one of them.</summary>
+    internal static async Task<bool> EnsembleServes(LocalCluster cluster, CancellationToken cancellation)
+    {
+        if (cluster.Nodes is not null)
+            return (await QuorumOf(cluster, cancellation))?.CurrentVoters.All(voter => voter.LogEndOffset > 0) == true;
         var modes = new List<string?>();
         foreach (var server in cluster.Ensemble) modes.Add(await ModeOf(cluster, server, cancellation));
         return modes.Count(m => m == "leader") == 1 && modes.Count(m => m == "follower") == modes.Count - 1;
@@ -146,8 +164,19 @@ public static class ClusterProbe
         CancellationToken cancellation) => Metadata(TcpNetwork.Instance, address, topics, cancellation);
 
     /// <inheritdoc cref="Metadata(string, IReadOnlyCollection{string}, CancellationToken)"/>
-    internal static async Task<MetadataResponse?> Metadata(INetwork network, string address,
+    internal static Task<MetadataResponse?> Metadata(INetwork network, string address,
         IReadOnlyCollection<string>? topics, CancellationToken cancellation)
+    {
+        var request = new MetadataRequest
+        {
+            Topics = topics?.Select(t => new MetadataTopicName { Name = t }).ToArray(),
+            AllowAutoTopicCreation = false,
+        };
+        return AskAsync(network, address, broker => broker.Send(Apis.Metadata, request), cancellation);
+    }
+
+    private static async Task<T?> AskAsync<T>(INetwork network, string address, Func<KafkaConnection, Task<T>> ask,
+        CancellationToken cancellation) where T : class
     {
         var (host, port) = ParseAddresses(address, "address")[0];
         using var timeout = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -155,12 +184,7 @@ public static class ClusterProbe
         try
         {
             using var connection = await KafkaConnection.ConnectAsync(network, host, port, "probe", timeout.Token);
-            var request = new MetadataRequest
-            {
-                Topics = topics?.Select(t => new MetadataTopicName { Name = t }).ToArray(),
-                AllowAutoTopicCreation = false,
-            };
-            return await connection.Send(Apis.Metadata, request).WaitAsync(timeout.Token);
+            return await ask(connection).WaitAsync(timeout.Token);
         }
         catch (Exception e) when (e is SocketException or IOException
             || e is OperationCanceledException && !cancellation.IsCancellationRequested)
