@@ -41,13 +41,19 @@ public sealed class MembersTests(Xunit.Abstractions.ITestOutputHelper output)
     public async Task A_reconfig_succeeds_while_some_servers_still_run_the_previous_release() =>
         Assert.Matches(TwoMembers, (await RemoveThirdAfterEachUpgrade(ReleasedBuild.LastCommit, upgrades: 1))[0]);
 
+    [Fact, Trait("Tier", "Full"), Trait("Rule", "ZAB-RECONF-11")]
+    public Task Edited_lines_add_a_voter_during_an_upgrade() => AddFourthLineWithEachUpgrade(ReleasedBuild.LastCommit);
+
+    [Fact, Trait("Tier", "Nightly"), Trait("Rule", "ZAB-RECONF-11")]
+    public Task Edited_lines_wait_for_a_server_of_an_older_release_which_keeps_serving() =>
+        AddFourthLineWithEachUpgrade(ReleasedBuild.WithoutEditedFiles);
+
     /// <summary>Each server gets a fourth line when it is upgraded. Server 3 must be ready after both others
     /// have it.</summary>
-    [Fact, Trait("Tier", "Full"), Trait("Rule", "ZAB-RECONF-11")]
-    public async Task Edited_lines_wait_for_a_server_of_the_previous_release_which_keeps_serving()
+    private static async Task AddFourthLineWithEachUpgrade(string release)
     {
         using var folder = new TemporaryFolder();
-        await using var cluster = (await ReleasedBuild.Last).ClusterIn(folder);
+        await using var cluster = (await ReleasedBuild.Of(release)).ClusterIn(folder);
         var urls = cluster.Ensemble.Select(one => one.AdminUrl).ToList();
         var fourth = $"server.4=127.0.0.1:{Ports.Free()}:1";
         foreach (var server in cluster.Ensemble) server.Start();

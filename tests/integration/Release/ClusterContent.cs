@@ -30,6 +30,7 @@ internal static class ClusterContent
         foreach (var codec in Codecs) await Produce(cluster, codec);
         using (var consumer = Consumer(cluster))
             await Operating.Operator.Until(() => Task.FromResult(Commits(consumer)));
+        if (cluster.Nodes is not null) return;
 
         await using var client = await Connect(cluster);
         await client.CreateAsync("/kept", Text("first"));
@@ -46,7 +47,7 @@ internal static class ClusterContent
         using (var consumer = Consumer(cluster))
             lines.AddRange(consumer.Committed(AllPartitions, Limit).Select(offset => $"committed {offset}").Order());
         // Each server must have the znodes itself.
-        foreach (var server in cluster.Ensemble)
+        foreach (var server in cluster.ZooKeepers)
         {
             await using var client = await Connect(cluster, server.Address);
             await client.SyncAsync();

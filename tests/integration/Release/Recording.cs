@@ -12,19 +12,23 @@ namespace Reference.Integration.Release;
 /// <summary>The files that a release has written, kept as <c>Recorded/COMMIT.tar.xz</c> so that tests needn't build
 /// that release. To record one, run: <c>dotnet run -c Release --project tests/integration -- record COMMIT</c>.
 /// </summary>
-/// <remarks>An archive has a folder for each of <see cref="Ends"/>, with the data folders of a cluster and what clients
-/// read from it. All but the oldest also have traces, saved runs and addresses of the web page.</remarks>
+/// <remarks>An archive has a folder for each of <see cref="EndsOf"/>, with the data folders of a cluster and what
+/// clients read from it. All but the oldest also have traces, saved runs and addresses of the web page.</remarks>
 internal static class Recording
 {
     public const string Command = "record";
-    public const string Stopped = "stopped", Killed = "killed", Content = "content.txt";
+    public const string Stopped = "stopped", Killed = "killed", Nodes = "nodes", Content = "content.txt";
     public const string Traces = "traces", Runs = "counterexamples", Addresses = "addresses.txt";
 
     private const string Extension = ".tar.xz";
 
     private static readonly string Folder = Installed.InRepository("tests/integration/Release/Recorded");
 
-    public static string[] Ends => [Stopped, Killed];
+    /// <summary><see cref="Nodes"/> is a killed cluster with <c>process.roles</c>, which old releases lack.</summary>
+    public static string[] EndsOf(string release) =>
+        release is "a8fe47f2" or "a29dc141" or "6711c172" or "f2cfb7cb" ? [Stopped, Killed] : [Stopped, Killed, Nodes];
+
+    public static NodeLayout? LayoutOf(string end) => end == Nodes ? NodeLayout.Combined : null;
 
     public static IEnumerable<string> Releases =>
         Directory.GetFiles(Folder, $"*{Extension}").Select(file => Path.GetFileName(file)[..^Extension.Length]).Order();
@@ -42,7 +46,7 @@ internal static class Recording
     {
         var release = await ReleasedBuild.Of((await Checkout.Run("git", "rev-parse", commit)).Trim());
         using var files = new TemporaryFolder();
-        foreach (var end in Ends) await RecordCluster(release, end, files);
+        foreach (var end in EndsOf(NameOf(release.Commit))) await RecordCluster(release, end, files);
         if (release.Commit != ReleasedBuild.FormatOne)
         {
             await RecordSearches(release, files);
@@ -58,13 +62,13 @@ internal static class Recording
     {
         using var folder = new TemporaryFolder();
         var isTraced = end == Stopped && release.Commit != ReleasedBuild.FormatOne;
-        await using var cluster = release.ClusterIn(folder, isTraced);
+        await using var cluster = release.ClusterIn(folder, isTraced, LayoutOf(end));
         cluster.Start();
         await ClusterProbe.WaitUntilServing(cluster, default);
         await ClusterContent.Write(cluster);
         File.WriteAllLines(Place(end, Content), await ClusterContent.Read(cluster));
 
-        if (end == Killed) foreach (var process in cluster.Processes) process.Kill();
+        if (end != Stopped) foreach (var process in cluster.Processes) process.Kill();
         else await cluster.StopAsync();
         Assert.All(await Task.WhenAll(cluster.Processes.Select(process => process.Ended)),
             exitCode => Assert.Equal(end == Stopped, exitCode == 0));

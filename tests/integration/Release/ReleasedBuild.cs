@@ -18,6 +18,9 @@ internal sealed record ReleasedBuild(string Commit, string Folder, string Progra
     /// <summary>The last release without <c>reconfig</c>.</summary>
     public const string WithFixedMembers = "6711c172543be54b2270500297fc23f1a09ec35f";
 
+    /// <summary>The last release in which edited files don't change the members.</summary>
+    public const string WithoutEditedFiles = "f2cfb7cb7a09307b2332df96820644f44ce120c6";
+
     private static readonly ConcurrentDictionary<string, Lazy<Task<ReleasedBuild>>> Builds = [];
 
     public static string LastCommit => File.ReadAllText(Installed.InRepository("eng/released-commit")).Trim();
@@ -27,18 +30,18 @@ internal sealed record ReleasedBuild(string Commit, string Folder, string Progra
     public static Task<ReleasedBuild> Of(string commit) => Builds.GetOrAdd(commit, _ => new(async () =>
     {
         var folder = Installed.InRepository($"artifacts/releases/{commit}");
-        // The guard compares the public types of the last release's libraries too.
+        // The guard compares the public types of the last release's libraries too. Aspire brings Testing.
         string[] projects = commit == FormatOne ? ["Broker"]
-            : commit == LastCommit ? ["Reference", "Testing", "Coyote"]
+            : commit == LastCommit ? ["Reference", "Aspire", "Coyote"]
             : ["Reference"];
         if (!Directory.Exists(folder)) await Build(commit, projects, folder);
         return new(commit, folder, Path.Combine(folder, commit == FormatOne ? "Reference.Broker" : "Reference"));
     })).Value;
 
     /// <summary>Prepares a cluster whose processes run this release.</summary>
-    public LocalCluster ClusterIn(TemporaryFolder folder, bool trace = false)
+    public LocalCluster ClusterIn(TemporaryFolder folder, bool trace = false, NodeLayout? nodes = null)
     {
-        var cluster = LocalCluster.OnFreePorts(folder.Path, trace);
+        var cluster = LocalCluster.OnFreePorts(folder.Path, new(trace, CheckInvariants: false) { Nodes = nodes });
         foreach (var process in cluster.Processes)
         {
             process.Program = Program;
@@ -47,7 +50,7 @@ internal sealed record ReleasedBuild(string Commit, string Folder, string Progra
                 .Where(line => Commit != FormatOne || !line.StartsWith("admin."));
             // Short logs, so that a test's few writes leave snapshots too.
             File.WriteAllLines(process.Configuration,
-                process.Kind == ServerKind.Ensemble ? lines.Append("snapCount=100") : lines);
+                process.ReadsZooCfg ? lines.Append("snapCount=100") : lines);
         }
         return cluster;
     }

@@ -18,8 +18,8 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
     private readonly ConcurrentDictionary<string, ConcurrentBag<string>> _readBy = [];
 
     /// <summary>The first order keeps old leaders over new followers for as long as it can. The second order upgrades
-    /// the brokers under an old ensemble, and the leaders first. A classic group reads throughout. Then the operator
-    /// switches the features on, and the brokers restart again under groups of both protocols.</summary>
+    /// the brokers under an old ensemble, and the leaders first. Groups of both protocols read throughout, if the
+    /// release has both. Otherwise the operator then switches the features on, and the brokers restart again.</summary>
     [Theory, InlineData("ensemble first, leaders last"), InlineData("brokers first, leaders first")]
     [Trait("Tier", "Full")]
     public Task A_cluster_of_the_last_release_upgrades_one_process_at_a_time_and_no_write_fails(string order) =>
@@ -29,30 +29,45 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
     public Task A_cluster_of_the_oldest_release_that_can_upgrade_without_a_stop_does() =>
         Upgrade(ReleasedBuild.FormatTwo, "ensemble first, leaders last");
 
-    private async Task Upgrade(string release, string order)
+    [Fact, Trait("Tier", "Full")]
+    public Task Combined_nodes_of_the_last_release_upgrade_one_at_a_time_and_no_write_fails() =>
+        Upgrade(ReleasedBuild.LastCommit, "leaders last", NodeLayout.Combined);
+
+    [Fact, Trait("Tier", "Nightly")]
+    public Task Controllers_and_brokers_of_the_last_release_upgrade_one_at_a_time_and_no_write_fails() =>
+        Upgrade(ReleasedBuild.LastCommit, "brokers first, leaders first", NodeLayout.Apart);
+
+    private async Task Upgrade(string release, string order, NodeLayout? nodes = null)
     {
         using var folder = new TemporaryFolder();
-        await using var cluster = (await ReleasedBuild.Of(release)).ClusterIn(folder);
+        await using var cluster = (await ReleasedBuild.Of(release)).ClusterIn(folder, nodes: nodes);
         cluster.Start();
         await ClusterProbe.WaitUntilServing(cluster, default);
         await ClusterContent.CreateTopic(cluster, Topic, Partitions);
-        await using var client = await ClusterContent.Connect(cluster);
+        await using var client = nodes is null ? await ClusterContent.Connect(cluster) : null;
+        var znodesPerStep = client is null ? 0 : 20;
         using CancellationTokenSource stop = new(), stopReading = new();
         List<Task> readers = [Read(cluster, "old", GroupProtocol.Classic, stopReading.Token)];
         Task[] writers =
         [
             Produce(cluster, isIdempotent: true, stop.Token), Produce(cluster, isIdempotent: false, stop.Token),
-            CreateZnodes(client, stop.Token),
+            .. client is null ? [] : (Task[])[CreateZnodes(client, stop.Token)],
         ];
         try
         {
-            await UntilProgress(writers);
-            await Restart(await InOrder(cluster, backwards: order.StartsWith("brokers")));
-            Assert.Contains("group.version was upgraded to 1", await cluster.Run("features upgrade"));
+            await UntilProgress(writers, znodesPerStep);
+            var processes = await InOrder(cluster, backwards: order.StartsWith("brokers"));
+            if (release == ReleasedBuild.FormatTwo)
+            {
+                await Restart(processes);
+                Assert.Contains("group.version was upgraded to 1", await cluster.Run("features upgrade"));
+                processes = cluster.Brokers;
+            }
             await UntilGroupsAreOn(cluster);
             readers.Add(Read(cluster, "new", GroupProtocol.Consumer, stopReading.Token));
             await UntilAllIsRead(readers);
-            await Restart(cluster.Brokers);
+            await Restart(processes);
+            await UntilOneEnsembleId(cluster);
             await stop.CancelAsync();
             await Task.WhenAll(writers);
             await UntilAllIsRead(readers);
@@ -69,8 +84,11 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
             cluster, Enumerable.Range(0, Partitions).Select(p => new TopicPartition(Topic, p)));
         Assert.Empty(_records.Except(read.Select(r => (r.Message.Value, r.Partition.Value))));
         Assert.Distinct(read.Select(r => r.Message.Value).Where(value => value.StartsWith("once")));
-        await client.SyncAsync();
-        Assert.Empty(_znodes.Except((await client.GetChildrenAsync("/")).Select(name => $"/{name}")));
+        if (client is not null)
+        {
+            await client.SyncAsync();
+            Assert.Empty(_znodes.Except((await client.GetChildrenAsync("/")).Select(name => $"/{name}")));
+        }
         output.WriteLine($"{_records.Count} records and {_znodes.Count} znodes acknowledged, none failed or lost");
 
         async Task Restart(IEnumerable<ClusterProcess> processes)
@@ -81,10 +99,16 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
                 process.Program = ClusterProcess.DefaultProgram;
                 process.Start();
                 await Operator.UntilReady(cluster.Processes.Select(p => p.AdminUrl));
-                await UntilProgress(writers);
+                await UntilProgress(writers, znodesPerStep);
             }
         }
     }
+
+    private static Task UntilOneEnsembleId(LocalCluster cluster) => Operator.Until(() => Task.FromResult(
+        cluster.Ensemble.Union(cluster.Controllers)
+            .Select(server => server.LastLines(int.MaxValue).Select(line => line.Split("the ensemble has the id "))
+                .SingleOrDefault(parts => parts.Length > 1)?[1])
+            .Distinct().ToList() is [not null]));
 
     private static async Task UntilGroupsAreOn(LocalCluster cluster)
     {
@@ -131,15 +155,15 @@ public sealed class RollingUpgradeTests(Xunit.Abstractions.ITestOutputHelper out
         var leader = await ClusterProbe.EnsembleLeader(cluster);
         var controller = (await ClusterProbe.Metadata(cluster.Brokers.First().Address, [], default))?.ControllerId;
         var order = cluster.Ensemble.OrderBy(server => server == leader)
-            .Concat(cluster.Brokers.OrderBy(broker => broker.Id == controller));
+            .Concat(cluster.Brokers.OrderBy(broker => (broker == leader, broker.Id == controller)));
         return backwards ? order.Reverse() : order;
     }
 
-    private async Task UntilProgress(Task[] writers)
+    private async Task UntilProgress(Task[] writers, int moreZnodes)
     {
-        var (records, znodes) = (_records.Count + 1000, _znodes.Count + 20);
+        var (records, znodes) = (_records.Count + 1000, _znodes.Count + moreZnodes);
         await Operator.Until(() =>
-            Task.FromResult(_records.Count > records && _znodes.Count > znodes || writers.Any(w => w.IsCompleted)));
+            Task.FromResult(_records.Count > records && _znodes.Count >= znodes || writers.Any(w => w.IsCompleted)));
         await Task.WhenAll(writers.Where(writer => writer.IsCompleted));
     }
 

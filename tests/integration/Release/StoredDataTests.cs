@@ -7,7 +7,7 @@ namespace Reference.Integration.Release;
 public sealed class StoredDataTests
 {
     public static IEnumerable<object[]> Recordings =>
-        Recording.Releases.SelectMany(_ => Recording.Ends, object[] (release, end) => [release, end]);
+        Recording.Releases.SelectMany(Recording.EndsOf, object[] (release, end) => [release, end]);
 
     [Fact]
     public void The_last_release_is_recorded() =>
@@ -23,7 +23,8 @@ public sealed class StoredDataTests
         // With another boot id, a broker would take kill -9 for a power failure.
         foreach (var file in Directory.GetFiles(recording.Path, ".boot-id", SearchOption.AllDirectories))
             File.WriteAllText(file, $"{Broker.Cluster.BootId.Read()}\n");
-        await using var cluster = LocalCluster.OnFreePorts(recording.At(end));
+        await using var cluster = LocalCluster.OnFreePorts(
+            recording.At(end), new(Trace: false, CheckInvariants: false) { Nodes = Recording.LayoutOf(end) });
         // The recorded offsets get older every day.
         cluster.Override($"offsets.retention.minutes={int.MaxValue}");
 
