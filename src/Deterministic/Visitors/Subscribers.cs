@@ -20,14 +20,17 @@ internal sealed class Subscribers(Visit visit) : Visitor(visit)
     private const int RebalanceMs = 5000, SettleMs = 90_000, QuietChanges = 25, QuickRounds = 12, PauseMs = 300;
     private const int FirstWithRegex = 1, FirstWithMemberEpoch = 9, MostPartitions = 6, LoseOneIn = 4;
 
+    /// <summary>Two rounds of heartbeats of this length fit into the shortest session.</summary>
+    private const int LongestRoundMs = 1200;
+
     private readonly List<Subscriber> _members = [];
     private readonly Dictionary<TopicIdPartition, TopicPartition> _partitions = [];
     private int _coordinator = -1, _ids;
-    private long _offset;
+    private long _offset, _quietUntilMs;
 
-    /// <summary>Whether the faults are over, and nothing has failed since the group last settled. Otherwise a session
-    /// may have expired, or a replaced coordinator may answer.</summary>
-    private bool _isQuiet;
+    /// <summary>Whether the faults are over, and nothing has failed or taken long since the group last settled.
+    /// Otherwise a session may have expired, or a replaced coordinator may answer.</summary>
+    private bool IsQuiet => Clock.NowMs < _quietUntilMs;
 
     private AdminClient Admin => field ??= new(Cluster, TimeoutMs);
 
@@ -49,7 +52,7 @@ internal sealed class Subscribers(Visit visit) : Visitor(visit)
         if (OneIn(2)) await TryAsync(ChangeAsync);
     }
 
-    protected override void Interrupted() => (_coordinator, _isQuiet) = (-1, false);
+    protected override void Interrupted() => (_coordinator, _quietUntilMs) = (-1, 0);
 
     private static CreatableTopic TopicOf(string name, int partitions) =>
         new() { Name = name, PartitionCount = partitions, ReplicationFactor = 1 };
@@ -94,7 +97,7 @@ internal sealed class Subscribers(Visit visit) : Visitor(visit)
     private async Task RestartAsync(Subscriber member)
     {
         Replace(member);
-        if (!_isQuiet && OneIn(3)) return;
+        if (!IsQuiet && OneIn(3)) return;
         await LeaveAsync(member, isForGood: member.Instance is null || OneIn(3));
     }
 
@@ -112,9 +115,9 @@ internal sealed class Subscribers(Visit visit) : Visitor(visit)
 
     private async Task ChangeTopicsAsync()
     {
-        var (beganMs, count) = (Clock.NowMs, _partitions.Values.Count(partition => partition.Topic == Growing));
+        var count = _partitions.Values.Count(partition => partition.Topic == Growing);
         // Half of the growth is left for the time without faults.
-        if (count < (_isQuiet ? MostPartitions : MostPartitions / 2) && OneIn(2))
+        if (count < (IsQuiet ? MostPartitions : MostPartitions / 2) && OneIn(2))
             await Admin.CreatePartitionsAsync(new CreatePartitionsTopic { Name = Growing, Count = count + 1 });
         else
         {
@@ -123,7 +126,6 @@ internal sealed class Subscribers(Visit visit) : Visitor(visit)
             if (!exists || OneIn(2)) await Admin.CreateTopicsAsync(TopicOf(Transient, partitions: 1));
         }
         await LookUpTopicsAsync();
-        _isQuiet &= Clock.NowMs - beganMs < 3 * PauseMs;
     }
 
     private async Task LookUpTopicsAsync()
@@ -157,7 +159,7 @@ internal sealed class Subscribers(Visit visit) : Visitor(visit)
         var (error, isJoining) = (response.Error, member.Epoch == MemberAssignment.Joining);
         if (error is ErrorCode.FencedMemberEpoch or ErrorCode.UnknownMemberId or ErrorCode.FencedInstanceId)
         {
-            if (isJoining ? error == ErrorCode.FencedMemberEpoch : _isQuiet)
+            if (isJoining ? error == ErrorCode.FencedMemberEpoch : IsQuiet)
                 Report(isJoining ? Property.MembersCanComeBack : Property.HealthyMembersStay,
                     $"{member.Id} got {error} for a heartbeat in epoch {member.Epoch}");
             member.Reset();
@@ -168,7 +170,7 @@ internal sealed class Subscribers(Visit visit) : Visitor(visit)
 
         member.Take(response);
         Successes++;
-        foreach (var partition in member.Owned.Keys.Where(partition => _isQuiet && OwnersOf(partition).Count > 1))
+        foreach (var partition in member.Owned.Keys.Where(partition => IsQuiet && OwnersOf(partition).Count > 1))
             Report(Property.OneReaderPerPartition, Describe(partition));
         return error;
     }
@@ -192,7 +194,7 @@ internal sealed class Subscribers(Visit visit) : Visitor(visit)
     private async Task CommitAsync(Subscriber member)
     {
         if (member.Revoked is var (revoked, last) && IsLasting(revoked) && OwnersOf(revoked) is [var next]
-            && next != member && await CommitAsync(member, revoked, last) == ErrorCode.None && _isQuiet)
+            && next != member && await CommitAsync(member, revoked, last) == ErrorCode.None && IsQuiet)
             Report(Property.FormerOwnersCommitNothing, $"{member.Id} committed, but {Describe(revoked)}");
         if (member.Owned.Keys.Where(IsLasting).ToList() is not [_, ..] owned) return;
 
@@ -200,7 +202,7 @@ internal sealed class Subscribers(Visit visit) : Visitor(visit)
         var epoch = Any(member.Owned[partition], member.Epoch);
         var error = await CommitAsync(member, partition, epoch);
         if (error == ErrorCode.None) await FetchOffsetAsync(member, _partitions[partition]);
-        else if (_isQuiet && error is ErrorCode.StaleMemberEpoch or ErrorCode.UnknownMemberId)
+        else if (IsQuiet && error is ErrorCode.StaleMemberEpoch or ErrorCode.UnknownMemberId)
             Report(Property.OwnersCanCommit,
                 $"a commit in epoch {epoch} got {error}, but since then {Describe(partition)}");
         else Interrupted();
@@ -225,7 +227,7 @@ internal sealed class Subscribers(Visit visit) : Visitor(visit)
         {
             Groups = [new() { GroupId = Group, MemberId = member.Id, MemberEpoch = member.Epoch, Topics = [topic] }],
         }, TimeoutMs);
-        if (_isQuiet && fetched.Groups is [{ Error: 0, Topics: [{ Partitions: [{ Error: 0 } found] }] }])
+        if (IsQuiet && fetched.Groups is [{ Error: 0, Topics: [{ Partitions: [{ Error: 0 } found] }] }])
             Judge(SeenGroup.None.Commit($"{partition}", _offset).Fetch($"{partition}", found.Offset));
     }
 
@@ -233,9 +235,14 @@ internal sealed class Subscribers(Visit visit) : Visitor(visit)
     {
         for (var (rounds, endMs) = (0, Clock.NowMs + SettleMs); Clock.NowMs < endMs; rounds++)
         {
-            var isAnswered = false;
+            var (isAnswered, roundEndMs) = (false, Clock.NowMs + LongestRoundMs);
+            if (IsQuiet) _quietUntilMs = roundEndMs;
             await TryAsync(async () => isAnswered = await RoundAsync());
-            if (isAnswered && !Misassigned().Any()) return _isQuiet = true;
+            if (isAnswered && !Misassigned().Any())
+            {
+                _quietUntilMs = roundEndMs;
+                return true;
+            }
             if (rounds < QuickRounds) continue;
             await Clock.Delay(PauseMs, default);
             await TryAsync(LookUpTopicsAsync);
@@ -254,12 +261,11 @@ internal sealed class Subscribers(Visit visit) : Visitor(visit)
 
     private async Task RestartInFullGroupAsync()
     {
-        var (restarting, beganMs) = (_members[0], Clock.NowMs);
+        var restarting = _members[0];
         do _members.Add(NewMember(instance: null));
-        while (await HeartbeatAsync(_members[^1]) == ErrorCode.None && _members.Count <= MaxSize
-            && Clock.NowMs - beganMs < 3 * PauseMs);
+        while (await HeartbeatAsync(_members[^1]) == ErrorCode.None && _members.Count <= MaxSize);
         await LeaveAsync(restarting, isForGood: false);
-        if (await HeartbeatAsync(Replace(restarting)) == ErrorCode.GroupMaxSizeReached && _isQuiet)
+        if (await HeartbeatAsync(Replace(restarting)) == ErrorCode.GroupMaxSizeReached && IsQuiet)
             Report(Property.MembersCanComeBack, $"{restarting.Id} has restarted, and got GroupMaxSizeReached");
     }
 

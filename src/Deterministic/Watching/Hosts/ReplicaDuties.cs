@@ -73,8 +73,8 @@ internal sealed class ReplicaDuties(WatchedHost host, BrokerSettings settings, P
             case HighWatermarkAdvanced:     // A replica that hasn't changed is spared this timer.
                 Expect(ReplicaAlarm.Checkpoint, settings.HighWatermarkCheckpointIntervalMs);
                 break;
-            case CheckpointHighWatermark:
-                host.DiskWork.Renew(OffsetCheckpoint.HighWatermark, id, WriteMs, HasHighWatermark);
+            case CheckpointHighWatermark(var offset):
+                host.DiskWork.Renew(OffsetCheckpoint.HighWatermark, id, WriteMs, () => HasHighWatermark(offset));
                 break;
             case Append or AppendFetched when id.Topic == BacklogReader.Topic:
                 host.DiskWork.Begin(AFlush, id, BacklogReader.FlushMs);
@@ -94,8 +94,9 @@ internal sealed class ReplicaDuties(WatchedHost host, BrokerSettings settings, P
         if (!host.Run.Plan.HasTwoLogDirs) host.DiskWork.Begin(alarm.ToString(), id, ms);
     }
 
-    private bool HasHighWatermark() => State.Log.IsEmpty || Files.Checkpoints(OffsetCheckpoint.HighWatermark)
-        .Any(stored => State.Log.CheckpointedHighWatermark <= stored && stored <= State.HighWatermark);
+    /// <summary>A move between log folders stores a later one.</summary>
+    private bool HasHighWatermark(long asked) => State.Log.IsEmpty || Files.Checkpoints(OffsetCheckpoint.HighWatermark)
+        .Any(stored => asked <= stored && stored <= Math.Max(asked, State.HighWatermark));
 
     private void ExpectStart(long start) => host.DiskWork.Begin(OffsetCheckpoint.LogStart, id, WriteMs, () =>
         State.Log.Start < start
