@@ -41,10 +41,11 @@ internal sealed class Crowd(Visit visit, Visiting kinds)
         };
     }
 
-    /// <summary>Lets the fuzzer's containers and its znodes with a time to live expire within a run.</summary>
+    /// <summary>Enforces the fuzzer's quotas, and lets its containers and TTL znodes expire within a run.</summary>
     public static EnsembleSettings AddLimitsTo(EnsembleSettings settings, Visiting kinds) =>
         !kinds.HasFlag(Visiting.ZooKeeperFuzzer) ? settings : settings with
         {
+            EnforceQuota = true,
             ExtendedTypesEnabled = true,
             ContainerCheckIntervalMs = 2000,
             ContainerMaxNeverUsedIntervalMs = 3000,

@@ -1,3 +1,4 @@
+using System.Text;
 using Microsoft.Extensions.Logging.Abstractions;
 using Reference.Chaos;
 using Reference.Checking.Observed;
@@ -46,7 +47,7 @@ internal sealed class Operator(Visit visit) : Visitor(visit)
         try
         {
             await Cluster.RefreshAsync([]);
-            await Any<Func<Task>>(DeposeAsync, ThrottleAsync, ThrottleAsync,
+            await Any<Func<Task>>(DeposeAsync, AskByZnodeAsync, ThrottleAsync, ThrottleAsync,
                 () => SetAsync(Cluster.Controller, "min.insync.replicas", Any(2, 2, 3)))();
             Successes++;
         }
@@ -56,7 +57,20 @@ internal sealed class Operator(Visit visit) : Visitor(visit)
         }
     }
 
-    private async Task DeposeAsync()
+    private Task DeposeAsync() => ChangeAsync(znodes => znodes.DeleteAsync(MetadataKey.Controller.Path));
+
+    /// <summary>Asks for an election or a reassignment as Kafka's old tools do, perhaps for one that makes no sense.
+    /// </summary>
+    private Task AskByZnodeAsync()
+    {
+        var (partition, replicas) = (Any(0, 1, 99), Any("1,2,3", "2,3,1", "3,1,2", "1,1,2"));
+        var target = $$"""{"topic":"{{Workload.Keyed}}","partition":{{partition}},"replicas":[{{replicas}}]}""";
+        var path = Any("/admin/preferred_replica_election", "/admin/reassign_partitions");
+        var data = Encoding.ASCII.GetBytes($$"""{"version":1,"partitions":[{{target}}]}""");
+        return ChangeAsync(znodes => znodes.CreateAsync(path, Coordination.Blob.Of(data)));
+    }
+
+    private async Task ChangeAsync(Func<ZooKeeperClient, Task> change)
     {
         var settings = new ZooKeeperClientSettings
         {
@@ -66,7 +80,7 @@ internal sealed class Operator(Visit visit) : Visitor(visit)
         };
         await using var znodes = new ZooKeeperClient(settings, Visit.Access.Network, Clock, NullLogger.Instance);
         znodes.Start();
-        await znodes.DeleteAsync(MetadataKey.Controller.Path);
+        await change(znodes);
     }
 
     private async Task ThrottleAsync()

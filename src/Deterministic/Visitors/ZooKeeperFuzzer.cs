@@ -25,6 +25,7 @@ internal sealed class ZooKeeperFuzzer(Visit visit) : Visitor(visit)
         if (OneIn(10)) handshake = RawSession.New(1000) with { LastZxidSeen = long.MaxValue };
         handshake.ReadOnly = Any<bool?>(null, true);
         session ??= await RawSession.OpenAsync(Visit.Access, Random, handshake);
+        if (OneIn(20)) await SetQuotaAsync(session);
         var sent = Enumerable.Range(0, Any(1, 1, 4)).Select(_ => OneIn(2) ? Any(Common) : Any(OfferedRequests.Opcodes));
         foreach (var opcode in sent.Select(opcode => Send(session, opcode)).ToList())
         {
@@ -38,6 +39,22 @@ internal sealed class ZooKeeperFuzzer(Visit visit) : Visitor(visit)
         {
             _resumption = session.Resumption;
             session.Dispose();
+        }
+    }
+
+    private async Task SetQuotaAsync(RawSession session)
+    {
+        var folder = $"/zookeeper/quota/odd-{_requests / RequestsPerRoot}";
+        var limits = Any("count=1,bytes=-1", "count=-1,bytes=-1=;byteHardLimit=1;countHardLimit=2", "odd");
+        foreach (var path in (string[])[folder, $"{folder}/zookeeper_limits", $"{folder}/zookeeper_stats"])
+        {
+            session.Send(Opcode.Create, new CreateRecord
+            {
+                Path = path,
+                Data = Blob.Of(Encoding.ASCII.GetBytes(limits)),
+                Acl = AclRecord.Of(AclList.Open),
+            });
+            await session.ReceiveAsync();
         }
     }
 
