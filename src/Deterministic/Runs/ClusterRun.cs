@@ -43,6 +43,7 @@ internal sealed class ClusterRun
         Scheduler.Calls = Traps = new(this, places);
         Partitions = new(Checker.Report) { Changing = (broker, id) => Cues.Give(Plan.PerKind + broker, $"{id}") };
         Theorems = new(Checker.Report);
+        Coordinators = new(Checker.Report);
         Servers = [.. Plan.MachinesOf(plan.Mix).Select(plan.HostOf).Distinct().Select(host => new Server(this, host))];
         EnsembleServers = [.. Servers.Where(server => server.IsInEnsemble)];
         _byMachine = Servers.ToDictionary(server => server.Machine);
@@ -87,6 +88,8 @@ internal sealed class ClusterRun
     public PartitionWatch Partitions { get; }
 
     public TheoremWatch Theorems { get; }
+
+    public CoordinatorWatch Coordinators { get; }
 
     public Traps Traps { get; }
 

@@ -276,8 +276,10 @@ internal sealed class Server
                 _run.Theorems.Of(Id, id, first),
             ],
             Controller = (given, first) => _run.Cues.AddTo(Machine, own.Controller(given, first)),
-            Groups = (partition, given) => _run.Cues.AddTo(Machine, own.Groups(partition, given)),
-            Transactions = (partition, given) => _run.Cues.AddTo(Machine, own.Transactions(partition, given)),
+            Groups = (partition, given) => _run.Cues.AddTo(Machine,
+                [.. own.Groups(partition, given), _run.Coordinators.OfGroups(partition)]),
+            Transactions = (partition, given) => _run.Cues.AddTo(Machine,
+                [.. own.Transactions(partition, given), _run.Coordinators.OfTransactions(partition)]),
         }), Id % 2 == 0 ? null : AsIfLarge, IsInEnsemble ? NewHooks(ControllerNode.EnsembleOf(settings)) : null);
     }
 }

@@ -1,0 +1,60 @@
+using Reference.Checking;
+using Reference.Deterministic.Watching;
+using Reference.Hosting;
+using Reference.Replication.Groups;
+using Reference.Replication.Transactions;
+
+namespace Reference.Systematic.Deterministic;
+
+public class CoordinatorWatchTests
+{
+    private static readonly TopicPartition Partition = new("t", 0);
+
+    private readonly List<Broken> _broken = [];
+    private readonly CoordinatorWatch _watch;
+
+    public CoordinatorWatchTests() => _watch = new(_broken.Add);
+
+    /// <summary>The first coordinator writes three offsets, of which the log confirms two.</summary>
+    /// <param name="loaded">How many of the records each later coordinator reads.</param>
+    [Theory, Trait("Rule", "GROUP-LOAD-2")]
+    [InlineData(true, 2), InlineData(true, 2, 3), InlineData(false, 0), InlineData(false, 1), InlineData(false, 3, 2)]
+    public void A_group_coordinator_must_load_what_was_confirmed_or_loaded_before(bool isRight, params int[] loaded)
+    {
+        var core = new Core<CoordinatorState, GroupInput, GroupEffect>(
+            CoordinatorState.Start, new Coordinator(new()).Take, [_watch.OfGroups(0)]);
+        List<GroupRecord> log = [];
+        Load(0, 0);
+        for (var offset = 1; offset <= 3; offset++)
+        {
+            var offsets = Group.New("g", 0).Offsets.Add(Partition, new(offset, -1, "", 0));
+            var append = (Append)core.Take(new CommitRequested(offset, "g", -1, "", null, offsets, 0)).Effects.Single();
+            log.AddRange(append.Records);
+            if (offset < 3) core.Take(new Appended(append.Number, 0));
+        }
+
+        foreach (var (before, count) in loaded.Index()) Load(before + 1, count);
+
+        Assert.Equal(isRight ? [] : ["GROUP-LOAD-2"], _broken.Select(broken => broken.Invariant));
+
+        void Load(int epoch, int count)
+        {
+            core.Take(new Elected(epoch));
+            core.Take(new RecordsRead(epoch, [.. log.Take(count)]));
+            core.Take(new LogRead(epoch, 0));
+        }
+    }
+
+    [Theory, Trait("Rule", "TXN-LOAD-1"), InlineData(false), InlineData(true)]
+    public void A_transaction_coordinator_may_lack_only_an_unconfirmed_record(bool isConfirmed)
+    {
+        var (observer, empty) = (_watch.OfTransactions(0), TransactionsState.Start with { Epoch = 1 });
+        var store = new Store(0, new("id", new(new(7, 0), TransactionPhase.Empty, 1000, [], -1, 0)));
+        observer.Stepped(empty, new TermBegan(0), new(empty, [store]));
+        if (isConfirmed) observer.Stepped(empty, new RecordStored(0, "id"), new(empty, []));
+
+        observer.Stepped(empty, new LoadFinished(1), new(empty, []));
+
+        Assert.Equal(isConfirmed ? ["TXN-LOAD-1"] : [], _broken.Select(broken => broken.Invariant));
+    }
+}
