@@ -108,7 +108,7 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
         throw Refusal(verdict switch
         {
             EnsembleVerdict.OtherCluster =>
-                $"{Folders} belongs to cluster {Cluster}, but {ensemble} serves cluster {served}",
+                $"{Folders} belongs to cluster {Cluster} by meta.properties, but {ensemble} serves cluster {served}",
             EnsembleVerdict.UnknownTopics =>
                 $"{Folders} holds partitions, but {ensemble} knows none of their topics ({listed})",
             EnsembleVerdict.FoundedAgain => $"{ensemble} isn't the one that this broker has started with: cluster "

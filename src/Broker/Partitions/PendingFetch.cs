@@ -225,7 +225,8 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
         var (partition, below) = (offer.Partition!, offer.Fetchable.UpTo);
         var wantedBytes = offer.IsSlowed ? host.LeaderLimit.Portion(wanted.MaxBytes) : wanted.MaxBytes;
         if (FetchRules.Standard.PortionOf(wantedBytes, usedBytes, limit) is not var (maxBytes, isFirst)) return 0;
-        var read = new LogRead(wanted.Offset, maxBytes, isFirst, below, MayLend(wanted, offer, slices));
+        var read = new LogRead(wanted.Offset, maxBytes, isFirst, below, MayLend(wanted, offer, slices),
+            ReaderVerifies: IsFollower && wanted.Offset >= offer.Fetchable.HighWatermark);
         var slice = ReadLog(partition, read);
         if (slice.Length == 0) return 0;
         Old?.ConvertLater(result, wanted, partition.Settings);
@@ -266,11 +267,12 @@ public sealed partial class PendingFetch(HostedPartitions host, FetchRequest req
 
     private void Complete() => Answers.Give(this, () => _done.SetResult(_response!), _bytes);
 
-    private readonly record struct LogRead(long Offset, int MaxBytes, bool IsFirst, long Below, bool MayLend)
+    private readonly record struct LogRead(long Offset, int MaxBytes, bool IsFirst, long Below, bool MayLend,
+        bool ReaderVerifies)
     {
         public RecordSlice From(PartitionLog log, OldConsumer? old) => old?.Read(log, Offset, MaxBytes, IsFirst, Below)
             ?? (MayLend ? log.Lend(Offset, MaxBytes, Below) : null)
-            ?? log.Read(Offset, MaxBytes, IsFirst, Below);
+            ?? log.Read(Offset, MaxBytes, IsFirst, Below, ReaderVerifies);
     }
 
     /// <summary>Owns the buffers that contain the records of a fetch response. The buffers are released after the

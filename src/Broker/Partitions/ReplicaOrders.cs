@@ -106,7 +106,11 @@ internal sealed class ReplicaOrders(HostedPartitions host, ICluster cluster, Log
         if (!host.Withdrawal.HoldsRole(givenIn, cluster.RoleEpoch)) return ErrorCode.StaleBrokerEpoch;
         var commanded = topicId.ToTopicUuid();
         if (host.Find(id) is { } old && host.Replica.IsOfEarlierTopic(old.Log.TopicId, commanded, order.IsNew))
-            SetAside(old);
+        {
+            if (order.IsNew || !PartitionMetadata.IsDamagedFormOf(old.Log.TopicId, commanded)) SetAside(old);
+            else logger.LogWarning("{File} is damaged, so the broker takes the controller's word for the topic's id",
+                Path.Combine(old.Log.Root, old.Log.Folder, PartitionMetadata.Name));
+        }
         if (host.Find(id) is null && !folders.HasRoomForLogs) return RefuseNewLog(id);
         if ((host.Find(id) ?? TryCreate(id, order.IsNew)) is not { } partition) return ErrorCode.KafkaStorageError;
         partition.DropEndedRole();

@@ -10,6 +10,9 @@ internal static class AbortedIndex
 {
     public const string Suffix = ".txnindex";
 
+    /// <summary>Our own file beside the index, with the index's CRC-32C, big-endian.</summary>
+    public const string ChecksumSuffix = ".txncrc";
+
     private const int EntryBytes = 34;
 
     public static byte[] Format(IReadOnlyList<AbortedTransaction> entries)

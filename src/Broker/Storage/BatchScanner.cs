@@ -12,11 +12,12 @@ namespace Reference.Broker.Storage;
 /// records.</remarks>
 public sealed class BatchScanner(Segment segment, int position) : IDisposable
 {
-    private const int WindowSize = 256 * 1024;
+    private const int WindowSize = 256 * 1024, FirstReadBytes = 16 * 1024;
 
     private readonly long _end = segment.Length;
     private readonly byte[] _window = ArrayPool<byte>.Shared.Rent(WindowSize);
     private int _windowStart, _windowLength;
+    private long _expected = segment.BaseOffset;        // the end of the previous batch
 
     /// <summary>The position of the current batch in the file. When no valid batch is left, the position is at the end
     /// of the file, or where corrupt data begins.</summary>
@@ -36,36 +37,74 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
     /// <summary>Whether the file ends in the middle of a batch.</summary>
     public bool IsCutShort { get; private set; }
 
+    /// <summary>How many offsets are missing before the current batch.</summary>
+    internal long Gap => BaseOffset - _expected;
+
+    /// <summary>Whether the fault lies with the previous batch, whose base offset is too high.</summary>
+    internal bool FollowsMisplacedBatch { get; private set; }
+
     /// <summary>Whether the next header would consist of zeros, as in a preallocated file.</summary>
     internal bool IsAtZeros => !IsCutShort
         && !BytesAt(Position, RecordBatch.HeaderSize)[..RecordBatch.HeaderSize].ContainsAnyExcept((byte)0);
+
+    /// <summary>Starts near an offset, so that only batches below it are skipped. An index entry counts only if the
+    /// log confirms it.</summary>
+    [Rule("LOG-READ-6")]
+    internal static BatchScanner Near(Segment segment, long offset)
+    {
+        var scanner = new BatchScanner(segment, 0);
+        var at = segment.OffsetIndex.EntryUpTo(offset);
+        // Kafka's followers index several batches at once, so their entries needn't match exactly.
+        if (at >= 0 && !scanner.TryStartAt(at, offset, exactly: true) && at > 0)
+            scanner.TryStartAt(at - 1, offset - 1, exactly: false);
+        return scanner;
+    }
+
+    /// <summary>Verifies the batch at a position, before which the log ends at <paramref name="expected"/>.</summary>
+    internal static void Verify(Segment segment, int position, long expected)
+    {
+        using var scanner = new BatchScanner(segment, position) { _expected = expected };
+        scanner.MoveToIntact();
+    }
+
+    /// <summary>Moves to the next batch of a recovered segment. Returns false only at the segment's end.</summary>
+    /// <exception cref="CorruptFileException">The batch is damaged or missing.</exception>
+    [Rule("LOG-READ-2"), Rule("LOG-READ-5")]
+    internal bool MoveToIntact()
+    {
+        var hasMoved = MoveNext(verify: true);
+        if (Position >= segment.Size) return false;
+        if (!hasMoved) throw SegmentRecovery.Corrupt(segment, Position, Fault ?? SegmentRecovery.Shortened);
+        if (Gap == 0) return true;
+        var next = Position + Size < segment.Size
+            ? BinaryPrimitives.ReadInt64BigEndian(BytesAt(Position + Size, sizeof(long)))
+            : segment.NextOffset;
+        return LastOffset < next ? true : throw SegmentRecovery.Corrupt(segment, Position,
+            $"a batch between the offsets {_expected} and {next} can't have the offsets {BaseOffset} to {LastOffset}");
+    }
 
     /// <summary>Moves to the next batch. Returns false at the end of the file or if the next batch is
     /// damaged.</summary>
     /// <param name="verify">Whether to verify the checksum of the batch.</param>
     public bool MoveNext(bool verify)
     {
-        var before = Size > 0 ? LastOffset : -1;
+        var earlierGap = Size > 0 ? Gap : 0;
+        if (Size > 0) _expected = LastOffset + 1;
         Position += Size;
         Size = 0;
         if (Position == _end) return false;
+        Fault = ReadAt(Position, verify);
+        if (Fault is not null || !verify || Gap >= 0) return Fault is null;
         // The checksum doesn't cover the offset.
-        Fault = ReadAt(Position, verify)
-            ?? (verify && BaseOffset <= before ? $"offset {BaseOffset} again, after offset {before}" : null);
-        return Fault is null;
+        Fault = $"offset {BaseOffset} again, after offset {_expected - 1}";
+        FollowsMisplacedBatch = -Gap <= earlierGap;
+        return false;
     }
 
-    /// <summary>Returns the current batch's producer or marker, or null if it has neither.</summary>
-    /// <exception cref="CorruptFileException">A marker is damaged.</exception>
-    internal ProducerBatch? ReadProducer()
-    {
-        if (Producer.ProducerId < 0) return null;
-        if (!IsControl) return Producer;
-        var bytes = BytesAt(Position, Math.Min(Size, WindowSize));
-        return BatchFraming.Check(bytes) == BatchFault.None
-            ? ControlBatch.MarkerOf(new(bytes))
-            : throw SegmentRecovery.Corrupt(segment, Position, "the marker has a wrong checksum");
-    }
+    /// <summary>Returns the producer or marker of the current, verified batch, or null if it has neither.</summary>
+    internal ProducerBatch? ReadProducer() => Producer.ProducerId < 0 ? null
+        : IsControl ? ControlBatch.MarkerOf(new(BytesAt(Position, Math.Min(Size, WindowSize))))
+        : Producer;
 
     /// <summary>Returns whether the rest of the file contains an undamaged batch whose base offset is at least
     /// <c>offset</c>. The search starts one byte after the current position.</summary>
@@ -88,6 +127,16 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
     }
 
     public void Dispose() => ArrayPool<byte>.Shared.Return(_window);
+
+    private bool TryStartAt(int entry, long upTo, bool exactly)
+    {
+        var (offset, at) = segment.OffsetIndex.At(entry);
+        var fits = at > 0 && ReadAt(at, verify: !exactly) is null
+            && (exactly ? LastOffset == offset : LastOffset <= upTo);
+        if (fits) (Position, _expected) = (at, BaseOffset);
+        (Size, IsCutShort) = (0, false);
+        return fits;
+    }
 
     private string? ReadAt(int position, bool verify)
     {
@@ -130,8 +179,9 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
     {
         if (position < _windowStart || position + minBytes > _windowStart + _windowLength)
         {
+            var wanted = _windowLength == 0 ? FirstReadBytes : WindowSize;      // A search rarely needs more.
             _windowStart = position;
-            _windowLength = segment.Log.Read(position, _window.AsSpan(0, WindowSize));
+            _windowLength = segment.Log.Read(position, _window.AsSpan(0, wanted));
             if (_windowLength < minBytes)
                 throw new EndOfStreamException($"{segment.FullPath} became shorter while it was read");
         }

@@ -31,6 +31,9 @@ internal sealed class CheckpointFile
         _latest = [.. _highest];
     }
 
+    /// <inheritdoc cref="_latest"/>
+    public IReadOnlyList<KeyValuePair<PartitionId, long>> Latest => _latest;
+
     /// <summary>Returns the highest offset that the checkpoint file might contain for a partition, now or after the
     /// current write has finished. Returns 0 for a partition that isn't in the file.</summary>
     public long HighestOf(PartitionId partition) => _highest.GetValueOrDefault(partition);

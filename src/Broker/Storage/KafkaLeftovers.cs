@@ -105,7 +105,7 @@ internal static class KafkaLeftovers
     }
 
     /// <summary>Verifies the CRCs, because a lost page can leave all batch lengths intact.</summary>
-    private static bool HasRightChecksums(IDisk disk, string path)
+    public static bool HasRightChecksums(IDisk disk, string path)
     {
         using var file = disk.Open(path, create: false);
         var bytes = new byte[RecordBatch.HeaderSize];

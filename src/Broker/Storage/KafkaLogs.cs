@@ -31,7 +31,8 @@ internal static class KafkaLogs
             if (suffix is Segment.LogSuffix && file.ModifiedMs <= ownUntilMs) continue;
             var size = Walk(file, 0).Size;
             RefuseOldMessage(file, size, path);
-            if (suffix is ".log.swap" && size < file.Length)
+            if (suffix is ".log.swap"
+                && (size < file.Length || !KafkaLeftovers.HasRightChecksums(disk, $"{folder}/{name}")))
                 throw new UserError($"{path} is damaged. Kafka stopped in the middle of a compaction, so the other "
                     + "files may lack records. Move the folder of this partition out of log.dirs, and the broker "
                     + "copies the partition from another replica");

@@ -35,14 +35,26 @@ public sealed class LeaderEpochFile
             [var epoch, var start] when int.TryParse(epoch, NumberStyles.None, CultureInfo.InvariantCulture, out var e)
                 && long.TryParse(start, NumberStyles.None, CultureInfo.InvariantCulture, out var s) => (e, s),
             _ => throw CheckpointText.Corrupt(disk, path, line.Offset, "the line must contain an epoch and an offset"),
-        });
+        }).ToArray();
+        if (entries.Zip(entries.Skip(1)).Any(pair => pair.First.e >= pair.Second.e || pair.First.s > pair.Second.s))
+            throw CheckpointText.Corrupt(disk, path, 0, "the epochs and their offsets must rise");
         return new(disk, folder, [.. entries]);
     }
 
     internal static LeaderEpochFile Empty(IDisk disk, string folder) => new(disk, folder, []);
 
     /// <summary>Returns the latest leader epoch that starts before the given offset, or −1 if no epoch does.</summary>
-    public int LastBefore(long offset) => _entries.LastOrDefault(entry => entry.StartOffset < offset, (-1, 0)).Epoch;
+    public int LastBefore(long offset)
+    {
+        var (entries, low) = (_entries, -1);
+        for (var high = entries.Length; high - low > 1;)
+        {
+            var middle = (low + high) / 2;
+            if (entries[middle].StartOffset < offset) low = middle;
+            else high = middle;
+        }
+        return low < 0 ? -1 : entries[low].Epoch;
+    }
 
     /// <summary>Adds a leader epoch with its start offset. First removes every entry whose epoch is at least
     /// <c>epoch</c> or whose start offset is at least <c>startOffset</c>.</summary>

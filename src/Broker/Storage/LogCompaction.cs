@@ -86,7 +86,7 @@ public sealed class LogCompaction(
     private void BuildOffsetMap(Segment segment, long dirtyFrom)
     {
         using var scanner = new BatchScanner(segment, 0);
-        while (scanner.MoveNext(verify: false))
+        while (scanner.MoveToIntact())
         {
             if (scanner.IsControl)
             {
@@ -111,7 +111,6 @@ public sealed class LogCompaction(
             var record = new RecordReader(batch, records);
             while (record.MoveNext()) if (record.HasKey) _latest[HashOf(record.Key)] = record.Offset;
         }
-        if (scanner.Fault is { } fault) throw SegmentRecovery.Corrupt(segment, scanner.Position, fault);
     }
 
     /// <summary>Compacts one segment by copying the records that must be kept to <c>output</c>. Returns whether any
@@ -123,7 +122,7 @@ public sealed class LogCompaction(
     {
         var changed = false;
         using var scanner = new BatchScanner(segment, 0);
-        while (scanner.MoveNext(verify: true))
+        while (scanner.MoveToIntact())
         {
             using var bytes = new Bytes(segment, scanner.Position, scanner.Size);
             var batch = new RecordBatch(bytes.Span);
@@ -141,7 +140,7 @@ public sealed class LogCompaction(
             else if (count > 0 || mustStay) Write(batch, kept!, count, output);
             changed |= kept is not null || (count == 0 && !mustStay);
         }
-        return scanner.Fault is { } fault ? throw SegmentRecovery.Corrupt(segment, scanner.Position, fault) : changed;
+        return changed;
     }
 
     private bool IsLastOfProducer(RecordBatch batch) => batch.ProducerId >= 0 && Transactions.Knows(batch.ProducerId)

@@ -92,8 +92,8 @@ internal sealed class LogDirs : IDisposable
             if (MetaProperties.Read(disk) is not { } meta) continue;
             if (known is var (first, owner) && Differ(owner, meta))
                 throw new UserError($"{first.Root} belongs to broker {owner.BrokerId} of cluster {owner.ClusterId}, "
-                    + $"but {disk.Root} to broker {meta.BrokerId} of cluster {meta.ClusterId}. Remove the other "
-                    + "broker's folder from log.dirs");
+                    + $"but {disk.Root} to broker {meta.BrokerId} of cluster {meta.ClusterId}, by their "
+                    + $"{MetaProperties.Name}. Remove the other broker's folder from log.dirs");
             if (known?.Meta.ClusterId is null) known = (disk, meta);
         }
         return known?.Meta;

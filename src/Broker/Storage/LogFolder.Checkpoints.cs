@@ -1,3 +1,4 @@
+using Microsoft.Extensions.Logging;
 using Reference.Replication;
 
 namespace Reference.Broker.Storage;
@@ -5,11 +6,11 @@ namespace Reference.Broker.Storage;
 /// <summary>Stores the high watermark, the recovery point and the start offset of each log.</summary>
 public sealed partial class LogFolder
 {
-    private readonly CheckpointFile _highWatermarkFile, _recoveryPointFile, _logStartFile;
+    private readonly CheckpointFile _highWatermarkFile, _recoveryPointFile, _logStartFile, _logStartCopy;
     private readonly SortedDictionary<PartitionId, long> _highWatermarks = [];
     private Task _writing = Task.CompletedTask;
 
-    private CheckpointFile[] CheckpointFiles => [_highWatermarkFile, _recoveryPointFile, _logStartFile];
+    private CheckpointFile[] CheckpointFiles => [_highWatermarkFile, _recoveryPointFile, _logStartFile, _logStartCopy];
 
     /// <summary>Returns the high watermark that was last saved for a partition, or 0 if none was saved. The result
     /// always lies within the log.</summary>
@@ -38,9 +39,11 @@ public sealed partial class LogFolder
             .Select(entry => (entry.Key, Log: entry.Value, entry.Value.Frozen)).ToArray();
         var recoveryPoints =
             stored.Select(one => KeyValuePair.Create(one.Key, one.Frozen?.RecoveryPoint ?? one.Log.RecoveryPoint));
-        var starts = stored.Select(one => KeyValuePair.Create(one.Key, one.Frozen?.StartOffset ?? one.Log.StartOffset));
+        var starts = stored.Select(one => KeyValuePair.Create(one.Key, one.Frozen?.StartOffset ?? one.Log.StartOffset))
+            .Where(entry => entry.Value > 0).ToArray();
         _writing = _recoveryPointFile.WriteAsync(_writing, [.. recoveryPoints]);
-        return _writing = _logStartFile.WriteAsync(_writing, [.. starts.Where(entry => entry.Value > 0)]);
+        if (!starts.SequenceEqual(_logStartCopy.Latest)) _writing = _logStartCopy.WriteAsync(_writing, starts);
+        return _writing = _logStartFile.WriteAsync(_writing, starts);
     }
 
     /// <summary>Waits until all writes of checkpoint files that are in progress have finished.</summary>
@@ -65,6 +68,22 @@ public sealed partial class LogFolder
     {
         foreach (var file in CheckpointFiles)
             if (end < file.HighestOf(partition)) file.Lower(other => other == partition ? end : long.MaxValue);
+    }
+
+    /// <summary>A start that is too high would delete records on all replicas, so the lower of its two copies counts.
+    /// </summary>
+    [Rule("LOG-READ-6")]
+    private void CompareLogStarts()
+    {
+        var partitions = _logStartFile.Latest.Concat(_logStartCopy.Latest).Select(entry => entry.Key).ToArray();
+        if (!_disk.Exists(OffsetCheckpoint.LogStartCopy)) _logStartCopy.TakeOver(partitions, _logStartFile);
+        var differing = partitions.Where(one => _logStartFile.HighestOf(one) != _logStartCopy.HighestOf(one)).ToArray();
+        if (differing.Length == 0) return;
+        _log.LogWarning("{File} and {Copy} differ, for example in {Partition}, after an interrupted write or damage. "
+            + "The lower offsets count, so repeat your last DeleteRecords requests",
+            Path.Combine(_disk.Root, OffsetCheckpoint.LogStart), OffsetCheckpoint.LogStartCopy, differing[0]);
+        _logStartFile.Lower(_logStartCopy.HighestOf);
+        _logStartCopy.Lower(_logStartFile.HighestOf);
     }
 
     /// <summary>Corrects the checkpoint files when the broker starts. Any offset beyond the end of a partition's log is

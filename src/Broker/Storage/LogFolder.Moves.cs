@@ -44,6 +44,7 @@ public sealed partial class LogFolder
         _highWatermarkFile.Set(future.Partition, highWatermark);
         _recoveryPointFile.Set(future.Partition, future.Log.EndOffset);
         _logStartFile.Set(future.Partition, future.Log.StartOffset);
+        _logStartCopy.Set(future.Partition, future.Log.StartOffset);
     }
 
     /// <summary>Replaces a log of another directory by its prepared copy. The first rename decides: it gives the

@@ -23,6 +23,8 @@ public sealed partial class LogFolder
         _highWatermarkFile = new(_disk, OffsetCheckpoint.HighWatermark, faults);
         _recoveryPointFile = new(_disk, OffsetCheckpoint.RecoveryPoint, faults);
         _logStartFile = new(_disk, OffsetCheckpoint.LogStart, faults);
+        _logStartCopy = new(_disk, OffsetCheckpoint.LogStartCopy, faults);
+        if (!faults.HasAny) CompareLogStarts();
         _ledger = LogLedger.Open(_disk, forgotten);
         _journal = new(_disk, found.Notes);
         if (found.HasBeenAway && found.Listed.Count > 0) DistrustLogs();
@@ -58,7 +60,8 @@ public sealed partial class LogFolder
     internal static void TakeFromKafka(FolderSurvey found)
     {
         var disk = found.Disk;
-        foreach (var name in found.IsBackFromKafka ? [BootIdFile, LogJournal.Name, LogLedger.Name] : (string[])[])
+        string[] notes = [BootIdFile, OffsetCheckpoint.LogStartCopy, LogJournal.Name, LogLedger.Name];
+        foreach (var name in found.IsBackFromKafka ? notes : [])
         {
             disk.Delete(name);
             disk.FlushFolder("");
@@ -129,7 +132,8 @@ public sealed partial class LogFolder
     [Rule("LOG-DIR-2")]
     private void DistrustLogs()
     {
-        _log.LogWarning("{Folder}: the broker has run without this folder, so its logs may be outdated", _disk.Root);
+        _log.LogWarning("{Folder}: by the files {File}, the broker has run without this folder, so its logs may be "
+            + "outdated", _disk.Root, FolderSet.Name);
         foreach (var entry in _ledger.Entries.Values) entry.Set(LogLedger.Unknown, entry.Durable, entry.Segments);
         _ledger.Flush();
     }
@@ -160,7 +164,7 @@ public sealed partial class LogFolder
         if (missing.Length > 0)
         {
             var listed = string.Join(", ", missing.Take(MaxListed)) + (missing.Length > MaxListed ? ", …" : "");
-            _log.LogError("{Folder}: the folders of {Count} partitions that this broker stored are missing: "
+            _log.LogError("{Folder}: the folders of {Count} partitions that its log-ledger lists are missing: "
                 + "{Partitions}. {Consequence}",
                 _disk.Root, missing.Length, listed, RecopyText);
         }
@@ -169,7 +173,7 @@ public sealed partial class LogFolder
             var (now, before) = (_logs[partition], _ledger.Entries[partition]);
             var had = before.End == LogLedger.Unknown ? "more" : $"{before.Segments} up to offset {before.End}";
             _log.LogError("{Folder}: records are missing. The log has {Segments} segments up to offset {End}, but it "
-                + "had {Before}. {Consequence}",
+                + "had {Before}, says log-ledger. {Consequence}",
                 Path.Combine(_disk.Root, now.Folder), now.SegmentCount, now.EndOffset, had, RecopyText);
         }
     }

@@ -50,7 +50,8 @@ internal sealed class LogJournal : IDisposable
         FormatVersion.RefuseNewer(disk, Name, Version);
         var lines = TextFile.Read(disk, Name).Split('\n');
         HashSet<string> topics = [];
-        isWhole = lines.Length > 1 && lines[1..^1].All(line => TryApply(line, notes, topics)) && lines[^1] == "";
+        isWhole = lines.Length > 1 && lines[1..^1].All(line => TryApply(line, notes, topics)) && lines[^1] == ""
+            && $"{lines[0]}\n" == Header;
         return notes;
     }
 

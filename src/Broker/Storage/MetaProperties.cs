@@ -44,11 +44,11 @@ public sealed record MetaProperties(int BrokerId, string? ClusterId, string? Dir
     {
         var stored = Read(disk);
         if (stored is not null && stored.BrokerId != BrokerId)
-            throw new UserError($"{disk.Root} belongs to broker {stored.BrokerId}, but broker.id is {BrokerId}. Choose "
-                + $"another log.dirs, or set broker.id={stored.BrokerId}");
+            throw new UserError($"{disk.Root} belongs to broker {stored.BrokerId} by its {Name}, but broker.id is "
+                + $"{BrokerId}. Choose another log.dirs, or set broker.id={stored.BrokerId}");
         if (stored?.ClusterId is not null && stored.ClusterId != ClusterId)
-            throw new UserError($"{disk.Root} belongs to cluster {stored.ClusterId}, but the ensemble serves cluster "
-                + $"{ClusterId}. Choose another log.dirs or zookeeper.connect");
+            throw new UserError($"{disk.Root} belongs to cluster {stored.ClusterId} by its {Name}, but the ensemble "
+                + $"serves cluster {ClusterId}. Choose another log.dirs or zookeeper.connect");
         if (stored != this)
             TextFile.Replace(disk, Name, string.Create(CultureInfo.InvariantCulture,
                 $"#\n{PropertiesSyntax.Line("cluster.id", ClusterId)}\nversion=0\nbroker.id={BrokerId}\n"

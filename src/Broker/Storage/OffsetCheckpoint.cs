@@ -13,6 +13,9 @@ public static class OffsetCheckpoint
         HighWatermark = "replication-offset-checkpoint",
         LogStart = "log-start-offset-checkpoint";
 
+    /// <summary>Our own second copy of <see cref="LogStart"/>, once any log starts above 0.</summary>
+    internal const string LogStartCopy = LogStart + ".copy";
+
     internal static readonly ImmutableArray<string> All = [RecoveryPoint, HighWatermark, LogStart];
 
     /// <summary>Reads the offsets from a checkpoint file. Returns an empty dictionary if the file is missing.</summary>

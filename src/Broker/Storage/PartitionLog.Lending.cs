@@ -15,8 +15,9 @@ public sealed partial class PartitionLog
     {
         var segment = _segments[IndexOf(offset)];
         if (Math.Min(maxBytes, segment.Size - segment.SizeAtOpen) < MinLentBytes) return null;
-        if (!_cursors.TryFind(segment, offset, out var start)) start = PositionOf(segment, offset);
-        if (start < segment.SizeAtOpen) return null;
+        if (!_cursors.TryFind(segment, offset, out var start)) start = segment.Find(offset).Position;
+        // A follower asks again if it has found damage, which only a read can report.
+        if (start < segment.SizeAtOpen || start == segment.LentFrom) return null;
 
         var end = segment.Size - start <= maxBytes
             ? segment.Size
@@ -25,7 +26,7 @@ public sealed partial class PartitionLog
         var next = end == segment.Size ? segment.NextOffset : BaseOffsetAt(segment, end);
         if (next <= offset || next > below || segment.Log.Lend(start, end - start) is not { } lent) return null;
 
-        segment.LentUpTo = Math.Max(segment.LentUpTo, end);
+        (segment.LentFrom, segment.LentUpTo) = (start, Math.Max(segment.LentUpTo, end));
         _cursors.Remember(segment, next, end);
         return new(lent, start, end - start) { NextOffset = next };
     }

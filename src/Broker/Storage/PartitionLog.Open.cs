@@ -43,9 +43,12 @@ public sealed partial class PartitionLog
         var knownEnd = failure?.FlushedUpTo ?? Math.Max(recoveryPoint, entry?.End ?? 0);
         var found = new List<(int Epoch, long StartOffset)>();
         for (var i = 0; i < segments.Count; i++)
+        {
             hasLostData |= Recover(segments[i], i + 1 < segments.Count ? segments[i + 1].BaseOffset : null,
                 isLast: segments.Skip(i + 1).All(later => later.Log.Length == 0 && later.BaseOffset > knownEnd));
-        DeleteCopied(segments);
+            DeleteCopied(segments, i);
+        }
+        if (segments.Count > 0) SegmentRecovery.CheckLastOffset(segments[^1], knownEnd);
         while (!stoppedCleanly && segments is [.., var before, { Size: 0 } last]
             && Math.Max(before.NextOffset, knownEnd) < last.BaseOffset)
         {
@@ -70,8 +73,11 @@ public sealed partial class PartitionLog
         };
         opened._highWatermark = Math.Clamp(highWatermark, opened.StartOffset, opened.EndOffset);
         opened.LoadProducers(Math.Min(opened._highWatermark, indexedUpTo));
-        foreach (var (epoch, offset) in found)
-            if (epoch > epochs.LastBefore(opened.EndOffset)) epochs.Assign(epoch, offset);
+        // This broker stores an epoch before its first batch, so in its own log a batch that knows better is damaged.
+        foreach (var (epoch, offset) in entry is null || epochs.Entries.IsEmpty ? found : [])
+            if (epoch > epochs.LastBefore(opened.EndOffset)) epochs.Hold(epoch, offset);
+        epochs.Store();
+        opened.CheckLatestEpochs();
         return opened;
 
         bool Recover(Segment segment, long? next, bool isLast)
@@ -111,20 +117,18 @@ public sealed partial class PartitionLog
         }
     }
 
-    /// <summary>Deletes the segments that a compaction has already copied into the one before them.</summary>
-    [Rule("LOG-COMPACT-5")]
-    private static void DeleteCopied(List<Segment> segments)
+    /// <summary>Deletes the segments that a compaction has already copied into a recovered one. It has deleted their
+    /// indexes before, and never copies the last segment, so any other overlap comes from a damaged offset.</summary>
+    [Rule("LOG-COMPACT-5"), Rule("LOG-READ-5")]
+    private static void DeleteCopied(List<Segment> segments, int into)
     {
-        for (var i = 1; i < segments.Count;)
-        {
-            var previousEnd = segments[i - 1].NextOffset;
-            if (segments[i].BaseOffset >= previousEnd || segments[i].NextOffset > previousEnd) i++;
-            else
-            {
-                segments[i].Delete();
-                segments.RemoveAt(i);
-            }
-        }
+        var end = segments[into].NextOffset;
+        var copied = segments.Skip(into + 1).TakeWhile(later => later.BaseOffset < end).ToList();
+        if (copied.Exists(later => later == segments[^1] || later.OffsetIndex.Count + later.TimeIndex.Count > 0
+            || TornSegment.Scan(later, from: -1).End > end))
+            throw SegmentRecovery.Misplaced(segments[into], $"the next segment begins at {copied[0].BaseOffset}");
+        copied.ForEach(segment => segment.Delete());
+        segments.RemoveRange(into + 1, copied.Count);
     }
 
     /// <summary>Returns the segments that end before the next one begins.</summary>

@@ -29,7 +29,7 @@ public sealed partial class PartitionLog
     internal long WrittenBefore(long ms) =>
         _segments.TakeWhile(segment => segment.WrittenMs < ms).LastOrDefault()?.NextOffset ?? 0;
 
-    /// <summary>Reads the headers of all batches, and returns the batches of idempotent producers and the markers, in
+    /// <summary>Reads all batches, and returns the batches of idempotent producers and the markers, in
     /// the order of the log.</summary>
     /// <exception cref="CorruptFileException">A batch in the log can't be read.</exception>
     [Rule("REPL-IDEM-6")]
@@ -39,9 +39,8 @@ public sealed partial class PartitionLog
         foreach (var segment in _segments)
         {
             using var scanner = new BatchScanner(segment, 0);
-            while (scanner.MoveNext(verify: false))
+            while (scanner.MoveToIntact())
                 if (scanner.LastOffset >= StartOffset && scanner.ReadProducer() is { } batch) yield return batch;
-            if (scanner.Fault is { } fault) throw SegmentRecovery.Corrupt(segment, scanner.Position, fault);
         }
     }
 
@@ -88,11 +87,16 @@ public sealed partial class PartitionLog
     private void ReadProducers(Segment segment, long from)
     {
         LoopBudget.AssertOutside("scan", Folder);
-        using var scanner = new BatchScanner(segment, segment.OffsetIndex.PositionBefore(from));
-        while (scanner.MoveNext(verify: false) && scanner.Position < segment.Size)
+        // Batches without a producer say so in three fields, so they can be skipped without their checksums.
+        using (var headers = BatchScanner.Near(segment, from))
+        {
+            while (headers.MoveNext(verify: false) && headers is { Gap: 0, Producer: (-1, -1, -1, _, _) })
+                from = Math.Max(from, headers.BaseOffset);
+        }
+        using var scanner = BatchScanner.Near(segment, from);
+        while (scanner.MoveToIntact())
             if (scanner.LastOffset >= from && scanner.ReadProducer() is { } batch)
                 Producers.Add(batch, scanner.MaxTimestamp);
-        if (scanner.Position < segment.Size) throw SegmentRecovery.Corrupt(segment, scanner.Position, scanner.Fault!);
     }
 
     /// <summary>Saves the producers as of the log's end. Of the earlier snapshots, those at the start of a segment

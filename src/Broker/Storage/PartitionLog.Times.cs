@@ -15,8 +15,8 @@ public sealed partial class PartitionLog
         {
             if (segment.MaxTimestamp < timestamp || segment.NextOffset <= StartOffset) continue;
             var from = Math.Max(StartOffset, segment.TimeIndex.OffsetBefore(timestamp));
-            using var scanner = new BatchScanner(segment, segment.OffsetIndex.PositionBefore(from));
-            while (scanner.MoveNext(verify: false))
+            using var scanner = BatchScanner.Near(segment, from);
+            while (scanner.MoveToIntact())
             {
                 if (scanner.LastOffset < from || scanner.MaxTimestamp < timestamp) continue;
                 if (FindInBatch(segment, scanner.Position, scanner.Size, timestamp) is { } found)
@@ -37,15 +37,9 @@ public sealed partial class PartitionLog
 
     private long MaxTimestampIn(Segment segment, long below)
     {
-        var hasDeleted = segment.BaseOffset < StartOffset;
-        if (!hasDeleted && segment.NextOffset <= below) return segment.MaxTimestamp;
+        if (segment.BaseOffset >= StartOffset && segment.NextOffset <= below) return segment.MaxTimestamp;
         LoopBudget.AssertOutside("search", Folder);
-        var latest = hasDeleted ? -1 : segment.TimeIndex.LatestBelow(below);
-        var from = hasDeleted ? StartOffset : below - 1;
-        using var scanner = new BatchScanner(segment, segment.OffsetIndex.PositionBefore(from));
-        while (scanner.MoveNext(verify: false) && scanner.LastOffset < below)
-            if (scanner.LastOffset >= StartOffset) latest = Math.Max(latest, scanner.MaxTimestamp);
-        return latest;
+        return segment.LatestIn(StartOffset, below).Timestamp;
     }
 
     private (long Offset, long Timestamp)? FindInBatch(Segment segment, int position, int size, long timestamp)
@@ -55,8 +49,6 @@ public sealed partial class PartitionLog
         try
         {
             var bytes = buffer.AsMemory(0, segment.Log.Read(position, buffer.AsSpan(0, size)));
-            if (BatchFraming.Check(bytes.Span) != BatchFault.None)
-                throw SegmentRecovery.Corrupt(segment, position, "the batch has a wrong checksum");
             baseOffset = new RecordBatch(bytes.Span).BaseOffset;
             using var record = new RecordScanner(bytes, BatchCheck.DecompressionLimit(Settings));
             while (record.MoveNext())

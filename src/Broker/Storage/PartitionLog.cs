@@ -1,4 +1,3 @@
-using System.Buffers;
 using Microsoft.Extensions.Logging;
 using Reference.Hosting;
 using Reference.Replication;
@@ -140,41 +139,6 @@ public sealed partial class PartitionLog : IDisposable
             Active.Append(batches[..bytes], Settings.IndexIntervalBytes);
             NoteProducers(batches[..bytes]);
         }
-    }
-
-    /// <summary>Reads complete batches from one segment, starting with the first batch that ends at or after the given
-    /// offset.</summary>
-    /// <param name="offset">An offset from <see cref="StartOffset"/> to <see cref="EndOffset"/>.</param>
-    /// <param name="maxBytes">The maximal number of bytes to read.</param>
-    /// <param name="minOneBatch">Whether to read the first batch even if it is larger than
-    /// <paramref name="maxBytes"/>.</param>
-    /// <param name="below">Only records below this offset are returned. It is the high watermark for a consumer, or the
-    /// end of the log for a follower.</param>
-    /// <exception cref="CorruptFileException">A batch from before the broker's last start has a wrong
-    /// checksum.</exception>
-    [Rule("LOG-READ-1"), Rule("LOG-READ-2")]
-    public RecordSlice Read(long offset, int maxBytes, bool minOneBatch, long below)
-    {
-        if (offset >= Math.Min(below, EndOffset)) return RecordSlice.Empty;
-        for (var at = IndexOf(offset); at < _segments.Count; at++)
-        {
-            var segment = _segments[at];
-            if (segment.NextOffset <= offset || segment.Size == 0) continue;
-            if (!_cursors.TryFind(segment, offset, out var position)) position = PositionOf(segment, offset);
-            if (position < segment.Size) return Read(segment, position, maxBytes, minOneBatch, below);
-        }
-        return RecordSlice.Empty;
-    }
-
-    /// <summary>Returns the first offset of the batch that contains the given offset. If no batch contains the offset,
-    /// returns the offset itself.</summary>
-    [Rule("REPL-TRUNC-2")]
-    public long BatchStartAt(long offset)
-    {
-        if (offset < StartOffset || offset >= EndOffset) return offset;
-        var segment = _segments[IndexOf(offset)];
-        using var scanner = new BatchScanner(segment, PositionOf(segment, offset));
-        return scanner.MoveNext(verify: false) ? Math.Min(scanner.BaseOffset, offset) : offset;
     }
 
     /// <summary>Removes all batches that contain the given offset or later offsets. The change is on disk when this
@@ -353,71 +317,6 @@ public sealed partial class PartitionLog : IDisposable
                 // log was truncated or deleted, the flush doesn't count.
             }
         }
-    }
-
-    private RecordSlice Read(Segment segment, int position, int maxBytes, bool minOneBatch, long below)
-    {
-        var length = Math.Min(Math.Max(maxBytes, 0), segment.Size - position);
-        var hasFirst = length >= RecordBatch.HeaderSize && position + length == segment.Size;
-        if (minOneBatch && !hasFirst) length = Math.Max(length, SizeAt(segment, position));
-        if (length < RecordBatch.HeaderSize) return RecordSlice.Empty;
-        var buffer = ArrayPool<byte>.Shared.Rent(length);
-        var bytes = buffer.AsSpan(0, segment.Log.Read(position, buffer.AsSpan(0, length)));
-        if (minOneBatch && hasFirst)
-            _ = bytes.Length == length ? SizeIn(bytes, segment, position) : SizeAt(segment, position);
-        var whole = 0;
-        long next = 0;
-        while (bytes.Length - whole >= RecordBatch.HeaderSize)
-        {
-            var batch = new RecordBatch(bytes[whole..]);
-            if (batch.NextOffset > below) break;
-            if (position + whole < segment.SizeAtOpen)
-            {
-                var size = (long)RecordBatch.LengthEnd + Math.Max(batch.Size - RecordBatch.LengthEnd, 0);
-                if (size > bytes.Length - whole && position + whole + size <= segment.Size) break;
-                if (BatchFraming.Check(bytes[whole..]) != BatchFault.None)
-                {
-                    ArrayPool<byte>.Shared.Return(buffer);
-                    throw SegmentRecovery.Corrupt(segment, position + whole, "the batch has a wrong checksum");
-                }
-            }
-            if (batch.Size > bytes.Length - whole) break;
-            whole += batch.Size;
-            next = batch.NextOffset;
-        }
-        if (whole > 0)
-        {
-            _cursors.Remember(segment, next, position + whole);
-            return new(buffer, whole) { NextOffset = next };
-        }
-        ArrayPool<byte>.Shared.Return(buffer);
-        return RecordSlice.Empty;
-    }
-
-    /// <summary>Finds the first batch whose last offset is at least <c>offset</c>, and returns the batch's byte
-    /// position in the segment. If there is no such batch, returns the size of the segment.</summary>
-    private static int PositionOf(Segment segment, long offset)
-    {
-        using var scanner = new BatchScanner(segment, segment.OffsetIndex.PositionBefore(offset));
-        while (scanner.MoveNext(verify: false)) if (scanner.LastOffset >= offset) return scanner.Position;
-        if (scanner.Fault is { } fault) throw SegmentRecovery.Corrupt(segment, scanner.Position, fault);
-        return segment.Size;
-    }
-
-    private static int SizeAt(Segment segment, int position)
-    {
-        Span<byte> header = stackalloc byte[RecordBatch.LengthEnd];
-        segment.Log.Read(position, header);
-        return SizeIn(header, segment, position);
-    }
-
-    /// <exception cref="CorruptFileException">No batch at this position can have the header's size.</exception>
-    private static int SizeIn(ReadOnlySpan<byte> header, Segment segment, int position)
-    {
-        var size = new RecordBatch(header).Size;
-        return size >= RecordBatch.HeaderSize && size <= segment.Size - position
-            ? size
-            : throw SegmentRecovery.Corrupt(segment, position, $"the batch can't have a size of {size} bytes");
     }
 
     private int IndexOf(long offset)

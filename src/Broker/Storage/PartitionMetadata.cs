@@ -29,6 +29,11 @@ internal static class PartitionMetadata
         return TopicUuid.None;
     }
 
+    /// <summary>The file has no checksum, but the ids of two topics don't differ in just one character.</summary>
+    [Rule("LOG-READ-6")]
+    public static bool IsDamagedFormOf(TopicUuid stored, TopicUuid id) =>
+        $"{stored}".Zip($"{id}").Count(pair => pair.First != pair.Second) == 1;
+
     public static void Write(IDisk disk, string folder, TopicUuid id) =>
         TextFile.Replace(disk, $"{folder}/{Name}", $"version: 0\ntopic_id: {id}");
 

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Microsoft.Extensions.Logging;
 using Reference.Hosting;
 using Reference.Replication.Replicas;
@@ -14,6 +15,7 @@ internal sealed class ProducerFiles
     private readonly string _folder;
     private readonly ILogger _log;
     private readonly SortedSet<long> _snapshots = [], _indexes = [], _unflushed = [];
+    private readonly Dictionary<long, uint> _checksums = [];        // of the indexes that are known to be right
 
     /// <param name="names">The names in the log's folder.</param>
     public ProducerFiles(IDisk disk, string folder, IEnumerable<string> names, ILogger log)
@@ -22,7 +24,8 @@ internal sealed class ProducerFiles
         foreach (var file in names.Select(LogFiles.OfSegment))
         {
             if (file is (var offset, ProducerSnapshot.Suffix)) _snapshots.Add(offset);
-            else if (file is (var baseOffset, AbortedIndex.Suffix)) _indexes.Add(baseOffset);
+            else if (file is (var baseOffset, AbortedIndex.Suffix or AbortedIndex.ChecksumSuffix))
+                _indexes.Add(baseOffset);
         }
     }
 
@@ -36,8 +39,7 @@ internal sealed class ProducerFiles
         var aborted = new List<AbortedTransaction>();
         foreach (var baseOffset in _indexes)
         {
-            if (AbortedIndex.Parse(Read(baseOffset, AbortedIndex.Suffix), baseOffset) is { } entries)
-                aborted.AddRange(entries);
+            if (ReadAborted(baseOffset) is { } entries) aborted.AddRange(entries);
             else upTo = Math.Min(upTo, ReportDamage(baseOffset, AbortedIndex.Suffix));
         }
         foreach (var offset in _snapshots.Reverse().Where(offset => offset >= firstOffset && offset <= upTo).ToArray())
@@ -78,7 +80,9 @@ internal sealed class ProducerFiles
     public void AppendAborted(long baseOffset, AbortedTransaction aborted)
     {
         using var file = Open(baseOffset, AbortedIndex.Suffix);
-        file.Write(file.Length, AbortedIndex.Format([aborted]));
+        var entry = AbortedIndex.Format([aborted]);
+        file.Write(file.Length, entry);
+        StoreChecksum(baseOffset, Crc32C.Of(_checksums.GetValueOrDefault(baseOffset), entry));
         _indexes.Add(baseOffset);
         _unflushed.Add(baseOffset);
     }
@@ -98,6 +102,7 @@ internal sealed class ProducerFiles
             if (!isStored) Replace(segment.BaseOffset, bytes);
             // A killed process may have left the end of the last index in the page cache.
             else if (!_snapshots.Contains(segment.NextOffset)) _unflushed.Add(segment.BaseOffset);
+            StoreChecksum(segment.BaseOffset, Crc32C.Of(bytes));
         }
         // Otherwise the next roll would flush an older segment's index, on the event loop.
         if (_unflushed.Any(baseOffset => baseOffset != segments[^1].BaseOffset)) FlushAborted();
@@ -108,10 +113,39 @@ internal sealed class ProducerFiles
     {
         if (!_indexes.Any(baseOffset => which(baseOffset))) return;
         _disk.FlushFolder(_folder);     // No crash may bring back a deleted segment without its index.
-        foreach (var baseOffset in _indexes) if (which(baseOffset)) Delete(baseOffset, AbortedIndex.Suffix);
+        foreach (var baseOffset in _indexes.Where(which.Invoke))
+        {
+            Delete(baseOffset, AbortedIndex.ChecksumSuffix);
+            Delete(baseOffset, AbortedIndex.Suffix);
+            _checksums.Remove(baseOffset);
+        }
         _unflushed.RemoveWhere(which);
         _indexes.RemoveWhere(which);
         _disk.FlushFolder(_folder);
+    }
+
+    /// <summary>Returns null if the index is damaged. One of Kafka or an older release has no checksum yet.</summary>
+    [Rule("LOG-READ-6")]
+    private AbortedTransaction[]? ReadAborted(long baseOffset)
+    {
+        var bytes = Read(baseOffset, AbortedIndex.Suffix);
+        _checksums.Remove(baseOffset);
+        if (BinaryPrimitives.TryReadUInt32BigEndian(Read(baseOffset, AbortedIndex.ChecksumSuffix), out var stored))
+        {
+            if (stored != Crc32C.Of(bytes)) return null;
+            _checksums[baseOffset] = stored;
+        }
+        return AbortedIndex.Parse(bytes, baseOffset);
+    }
+
+    /// <summary>Needs no flush, because an outdated checksum only makes a start read the log.</summary>
+    private void StoreChecksum(long baseOffset, uint checksum)
+    {
+        if (_checksums.TryGetValue(baseOffset, out var stored) && stored == checksum) return;
+        Span<byte> bytes = stackalloc byte[sizeof(uint)];
+        BinaryPrimitives.WriteUInt32BigEndian(bytes, _checksums[baseOffset] = checksum);
+        using var file = Open(baseOffset, AbortedIndex.ChecksumSuffix);
+        file.Write(0, bytes);
     }
 
     private void FlushAborted()

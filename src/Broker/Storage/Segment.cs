@@ -43,8 +43,8 @@ public sealed class Segment : IDisposable
     /// <summary>The size of all batches in the log file, in bytes.</summary>
     public int Size { get; private set; }
 
-    /// <summary>The number of bytes that were already in the log file when the broker started. The broker verifies the
-    /// checksums of these bytes when it reads them.</summary>
+    /// <summary>The number of bytes that were already in the log file when the broker started. They never leave the
+    /// broker unverified.</summary>
     public int SizeAtOpen { get; private set; }
 
     /// <summary>The largest timestamp of the segment's records, or −1 if no record has a timestamp.</summary>
@@ -72,6 +72,9 @@ public sealed class Segment : IDisposable
 
     /// <summary>The end of the bytes that a socket may still read from the log file.</summary>
     internal int LentUpTo { get; set; }
+
+    /// <summary>The start of the bytes that were last lent, or −1.</summary>
+    internal int LentFrom { get; set; } = -1;
 
     public OffsetIndex OffsetIndex { get; }
 
@@ -232,34 +235,51 @@ public sealed class Segment : IDisposable
     internal long EndBelow(long offset)
     {
         var end = BaseOffset;
-        using var scanner = new BatchScanner(this, OffsetIndex.PositionBefore(offset - 1));
-        while (scanner.MoveNext(verify: false) && scanner.LastOffset < offset) end = scanner.LastOffset + 1;
-        return scanner.Fault is { } fault && scanner.Position < Size
-            ? throw SegmentRecovery.Corrupt(this, scanner.Position, fault)
-            : end;
+        using var scanner = BatchScanner.Near(this, offset - 1);
+        while (scanner.MoveToIntact() && scanner.LastOffset < offset) end = scanner.LastOffset + 1;
+        return end;
+    }
+
+    /// <summary>Finds the first batch that ends at or after an offset, or else returns the segment's end. The batch's
+    /// position and base offset are certain, but its checksum may be unverified.</summary>
+    /// <exception cref="CorruptFileException">A batch on the way is damaged.</exception>
+    [Rule("LOG-READ-5")]
+    internal (int Position, long BaseOffset, int LeaderEpoch) Find(long offset)
+    {
+        // A batch that adjoins the one before it confirms that one's length and offsets, which saves the checksum.
+        using (var headers = BatchScanner.Near(this, offset))
+        {
+            while (headers.MoveNext(verify: false) && headers.Gap == 0)
+                if (headers.LastOffset >= offset) return (headers.Position, headers.BaseOffset, headers.LeaderEpoch);
+        }
+        using var scanner = BatchScanner.Near(this, offset);
+        while (scanner.MoveToIntact())
+            if (scanner.LastOffset >= offset) return (scanner.Position, scanner.BaseOffset, scanner.LeaderEpoch);
+        return (Size, NextOffset, -1);
+    }
+
+    /// <summary>Returns the largest timestamp of the batches that end between two offsets, or −1, and the last offset
+    /// of the first batch that has it.</summary>
+    /// <exception cref="CorruptFileException">A batch on the way is damaged.</exception>
+    internal (long Timestamp, long Offset) LatestIn(long from, long below)
+    {
+        var latest = (Timestamp: -1L, Offset: BaseOffset);
+        using var scanner = BatchScanner.Near(this, from > BaseOffset ? from : TimeIndex.OffsetOfLatestBelow(below));
+        while (scanner.MoveToIntact() && scanner.LastOffset < below)
+            if (scanner.LastOffset >= from && scanner.MaxTimestamp > latest.Timestamp)
+                latest = (scanner.MaxTimestamp, scanner.LastOffset);
+        return latest;
     }
 
     /// <summary>Removes all batches that contain the given offset or later offsets.</summary>
     public void Truncate(long offset)
     {
+        (MaxTimestamp, _maxTimestampOffset) = LatestIn(BaseOffset, offset);
+        var (size, firstRemoved, _) = Find(offset);
+        var next = firstRemoved >= offset ? offset : EndBelow(offset);      // Compaction may have left a gap.
         OffsetIndex.Truncate(offset);
-        TimeIndex.Truncate(offset);
-        (MaxTimestamp, _maxTimestampOffset) = TimeIndex.Last;
-        using var scanner = new BatchScanner(this, OffsetIndex.PositionBefore(offset));
-        long next = Math.Min(NextOffset, offset);
-        if (scanner.Position == 0) next = BaseOffset;
-        while (scanner.MoveNext(verify: false))
-        {
-            if (scanner.LastOffset >= offset)
-            {
-                // compaction may have left a gap before this batch
-                if (scanner.BaseOffset >= offset) next = offset;
-                break;
-            }
-            next = scanner.LastOffset + 1;
-            RaiseMaxTimestamp(scanner.MaxTimestamp, scanner.LastOffset);
-        }
-        (Size, NextOffset) = (scanner.Position, next);
+        TimeIndex.Truncate(offset, MaxTimestamp);
+        (Size, NextOffset) = (size, next);
         if (Size == 0) FirstTimestamp = -1;
         CutTail();
     }

@@ -21,18 +21,22 @@ public sealed class OffsetIndex(IFile file, long baseOffset) : SegmentIndex(file
     }
 
     /// <summary>Returns the position in the log file from which a search for the given offset can start.</summary>
-    public int PositionBefore(long offset) => PositionAt(LastNotAbove(offset - baseOffset));
+    public int PositionBefore(long offset) => PositionAt(EntryUpTo(offset));
+
+    /// <summary>Returns the number of the last entry at or below an offset, or −1.</summary>
+    internal int EntryUpTo(long offset) => LastNotAbove(offset - baseOffset);
 
     /// <summary>Returns where the last batch with an entry begins, at or before a position.</summary>
     internal int BatchStartUpTo(int position) => PositionAt(LastNotAbove(position, keyAt: sizeof(int)));
 
-    private int PositionAt(int at)
+    internal (long Offset, int Position) At(int index)
     {
-        if (at < 0) return 0;
         Span<byte> entry = stackalloc byte[8];
-        Read(at, entry);
-        return BinaryPrimitives.ReadInt32BigEndian(entry[4..]);
+        Read(index, entry);
+        return (baseOffset + KeyOf(entry), BinaryPrimitives.ReadInt32BigEndian(entry[4..]));
     }
+
+    private int PositionAt(int at) => at < 0 ? 0 : At(at).Position;
 
     /// <summary>Removes all index entries at or after the given offset.</summary>
     public void Truncate(long offset) => KeepFirst(LastNotAbove(offset - 1 - baseOffset) + 1);
@@ -72,22 +76,22 @@ public sealed class TimeIndex(IFile file, long baseOffset) : SegmentIndex(file, 
 
     /// <summary>Returns the offset at which to start searching the segment for records with the given
     /// timestamp.</summary>
-    public long OffsetBefore(long timestamp)
-    {
-        var at = LastNotAbove(timestamp - 1);
-        return at < 0 ? baseOffset : At(at).Offset;
-    }
+    public long OffsetBefore(long timestamp) =>
+        SafeOffsetOf(LastNotAbove(timestamp - 1), entry => entry.Timestamp < timestamp);
 
     /// <summary>Removes all index entries at or after the given offset.</summary>
-    public void Truncate(long offset)
+    public void Truncate(long offset) => Truncate(offset, long.MaxValue);
+
+    /// <summary>Also removes those after the largest timestamp that remains, in case their offset is damaged.</summary>
+    internal void Truncate(long offset, long maxTimestamp)
     {
         var keep = Count;
-        while (keep > 0 && At(keep - 1).Offset >= offset) keep--;
+        while (keep > 0 && At(keep - 1) is var last && (last.Offset >= offset || last.Timestamp > maxTimestamp)) keep--;
         KeepFirst(keep);
     }
 
-    /// <summary>Returns the largest timestamp among the entries below an offset, or −1 if there is none.</summary>
-    internal long LatestBelow(long offset)
+    /// <summary>Returns the offset at which to start searching for the largest timestamp below an offset.</summary>
+    internal long OffsetOfLatestBelow(long offset)
     {
         int low = -1, high = Count;
         while (high - low > 1)
@@ -96,8 +100,16 @@ public sealed class TimeIndex(IFile file, long baseOffset) : SegmentIndex(file, 
             if (At(middle).Offset < offset) low = middle;
             else high = middle;
         }
-        return low < 0 ? -1 : At(low).Timestamp;
+        return SafeOffsetOf(low, entry => entry.Offset < offset);
     }
+
+    /// <summary>Returns the lower offset of an entry and the one before it, which is early enough even if either is
+    /// damaged.</summary>
+    [Rule("LOG-READ-6")]
+    private long SafeOffsetOf(int index, Func<(long Timestamp, long Offset), bool> isEarlyEnough) =>
+        index > 0 && At(index - 1) is var before && isEarlyEnough(before)
+            ? Math.Min(before.Offset, At(index).Offset)
+            : baseOffset;
 
     private (long Timestamp, long Offset) At(int index)
     {

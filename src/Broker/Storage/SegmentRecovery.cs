@@ -6,6 +6,8 @@ namespace Reference.Broker.Storage;
 /// <summary>Checks segments for damage when the broker starts, and finds the end of each segment.</summary>
 public static class SegmentRecovery
 {
+    internal const string Shortened = "the file has become shorter while the broker ran";
+
     private const string Remedy =
         "Stop the broker, move the folder of this partition out of log.dirs, and start the broker again. It then "
             + "copies the partition from the other replicas. If there are none, cut the file at that offset instead, "
@@ -26,6 +28,7 @@ public static class SegmentRecovery
         segment.BeginIndexing();
         using var whole = Reindex(segment, settings, (_, _) => { });
         segment.Seal();
+        if (whole.FollowsMisplacedBatch) throw Misplaced(segment, whole.Fault!);
         segment.EndIndexing();
         return whole.Fault is not null && ReportMissingEnd(segment, whole, log);
     }
@@ -49,6 +52,7 @@ public static class SegmentRecovery
     {
         using var scanner = Reindex(segment, settings, onBatch);
         if (scanner.Fault is not { } fault) return false;
+        if (scanner.FollowsMisplacedBatch) throw Misplaced(segment, fault);
         if (segment.NextOffset < recoveryPoint || !isLast) return ReportMissingEnd(segment, scanner, log);
         if (!settings.Preallocate && scanner.HasLaterBatch(segment.NextOffset))
         {
@@ -85,10 +89,24 @@ public static class SegmentRecovery
     public static CorruptFileException Corrupt(Segment segment, long position, string what) =>
         new(segment.FullPath, position, what, Remedy);
 
+    /// <summary>Reports that the base offset of the last batch that a segment has recovered is too high.</summary>
+    internal static CorruptFileException Misplaced(Segment segment, string evidence) =>
+        Corrupt(segment, segment.Find(segment.NextOffset - 1).Position, $"the batch has a wrong offset ({evidence})");
+
+    /// <summary>No batch follows a log's last one. So a gap before it counts as damage if the log would otherwise end
+    /// just where it is known to have ended.</summary>
+    [Rule("LOG-READ-5")]
+    internal static void CheckLastOffset(Segment last, long knownEnd)
+    {
+        if (last.NextOffset <= knownEnd || knownEnd <= last.BaseOffset) return;
+        var gap = last.Find(last.NextOffset - 1).BaseOffset - last.EndBelow(last.NextOffset - 1);
+        if (last.NextOffset - gap == knownEnd) throw Misplaced(last, $"the log ended at offset {knownEnd}");
+    }
+
     /// <summary>Reads a segment from its last index entry on. Returns false if one of the two is damaged.</summary>
     private static bool TryRestore(Segment segment)
     {
-        using var scanner = new BatchScanner(segment, segment.OffsetIndex.PositionBefore(long.MaxValue));
+        using var scanner = BatchScanner.Near(segment, long.MaxValue);
         long next = segment.BaseOffset, latest = -1, latestAt = 0;
         while (scanner.MoveNext(verify: true))
         {
@@ -96,11 +114,22 @@ public static class SegmentRecovery
             if (scanner.MaxTimestamp > latest) (latest, latestAt) = (scanner.MaxTimestamp, scanner.LastOffset);
         }
         if (scanner.Fault is not null) return false;
-        // An entry for a lost batch would make a later start report the loss again.
-        if (segment.TimeIndex.Count > 0 && segment.TimeIndex.Last.Offset >= next) return false;
+        var indexed = segment.TimeIndex.Last;
+        if (segment.TimeIndex.Count > 0 && indexed != (latest, latestAt) && !Confirms(segment, indexed)) return false;
         segment.Restore(scanner.Position, next, FirstTimestamp(segment));
         segment.RaiseMaxTimestamp(latest, latestAt);
         return true;
+    }
+
+    /// <summary>Returns whether the log has the batch that a time index entry names. Retention goes by the last entry,
+    /// and one for a lost batch would make a later start report the loss again.</summary>
+    [Rule("LOG-READ-6")]
+    private static bool Confirms(Segment segment, (long Timestamp, long Offset) entry)
+    {
+        using var scanner = BatchScanner.Near(segment, entry.Offset);
+        while (scanner.MoveNext(verify: false))
+            if (scanner.LastOffset >= entry.Offset) return scanner.MaxTimestamp == entry.Timestamp;
+        return false;
     }
 
     private static BatchScanner Reindex(Segment segment, LogSettings settings, Action<int, long> onBatch)
@@ -121,6 +150,6 @@ public static class SegmentRecovery
     private static long FirstTimestamp(Segment segment)
     {
         using var scanner = new BatchScanner(segment, 0);
-        return scanner.MoveNext(verify: false) ? scanner.MaxTimestamp : -1;
+        return scanner.MoveNext(verify: true) ? scanner.MaxTimestamp : -1;
     }
 }

@@ -9,6 +9,8 @@ internal sealed class StartFaults
     private readonly List<UserError> _refusals = [];
     private readonly List<CorruptFileException> _damage = [];
 
+    public bool HasAny => _refusals.Count + _damage.Count > 0;
+
     public void Try(Action check)
     {
         try

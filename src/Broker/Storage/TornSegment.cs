@@ -22,7 +22,7 @@ internal static class TornSegment
         {
             var (segment, next) = (segments[at], segments[at + 1].BaseOffset);
             if (next <= failure.FlushedUpTo) continue;
-            var (end, isWhole) = Scan(segment, 0);
+            var (end, isWhole) = Scan(segment, from: -1);
             if (end < next && failure.Explains(end)
                 && (!isWhole || failure.Entry is { IsGapless: true } || WasLonger(segment, end))) return at;
         }
@@ -34,14 +34,14 @@ internal static class TornSegment
     [Rule("LOG-LEDGER-3")]
     public static bool IsShorterThanIndexes(Segment segment, long next)
     {
-        var index = segment.OffsetIndex;
-        var (end, isWhole) = Scan(segment, index.Fits(segment.Length) ? index.PositionBefore(long.MaxValue) : 0);
+        var (end, isWhole) = Scan(segment, from: long.MaxValue);
         return isWhole && end < next && WasLonger(segment, end);
     }
 
-    private static (long End, bool IsWhole) Scan(Segment segment, int position)
+    /// <summary>Reads a segment that isn't recovered yet, as far as its batches are intact.</summary>
+    public static (long End, bool IsWhole) Scan(Segment segment, long from)
     {
-        using var scanner = new BatchScanner(segment, position);
+        using var scanner = from < 0 ? new(segment, 0) : BatchScanner.Near(segment, from);
         var end = segment.BaseOffset;
         while (scanner.MoveNext(verify: true)) end = scanner.LastOffset + 1;
         return (end, scanner.Fault is null);

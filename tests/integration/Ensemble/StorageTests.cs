@@ -179,6 +179,59 @@ public sealed class StorageTests
         }
     }
 
+    [Fact, Trait("Tier", "Full")]
+    public async Task A_flipped_bit_anywhere_in_a_data_folder_changes_nothing_or_names_the_file()
+    {
+        using var folder = new TemporaryFolder();
+        using (var disk = new FileDisk(folder.Path))
+        using (DataFolder.Lock(disk, 1, [1, 2, 3]))
+        using (var note = new CommitNote(disk))
+            note.Advance(Zxid.Of(1, 2));
+        await using (var server = new ServerOnDisk(folder))
+        {
+            await server.WriteAsync([.. NewEpoch, Entry(1, 1), Entry(1, 2)]);
+            await server.SnapshotAsync(Zxid.Of(1, 1), 1, 2, 3, 4);
+            await server.WriteAsync(Entry(1, 3), new Truncate(Zxid.Of(1, 2)), new AcceptEpoch(2), Entry(2, 1));
+        }
+        var files = Directory.GetFiles(folder.Path, "*", SearchOption.AllDirectories).ToDictionary(
+            path => Path.GetRelativePath(folder.Path, path).Replace('\\', '/'),
+            path => File.ReadAllBytes(path).Take(320).ToArray());       // A log's rest is preallocated zeros.
+        var right = StartOn(files, _ => { }).State;
+        Assert.NotNull(right);
+
+        Assert.Empty(
+            from path in files.Keys
+            from at in Enumerable.Range(0, files[path].Length)
+            from bit in (int[])[0, 1 + at % 7]
+            let found = StartOn(files, disk => disk.Find(path).FlipBit(at, bit))
+            where found.State != right && !found.Error.Contains(path)
+            select $"{path}, bit {bit} of byte {at}: {found}");
+    }
+
+    /// <summary>Returns the state of a server that may vote, or else why it may not.</summary>
+    private static (string? State, string Error) StartOn(Dictionary<string, byte[]> files, Action<MemoryDisk> damage)
+    {
+        var (disk, logged) = (new MemoryDisk(SystemClock.Instance), new Storage.LogOnDisk.LineLogger());
+        disk.CreateFolder(StorageNames.Folder);
+        foreach (var (path, bytes) in files) AtomicFile.Write(disk, path, bytes);
+        damage(disk);
+        try
+        {
+            using var held = DataFolder.Lock(disk, 1, [1, 2, 3]);
+            var (durable, snapshot, _) = Recovery.Run(disk, logged);
+            if (!durable.HasVote) return (null, logged[0]);
+            using var note = new CommitNote(disk);
+            Assert.Contains(note.Zxid, (Zxid[])[Zxid.Zero, Zxid.Of(1, 2)]);
+            Assert.All(durable.History.Entries, e => Assert.Equal(Entry(e.Zxid.Epoch, e.Zxid.Counter).Txn, e.Txn));
+            return ($"{durable.AcceptedEpoch} {durable.CurrentEpoch} {Convert.ToHexString(snapshot!.Value.Span)} "
+                + string.Join(' ', durable.History.Entries.Select(entry => entry.Zxid)), "");
+        }
+        catch (Exception e) when (e is CorruptFileException or UserError)
+        {
+            return (null, e.Message);
+        }
+    }
+
     [Fact]
     public async Task After_a_crash_an_installed_snapshot_is_complete_or_absent()
     {

@@ -176,6 +176,28 @@ public sealed class GroupRequests : IAsyncLifetime
         Assert.Equal([ErrorCode.None], await Commit(damaged, ("t", 0, 6, "")));
     }
 
+    [Fact, Trait("Rule", "LOG-READ-2")]
+    public async Task A_damaged_lastOffsetDelta_stops_the_broker_instead_of_rolling_offsets_back()
+    {
+        await WaitForCoordinator("g");
+        for (var offset = 1; offset <= 12; offset++) await Commit("g", ("t", 0, offset, new('m', 2000)));
+        await Stop();
+        var partition = $"{InternalTopics.ConsumerOffsets}-{OffsetsTopic.PartitionOf("g", 4)}";
+        var path = Path.Combine(_folder, partition, "00000000000000000000.log");
+        var bytes = await File.ReadAllBytesAsync(path);
+        bytes[bytes.Length / 4 + 24] ^= 1;
+        await File.WriteAllBytesAsync(path, bytes);
+        (_client, _broker) = (null, null);
+
+        var error = await Assert.ThrowsAsync<Reference.Hosting.CorruptFileException>(async () =>
+        {
+            await using var broker = await TestBroker.StartAsync(1, _ensemble!.Connect, folder: _folder);
+            await broker.Broker.Failed.WaitAsync(Limit);
+        });
+
+        Assert.Equal((path, bytes.Length / 4), (Path.GetFullPath(error.File), error.Offset));
+    }
+
     /// <summary>Writes a record to the internal topic <c>__consumer_offsets</c>. The request uses the administrator's
     /// client id, because the broker refuses this write from other clients.</summary>
     private async Task WriteAsAdmin(byte[] key, byte[] value, int partition)

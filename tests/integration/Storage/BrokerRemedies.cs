@@ -71,6 +71,20 @@ public sealed class BrokerRemedies : ConfiguredCluster
         await AssertServedAfterUncleanElection();
     }
 
+    [Fact, Trait("Rule", "LOG-ID-1")]
+    public async Task A_damaged_topic_id_is_repaired_and_costs_no_records()
+    {
+        await FillAndStop();
+        var path = Folder.At("1/t-0/partition.metadata");
+        var text = File.ReadAllText(path);
+        File.WriteAllText(path, $"{text[..^5]}{(text[^5] == 'C' ? 'A' : 'C')}{text[^4..]}");
+
+        await AssertServed();
+
+        await UntilWarned("partition.metadata");
+        Assert.Equal(text, File.ReadAllText(path));
+    }
+
     [Fact]
     public async Task A_lost_partition_can_be_restored()
     {

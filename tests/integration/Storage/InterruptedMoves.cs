@@ -87,6 +87,7 @@ public sealed class InterruptedMoves : LogOnDisk
         while (future.CopyFrom(log, 500, 0) > 0) { }
         log.TruncateTo(100);
         future.NoteTruncation(100);
+        log.Epochs.Assign(1, 100);
         log.Append(Batches.Of(100, 1, 1000, "instead of the marker"));
         Assert.False(future.IsLevelWith(log));
 

@@ -63,6 +63,8 @@ public sealed class LentBatches : LogOnDisk
         {
             Assert.Null(log.Lend(1, 150_000, below: 4));
             Assert.Null(log.Lend(1, int.MaxValue, below: 3));
+            log.Lend(1, int.MaxValue, below: 4)!.Value.Release();
+            Assert.Null(log.Lend(1, int.MaxValue, below: 4));       // The follower may have found damage.
         }
         using var reopened = Filled(4);
         Assert.Null(reopened.Lend(1, int.MaxValue, below: 4));

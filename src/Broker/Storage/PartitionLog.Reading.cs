@@ -1,0 +1,145 @@
+using System.Buffers;
+using Reference.Hosting;
+using Reference.Wire.Batches;
+
+namespace Reference.Broker.Storage;
+
+/// <summary>Reads batches by their offset, and verifies them.</summary>
+public sealed partial class PartitionLog
+{
+    /// <summary>How many of the latest leader epochs a start verifies. Truncation rarely goes back further.</summary>
+    private const int EpochsVerifiedAtStart = 3;
+
+    /// <summary>Reads complete batches from one segment, starting with the first batch that ends at or after the given
+    /// offset.</summary>
+    /// <param name="offset">An offset from <see cref="StartOffset"/> to <see cref="EndOffset"/>.</param>
+    /// <param name="maxBytes">The maximal number of bytes to read.</param>
+    /// <param name="minOneBatch">Whether to read the first batch even if it is larger than
+    /// <paramref name="maxBytes"/>.</param>
+    /// <param name="below">Only records below this offset are returned. It is the high watermark for a consumer, or the
+    /// end of the log for a follower.</param>
+    /// <exception cref="CorruptFileException">A batch is damaged or missing.</exception>
+    public RecordSlice Read(long offset, int maxBytes, bool minOneBatch, long below) =>
+        Read(offset, maxBytes, minOneBatch, below, readerVerifies: false);
+
+    /// <param name="readerVerifies">Whether to leave the checksums of this process's batches to the reader.</param>
+    [Rule("LOG-READ-1")]
+    internal RecordSlice Read(long offset, int maxBytes, bool minOneBatch, long below, bool readerVerifies)
+    {
+        if (offset >= Math.Min(below, EndOffset)) return RecordSlice.Empty;
+        for (var at = IndexOf(offset); at < _segments.Count; at++)
+        {
+            var (segment, first) = (_segments[at], offset);
+            if (segment.NextOffset <= offset || segment.Size == 0) continue;
+            if (!_cursors.TryFind(segment, offset, out var position)) (position, first, _) = segment.Find(offset);
+            if (position >= segment.Size) continue;
+            var length = Math.Min(Math.Max(maxBytes, 0), segment.Size - position);
+            if (minOneBatch && position + length < segment.Size) length = Math.Max(length, SizeAt(segment, position));
+            return length < RecordBatch.HeaderSize
+                ? RecordSlice.Empty
+                : ReadBatches(segment, position, length, first, below, readerVerifies);
+        }
+        return RecordSlice.Empty;
+    }
+
+    /// <summary>Returns the first offset of the batch that contains the given offset. If no batch contains the offset,
+    /// returns the offset itself.</summary>
+    [Rule("REPL-TRUNC-2")]
+    public long BatchStartAt(long offset)
+    {
+        if (offset < StartOffset || offset >= EndOffset) return offset;
+        using var scanner = BatchScanner.Near(_segments[IndexOf(offset)], offset);
+        while (scanner.MoveToIntact()) if (scanner.LastOffset >= offset) return Math.Min(scanner.BaseOffset, offset);
+        return offset;
+    }
+
+    /// <param name="next">The offset at which the first batch begins, unless compaction has left a gap.</param>
+    [Rule("LOG-READ-2")]
+    private RecordSlice ReadBatches(Segment segment, int position, int length, long next, long below,
+        bool readerVerifies)
+    {
+        var buffer = ArrayPool<byte>.Shared.Rent(length);
+        if (segment.Log.Read(position, buffer.AsSpan(0, length)) < length)
+            throw SegmentRecovery.Corrupt(segment, position, SegmentRecovery.Shortened);
+        var whole = 0;
+        while (length - whole >= RecordBatch.HeaderSize)
+        {
+            var rest = buffer.AsSpan(whole..length);
+            var batch = new RecordBatch(rest);
+            var at = position + whole;
+            if (SizeIn(rest, segment, at) > rest.Length) break;
+            if (batch.NextOffset > below)
+            {
+                // An empty result passes for the end of the log. After any other, the next read gets to this batch.
+                if (whole == 0) BatchScanner.Verify(segment, at, next);
+                break;
+            }
+            if ((!readerVerifies || at < segment.SizeAtOpen) && BatchFraming.Check(rest) != BatchFault.None)
+                throw SegmentRecovery.Corrupt(segment, at, "the batch has a wrong checksum");
+            if (batch.BaseOffset != next) CheckGap(segment, at, rest, next);
+            CheckEpoch(segment, at, batch.LastOffset, batch.LeaderEpoch);
+            (whole, next) = (whole + batch.Size, batch.NextOffset);
+        }
+        if (whole > 0)
+        {
+            _cursors.Remember(segment, next, position + whole);
+            return new(buffer, whole) { NextOffset = next };
+        }
+        ArrayPool<byte>.Shared.Return(buffer);
+        return RecordSlice.Empty;
+    }
+
+    /// <summary>Checks that the first of some batches fits between its neighbours, if possible without the disk.
+    /// </summary>
+    [Rule("LOG-READ-5")]
+    private static void CheckGap(Segment segment, int position, ReadOnlySpan<byte> batches, long expected)
+    {
+        var batch = new RecordBatch(batches);
+        var fits = batch.BaseOffset > expected && batches[batch.Size..] is { Length: >= sizeof(long) } later
+            && batch.NextOffset <= new RecordBatch(later).BaseOffset;
+        if (!fits) BatchScanner.Verify(segment, position, expected);
+    }
+
+    /// <summary>Neither a batch's leader epoch nor the epoch file has a checksum, so each vouches for the other.
+    /// </summary>
+    [Rule("LOG-READ-5")]
+    private void CheckEpoch(Segment segment, int position, long offset, int epoch)
+    {
+        var listed = Epochs.LastBefore(offset + 1);
+        if (epoch != listed && epoch != -1 && listed != -1)
+            throw SegmentRecovery.Corrupt(segment, position, $"the batch has leader epoch {epoch}, but the file "
+                + $"{LeaderEpochFile.Name} beside it says {listed}. If that file is the damaged one, just delete it");
+    }
+
+    /// <summary>Checks the batches on both sides of the latest epochs' starts, to which replicas truncate.</summary>
+    [Rule("LOG-READ-5")]
+    private void CheckLatestEpochs()
+    {
+        var offsets = Epochs.Entries.TakeLast(EpochsVerifiedAtStart)
+            .SelectMany(entry => (long[])[entry.StartOffset - 1, entry.StartOffset]).Append(EndOffset - 1);
+        foreach (var offset in offsets.Where(offset => offset >= StartOffset && offset < EndOffset).Distinct())
+        {
+            var segment = _segments[IndexOf(offset)];
+            var (position, first, epoch) = segment.Find(offset);
+            if (epoch == Epochs.LastBefore(offset + 1)) continue;
+            if (position < segment.Size) BatchScanner.Verify(segment, position, first);
+            CheckEpoch(segment, position, Math.Max(first, offset), epoch);
+        }
+    }
+
+    private static int SizeAt(Segment segment, int position)
+    {
+        Span<byte> header = stackalloc byte[RecordBatch.LengthEnd];
+        segment.Log.Read(position, header);
+        return SizeIn(header, segment, position);
+    }
+
+    /// <exception cref="CorruptFileException">No batch at this position can have the header's size.</exception>
+    private static int SizeIn(ReadOnlySpan<byte> header, Segment segment, int position)
+    {
+        var size = new RecordBatch(header).Size;
+        return size >= RecordBatch.HeaderSize && size <= segment.Size - position
+            ? size
+            : throw SegmentRecovery.Corrupt(segment, position, $"the batch can't have a size of {size} bytes");
+    }
+}
