@@ -57,6 +57,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Broker.Storage.LogCompaction", "Keep", "Flush"),
         LeftOut("unlowered-ledger", "Retention deletes segments that the ledger still expects.",
             "Broker.Storage.PartitionLog", "RaiseStart", "LowerLedger"),
+        LeftOut("early-end", "A read takes a batch whose last offset is damaged for the end of the log.",
+            "Broker.Storage.PartitionLog", "ReadBatches", "Verify"),
         LeftOut("unflushed-snapshot", "An ensemble server renames a snapshot, but doesn't flush the folder.",
             "Ensemble.Storage.SnapshotFile", "Publish", "FlushFolder"),
     ];

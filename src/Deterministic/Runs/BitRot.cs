@@ -6,12 +6,11 @@ using Reference.Wire.Batches;
 namespace Reference.Deterministic.Runs;
 
 /// <summary>Flips one random bit on the disk of a simulated server, or cuts a broker's segment short there.</summary>
-/// <remarks>On an ensemble server, the bit can be in any data file. On a broker, the bit is in the part of a record
-/// batch that the batch's checksum covers. Kafka's format has no checksum for a batch's offset and leader
-/// epoch.</remarks>
+/// <remarks>On an ensemble server, the bit can be in any data file. On a broker, it is in a record batch. No checksum
+/// covers a batch's offset, so that is spared unless the batches on both sides adjoin it.</remarks>
 internal static class BitRot
 {
-    private const int ChecksumAt = 17, BitsOfByte = 8;
+    private const int BitsOfByte = 8;
 
     public static void Damage(Server server, Random random)
     {
@@ -26,7 +25,7 @@ internal static class BitRot
         server.Log(LogLine.OfFault, $"{(cuts ? "the file is cut off at" : "a bit flips in")} byte {at} of {area.Path}");
     }
 
-    private static IEnumerable<Area> EnsembleFiles(Disk disk) => disk.Files
+    public static IEnumerable<Area> EnsembleFiles(Disk disk) => disk.Files
         .Where(path => path.Contains(StorageNames.Folder, StringComparison.Ordinal))
         .Select(path => new Area(path, 0, disk.Find(path).Used)).Where(area => area.End > 0);
 
@@ -34,17 +33,20 @@ internal static class BitRot
         .Where(path => path.EndsWith(".log", StringComparison.Ordinal))
         .SelectMany(path => Batches(path, disk.Find(path)));
 
-    private static IEnumerable<Area> Batches(string path, StoredFile segment)
+    /// <summary>Returns the bytes of each batch of a segment whose damage a broker must notice.</summary>
+    public static IEnumerable<Area> Batches(string path, StoredFile segment)
     {
         var header = new byte[RecordBatch.HeaderSize];
-        for (var start = 0; segment.Read(start, header) == header.Length;)
+        for (var (start, expected) = (0, -1L); segment.Read(start, header) == header.Length;)
         {
-            var end = start + new RecordBatch(header).Size;
+            var batch = new RecordBatch(header);
+            (var end, var adjoins, expected) = (start + batch.Size, batch.BaseOffset == expected, batch.NextOffset);
             if (end < start + header.Length || end > segment.Length) yield break;      // the segment has a torn tail
-            yield return new(path, start + ChecksumAt, end);
+            adjoins &= segment.Read(end, header) == header.Length && new RecordBatch(header).BaseOffset == expected;
+            yield return new(path, adjoins ? start : start + RecordBatch.LengthAt, end);
             start = end;
         }
     }
 
-    private sealed record Area(string Path, int Start, int End);
+    public sealed record Area(string Path, int Start, int End);
 }

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Reference.Deterministic.Runs;
 using Reference.Deterministic.Scheduling;
 using Reference.Ensemble.Storage;
 using Reference.Hosting;
@@ -77,7 +78,9 @@ internal sealed class EnsembleStore : IStore
             .Select(zxid => (SnapshotFile.NameOf(zxid), (int[])[0])),
     ];
 
-    public void NoteDamage(string path) => _isDamaged = true;
+    public IEnumerable<BitRot.Area> Areas() => BitRot.EnsembleFiles(_run.Disk);
+
+    public void NoteDamage(string? path) => _isDamaged = true;
 
     private static byte[] BytesOf(IEnumerable<long> zxids) => [.. MemoryMarshal.AsBytes<long>([.. zxids])];
 

@@ -1,5 +1,6 @@
 using Reference.Broker.Storage;
 using Reference.Deterministic.Machines;
+using Reference.Deterministic.Runs;
 using Reference.Deterministic.Scheduling;
 using Reference.Hosting;
 using Reference.Replication;
@@ -12,6 +13,7 @@ namespace Reference.Deterministic.Storage;
 internal sealed partial class LogStore : IStore
 {
     private const long HugeOffset = 1L << 62;
+    private const int FlipsWhileIdle = 3;
 
     private static readonly PartitionId Id = new("t", 0);
     private static readonly string[] Directories = ["a", "b"];
@@ -49,6 +51,7 @@ internal sealed partial class LogStore : IStore
     public async Task<bool> LiveAsync(int steps, bool stopsCleanly)
     {
         Open();
+        if (steps == 0 && !_isDamaged) ReadWithFlippedBits();
         var yieldOneIn = _random.Any(1, 3);
         for (; steps > 0; steps--)
         {
@@ -78,10 +81,18 @@ internal sealed partial class LogStore : IStore
         .Where(path => path.EndsWith(Segment.LogSuffix, StringComparison.Ordinal) && path.Contains($"/{Id}/"))
         .Select(path => (path, _hadGaps ? [0] : BatchesIn(_run.Disk.Find(path)).DefaultIfEmpty().ToArray()));
 
-    public void NoteDamage(string path)
+    public IEnumerable<BitRot.Area> Areas() => _run.Disk.Files.Where(path => path.Contains($"/{Id}/"))
+        .SelectMany(path => LogFiles.OfSegment(Path.GetFileName(path))?.Suffix switch
+        {
+            null => [],
+            Segment.LogSuffix => BitRot.Batches(path, _run.Disk.Find(path)),
+            _ => [new(path, 0, _run.Disk.Find(path).Used)],
+        });
+
+    public void NoteDamage(string? path)
     {
         _isDamaged = true;
-        if (_hadGaps || _run.OneIn(2)) return;
+        if (path is null || _hadGaps || _run.OneIn(2)) return;
         _run.Note("  and its indexes are deleted");
         _run.Disk.Delete(Path.ChangeExtension(path, Segment.IndexSuffix));
         _run.Disk.Delete(Path.ChangeExtension(path, Segment.TimeIndexSuffix));
@@ -140,6 +151,25 @@ internal sealed partial class LogStore : IStore
         _log.NoteHighWatermark(_highWatermark = _folders.HighWatermarkOf(Id));
         _log.TruncateTo(_log.EndOffset);        // A replica drops the epochs that have no records.
         Judge();
+    }
+
+    /// <summary>A start finds most damage in a small log, so only these flips put its readers to the test.</summary>
+    private void ReadWithFlippedBits()
+    {
+        var batches = Areas().Where(area => area.Path.EndsWith(Segment.LogSuffix, StringComparison.Ordinal)).ToArray();
+        for (var left = FlipsWhileIdle; left > 0 && _run.FlipBit(batches) is { } undo; left--)
+        {
+            try
+            {
+                Judge();
+            }
+            catch (CorruptFileException e)
+            {
+                _run.Note($"  throws: {e.Message}");
+            }
+            undo();
+            _run.Note("  and it flips back");
+        }
     }
 
     private void Judge() => new LogProperties(_run, _model, _log).CheckAll(_highWatermark);

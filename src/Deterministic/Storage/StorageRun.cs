@@ -21,15 +21,19 @@ internal interface IStore
     /// </summary>
     IEnumerable<(string Path, int[] Boundaries)> Files();
 
+    /// <summary>Returns the bytes in which a flipped bit must never lead to a wrong answer.</summary>
+    IEnumerable<BitRot.Area> Areas();
+
     /// <summary>Lets the model accept a report of lost data, and may damage what belongs to the file.</summary>
-    void NoteDamage(string path);
+    void NoteDamage(string? path = null);
 }
 
 /// <summary>One run of the storage check: a few lives of a process on one simulated machine. Any use of the disk can
 /// switch its threads, and any change of the disk can be its last.</summary>
 internal sealed class StorageRun
 {
-    private const int MachineNumber = 1, EnsembleOneIn = 5, MaxLives = 8, DamageOneIn = 8;
+    private const int MachineNumber = 1, EnsembleOneIn = 5, MaxLives = 8, DamageOneIn = 8, LivesAfterFlip = 2;
+    private const int HeaderBytes = 32;
 
     private readonly Scheduler _scheduler;
     private readonly Machine _machine;
@@ -85,6 +89,7 @@ internal sealed class StorageRun
             if (losesPower) store.LosePower();
             if (losesPower) Reach("power failure");
             else if (isBetweenSteps && !_isDamaged && OneIn(DamageOneIn)) Damage(store);
+            else if (isBetweenSteps && !_isDamaged && lives == 1 && TryFlipBit(store)) lives += LivesAfterFlip;
         }
     }
 
@@ -97,6 +102,19 @@ internal sealed class StorageRun
     {
         Reached[goal] = Reached.GetValueOrDefault(goal) + 1;
         Note($"{goal} {details}".TrimEnd());
+    }
+
+    /// <summary>Flips a bit, mostly in a header, and returns what undoes that. Returns null if there is none.</summary>
+    public Action? FlipBit(IEnumerable<BitRot.Area> among)
+    {
+        if (among.Where(area => area.End > area.Start).ToArray() is not [_, ..] areas) return null;
+        var (path, start, end) = Random.Any(areas);
+        var (at, bit) = (Random.Next(start, OneIn(4) ? end : Math.Min(end, start + HeaderBytes)), Random.Next(8));
+        Reach("flipped bit", $"{bit} of byte {at} of {path}");
+        Flip();
+        return Flip;
+
+        void Flip() => Disk.Find(path).FlipBit(at, bit);
     }
 
     /// <summary>Ends the run after this life, because the storage has rightly given up its data.</summary>
@@ -147,6 +165,14 @@ internal sealed class StorageRun
         var how = !Disk.Exists(path) ? "deleted" : kind < 2 ? $"cut at {at}" : $"zeros at {at}";
         Reach("damage", $"to {path}: {how}");
         store.NoteDamage(path);
+    }
+
+    /// <summary>Most flips make the next start fail, so they come last in a run.</summary>
+    private bool TryFlipBit(IStore store)
+    {
+        if (FlipBit(store.Areas()) is null) return false;
+        store.NoteDamage();
+        return _isDamaged = true;
     }
 
     private sealed class FragileDisk(StorageRun run, IClock clock) : Disk(run._scheduler, clock)

@@ -23,6 +23,7 @@ public class StorageCheckTests
         { "forgotten-abort", 44, ["STORE-TXN"] },
         { "unflushed-compaction", 14, ["STORE-ALARM", "STORE-END", "STORE-LOST"] },
         { "unlowered-ledger", 24, ["STORE-ALARM"] },
+        { "early-end", 1, ["STORE-LOST", "STORE-READ"] },
         { "unflushed-snapshot", 3, ["STORE-HISTORY"] },
     };
 
@@ -51,7 +52,7 @@ public class StorageCheckTests
         string[] goals =
         [
             "compacted", "removed tombstone", "marker", "truncate", "delete", "move", "kill inside a step",
-            "clean stop", "power failure", "damage", "loss reported", "snapshot", "install",
+            "clean stop", "power failure", "damage", "flipped bit", "loss reported", "snapshot", "install",
         ];
         Assert.Empty(goals.Except(report.Reached.Keys));
     }
