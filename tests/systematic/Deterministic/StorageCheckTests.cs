@@ -14,7 +14,7 @@ public class StorageCheckTests
 
     public static TheoryData<string, int, string[]> Bugs => new()
     {
-        { "skipped-compaction", 201, ["STORE-KEY"] },
+        { "skipped-compaction", 1443306746, ["STORE-KEY"] },
         { "offset-overflow", 8, ["STORE-FORMAT"] },
         { "ordered-pages", 9, ["STORE-END"] },
         { "missed-write", 94, ["STORE-ALARM", "STORE-END", "STORE-LOST"] },
