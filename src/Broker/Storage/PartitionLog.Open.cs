@@ -77,6 +77,7 @@ public sealed partial class PartitionLog
         foreach (var (epoch, offset) in entry is null || epochs.Entries.IsEmpty ? found : [])
             if (epoch > epochs.LastBefore(opened.EndOffset)) epochs.Hold(epoch, offset);
         epochs.Store();
+        opened.RepairFirstEpoch();
         opened.CheckLatestEpochs();
         return opened;
 

@@ -111,6 +111,16 @@ public sealed partial class PartitionLog
                 + $"{LeaderEpochFile.Name} beside it says {listed}. If that file is the damaged one, just delete it");
     }
 
+    /// <summary>Kafka may leave records before the first epoch, but none that are of that epoch.</summary>
+    [Rule("LOG-READ-5")]
+    private void RepairFirstEpoch()
+    {
+        if (Epochs.Entries is not [var first, ..] || first.StartOffset <= StartOffset) return;
+        var (_, offset, epoch) = _segments[IndexOf(StartOffset)].Find(StartOffset);
+        if (epoch == first.Epoch && offset < first.StartOffset)
+            Epochs.Replace(Epochs.Entries.SetItem(0, (epoch, StartOffset)));
+    }
+
     /// <summary>Checks the batches on both sides of the latest epochs' starts, to which replicas truncate.</summary>
     [Rule("LOG-READ-5")]
     private void CheckLatestEpochs()
