@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using Reference.Hosting;
 
 namespace Reference.Broker.Settings;
@@ -44,7 +45,7 @@ internal sealed record NodeSettings(bool IsBroker, bool IsController, ImmutableA
 }
 
 /// <summary>A controller that votes, and the address of its listener.</summary>
-internal sealed record Voter(int Id, string Host, int Port)
+internal sealed partial record Voter(int Id, string Host, int Port)
 {
     public const string ListForm = "a list such as 1@host-1:9093,2@host-2:9093, with no id or address twice";
 
@@ -56,6 +57,14 @@ internal sealed record Voter(int Id, string Host, int Port)
             ? all
             : [];
     }
+
+    /// <summary>Reads a list of <c>id@host:port:directory</c>. Our servers notice a replaced disk without the last
+    /// part.</summary>
+    public static ImmutableArray<Voter> ParseInitial(string list) =>
+        ParseAll([.. list.Split(',', StringSplitOptions.TrimEntries).Select(v => DirectoryId().Replace(v, "$1"))])
+            is [_, ..] voters
+            ? voters
+            : throw new UserError($"the initial controllers must be {ListForm}");
 
     /// <summary>Reads <c>host:port</c>. Like Kafka, it skips a listener's name in front, and takes no host for this
     /// one.</summary>
@@ -79,4 +88,7 @@ internal sealed record Voter(int Id, string Host, int Port)
 
     private static int NumberIn(string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number : -1;
+
+    [GeneratedRegex("(:[0-9]+):[A-Za-z0-9_-]{22}$")]
+    private static partial Regex DirectoryId();
 }

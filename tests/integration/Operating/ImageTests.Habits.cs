@@ -46,11 +46,11 @@ public sealed partial class ImageTests
     public void A_variable_that_its_image_would_ignore_changes_nothing_and_is_named(string variables, string stray)
     {
         var (plain, mixed) = (Of(variables), Of($"{variables}|{stray}"));
-        var (expected, actual) = (BrokerImage.Read(plain), BrokerImage.Read(mixed));
+        var (expected, actual) = (BrokerFile(plain), BrokerFile(mixed));
 
         Assert.Equal(expected.Keys.Select(key => (key, expected.Find(key))),
             actual.Keys.Select(k => (k, actual.Find(k))));
-        Assert.Equal((0, null), (mixed.Start.Topics.Count, mixed.Start.Cluster));
+        Assert.Equal((0, null), (BrokerImage.Plan(mixed).Topics.Length, BrokerImage.Plan(mixed).Format.Cluster));
         Assert.Contains(stray.Split('=')[0], Assert.Single(actual.Warnings));
     }
 
@@ -59,28 +59,28 @@ public sealed partial class ImageTests
     [InlineData($"{Connect}|{Told}|KAFKA_CFG_LOG_RETENTION_MS=-1", "log.retention.ms", "-1")]
     [InlineData($"{Bitnamis}|KAFKA_CFG_NUM_PARTITIONS=2|KAFKA_NUM_PARTITIONS=3", "num.partitions", "3")]
     public void Protections_count_in_either_spelling_and_Bitnamis_older_name_wins(
-        string variables, string key, string value) => Assert.Equal(value, BrokerImage.Read(Of(variables)).Find(key));
+        string variables, string key, string value) => Assert.Equal(value, BrokerFile(Of(variables)).Find(key));
 
     [Fact]
     public void The_default_four_letter_words_give_way_to_a_Java_option()
     {
         const string Key = "4lw.commands.whitelist", Port = "ZOOKEEPER_CLIENT_PORT=1";
-        Assert.Equal("ruok", EnsembleImage.Read(Of(Port), out _).Find(Key));
-        Assert.Null(EnsembleImage.Read(Of($"{Port}|KAFKA_OPTS=-Dzookeeper.{Key}=stat"), out _).Find(Key));
+        Assert.Equal("ruok", EnsembleFile(Of(Port)).Find(Key));
+        Assert.Null(EnsembleFile(Of($"{Port}|KAFKA_OPTS=-Dzookeeper.{Key}=stat")).Find(Key));
     }
 
     [Fact]
     public void A_tmpfs_for_the_log_gets_no_snapshots()
     {
         Mount("proc/self/mountinfo", "2 1 0:9 / /datalog rw - tmpfs tmpfs rw");
-        Assert.EndsWith("/data", EnsembleImage.Read(Of("ZOO_MY_ID=1"), out _).Find("dataDir"));
+        Assert.EndsWith("/data", EnsembleFile(Of("ZOO_MY_ID=1")).Find("dataDir"));
     }
 
     [Theory]
     [InlineData(22181, "ZOOKEEPER_CLIENT_PORT=22181|ZOOKEEPER_TICK_TIME=2000|ZOO_PORT_NUMBER=7")]
     [InlineData(2181, "ZOO_MY_ID=1|ZOO_SERVERS=server.1=a:1:2|ZOOKEEPER_CLIENT_PORT=7")]
     public void An_ensemble_server_ignores_the_variables_of_another_image(int port, string variables) => Assert.Equal(
-        port, EnsembleSettings.From(EnsembleImage.Read(Of(variables), out var id), id).ClientAddress.Port);
+        port, SettingsOf(EnsembleImage.Plan(Of(variables))).ClientAddress.Port);
 
     [InstalledFact(Installed.Linux)]
     public void Wurstmeisters_variables_give_the_listeners_the_id_and_the_topics()
@@ -92,7 +92,7 @@ public sealed partial class ImageTests
 
         Assert.Equal((("", 9092), ("outside", 1)), (settings.Listener, settings.Advertised));
         Assert.Equal((7, "outside-rack"), (settings.BrokerId, settings.Rack));
-        Assert.Equal(["a 3 2 ", "b 1 1 compact"], variables.Start.Topics.Select(
+        Assert.Equal(["a 3 2 ", "b 1 1 compact"], BrokerImage.Plan(variables).Topics.Select(
             t => $"{t.Name} {t.PartitionCount} {t.ReplicationFactor} {t.Configs.FirstOrDefault()?.Value}"));
         Assert.Empty(settings.Warnings);
     }
@@ -149,7 +149,7 @@ public sealed partial class ImageTests
     {
         Mount("proc/self/mountinfo", string.Join('\n', ((string[])["/data", "/datalog"]).Select(folder =>
             $"2 1 8:1 /volumes/{(named.Split(' ').Contains(folder) ? "mine" : new('a', 64))}/_data {folder} rw -")));
-        var file = EnsembleImage.Read(Of("ZOO_MY_ID=1"), out _);
+        var file = EnsembleFile(Of("ZOO_MY_ID=1"));
 
         Assert.Equal((data, log),
             (file.Find("dataDir")![_root.Path.Length..], file.Find("dataLogDir")?[_root.Path.Length..]));
@@ -160,7 +160,7 @@ public sealed partial class ImageTests
     {
         Mount("proc/self/mountinfo", "2 1 8:1 /volumes/mine/_data /data rw -");
         Mount("datalog/version-2/log.1", "");
-        var file = EnsembleImage.Read(Of("ZOO_MY_ID=1"), out _);
+        var file = EnsembleFile(Of("ZOO_MY_ID=1"));
 
         Assert.EndsWith("/datalog", file.Find("dataLogDir"));
         Assert.Contains("ends with this container", Assert.Single(file.Warnings));

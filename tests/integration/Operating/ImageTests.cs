@@ -24,7 +24,7 @@ public sealed partial class ImageTests : IDisposable
         string folder, string variables)
     {
         Assert.False(BrokerImage.IsMeant(Of($"{variables}|KAFKA_JMX_PORT=9|KAFKA_OPTS=")));
-        var settings = EnsembleSettings.From(EnsembleImage.Read(Of(variables), out var id), id);
+        var settings = SettingsOf(EnsembleImage.Plan(Of(variables)));
 
         Assert.Equal((2, 700, "b"), (settings.MyId, settings.TickTime, settings.Servers[2].Host));
         Assert.Equal(new IPEndPoint(IPAddress.Any, 2181), settings.ClientAddress);
@@ -38,7 +38,7 @@ public sealed partial class ImageTests : IDisposable
     public void The_variables_and_data_folder_of_each_common_Kafka_image_are_recognized(string folder, string variables)
     {
         Assert.True(BrokerImage.IsMeant(Of(variables)));
-        var settings = BrokerSettings.From(BrokerImage.Read(Of(variables)));
+        var settings = BrokerSettings.From(BrokerFile(Of(variables)));
 
         Assert.Equal((3, "zk:2181"), (settings.BrokerId, settings.ZooKeeperConnect));
         AssertInImage(folder, settings.LogDir);
@@ -49,8 +49,8 @@ public sealed partial class ImageTests : IDisposable
     [InlineData("KAFKA_CFG_NUM_PARTITIONS=2")]
     public void A_stray_variable_of_Bitnami_changes_no_default(string stray)
     {
-        var broker = BrokerImage.Read(Of($"{Connect}|KAFKA_ADVERTISED_LISTENERS=A://a:1|{stray}"));
-        var server = EnsembleImage.Read(Of("ZOOKEEPER_CLIENT_PORT=1|ALLOW_ANONYMOUS_LOGIN=yes"), out _);
+        var broker = BrokerFile(Of($"{Connect}|KAFKA_ADVERTISED_LISTENERS=A://a:1|{stray}"));
+        var server = EnsembleFile(Of("ZOOKEEPER_CLIENT_PORT=1|ALLOW_ANONYMOUS_LOGIN=yes"));
 
         Assert.Equal("A://0.0.0.0:1", broker.Find("listeners"));
         Assert.EndsWith("/var/lib/kafka/data", broker.Find("log.dirs"));
@@ -72,10 +72,10 @@ public sealed partial class ImageTests : IDisposable
 
         void AssertChosen(string folder, string why)
         {
-            var variables = Of(given);
-            var file = server == "kafka" ? BrokerImage.Read(variables) : EnsembleImage.Read(variables, out _);
+            ImagePlan plan = server == "kafka" ? BrokerImage.Plan(Of(given)) : EnsembleImage.Plan(Of(given));
+            var file = plan.OpenConfig();
             Assert.EndsWith(folder, file.Find("log.dirs") ?? file.Find("dataDir"));
-            Assert.EndsWith($"{folder}, because {why}", variables.FolderChoice);
+            Assert.EndsWith($"{folder}, because {why}", plan.FolderChoice);
         }
     }
 
@@ -83,10 +83,10 @@ public sealed partial class ImageTests : IDisposable
     public void Values_are_read_as_in_a_properties_file()
     {
         const string Value = "a \\\n  b\\\\c\\u0041\n";
-        Assert.Equal(@"a b\cA", BrokerImage.Read(Of($"KAFKA_X={Value}")).Find("x"));
-        Assert.Equal(@"a b\cA", EnsembleImage.Read(Of($"ZOO_X={Value}"), out _).Find("x"));
+        Assert.Equal(@"a b\cA", BrokerFile(Of($"KAFKA_X={Value}")).Find("x"));
+        Assert.Equal(@"a b\cA", EnsembleFile(Of($"ZOO_X={Value}")).Find("x"));
         Assert.Equal("KAFKA_X is refused: each of its lines but the last must end in a backslash",
-            Assert.Throws<UserError>(() => BrokerImage.Read(Of("KAFKA_X=a\nhidden"))).Message);
+            Assert.Throws<UserError>(() => BrokerFile(Of("KAFKA_X=a\nhidden"))).Message);
     }
 
     [Fact]
@@ -95,7 +95,7 @@ public sealed partial class ImageTests : IDisposable
         Mount("mnt/shared/config/server.properties", "broker.id=1\nbroker.rack=r");
         Mount("etc/kafka/secrets/word", "open\\sesame\n");
 
-        var file = BrokerImage.Read(Of("KAFKA_BROKER_ID=2|KAFKA_A_B__C___D=e|KAFKA_SSL_KEY_CREDENTIALS=word"
+        var file = BrokerFile(Of("KAFKA_BROKER_ID=2|KAFKA_A_B__C___D=e|KAFKA_SSL_KEY_CREDENTIALS=word"
             + "|KAFKA_ADVERTISED_LISTENERS=A://a:1,B://[::1]:2|KAFKA_ADMIN_SERVER_PORT=8"));
 
         string[] keys = ["broker.id", "broker.rack", "a.b_c-d", "ssl.key.password", "listeners", "admin.serverPort"];
@@ -106,7 +106,7 @@ public sealed partial class ImageTests : IDisposable
     public void Each_variable_without_effect_is_named_without_its_value()
     {
         string[] idle = ["KAFKA_HEAP_OPTS", "KAFKA_LOG4J_LOGGERS", "KAFKA_SERVICE_HOST", "KAFKA_BROKER_IT", "ZOO_X"];
-        var file = BrokerImage.Read(Of(string.Join('|', [Connect, .. idle.Select(name => $"{name}=hidden")])));
+        var file = BrokerFile(Of(string.Join('|', [Connect, .. idle.Select(name => $"{name}=hidden")])));
 
         var warnings = string.Join('\n', BrokerSettings.From(file).Warnings);
 
@@ -125,20 +125,41 @@ public sealed partial class ImageTests : IDisposable
     [InlineData("ZOO_MY_ID=one", "ZOO_MY_ID is refused")]
     public void An_unsupported_or_invalid_variable_stops_the_start(string variables, string reason) =>
         Assert.Contains(reason, Assert.Throws<UserError>(() => BrokerImage.IsMeant(Of(variables))
-            ? BrokerSettings.From(BrokerImage.Read(Of(variables)))
-            : (object)EnsembleSettings.From(EnsembleImage.Read(Of(variables), out _))).Message);
+            ? BrokerSettings.From(BrokerFile(Of(variables)))
+            : (object)EnsembleSettings.From(EnsembleFile(Of(variables)))).Message);
+
+    [Fact]
+    public void A_plan_writes_nothing_until_its_config_is_opened_and_no_override_changes_it()
+    {
+        Directory.CreateDirectory(_root.At("tmp"));
+        var plan = EnsembleImage.Plan(Of("ZOO_ENABLE_AUTH=yes|ZOO_SERVER_USERS=a|ZOO_SERVER_PASSWORDS=b|ZOO_PORT=1"));
+        Assert.Empty(Directory.GetFiles(_root.Path, "*", SearchOption.AllDirectories));
+
+        plan.OpenConfig().Override("clientPort=2");
+
+        Assert.Equal("1", plan.OpenConfig().Find("clientPort"));
+        Assert.Contains("user_a", File.ReadAllText(Assert.Single(Directory.GetFiles(_root.At("tmp")))));
+    }
 
     public void Dispose() => _root.Dispose();
 
-    private ImageVariables Of(string variables, bool? isCalledBroker = null) => new(
+    private Container Of(string variables, bool? isCalledBroker = null) => new(
         variables.Split('|', StringSplitOptions.RemoveEmptyEntries).Select(pair => pair.Split('=', 2))
-            .ToDictionary(p => p[0], p => p[1]), _root.Path)
-    {
-        IsCalledBroker = () => isCalledBroker,
-    };
+            .ToDictionary(p => p[0], p => p[1]), _root.Path, () => isCalledBroker);
 
-    private static BrokerSettings Started(ImageVariables variables) =>
-        variables.Start.Prepare(BrokerSettings.From(BrokerImage.Read(variables)));
+    private static Properties BrokerFile(Container container) => BrokerImage.Plan(container).OpenConfig();
+
+    private static Properties EnsembleFile(Container container) => EnsembleImage.Plan(container).OpenConfig();
+
+    private static EnsembleSettings SettingsOf(EnsemblePlan plan) => EnsembleSettings.From(plan.OpenConfig(), plan.Id);
+
+    private static BrokerSettings Started(Container container)
+    {
+        var plan = BrokerImage.Plan(container);
+        var settings = plan.SettingsFrom(plan.OpenConfig());
+        plan.Format.Apply(settings);
+        return settings;
+    }
 
     private void Mount(string path, string text)
     {

@@ -83,11 +83,15 @@ public static class ServerCommands
         command.SetAction((parsed, _) =>
         {
             RefuseWrongArguments(parsed);
-            var variables = ImageVariables.OfProcess();
-            if (parsed.GetValue(role) is { } named ? named == "broker" : BrokerImage.IsMeant(variables))
-                return RunBrokerAsync(parsed, BrokerImage.Read(variables), variables);
+            var container = Container.OfProcess();
+            if (parsed.GetValue(role) is { } named ? named == "broker" : BrokerImage.IsMeant(container))
+            {
+                var broker = BrokerImage.Plan(container);
+                return RunBrokerAsync(parsed, broker.OpenConfig(), broker);
+            }
             ShortPauses.Restart();
-            return RunEnsembleAsync(parsed, EnsembleImage.Read(variables, out var id), id, variables.FolderChoice);
+            var server = EnsembleImage.Plan(container);
+            return RunEnsembleAsync(parsed, server.OpenConfig(), server.Id, server.FolderChoice);
         });
         return command;
     }
@@ -120,17 +124,18 @@ public static class ServerCommands
             await run;
         });
 
-    private static Task<int> RunBrokerAsync(ParseResult parsed, Properties file, ImageVariables? container = null) =>
+    private static Task<int> RunBrokerAsync(ParseResult parsed, Properties file, BrokerPlan? plan = null) =>
         RunAsync(parsed.GetValue(UntilStdinEnds), async (loggers, stop) =>
         {
-            if (container?.FolderChoice is { } note) loggers.CreateLogger("container").LogInformation("{Note}", note);
-            var settings = Read(parsed, file, loggers, JavaSettings.AddToBroker, BrokerSettings.From) with
+            if (plan?.FolderChoice is { } note) loggers.CreateLogger("container").LogInformation("{Note}", note);
+            Func<Properties, BrokerSettings> read = plan is null ? BrokerSettings.From : plan.SettingsFrom;
+            var settings = Read(parsed, file, loggers, JavaSettings.AddToBroker, read) with
             {
                 Trace = parsed.GetValue(Trace),
                 CheckInvariants = parsed.GetValue(CheckInvariants),
             };
-            var start = container?.Start;
-            await new BrokerProcess(loggers, stop, start?.Topics ?? []).RunAsync(start?.Prepare(settings) ?? settings);
+            plan?.Format.Apply(settings);
+            await new BrokerProcess(loggers, stop, plan?.Topics ?? []).RunAsync(settings);
         });
 
     private static Properties FileOf(ParseResult parsed)

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Net;
 using System.Text.RegularExpressions;
 using Reference.Broker.Nodes;
 using Reference.Broker.Settings;
@@ -23,23 +22,6 @@ internal static partial class StorageTool
         var info = new Command("info", "Show for which node and cluster the folders are formatted.") { config };
         info.SetAction(parsed => Describe(Read(parsed.GetValue(config)!)));
         return new("kafka-storage", "Format the folders of a node with process.roles.") { random, MakeFormat(), info };
-    }
-
-    /// <summary>Reads a list of <c>id@host:port:directory</c>. Our servers notice a replaced disk without the last
-    /// part.</summary>
-    public static ImmutableArray<Voter> InitialControllers(string list) =>
-        Voter.ParseAll([.. list.Split(',', StringSplitOptions.TrimEntries).Select(v => DirectoryId().Replace(v, "$1"))])
-            is [_, ..] voters
-            ? voters
-            : throw new UserError($"the initial controllers must be {Voter.ListForm}");
-
-    /// <summary>Returns whether a node looks for controllers only at itself, so that it is a cluster's first.</summary>
-    public static bool IsOwnBootstrapServer(NodeSettings node)
-    {
-        if (node.BootstrapServers is not [var (host, port)] || node.Listeners.All(own => own.Port != port))
-            return false;
-        var address = Addresses.Resolve(host);
-        return IPAddress.IsLoopback(address) || address.Equals(Addresses.Resolve(Dns.GetHostName()));
     }
 
     private static Command MakeFormat()
@@ -73,7 +55,7 @@ internal static partial class StorageTool
             var node = settings.Node!;
             if (parsed.Has(alone) && !node.IsController) throw new UserError("--standalone needs the role controller");
             var voters = parsed.Has(alone) ? node.Voters is [_] ? [] : [node.AsOnlyVoter(settings.BrokerId)]
-                : parsed.GetValue(initial) is { } list ? InitialControllers(list)
+                : parsed.GetValue(initial) is { } list ? Voter.ParseInitial(list)
                 : [];
             if (!voters.IsEmpty && !node.Voters.IsEmpty)
                 throw new UserError($"You cannot specify {NodeKeys.Voters} and format the node with "
@@ -111,7 +93,7 @@ internal static partial class StorageTool
     private static BrokerSettings Read(string path)
     {
         var file = BrokerImage.StandsForVariables(path)
-            ? BrokerImage.Read(ImageVariables.OfProcess())
+            ? BrokerImage.Plan(Container.OfProcess()).OpenConfig()
             : Properties.ReadFile(path);
         JavaSettings.AddToBroker(file, Environment.GetEnvironmentVariable);
         return BrokerSettings.From(file) is { Node: not null } settings
@@ -140,9 +122,6 @@ internal static partial class StorageTool
 
     private static Option<string> ConfigOption() =>
         new("--config", "-c") { Description = "The node's server.properties.", Required = true };
-
-    [GeneratedRegex("(:[0-9]+):[A-Za-z0-9_-]{22}$")]
-    private static partial Regex DirectoryId();
 
     [GeneratedRegex(@"^(?<mechanism>[A-Z0-9-]+)=\[((?<key>name|password|iterations)=(?<value>[^,]*)(,\s*|\]$))+$")]
     private static partial Regex Scram();

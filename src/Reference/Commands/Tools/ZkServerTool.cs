@@ -36,11 +36,11 @@ internal static class ZkServerTool
     /// <summary>Asks with <c>srvr</c>, which every server answers, whatever its list of four-letter words.</summary>
     private static async Task<int> StatusAsync(string? path)
     {
-        int? id = null;
-        var file = path is null ? EnsembleImage.Read(ImageVariables.OfProcess(), out id) : Properties.ReadFile(path);
+        var plan = path is null ? EnsembleImage.Plan(Container.OfProcess()) : null;
+        var file = plan?.OpenConfig() ?? Properties.ReadFile(path!);
         Screen.Error(Printable.Of($"Using config: {path ?? "the container's"}"));
         JavaSettings.AddToEnsemble(file, Environment.GetEnvironmentVariable);
-        var own = EnsembleSettings.From(file, id).ClientAddress;
+        var own = EnsembleSettings.From(file, plan?.Id).ClientAddress;
         var isSecure = file.Find("secureClientPort") == $"{own.Port}";
         var isAny = own.Address.Equals(IPAddress.Any) || own.Address.Equals(IPAddress.IPv6Any);
         var host = isAny || own.Address.Equals(IPAddress.Loopback) ? "localhost" : $"{own.Address}";

@@ -19,25 +19,30 @@ internal sealed partial class BitnamiSecurity(ImageVariables variables, Properti
 
     private readonly Dictionary<(string Name, ScramMechanism Mechanism), string> _scram = [];
 
-    public static void AddToBroker(ImageVariables variables, Properties file) =>
-        new BitnamiSecurity(variables, file).AddToBroker();
+    /// <inheritdoc cref="ImagePlan.Jaas"/>
+    public (string Path, string Text)? Jaas { get; private set; }
 
-    public static void AddToEnsemble(ImageVariables variables, Properties file)
+    public ImmutableArray<FirstUser> ScramUsers() =>
+    [
+        .. _scram.Select(user => new FirstUser(user.Key.Name, user.Key.Mechanism.Name,
+            ScramPasswords.Credential(user.Key.Mechanism, user.Value).Text)),
+    ];
+
+    public void AddToEnsemble()
     {
         foreach (var name in (string[])["ZOO_TLS_CLIENT_ENABLE", "ZOO_TLS_QUORUM_ENABLE"])
             if (IsOn(variables.Take(name) ?? "")) variables.Refuse(name, UseKeys);
         if (!IsOn(variables.Take("ZOO_ENABLE_AUTH") ?? "")) return;
-        var security = new BitnamiSecurity(variables, file);
-        var users = security.Users("ZOO_SERVER_USERS", "ZOO_SERVER_PASSWORDS");
+        var users = Users("ZOO_SERVER_USERS", "ZOO_SERVER_PASSWORDS");
         if (users is []) variables.Refuse("ZOO_ENABLE_AUTH", "it needs ZOO_SERVER_USERS and ZOO_SERVER_PASSWORDS");
-        else security.AddJaas("Server", Module(Digest, null, users));
+        else AddJaas("Server", Module(Digest, null, users));
     }
 
     [GeneratedRegex("^KAFKA_((ZOOKEEPER_)?TLS_|ZOOKEEPER_PROTOCOL$"
         + "|(CLIENT|BROKER|INTER_BROKER|CONTROLLER|ZOOKEEPER|CERTIFICATE)_(USER|PASSW))")]
     public static partial Regex Variables();
 
-    private void AddToBroker()
+    public void AddToBroker()
     {
         var hasJaas = variables.Mentions($"-D{JaasFile.Key}");
         if (Mounted("kafka_jaas.conf") is { } jaas && !hasJaas) AddDefault(file, JaasFile.Key, jaas);
@@ -56,8 +61,6 @@ internal sealed partial class BitnamiSecurity(ImageVariables variables, Properti
             if (protocol.EndsWith("SSL", StringComparison.Ordinal)) AddTls(name);
             if (protocol.StartsWith("SASL", StringComparison.Ordinal)) AddLogins(name, hasJaas);
         }
-        variables.Start.Users.AddRange(_scram.Select(user => new FirstUser(user.Key.Name, user.Key.Mechanism.Name,
-            ScramPasswords.Credential(user.Key.Mechanism, user.Value).Text)));
     }
 
     private void AddLogins(string listener, bool hasJaas)
@@ -153,12 +156,10 @@ internal sealed partial class BitnamiSecurity(ImageVariables variables, Properti
 
     private static string Quoted(string text) => $"\"{text.Replace(@"\", @"\\").Replace("\"", "\\\"")}\"";
 
-    /// <summary>Only this user can read the file. Health checks write it again, so it has a fixed name.</summary>
+    /// <summary>Health checks write the file again, so it has a fixed name.</summary>
     private void AddJaas(string section, string module)
     {
-        var (draft, path) = (Path.GetTempFileName(), variables.PathOf($"/tmp/{section}-{Posix.UserName}.jaas"));
-        File.WriteAllText(draft, $"{section} {{ {module} }};\n");
-        File.Move(draft, path, overwrite: true);
-        AddDefault(file, JaasFile.Key, path);
+        Jaas = (variables.PathOf($"/tmp/{section}-{Posix.UserName}.jaas"), $"{section} {{ {module} }};\n");
+        AddDefault(file, JaasFile.Key, Jaas.Value.Path);
     }
 }

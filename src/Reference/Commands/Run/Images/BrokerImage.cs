@@ -22,13 +22,14 @@ internal static partial class BrokerImage
     /// <summary>Returns whether the container is to be a broker. The images of ZooKeeper and of Apache Kafka both
     /// need no variable, so the container's name may have to decide.</summary>
     /// <exception cref="UserError">It could be either server.</exception>
-    public static bool IsMeant(ImageVariables variables)
+    public static bool IsMeant(Container container)
     {
+        var variables = new ImageVariables(container);
         var isBroker = HasEither("ZOOKEEPER_CONNECT") || HasEither("PROCESS_ROLES")
             || MountedFile(variables) is not null;
         if (isBroker && !EnsembleImage.IsNamed(variables)) return true;
         if (!isBroker && EnsembleImage.IsSuggested(variables)) return false;
-        return variables.IsCalledBroker() ?? (isBroker
+        return container.IsCalledBroker() ?? (isBroker
             ? throw new UserError("the variables describe both a broker and an ensemble server. Remove those of one, "
                 + "or give the command container broker or container ensemble")
             : variables.Names.Any(OfBrokersAlone().IsMatch));
@@ -37,36 +38,42 @@ internal static partial class BrokerImage
     }
 
     /// <exception cref="UserError">A variable is refused.</exception>
-    public static Properties Read(ImageVariables variables)
+    public static BrokerPlan Plan(Container container)
     {
-        var images = Candidates(variables);
-        var isBitnami = images.HasFlag(KafkaImage.Bitnami);
-        var mounted = MountedFile(variables);
+        var variables = new ImageVariables(container);
+        var (images, mounted) = (Candidates(variables), MountedFile(variables));
         var file = mounted is null ? Properties.Parse($"{Prefix}*", []) : Properties.ReadFile(mounted);
-        var wantsKRaft = isBitnami && IsOn(variables.Take("KAFKA_ENABLE_KRAFT") ?? "");
-        if (images.HasFlag(KafkaImage.Wurstmeister)) WurstmeisterImage.RunScripts(variables);
-        if (images != KafkaImage.Bitnami) ReadSecrets(variables, file);
-        foreach (var name in variables.Left(Prefix).Where(name => !IsForScripts(name)).OrderBy(Rank))
-            if (KeyIn(name, variables.Peek(name)!, images) is { } key)
-                file.Set(KeyOf(key, BrokerKeys.Table), variables.TakeProperty(name), name);
-
-        AddFolder(variables, file, images);
-        if (images.HasFlag(KafkaImage.Wurstmeister)) WurstmeisterImage.AddListeners(file);
-        if (mounted is null || variables.Has($"{Prefix}ADVERTISED_LISTENERS")) AddListeners(file, images);
-        var isAlone = file.Find(NodeKeys.Roles) is null && (wantsKRaft || file.Find("zookeeper.connect") is null);
-        if (mounted is null && (isAlone || (isBitnami && file.Find(NodeKeys.Roles) is not null))) AddNode(file);
-        if (mounted is null && (isAlone || !images.HasFlag(KafkaImage.Confluent)))
-            foreach (var key in InternalReplicas) AddDefault(file, key, "1");
-        variables.Start.FitsInternalTopics = images != KafkaImage.Confluent && file.Find(OffsetReplicas) is null;
-        if (file.Find(NodeKeys.Roles) is not null) ReadCluster(variables, images);
-        if (isBitnami) BitnamiSecurity.AddToBroker(variables, file);
+        var topics = images.HasFlag(KafkaImage.Wurstmeister) ? WurstmeisterImage.RunScripts(variables) : [];
+        ReadKeys(variables, file, images);
+        var folderChoice = AddFolder(variables, file, images);
+        AddListeners(variables, file, images, isMounted: mounted is not null);
+        AddClusterDefaults(variables, file, images, isMounted: mounted is not null);
+        var format = ReadFormat(variables, file, images);
+        var security = new BitnamiSecurity(variables, file);
+        if (images.HasFlag(KafkaImage.Bitnami)) security.AddToBroker();
         variables.Finish(file, $"{NameOf(images)} would ignore them");
-        return file;
+        return new(file)
+        {
+            FolderChoice = folderChoice,
+            Jaas = security.Jaas,
+            Format = format,
+            Users = security.ScramUsers(),
+            Topics = topics,
+            FitsInternalTopics = images != KafkaImage.Confluent && file.Find(OffsetReplicas) is null,
+        };
     }
 
     /// <summary>Confluent's image writes its variables into a file before it runs people's own lines, and ours doesn't.
     /// </summary>
     public static bool StandsForVariables(string path) => path == "/etc/kafka/kafka.properties" && !File.Exists(path);
+
+    private static void ReadKeys(ImageVariables variables, Properties file, KafkaImage images)
+    {
+        if (images != KafkaImage.Bitnami) ReadSecrets(variables, file);
+        foreach (var name in variables.Left(Prefix).Where(name => !IsForScripts(name)).OrderBy(Rank))
+            if (KeyIn(name, variables.Peek(name)!, images) is { } key)
+                file.Set(KeyOf(key, BrokerKeys.Table), variables.TakeProperty(name), name);
+    }
 
     /// <summary>A later variable wins. At Bitnami, that is the one without <c>CFG_</c>. But folders were written with
     /// the id and the place that the other gives.</summary>
@@ -83,13 +90,13 @@ internal static partial class BrokerImage
     private static string? MountedFile(ImageVariables variables) =>
         ConfigFolders.Select(folder => variables.PathOf($"{folder}/server.properties")).FirstOrDefault(File.Exists);
 
-    private static void AddFolder(ImageVariables variables, Properties file, KafkaImage images)
+    private static string? AddFolder(ImageVariables variables, Properties file, KafkaImage images)
     {
-        if ((file.Find("log.dirs") ?? file.Find("log.dir")) is not null) return;
+        if ((file.Find("log.dirs") ?? file.Find("log.dir")) is not null) return null;
         // Confluent's image can't start on a folder that it may not write, but Apache's leaves that folder alone.
         var isApache = Directory.Exists(variables.PathOf(ImageFolders.OfApache))
             || (file.Find(NodeKeys.Roles) is not null && !ImageFolders.IsWritable(variables, ConfluentData));
-        var folder = ImageFolders.Choose(variables, file,
+        var (folder, choice) = ImageFolders.Choose(variables, file,
             images == KafkaImage.Bitnami ? BitnamiData : isApache ? ImageFolders.OfApache : ConfluentData,
             [
                 ImageFolders.OfApache, ConfluentData, BitnamiData, "/tmp/kraft-combined-logs",
@@ -97,10 +104,13 @@ internal static partial class BrokerImage
             ],
             "meta.properties");
         AddDefault(file, "log.dirs", variables.PathOf(folder));
+        return choice;
     }
 
-    private static void AddListeners(Properties file, KafkaImage images)
+    private static void AddListeners(ImageVariables variables, Properties file, KafkaImage images, bool isMounted)
     {
+        if (images.HasFlag(KafkaImage.Wurstmeister)) WurstmeisterImage.AddListeners(file);
+        if (isMounted && !variables.Has($"{Prefix}ADVERTISED_LISTENERS")) return;
         var (bound, told) = (file.Find(Bound), file.Find(Told));
         if (told is null && bound is not null && images == KafkaImage.Bitnami
             && file.Find(NodeKeys.Roles) is not "controller")
@@ -108,6 +118,18 @@ internal static partial class BrokerImage
         // Bitnami's image listens on Kafka's default port, whichever port it advertises.
         if (told is not null && !(images == KafkaImage.Bitnami && DefaultListener().IsMatch(told)))
             AddDefault(file, Bound, Host().Replace(told, "://0.0.0.0:"));
+    }
+
+    /// <summary>Adds what the images' own files say about roles and replicas. A mounted file replaces those.</summary>
+    private static void AddClusterDefaults(ImageVariables variables, Properties file, KafkaImage images, bool isMounted)
+    {
+        var (isBitnami, hasRoles) = (images.HasFlag(KafkaImage.Bitnami), file.Find(NodeKeys.Roles) is not null);
+        var wantsKRaft = isBitnami && IsOn(variables.Take("KAFKA_ENABLE_KRAFT") ?? "");
+        if (isMounted) return;
+        var isAlone = !hasRoles && (wantsKRaft || file.Find("zookeeper.connect") is null);
+        if (isAlone || (isBitnami && hasRoles)) AddNode(file);
+        if (isAlone || !images.HasFlag(KafkaImage.Confluent))
+            foreach (var key in InternalReplicas) AddDefault(file, key, "1");
     }
 
     /// <summary>Completes the settings of a cluster of one node, for which several images have defaults.</summary>
@@ -133,13 +155,13 @@ internal static partial class BrokerImage
                 $"{file.Find("node.id")}@{Addresses.Join(at.Host is "0.0.0.0" ? "localhost" : at.Host, at.Port)}");
     }
 
-    private static void ReadCluster(ImageVariables variables, KafkaImage images)
+    private static NodeFormat ReadFormat(ImageVariables variables, Properties file, KafkaImage images)
     {
-        var start = variables.Start;
-        if (images.HasFlag(KafkaImage.Confluent)) start.Cluster = Take("CLUSTER_ID");
-        if (start.Cluster is not null || !images.HasFlag(KafkaImage.Bitnami)) return;
-        (start.Cluster, start.StoredClusterWins) = (Take("KAFKA_CLUSTER_ID") ?? Take("KAFKA_KRAFT_CLUSTER_ID"), true);
-        start.InitialControllers = Take("KAFKA_INITIAL_CONTROLLERS");
+        if (file.Find(NodeKeys.Roles) is null) return new(Cluster: null);
+        var cluster = images.HasFlag(KafkaImage.Confluent) ? Take("CLUSTER_ID") : null;
+        if (cluster is not null || !images.HasFlag(KafkaImage.Bitnami)) return new(cluster);
+        return new(Take("KAFKA_CLUSTER_ID") ?? Take("KAFKA_KRAFT_CLUSTER_ID"), StoredClusterWins: true,
+            Take("KAFKA_INITIAL_CONTROLLERS"));
 
         string? Take(string name) => variables.Take(name)?.Trim() is [_, ..] value ? value : null;
     }

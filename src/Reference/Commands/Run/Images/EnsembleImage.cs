@@ -47,23 +47,23 @@ internal static partial class EnsembleImage
         variables.Left("ZOO") is not [] || variables.HasAny("ALLOW_ANONYMOUS_LOGIN")
         || MountedFile(variables) is not null;
 
-    /// <param name="variables">The environment.</param>
-    /// <param name="id">The server's id, or null if <c>myid</c> has it or none is needed.</param>
     /// <exception cref="UserError">A variable is refused.</exception>
-    public static Properties Read(ImageVariables variables, out int? id)
+    public static EnsemblePlan Plan(Container container)
     {
+        var variables = new ImageVariables(container);
         var mounted = MountedFile(variables);
         var prefixes = PrefixesOf(variables);
         variables.Take("ZOO_CONF_DIR");
         var file = mounted is null ? Properties.Parse("ZOO*", []) : Properties.ReadFile(mounted);
-        if (prefixes.Contains("ZOO_")) BitnamiSecurity.AddToEnsemble(variables, file);
-        if (mounted is null) ReadVariables(variables, file, prefixes);
-        KeepTogether(variables, file);
+        var security = new BitnamiSecurity(variables, file);
+        if (prefixes.Contains("ZOO_")) security.AddToEnsemble();
+        var folderChoice = mounted is null ? ReadVariables(variables, file, prefixes) : null;
+        folderChoice = KeepTogether(variables, file) ?? folderChoice;
         OpenToAll(file);
-        id = IdOf(variables, file, prefixes);
+        var id = IdOf(variables, file, prefixes);
         variables.Finish(file,
             mounted is null ? "the image that the others are for would ignore them" : $"{mounted} has the settings");
-        return file;
+        return new(file) { Id = id, FolderChoice = folderChoice, Jaas = security.Jaas };
     }
 
     /// <summary>Unlike our own default, ZooKeeper's is to listen on all addresses.</summary>
@@ -91,7 +91,8 @@ internal static partial class EnsembleImage
             : Prefixes;
     }
 
-    private static void ReadVariables(ImageVariables variables, Properties file, string[] prefixes)
+    /// <returns>The <see cref="ImagePlan.FolderChoice"/>.</returns>
+    private static string? ReadVariables(ImageVariables variables, Properties file, string[] prefixes)
     {
         var isBare = variables.Left("ZOO") is [] && !variables.HasAny("ALLOW_ANONYMOUS_LOGIN");
         if (isBare)
@@ -106,7 +107,7 @@ internal static partial class EnsembleImage
         AddLines(file, "ZOO_CFG_EXTRA", extra);
 
         // A server that is given only dataDir keeps all there, where its volume is.
-        if (file.Find(DataKey) is null) AddFolders(variables, file, suggested);
+        var folderChoice = file.Find(DataKey) is null ? AddFolders(variables, file, suggested) : null;
         // Older versions of each image answer ruok, which tells nothing. wurstmeister's has only such a version.
         var words = isBare ? "ruok,stat,mntr,conf,isro" : suggested == Bitnami ? "ruok,mntr" : "ruok";
         if (!variables.Mentions($"-Dzookeeper.{Whitelist}")) AddDefault(file, Whitelist, words);
@@ -114,26 +115,28 @@ internal static partial class EnsembleImage
         if ((file.Find("secureClientPort") ?? file.Find("dynamicConfigFile")) is null
             && !file.WithPrefix("server.").Any(line => line.Value.Contains(';')))
             AddDefault(file, "clientPort", "2181");
+        return folderChoice;
     }
 
     /// <summary>A server needs both its folders. If only one of them outlasts the container, the other must not be
     /// used, or the next container would refuse to start.</summary>
-    private static void KeepTogether(ImageVariables variables, Properties file)
+    /// <returns>The <see cref="ImagePlan.FolderChoice"/>, if this changes it.</returns>
+    private static string? KeepTogether(ImageVariables variables, Properties file)
     {
         if (file.Find(DataKey) is not { } data || file.Find(LogKey) is not { } log
             || variables.Outlasts(data) == variables.Outlasts(log))
-            return;
+            return null;
         var (lasting, passing) = variables.Outlasts(data) ? (data, log) : (log, data);
         var hasOnlyLog = Has(log, StorageNames.Folder) && !Has(log, StorageNames.Members);
         if (hasOnlyLog || Has(passing, StorageNames.Folder) || Has(passing, StorageNames.MyId))
         {
             file.Warn(LogKey, $"{passing} ends with this container, and {lasting} is useless without it. Move its "
                 + "files to a named volume");
-            return;
+            return null;
         }
         file.Take(LogKey);
         file.Set(DataKey, lasting, "the image's default");
-        variables.FolderChoice = $"the log and the snapshots are both in {lasting}, because {passing} isn't mounted";
+        return $"the log and the snapshots are both in {lasting}, because {passing} isn't mounted";
 
         static bool Has(string folder, string name) => Path.Exists($"{folder}/{name}");
     }
@@ -146,13 +149,14 @@ internal static partial class EnsembleImage
         : variables.HasAny("ALLOW_ANONYMOUS_LOGIN", "ALLOW_EMPTY_PASSWORD") ? Bitnami
         : Official;
 
-    private static void AddFolders(ImageVariables variables, Properties file, string suggested)
+    private static string AddFolders(ImageVariables variables, Properties file, string suggested)
     {
-        var folder = ImageFolders.Choose(variables, file, suggested,
+        var (folder, choice) = ImageFolders.Choose(variables, file, suggested,
             [Confluent, Bitnami, Official, .. OfWurstmeister.Select(home => $"{home}/data")], StorageNames.Folder);
         AddDefault(file, DataKey, variables.PathOf(folder));
-        if (folder is not (Official or Confluent)) return;
-        AddDefault(file, LogKey, variables.PathOf(folder == Official ? "/datalog" : "/var/lib/zookeeper/log"));
+        if (folder is Official or Confluent)
+            AddDefault(file, LogKey, variables.PathOf(folder == Official ? "/datalog" : "/var/lib/zookeeper/log"));
+        return choice;
     }
 
     private static (string Key, string Value)[] DefaultsOf(string folder) => folder switch

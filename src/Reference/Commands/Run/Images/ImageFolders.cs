@@ -9,13 +9,14 @@ internal static class ImageFolders
     /// <summary>Our image lacks this folder, so it exists only if it is mounted.</summary>
     public const string OfApache = "/tmp/kafka-logs";
 
-    /// <param name="variables">Gets the reason for the choice.</param>
+    /// <summary>Returns the folder, and a line for the log.</summary>
     /// <param name="file">Gets a warning for a mount that is passed over.</param>
     /// <param name="suggested">The folder that the variables suggest, which wins a tie.</param>
     /// <param name="all">The candidates. A mount on another than the suggested one may be a leftover that the original
     /// image never used, so it counts only if it is writable.</param>
     /// <param name="mark">A name that each folder with data has in it.</param>
-    public static string Choose(ImageVariables variables, Properties file, string suggested, string[] all, string mark)
+    public static (string Folder, string Choice) Choose(
+        ImageVariables variables, Properties file, string suggested, string[] all, string mark)
     {
         string[] folders = [suggested, .. all];
         var mounts = Array.FindAll(folders, IsMounted);
@@ -27,8 +28,7 @@ internal static class ImageFolders
         if (mounts is [var denied, ..] && !mounts.Contains(chosen) && !IsWritable(variables, denied))
             file.Warn("", $"the data ends with this container, because user {Posix.UserName} can't write the mounted "
                 + $"folder {denied}. Give it to that user (chown), or run as root");
-        variables.FolderChoice = $"the default data folder is {chosen}, because {why}";
-        return chosen;
+        return (chosen, $"the default data folder is {chosen}, because {why}");
 
         bool HoldsData(string folder) => Path.Exists(variables.PathOf($"{folder}/{mark}"));
 

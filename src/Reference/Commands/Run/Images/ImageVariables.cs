@@ -1,38 +1,22 @@
-using System.Collections;
 using System.Text.RegularExpressions;
 using Reference.Hosting;
 
 namespace Reference.Commands;
 
-/// <summary>The variables that a container has for the images of Kafka and ZooKeeper. Each is taken once, and
-/// <see cref="Finish"/> names those that nobody has taken.</summary>
-/// <param name="given">The environment.</param>
-/// <param name="root">The folder in which the images' absolute paths begin.</param>
-internal sealed partial class ImageVariables(IReadOnlyDictionary<string, string> given, string root = "")
+/// <summary>A container's variables while an image makes its plan. Each is taken once, and <see cref="Finish"/> names
+/// those that nobody has taken.</summary>
+internal sealed partial class ImageVariables(Container container)
 {
-    private readonly Dictionary<string, string> _all = new(given);
+    private readonly string _root = container.Root;
+    private readonly Dictionary<string, string> _all = new(container.Variables);
     private readonly SortedSet<string> _left =
-        new(given.Keys.Where(n => OfImages().IsMatch(n)), StringComparer.Ordinal);
-    private readonly Mounts _mounts = new($"{root}/proc/self/mountinfo");
+        new(container.Variables.Keys.Where(n => OfImages().IsMatch(n)), StringComparer.Ordinal);
+    private readonly Mounts _mounts = new($"{container.Root}/proc/self/mountinfo");
     private readonly List<string> _faults = [];
-
-    /// <summary>A line for the log, if <see cref="ImageFolders"/> had to choose.</summary>
-    public string? FolderChoice { get; set; }
-
-    public ImageStart Start { get; } = new();
-
-    /// <inheritdoc cref="ContainerName.IsOfBroker"/>
-    public Func<bool?> IsCalledBroker { get; init; } = () => null;
 
     public string HostName => _all.GetValueOrDefault("HOSTNAME") ?? Environment.MachineName;
 
     public IEnumerable<string> Names => _all.Keys;
-
-    public static ImageVariables OfProcess() => new(Environment.GetEnvironmentVariables().Cast<DictionaryEntry>()
-        .ToDictionary(entry => (string)entry.Key, entry => (string?)entry.Value ?? ""))
-    {
-        IsCalledBroker = ContainerName.IsOfBroker,
-    };
 
     /// <summary>Turns <c>_</c> into a dot, <c>__</c> into an underscore, and <c>___</c> into a hyphen. If the table
     /// lacks that key, it may have one with the same letters and digits, such as <c>tickTime</c>.</summary>
@@ -53,11 +37,11 @@ internal sealed partial class ImageVariables(IReadOnlyDictionary<string, string>
         if (file.Find(key) is null) file.Set(key, value, "the image's default");
     }
 
-    public string PathOf(string path) => root + path;
+    public string PathOf(string path) => _root + path;
 
     /// <inheritdoc cref="Mounts.Outlasts"/>
     public bool Outlasts(string path) =>
-        _mounts.Outlasts(path.StartsWith(root, StringComparison.Ordinal) ? path[root.Length..] : path);
+        _mounts.Outlasts(path.StartsWith(_root, StringComparison.Ordinal) ? path[_root.Length..] : path);
 
     public bool HasMountIn(string folder) => _mounts.HasOneIn(folder);
 

@@ -11,8 +11,8 @@ internal static class WurstmeisterImage
 {
     private const string Topics = "KAFKA_CREATE_TOPICS";
 
-    /// <summary>Runs the commands that compute other variables, and notes the topics to create.</summary>
-    public static void RunScripts(ImageVariables variables)
+    /// <summary>Runs the commands that compute other variables, and returns the topics to create.</summary>
+    public static ImmutableArray<CreatableTopic> RunScripts(ImageVariables variables)
     {
         foreach (var (command, name) in (ReadOnlySpan<(string, string)>)
             [("BROKER_ID_COMMAND", "KAFKA_BROKER_ID"), ("RACK_COMMAND", "KAFKA_BROKER_RACK")])
@@ -29,9 +29,9 @@ internal static class WurstmeisterImage
         }
 
         var separators = variables.Take($"{Topics}_SEPARATOR") is [_, ..] given ? given : ",";
-        foreach (var item in (variables.Take(Topics) ?? "").Split(separators.Replace(@"$'\n'", "\n").ToCharArray(),
-            StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries))
-            variables.Start.Topics.Add(TopicIn(item.Trim('"').Split(':', StringSplitOptions.TrimEntries)));
+        var items = (variables.Take(Topics) ?? "").Split(separators.Replace(@"$'\n'", "\n").ToCharArray(),
+            StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+        return [.. items.Select(item => TopicIn(item.Trim('"').Split(':', StringSplitOptions.TrimEntries)))];
     }
 
     /// <summary>That image has Kafka 2, which still takes a host and a port in place of listeners.</summary>

@@ -1,0 +1,50 @@
+using Reference.Broker.Settings;
+using Reference.Hosting;
+using Reference.Wire.Messages;
+
+namespace Reference.Commands;
+
+/// <summary>All that an image makes of a <see cref="Container"/>. Making a plan changes no file.</summary>
+internal abstract class ImagePlan(Properties config)
+{
+    /// <summary>A line for the log, if <see cref="ImageFolders"/> had to choose.</summary>
+    public string? FolderChoice { get; init; }
+
+    /// <summary>The JAAS file that the config names, if the image has to write it.</summary>
+    public (string Path, string Text)? Jaas { get; init; }
+
+    /// <summary>Writes the JAAS file for this user alone, and returns a copy of the config.</summary>
+    public Properties OpenConfig()
+    {
+        if (Jaas is var (path, text))
+        {
+            var draft = Path.GetTempFileName();
+            File.WriteAllText(draft, text);
+            File.Move(draft, path, overwrite: true);
+        }
+        return config.Copy();
+    }
+}
+
+internal sealed class EnsemblePlan(Properties config) : ImagePlan(config)
+{
+    /// <summary>The server's id, or null if <c>myid</c> has it or none is needed.</summary>
+    public int? Id { get; init; }
+}
+
+internal sealed class BrokerPlan(Properties config) : ImagePlan(config)
+{
+    public required NodeFormat Format { get; init; }
+
+    public required ImmutableArray<FirstUser> Users { get; init; }
+
+    /// <inheritdoc cref="BrokerSettings.FitsInternalTopics"/>
+    public required bool FitsInternalTopics { get; init; }
+
+    /// <summary>The topics to create once the broker serves.</summary>
+    public required ImmutableArray<CreatableTopic> Topics { get; init; }
+
+    /// <summary>Reads the settings from the opened config, together with the two that have no key.</summary>
+    public BrokerSettings SettingsFrom(Properties opened) =>
+        BrokerSettings.From(opened) with { FirstUsers = Users, FitsInternalTopics = FitsInternalTopics };
+}
