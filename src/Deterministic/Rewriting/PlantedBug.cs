@@ -28,6 +28,13 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
             "Reference.Broker.Groups.GroupHost", nameof(Mistakes.Set)),
         new("unflushed-epoch", "An ensemble server renames the file with its epoch, but doesn't flush the folder.",
             "Reference.Ensemble.Storage.AtomicFile", nameof(Mistakes.FlushFolder)),
+    ];
+
+    /// <summary>The bugs that show only with nodes, or while an operator edits files and swaps disks.</summary>
+    internal static ImmutableArray<PlantedBug> OfOperation { get; } =
+    [
+        LeftOut("leftover-folder", "A server with the folder of an earlier ensemble is let in.",
+            "Ensemble.Origins.OriginCheck", "Refuses", "AreOfTwoEnsembles"),
         LeftOut("open-controller", "A controller without an authorizer admits every client that logs in.",
             "Broker.Nodes.ControllerAccess", "MoveNext", "get_FollowsBrokers"),
         LeftOut("only-the-seed", "A broker knows only the controllers that its file lists.",
@@ -123,7 +130,10 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
     private string? Caller { get; init; }
 
     public static PlantedBug[] Named(params string?[] names) =>
-        [.. All.Concat([.. OfStorage, .. OfDeadlines, .. OfSlowCalls, .. OfDuties]).Where(b => names.Contains(b.Name))];
+    [
+        .. All.Concat([.. OfStorage, .. OfDeadlines, .. OfSlowCalls, .. OfDuties, .. OfOperation])
+            .Where(bug => names.Contains(bug.Name)),
+    ];
 
     internal void PlantIn(ModuleDefinition module)
     {

@@ -161,7 +161,7 @@ internal sealed class ClusterRun
 
     private async Task RunAsync()
     {
-        if (Plan.Faults.Any(fault => fault.Procedure == Procedure.MountEarlierFolder))
+        if (Plan.Faults.Any(f => f.Procedure is Procedure.MountEarlierFolder or Procedure.GrowOntoEarlierFolder))
             await Operator.RunEarlierClusterAsync();
         await Operator.FoundAsync();
         if (!await AwaitRecovery()) return;

@@ -84,10 +84,21 @@ internal sealed partial class HostOperator
         Dictionary<string, byte[]> own = [];
         await ExpectRefusalAsync(server, "mounts its folder of the earlier cluster", new(), () =>
         {
-            own = server.Disk.Copy();
+            (own, server.Voters, server.IsRetired) = (server.Disk.Copy(), All, false);
             server.Disk.Restore(_earlierFolders[server]);
         });
         await UndoAsync(server, () => server.Disk.Restore(own));
+    }
+
+    /// <summary>One of the two new voters finds a folder that nobody has removed.</summary>
+    private async Task GrowOntoEarlierFolderAsync(Server[] servers)
+    {
+        await ShrinkAsync(servers[0]);
+        var edited = EditAsync(servers[..^1], All);
+        await PauseAsync();
+        await MountEarlierFolderAsync(servers[^1]);
+        await edited;
+        await AwaitVotersAsync(All);
     }
 
     /// <summary>Such a node waits for its own cluster, since it can't know which side is wrong.</summary>

@@ -38,6 +38,7 @@ internal sealed partial class HostOperator(ClusterRun run, ClusterAccess access)
             Procedure.RollBack => RollBackAsync(),
             Procedure.MistypeId => MistypeIdAsync(server),
             Procedure.MountEarlierFolder => MountEarlierFolderAsync(server),
+            Procedure.GrowOntoEarlierFolder => GrowOntoEarlierFolderAsync(Shuffled(All)),
             Procedure.FormatForOtherCluster => FormatForOtherClusterAsync(server),
             _ => throw new ArgumentOutOfRangeException(nameof(procedure)),
         });
@@ -64,6 +65,12 @@ internal sealed partial class HostOperator(ClusterRun run, ClusterAccess access)
 
     private async Task ShrinkAndGrowAsync(Server staying)
     {
+        await ShrinkAsync(staying);
+        await GrowAsync();
+    }
+
+    private async Task ShrinkAsync(Server staying)
+    {
         await EditAsync(All, [staying]);
         await AwaitVotersAsync([staying]);
         foreach (var server in All.Remove(staying)) await RestartAsync(server, "retires it as a voter", server.Retire);
@@ -71,7 +78,6 @@ internal sealed partial class HostOperator(ClusterRun run, ClusterAccess access)
         await UntilAsync(() => run.Brokers.All(broker => run.Partitions.IsRegistered(broker.Id)),
             "a broker doesn't find the remaining voter");
         await PauseAsync();
-        await GrowAsync();
     }
 
     private async Task GrowAsync()

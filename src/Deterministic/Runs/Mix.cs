@@ -138,7 +138,7 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
         var nodes = Fourths[run % Fourths.Length] != Fourth.None ? Nodes.None
             : run % Fourths.Length == 4 && shape != Shape.NoBrokers ? Nodes.Combined : Nodes.Apart;
         if (nodes == Nodes.Combined) shape = Shape.Whole;
-        var hasOperator = run % Foci.Length is 7 or 12 or 15;
+        var hasOperator = run % Foci.Length is 1 or 7 or 12;
         var hasFourth = shape != Shape.OneEnsembleServer && !hasOperator;
         var changesMembers = run % 10 is 5 or 6 or 8 && !LivesWith(focus) && hasFourth;
         var counters = shape == Shape.NoBrokers ? MinCountersWithoutBrokers : MinCounters;

@@ -164,7 +164,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
     {
         var (all, machines) = (Enum.GetValues<Procedure>(), random.GetItems([.. MachinesOf(mix)], minutes));
         random.Shuffle(all);
-        return all.Where(one => one != Procedure.MountEarlierFolder).Select((procedure, i) =>
+        return all.Select((procedure, i) =>
             new Fault(i % minutes * MinuteMs, 0, FaultKind.Operator, machines[i % minutes]) { Procedure = procedure });
     }
 

@@ -7,5 +7,5 @@ namespace Reference.Deterministic.Runs;
 internal enum Procedure
 {
     RollingRestart, ReplaceDisk, ShrinkAndGrow,
-    StopLeaversFirst, RollBack, MistypeId, MountEarlierFolder, FormatForOtherCluster,
+    StopLeaversFirst, RollBack, MistypeId, MountEarlierFolder, GrowOntoEarlierFolder, FormatForOtherCluster,
 }

@@ -40,7 +40,7 @@ public static class SimulateCommand
             Description = "Put a bug into the servers, to show that the checks find it: an id from the command zoo, "
                 + $"such as B3, or one of the following. {WholeZoo}: each bug of the zoo in turn, to count how many "
                 + "are found. " + string.Join(' ', PlantedBug.All.Select(b => $"{b.Name}: {b.Description}"))
-                + $" Design errors of hosts: {string.Join(", ", PlantedBug.OfDuties.Select(b => b.Name))}.",
+                + $" Design errors of hosts: {string.Join(", ", DesignErrors.Select(b => b.Name))}.",
         };
         var only = new Option<string[]>("--only")
         {
@@ -100,7 +100,9 @@ public static class SimulateCommand
         ZooBugs.Each.FirstOrDefault(bug => name.Equals(bug.Id, StringComparison.OrdinalIgnoreCase) || name == bug.Name)
         ?? throw new UserError($"There is no bug {name}.{Misspelling.Hint(name, Bugs)} See simulate --help.");
 
-    internal static IEnumerable<string> Bugs => PlantedBug.All.Concat(PlantedBug.OfDuties).Select(bug => bug.Name)
+    private static IEnumerable<PlantedBug> DesignErrors => [.. PlantedBug.OfDuties, .. PlantedBug.OfOperation];
+
+    internal static IEnumerable<string> Bugs => PlantedBug.All.Concat(DesignErrors).Select(bug => bug.Name)
         .Concat(ZooBugs.Each.SelectMany(bug => (string[])[bug.Id, bug.Name]));
 
     private static int Search(int seed, int minutes, string? bug, Shard? shard, string? json, bool hasDefaultTopics)
