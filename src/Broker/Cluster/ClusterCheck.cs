@@ -38,8 +38,11 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
             .ConfigureAwait(false);
         Obey(Rules.BeforeStart(Cluster, Topics.Count, served, topics.Count(stat => stat is not null)), served);
         if (founding is null) return;
-        foreach (var folder in Surveys)
-            if (await IsLeftoverAsync(client, folder, founding).ConfigureAwait(false))
+        // A broker notes the founding in all its folders, so one that lacks the others' note has been added since.
+        var notes = Surveys.Select(folder => FoundingFile.Matches(folder.Disk, founding)).ToList();
+        foreach (var (folder, note) in Surveys.Zip(notes))
+            if (await IsLeftoverAsync(client, folder, notes.Contains(true) ? note ?? false : note)
+                .ConfigureAwait(false))
                 throw new UserError($"{folder.Disk.Root} holds the partitions of an earlier cluster that also had the "
                     + $"id {served}: neither its file {FoundingFile.Name} nor the ids of its topics fit the ensemble "
                     + $"at {Key}={Connect}. Nothing was changed. Move that folder aside and start with a new one, or "
@@ -71,9 +74,8 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
         Obey(Rules.BeforeSession(Cluster, served, isAnotherZnode: founding != _founding), served);
     }
 
-    private static async Task<bool> IsLeftoverAsync(ZooKeeperClient client, FolderSurvey folder, Founding founding)
+    private static async Task<bool> IsLeftoverAsync(ZooKeeperClient client, FolderSurvey folder, bool? isSameFounding)
     {
-        var isSameFounding = FoundingFile.Matches(folder.Disk, founding);
         if (isSameFounding == true) return false;
         List<bool?> haveSameId = [];
         foreach (var partition in folder.Partitions.DistinctBy(partition => partition.Topic))

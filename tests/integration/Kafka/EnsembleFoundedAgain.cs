@@ -35,6 +35,32 @@ public sealed class EnsembleFoundedAgain
     }
 
     [Fact]
+    public async Task An_added_log_folder_with_only_unknown_topics_is_refused_without_a_founding_file()
+    {
+        await using var nodes = new Nodes.NodeFiles();
+        foreach (var name in (string[])["old", "new"])
+        {
+            await using var node = await Run(name, nodes.Folder.At(name));
+            var topic = new Wire.Messages.CreatableTopic { Name = name, PartitionCount = 1, ReplicationFactor = 1 };
+            await Operator.Until(async () => await Record.ExceptionAsync(() => node.Broker!.Topics!.CreateAsync(topic))
+                is null && File.Exists(nodes.Folder.At($"{name}/{name}-0/partition.metadata")));
+        }
+        File.Delete(nodes.Folder.At("old/cluster-founding"));
+
+        var refusal = await Assert.ThrowsAsync<UserError>(
+            () => Run("new", $"{nodes.Folder.At("new")},{nodes.Folder.At("old")}"));
+
+        Assert.StartsWith($"{nodes.Folder.At("old")} holds the partitions of an earlier cluster", refusal.Message);
+
+        Task<Broker.KafkaNode> Run(string cluster, string folders)
+        {
+            nodes.Write(1, "broker,controller", nodes.Voters(1), $"log.dirs={folders}",
+                $"metadata.log.dir={nodes.Folder.At($"metadata-{cluster}")}");
+            return nodes.RunAsync(1);
+        }
+    }
+
+    [Fact]
     public async Task A_running_broker_stops_if_its_cluster_id_was_stored_anew_while_it_was_away()
     {
         var network = new CuttableNetwork();
