@@ -10,7 +10,8 @@ internal sealed record ClusterProtection(ImmutableArray<Protection> Servers)
     /// <summary>The ids of the controllers that are members, whether they run or not.</summary>
     public ImmutableArray<int> Members { get; init; } = [];
 
-    /// <summary>Whether each member and each registered broker has published its protection.</summary>
+    /// <summary>Whether each member, and each broker that was seen registered, has published its protection.
+    /// </summary>
     public bool IsComplete { get; init; }
 
     private IEnumerable<Protection> Brokers => Servers.Where(server => !server.IsController);
@@ -21,14 +22,16 @@ internal sealed record ClusterProtection(ImmutableArray<Protection> Servers)
     {
         if (!Brokers.Any()) return controller.SuperUsers;
         if (Brokers.All(b => b.SuperUsers is null) || Brokers.Any(b => b.AllowsEveryone)) return null;
-        var controllers = Members.Concat(Servers.Except(Brokers).Select(server => server.Id));
-        var named = Brokers.SelectMany(broker => broker.SuperUsers ?? [])
-            .Concat(controllers.Select(id => controller.Nodes.GetValueOrDefault(id)).OfType<string>()).ToList();
+        var lists = Brokers.Select(broker => broker.SuperUsers).OfType<ImmutableArray<string>>().ToList();
+        var ofControllers = Members.Concat(Servers.Except(Brokers).Select(server => server.Id))
+            .Select(id => controller.Nodes.GetValueOrDefault(id)).OfType<string>().ToList();
 
-        // Closing the port must not lock out a node of an older release, or one that is down for its upgrade.
-        var coversAll = IsComplete && Servers.All(server => server.OwnPrincipal is { } own && named.Contains(own));
+        // Closing the port must lock out no node, whichever brokers run when it returns.
+        var coversAll = IsComplete && Servers.All(server => server.OwnPrincipal is not null)
+            && controller.Nodes.Values.Except(ofControllers).All(node => lists.TrueForAll(list => list.Contains(node)));
         if (controller.SuperUsers is null && !coversAll) return null;
-        return [.. named.Union(Brokers.Select(b => b.OwnPrincipal).OfType<string>()).Order(StringComparer.Ordinal)];
+        var ofBrokers = Brokers.Select(broker => broker.OwnPrincipal).OfType<string>();
+        return [.. lists.SelectMany(list => list).Union(ofControllers).Union(ofBrokers).Order(StringComparer.Ordinal)];
     }
 
     /// <summary>Says at which server a client gets more than some broker's ACLs give it, or returns null.</summary>
@@ -46,7 +49,8 @@ internal sealed record ClusterProtection(ImmutableArray<Protection> Servers)
     /// </summary>
     private static string? Excess(Protection server, Protection broker, AclTable acls, HashSet<string> nodes)
     {
-        if (server.IsUndecided || (broker.AllowsEveryone && MayAlter("") == AccessVerdict.NoAclFound)) return null;
+        var mayAllAlter = broker.AllowsEveryone && MayAlter("") == AccessVerdict.NoAclFound;
+        if (server.IsUndecided || (server.IsController && mayAllAlter)) return null;
         if (server.SuperUsers is not { } users)
             return $"{server.Name} has no authorizer, so it lets every client do everything. Copy "
                 + $"authorizer.class.name and super.users from the file of {broker.Name} into its file";

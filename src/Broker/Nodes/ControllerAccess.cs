@@ -2,6 +2,7 @@ using Microsoft.Extensions.Logging;
 using Reference.Broker.Cluster;
 using Reference.Broker.Connections;
 using Reference.Broker.Settings;
+using Reference.Ensemble.Storage;
 using Reference.Hosting;
 using Reference.Hosting.Tls;
 
@@ -28,11 +29,13 @@ internal sealed class ControllerAccess
     {
         (_settings, _disk, _clock, _log) = (settings, disk, clock, log);
         _authenticates = settings.Node!.Listeners.Any(listener => Authenticates(listener.Name));
-        var stored = !disk.Exists(Name) ? null : Protection.Parse(NodeFile.Read(disk, Name,
+        // Before its first quorum, a controller may have taken the list of one with a leftover folder.
+        var stored = isNew || !disk.Exists(Name) ? null : Protection.Parse(NodeFile.Read(disk, Name,
             "Give this controller the brokers' authorizer.class.name and super.users, and then delete this file"));
         _own = stored ?? new(settings.BrokerId, IsController: true, null)
         {
-            IsUndecided = isNew && FollowsBrokers && settings.Node.Voters.Length > 1,
+            IsUndecided = isNew && FollowsBrokers && settings.Node.Voters.Length > 1
+                && !disk.Exists(StorageNames.Initialize),
         };
         _own = _own with { Id = settings.BrokerId };
         if (!FollowsBrokers)
@@ -70,7 +73,8 @@ internal sealed class ControllerAccess
     {
         while (_own.IsUndecided)
         {
-            var others = Array.FindAll(await controllers.InquireAsync().ConfigureAwait(false), a => a.Id != _own.Id);
+            var answers = await controllers.InquireAsync(controllers.Known.All).ConfigureAwait(false);
+            var others = Array.FindAll(answers, answer => answer.Id != _own.Id);
             var strictest = others.Where(other => !other.IsUndecided).MinBy(other => other.SuperUsers is null);
             if (strictest is not null || others.Length >= _settings.Node!.Voters.Length - 1)
                 Adopt(new(_own.Id, IsController: true, strictest?.SuperUsers) { Nodes = (strictest ?? _own).Nodes });

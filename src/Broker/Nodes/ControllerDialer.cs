@@ -40,12 +40,12 @@ internal sealed class ControllerDialer(
     public Task<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation) =>
         ConnectAsync(host, port, purpose, answer => answer is "", cancellation);
 
-    /// <summary>Asks all controllers whom they admit, and returns the answers that come in time.</summary>
-    public async Task<Protection[]> InquireAsync()
+    /// <summary>Asks controllers whom they admit, and returns the answers that come in time.</summary>
+    public async Task<Protection[]> InquireAsync(IEnumerable<(string Host, int Port)> asked)
     {
         using var late = new CancellationTokenSource();
         using var deadline = new Deadline(clock, settings.Node!.SilenceMs, late.Cancel);
-        return [.. (await Task.WhenAll([.. Known.All.Select(AskAsync)]).ConfigureAwait(false)).OfType<Protection>()];
+        return [.. (await Task.WhenAll([.. asked.Select(AskAsync)]).ConfigureAwait(false)).OfType<Protection>()];
 
         async Task<Protection?> AskAsync((string Host, int Port) at)
         {

@@ -1,5 +1,6 @@
 using System.Text;
 using Reference.Broker.Cluster;
+using Reference.Broker.Settings;
 using Reference.Clients.ZooKeeper;
 using Reference.Coordination;
 using Reference.Replication.Controllers;
@@ -13,6 +14,10 @@ namespace Reference.Broker.Nodes;
 internal sealed class ProtectionZnodes(ControllerDialer? controllers)
 {
     private const string Folder = "/cluster/protection";
+
+    /// <summary>The brokers that have registered without publishing. They stay here while they are down, which may be
+    /// for their upgrade.</summary>
+    private readonly HashSet<string> _olderBrokers = [];
 
     private Dictionary<string, Entry> _entries = [];
     private string? _principal;
@@ -30,16 +35,19 @@ internal sealed class ProtectionZnodes(ControllerDialer? controllers)
     {
         await client.SyncAsync().ConfigureAwait(false);
         if (await client.ExistsAsync(Folder, watcher).ConfigureAwait(false) is null) return null;
+        // A broker publishes before it registers, so this read comes first.
+        if (controllers is not null)
+            _olderBrokers.UnionWith(await client.GetChildrenAsync(MetadataKey.Brokers.Path).ConfigureAwait(false));
         var names = await client.GetChildrenAsync(Folder, watcher).ConfigureAwait(false);
         var read = await Task.WhenAll([.. names.Select(name => ReadAsync(client, name))]).ConfigureAwait(false);
         _entries = read.OfType<Entry>().ToDictionary(entry => entry.Name);
         ImmutableArray<Protection> published = [.. Latest.Select(entry => entry.Value).DistinctBy(one => one.Name)];
         if (controllers is null) return new(published);
 
-        var brokers = await client.GetChildrenAsync(MetadataKey.Brokers.Path, watcher).ConfigureAwait(false);
+        _olderBrokers.ExceptWith(published.Where(one => !one.IsController).Select(one => $"{one.Id}"));
         var members = await controllers.Known.ReadMembersAsync(client, watcher).ConfigureAwait(false);
-        var hasAllMembers = members.All(member => published.Any(one => one.IsController && one.Id == member.Id));
-        var answers = hasAllMembers && _principal is not null ? [] : await InquireAsync().ConfigureAwait(false);
+        var silent = Array.FindAll(members, member => !published.Any(one => one.IsController && one.Id == member.Id));
+        var answers = await InquireAsync(silent).ConfigureAwait(false);
         var all = published.Concat(answers.Where(one => one.Caller is not null)).DistinctBy(one => one.Name).ToList();
         var older = answers.Count(answer => answer.Caller is null);
         HasOlderController = older > 0;
@@ -48,8 +56,7 @@ internal sealed class ProtectionZnodes(ControllerDialer? controllers)
         return new([.. all])
         {
             Members = [.. members.Select(member => member.Id)],
-            IsComplete = hasAllMembers
-                && !brokers.Except(published.Where(one => !one.IsController).Select(one => $"{one.Id}")).Any(),
+            IsComplete = silent is [] && _olderBrokers.Count == 0,
         };
     }
 
@@ -68,10 +75,13 @@ internal sealed class ProtectionZnodes(ControllerDialer? controllers)
 
     private IEnumerable<Entry> Latest => _entries.Values.OrderByDescending(entry => entry.Name, StringComparer.Ordinal);
 
-    /// <summary>Only the controllers know under which name their listener admits this node.</summary>
-    private async Task<Protection[]> InquireAsync()
+    /// <summary>Asks the silent controllers, or all if this node has yet to learn under which name they admit it.
+    /// </summary>
+    private async Task<Protection[]> InquireAsync(Voter[] silent)
     {
-        var answers = await controllers!.InquireAsync().ConfigureAwait(false);
+        if (_principal is not null)
+            return await controllers!.InquireAsync(silent.Select(one => (one.Host, one.Port))).ConfigureAwait(false);
+        var answers = await controllers!.InquireAsync(controllers.Known.All).ConfigureAwait(false);
         if (answers.Select(answer => answer.Caller).OfType<string>().Distinct().ToList() is [var agreed])
             _principal = agreed;
         return answers;

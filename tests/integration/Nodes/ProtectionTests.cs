@@ -111,16 +111,40 @@ public sealed class ProtectionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task CreateAcls_works_again_once_a_broker_without_an_authorizer_has_got_one()
+    public async Task A_broker_that_only_its_own_super_users_list_is_not_locked_out_while_it_restarts()
     {
-        const string Trusting = $"{Strict};User:ANONYMOUS";
+        await WriteAndRun(1, "controller", Mutual, "");
+        var other = await WriteAndRun(2, "broker", Mutual, "");
+        await WriteAndRun(Broker, "broker", Mutual, Strict);
+        await other.DisposeAsync();
+
+        await WriteAndRun(2, "broker", Mutual, Strict.Replace("node7", "node2"));
+
+        Assert.Equal(ErrorCode.SecurityDisabled, await GrantAsync(ResourceType.Topic));
+    }
+
+    [Fact]
+    public async Task Two_of_three_controllers_with_the_file_initialize_form_a_quorum()
+    {
+        _voters = [1, 2, 3];
+        foreach (var id in _voters)
+            File.WriteAllText($"{Directory.CreateDirectory(_nodes.Folder.At($"{id}/zab-metadata"))}/initialize", "");
+
+        var started = await Task.WhenAll(_voters[..2].Select(id => WriteAndRun(id, "controller", Mutual, "")));
+
+        Assert.Contains(started, node => node.Controller!.Server.Status.IsServing);
+    }
+
+    [Theory, InlineData($"{Strict};User:ANONYMOUS"), InlineData(Strict + AllowsEveryone)]
+    public async Task CreateAcls_works_again_once_a_broker_without_an_authorizer_has_got_one(string authorizer)
+    {
         await WriteAndRun(1, "controller", "PLAINTEXT", "");
-        await WriteAndRun(Broker, "broker", "PLAINTEXT", Trusting);
+        await WriteAndRun(Broker, "broker", "PLAINTEXT", authorizer);
         var open = await WriteAndRun(2, "broker", "PLAINTEXT", "");
         await Operator.Until(async () => await GrantAsync(ResourceType.Topic) == ErrorCode.SecurityDisabled);
 
         await open.DisposeAsync();
-        await WriteAndRun(2, "broker", "PLAINTEXT", Trusting);
+        await WriteAndRun(2, "broker", "PLAINTEXT", authorizer);
 
         await Operator.Until(async () => await GrantAsync(ResourceType.Topic) == ErrorCode.None);
     }
