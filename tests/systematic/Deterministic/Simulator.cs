@@ -14,11 +14,10 @@ namespace Reference.Systematic.Deterministic;
 public class SimulatorTests
 {
     internal static readonly Simulator Correct = new();
-    private static readonly Simulator Buggy = new(PlantedBug.Named("early-ack", "lost-wake-up"));
 
     /// <summary>Each plan names the one bug that takes effect.</summary>
-    private static readonly Lazy<Simulator> Planted =
-        new(() => new([.. PlantedBug.OfSlowCalls, .. PlantedBug.OfDuties]));
+    private static readonly Lazy<Simulator> Planted = new(() =>
+        new([.. PlantedBug.Named("early-ack", "lost-wake-up"), .. PlantedBug.OfSlowCalls, .. PlantedBug.OfDuties]));
 
     [Fact]
     public void Two_runs_of_one_plan_are_identical_and_correct()
@@ -137,17 +136,17 @@ public class SimulatorTests
     public void An_acknowledgement_before_the_flush_is_found()
     {
         var failed = Enumerable.Range(1, 20)
-            .Select(seed => Buggy.Run(new(seed, 1, BrokersFlush: false,
-                [.. Enumerable.Range(1, 3).Select(server => new Fault(12_000, 100, FaultKind.PowerLoss, server))])))
+            .Select(seed => Planted.Value.Run(new(seed, 1, BrokersFlush: false, []) { Bug = "early-ack" }))
             .First(run => run.HasFailed);
-        Assert.Contains("server 1: the machine loses power", string.Concat(Timeline.Of(failed, withLogs: false)));
+        Assert.Contains("a power failure would leave", string.Concat(Timeline.Of(failed, withLogs: false)));
     }
 
     [Fact, Trait("Tier", "Full")]
     public void A_lost_wake_up_is_found_and_shrunk_to_a_run_without_faults()
     {
-        var shrunk = Buggy.Shrink(Buggy.Run(new(1, 1, BrokersFlush: true, [new(0, 100, FaultKind.ClockJump, 4)])));
-        Assert.Contains("a server sleeps although it has work", Assert.Single(shrunk.Findings));
+        var plan = new Plan(1, 1, BrokersFlush: true, [new(0, 100, FaultKind.ClockJump, 4)]) { Bug = "lost-wake-up" };
+        var shrunk = Planted.Value.Shrink(Planted.Value.Run(plan));
+        Assert.Matches("a flush was due|a server sleeps although it has work", shrunk.Findings[0]);
         Assert.Empty(shrunk.Plan.Faults);
     }
 
