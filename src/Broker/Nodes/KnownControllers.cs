@@ -20,6 +20,7 @@ internal sealed class KnownControllers(NodeSettings node, IClock clock, ILogger 
 
     private volatile Voter[] _unlisted = [];
     private IDisk? _disk;
+    private bool _isStored = true;
 
     public IEnumerable<(string Host, int Port)> All => node.Controllers.Concat(Unlisted());
 
@@ -29,20 +30,17 @@ internal sealed class KnownControllers(NodeSettings node, IClock clock, ILogger 
     public void KeepIn(IDisk disk)
     {
         _disk = disk;
-        TryFile(() =>
+        _isStored = TryFile(() =>
         {
-            if (disk.Exists(Name) && NodeFile.Read(disk, Name, "Delete it").Split('\n') is [var listed, .. var others]
-                && listed == node.Connect)
+            if (disk.Exists(Name) && NodeFile.Read(disk, Name, "It will be rewritten").Split('\n')
+                is [var listed, .. var others] && listed == node.Connect)
                 _unlisted = [.. Voter.ParseAll(others)];
         });
     }
 
     public Task FollowAsync(EnsembleSession session, CancellationToken closing) =>
-        new ZnodeFollower("learn the controllers", clock, log).RunAsync(session, async (client, watcher) =>
-        {
-            Learn(await ReadMembersAsync(client, watcher).ConfigureAwait(false));
-            return true;
-        }, closing);
+        new ZnodeFollower("learn the controllers", clock, log).RunAsync(session,
+            async (client, watcher) => Learn(await ReadMembersAsync(client, watcher).ConfigureAwait(false)), closing);
 
     /// <summary>For a member that the node's file lists, the file's address wins.</summary>
     public async Task<Voter[]> ReadMembersAsync(ZooKeeperClient client, Action<WatchedEvent> watcher)
@@ -56,30 +54,34 @@ internal sealed class KnownControllers(NodeSettings node, IClock clock, ILogger 
         ];
     }
 
-    private void Learn(Voter[] members)
+    /// <summary>Returns false if the file couldn't be written.</summary>
+    private bool Learn(Voter[] members)
     {
         // What a controller on another machine calls localhost may be another cluster here.
         var isNear = node.Controllers.Any(at => IsLocal(at.Host));
         var unlisted = Array.FindAll(members,
             member => !node.Controllers.Contains((member.Host, member.Port)) && (isNear || !IsLocal(member.Host)));
-        if (unlisted.SequenceEqual(_unlisted)) return;
+        if (_isStored && unlisted.SequenceEqual(_unlisted)) return true;
         _unlisted = unlisted;
-        if (_disk is not null)
-            TryFile(() => NodeFile.Replace(_disk, Name, $"{node.Connect}\n{string.Join<Voter>('\n', unlisted)}"));
+        return _isStored = _disk is null
+            || TryFile(() => NodeFile.Replace(_disk, Name, $"{node.Connect}\n{string.Join<Voter>('\n', unlisted)}"));
     }
 
     private static bool IsLocal(string host) => host is "localhost" or "0.0.0.0" or "::"
         || (IPAddress.TryParse(host, out var address) && IPAddress.IsLoopback(address));
 
-    private void TryFile(Action use)
+    private bool TryFile(Action use)
     {
         try
         {
             use();
+            return true;
         }
         catch (IOException e)
         {
-            log.LogWarning("this node can start only through {Key}: {Reason}", node.ControllersKey, e.Message);
+            if (_isStored)
+                log.LogWarning("this node can start only through {Key}: {Reason}", node.ControllersKey, e.Message);
+            return false;
         }
     }
 }

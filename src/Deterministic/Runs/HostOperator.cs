@@ -74,9 +74,8 @@ internal sealed partial class HostOperator(ClusterRun run, ClusterAccess access)
         await EditAsync(All, [staying]);
         await AwaitVotersAsync([staying]);
         foreach (var server in All.Remove(staying)) await RestartAsync(server, "retires it as a voter", server.Retire);
+        if (Shuffled(run.Brokers) is [var broker, ..]) await RestartAsync(broker, "restarts it", () => { });
         await UntilAsync(run.FindProblem);
-        await UntilAsync(() => run.Brokers.All(broker => run.Partitions.IsRegistered(broker.Id)),
-            "a broker doesn't find the remaining voter");
         await PauseAsync();
     }
 

@@ -137,8 +137,8 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
         // Controllers have no observers and no reconfig, so they take the runs without a fourth server.
         var nodes = Fourths[run % Fourths.Length] != Fourth.None ? Nodes.None
             : run % Fourths.Length == 4 && shape != Shape.NoBrokers ? Nodes.Combined : Nodes.Apart;
-        if (nodes == Nodes.Combined) shape = Shape.Whole;
-        var hasOperator = run % Foci.Length is 1 or 7 or 12;
+        var hasOperator = run % Foci.Length is 1 or 2 or 7;
+        if (nodes == Nodes.Combined || (hasOperator && shape == Shape.OneEnsembleServer)) shape = Shape.Whole;
         var hasFourth = shape != Shape.OneEnsembleServer && !hasOperator;
         var changesMembers = run % 10 is 5 or 6 or 8 && !LivesWith(focus) && hasFourth;
         var counters = shape == Shape.NoBrokers ? MinCountersWithoutBrokers : MinCounters;

@@ -37,7 +37,7 @@ public class NodeRuns
 
     [Theory, Trait("Tier", "Nightly")]
     [InlineData("open-controller", "a stranger's read"), InlineData("only-the-seed", "the operator has waited")]
-    [InlineData("refused-leaver", "lacks this controller"), InlineData("leftover-folder", "")]
+    [InlineData("refused-leaver", "lacks this controller"), InlineData("leftover-folder", "serves after")]
     public void A_planted_bug_of_nodes_is_found(string bug, string finding)
     {
         var simulator = new Simulator(PlantedBug.Named(bug));
