@@ -1,6 +1,7 @@
 using Reference.Ensemble.Origins;
 using Reference.Ensemble.Storage;
 using Reference.Hosting;
+using Reference.Zab;
 using static Reference.Integration.Ensemble.ConfiguredServer;
 
 namespace Reference.Integration.Ensemble;
@@ -46,6 +47,25 @@ public sealed class EnsembleIdTests : EditedEnsemble
 
         Assert.Equal(isRefused, new OriginCheck(new(1), without with { Id = id }, new(2), without).Refuses());
         Assert.Equal(isRefused, new OriginCheck(new(2), without, new(1), without with { Id = id }).Refuses());
+    }
+
+    [Theory, InlineData(true), InlineData(false)]
+    public void An_empty_follower_takes_the_id_of_a_peer_only_if_its_leader_runs_an_older_release(bool isLeaderOlder)
+    {
+        NodeId self = new(1), peer = new(2), leader = new(3);
+        var blank = new Origin(null, IsStored: true, HasEnteredEpoch: false, HasData: false, HasQuorum: false, default);
+        var following = new NodeState
+        {
+            Durable = Durable.Empty,
+            Vote = new(leader, 1, Zxid.Zero),
+            Following = new(FollowerStage.Promising, 2, Zxid.Zero),
+        };
+        var peers = ImmutableSortedDictionary<NodeId, Origin?>.Empty.Add(leader, isLeaderOlder ? null : blank)
+            .Add(peer, blank with { Id = new(42, 1, 1) { IsCommitted = true } });
+
+        var id = new IdAgreement(self, following, new([self, peer, leader]), blank, peers).Next(random: 7, wallMs: 2);
+
+        Assert.Equal(isLeaderOlder ? "000000000000002a 1 1 committed upgraded 3" : null, id?.ToString());
     }
 
     [Fact]
