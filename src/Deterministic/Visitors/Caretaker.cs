@@ -1,5 +1,6 @@
 using Reference.Chaos;
 using Reference.Clients.Kafka;
+using Reference.Deterministic.Scheduling;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;
 
@@ -10,7 +11,7 @@ namespace Reference.Deterministic.Visitors;
 internal sealed class Caretaker(Visit visit) : Visitor(visit)
 {
     private const string Name = $"{OddRequests.Prefix}-caretaker";
-    private const sbyte TransactionKey = 1;
+    private const sbyte TransactionKey = 1, TopicResource = 2, Read = 3, Allow = 3;
 
     private int _ids;
 
@@ -22,7 +23,7 @@ internal sealed class Caretaker(Visit visit) : Visitor(visit)
         {
             await Cluster.RefreshAsync([]);
             await Any<Func<Task>>(FindByTimeAsync, StoreOffsetInZnodeAsync, SetAndRemoveQuotaAsync,
-                CommitToDeletedTopicAsync, DeleteOffsetAsync, RepeatEndAsync)();
+                CommitToDeletedTopicAsync, DeleteOffsetAsync, RepeatEndAsync, RaceForAclsAsync)();
             Successes++;
         }
         catch (KafkaException)
@@ -53,6 +54,23 @@ internal sealed class Caretaker(Visit visit) : Visitor(visit)
                 ],
                 Ops = [new() { Key = "producer_byte_rate", Value = 1000, Remove = removes }],
             }, validateOnly: false);
+    }
+
+    /// <summary>All brokers edit the same znode at once, so most must read it again.</summary>
+    private Task RaceForAclsAsync()
+    {
+        return Substitutes.ForTask.WhenAll(Enumerable.Range(1, Visit.Access.Brokers.Count)
+            .Select(Task (broker) => Ask(broker, Apis.CreateAcls, new() { Creations = [NewAcl()] })));
+
+        AclBinding NewAcl() => new()
+        {
+            ResourceType = TopicResource,
+            ResourceName = $"{Name}-guarded",
+            Principal = $"User:{Name}-{++_ids}",
+            Host = "*",
+            Operation = Read,
+            PermissionType = Allow,
+        };
     }
 
     /// <summary>Commits an offset without a member. Returns the coordinator, if it has accepted that.</summary>
