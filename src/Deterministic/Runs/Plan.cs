@@ -101,6 +101,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
             };
             var hasTwoLogDirs = mix.Shape != Shape.NoBrokers && runSeed % (mix.Focus == Focus.Calls ? 2 : 3) == 0;
             if (hasTwoLogDirs && !mix.LivesWithFaults) faults = faults.Concat(SlowMoves(run.Length, random));
+            if (mix is { Focus: Focus.Ensemble, HasOperator: false }) faults = faults.Concat(LongStalls(run.Length));
             if (mix.HasOperator) faults = faults.Concat(Procedures(mix, run.Length, new(runSeed)));
             yield return new(runSeed, run.Length, random.Next(2) == 0, [.. faults])
             {
@@ -167,6 +168,11 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
         return all.Select((procedure, i) =>
             new Fault(i % minutes * MinuteMs, 0, FaultKind.Operator, machines[i % minutes]) { Procedure = procedure });
     }
+
+    /// <summary>These follow a minute's bursts, amid which a server seldom lives to see a stall's deadline.</summary>
+    private static IEnumerable<Fault> LongStalls(int minutes) =>
+        from minute in Enumerable.Range(0, minutes)
+        select new Fault(minute * MinuteMs + 46_000, 5000, FaultKind.StalledDisk, PerKind - minute);
 
     private static IEnumerable<Fault> SlowMoves(int minutes, Random random) =>
         from minute in Enumerable.Range(0, minutes)
