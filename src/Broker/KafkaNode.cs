@@ -41,7 +41,8 @@ internal sealed class KafkaNode(BrokerSettings settings, INetwork network, Func<
                 + "the servers of an ensemble");
             if (node.IsController)
             {
-                Controller = new(settings, cluster, network, folders(NodeStorage.EnsembleDir(node)), clock, logs, Hooks);
+                var disk = folders(NodeStorage.EnsembleDir(node));
+                Controller = new(settings, cluster, network, disk, clock, logs, Hooks);
                 _parts.Run(Controller.Failed);
             }
             // A controller that has had a quorum stays, whoever has taken another's address since.

@@ -67,8 +67,9 @@ internal sealed class NodeGreeting(IConnection connection, BrokerSettings settin
         if (header.Key == ApiKey.ApiVersions)
             TellVersions(header, Apis.ApiVersions.Serves(header.Version) ? new() : null);
         else if (header.Key == ApiKey.DescribeQuorum && Apis.DescribeQuorum.Serves(header.Version))
-            Send(new(Apis.DescribeQuorum, header,
-                access.Refusal(principal) is null ? describe() : new() { Error = ErrorCode.ClusterAuthorizationFailed }));
+            Send(new(Apis.DescribeQuorum, header, access.Refusal(principal) is null
+                ? describe()
+                : new() { Error = ErrorCode.ClusterAuthorizationFailed }));
         else if (header.Key == ApiKey.DescribeCluster && Apis.DescribeCluster.Serves(header.Version))
             Send(new(Apis.DescribeCluster, header, new DescribeClusterResponse
             {

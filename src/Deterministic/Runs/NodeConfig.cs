@@ -22,7 +22,8 @@ internal sealed class NodeConfig(ClusterRun run)
     private const int ClientId = 99, HurriedSilenceMs = 1200;
 
     /// <summary>Whether the brokers' files name only the first controller.</summary>
-    private bool HasOneSeed => run.Plan.Mix is { Nodes: Nodes.Apart } mix && (mix.HasOperator || run.Plan.Seed % 2 == 0);
+    private bool HasOneSeed =>
+        run.Plan.Mix is { Nodes: Nodes.Apart } mix && (mix.HasOperator || run.Plan.Seed % 2 == 0);
 
     /// <summary>Adds a node's keys to the settings that the server would have with <c>zookeeper.connect</c>.</summary>
     public BrokerSettings AddTo(BrokerSettings settings, Server server)

@@ -99,8 +99,6 @@ internal sealed class Server
 
     public bool IsServing => _machine.IsServing;
 
-    public bool IsStopping => _machine.IsStopping;
-
     /// <summary>An ensemble server that has lost its disk serves a moment before it can vote again.</summary>
     public bool IsReady => IsServing && _machine.EnsembleServer?.Monitored.WhyNotReady is null;
 
@@ -205,8 +203,14 @@ internal sealed class Server
             () => EnsembleServer.Open(settings, _machine.Network, Disk, Clock, Logs, hooks));
     }
 
+    private WatchedHost NewWatch() =>
+        new(Name, _machine, _run.Checker, _run.Partitions, () => IsCorrupted || FailedCalls.Count > 0)
+        {
+            LivesWithFaults = _run.Plan.Mix is { LivesWithFaults: true },
+        };
+
     private EnsembleTestHooks NewHooks(EnsembleSettings settings) => new(!IsWatched ? null!
-        : new EnsembleDuties(new(_run, this), settings, _run.Ensemble.Of(Id, cue => _run.Cues.Give(Machine, cue))),
+        : new EnsembleDuties(NewWatch(), settings, _run.Ensemble.Of(Id, cue => _run.Cues.Give(Machine, cue))),
         () => (ulong)_run.Scheduler.Random.NextInt64());
 
     private ImmutableSortedDictionary<int, (string, int)> Peers(bool areObservers) =>
@@ -265,7 +269,7 @@ internal sealed class Server
         // Like a container, a node formats its empty folders at each start.
         if (IsNode && (Mistake ?? new()).Cluster is { } cluster)
             new NodeStorage(settings, _machine.FolderAt).Format(cluster, [], []);
-        var duties = new BrokerDuties(new(_run, this), settings);
+        var duties = new BrokerDuties(NewWatch(), settings);
         return _machine.RunBroker(settings, Logs, LogDirs, own => !IsWatched ? own : duties.AddTo(own with
         {
             // Odd topics may lose records by their settings, and come back under the same name.

@@ -1,7 +1,7 @@
 using Reference.Chaos;
 using Reference.Clients.Kafka;
 using Reference.Deterministic.Scheduling;
-using Reference.Deterministic.Watching.Hosts;
+using Reference.Deterministic.Watching;
 using Reference.Wire.Batches;
 using Reference.Wire.Messages;
 using Reference.Wire.Protocol;

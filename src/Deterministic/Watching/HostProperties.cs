@@ -1,6 +1,6 @@
 using Reference.Checking.Observed;
 
-namespace Reference.Deterministic.Watching.Hosts;
+namespace Reference.Deterministic.Watching;
 
 /// <summary>What only a host decides, so that no check of a core can see it go wrong.</summary>
 internal static class HostProperties

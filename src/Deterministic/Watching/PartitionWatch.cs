@@ -2,7 +2,6 @@ using Reference.Broker.Cluster;
 using Reference.Broker.Settings;
 using Reference.Checking;
 using Reference.Checking.Observed;
-using Reference.Deterministic.Watching.Hosts;
 using Reference.Hosting;
 using Reference.Replication;
 using Reference.Replication.Controllers;

@@ -1,7 +1,7 @@
 using Reference.Broker.Cluster;
 using Reference.Replication.Controllers;
 
-namespace Reference.Deterministic.Watching.Hosts;
+namespace Reference.Deterministic.Watching;
 
 /// <summary>The ensemble's znodes after one transaction, with a link to all later versions.</summary>
 internal sealed class TreeVersion(Coordination.Tree? tree)

@@ -1,6 +1,6 @@
 using Reference.Checking;
 
-namespace Reference.Deterministic.Watching.Hosts;
+namespace Reference.Deterministic.Watching;
 
 /// <summary>Counts how often in a row each partition of a topic is passed over in one client's fetches.</summary>
 internal sealed class Turns(string client, int mostPassed, Action<Broken> report)

@@ -20,7 +20,7 @@ internal sealed class BrokerDuties(WatchedHost host, BrokerSettings settings)
 
     // A partition may also miss the response that is under way, and one response can serve all others.
     private readonly Turns _turns =
-        new($"{host.Server.Name}, as a follower,", mostPassed: 3 * BacklogReader.PerLeader, host.Run.Checker.Report);
+        new($"{host.Name}, as a follower,", mostPassed: 3 * BacklogReader.PerLeader, host.Checker.Report);
 
     private long _flushesEnded;
 
@@ -52,14 +52,14 @@ internal sealed class BrokerDuties(WatchedHost host, BrokerSettings settings)
         from other in _replicas
         where other.Key.Topic == served.Topic && other.Value.IsFetching
             && other.Value.State.Partition?.Leader == _replicas[served].State.Partition!.Leader
-            && other.Value.State.Log.End < host.Run.Partitions.EndOf(other.Key)
+            && other.Value.State.Log.End < host.Partitions.EndOf(other.Key)
         select other.Key.Partition);
 
     /// <summary>A broker that knows of no other stays, so this needs a run in which the others are healthy.</summary>
     private void WatchStall()
     {
         var (running, ended) = host.Disk.Flushes;
-        var isStalled = running > 0 && ended == _flushesEnded && host.Run.Plan.Mix is { LivesWithFaults: true }
+        var isStalled = running > 0 && ended == _flushesEnded && host.LivesWithFaults
             && _registrar.State?.Phase == RegistrarPhase.Registered && _replicas.Values.Any(AwaitsFlush);
         _flushesEnded = ended;
         if (!isStalled) host.Timers.End(Withdrawal, OldestFlush);

@@ -22,8 +22,8 @@ internal sealed class CoordinatorDuties(WatchedHost host, Func<ReplicaDuties?> r
 
     private long NowMs
     {
-        get => host.Server.Clock.NowMs + _aheadMs;
-        set => _aheadMs = value - host.Server.Clock.NowMs;
+        get => host.Clock.NowMs + _aheadMs;
+        set => _aheadMs = value - host.Clock.NowMs;
     }
 
     public void Stepped(CoordinatorState before, GroupInput input, in Step<CoordinatorState, GroupEffect> step)

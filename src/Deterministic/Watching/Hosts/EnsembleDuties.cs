@@ -24,7 +24,7 @@ internal sealed class EnsembleDuties(
     private long _waitsSinceMs;
     private Durable? _persisted;
 
-    private long NowMs => host.Server.Clock.NowMs;
+    private long NowMs => host.Clock.NowMs;
 
     public void Stepped(NodeState before, Input input, in Step<NodeState, Effect> step)
     {
@@ -101,7 +101,8 @@ internal sealed class EnsembleDuties(
         if (host.IsExcused) return;
         var copy = host.Disk.CopyAfterPowerLoss(host.Random,
             path => path.IndexOf(StorageNames.Folder, StringComparison.Ordinal) is >= 0 and var at ? path[at..] : null);
-        new Process(host.Run.Scheduler, "", e => Report($"files that can't be read: {e.Message}")).After(0, () =>
+        var reader = new Process(Process.Running.Scheduler, "", e => Report($"files that can't be read: {e.Message}"));
+        reader.After(0, () =>
         {
             var found = Recovery.Run(copy, NullLogger.Instance, isObserver: false).Durable;
             if (!Possible(persisted, s).Any(asked => Says(found, asked))) Report(Describe(found));

@@ -23,7 +23,7 @@ internal sealed class MetadataDuties<TState>(WatchedHost host) : IStepObserver<T
             host.Report(HostProperties.StoredIsWhatWasAsked, $"the znodes have never shown this: {oldest.Write}");
         foreach (var effect in step.Effects)
         {
-            if (effect is Write write) _writes.Enqueue((write, host.Run.Partitions.Tree));
+            if (effect is Write write) _writes.Enqueue((write, host.Partitions.Tree));
             // The registrar's timer waits until the ensemble has a leader (CTRL-REG-4).
             if (effect is SetAlarm { Alarm: not RegistrationDue } set) host.Timers.Renew(Timer, set.Alarm, set.AfterMs);
         }

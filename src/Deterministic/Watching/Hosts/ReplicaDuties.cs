@@ -83,7 +83,7 @@ internal sealed class ReplicaDuties(WatchedHost host, BrokerSettings settings, P
             case Flush: host.DiskWork.Begin(AFlush, id, WriteMs); break;
             case Truncate or TruncateFully: host.DiskWork.End(AFlush, id); break;
             case Fetch or StopFetching or AskEpochEnd: IsFetching = effect is Fetch; break;
-            case WriteIsr write: _isrWrite = (write, host.Run.Partitions.Tree); break;
+            case WriteIsr write: _isrWrite = (write, host.Partitions.Tree); break;
             case DeleteLog: host.DiskWork.EndAll(id); break;
         }
     }
@@ -91,7 +91,7 @@ internal sealed class ReplicaDuties(WatchedHost host, BrokerSettings settings, P
     /// <summary>With several log folders, a replica skips the timers that fire while its folder stalls.</summary>
     private void Expect(ReplicaAlarm alarm, int ms)
     {
-        if (!host.Run.Plan.HasTwoLogDirs) host.DiskWork.Begin(alarm.ToString(), id, ms);
+        if (host.Disk.Mounts is [_]) host.DiskWork.Begin(alarm.ToString(), id, ms);
     }
 
     /// <summary>A move between log folders stores a later one.</summary>

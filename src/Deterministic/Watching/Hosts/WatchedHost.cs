@@ -1,31 +1,39 @@
+using Reference.Chaos;
 using Reference.Checking.Observed;
 using Reference.Deterministic.Machines;
-using Reference.Deterministic.Runs;
+using Reference.Deterministic.Scheduling;
 
 namespace Reference.Deterministic.Watching.Hosts;
 
 /// <summary>One process of a server, as the checks of <see cref="HostProperties"/> see it.</summary>
-internal sealed class WatchedHost(ClusterRun run, Server server)
+/// <param name="hasFailed">Returns whether a fault has damaged a file of the process, or failed a call.</param>
+internal sealed class WatchedHost(
+    string name, Machine machine, Checker checker, PartitionWatch partitions, Func<bool> hasFailed)
 {
-    private readonly int _refusals = server.Disk.Refusals;
+    private readonly int _refusals = machine.Disk.Refusals;
 
-    public ClusterRun Run => run;
+    public string Name => name;
 
-    public Server Server => server;
+    public Checker Checker => checker;
 
-    public Disk Disk => server.Disk;
+    public PartitionWatch Partitions => partitions;
+
+    public Clock Clock => machine.Clock;
+
+    public Disk Disk => machine.Disk;
+
+    /// <summary>Whether the run's clients must make progress while a fault lasts.</summary>
+    public bool LivesWithFaults { get; init; }
 
     /// <summary>The checks' own choices, which leave those of the run as they are.</summary>
-    public Random Random { get; } = new((int)run.Scheduler.Steps);
+    public Random Random { get; } = new((int)Process.Running.Scheduler.Steps);
 
     public Deadlines Timers => field ??= new(this);
 
     public Deadlines DiskWork => field ??= new(this) { WaitForFlushes = true };
 
     /// <summary>Whether the process is ending, or has had a reason to, so that it owes its cores nothing.</summary>
-    public bool IsExcused =>
-        field |= server.IsStopping || server.IsCorrupted || server.FailedCalls.Count > 0 || Disk.Refusals > _refusals;
+    public bool IsExcused => field |= machine.IsStopping || hasFailed() || Disk.Refusals > _refusals;
 
-    public void Report(Property property, string facts) =>
-        run.Checker.Report(property.BrokenBy($"{server.Name}: {facts}"));
+    public void Report(Property property, string facts) => checker.Report(property.BrokenBy($"{name}: {facts}"));
 }

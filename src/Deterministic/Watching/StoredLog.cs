@@ -4,7 +4,7 @@ using Reference.Hosting;
 using Reference.Replication;
 using Reference.Wire.Batches;
 
-namespace Reference.Deterministic.Watching.Hosts;
+namespace Reference.Deterministic.Watching;
 
 /// <summary>Reads a partition's files without the broker's code, and without calls that a fault could hit.</summary>
 internal sealed class StoredLog(MemoryDisk disk, PartitionId id)
