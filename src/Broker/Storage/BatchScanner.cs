@@ -47,6 +47,11 @@ public sealed class BatchScanner(Segment segment, int position) : IDisposable
     internal bool IsAtZeros => !IsCutShort
         && !BytesAt(Position, RecordBatch.HeaderSize)[..RecordBatch.HeaderSize].ContainsAnyExcept((byte)0);
 
+    /// <summary>Whether a batch only seems cut short, since the rest of the file has its checksum.</summary>
+    internal bool HasWrongLength => IsCutShort && _end - Position >= RecordBatch.HeaderSize
+        && new RecordBatch(BytesAt(Position, RecordBatch.HeaderSize)).Crc
+            == CrcOf(Position + RecordBatch.AttributesAt, (int)_end);
+
     /// <summary>Starts near an offset, so that only batches below it are skipped. An index entry counts only if the
     /// log confirms it.</summary>
     [Rule("LOG-READ-6")]

@@ -77,6 +77,7 @@ public sealed partial class LogFolder
     {
         var partitions = _logStartFile.Latest.Concat(_logStartCopy.Latest).Select(entry => entry.Key).ToArray();
         if (!_disk.Exists(OffsetCheckpoint.LogStartCopy)) _logStartCopy.TakeOver(partitions, _logStartFile);
+        else if (!_disk.Exists(OffsetCheckpoint.LogStart)) _logStartFile.TakeOver(partitions, _logStartCopy);
         var differing = partitions.Where(one => _logStartFile.HighestOf(one) != _logStartCopy.HighestOf(one)).ToArray();
         if (differing.Length == 0) return;
         _log.LogWarning("{File} and {Copy} differ, for example in {Partition}, after an interrupted write or damage. "

@@ -24,7 +24,8 @@ public sealed partial class PartitionLog
             : segment.OffsetIndex.BatchStartUpTo(start + maxBytes);
         if (end - start < MinLentBytes) return null;
         var next = end == segment.Size ? segment.NextOffset : BaseOffsetAt(segment, end);
-        if (next <= offset || next > below || segment.Log.Lend(start, end - start) is not { } lent) return null;
+        if (next <= offset || next > below || !HasRightEnds(segment, start..end, offset, next)
+            || segment.Log.Lend(start, end - start) is not { } lent) return null;
 
         (segment.LentFrom, segment.LentUpTo) = (start, Math.Max(segment.LentUpTo, end));
         _cursors.Remember(segment, next, end);
@@ -39,6 +40,23 @@ public sealed partial class PartitionLog
         && BatchStartAt(offset) < offset && segment.EndBelow(offset) == segment.BaseOffset
             ? segment.BaseOffset
             : offset;
+
+    /// <summary>No checksum covers offsets and epochs. The follower compares a batch's with those of its neighbours,
+    /// which the first and the last one lack.</summary>
+    [Rule("LOG-READ-5")]
+    private bool HasRightEnds(Segment segment, Range bytes, long offset, long next)
+    {
+        Span<byte> header = stackalloc byte[RecordBatch.HeaderSize];
+        segment.Log.Read(bytes.Start.Value, header);
+        var first = new RecordBatch(header);
+        var listed = Epochs.LastBefore(next);
+        if (first.BaseOffset != offset || (listed != -1 && listed != first.LeaderEpoch)) return false;
+        using var last = BatchScanner.Near(segment, next - 1);
+        while (last.MoveNext(verify: false))
+            if (last.Position + last.Size >= bytes.End.Value)
+                return last.LastOffset == next - 1 && last.LeaderEpoch == first.LeaderEpoch;
+        return false;
+    }
 
     private static long BaseOffsetAt(Segment segment, int position)
     {

@@ -97,6 +97,8 @@ public sealed partial class PartitionLog
 
         void CollectEpoch(int epoch, long baseOffset)
         {
+            // Kafka lets epochs fall, for example after its metadata was rebuilt. Only the later ones count then.
+            if (epoch >= 0 && found.Count > 0 && epoch < found[^1].Epoch) found.Clear();
             if (epoch > (found.Count == 0 ? -1 : found[^1].Epoch)) found.Add((epoch, baseOffset));
         }
     }

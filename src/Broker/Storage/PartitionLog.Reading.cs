@@ -111,13 +111,16 @@ public sealed partial class PartitionLog
                 + $"{LeaderEpochFile.Name} beside it says {listed}. If that file is the damaged one, just delete it");
     }
 
-    /// <summary>Kafka may leave records before the first epoch, but none that are of that epoch.</summary>
+    /// <summary>Kafka may leave records before the first epoch, but they aren't all of that epoch.</summary>
     [Rule("LOG-READ-5")]
     private void RepairFirstEpoch()
     {
         if (Epochs.Entries is not [var first, ..] || first.StartOffset <= StartOffset) return;
         var (_, offset, epoch) = _segments[IndexOf(StartOffset)].Find(StartOffset);
-        if (epoch == first.Epoch && offset < first.StartOffset)
+        if (epoch != first.Epoch || offset >= first.StartOffset) return;
+        var before = Math.Min(first.StartOffset, EndOffset) - 1;
+        var (_, _, epochBefore) = _segments[IndexOf(before)].Find(before);
+        if (epochBefore <= epoch)
             Epochs.Replace(Epochs.Entries.SetItem(0, (epoch, StartOffset)));
     }
 

@@ -21,9 +21,14 @@ internal sealed class ProducerFiles
     public ProducerFiles(IDisk disk, string folder, IEnumerable<string> names, ILogger log)
     {
         (_disk, _folder, _log) = (disk, folder, log);
-        foreach (var file in names.Select(LogFiles.OfSegment))
+        var files = names.Select(LogFiles.OfSegment).ToHashSet();
+        foreach (var file in files)
         {
             if (file is (var offset, ProducerSnapshot.Suffix)) _snapshots.Add(offset);
+            // Kafka and older releases delete a segment without its checksum.
+            else if (file is (var gone, AbortedIndex.ChecksumSuffix) && !files.Contains((gone, Segment.LogSuffix))
+                && !files.Contains((gone, AbortedIndex.Suffix)))
+                Delete(gone, AbortedIndex.ChecksumSuffix);
             else if (file is (var baseOffset, AbortedIndex.Suffix or AbortedIndex.ChecksumSuffix))
                 _indexes.Add(baseOffset);
         }

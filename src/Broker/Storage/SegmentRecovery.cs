@@ -78,6 +78,7 @@ public static class SegmentRecovery
     private static bool ReportMissingEnd(Segment segment, BatchScanner scanner, ILogger log)
     {
         var (fault, position) = (scanner.Fault!, scanner.Position);
+        if (scanner.HasWrongLength) throw Corrupt(segment, position, "the batch has a wrong length");
         if (!scanner.IsCutShort || scanner.HasLaterBatch(segment.NextOffset)) throw Corrupt(segment, position, fault);
         log.LogError("{File}: the end of the file is missing ({Fault} at byte {Position}). No interrupted write "
             + "explains this. The segment now ends at offset {EndOffset}",

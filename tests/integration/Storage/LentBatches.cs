@@ -56,7 +56,7 @@ public sealed class LentBatches : LogOnDisk
         Assert.Equal(old, await Sent(slice));
     }
 
-    [Fact]
+    [InstalledFact(Installed.Linux)]
     public void Sendfile_is_not_used_for_small_reads_hidden_records_or_unverified_batches()
     {
         using (var log = Filled(4))
@@ -68,6 +68,16 @@ public sealed class LentBatches : LogOnDisk
         }
         using var reopened = Filled(4);
         Assert.Null(reopened.Lend(1, int.MaxValue, below: 4));
+    }
+
+    [Theory, Trait("Rule", "LOG-READ-5"), InlineData(1, 15), InlineData(3, 7), InlineData(3, 15)]
+    public void Sendfile_is_not_used_if_an_outer_batch_has_a_wrong_offset_or_epoch(int batch, int headerByte)
+    {
+        using var log = Filled(4);
+        using (var file = Disk.Open("t-0/00000000000000000000.log", create: false))
+            file.Write(batch * Batch(0, 0).Length + headerByte, [7]);
+
+        Assert.Null(log.Lend(1, int.MaxValue, below: 4));
     }
 
     [Fact]

@@ -1,0 +1,53 @@
+using Reference.Broker.Storage;
+using Reference.Hosting;
+
+namespace Reference.Integration.Storage;
+
+/// <summary>Tests logs that look damaged and aren't, and damage that looks like something else.</summary>
+[Trait("Rule", "LOG-READ-5")]
+public sealed class DamageOrNot : LogOnDisk
+{
+    private const string Log = "t-0/00000000000000000000.log";
+
+    [Theory, InlineData("0\n1\n0 4\n"), InlineData(null)]
+    public void A_log_whose_leader_epochs_fell_under_Kafka_is_served(string? checkpoint)
+    {
+        var batches = Store(0, 0, 1, 1, 0, 0);
+        if (checkpoint is not null) File.WriteAllText(FullPath($"t-0/{LeaderEpochFile.Name}"), checkpoint);
+
+        using var log = Open();
+
+        Assert.Equal(batches, ReadAll(log, 0));
+    }
+
+    [Fact]
+    public void A_raised_length_of_the_last_flushed_batch_is_not_taken_for_a_missing_end()
+    {
+        var batches = Store(0, 0);
+        batches[batches.Length / 2 + 10] ^= 1;
+        File.WriteAllBytes(FullPath(Log), batches);
+
+        Assert.Contains("wrong length", Assert.Throws<CorruptFileException>(() => Open()).Message);
+    }
+
+    [Fact]
+    public void A_txncrc_whose_segment_an_older_release_has_deleted_is_removed_without_a_warning()
+    {
+        Store(0, 0);
+        var orphan = FullPath("t-0/00000000000000000001.txncrc");
+        File.WriteAllBytes(orphan, [1, 2, 3, 4]);
+
+        using var log = Open();
+
+        Assert.Empty(Logged);
+        Assert.False(File.Exists(orphan));
+    }
+
+    private byte[] Store(params int[] epochs)
+    {
+        byte[] batches = [.. epochs.SelectMany((epoch, offset) => Batches.Of(offset, epoch, 1000, "value"))];
+        Disk.CreateFolder("t-0");
+        File.WriteAllBytes(FullPath(Log), batches);
+        return batches;
+    }
+}
