@@ -84,6 +84,16 @@ public sealed class DamagedBytes
         Assert.Throws<CorruptFileException>(() => log.IdempotentBatches().ToList());
     }
 
+    [Fact]
+    public void Deleting_the_log_start_checkpoint_brings_back_no_deleted_records()
+    {
+        var disk = Stopped(Moment.AfterCleanStop);
+
+        disk.Delete(OffsetCheckpoint.LogStart);
+
+        Assert.Equal(Start, Open(disk, []).Logs[Id].StartOffset);
+    }
+
     private static void Check(Moment moment, params byte[] masks)
     {
         var stopped = Stopped(moment);
