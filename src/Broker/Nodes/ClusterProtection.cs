@@ -47,7 +47,7 @@ internal sealed record ClusterProtection(ImmutableArray<Protection> Servers)
 
     /// <summary>Whoever may alter the cluster can write ACLs through the broker, and so gains nothing elsewhere.
     /// </summary>
-    private static string? Excess(Protection server, Protection broker, AclTable acls, HashSet<string> nodes)
+    private string? Excess(Protection server, Protection broker, AclTable acls, HashSet<string> nodes)
     {
         var mayAllAlter = broker.AllowsEveryone && MayAlter("") == AccessVerdict.NoAclFound;
         if (server.IsUndecided || (server.IsController && mayAllAlter)) return null;
@@ -56,6 +56,8 @@ internal sealed record ClusterProtection(ImmutableArray<Protection> Servers)
                 + $"authorizer.class.name and super.users from the file of {broker.Name} into its file";
         if (server.AllowsEveryone && !broker.AllowsEveryone)
             return $"{server.Name} has allow.everyone.if.no.acl.found=true, unlike {broker.Name}. Make them alike";
+        // With zookeeper.connect, each broker may have super users of its own, as in Kafka.
+        if (Members.IsEmpty) return null;
         return users.FirstOrDefault(user => !nodes.Contains(user) && MayAlter(user) != AccessVerdict.Allowed) switch
         {
             null => null,
