@@ -91,7 +91,7 @@ public class OldEphemeralTakenForOwn(RegistrarSettings settings) : Registrar(set
 
 /// <summary>Bug E32: the replicas that are away when a partition is created aren't eligible, although nothing is
 /// committed without them. If the leader then loses its disk, the partition never gets another.</summary>
-internal class NewPartitionWithoutElr(ControllerSettings settings) : Controller(settings)
+internal class NewPartitionWithoutElr(ControllerSettings settings) : Controller(settings), IModelExempt
 {
     protected override PartitionState? WithFirstElr(
         ControllerState s, PartitionId id, PartitionView view, PartitionState first) => first;

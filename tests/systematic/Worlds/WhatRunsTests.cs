@@ -34,6 +34,9 @@ public static class WhatRunsTests
         "Membership.EpochAnswered..ctor", "Membership.EpochsUnsupported..ctor", "Membership.SendEpochHeartbeat",
         "Membership.SendEpochLeave", "Membership.FallBack",
 
+        // Only simulate has the folders of a second ensemble.
+        "Reconfig.ZabChanged.set_ForeignOrigins",
+
         // No world uses these.
         "Coordination.ConnectRequested.set_Certified", "Controllers.MoveKeepingFactor..ctor",
     ];
