@@ -72,6 +72,7 @@ public sealed partial class PartitionLog
     {
         _producerFiles.DeleteSnapshots(offset => offset > EndOffset);
         (Producers, var from) = _producerFiles.Load(_segments[0].BaseOffset, Math.Min(upTo, EndOffset));
+        _producerFiles.DropSpareSnapshots(_segments, loaded: from);
         foreach (var segment in _segments.Where(segment => segment.NextOffset > from))
         {
             if (segment == Active && segment.BaseOffset > from && !_producerFiles.HasSnapshot(segment.BaseOffset))

@@ -82,6 +82,15 @@ internal sealed class ProducerFiles
         return _snapshots.RemoveWhere(which) > 0;
     }
 
+    /// <summary>Keeps only one snapshot that isn't at a segment's start. Each interrupted roll leaves another, and the
+    /// next roll would delete them all on the event loop.</summary>
+    public void DropSpareSnapshots(IEnumerable<Segment> segments, long loaded)
+    {
+        var spare = _snapshots.Except(segments.Select(segment => segment.BaseOffset)).ToList();
+        if (!spare.Remove(loaded)) spare.Remove(spare.LastOrDefault());
+        DropSnapshots(spare.Contains);
+    }
+
     public void AppendAborted(long baseOffset, AbortedTransaction aborted)
     {
         using var file = Open(baseOffset, AbortedIndex.Suffix);

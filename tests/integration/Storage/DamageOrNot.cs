@@ -43,6 +43,18 @@ public sealed class DamageOrNot : LogOnDisk
         Assert.False(File.Exists(orphan));
     }
 
+    [Fact, Trait("Rule", "LIMIT-LOOP-2")]
+    public void A_start_deletes_the_snapshots_of_interrupted_rolls_except_the_latest()
+    {
+        Store(0, 0, 0, 0);
+        string[] snapshots = [.. Enumerable.Range(1, 3).Select(offset => FullPath($"t-0/{offset:D20}.snapshot"))];
+        foreach (var path in snapshots) File.WriteAllBytes(path, ProducerSnapshot.Format([]));
+
+        using var log = Open();
+
+        Assert.Equal([false, false, true], snapshots.Select(File.Exists));
+    }
+
     private byte[] Store(params int[] epochs)
     {
         byte[] batches = [.. epochs.SelectMany((epoch, offset) => Batches.Of(offset, epoch, 1000, "value"))];
