@@ -105,9 +105,7 @@ internal sealed partial class BroadcastLoop
         var report = new ZabChanged(s, _isActive, hasFounders)
         {
             Files = _settings.FollowsFiles ? _files.SetItem(Rules.Settings.Self, Rules.Configured) : _files.Clear(),
-            Foreign = _foreign.ToImmutableSortedDictionary(peer => peer.Key, peer => peer.Value.IsAlone),
-            ForeignOrigins =
-                _foreign.ToImmutableSortedDictionary(peer => peer.Key, peer => (peer.Value.Id, peer.Value.Prevails)),
+            Foreign = _foreign,
         };
         foreach (var effect in _reconfig.Take(report).Effects) Run(effect, s.Durable);
     }

@@ -3,6 +3,7 @@ using Reference.Ensemble.Origins;
 using Reference.Ensemble.Peers;
 using Reference.Hosting;
 using Reference.Zab;
+using Reference.Zab.Reconfig;
 
 namespace Reference.Ensemble.Broadcasting;
 

@@ -1,5 +1,6 @@
 using Reference.Ensemble.Origins;
 using Reference.Zab;
+using Reference.Zab.Reconfig;
 
 namespace Reference.Ensemble.Peers;
 

@@ -5,6 +5,7 @@ using Reference.Hosting;
 using Reference.Hosting.Monitoring;
 using Reference.Hosting.Tls;
 using Reference.Zab;
+using Reference.Zab.Reconfig;
 
 namespace Reference.Ensemble.Peers;
 

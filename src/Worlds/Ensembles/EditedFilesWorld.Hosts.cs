@@ -142,7 +142,6 @@ internal sealed partial record EditedFilesWorld
             var report = new ZabChanged(s, IsServing: false, HasStoredFounders: false)
             {
                 Files = s.Connected.Add(id).ToImmutableSortedDictionary(one => one, one => RulesOf(one).Zab.Configured),
-                Foreign = ImmutableSortedDictionary<NodeId, bool>.Empty,
             };
             var effects = rules.Take(rules.Initial, report).Effects;
             if (effects.OfType<KeepLinks>().FirstOrDefault() is { } links) _links[id] = links;

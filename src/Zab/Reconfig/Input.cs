@@ -33,12 +33,14 @@ internal sealed record ZabChanged(NodeState Zab, bool IsServing, bool HasStoredF
     public ImmutableSortedDictionary<NodeId, MemberConfig> Files { get; init; } =
         ImmutableSortedDictionary<NodeId, MemberConfig>.Empty;
 
-    /// <summary>The servers at whose addresses another ensemble has answered, and whether each is its only
-    /// voter.</summary>
-    public ImmutableSortedDictionary<NodeId, bool> Foreign { get; init; } =
-        ImmutableSortedDictionary<NodeId, bool>.Empty;
-
-    /// <summary>The ids of those ensembles, and whether each is more likely than ours to be the wanted one.</summary>
-    public ImmutableSortedDictionary<NodeId, (ulong? Id, bool Prevails)> ForeignOrigins { get; init; } =
-        ImmutableSortedDictionary<NodeId, (ulong?, bool)>.Empty;
+    /// <summary>The servers at whose addresses another ensemble has answered.</summary>
+    public ImmutableSortedDictionary<NodeId, OtherEnsemble> Foreign { get; init; } =
+        ImmutableSortedDictionary<NodeId, OtherEnsemble>.Empty;
 }
+
+/// <summary>A server of another ensemble, which has answered at a peer's address.</summary>
+/// <param name="Id">That ensemble's id, if it has committed one.</param>
+/// <param name="IsAlone">Whether the server is that ensemble's only voter.</param>
+/// <param name="Prevails">Whether it is probably this server that has the wrong folder.</param>
+/// <param name="Refusal">What is wrong, and what the operator can do.</param>
+internal sealed record OtherEnsemble(ulong? Id, bool IsAlone, bool Prevails, string Refusal);

@@ -62,13 +62,10 @@ internal partial class Reconfigurer
     [Rule("ZAB-RECONF-13")]
     protected virtual bool IsInAnotherEnsemblesPlace(MemberConfig members, ZabChanged i)
     {
-        var alone = i.Foreign.Where(other => other.Value).Select(other => other.Key).ToList();
-        var ensembles = i.Foreign.Keys.Except(alone).GroupBy(id => OriginOf(id).Id);
+        var alone = i.Foreign.Where(other => other.Value.IsAlone).Select(other => other.Key).ToList();
+        var ensembles = i.Foreign.Keys.Except(alone).GroupBy(id => i.Foreign[id].Id);
         return !members.IsRequested && (ensembles.Any(zab.Configured.HasQuorum) || alone.Exists(id =>
-            zab.Configured.HasQuorum([id]) || (members.HasQuorum([Self]) && OriginOf(id).Prevails)));
-
-        (ulong? Id, bool Prevails) OriginOf(NodeId id) =>
-            i.ForeignOrigins.TryGetValue(id, out var origin) ? origin : (null, id < Self);
+            zab.Configured.HasQuorum([id]) || (members.HasQuorum([Self]) && i.Foreign[id].Prevails)));
     }
 
     /// <summary>Returns the servers whose files have the same ids and roles as this one. Addresses may differ, because

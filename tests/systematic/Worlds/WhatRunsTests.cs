@@ -35,7 +35,7 @@ public static class WhatRunsTests
         "Membership.SendEpochLeave", "Membership.FallBack",
 
         // Only simulate has the folders of a second ensemble.
-        "Reconfig.ZabChanged.set_ForeignOrigins",
+        "Reconfig.ZabChanged.set_Foreign",
 
         // No world uses these.
         "Coordination.ConnectRequested.set_Certified", "Controllers.MoveKeepingFactor..ctor",

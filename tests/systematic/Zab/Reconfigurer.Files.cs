@@ -35,16 +35,20 @@ public class EditedFilesTests
     public void A_server_that_admits_only_its_own_voters_never_grows() => Assert.Equal("ZAB-LIVE-6",
         BrokenBy(new([1], [1, 2, 3], (zab, settings) => new AdmitsOnlyVoters(new(zab), settings))));
 
-    [Theory, Trait("Rule", "ZAB-RECONF-13"), InlineData(true), InlineData(false)]
-    public void Two_servers_of_another_ensemble_stop_a_sole_voter_but_two_other_sole_voters_do_not(bool areAlone)
+    [Theory, Trait("Rule", "ZAB-RECONF-13")]
+    [InlineData(7, false, false, true), InlineData(8, false, true, false)]
+    [InlineData(7, true, false, false), InlineData(8, true, true, true)]
+    public void A_sole_voter_stops_for_a_majority_of_one_other_ensemble_or_for_a_sole_voter_that_prevails(
+        ulong idOfThird, bool areAlone, bool prevail, bool stops)
     {
         var rules = new FileEdit([1], [1, 2, 3]).RulesOf(new(1), isEdited: true, isFounder: true);
         var report = new ZabChanged(Peer.Recover(Durable.New with { Founders = [new(1)] }), false, true)
         {
-            Foreign = ImmutableSortedDictionary<NodeId, bool>.Empty.Add(new(2), areAlone).Add(new(3), areAlone),
+            Foreign = ImmutableSortedDictionary<NodeId, OtherEnsemble>.Empty
+                .Add(new(2), new(7, areAlone, prevail, "")).Add(new(3), new(idOfThird, areAlone, prevail, "")),
         };
 
-        Assert.Equal(!areAlone, rules.Take(rules.Initial, report).Effects is [RefuseStart]);
+        Assert.Equal(stops, rules.Take(rules.Initial, report).Effects is [RefuseStart]);
     }
 
     [Theory, Trait("Rule", "ZAB-RECONF-11"), InlineData(true), InlineData(false)]
