@@ -77,15 +77,15 @@ internal sealed record ClusterCheck(string Folders, string Connect, string? Clus
     private static async Task<bool> IsLeftoverAsync(ZooKeeperClient client, FolderSurvey folder, bool? isSameFounding)
     {
         if (isSameFounding == true) return false;
-        List<bool?> haveSameId = [];
-        foreach (var partition in folder.Partitions.DistinctBy(partition => partition.Topic))
-        {
-            var own = PartitionMetadata.Read(folder.Disk, $"{partition}", NullLogger.Instance);
-            var served = await ReadTopicIdAsync(client, partition.Topic).ConfigureAwait(false);
-            haveSameId.Add(own == TopicUuid.None || served == TopicUuid.None ? null : own == served);
-            if (haveSameId[^1] == true) break;
-        }
-        return Rules.IsLeftover(isSameFounding, haveSameId);
+        var topics = folder.Partitions.DistinctBy(partition => partition.Topic).ToList();
+        var stored = topics.ConvertAll(one => PartitionMetadata.Read(folder.Disk, $"{one}", NullLogger.Instance));
+        var served = await Task.WhenAll(topics.ConvertAll(one => ReadTopicIdAsync(client, one.Topic)))
+            .ConfigureAwait(false);
+        return Rules.IsLeftover(isSameFounding, [.. stored.Zip(served, AreSame)]);
+
+        static bool? AreSame(TopicUuid stored, TopicUuid served) => stored == TopicUuid.None || served == TopicUuid.None
+            ? null
+            : stored == served || PartitionMetadata.IsDamagedFormOf(stored, served);
     }
 
     private static async Task<TopicUuid> ReadTopicIdAsync(ZooKeeperClient client, string topic)
