@@ -95,7 +95,7 @@ internal sealed class NodeGreeting(IConnection connection, BrokerSettings settin
             not [ControllerPort.AsServer or ControllerPort.AsBroker or ControllerPort.Inquiry, _] =>
                 ControllerPort.NoPurpose,
             [_, var its] when its != cluster => "INCONSISTENT_CLUSTER_ID: the controller is formatted for cluster "
-                + $"{cluster}, and the node that connects for {its}",
+                + $"{cluster}, and the node that connects for {its}, by their files meta.properties",
             _ => null,
         };
         if (refusal is not null) audit.Refuse(RefusalKind.Access, $"{connection.Remote}", Properties.Shown(refusal));

@@ -64,11 +64,15 @@ internal sealed class NodeStorage(BrokerSettings settings, Func<string, IDisk> f
         {
             if (OwnerOf(folder) is not { } owner) continue;
             if (owner.BrokerId != settings.BrokerId)
-                throw new UserError($"Stored node id {owner.BrokerId} in {folder} doesn't match node.id="
-                    + $"{settings.BrokerId}. Correct node.id, or give this node a folder of its own");
+                throw new UserError($"Stored node id {owner.BrokerId} in {Path.Combine(folder, MetaProperties.Name)} "
+                    + $"doesn't match node.id={settings.BrokerId}. Correct node.id, or give this node a folder of its "
+                    + "own");
+            if (owner.ClusterId is null)
+                throw new UserError($"cluster.id was not found in {Path.Combine(folder, MetaProperties.Name)}. Copy "
+                    + "that line from another node's file, or from the command that formatted this folder");
             if ((found ?? expected) is { } wanted && owner.ClusterId != wanted)
                 throw new UserError($"Invalid cluster.id in: {Path.Combine(folder, MetaProperties.Name)}. Expected "
-                    + $"{Properties.Shown(wanted)}, but read {Properties.Shown(owner.ClusterId ?? "none")}. Correct "
+                    + $"{Properties.Shown(wanted)}, but read {Properties.Shown(owner.ClusterId)}. Correct "
                     + "the cluster's id, or give this node a folder of its own");
             found = owner.ClusterId;
         }
@@ -105,9 +109,7 @@ internal sealed class NodeStorage(BrokerSettings settings, Func<string, IDisk> f
     {
         var cluster = ReadCluster(null);
         if (Folders.FirstOrDefault(folder => OwnerOf(folder) is null) is { } blank) throw NotFormatted(blank);
-        var first = Properties.Parse(Path.Combine(Folders[0], Bootstrap), [NodeFile.Read(folders(Folders[0]), Bootstrap,
-            $"Copy it from another controller. With {NodeKeys.Voters}, the line version=1 alone will do", "version=")]);
-        first.OneOf("version", "1", "1");
+        var first = ReadBootstrap();
         var voters = Voter.ParseAll(first.List(VotersKey, ""));
         var node = !Node.Voters.IsEmpty || !Node.IsController ? Node
             : Node with { Voters = voters is [_] ? [Node.AsOnlyVoter(settings.BrokerId)] : voters };
@@ -124,6 +126,15 @@ internal sealed class NodeStorage(BrokerSettings settings, Func<string, IDisk> f
                    select new FirstUser(Uri.UnescapeDataString(names[0]), names[^1], line.Value),
             ],
         });
+    }
+
+    /// <exception cref="CorruptFileException">The file is damaged.</exception>
+    public Properties ReadBootstrap()
+    {
+        var first = Properties.Parse(Path.Combine(Folders[0], Bootstrap), [NodeFile.Read(folders(Folders[0]), Bootstrap,
+            $"Copy it from another controller. With {NodeKeys.Voters}, the line version=1 alone will do", "version=")]);
+        first.OneOf("version", "1", "1");
+        return first;
     }
 
     private bool Has(string folder, string name) => folders(folder).List("").Contains(name);

@@ -18,8 +18,8 @@ internal static class EarlierLines
 
     private const int MaxBytes = 1 << 20;
 
-    /// <summary>Returns the lines that can be read. The file is only a hint, so damage stops no server.</summary>
-    public static ImmutableArray<ServerLine> Read(IDisk disk) => Parse(TextIn(disk));
+    /// <exception cref="CorruptFileException">The file's checksum is wrong.</exception>
+    public static ImmutableArray<ServerLine> Read(IDisk disk) => Parse(TextIn(disk), disk.Root);
 
     public static bool Lists(IDisk disk, int id) => Read(disk).Any(line => line.Id == id);
 
@@ -47,9 +47,9 @@ internal static class EarlierLines
     {
         try
         {
-            return Parse(File.ReadAllText(Path.Combine(dataDir, Name))).FirstOrDefault(line => line.Id == id);
+            return Parse(File.ReadAllText(Path.Combine(dataDir, Name)), dataDir).FirstOrDefault(line => line.Id == id);
         }
-        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        catch (Exception e) when (e is (IOException and not CorruptFileException) or UnauthorizedAccessException)
         {
             return null;
         }
@@ -58,9 +58,16 @@ internal static class EarlierLines
     public static string TextOf(IEnumerable<ServerLine> lines) => string.Concat(
         lines.DistinctBy(line => line.Id).OrderBy(line => line.Id).Select(line => $"{line.Node}={line.Value}\n"));
 
-    private static ImmutableArray<ServerLine> Parse(string text) =>
-    [
-        .. text.Split('\n').Where(line => line.Contains('=')).Select(ServerLines.OrNull).OfType<ServerLine>()
-            .DistinctBy(line => line.Node),
-    ];
+    /// <summary>Before data format 10, the file has no checksum.</summary>
+    private static ImmutableArray<ServerLine> Parse(string text, string dataDir)
+    {
+        if (text.StartsWith(SealedText.Mark, StringComparison.Ordinal))
+            text = SealedText.Open(text, Path.Combine(dataDir, Name),
+                "Correct the servers' addresses in this file, and delete its first line");
+        return
+        [
+            .. text.Split('\n').Where(line => line.Contains('=')).Select(ServerLines.OrNull).OfType<ServerLine>()
+                .DistinctBy(line => line.Node),
+        ];
+    }
 }

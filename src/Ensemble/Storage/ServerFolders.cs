@@ -73,6 +73,7 @@ internal sealed class ServerFolders : IDisposable
         var text = EarlierLines.TextOf(settings.PeerLines.Concat(kept));
         if (text.Length == 0 && disk.Founders is null) text = $"{EarlierLines.StandaloneMark}\n";
         else if (settings.WasEdited) text += $"{EarlierLines.EditedMark}\n";
+        text = SealedText.Of(text);
         if (settings.FollowsFiles && text != EarlierLines.TextIn(_data))
             AtomicFile.Write(_data, EarlierLines.Name, Encoding.UTF8.GetBytes(text));
     }

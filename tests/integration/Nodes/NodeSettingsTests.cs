@@ -54,6 +54,19 @@ public sealed class NodeSettingsTests : IAsyncLifetime
         }
     }
 
+    [Theory, Trait("Tier", "Full"), InlineData("1/bootstrap.properties", "checksum"), InlineData("1", "is a file")]
+    public async Task Preflight_refuses_a_folder_with_which_a_node_would_not_start(string damaged, string cause)
+    {
+        var storage = new NodeStorage(Read(Both));
+        if (damaged != "1") storage.Format("ours", [], []);
+        File.AppendAllText(_nodes.Folder.At(damaged), "damage");
+
+        var ran = await NodeFiles.TryRun($"preflight --offline --broker {_nodes.PathOf(1)}");
+
+        Assert.Equal(1, ran.ExitCode);
+        Assert.Contains(cause, ran.StandardOutput);
+    }
+
     [Fact]
     public void A_flipped_bit_in_bootstrap_properties_is_reported_with_the_files_name()
     {

@@ -67,7 +67,7 @@ internal sealed class PreflightCommand
         _report.Try(() => ConnectionLimits.CheckHosts(settings));
         if (settings.Node is not null)
         {
-            _report.Try(() => new NodeStorage(settings).ReadCluster(null));
+            _report.Try(() => CheckNode(new(settings)));
             _report.Warn("this file is written for KRaft, so it starts a new cluster: no node of Kafka can be in it");
             return;
         }
@@ -95,6 +95,15 @@ internal sealed class PreflightCommand
                 _report.Warn($"{LogFiles.Shown(survey.Disk, name)} isn't a partition, so the broker leaves it alone");
         disks.ForEach(disk => CheckWritable(disk.Touched));
         disks.ForEach(disk => disk.Dispose());
+    }
+
+    /// <summary>Folders that aren't formatted are no obstacle, because an image formats them at its start.</summary>
+    private static void CheckNode(NodeStorage storage)
+    {
+        if (storage.Folders.FirstOrDefault(File.Exists) is { } file)
+            throw new UserError($"{file} is a file. Give log.dirs and metadata.log.dir folders");
+        if (storage.ReadCluster(null) is not null && storage.OwnerOf(storage.Folders[0]) is not null)
+            storage.ReadBootstrap();
     }
 
     private MetaProperties? CheckOwner(List<DraftDisk> disks, BrokerSettings settings)
