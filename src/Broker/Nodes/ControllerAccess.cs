@@ -63,8 +63,8 @@ internal sealed class ControllerAccess
     public string? Refusal(string principal) =>
         _own.SuperUsers?.Contains(principal) != false || OwnPrincipal.Contains(principal) ? null
         : !FollowsBrokers ? $"{principal} isn't in super.users"
-        : $"{principal} isn't in super.users of the running brokers. If it is a node, add it there, or give this "
-            + "controller authorizer.class.name and super.users of its own";
+        : $"{principal} isn't in super.users of the running brokers. If it is a node, give this controller "
+            + "authorizer.class.name and super.users of its own, or add it to a broker that is admitted";
 
     /// <summary>A new folder may replace a lost one, so its controller admits whom another admits. It admits everybody
     /// only if all voters are new.</summary>
@@ -103,6 +103,9 @@ internal sealed class ControllerAccess
         if (next.ToJson() == _own.ToJson()) return;
         if (_authenticates) NodeFile.Replace(_disk, Name, next.ToJson());
         (var before, _own) = (_own, next);
+        if (before.SuperUsers is not null && next.SuperUsers is null)
+            _log.LogWarning("this controller admits every client again, because the running brokers have no "
+                + "authorizer.class.name, or one has allow.everyone.if.no.acl.found=true");
         if (next.SuperUsers is not { } users || before.SuperUsers?.SequenceEqual(users) == true) return;
         Changed?.Invoke();
         _log.LogWarning("this controller has no authorizer.class.name, so it admits the nodes and the brokers' super "

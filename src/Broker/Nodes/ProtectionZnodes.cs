@@ -8,7 +8,7 @@ using Reference.Replication.Controllers;
 namespace Reference.Broker.Nodes;
 
 /// <summary>Publishes one server's <see cref="Protection"/>, and reads that of the others.</summary>
-/// <remarks>Each is an ephemeral sequential znode that never changes, and a server's latest one counts. The first
+/// <remarks>Each is an ephemeral sequential znode that never changes, and a session's latest one counts. The first
 /// broker with an authorizer creates their folder, so a cluster without ACLs stores nothing.</remarks>
 /// <param name="controllers">Null in a cluster with <c>zookeeper.connect</c>.</param>
 internal sealed class ProtectionZnodes(ControllerDialer? controllers)
@@ -41,19 +41,22 @@ internal sealed class ProtectionZnodes(ControllerDialer? controllers)
         var names = await client.GetChildrenAsync(Folder, watcher).ConfigureAwait(false);
         var read = await Task.WhenAll([.. names.Select(name => ReadAsync(client, name))]).ConfigureAwait(false);
         _entries = read.OfType<Entry>().ToDictionary(entry => entry.Name);
-        ImmutableArray<Protection> published = [.. Latest.Select(entry => entry.Value).DistinctBy(one => one.Name)];
+        // A broker publishes before its id is checked, so a second process with that id must not hide the first.
+        var current = Latest.DistinctBy(entry => (entry.Value.Name, entry.Value.IsController ? 0 : entry.Session));
+        ImmutableArray<Protection> published = [.. current.Select(entry => entry.Value)];
         if (controllers is null) return new(published);
 
         _olderBrokers.ExceptWith(published.Where(one => !one.IsController).Select(one => $"{one.Id}"));
         var members = await controllers.Known.ReadMembersAsync(client, watcher).ConfigureAwait(false);
         var silent = Array.FindAll(members, member => !published.Any(one => one.IsController && one.Id == member.Id));
         var answers = await InquireAsync(silent).ConfigureAwait(false);
-        var all = published.Concat(answers.Where(one => one.Caller is not null)).DistinctBy(one => one.Name).ToList();
+        var all = published.AddRange(answers.Where(one => one.Caller is not null)
+            .ExceptBy(published.Select(one => one.Name), one => one.Name));
         var older = answers.Count(answer => answer.Caller is null);
         HasOlderController = older > 0;
         MissesController = all.Count(one => one.IsController) + older < members.Length
             || (_principal is null && !HasOlderController);
-        return new([.. all])
+        return new(all)
         {
             Members = [.. members.Select(member => member.Id)],
             IsComplete = silent is [] && _olderBrokers.Count == 0,

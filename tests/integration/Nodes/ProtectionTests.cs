@@ -124,6 +124,26 @@ public sealed class ProtectionTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_second_process_with_a_brokers_node_id_and_no_authorizer_does_not_open_the_controller()
+    {
+        await WriteAndRun(1, "controller", Mutual, "");
+        await WriteAndRun(Broker, "broker", Mutual, Strict);
+        await Operator.Until(async () => await GrantAsync(ResourceType.Topic) == ErrorCode.None);
+        File.WriteAllLines(_nodes.PathOf(2),
+        [
+            .. File.ReadAllLines(_nodes.PathOf(Broker)).Where(line => !line.StartsWith("authorizer")),
+            TestSettings.Escaped($"log.dirs={_nodes.Folder.At("2")}"),
+            $"listeners=PLAINTEXT://{_nodes.AddressOf(2, "PLAINTEXT")}",
+        ]);
+        await _nodes.FormatAsync(2);
+
+        _nodes.Start(2);
+
+        await Operator.Until(async () => await GrantAsync(ResourceType.Topic) == ErrorCode.SecurityDisabled);
+        Assert.False(await GetsInAsync(Mutual));
+    }
+
+    [Fact]
     public async Task Two_of_three_controllers_with_the_file_initialize_form_a_quorum()
     {
         _voters = [1, 2, 3];
