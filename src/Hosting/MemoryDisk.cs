@@ -32,7 +32,7 @@ internal class MemoryDisk(IClock clock) : IDisk
     private List<Names> _versions = [Nothing];
     private StoredFolder? _tree;
 
-    public string Root => "data";
+    public string Root { get; init; } = "data";
 
     /// <summary>Whether every change is durable at once, so that the disk needs no memory to undo it.</summary>
     public bool WritesThrough { get; init; }

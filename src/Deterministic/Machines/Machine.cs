@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Reference.Broker;
+using Reference.Broker.Connections;
 using Reference.Broker.Settings;
 using Reference.Broker.Storage;
 using Reference.Deterministic.Scheduling;
@@ -90,7 +91,7 @@ internal sealed class Machine
     /// <summary>Runs a broker, or a node with <c>process.roles</c>.</summary>
     public async Task RunBroker(BrokerSettings settings, ILoggerFactory logs, IDisk[] logDirs,
         Func<BrokerObservers, BrokerObservers>? addObservers = null, StorageLimits? storage = null,
-        EnsembleTestHooks? hooks = null)
+        EnsembleTestHooks? hooks = null, Func<IRequestHandler, IRequestHandler>? intercept = null)
     {
         using var watch = new BrokerDiagnostics(settings);
         var observers = addObservers?.Invoke(watch.Observers) ?? watch.Observers;
@@ -106,6 +107,7 @@ internal sealed class Machine
         {
             OtherDisks = logDirs[1..],
             Storage = storage ?? new(),
+            Intercept = intercept ?? (handler => handler),
         };
     }
 

@@ -103,6 +103,10 @@ internal sealed class Network(Scheduler scheduler)
         else connection.Dispose();
     }
 
+    /// <summary>Counts the connections from one machine that another has yet to close.</summary>
+    public int CountAccepted(int from, int by) =>
+        _open.Count(c => !c.IsDialer && c.Machine == by && c.Peer.Machine == from);
+
     public void Forget(Connection closed) => _open.Remove(closed);
 
     /// <summary>Sends a packet, and calls an action when the packet arrives.</summary>

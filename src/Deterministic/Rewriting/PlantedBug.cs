@@ -123,6 +123,14 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
         LeftOut("unstored-regex", "A member's record lacks its regular expression.",
             "Wire.Offsets.ConsumerRecords", AnyMethod, "get_Regex"),
         LeftOut("unstored-rack", "A broker's znode lacks its rack.", "Broker.Cluster.ZnodeJson", AnyMethod, "get_Rack"),
+        new("concealed-loss", "A broker registers as if it had never lost power.",
+            "Reference.Broker.KafkaBroker/<Register>", Getter + nameof(Mistakes.TailKept)),
+        LeftOut("unwatched-settings", "A broker doesn't watch for settings that another one changes.",
+            "Broker.Cluster.ConfigWatch", "OnConnected", "Reload"),
+        LeftOut("lost-response", "DeleteRecords takes effect, but gets no response.",
+            "Broker.Partitions.PendingDelete", "TryComplete", "WhenBatchDone"),
+        LeftOut("kept-slot", "A closed connection still counts for max.connections.per.ip.",
+            "Broker.Connections.KafkaServer/<AdmitAsync>", "MoveNext", "Remove"),
     ];
 
     /// <summary>The method from which the call is left out, or null if a mistake replaces the call. A call that is
@@ -156,7 +164,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
         .Select(code => Instruction.Create(code));
 
     private bool IsCall(Instruction i) => i.Operand is MethodReference called && called.Name == Call
-        && (Caller is not null || called.DeclaringType.Namespace is "Reference.Hosting" or "Reference.Broker.Settings");
+        && (Caller is not null || called.DeclaringType.Namespace is "Reference.Hosting"
+            || Call.StartsWith(Getter, StringComparison.Ordinal));
 
     private Instruction Mistake(MethodReference called, ModuleDefinition module)
     {
@@ -203,6 +212,8 @@ public sealed record PlantedBug(string Name, string Description, string Type, st
         }
 
         public static int ZooKeeperSessionTimeoutMs(object settings) => 6000;
+
+        public static bool TailKept(object folders) => true;
 
         /// <summary>Sets an alarm a thousand times too late.</summary>
         public static void Set<T>(Alarms<T> alarms, T name, long ms) where T : notnull => alarms.Set(name, 1000 * ms);

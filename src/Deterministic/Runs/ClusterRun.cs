@@ -114,6 +114,8 @@ internal sealed class ClusterRun
         return plan => JsonSerializer.Serialize(new ClusterRun(JsonSerializer.Deserialize<Plan>(plan)!, all).Run());
     }
 
+    public IReadOnlyList<LogLine> Logged => _log;
+
     public Server ServerOn(int machine) => _byMachine[Plan.HostOf(machine)];
 
     public void Log(int machine, string source, string text) =>
@@ -181,7 +183,8 @@ internal sealed class ClusterRun
         if (Plan.Mix is { LivesWithFaults: true, Shape: not Shape.NoBrokers } || Plan.HasTwoLogDirs)
             await Bystander.CreateTopicAsync();
         (Survival, Traps.MayHit) = (new(this, _access, work), injector.Calls.MayHit);
-        var crowd = NewCrowd();
+        var visit = NewVisit();
+        var crowd = NewCrowd(visit);
         await crowd.StartAsync();
         if (Plan.Mix is { HasSlowLinks: true }) Process.Running.Start(SlowDownLinks);
         _clientClock.CoarseMs = Plan.Mix is null ? pace.ZnodeMs : Brokers.Any() ? RetryMs : RetryMs / 3;
@@ -193,9 +196,16 @@ internal sealed class ClusterRun
         while (_minutes.Count < Plan.Minutes) await RunMinute(injector, work);
         (_clientClock.CoarseMs, Network.DistancesMs) = (0, []);
         if (!await AwaitRecovery()) return;
+        var healedUs = Scheduler.NowUs;
         await Substitutes.ForTask.WhenAll((Task[])[crowd.FinishAsync(HealTimeout), Stop(work)]);
         await ReadBack(work);
-        if (Brokers.Any()) await CheckIdleLatency();
+        if (Brokers.Any())
+        {
+            await CheckIdleLatency();
+            using var client = _access.NewKafkaClient();
+            await new Auditor(visit, client).CheckAsync(Partitions);
+        }
+        await new LeakCheck(this, _access).RunAsync(healedUs);
     }
 
     /// <param name="user">The login at the controllers' port, if the run has one.</param>
@@ -203,22 +213,21 @@ internal sealed class ClusterRun
         ? NodeConfig.ForClients(Network.Of(Plan.Clients), _clientClock, user)
         : Network.Of(Plan.Clients);
 
-    private Crowd NewCrowd()
+    private Visit NewVisit() => new(_access, new(Plan.Seed), Checker, _answered)
     {
-        var visit = new Visit(_access, new(Plan.Seed), Checker, _answered)
-        {
-            IsSecured = Plan.Mix is { IsSecured: true },
-            Guarded = Servers[^1] is { IsGuarded: true } last
-                ? _access with { Servers = [(last.Name, last.Address)] } : null,
-            TenantAtControllers = Servers[0].IsNode ? NetworkOf(Tenant.User) : null,
-            BrokerClocks = [.. Brokers.Select(broker => broker.Clock)],
-            HasStalls = Plan is { HasTwoLogDirs: true, Mix.StallsDiskThreads: true },
-            AwaitCue = Cues.AwaitAsync,
-            Stretch = Stretched,
-        };
-        return new(visit, (Visiting)(Plan.Mix?.Visitors ?? 0) | (visit.IsSecured ? Visiting.Users : 0)
+        IsSecured = Plan.Mix is { IsSecured: true },
+        Guarded = Servers[^1] is { IsGuarded: true } last
+            ? _access with { Servers = [(last.Name, last.Address)] } : null,
+        TenantAtControllers = Servers[0].IsNode ? NetworkOf(Tenant.User) : null,
+        BrokerClocks = [.. Brokers.Select(broker => broker.Clock)],
+        HasStalls = Plan is { HasTwoLogDirs: true, Mix.StallsDiskThreads: true },
+        AwaitCue = Cues.AwaitAsync,
+        Stretch = Stretched,
+    };
+
+    private Crowd NewCrowd(Visit visit) =>
+        new(visit, (Visiting)(Plan.Mix?.Visitors ?? 0) | (visit.IsSecured ? Visiting.Users : 0)
             | (Plan.HasDefaultTopics && Brokers.Any() ? Visiting.DefaultProducer : 0));
-    }
 
     private long Stretched(long ms) => Math.Max(ms, Math.Min(ms * (Plan.Mix?.Leisure ?? 1), LongestPauseMs));
 
@@ -290,7 +299,8 @@ internal sealed class ClusterRun
     public async Task<string?> FindProblem()
     {
         if (Servers.FirstOrDefault(s => s.ShouldRun && !s.IsReady) is { } down) return $"{down.Name} doesn't serve";
-        if (Servers.SelectMany(server => server.FailedCalls).FirstOrDefault(call => call.StoresRecords) is { } failed)
+        if (Servers.SelectMany(s => s.FailedCalls).FirstOrDefault(call => call.StoresRecords && call.Server.IsServing)
+            is { } failed)
             return $"{failed.Server.Name} still serves, although {failed}";
         foreach (var broker in Brokers)
         {

@@ -87,6 +87,10 @@ internal sealed partial class HostOperator
             (own, server.Voters, server.IsRetired) = (server.Disk.Copy(), All, false);
             server.Disk.Restore(_earlierFolders[server]);
         });
+        var left = server.Disk.Copy();
+        foreach (var (path, bytes) in _earlierFolders[server].Where(file => LogOrSnapshot().IsMatch(file.Key)))
+            if (!left.GetValueOrDefault(path).AsSpan().StartsWith(bytes.AsSpan().TrimEnd((byte)0)))
+                Report($"{server.Name} has changed {path} in a folder that it refuses");
         await UndoAsync(server, () => server.Disk.Restore(own));
     }
 
@@ -113,16 +117,14 @@ internal sealed partial class HostOperator
 
     private async Task ExpectRefusalAsync(Server server, string what, Mistake mistake, Action change)
     {
-        List<string> logs = [];
-        await MakeAsync(server, what, mistake, change + (() => logs.AddRange(server.Disk.Files.Where(IsLog))));
+        var earlierLines = run.Logged.Count;
+        await MakeAsync(server, what, mistake, change);
         await UntilAsync(() => mistake.Refusal is not null || server.IsReady, $"{server.Name} reports no mistake");
         if (mistake.Refusal is not { } advice) Report($"{server.Name} serves after the operator {what}");
-        else if (!advice.Contains(server.Disk.Root, StringComparison.Ordinal) || Destructive().IsMatch(advice))
-            Report($"{server.Name} gives advice that names no folder, or destroys data: {advice}");
-        else if (logs.Except(server.Disk.Files).FirstOrDefault() is { } lost)
-            Report($"{server.Name} has deleted {lost} in a folder that it refuses");
-
-        bool IsLog(string path) => path.EndsWith(".log", StringComparison.Ordinal);
+        else if (!advice.Contains(server.Disk.Root, StringComparison.Ordinal))
+            Report($"{server.Name} gives advice that names no folder: {advice}");
+        if (run.Logged.Skip(earlierLines).FirstOrDefault(line => Destructive().IsMatch(line.Text)) is { } harmful)
+            Report($"{Plan.NameOf(harmful.Machine)} gives advice that destroys data: {harmful.Text}");
     }
 
     private static Task MakeAsync(Server server, string what, Mistake mistake, Action change) =>
@@ -133,6 +135,9 @@ internal sealed partial class HostOperator
 
     private void Report(string what) => run.Checker.Report(ProblemKind.BrokenInvariant, what);
 
-    [GeneratedRegex(@"\b(empty|delete|erase) (it|its|the|this|that)\b", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(@"\b(empty|delete|erase) (it|its|the|this|that)\b|an empty dataDir", RegexOptions.IgnoreCase)]
     private static partial Regex Destructive();
+
+    [GeneratedRegex(@"\.log$|/(log|snapshot)\.[0-9a-f]+$")]
+    private static partial Regex LogOrSnapshot();
 }

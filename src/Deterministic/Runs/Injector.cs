@@ -13,6 +13,7 @@ internal sealed class Injector(ClusterRun run)
 
     private const int StallBeforePowerLossMs = 1000, ShutdownMs = 5000, MaxJumpMs = 3_600_000, NearMs = 1000;
     private const int CueMs = 2000, MaxCrawlMs = 4000, CorruptMs = 12_000, TrapsAloneMs = 45_000;
+    private const int CrashesAgainOneIn = 4;
 
     private readonly List<(Server Server, bool IsReal)> _lostData = [];
     private readonly List<Server> _faulty = [];
@@ -202,8 +203,8 @@ internal sealed class Injector(ClusterRun run)
     }
 
     /// <summary>Stalls a server's disk, and then cuts the server's power. The stall makes it likely that the power
-    /// fails during a flush.</summary>
-    private static async Task LosePower(Hit hit)
+    /// fails during a flush. Some brokers then crash again, before a controller has heard of it.</summary>
+    private async Task LosePower(Hit hit)
     {
         if (hit.Fault.Cue is null)
         {
@@ -212,6 +213,9 @@ internal sealed class Injector(ClusterRun run)
             await Sleep(StallBeforePowerLossMs);
         }
         await Kill(hit, "the machine loses power", losesPower: true);
+        if (hit.Server is { IsBroker: true, IsHurried: true } && run.Scheduler.Random.Next(CrashesAgainOneIn) == 0
+            && await run.Cues.AwaitAsync(hit.Server.CueOfRecovery, CueMs) > 0)
+            await Kill(hit with { Relieved = Task.CompletedTask }, "the process is killed");
     }
 
     private static Task Stall(Hit hit)

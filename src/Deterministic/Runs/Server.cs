@@ -25,7 +25,7 @@ internal sealed class Server
 
     private readonly ClusterRun _run;
     private readonly Machine _machine;
-    private bool _hasDataLogDir;
+    private bool _hasDataLogDir, _owesLossReport;
 
     public Server(ClusterRun run, int machine)
     {
@@ -34,7 +34,7 @@ internal sealed class Server
             IsBroker ? run.Plan.DiskSlownessMs : (run.Plan.Mix?.EnsembleSlownessMs ?? 0) * Plan.IdOf(machine);
         string[] mounts = IsBroker && run.Plan.HasTwoLogDirs ? ["a", "b"] : [""];
         _machine = new(run.Scheduler, run.Network, machine,
-            clock => new(run.Scheduler, clock) { SlownessUs = slownessMs * 1000L, Mounts = mounts });
+            clock => new(run.Scheduler, clock) { Root = "volume-1", SlownessUs = slownessMs * 1000L, Mounts = mounts });
         LogDirs = mounts is [_] ? [Disk] : [.. mounts.Select(mount => new Subfolder(Disk, mount))];
     }
 
@@ -49,6 +49,9 @@ internal sealed class Server
 
     /// <summary>The running process, or null while the server is down.</summary>
     public Process? Process => _machine.Process;
+
+    /// <summary>The checks of the broker's latest process, until it is killed.</summary>
+    public BrokerDuties? Duties { get; private set; }
 
     /// <summary>Whether the simulation has corrupted a file of this server. If so, the server may stop and report the
     /// damage.</summary>
@@ -104,6 +107,9 @@ internal sealed class Server
 
     public string Name => Plan.NameOf(Machine);
 
+    /// <summary>The moment at which the broker has opened its logs, and is about to register.</summary>
+    public string CueOfRecovery => $"{Name} has recovered";
+
     /// <summary>The host and port to which clients connect.</summary>
     public (string Host, int Port) Endpoint => (Network.HostOf(Machine), IsBroker ? 9092 : 2181);
 
@@ -122,13 +128,18 @@ internal sealed class Server
     /// <summary>Asks the process to shut down, like SIGTERM.</summary>
     public void Stop() => _machine.Stop();
 
-    public void Kill(bool losesPower = false) => _machine.Kill(losesPower);
+    public void Kill(bool losesPower = false)
+    {
+        if (Duties is not null) _owesLossReport = Duties.OwesLossReport || (losesPower && IsServing);
+        Duties = null;
+        _machine.Kill(losesPower);
+    }
 
     public void EmptyDisk()
     {
         Log(LogLine.OfFault, "the disk is replaced by an empty one");
         Disk.Erase();
-        (IsCorrupted, _hasDataLogDir) = (false, false);
+        (IsCorrupted, _hasDataLogDir, _owesLossReport) = (false, false, false);
     }
 
     public void EmptyOneFolder()
@@ -142,6 +153,7 @@ internal sealed class Server
         Log(LogLine.OfFault, $"the disk of {folder.Root} is replaced by an empty one");
         folder.DeleteFolder("");
         folder.FlushFolder("");
+        _owesLossReport = false;
     }
 
     /// <summary>Ends the role of a server that is no member any more, and deletes its part of the disk.</summary>
@@ -269,7 +281,7 @@ internal sealed class Server
         // Like a container, a node formats its empty folders at each start.
         if (IsNode && (Mistake ?? new()).Cluster is { } cluster)
             new NodeStorage(settings, _machine.FolderAt).Format(cluster, [], []);
-        var duties = new BrokerDuties(NewWatch(), settings);
+        var duties = Duties = new(NewWatch(), settings) { OwesLossReport = Duties?.OwesLossReport ?? _owesLossReport };
         return _machine.RunBroker(settings, Logs, LogDirs, own => !IsWatched ? own : duties.AddTo(own with
         {
             // Odd topics may lose records by their settings, and come back under the same name.
@@ -279,11 +291,17 @@ internal sealed class Server
                     : _run.Cues.AddTo(Machine, [.. own.Replicas(id, first), _run.Partitions.Of(settings, id, first)]),
                 _run.Theorems.Of(Id, id, first),
             ],
+            Registrar = (given, first) =>
+            {
+                _run.Cues.Give(Machine, CueOfRecovery);
+                return own.Registrar(given, first);
+            },
             Controller = (given, first) => _run.Cues.AddTo(Machine, own.Controller(given, first)),
             Groups = (partition, given) => _run.Cues.AddTo(Machine,
                 [.. own.Groups(partition, given), _run.Coordinators.OfGroups(partition)]),
             Transactions = (partition, given) => _run.Cues.AddTo(Machine,
                 [.. own.Transactions(partition, given), _run.Coordinators.OfTransactions(partition)]),
-        }), Id % 2 == 0 ? null : AsIfLarge, IsInEnsemble ? NewHooks(ControllerNode.EnsembleOf(settings)) : null);
+        }), Id % 2 == 0 ? null : AsIfLarge, IsInEnsemble ? NewHooks(ControllerNode.EnsembleOf(settings)) : null,
+            IsWatched ? duties.Around : null);
     }
 }

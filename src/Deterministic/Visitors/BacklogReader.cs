@@ -43,9 +43,10 @@ internal sealed class BacklogReader(Visit visit, ClusterClient consumer, Cluster
             foreach (var reader in readers) await reader.ReadBacklogAsync();
             await visit.Random.Any(readers).AwaitTrickleAsync();
         }
-        catch (Exception e) when (e is IOException or KafkaException)
+        catch (KafkaException e) when (e.Error is ErrorCode.NotLeaderOrFollower or ErrorCode.UnknownTopicOrPartition
+            or ErrorCode.NotEnoughReplicas or ErrorCode.NotEnoughReplicasAfterAppend)
         {
-            // An operator's last change has moved a leader. The ordinary clients check that the cluster recovers.
+            // An operator's last change is still under way. The ordinary clients check that the cluster recovers.
         }
     }
 

@@ -32,6 +32,9 @@ internal sealed class OddRequests(Random random, Func<long> wallMs)
     /// <summary>What responses have said, by the name of the field, for later requests to repeat.</summary>
     private readonly Dictionary<string, object> _heard = [];
 
+    /// <summary>Returns whether these requests can contain a name.</summary>
+    public static bool MayUse(string name) => name is "" or "." || name.StartsWith(Prefix, StringComparison.Ordinal);
+
     public T Make<T>(T request) where T : Message
     {
         _wildOneIn = Any(3, 20, 1000);

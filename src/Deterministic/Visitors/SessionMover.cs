@@ -33,7 +33,7 @@ internal sealed class SessionMover(Visit visit) : Visitor(visit)
         var thief = await OpenAsync(first.Resumption with { Password = Blob.Of(new byte[16]) });
         ExpectRefusal(thief.Granted.TimeOutMs > 0, $"a handshake for session 0x{id:x} with a wrong password");
 
-        await ReadAsync(first, watched, watch: true);
+        await WatchAsync(first, watched);
         var resumption = first.Resumption;
         if (OneIn(2)) first.Dispose();
         Expect(await other.AskAsync(Opcode.SetData, Overwrite(watched)));
@@ -42,7 +42,9 @@ internal sealed class SessionMover(Visit visit) : Visitor(visit)
         second.Notified = path => _seen = _seen.Notify(id, path);
         Expect(await second.AskAsync(Opcode.SetWatches,
             new SetWatchesRecord { LastZxidSeen = resumption.LastZxidSeen, Data = [watched], Exist = [], Child = [] }));
-        await ReadAsync(second, watched, watch: false);
+        await WatchAsync(second, watched);
+        // The event of a session's own write leaves together with the response, and must come first.
+        See(id, watched, await second.AskAsync(Opcode.SetData, Overwrite(watched)));
         if (await SucceedsAsync(first, Overwrite(watched)))
             Judge(SeenEpochs.None.Begin($"session 0x{id:x}", 2).Accept($"session 0x{id:x}", 1, "a write"));
 
@@ -113,13 +115,20 @@ internal sealed class SessionMover(Visit visit) : Visitor(visit)
         Judge(violation);
     }
 
-    private async Task ReadAsync(RawSession session, string path, bool watch)
+    private async Task WatchAsync(RawSession session, string path)
     {
-        var found = Expect(await session.AskAsync(Opcode.Exists, new ReadRecord { Path = path, Watch = watch }));
-        var (id, version) = (session.Granted.SessionId, found.As<StatRecord>().Version);
-        _seen = _seen.Read(id, path, version, out var violation);
+        var (id, request) = (session.Granted.SessionId, new ReadRecord { Path = path, Watch = true });
+        var version = See(id, path, await session.AskAsync(Opcode.Exists, request));
+        _seen = _seen.Watch(id, path, version);
+    }
+
+    /// <summary>Judges the version in a response, and returns it.</summary>
+    private int See(long session, string path, RawSession.Response response)
+    {
+        var version = Expect(response).As<StatRecord>().Version;
+        _seen = _seen.Read(session, path, version, out var violation);
         Judge(violation);
-        if (watch) _seen = _seen.Watch(id, path, version);
+        return version;
     }
 
     private static async Task<bool> SucceedsAsync(RawSession left, SetDataRecord write)

@@ -1,5 +1,6 @@
 using Reference.Clients.Kafka;
 using Reference.Deterministic.Scheduling;
+using Reference.Wire.Messages;
 
 namespace Reference.Deterministic.Visitors;
 
@@ -17,8 +18,14 @@ internal sealed class Streamer(Visit visit, int partition) : Visitor(visit)
 
     protected override async Task StepAsync()
     {
-        var isChanging = await Visit.AwaitCue($"{Topic}-{partition}", (int)Stretched(TrickleMs)) > 0;
-        for (var left = OneIn(100) ? LongFlood : isChanging ? ShortFlood : 1; left > 0; left--)
+        var leader = await Visit.AwaitCue($"{Topic}-{partition}", (int)Stretched(TrickleMs));
+        // A new leader may not know yet what is committed. RequestDuties judges its response.
+        if (leader > 0)
+            _ = Ask(leader, Apis.ListOffsets, new()
+            {
+                Topics = [new() { Name = Topic, Partitions = [new() { Index = partition, Timestamp = -1 }] }],
+            }, first: 1);
+        for (var left = OneIn(100) ? LongFlood : leader > 0 ? ShortFlood : 1; left > 0; left--)
         {
             await Producer.PostAsync(Topic, null, [], delivery => Successes += delivery.Offset >= 0 ? 1 : 0, partition);
             await Process.Running.Sleep(Random.Next(MaxGapUs));

@@ -57,7 +57,16 @@ internal sealed class Tenant(Visit visit) : Visitor(visit)
         _own = null;
     }
 
-    private static AclBinding Acl(AclPermission permission, PatternType kind, string topic) => new()
+    public static ScramCredentialUpsertion CredentialOf(string user) => new()
+    {
+        Name = user,
+        Mechanism = ScramMechanism.Sha256.Code,
+        Iterations = ScramMechanism.MinIterations,
+        Salt = [Salt],
+        SaltedPassword = SaltedPassword(),
+    };
+
+    public static AclBinding Acl(AclPermission permission, PatternType kind, string topic) => new()
     {
         ResourceType = (sbyte)ResourceType.Topic,
         ResourceName = topic,
@@ -75,15 +84,7 @@ internal sealed class Tenant(Visit visit) : Visitor(visit)
     private async Task SetPasswordAsync()
     {
         await Cluster.RefreshAsync([]);
-        ScramCredentialUpsertion credential = new()
-        {
-            Name = User,
-            Mechanism = ScramMechanism.Sha256.Code,
-            Iterations = ScramMechanism.MinIterations,
-            Salt = [Salt],
-            SaltedPassword = SaltedPassword(),
-        };
-        await Ask(Cluster.Controller, Apis.AlterUserScramCredentials, new() { Upsertions = [credential] });
+        await Ask(Cluster.Controller, Apis.AlterUserScramCredentials, new() { Upsertions = [CredentialOf(User)] });
     }
 
     private async Task UseAsync()

@@ -16,4 +16,16 @@ internal static class HostProperties
     [Rule("LIMIT-INV-5")]
     public static readonly Property StoredIsWhatWasAsked =
         new("LIMIT-INV-5", "files and znodes say what a core has asked its host to store");
+
+    [Rule("LIMIT-INV-6")]
+    public static readonly Property CoresHearTheTruth =
+        new("LIMIT-INV-6", "a host tells its cores of each power failure, and invents no deletion");
+
+    [Rule("LIMIT-INV-7")]
+    public static readonly Property ChangesReachEachBroker =
+        new("LIMIT-INV-7", "after the last fault, each broker acts on each change of the metadata");
+
+    [Rule("LIMIT-INV-8")]
+    public static readonly Property NothingIsLeftBehind =
+        new("LIMIT-INV-8", "after the last fault, a server owes no old result, holds no unused slot, and can stop");
 }

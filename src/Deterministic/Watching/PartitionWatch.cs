@@ -21,6 +21,9 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
     /// <summary>The znodes after the latest transaction.</summary>
     public TreeVersion Tree { get; private set; } = new(null);
 
+    /// <summary>The highest high watermark of each partition.</summary>
+    public SeenEnds Ends { get; private set; } = SeenEnds.None;
+
     /// <summary>Receives the id of a broker that begins to lead a partition, or to change its ISR.</summary>
     public Action<int, PartitionId> Changing { get; init; } = (_, _) => { };
 
@@ -140,6 +143,7 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
             {
                 CheckLeader(copy);
                 _committer = now;
+                watch.Ends = watch.Ends.Report($"{id}", now.EnteredEpoch.Value, now.HighWatermark, out _);
                 Copies.ForEach(CheckLeader);
                 CheckIsr();
             }

@@ -46,16 +46,23 @@ internal sealed class StoredLog(MemoryDisk disk, PartitionId id)
     /// </summary>
     public List<ReadOnlyMemory<byte>>? Read(long from, long end)
     {
-        var segments = Segments;
-        var batches = segments.Skip(segments.FindLastIndex(segment => segment.First <= from))
-            .SelectMany(segment => BatchesIn(BytesOf(segment.Path)))
-            .Where(batch => from < batch.Next && batch.Next <= end).ToList();
+        var batches = Between(from, end);
         return batches.Sum(batch => batch.Count) < end - from ? null : batches.ConvertAll(batch => batch.Bytes);
     }
+
+    public int CountBatches(long from, long end) => Between(from, end).DistinctBy(batch => batch.Next).Count();
 
     /// <summary>Returns the partition's offsets in all checkpoint files of a name. None counts as 0.</summary>
     public IEnumerable<long> Checkpoints(string name) => LinesOf(disk.Files, name)
         .Where(words => $"{words[0]}-{words[1]}" == _folder).Select(words => long.Parse(words[2])).DefaultIfEmpty();
+
+    private List<(long Next, int Count, ReadOnlyMemory<byte> Bytes)> Between(long from, long end)
+    {
+        var segments = Segments;
+        return [.. segments.Skip(segments.FindLastIndex(segment => segment.First <= from))
+            .SelectMany(segment => BatchesIn(BytesOf(segment.Path)))
+            .Where(batch => from < batch.Next && batch.Next <= end)];
+    }
 
     private bool IsOwn(string path) => Path.GetFileName(Path.GetDirectoryName(path.AsSpan())).SequenceEqual(_folder);
 

@@ -61,4 +61,17 @@ public class HostPropertiesTests
             Bug = "unstored-members",
             Mix = Ensemble with { Fourth = Fourth.Voter, ChangesMembers = true },
         }));
+
+    [Fact, Trait("Rule", "LIMIT-INV-6")]
+    public void A_registration_that_conceals_a_power_failure_is_found() => Assert.StartsWith("LIMIT-INV-6",
+        FirstFinding(new(1, 1, BrokersFlush: true, [new(0, 100, FaultKind.PowerLoss, 4)]) { Bug = "concealed-loss" }));
+
+    [Fact, Trait("Rule", "LIMIT-INV-7")]
+    public void A_broker_that_misses_a_topics_new_setting_is_found() =>
+        Assert.Contains("obey a topic's new setting", FirstFinding(Visited(Visiting.Nobody, "unwatched-settings")));
+
+    [Theory, Trait("Rule", "LIMIT-INV-8")]
+    [InlineData("lost-response", "owes the result of DeleteRecords"), InlineData("kept-slot", "closed connections")]
+    public void What_a_broker_leaves_behind_is_found(string bug, string finding) => Assert.Contains(finding,
+        FirstFinding(Visited(Visiting.CarelessProducer, bug) with { Minutes = 1, HasTwoLogDirs = true }));
 }

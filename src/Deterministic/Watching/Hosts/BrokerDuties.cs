@@ -1,4 +1,5 @@
 using Reference.Broker;
+using Reference.Broker.Connections;
 using Reference.Broker.Settings;
 using Reference.Deterministic.Visitors;
 using Reference.Replication;
@@ -14,6 +15,7 @@ internal sealed class BrokerDuties(WatchedHost host, BrokerSettings settings)
     /// <summary>A stall counts from 3 s on (LIMIT-DISK-3), and the broker looks twice a second.</summary>
     private const int ShortestStallMs = 3000, NoticeMs = 1000;
     private const string Withdrawal = "the broker's withdrawal", OldestFlush = "the oldest flush";
+    private const string EndOfTerm = "the end of the coordinator's term";
 
     private readonly Dictionary<PartitionId, ReplicaDuties> _replicas = [];
     private readonly MetadataDuties<RegistrarState> _registrar = new(host);
@@ -23,6 +25,15 @@ internal sealed class BrokerDuties(WatchedHost host, BrokerSettings settings)
         new($"{host.Name}, as a follower,", mostPassed: 3 * BacklogReader.PerLeader, host.Checker.Report);
 
     private long _flushesEnded;
+
+    /// <summary>Whether the machine has lost power under a running broker, and no controller has cleared that.
+    /// </summary>
+    public bool OwesLossReport { get => field && _registrar.State is not { TailKept: true }; init; }
+
+    /// <inheritdoc cref="Outstanding.Before"/>
+    public string? OwedBefore(long us) => host.IsExcused ? null : host.Outstanding.Before(us);
+
+    public IRequestHandler Around(IRequestHandler broker) => new RequestDuties(host, broker);
 
     public BrokerObservers AddTo(BrokerObservers others)
     {
@@ -34,7 +45,7 @@ internal sealed class BrokerDuties(WatchedHost host, BrokerSettings settings)
                 : [.. others.Replicas(id, first), Replica(id, first)],
             Controller = (given, first) =>
                 [.. others.Controller(given, first), new MetadataDuties<ControllerState>(host)],
-            Registrar = (given, first) => [.. others.Registrar(given, first), _registrar],
+            Registrar = (given, first) => [.. others.Registrar(given, first), Registrar(first)],
             Groups = (index, given) =>
                 [.. others.Groups(index, given), Coordinator(new(InternalTopics.ConsumerOffsets, index))],
             Transactions = (index, given) =>
@@ -42,11 +53,33 @@ internal sealed class BrokerDuties(WatchedHost host, BrokerSettings settings)
         };
     }
 
-    private ReplicaDuties Replica(PartitionId id, ReplicaState first) =>
-        _replicas[id] = new(host, settings, id, first) { Served = () => CountTurn(id) };
+    private MetadataDuties<RegistrarState> Registrar(RegistrarState first)
+    {
+        if (OwesLossReport && first.TailKept && _replicas.Count > 0 && !host.IsExcused)
+            host.Report(HostProperties.CoresHearTheTruth, "the registration conceals a power failure");
+        return _registrar;
+    }
 
-    private CoordinatorDuties Coordinator(PartitionId log) =>
-        new(host, () => _replicas.GetValueOrDefault(log), settings.OffsetsCommitTimeoutMs);
+    private ReplicaDuties Replica(PartitionId id, ReplicaState first) => _replicas[id] = new(host, settings, id, first)
+    {
+        Served = () => CountTurn(id),
+        Answered = () =>
+        {
+            var answered = _replicas[id];
+            foreach (var other in _replicas.Values) other.NoteAnswerTo(answered);
+        },
+    };
+
+    private CoordinatorDuties Coordinator(PartitionId log)
+    {
+        CoordinatorDuties duties = new(host, () => _replicas.GetValueOrDefault(log), settings.OffsetsCommitTimeoutMs);
+        host.Timers.Ticked += () =>
+        {
+            if (duties.OutlivesLeadership) host.DiskWork.Begin(EndOfTerm, log, 0);
+            else host.DiskWork.End(EndOfTerm, log);
+        };
+        return duties;
+    }
 
     private void CountTurn(PartitionId served) => _turns.Add([served.Partition],
         from other in _replicas

@@ -1,7 +1,9 @@
+using Reference.Deterministic.Visitors;
 using Reference.Hosting;
 using Reference.Replication.Groups;
 using Reference.Replication.Transactions;
 using Reference.Wire.Offsets;
+using MetadataKey = Reference.Replication.Controllers.MetadataKey;
 
 namespace Reference.Deterministic.Watching.Hosts;
 
@@ -20,6 +22,10 @@ internal sealed class CoordinatorDuties(WatchedHost host, Func<ReplicaDuties?> r
     /// <summary>How far the coordinator's time is ahead of the machine's. Its inputs show that.</summary>
     private long _aheadMs;
 
+    private bool _hasTerm;
+
+    public bool OutlivesLeadership => _hasTerm && replica() is { State.Lead: null };
+
     private long NowMs
     {
         get => host.Clock.NowMs + _aheadMs;
@@ -28,6 +34,7 @@ internal sealed class CoordinatorDuties(WatchedHost host, Func<ReplicaDuties?> r
 
     public void Stepped(CoordinatorState before, GroupInput input, in Step<CoordinatorState, GroupEffect> step)
     {
+        _hasTerm = step.State.Phase != CoordinatorPhase.Idle;
         switch (input)
         {
             case LogRead i: NowMs = i.NowMs; break;
@@ -42,6 +49,10 @@ internal sealed class CoordinatorDuties(WatchedHost host, Func<ReplicaDuties?> r
                 case SetSessionAlarm e: SetAlarm(nameof(SessionDue), (e.Group, e.Member), e.AtMs); break;
                 case SetRebalanceAlarm e: SetAlarm(nameof(RebalanceDue), e.Group, e.AtMs); break;
                 case Append e: Begin(e.Number, [.. e.Records.Cast<IFingerprinted>()]); break;
+                case AppendInTransaction e:
+                    Begin(e.Number, [.. e.Records.Cast<OffsetRecord>()
+                        .Select(one => new PendingOffsetRecord(one.Group, one.Partition, one.Value!, e.Producer.Id))]);
+                    break;
                 case AppendMarker e: Begin(e.Number, [new MarkerRecord(e.Marker.Producer.Id, e.Marker.Commit)]); break;
             }
     }
@@ -49,11 +60,13 @@ internal sealed class CoordinatorDuties(WatchedHost host, Func<ReplicaDuties?> r
     public void Stepped(TransactionsState before, TransactionInput input,
         in Step<TransactionsState, TransactionEffect> step)
     {
+        _hasTerm = step.State.Phase != TermPhase.Idle;
         switch (input)
         {
             case TransactionRequest i: NowMs = i.NowMs; break;
             case RetryDue i: host.Timers.End(nameof(RetryDue), i.Id); break;
             case HoldDue i: host.Timers.End(nameof(HoldDue), i.Id); break;
+            case MarkerAnswered i: EndMarker(i); break;
             case StoreFailed i: End((i.Id, i.Epoch)); break;
             case RecordStored i: End((i.Id, i.Epoch), batch => TransactionRecords.Read(batch.Span, Skip, Skip)); break;
         }
@@ -62,8 +75,21 @@ internal sealed class CoordinatorDuties(WatchedHost host, Func<ReplicaDuties?> r
             {
                 case SetRetryAlarm e: SetAlarm(nameof(RetryDue), e.Id, NowMs + e.AfterMs); break;
                 case SetHoldAlarm e: SetAlarm(nameof(HoldDue), e.Id, e.AtMs); break;
+                case WriteMarkers e:
+                    foreach (var partition in e.Partitions) host.Outstanding.Begin(nameof(WriteMarkers), partition);
+                    break;
                 case Store { IsAwaited: true } e: Begin((e.Record.Id, e.Epoch), [e.Record]); break;
             }
+    }
+
+    private void EndMarker(MarkerAnswered answer)
+    {
+        var (id, tree) = (answer.Partition, host.Partitions.Tree);
+        host.Outstanding.End(nameof(WriteMarkers), id);
+        if (answer.Result == MarkerResult.PartitionDeleted && !OddRequests.MayUse(id.Topic)
+            && tree.Find(MetadataKey.Partition(id).Path) is not null
+            && tree.Find(MetadataKey.Deletion(id.Topic).Path) is null)
+            host.Report(HostProperties.CoresHearTheTruth, $"{id} gets no marker, as if it had been deleted");
     }
 
     private void Skip(long offset, string why) =>

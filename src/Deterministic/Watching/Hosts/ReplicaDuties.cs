@@ -15,9 +15,11 @@ namespace Reference.Deterministic.Watching.Hosts;
 internal sealed class ReplicaDuties(WatchedHost host, BrokerSettings settings, PartitionId id, ReplicaState first)
     : IStepObserver<ReplicaState, ReplicaInput, ReplicaEffect>
 {
-    private const int LongestRetryMs = 1000, WriteMs = 1000, CheckedFlushesOneIn = 16;
+    private const int LongestRetryMs = 1000, WriteMs = 1000, CheckedFlushesOneIn = 16, RoundsUnderWay = 2;
     private const string AFlush = "a flush";
 
+    private readonly List<ReplicaDuties> _answeredMeanwhile = [];
+    private ReplicaEffect? _request;
     private LeaderEpochs? _checkedEpochs;
     private (WriteIsr Write, TreeVersion Since)? _isrWrite;
 
@@ -26,16 +28,31 @@ internal sealed class ReplicaDuties(WatchedHost host, BrokerSettings settings, P
     public StoredLog Files { get; } = new(host.Disk, id);
 
     /// <summary>Whether the replica waits for the response to a fetch.</summary>
-    public bool IsFetching { get; private set; }
+    public bool IsFetching => _request is Fetch;
 
     /// <summary>Is called when a fetch brings records.</summary>
     public Action? Served { get; init; }
 
+    /// <summary>Is called for each response to a fetch.</summary>
+    public Action? Answered { get; init; }
+
+    /// <summary>While a leader keeps responding to another replica, no fault explains why this one waits.</summary>
+    public void NoteAnswerTo(ReplicaDuties other)
+    {
+        if (_request is not AskEpochEnd asked || asked.Leader != other.State.Partition?.Leader
+            || asked.LeaderEpoch != State.Partition?.LeaderEpoch || host.Disk.Mounts is not [_]) return;
+        _answeredMeanwhile.Add(other);
+        if (_answeredMeanwhile.Count(one => one == other) > RoundsUnderWay)
+            host.DiskWork.Begin(nameof(EpochEndAnswered), id, 0);
+    }
+
     public void Stepped(ReplicaState before, ReplicaInput input, in Step<ReplicaState, ReplicaEffect> step)
     {
         State = step.State;
+        if (State.Phase is ReplicaPhase.Leading or ReplicaPhase.Offline && _request is not null) Await(null);
         if (host.IsExcused) return;
         Take(before, input);
+        if (CauseOf(input) is { } cause) host.Outstanding.End(cause, id);
         if (State.Log.Start > before.Log.Start) ExpectStart(State.Log.Start);
         foreach (var effect in step.Effects) Expect(effect);
     }
@@ -55,8 +72,12 @@ internal sealed class ReplicaDuties(WatchedHost host, BrokerSettings settings, P
                 if (host.Random.Next(CheckedFlushesOneIn) == 0) CheckFiles(before, offset);
                 break;
             case FetchAnswered or LeaderUnreachable:
-                IsFetching = false;
+                Await(null);
+                if (input is FetchAnswered) Answered?.Invoke();
                 if (!before.Log.Epochs.Equals(_checkedEpochs)) CheckFiles(before);
+                break;
+            case EpochEndAnswered:
+                Await(null);
                 break;
             case IsrWritten written when _isrWrite is var (write, since) && write.LeaderEpoch == written.LeaderEpoch:
                 CheckZnode(write, since);
@@ -64,8 +85,17 @@ internal sealed class ReplicaDuties(WatchedHost host, BrokerSettings settings, P
         }
     }
 
+    private static string? CauseOf(ReplicaInput result) => result switch
+    {
+        IsrWritten or IsrWriteFailed => nameof(WriteIsr),
+        StateRead => nameof(ReadState),
+        TransactionVerified => nameof(VerifyTransaction),
+        _ => null,
+    };
+
     private void Expect(ReplicaEffect effect)
     {
+        if (effect is WriteIsr or ReadState or VerifyTransaction) host.Outstanding.Begin(effect.GetType().Name, id);
         switch (effect)
         {
             case SetAlarm(ReplicaAlarm.LagCheck): Expect(ReplicaAlarm.LagCheck, settings.ReplicaLagTimeMaxMs); break;
@@ -82,10 +112,20 @@ internal sealed class ReplicaDuties(WatchedHost host, BrokerSettings settings, P
                 break;
             case Flush: host.DiskWork.Begin(AFlush, id, WriteMs); break;
             case Truncate or TruncateFully: host.DiskWork.End(AFlush, id); break;
-            case Fetch or StopFetching or AskEpochEnd: IsFetching = effect is Fetch; break;
+            case Fetch or StopFetching or AskEpochEnd: Await(effect); break;
             case WriteIsr write: _isrWrite = (write, host.Partitions.Tree); break;
-            case DeleteLog: host.DiskWork.EndAll(id); break;
+            case DeleteLog:
+                host.DiskWork.EndAll(id);
+                host.Outstanding.EndAll(id);
+                break;
         }
+    }
+
+    private void Await(ReplicaEffect? request)
+    {
+        _request = request;
+        _answeredMeanwhile.Clear();
+        host.DiskWork.End(nameof(EpochEndAnswered), id);
     }
 
     /// <summary>With several log folders, a replica skips the timers that fire while its folder stalls.</summary>
@@ -110,6 +150,8 @@ internal sealed class ReplicaDuties(WatchedHost host, BrokerSettings settings, P
 
         var kept = Files.AfterPowerLoss(host.Random);
         if (kept.End < flushed) Report($"a power failure after the flush to {flushed} would cut it to {kept.End}");
+        if (flushed > 0 && kept.CountBatches(s.Log.Start, flushed) < Files.CountBatches(s.Log.Start, flushed))
+            Report($"a power failure after the flush to {flushed} would leave a gap");
         var (stored, asked) = (kept.Epochs, s.Log.Epochs.Entries.Select(e => (e.Epoch.Value, e.StartOffset)).ToList());
         if (stored.Concat(asked).Select(entry => Math.Clamp(entry.Item2, s.Log.Start, s.Log.End - 1))
             .Any(offset => EpochAt(stored, offset) != EpochAt(asked, offset)))

@@ -32,6 +32,8 @@ internal sealed class WatchedHost(
 
     public Deadlines DiskWork => field ??= new(this) { WaitForFlushes = true };
 
+    public Outstanding Outstanding { get; } = new();
+
     /// <summary>Whether the process is ending, or has had a reason to, so that it owes its cores nothing.</summary>
     public bool IsExcused => field |= machine.IsStopping || hasFailed() || Disk.Refusals > _refusals;
 

@@ -1,0 +1,58 @@
+using Reference.Chaos;
+using Reference.Clients.Kafka;
+using Reference.Deterministic.Scheduling;
+using Reference.Deterministic.Watching;
+using Reference.Hosting;
+
+namespace Reference.Deterministic.Runs;
+
+/// <summary>Looks for what the faults have left behind in the processes that have survived them: requests without a
+/// response, the slots of closed connections, and work that keeps a server from stopping.</summary>
+internal sealed class LeakCheck(ClusterRun run, ClusterAccess access)
+{
+    private const int PatienceMs = 90_000, PollMs = 200, MaxClientCnxns = 60;
+
+    /// <summary>A closed connection keeps its slot while a request of the fuzzer waits in it.</summary>
+    private const int SpareSlots = 8;
+
+    /// <param name="healedUs">When the cluster had recovered from the last fault.</param>
+    public async Task RunAsync(long healedUs)
+    {
+        foreach (var server in run.Servers)
+        {
+            await UntilAsync(server, () => server.Duties?.OwedBefore(healedUs) is { } owed ? $"owes {owed}" : null);
+            if (server.IsBroker || !server.IsNode) await CheckSlotsAsync(server);
+        }
+        var stopping = run.Servers[run.Scheduler.Random.Next(run.Servers.Length)];
+        stopping.Stop();
+        await UntilAsync(stopping, () => stopping.Process is null ? null : "runs after SIGTERM");
+    }
+
+    private async Task CheckSlotsAsync(Server server)
+    {
+        var open = run.Network.CountAccepted(Plan.Clients, server.Machine);
+        using var cluster = access.NewKafkaClient();
+        if (server.IsBroker)
+            await new AdminClient(cluster).AlterBrokerAsync(server.Id,
+                [new() { Name = "max.connections.per.ip", Value = $"{open + SpareSlots}" }]);
+        List<IConnection> added = [];
+        do added.Add(await access.Network.ConnectAsync(server.Endpoint.Host, server.Endpoint.Port, default));
+        while (!server.IsBroker && open + added.Count < MaxClientCnxns - SpareSlots);
+        var ended = added[^1].ReadAsync(new byte[1], default).AsTask();
+        await access.Clock.Delay(PollMs, default);
+        if (ended.IsCompleted) Report(server, $"counts closed connections, and refuses number {open + added.Count}");
+        added.ForEach(connection => connection.Dispose());
+    }
+
+    private async Task UntilAsync(Server server, Func<string?> findProblem)
+    {
+        for (var waited = 0; findProblem() is { } problem; waited += PollMs)
+        {
+            if (waited > PatienceMs) Report(server, problem);
+            await Process.Running.Sleep(PollMs * 1000L);
+        }
+    }
+
+    private void Report(Server server, string problem) =>
+        run.Checker.Report(HostProperties.NothingIsLeftBehind.BrokenBy($"{server.Name} still {problem}"));
+}

@@ -1,0 +1,86 @@
+using Reference.Broker.Connections;
+using Reference.Checking.Observed;
+using Reference.Deterministic.Visitors;
+using Reference.Replication;
+using Reference.Wire.Messages;
+using Reference.Wire.Protocol;
+
+namespace Reference.Deterministic.Watching.Hosts;
+
+/// <summary>Checks that a broker responds to each request, keeps the request's own timeout, and tells consumers what
+/// the replicas have committed.</summary>
+internal sealed class RequestDuties(WatchedHost host, IRequestHandler broker) : IRequestHandler
+{
+    private const int LongestWaitMs = 60_000, Consumer = -1;
+    private const long Latest = -1;
+
+    public async ValueTask<Message?> Handle(Api api, Message request, Caller caller)
+    {
+        var (what, of) = (api.Key.ToString(), (object)new Call(caller.Host, caller.Connection, caller.Correlation));
+        if (!MayWaitForDays(request)) host.Outstanding.Begin(what, of);
+        // Users have quotas, and a stalled log folder skips its timers.
+        if (TimeoutOf(request) is { } ms && caller.Principal == Caller.Anonymous && host.Disk.Mounts is [_])
+            host.DiskWork.Begin(what, of, ms);
+        var committed = host.Partitions.Ends;
+        try
+        {
+            var response = await broker.Handle(api, request, caller);
+            if (request is FetchRequest { ReplicaId: Consumer, Replica: null }) Check((FetchResponse)response!);
+            if (request is ListOffsetsRequest { ReplicaId: Consumer } asked)
+                Check(asked, (ListOffsetsResponse)response!, committed);
+            return response;
+        }
+        finally
+        {
+            host.Outstanding.End(what, of);
+            host.DiskWork.End(what, of);
+        }
+    }
+
+    private static int? TimeoutOf(Message request) => request switch
+    {
+        ProduceRequest produce => produce.TimeoutMs,
+        DeleteRecordsRequest delete => delete.TimeoutMs,
+        FetchRequest fetch => fetch.MaxWaitMs,
+        _ => null,
+    };
+
+    /// <summary>The fuzzer's requests and members have any timeouts.</summary>
+    private static bool MayWaitForDays(Message request) => request switch
+    {
+        JoinGroupRequest join => OddRequests.MayUse(join.GroupId),
+        SyncGroupRequest sync => OddRequests.MayUse(sync.GroupId),
+        _ => TimeoutOf(request) > LongestWaitMs,
+    };
+
+    private void Check(FetchResponse response)
+    {
+        foreach (var topic in response.Topics)
+            foreach (var result in topic.Partitions)
+            {
+                var next = StoredLog.BatchesIn(result.Records.Memory).LastOrDefault().Next;
+                CheckCommitted(new(topic.Name, result.Index), Math.Max(next, result.HighWatermark));
+            }
+    }
+
+    private void Check(ListOffsetsRequest request, ListOffsetsResponse response, SeenEnds before)
+    {
+        foreach (var topic in response.Topics)
+            foreach (var result in topic.Partitions) CheckCommitted(new(topic.Name, result.Index), result.Offset);
+        if (request is not { IsolationLevel: 0, Topics: [{ Partitions: [{ Timestamp: Latest }] }] }
+            || response.Topics is not [{ Name: var name, Partitions: [{ Offset: >= 0 } latest] }]) return;
+        before.Report($"{name}-{latest.Index}", latest.LeaderEpoch, latest.Offset, out var wentBack);
+        host.Checker.Report(wentBack);
+    }
+
+    private void CheckCommitted(PartitionId id, long end)
+    {
+        if (host.Partitions.Ends.Ends.TryGetValue($"{id}", out var committed))
+            host.Checker.Report(SeenEnds.Read($"{id}", end - 1, committed.End));
+    }
+
+    private sealed record Call(string Host, long Connection, int Correlation)
+    {
+        public override string ToString() => $"request {Correlation} of {Host}";
+    }
+}
