@@ -21,7 +21,9 @@ internal sealed record ClusterProtection(ImmutableArray<Protection> Servers)
     public ImmutableArray<string>? AdmittedBy(Protection controller)
     {
         if (!Brokers.Any()) return controller.SuperUsers;
-        if (Brokers.All(b => b.SuperUsers is null) || Brokers.Any(b => b.AllowsEveryone)) return null;
+        if (Brokers.All(b => b.SuperUsers is null)) return null;
+        // Of two processes with one id, only one can register.
+        if (Brokers.GroupBy(b => b.Id).Any(processes => processes.All(b => b.AllowsEveryone))) return null;
         var lists = Brokers.Select(broker => broker.SuperUsers).OfType<ImmutableArray<string>>().ToList();
         var ofControllers = Members.Concat(Servers.Except(Brokers).Select(server => server.Id))
             .Select(id => controller.Nodes.GetValueOrDefault(id)).OfType<string>().ToList();

@@ -123,15 +123,15 @@ public sealed class ProtectionTests : IAsyncLifetime
         Assert.Equal(ErrorCode.SecurityDisabled, await GrantAsync(ResourceType.Topic));
     }
 
-    [Fact]
-    public async Task A_second_process_with_a_brokers_node_id_and_no_authorizer_does_not_open_the_controller()
+    [Theory, InlineData(""), InlineData(Strict + AllowsEveryone)]
+    public async Task A_second_process_with_a_brokers_node_id_does_not_open_the_controller(string authorizer)
     {
         await WriteAndRun(1, "controller", Mutual, "");
         await WriteAndRun(Broker, "broker", Mutual, Strict);
         await Operator.Until(async () => await GrantAsync(ResourceType.Topic) == ErrorCode.None);
         File.WriteAllLines(_nodes.PathOf(2),
         [
-            .. File.ReadAllLines(_nodes.PathOf(Broker)).Where(line => !line.StartsWith("authorizer")),
+            .. File.ReadAllLines(_nodes.PathOf(Broker)).Where(line => !line.StartsWith("authorizer")), authorizer,
             TestSettings.Escaped($"log.dirs={_nodes.Folder.At("2")}"),
             $"listeners=PLAINTEXT://{_nodes.AddressOf(2, "PLAINTEXT")}",
         ]);
