@@ -5,7 +5,7 @@ namespace Reference.Hosting;
 /// <summary>The text of a small file, whose first line is a comment with the CRC-32C of the rest.</summary>
 internal static class SealedText
 {
-    public const string Mark = "#crc32c=";
+    private const string Mark = "#crc32c=";
 
     public static string Of(string text) => $"{Mark}{Crc32C.Of(Encoding.UTF8.GetBytes(text)):x8}\n{text}";
 
