@@ -123,6 +123,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         var logins = await OpenLoginsAsync().ConfigureAwait(false);
         var endpoints = Listen(logins);
         await Register(check.Cluster, endpoints).ConfigureAwait(false);
+        if (!_registered.Task.IsCompleted) return;      // The broker was stopped while it waited for its id.
         _session!.CheckLaterSessions((check with { Cluster = _cluster!.ClusterId }).BeforeSessionAsync);
         await check.RememberAsync(_session.Client).ConfigureAwait(false);
         _log.LogInformation("broker {Id} of cluster {Cluster} serves clients at {Endpoints}",
