@@ -10,12 +10,22 @@ namespace Reference.Deterministic.Visitors;
 /// </summary>
 internal sealed class Caretaker(Visit visit) : Visitor(visit)
 {
-    private const string Name = $"{OddRequests.Prefix}-caretaker";
+    private const string Name = $"{OddRequests.Prefix}-caretaker", Guarded = $"{Name}-guarded";
     private const sbyte TransactionKey = 1, TopicResource = 2, Read = 3, Allow = 3;
 
+    private readonly List<string> _granted = [];
     private int _ids;
 
     private AdminClient Admin => field ??= new(Cluster, TimeoutMs);
+
+    public override async Task ReadBackAsync()
+    {
+        if (_granted is []) return;
+        await Clock.Delay(TimeoutMs, default);      // The last ACL may be on its way to the broker that responds.
+        var found = await Admin.DescribeAclsAsync(new() { ResourceName = Guarded });
+        foreach (var lost in _granted.Except(found.SelectMany(topic => topic.Acls, (_, acl) => acl.Principal)))
+            Visit.Checker.Report(ProblemKind.WentBack, $"the ACL of {lost} was acknowledged, but is gone");
+    }
 
     protected override async Task StepAsync()
     {
@@ -57,20 +67,22 @@ internal sealed class Caretaker(Visit visit) : Visitor(visit)
     }
 
     /// <summary>All brokers edit the same znode at once, so most must read it again.</summary>
-    private Task RaceForAclsAsync()
-    {
-        return Substitutes.ForTask.WhenAll(Enumerable.Range(1, Visit.Access.Brokers.Count)
-            .Select(Task (broker) => Ask(broker, Apis.CreateAcls, new() { Creations = [NewAcl()] })));
+    private Task RaceForAclsAsync() =>
+        Substitutes.ForTask.WhenAll(Enumerable.Range(1, Visit.Access.Brokers.Count).Select(CreateAclAsync));
 
-        AclBinding NewAcl() => new()
+    private async Task CreateAclAsync(int broker)
+    {
+        AclBinding acl = new()
         {
             ResourceType = TopicResource,
-            ResourceName = $"{Name}-guarded",
+            ResourceName = Guarded,
             Principal = $"User:{Name}-{++_ids}",
             Host = "*",
             Operation = Read,
             PermissionType = Allow,
         };
+        if (await Ask(broker, Apis.CreateAcls, new() { Creations = [acl] }) is { Results: [{ Error: 0 }] })
+            _granted.Add(acl.Principal);
     }
 
     /// <summary>Commits an offset without a member. Returns the coordinator, if it has accepted that.</summary>

@@ -6,6 +6,7 @@ using Reference.Hosting;
 using Reference.Replication;
 using Reference.Replication.Controllers;
 using Reference.Replication.Replicas;
+using Reference.Wire.Protocol;
 using AlarmFired = Reference.Replication.Replicas.AlarmFired;
 
 namespace Reference.Deterministic.Watching;
@@ -43,6 +44,9 @@ internal sealed class PartitionWatch(Action<Broken> report) : Watch(report)
     /// <summary>Returns the end of that leader's log.</summary>
     public long? EndOf(PartitionId id) =>
         _partitions[id].Copies.FindLast(copy => copy.Broker.Value == LeaderOf(id))?.State.Log.End;
+
+    /// <summary>Returns the name of the topic with an id, or an empty one.</summary>
+    public string NameOf(Guid id) => _assignments.FirstOrDefault(topic => topic.Value.Id == id.ToTopicUuid()).Key ?? "";
 
     public bool IsRegistered(int broker) => Tree.Find($"/brokers/ids/{broker}") is not null;
 

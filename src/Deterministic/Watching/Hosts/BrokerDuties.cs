@@ -33,7 +33,7 @@ internal sealed class BrokerDuties(WatchedHost host, BrokerSettings settings)
     /// <inheritdoc cref="Outstanding.Before"/>
     public string? OwedBefore(long us) => host.IsExcused ? null : host.Outstanding.Before(us);
 
-    public IRequestHandler Around(IRequestHandler broker) => new RequestDuties(host, broker);
+    public IRequestHandler Around(IRequestHandler broker) => new RequestDuties(host, _replicas, broker);
 
     public BrokerObservers AddTo(BrokerObservers others)
     {

@@ -9,7 +9,9 @@ namespace Reference.Deterministic.Watching.Hosts;
 
 /// <summary>Checks that a broker responds to each request, keeps the request's own timeout, and tells consumers what
 /// the replicas have committed.</summary>
-internal sealed class RequestDuties(WatchedHost host, IRequestHandler broker) : IRequestHandler
+internal sealed class RequestDuties(
+    WatchedHost host, IReadOnlyDictionary<PartitionId, ReplicaDuties> replicas, IRequestHandler broker)
+    : IRequestHandler
 {
     private const int LongestWaitMs = 60_000, Consumer = -1;
     private const long Latest = -1;
@@ -21,13 +23,18 @@ internal sealed class RequestDuties(WatchedHost host, IRequestHandler broker) : 
         // Users have quotas, and a stalled log folder skips its timers.
         if (TimeoutOf(request) is { } ms && caller.Principal == Caller.Anonymous && host.Disk.Mounts is [_])
             host.DiskWork.Begin(what, of, ms);
-        var committed = host.Partitions.Ends;
+        var (committed, latest) = (host.Partitions.Ends, LatestOffsetIn(request));
         try
         {
             var response = await broker.Handle(api, request, caller);
             if (request is FetchRequest { ReplicaId: Consumer, Replica: null }) Check((FetchResponse)response!);
-            if (request is ListOffsetsRequest { ReplicaId: Consumer } asked)
-                Check(asked, (ListOffsetsResponse)response!, committed);
+            if (request is ListOffsetsRequest { ReplicaId: Consumer }) Check((ListOffsetsResponse)response!);
+            if (latest is var (id, epoch)
+                && response is ListOffsetsResponse { Topics: [{ Partitions: [{ Offset: >= 0 and var end }] }] })
+            {
+                committed.Report($"{id}", epoch.Value, end, out var wentBack);
+                host.Checker.Report(wentBack);
+            }
             return response;
         }
         finally
@@ -58,26 +65,32 @@ internal sealed class RequestDuties(WatchedHost host, IRequestHandler broker) : 
         foreach (var topic in response.Topics)
             foreach (var result in topic.Partitions)
             {
+                var name = topic.TopicId == Guid.Empty ? topic.Name : host.Partitions.NameOf(topic.TopicId);
                 var next = StoredLog.BatchesIn(result.Records.Memory).LastOrDefault().Next;
-                CheckCommitted(new(topic.Name, result.Index), Math.Max(next, result.HighWatermark));
+                CheckCommitted(new(name, result.Index), Math.Max(next, result.HighWatermark));
             }
     }
 
-    private void Check(ListOffsetsRequest request, ListOffsetsResponse response, SeenEnds before)
+    private void Check(ListOffsetsResponse response)
     {
         foreach (var topic in response.Topics)
             foreach (var result in topic.Partitions) CheckCommitted(new(topic.Name, result.Index), result.Offset);
-        if (request is not { IsolationLevel: 0, Topics: [{ Partitions: [{ Timestamp: Latest }] }] }
-            || response.Topics is not [{ Name: var name, Partitions: [{ Offset: >= 0 } latest] }]) return;
-        before.Report($"{name}-{latest.Index}", latest.LeaderEpoch, latest.Offset, out var wentBack);
-        host.Checker.Report(wentBack);
     }
 
     private void CheckCommitted(PartitionId id, long end)
     {
-        if (host.Partitions.Ends.Ends.TryGetValue($"{id}", out var committed))
-            host.Checker.Report(SeenEnds.Read($"{id}", end - 1, committed.End));
+        if (!replicas.ContainsKey(id)) return;
+        var committed = host.Partitions.Ends.Ends.GetValueOrDefault($"{id}").End;
+        host.Checker.Report(SeenEnds.Read($"{id}", end - 1, committed));
     }
+
+    /// <summary>If a consumer asks for one partition's end, returns the epoch that its replica has reached.</summary>
+    private (PartitionId, LeaderEpoch)? LatestOffsetIn(Message request) =>
+        request is ListOffsetsRequest { ReplicaId: Consumer, IsolationLevel: 0, Topics: [var topic] }
+        && topic.Partitions is [{ Timestamp: Latest, Index: var index }] && new PartitionId(topic.Name, index) is var id
+        && replicas.TryGetValue(id, out var replica)
+            ? (id, replica.State.EnteredEpoch)
+            : null;
 
     private sealed record Call(string Host, long Connection, int Correlation)
     {
