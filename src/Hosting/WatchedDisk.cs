@@ -29,9 +29,9 @@ internal sealed class WatchedDisk(IDisk disk) : IDisk
 {
     private readonly object _gate = new();
     private readonly List<(long Id, string What, string Path, int Tick, bool HoldsLoop)> _calls = [];
-    private (int Count, string Path, int Tick) _flushes = (0, "", 0);
+    private readonly LinkedList<string> _flushes = [];
     private long _lastId;
-    private int _tick;
+    private int _tick, _oldestFlushTick;
 
     public string Root => disk.Root;
 
@@ -47,8 +47,8 @@ internal sealed class WatchedDisk(IDisk disk) : IDisk
     public static IDisk Beneath(IDisk disk) => disk is WatchedDisk watched ? watched.Inner : disk;
 
     /// <summary>
-    /// Counts one check, and returns the operations that are still running. Pending background flushes appear as one
-    /// operation, timed from when the last flush finished.
+    /// Counts one check, and returns the operations that are still running. Background flushes queue, so only the
+    /// oldest appears, timed from when it became the oldest.
     /// </summary>
     public List<DiskUse> Tick()
     {
@@ -57,7 +57,8 @@ internal sealed class WatchedDisk(IDisk disk) : IDisk
             _tick++;
             var uses = _calls.ConvertAll(call => new DiskUse(
                 Root, call.What, call.Path, _tick - call.Tick, call.HoldsLoop ? Waiting.Loop : Waiting.Background));
-            if (_flushes.Count > 0) uses.Add(new(Root, "flush", _flushes.Path, _tick - _flushes.Tick, Waiting.Flushes));
+            if (_flushes.First is { Value: var path })
+                uses.Add(new(Root, "flush", path, _tick - _oldestFlushTick, Waiting.Flushes));
             return uses;
         }
     }
@@ -146,14 +147,23 @@ internal sealed class WatchedDisk(IDisk disk) : IDisk
 
     private async Task WatchAsync(Task flush, string path)
     {
-        lock (_gate) _flushes = _flushes.Count == 0 ? (1, path, _tick) : (_flushes.Count + 1, path, _flushes.Tick);
+        LinkedListNode<string> pending = new(path);
+        lock (_gate)
+        {
+            if (_flushes.Count == 0) _oldestFlushTick = _tick;
+            _flushes.AddLast(pending);
+        }
         try
         {
             await flush.ConfigureAwait(false);
         }
         finally
         {
-            lock (_gate) _flushes = (_flushes.Count - 1, _flushes.Path, _tick);
+            lock (_gate)
+            {
+                if (pending == _flushes.First) _oldestFlushTick = _tick;
+                _flushes.Remove(pending);
+            }
         }
     }
 

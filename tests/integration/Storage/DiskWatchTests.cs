@@ -81,6 +81,22 @@ public sealed class DiskWatchTests : IDisposable
     });
 
     [Fact]
+    public Task Later_flushes_that_finish_do_not_hide_one_that_hangs() => Task.Run(async () =>
+    {
+        using IFile hanging = _disk.Open("hanging", create: true), other = _disk.Open("other", create: true);
+        _ = hanging.FlushAsync();
+        _faulty.BackgroundFlushesWaitFor = Task.CompletedTask;
+
+        for (var ms = 0; ms < LimitMs; ms += TickMs)
+        {
+            await other.FlushAsync();
+            Pass(TickMs);
+        }
+
+        Assert.Matches("to flush .*hanging", _watch.Trouble);
+    });
+
+    [Fact]
     public Task A_pause_of_the_whole_process_is_not_reported_as_a_disk_stall() => Task.Run(() =>
     {
         using var file = _disk.Open("segment", create: true);

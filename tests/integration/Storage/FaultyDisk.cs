@@ -22,7 +22,7 @@ internal sealed class FaultyDisk(IDisk disk) : IDisk
     public Func<string, bool> HasNoRoom { get; init; } = _ => false;
 
     /// <summary>Background flushes wait until this task has completed.</summary>
-    public Task BackgroundFlushesWaitFor { get; init; } = Task.CompletedTask;
+    public Task BackgroundFlushesWaitFor { get; set; } = Task.CompletedTask;
 
     /// <summary>Runs before each flush of a folder. A test can throw an exception here to simulate a crash.</summary>
     public Action BeforeFolderFlush { get; set; } = () => { };
