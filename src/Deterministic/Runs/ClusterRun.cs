@@ -20,6 +20,10 @@ internal sealed class ClusterRun
     private const double SlownessTolerance = 1.1;
     private static readonly TimeSpan HealTimeout = TimeSpan.FromSeconds(90), LongestStall = TimeSpan.FromSeconds(20);
 
+    /// <summary>A dead consumer keeps its partitions for a session of 45 s, which begins again when the preferred
+    /// replica takes over as coordinator. Its successor then hears of them in its next heartbeat.</summary>
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(120);
+
     private readonly List<LogLine> _log = [];
     private readonly List<Minute> _minutes = [];
     private readonly HashSet<string> _answered = [];
@@ -325,8 +329,8 @@ internal sealed class ClusterRun
         _isReadingUp = true;
         foreach (var writer in await work.AwaitProgress(HealTimeout, default))
             Checker.NotHealed($"{writer} gets no acknowledgement, although all servers run");
-        foreach (var client in await work.StopAsync(HealTimeout))
-            Checker.NotHealed($"{client} still waits for a response, {HealTimeout.TotalSeconds} s after it stopped");
+        foreach (var client in await work.StopAsync(StopTimeout))
+            Checker.NotHealed($"{client} still waits for a response, {StopTimeout.TotalSeconds} s after it stopped");
     }
 
     private async Task ReadBack(Workload work)
