@@ -50,7 +50,9 @@ public class SimulatorTests
         Assert.Empty(run.Findings);
         Assert.True(run.Theorems is { LastResorts: > 0, RecordsLost: > 0, CommitsAfterLastResort: > 0 },
             string.Join('\n', run.Theorems.Describe()));
-        Assert.Equal((1, 1), (run.Theorems.Ensemble.CoveredShare, run.Theorems.Partitions.CoveredShare));
+        Assert.Empty(run.Theorems.Ensemble.Outside);
+        // Each run ends with a topic that is deleted and created again.
+        Assert.Equal([Assumption.NoDeletedTopic], run.Theorems.Partitions.Outside.Keys);
     }
 
     [Fact, Trait("Tier", "Full")]
