@@ -26,7 +26,7 @@ public sealed class DamagedSmallFiles
     [InlineData("a/myid"), InlineData("a/version-2/members"), InlineData("a/version-2/servers")]
     [InlineData("a/version-2/logDir"), InlineData("b/version-2/owner")]
     [InlineData("a/version-2/ensembleId"), InlineData("b/version-2/ensembleId")]
-    public void An_ensemble_server_with_edited_voters_starts_as_before_or_names_the_file(string path)
+    public void A_flipped_bit_in_an_ensemble_servers_identity_files_is_harmless_or_reported(string path)
     {
         Check(path, (disk, log) => Start(disk, log, voters: 2), (disk, log) =>
         {
@@ -56,7 +56,7 @@ public sealed class DamagedSmallFiles
     [Theory]
     [InlineData("a/meta.properties"), InlineData("b/meta.properties"), InlineData("a/log-folders")]
     [InlineData("b/log-folders"), InlineData("a/t-0/partition.metadata")]
-    public void A_broker_with_two_folders_starts_as_before_or_names_the_file(string path)
+    public void A_flipped_bit_in_the_metadata_files_of_log_dirs_is_harmless_or_reported(string path)
     {
         var (partitions, topic) = (new PartitionId[] { new("t", 0), new("t", 1) }, new TopicUuid(-12345, 67890));
         Check(path, (disk, log) => Start(disk, log, isNew: false), (disk, log) => Start(disk, log, isNew: true));
@@ -80,7 +80,7 @@ public sealed class DamagedSmallFiles
     [Theory]
     [InlineData("a/meta.properties"), InlineData("b/meta.properties"), InlineData("a/bootstrap.properties")]
     [InlineData("admitted"), InlineData("controllers")]
-    public void A_node_starts_as_before_or_names_the_file(string path)
+    public void A_flipped_bit_in_the_files_of_a_node_with_process_roles_is_harmless_or_reported(string path)
     {
         Check(path, Start, (disk, _) =>
         {
