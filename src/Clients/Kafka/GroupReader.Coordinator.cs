@@ -31,9 +31,19 @@ public sealed partial class GroupReader
         Take(answer);
     }
 
+    /// <summary>Sends a request whose response waits for the other members, at most for the rebalance timeout.
+    /// </summary>
+    private async Task<TResponse> AwaitRebalance<TRequest, TResponse>(Api<TRequest, TResponse> api, TRequest request)
+        where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
+    {
+        var asked = (await Coordinator().ConfigureAwait(false)).Send(api, request);
+        var timeoutMs = (long)_membership.MaxPollMs + _membership.SessionTimeoutMs;
+        return await _coordination.WithTimeout(asked, timeoutMs).ConfigureAwait(false);
+    }
+
     private async Task<ConsumerInput> JoinAsync(SendJoin e)
     {
-        var r = await (await Coordinator().ConfigureAwait(false)).Send(Apis.JoinGroup, new JoinGroupRequest
+        var r = await AwaitRebalance(Apis.JoinGroup, new JoinGroupRequest
         {
             GroupId = _group,
             SessionTimeoutMs = _membership.SessionTimeoutMs,
@@ -67,7 +77,7 @@ public sealed partial class GroupReader
 
     private async Task<ConsumerInput> SyncAsync(SendSync e)
     {
-        var r = await (await Coordinator().ConfigureAwait(false)).Send(Apis.SyncGroup, new SyncGroupRequest
+        var r = await AwaitRebalance(Apis.SyncGroup, new SyncGroupRequest
         {
             GroupId = _group,
             GenerationId = e.Generation,

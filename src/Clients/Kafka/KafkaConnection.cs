@@ -14,6 +14,10 @@ public sealed partial class KafkaConnection : IDisposable
 {
     private const int MaxFrameBytes = 256 * 1024 * 1024;
 
+    /// <summary>A JoinGroup may wait for minutes, and until then only TCP keepalive shows that its broker has lost
+    /// power.</summary>
+    private const int KeepAliveSeconds = 10;
+
     private readonly IConnection _connection;
     private readonly FrameSource _frames;
     private readonly string _clientId;
@@ -51,6 +55,7 @@ public sealed partial class KafkaConnection : IDisposable
         CancellationToken cancellation, Func<int>? nextCorrelationId = null)
     {
         var transport = await network.ConnectAsync(host, port, cancellation).ConfigureAwait(false);
+        transport.KeepAlive(KeepAliveSeconds);
         var connection = new KafkaConnection(transport, clientId, nextCorrelationId);
         try
         {

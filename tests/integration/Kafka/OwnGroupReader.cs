@@ -12,8 +12,7 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Kafka;
 
-/// <summary>Tests a <c>GroupReader</c> that is removed from its group before it learns the committed offset of its
-/// partition. The test plays the part of the coordinator.</summary>
+/// <summary>Tests a <c>GroupReader</c>. The test plays the part of the coordinator.</summary>
 public sealed class OwnGroupReader : IDisposable, IRequestHandler
 {
     private const string Host = "127.0.0.1", Topic = "topic", Range = "range";
@@ -23,7 +22,8 @@ public sealed class OwnGroupReader : IDisposable, IRequestHandler
 
     private readonly KafkaServer _server;
     private readonly int _port;
-    private volatile bool _isEvicted;
+    private volatile bool _isEvicted, _isSynced;
+    private Api? _ignoredOnce;
 
     public OwnGroupReader()
     {
@@ -49,8 +49,25 @@ public sealed class OwnGroupReader : IDisposable, IRequestHandler
         Assert.Contains($"this member lost {new TopicPartition(Topic, 0)}", messages);
     }
 
+    [Theory, InlineData(ApiKey.JoinGroup), InlineData(ApiKey.SyncGroup)]
+    public async Task A_member_joins_again_if_its_coordinator_never_responds(ApiKey key)
+    {
+        _ignoredOnce = key == ApiKey.JoinGroup ? Apis.JoinGroup : Apis.SyncGroup;
+        using var cluster = Connect();
+        await using var reader = new GroupReader(cluster, Connect(), "group",
+            new([Topic], [Range], SessionTimeoutMs: 500, HeartbeatMs: 10, MaxPollMs: 500), new(), _ => { });
+
+        using var timeout = new CancellationTokenSource(Limit);
+        while (!_isSynced && !timeout.IsCancellationRequested) await reader.PollAsync();
+
+        Assert.True(_isSynced);
+    }
+
     ValueTask<Message?> IRequestHandler.Handle(Api api, Message request, Caller caller)
     {
+        if (Interlocked.CompareExchange(ref _ignoredOnce, null, api) == api)
+            return new(new TaskCompletionSource<Message?>().Task);
+        if (request is SyncGroupRequest) _isSynced = true;
         if (request is OffsetFetchRequest) _isEvicted = true;
         return new(Answer(request));
     }
