@@ -17,8 +17,8 @@ internal sealed class Subscribers(Visit visit) : Visitor(visit)
 
     private const string Group = "subscribers", Feed = $"{OddRequests.Prefix}-feed";
     private const string Fixed = $"{Feed}-a", Growing = $"{Feed}-b", Transient = $"{Feed}-c";
-    private const int RebalanceMs = 5000, SettleMs = 90_000, QuietChanges = 25, QuickRounds = 12, PauseMs = 300;
-    private const int FirstWithRegex = 1, FirstWithMemberEpoch = 9, MostPartitions = 6, LoseOneIn = 4;
+    private const int RebalanceMs = 5000, SettleMs = 90_000, QuietChanges = 40, QuickRounds = 20, PauseMs = 300;
+    private const int FirstWithRegex = 1, FirstWithMemberEpoch = 9, MostPartitions = 6, LoseOneIn = 12;
 
     /// <summary>Two rounds of heartbeats of this length fit into the shortest session.</summary>
     private const int LongestRoundMs = 1200;
@@ -148,12 +148,12 @@ internal sealed class Subscribers(Visit visit) : Visitor(visit)
     private async Task<bool> RoundAsync()
     {
         var before = Successes;
-        foreach (var member in _members.ToList()) await HeartbeatAsync(member, losesResponse: OneIn(LoseOneIn));
+        foreach (var member in _members.ToList()) await HeartbeatAsync(member, mayLoseResponse: true);
         if (OneIn(2)) await CommitAsync(Any(_members));
         return Successes - before == _members.Count;
     }
 
-    private async Task<ErrorCode> HeartbeatAsync(Subscriber member, bool losesResponse = false)
+    private async Task<ErrorCode> HeartbeatAsync(Subscriber member, bool mayLoseResponse = false)
     {
         var response = await SendHeartbeatAsync(member);
         var (error, isJoining) = (response.Error, member.Epoch == MemberAssignment.Joining);
@@ -166,7 +166,9 @@ internal sealed class Subscribers(Visit visit) : Visitor(visit)
         }
         else if (error is not (ErrorCode.None or ErrorCode.GroupMaxSizeReached)) Interrupted();
         if (error == ErrorCode.GroupIdNotFound) member.Reset();
-        if (error != ErrorCode.None || losesResponse) return error;
+        if (error != ErrorCode.None) return error;
+        // The loss of an assignment matters most.
+        if (mayLoseResponse && OneIn(response.Assignment is null ? LoseOneIn : 2)) return error;
 
         member.Take(response);
         Successes++;
