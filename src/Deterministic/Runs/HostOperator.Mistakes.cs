@@ -75,7 +75,11 @@ internal sealed partial class HostOperator
     private async Task MistypeIdAsync(Server server)
     {
         if (!server.IsNode && !server.IsBroker) return;
-        await ExpectRefusalAsync(server, "mistypes its id", new() { IdOffset = MistypedBy }, () => { });
+        Dictionary<string, byte[]> own = [];
+        // Restoring flushes the files, so that a power failure explains no loss.
+        await ExpectRefusalAsync(server, "mistypes its id", new() { IdOffset = MistypedBy },
+            () => server.Disk.Restore(own = server.Disk.Copy()));
+        ExpectLogsOf(server, own);
         await UndoAsync(server, () => { });
     }
 
@@ -87,11 +91,16 @@ internal sealed partial class HostOperator
             (own, server.Voters, server.IsRetired) = (server.Disk.Copy(), All, false);
             server.Disk.Restore(_earlierFolders[server]);
         });
+        ExpectLogsOf(server, _earlierFolders[server]);
+        await UndoAsync(server, () => server.Disk.Restore(own));
+    }
+
+    private void ExpectLogsOf(Server server, Dictionary<string, byte[]> refusedFolder)
+    {
         var left = server.Disk.Copy();
-        foreach (var (path, bytes) in _earlierFolders[server].Where(file => LogOrSnapshot().IsMatch(file.Key)))
+        foreach (var (path, bytes) in refusedFolder.Where(file => LogOrSnapshot().IsMatch(file.Key)))
             if (!left.GetValueOrDefault(path).AsSpan().StartsWith(bytes.AsSpan().TrimEnd((byte)0)))
                 Report($"{server.Name} has changed {path} in a folder that it refuses");
-        await UndoAsync(server, () => server.Disk.Restore(own));
     }
 
     /// <summary>One of the two new voters finds a folder that nobody has removed.</summary>

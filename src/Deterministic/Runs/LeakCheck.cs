@@ -2,6 +2,7 @@ using Reference.Chaos;
 using Reference.Clients.Kafka;
 using Reference.Deterministic.Scheduling;
 using Reference.Deterministic.Watching;
+using Reference.Ensemble.Settings;
 using Reference.Hosting;
 
 namespace Reference.Deterministic.Runs;
@@ -10,7 +11,7 @@ namespace Reference.Deterministic.Runs;
 /// response, the slots of closed connections, and work that keeps a server from stopping.</summary>
 internal sealed class LeakCheck(ClusterRun run, ClusterAccess access)
 {
-    private const int PatienceMs = 90_000, PollMs = 200, MaxClientCnxns = 60;
+    private const int PatienceMs = 90_000, PollMs = 200;
 
     /// <summary>A closed connection keeps its slot while a request of the fuzzer waits in it.</summary>
     private const int SpareSlots = 8;
@@ -37,7 +38,7 @@ internal sealed class LeakCheck(ClusterRun run, ClusterAccess access)
                 [new() { Name = "max.connections.per.ip", Value = $"{open + SpareSlots}" }]);
         List<IConnection> added = [];
         do added.Add(await access.Network.ConnectAsync(server.Endpoint.Host, server.Endpoint.Port, default));
-        while (!server.IsBroker && open + added.Count < MaxClientCnxns - SpareSlots);
+        while (!server.IsBroker && open + added.Count < EnsembleSettings.DefaultMaxClientCnxns - SpareSlots);
         var ended = added[^1].ReadAsync(new byte[1], default).AsTask();
         await access.Clock.Delay(PollMs, default);
         if (ended.IsCompleted) Report(server, $"counts closed connections, and refuses number {open + added.Count}");

@@ -20,10 +20,15 @@ internal sealed class Caretaker(Visit visit) : Visitor(visit)
 
     public override async Task ReadBackAsync()
     {
-        if (_granted is []) return;
-        await Clock.Delay(TimeoutMs, default);      // The last ACL may be on its way to the broker that responds.
-        var found = await Admin.DescribeAclsAsync(new() { ResourceName = Guarded });
-        foreach (var lost in _granted.Except(found.SelectMany(topic => topic.Acls, (_, acl) => acl.Principal)))
+        // The last ACL may be on its way to the broker that responds.
+        var missing = _granted.ToList();
+        for (var endMs = Clock.NowMs + TimeoutMs; missing is not [] && Clock.NowMs < endMs;)
+        {
+            var found = await Admin.DescribeAclsAsync(new() { ResourceName = Guarded });
+            missing = [.. _granted.Except(found.SelectMany(topic => topic.Acls, (_, acl) => acl.Principal))];
+            if (missing is not []) await Clock.Delay(TimeoutMs / 10, default);
+        }
+        foreach (var lost in missing)
             Visit.Checker.Report(ProblemKind.WentBack, $"the ACL of {lost} was acknowledged, but is gone");
     }
 

@@ -54,7 +54,9 @@ public sealed record EnsembleSettings
     public int SnapRetainCount { get; init; } = 3;
 
     /// <summary>The maximal number of client connections from the same IP address. 0 means no limit.</summary>
-    public int MaxClientCnxns { get; init; } = 60;
+    public int MaxClientCnxns { get; init; } = DefaultMaxClientCnxns;
+
+    internal const int DefaultMaxClientCnxns = 60;
 
     /// <summary>The maximal size of a frame from a client, in bytes (<c>jute.maxbuffer</c>).</summary>
     public int JuteMaxBuffer { get; init; } = 0xfffff;

@@ -53,7 +53,7 @@ internal static class ZooCfg
                 ? null
                 : AtLeast(p, "snapCount", EnsembleSettings.DefaultSnapCount, MinSnapCount),
             SnapRetainCount = AtLeast(p, "autopurge.snapRetainCount", MinRetainCount, MinRetainCount),
-            MaxClientCnxns = Math.Max(0, p.Int("maxClientCnxns", 60, int.MinValue)),
+            MaxClientCnxns = Math.Max(0, p.Int("maxClientCnxns", EnsembleSettings.DefaultMaxClientCnxns, int.MinValue)),
             MaxCnxns = Math.Max(0, p.Int("maxCnxns", 0, int.MinValue)),
             SessionlessCnxnTimeout = p.Int("nio.sessionlessCnxnTimeout", 10_000, 1),
             JuteMaxBuffer = JuteMaxBuffer(p),
