@@ -9,8 +9,9 @@ const files = {};
 let handleKey, addressToShare, pendingAddress, addressTimer, markedStep, followsRun, worker, job, jobs = 0;
 
 // Writes the pending URL. URL changes are batched, because browsers limit how often a page may change its URL.
+// The reader may just have followed a link whose hashchange event is still to come.
 function flushAddress() {
-  if (pendingAddress) history.replaceState(history.state, '', pendingAddress);
+  if (pendingAddress?.from === location.href) history.replaceState(history.state, '', pendingAddress.to);
   pendingAddress = null;
 }
 
@@ -75,7 +76,7 @@ globalThis.page = {
       flushAddress();
       history.pushState({ canUndo }, '', address);
     } else {
-      pendingAddress = address;
+      pendingAddress = { from: location.href, to: address };
       addressTimer = setTimeout(flushAddress, 200);
     }
   },

@@ -133,6 +133,27 @@ public sealed class Running(BrowserFixture browser) : IClassFixture<BrowserFixtu
         await tab.Shows("h1", "The hanging transaction");
     }
 
+    [InstalledFact(Installed.Chromium)]
+    public async Task A_delayed_update_of_the_address_does_not_undo_a_navigation()
+    {
+        await using var tab = await browser.OpenAsync();
+
+        // The timer fires after the address has changed, but before the event that says so.
+        var address = await tab.Page.EvaluateAsync<string>("""
+            () => {
+              const real = setTimeout, timers = [];
+              setTimeout = run => void timers.push(run);
+              page.remember('#play', false);
+              setTimeout = real;
+              location.hash = '#stories';
+              timers[0]();
+              return location.hash;
+            }
+            """);
+
+        Assert.Equal("#stories", address);
+    }
+
     internal static async Task<int> BytesUntilFirstLesson(Tab tab)
     {
         await Assertions.Expect(tab.Page.Locator(".onward .pill")).ToBeInViewportAsync(new() { Ratio = 1 });
