@@ -63,9 +63,10 @@ internal sealed class Injector(ClusterRun run)
     private async Task OperateAsync(List<Fault> procedures)
     {
         if (procedures is not [var first, ..]) return;
-        var server = run.ServerOn(first.Machine);
-        if (IsDataMissing && await run.AwaitRecovery()) Recovered();
+        var (server, earlier) = (run.ServerOn(first.Machine), _lostData.Count);
         _lostData.Add((server, IsReal: true));
+        // A loss that is admitted during this wait may happen only after it.
+        if (earlier > 0 && await run.AwaitRecovery()) _lostData.RemoveRange(0, earlier);
         foreach (var fault in procedures) await run.Operator.PerformAsync(fault.Procedure!.Value, server);
     }
 
