@@ -31,8 +31,8 @@ public sealed partial class GroupReader
         Take(answer);
     }
 
-    /// <summary>Sends a request whose response waits for the other members, at most for the rebalance timeout.
-    /// </summary>
+    /// <summary>Sends a request whose response waits for the other members. It gives up after this member's rebalance
+    /// timeout and one session.</summary>
     private async Task<TResponse> AwaitRebalance<TRequest, TResponse>(Api<TRequest, TResponse> api, TRequest request)
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()
     {
