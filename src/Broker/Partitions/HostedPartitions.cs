@@ -203,6 +203,7 @@ public sealed partial class HostedPartitions : IPartitions
 
     private void AfterBatch()
     {
+        Produces.EndBatch();
         for (var at = 0; at < _changed.Count; at++) _changed[at].UpdateLedger();
         for (var at = 0; at < _changed.Count; at++)
         {

@@ -60,14 +60,15 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
     public override void Run() => host.Produces.Run(caller.Connection, this);
 
     /// <summary>Appends what fits into a turn, and returns whether that was all.</summary>
-    internal bool AppendSome(ref Turn turn)
+    /// <param name="upTo">Stops early, once the turn has had so many partitions.</param>
+    internal bool AppendSome(ref Turn turn, int upTo = int.MaxValue)
     {
         for (; _next.Topic < request.Topics.Length; _next = (_next.Topic + 1, 0))
         {
             var (topic, results) = (request.Topics[_next.Topic], Response.Topics[_next.Topic].Partitions);
             for (; _next.Partition < results.Length; _next.Partition++)
             {
-                if (_pace.MustWait || !turn.TryExtend()) return false;
+                if (_pace.MustWait || turn.Partitions >= upTo || !turn.TryExtend()) return false;
                 if (results[_next.Partition] is { Error: ErrorCode.None } result)
                     Append(topic, topic.Partitions[_next.Partition].Records, result);
             }
@@ -77,8 +78,8 @@ public sealed class PendingProduce(HostedPartitions host, ProduceRequest request
         return true;
     }
 
-    /// <summary>Schedules the next turn, after <see cref="AppendSome"/> has left something.</summary>
-    internal void ContinueLater(Action rest) => _pace.WhenRoom(() => host.ContinueLater(rest));
+    /// <inheritdoc cref="JobPace.WhenRoom"/>
+    internal void WhenRoom(Action rest) => _pace.WhenRoom(rest);
 
     /// <summary>Stores the result for one partition. When all partitions have a result, the broker responds to the
     /// producer.</summary>

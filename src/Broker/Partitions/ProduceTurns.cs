@@ -1,28 +1,53 @@
 namespace Reference.Broker.Partitions;
 
-/// <summary>Appends the batches of a wide Produce in turns. The connection's later ones wait behind it, so that a
-/// producer's batches stay in order.</summary>
+/// <summary>Gives all Produce requests together one turn in each batch of the event loop, so that followers' fetches
+/// don't wait behind the producers' backlog. The connections take turns, and each one's requests stay in order.
+/// </summary>
+[Rule("LIMIT-LOOP-5")]
 internal sealed class ProduceTurns(HostedPartitions host)
 {
-    private readonly Dictionary<long, Queue<PendingProduce>> _unfinished = [];
+    // Counting requests instead would let wide ones starve a connection that pipelines narrow ones.
+    private const int PartitionsPerVisit = 32;
 
-    [Rule("LIMIT-LOOP-3")]
+    private readonly Dictionary<long, Queue<PendingProduce>> _unfinished = [];
+    private readonly Queue<long> _ready = [];       // the connections of _unfinished that wait for no job
+    private Turn _turn;
+    private bool _hasTurn, _isPosted;
+
     public void Run(long connection, PendingProduce produce)
     {
-        var turn = new Turn(host.Clock);
+        if (!_hasTurn) BeginTurn();
         if (_unfinished.TryGetValue(connection, out var earlier)) earlier.Enqueue(produce);
-        else if (!produce.AppendSome(ref turn))
+        else if (_isPosted || !produce.AppendSome(ref _turn))
         {
             _unfinished[connection] = new([produce]);
-            produce.ContinueLater(() => Continue(connection));
+            LineUp(connection, produce);
         }
     }
 
-    private void Continue(long connection)
+    public void EndBatch() => _hasTurn = false;
+
+    private void BeginTurn() => (_turn, _hasTurn) = (new(host.Clock), true);
+
+    private void LineUp(long connection, PendingProduce oldest) => oldest.WhenRoom(() =>
     {
-        var (waiting, turn) = (_unfinished[connection], new Turn(host.Clock));
-        while (waiting.TryPeek(out var oldest) && oldest.AppendSome(ref turn)) waiting.Dequeue();
-        if (waiting.Count == 0) _unfinished.Remove(connection);
-        else waiting.Peek().ContinueLater(() => Continue(connection));
+        _ready.Enqueue(connection);
+        if (_isPosted) return;
+        _isPosted = true;
+        host.ContinueLater(Continue);
+    });
+
+    private void Continue()
+    {
+        for (BeginTurn(); !_turn.IsOver && _ready.TryDequeue(out var connection);)
+        {
+            var waiting = _unfinished[connection];
+            var visitEnd = _turn.Partitions + PartitionsPerVisit;
+            while (waiting.TryPeek(out var next) && next.AppendSome(ref _turn, visitEnd)) waiting.Dequeue();
+            if (waiting.TryPeek(out var oldest)) LineUp(connection, oldest);
+            else _unfinished.Remove(connection);
+        }
+        _isPosted = _ready.Count > 0;
+        if (_isPosted) host.ContinueLater(Continue);
     }
 }

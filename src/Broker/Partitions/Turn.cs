@@ -9,8 +9,17 @@ internal struct Turn(IClock clock)
     private const int MaxPartitions = 250, MaxMs = 5;
 
     private readonly long _endMs = clock.NowMs + MaxMs;
-    private int _partitions;
 
-    /// <summary>Returns whether one more partition fits in. The first always does.</summary>
-    public bool TryExtend() => ++_partitions == 1 || (_partitions <= MaxPartitions && clock.NowMs < _endMs);
+    public int Partitions { get; private set; }
+
+    /// <summary>The first partition always fits in.</summary>
+    public readonly bool IsOver => Partitions >= MaxPartitions || (Partitions > 0 && clock.NowMs >= _endMs);
+
+    /// <summary>Returns whether one more partition fits in.</summary>
+    public bool TryExtend()
+    {
+        if (IsOver) return false;
+        Partitions++;
+        return true;
+    }
 }

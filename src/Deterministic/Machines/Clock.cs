@@ -12,8 +12,12 @@ internal sealed class Clock(Scheduler scheduler) : IClock, IQuietClock
     private readonly int _speedPercent = scheduler.Random.Next(97, 104);
     private long _headStartUs = scheduler.Random.Next(MaxHeadStartUs);
     private long _wallAtStartMs = 1_800_000_000_000;
+    private long _latestUs;
 
-    public long NowUs => _headStartUs + scheduler.NowUs * _speedPercent / 100;
+    /// <summary>Makes time pass within a callback, so that code which yields after some milliseconds does.</summary>
+    public Processor? Processor { get; set; }
+
+    public long NowUs => _headStartUs + SimulatedUs() * _speedPercent / 100;
 
     public long NowMs => NowUs / 1000;
 
@@ -40,7 +44,9 @@ internal sealed class Clock(Scheduler scheduler) : IClock, IQuietClock
     public Task<bool> TryDelay(long ms, CancellationToken cancellation) => ms <= 0
         ? Task.FromResult(!cancellation.IsCancellationRequested) : Process.Running.TrySleep(UsOf(ms), cancellation);
 
-    private long UsOf(long ms) => Rounded(ms) * 1000 * 100 / _speedPercent + 1;
+    private long SimulatedUs() => _latestUs = Math.Max(_latestUs, scheduler.NowUs + (Processor?.ElapsedUs ?? 0));
+
+    private long UsOf(long ms) => SimulatedUs() - scheduler.NowUs + Rounded(ms) * 1000 * 100 / _speedPercent + 1;
 
     private long Rounded(long ms)
     {

@@ -51,7 +51,8 @@ internal sealed class Overload(ClusterRun run, ClusterAccess access, Reached rea
 
         run.Log(Plan.Clients, LogLine.OfFault, "steps cost time from now on, and a burst of requests begins");
         foreach (var server in run.Servers)
-            server.Process?.Processor = new(run.Scheduler, () => UsPerRule * reached.RuleCalls);
+            server.Process?.Processor = server.Clock.Processor =
+                new(run.Scheduler, () => UsPerRule * reached.RuleCalls);
         run.Network.DistancesMs = [.. Enumerable.Repeat(DistanceMs, Plan.FourthServer + 1)];
         for (var i = 1; i <= Sessions; i++) Begin($"ZooKeeper client {i}", FloodEnsembleAsync);
         if (member is not null)
@@ -63,7 +64,7 @@ internal sealed class Overload(ClusterRun run, ClusterAccess access, Reached rea
         await AwaitDrainAsync(member);
         foreach (var changed in (await DescribeMembersAsync(ensemble)).Except(before))
             Report($"a member was expelled, as {changed.Register} shows");
-        foreach (var server in run.Servers) server.Process?.Processor = null;
+        foreach (var server in run.Servers) server.Process?.Processor = server.Clock.Processor = null;
         run.Network.DistancesMs = [];
         if (member is not null) await many.DeleteAsync();
     }

@@ -5,7 +5,12 @@ namespace Reference.Deterministic.Scheduling;
 internal sealed class Processor(Scheduler scheduler, Func<long> spentUs)
 {
     private readonly Queue<Work> _ready = [];
+    private (long SpentUs, long Steps)? _began;
     private bool _isBusy;
+
+    /// <summary>What the running callback has cost so far. It is free if it has blocked, since others ran then.
+    /// </summary>
+    public long ElapsedUs => _began is var (beforeUs, steps) && steps == scheduler.Steps ? spentUs() - beforeUs : 0;
 
     public void Run(Work work)
     {
@@ -14,12 +19,12 @@ internal sealed class Processor(Scheduler scheduler, Func<long> spentUs)
             _ready.Enqueue(work);
             return;
         }
-        var (beforeUs, steps) = (spentUs(), scheduler.Steps);
+        _began = (spentUs(), scheduler.Steps);
         work.Callback(work.State);
-        // While a callback was blocked, others have run.
-        if (scheduler.Steps != steps || spentUs() == beforeUs || _isBusy) return;
+        (var costUs, _began) = (ElapsedUs, null);
+        if (costUs == 0 || _isBusy) return;
         _isBusy = true;
-        scheduler.After(spentUs() - beforeUs, () =>
+        scheduler.After(costUs, () =>
         {
             for (_isBusy = false; !_isBusy && _ready.TryDequeue(out var next);) scheduler.Run(next);
         });

@@ -15,7 +15,7 @@ public sealed class WideRequests : ConfiguredCluster
 
     private static readonly byte[] Batch = Batches.Of(0, -1, 1000, "a value");
 
-    [Fact, Trait("Rule", "LIMIT-LOOP-3")]
+    [Fact, Trait("Rule", "LIMIT-LOOP-5")]
     public async Task A_Produce_does_not_overtake_its_connections_wide_one()
     {
         var broker = await Start(1);

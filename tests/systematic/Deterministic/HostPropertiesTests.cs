@@ -82,4 +82,17 @@ public class HostPropertiesTests
 
         Assert.StartsWith("LIMIT-INV-9", FirstFinding(plan with { Mix = plan.Mix! with { EndsInOverload = true } }));
     }
+
+    [Theory, Trait("Rule", "LIMIT-INV-9"), Trait("Rule", "LIMIT-LOOP-5"), InlineData(1), InlineData(3)]
+    public void Followers_that_flush_each_batch_stay_in_the_ISR_during_a_burst_of_Produce_requests(int seed) =>
+        Assert.Empty(Correct.Run(new(seed, Minutes: 0, BrokersFlush: true, [])
+        {
+            HasTwoLogDirs = true,
+            Mix = new(Focus.HalfDead, 0, ZnodeMs: 1000, SnapCount: 50, 0)
+            {
+                Nodes = Nodes.Apart,
+                EndsInOverload = true,
+                Leisure = 3,
+            },
+        }).Findings);
 }
