@@ -25,7 +25,7 @@ public sealed class KafkaClusterTests : IDisposable
     }
 
     [Fact, Trait("Tier", "Full")]
-    public async Task A_cluster_serves_shows_its_leaders_obeys_commands_and_leaves_nothing_behind()
+    public async Task AddKafkaCluster_serves_clients_shows_leaders_runs_commands_and_deletes_its_files_on_stop()
     {
         var (builder, files) = (NewBuilder(), _folder.CreateSubdirectory("files"));
         var kafka = builder.AddKafkaCluster("kafka", new() { Folder = files.FullName });
@@ -65,7 +65,7 @@ public sealed class KafkaClusterTests : IDisposable
     }
 
     [Fact, Trait("Tier", "Full")]
-    public async Task A_cluster_that_cannot_start_says_why_and_another_runs_until_the_application_is_disposed()
+    public async Task A_cluster_whose_port_is_in_use_logs_why_it_failed_and_another_runs_until_disposal()
     {
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
@@ -87,7 +87,7 @@ public sealed class KafkaClusterTests : IDisposable
     }
 
     [Fact]
-    public async Task A_published_application_gets_its_Kafka_from_a_parameter()
+    public async Task The_published_manifest_takes_the_bootstrap_servers_from_a_parameter()
     {
         var manifest = Path.Combine(_folder.FullName, "manifest.json");
         var builder = NewBuilder("--publisher", "manifest", "--output-path", manifest);
@@ -104,7 +104,7 @@ public sealed class KafkaClusterTests : IDisposable
     }
 
     [Fact]
-    public async Task What_no_client_could_use_is_refused()
+    public async Task AddKafkaCluster_rejects_unusable_options_and_references_from_containers()
     {
         var builder = NewBuilder();
         IValueProvider reference = new ConnectionStringReference(builder.AddKafkaCluster("kafka").Resource, false);

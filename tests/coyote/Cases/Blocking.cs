@@ -7,7 +7,7 @@ public class Blocking
     private static readonly ReaderWriterLockSlim First = new(), Second = new();
 
     [Fact]
-    public Task Events_wait_for_other_tasks() => Passes(async () =>
+    public Task ManualResetEventSlim_and_CountdownEvent_block_until_other_tasks_signal_them() => Passes(async () =>
     {
         var (start, done, count) = (new ManualResetEventSlim(), new CountdownEvent(2), 0);
         var workers = Twice(() =>
@@ -28,7 +28,7 @@ public class Blocking
         Fails("waits for an event", () => Task.Run(() => new ManualResetEventSlim().Wait()));
 
     [Fact]
-    public Task A_blocking_collection_hands_over_all_items() => Passes(async () =>
+    public Task A_bounded_BlockingCollection_delivers_all_items() => Passes(async () =>
     {
         using var items = new BlockingCollection<int>(boundedCapacity: 1);
         var sum = Task.Run(() => items.Take() + items.GetConsumingEnumerable().Sum());
@@ -39,7 +39,7 @@ public class Blocking
     });
 
     [Fact]
-    public void A_blocking_collection_can_be_emptied_between_a_check_and_a_take() =>
+    public void A_race_between_BlockingCollection_Count_and_Take_is_found() =>
         FailsInBothSearches("waits for an item", () =>
         {
             var items = new BlockingCollection<int> { 1 };
@@ -47,12 +47,13 @@ public class Blocking
         });
 
     [Fact]
-    public Task Writers_exclude_each_other() => Passes(() => CountUnder(
+    public Task ReaderWriterLockSlim_writers_exclude_each_other() => Passes(() => CountUnder(
         gate => gate.EnterWriteLock(), gate => gate.ExitWriteLock()));
 
     [Fact]
-    public void Readers_do_not_exclude_each_other() => FailsInBothSearches("Assert.Equal", () => CountUnder(
-        gate => gate.EnterReadLock(), gate => gate.ExitReadLock()));
+    public void ReaderWriterLockSlim_readers_do_not_exclude_each_other() =>
+        FailsInBothSearches("Assert.Equal", () => CountUnder(
+            gate => gate.EnterReadLock(), gate => gate.ExitReadLock()));
 
     [Fact]
     public void A_deadlock_leaves_no_static_lock_held()

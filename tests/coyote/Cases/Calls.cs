@@ -6,7 +6,7 @@ namespace Cases;
 public class Calls
 {
     [Fact]
-    public void Tasks_switch_between_two_calls()
+    public void A_check_then_act_race_between_two_BCL_calls_is_found()
     {
         Race(nameof(SemaphoreFullException), () => new SemaphoreSlim(0, 1), signal =>
         {
@@ -27,18 +27,20 @@ public class Calls
     }
 
     [Fact]
-    public void The_first_runs_switch_there_too() => Assert.Contains(":calls", Assert.Throws<InvalidOperationException>(
-        () => CoyoteTest.Run(() => Assert.Fail("first"), runs: 1)).Message);
+    public void Even_the_first_run_has_scheduling_points_at_BCL_calls() =>
+        Assert.Contains(":calls", Assert.Throws<InvalidOperationException>(
+            () => CoyoteTest.Run(() => Assert.Fail("first"), runs: 1)).Message);
 
     [Fact]
-    public void A_method_of_the_library_may_be_the_body_of_a_task() => FailsInBothSearches("was canceled", () =>
-    {
-        var stop = new CancellationTokenSource();
-        return Task.WhenAll(Task.Run(() => stop.Token.ThrowIfCancellationRequested()), Task.Run(stop.Cancel));
-    });
+    public void A_race_with_a_BCL_method_passed_directly_to_Task_Run_is_found() =>
+        FailsInBothSearches("was canceled", () =>
+        {
+            var stop = new CancellationTokenSource();
+            return Task.WhenAll(Task.Run(() => stop.Token.ThrowIfCancellationRequested()), Task.Run(stop.Cancel));
+        });
 
     [Fact]
-    public void Streams_and_writers_are_not_thread_safe()
+    public void Concurrent_writes_to_a_MemoryStream_or_StringWriter_are_reported_as_a_race()
     {
         Race("Race on a MemoryStream", () => new MemoryStream(), stream => stream.WriteByte(1));
         Race("Race on a StringWriter", () => new StringWriter(), writer => writer.Write(1));

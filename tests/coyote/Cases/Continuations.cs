@@ -31,7 +31,7 @@ public class Continuations
     });
 
     [Fact]
-    public Task A_task_that_continues_asynchronously_can_be_unwrapped() => Passes(async () =>
+    public Task Unwrap_works_on_a_task_with_RunContinuationsAsynchronously() => Passes(async () =>
     {
         var signal = new TaskCompletionSource<int>(TaskCreationOptions.RunContinuationsAsynchronously);
         _ = Task.Run(() => signal.SetResult(1));
@@ -39,7 +39,7 @@ public class Continuations
     });
 
     [Fact]
-    public Task Another_assembly_may_have_awaitables_of_its_own() => Passes(async () =>
+    public Task Custom_awaitables_from_another_assembly_are_supported() => Passes(async () =>
     {
         await new Bank.Teller();
         await Bank.Teller.Queue();
@@ -47,7 +47,7 @@ public class Continuations
     });
 
     [Fact]
-    public Task A_thread_may_have_a_name() => Passes(() =>
+    public Task Thread_Name_keeps_the_value_that_the_test_sets() => Passes(() =>
     {
         string? name = null;
         var thread = new Thread(() => name = Thread.CurrentThread.Name) { Name = "worker" };
@@ -58,7 +58,7 @@ public class Continuations
     });
 
     [Fact]
-    public Task An_async_method_may_have_a_pooling_builder() => Passes(async () =>
+    public Task PoolingAsyncValueTaskMethodBuilder_is_supported() => Passes(async () =>
     {
         Assert.Equal(1, await Pooled());
 
@@ -67,7 +67,7 @@ public class Continuations
     });
 
     [Fact]
-    public void Continuations_work_items_and_started_tasks_race()
+    public void Races_through_ContinueWith_QueueUserWorkItem_and_Task_Start_are_found()
     {
         Races(work => Task.CompletedTask.ContinueWith(_ => work()));
         Races(work => ThreadPool.QueueUserWorkItem(_ => work()));

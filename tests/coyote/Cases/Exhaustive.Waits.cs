@@ -17,8 +17,8 @@ public partial class Exhaustive
         }));
 
     [Fact]
-    public void A_long_delay_can_end_while_the_task_that_has_set_it_waits() => Assert.Contains("Assert.False", Failure(
-        async () =>
+    public void A_long_Task_Delay_can_complete_while_its_creator_blocks_in_Wait() =>
+        Assert.Contains("Assert.False", Failure(async () =>
         {
             var (source, cell) = (new TaskCompletionSource(), new Cell());
             var setter = Task.Run(() => { source.SetResult(); cell.Value = 1; });
@@ -29,8 +29,8 @@ public partial class Exhaustive
         }));
 
     [Fact]
-    public void A_long_delay_can_end_during_a_wait_that_the_first_run_has_skipped() => Assert.Contains("Assert.False",
-        Failure(async () =>
+    public void A_long_Task_Delay_can_complete_during_a_Wait_that_did_not_block_in_the_first_run() =>
+        Assert.Contains("Assert.False", Failure(async () =>
         {
             var source = new TaskCompletionSource();
             var waiter = Task.Run(() =>
@@ -44,8 +44,8 @@ public partial class Exhaustive
         }));
 
     [Fact]
-    public void An_endless_delay_does_not_go_on_inside_the_call_that_cancels_it() => Assert.True(CoyoteTest.Explore(
-        async () =>
+    public void Cancel_does_not_run_the_continuation_of_an_infinite_Task_Delay_inline() =>
+        Assert.True(CoyoteTest.Explore(async () =>
         {
             var (stop, source) = (new CancellationTokenSource(), new TaskCompletionSource());
             var waiter = Task.Run(async () =>
@@ -59,8 +59,8 @@ public partial class Exhaustive
         }).IsComplete);
 
     [Fact]
-    public void A_timer_can_expire_once_a_timeout_no_longer_holds_up_the_clock() => Assert.Contains("expired", Failure(
-        async () =>
+    public void A_Timer_can_fire_once_Pulse_ends_a_Monitor_Wait_with_an_earlier_timeout() =>
+        Assert.Contains("expired", Failure(async () =>
         {
             var gate = new object();
             var waiter = Task.Run(() => { lock (gate) Monitor.Wait(gate, 10_020); });
@@ -72,7 +72,7 @@ public partial class Exhaustive
         }));
 
     [Theory, InlineData(false), InlineData(true)]
-    public void The_task_of_WhenAll_may_or_may_not_complete_with_its_last_part(bool waits) =>
+    public void WhenAll_can_complete_synchronously_with_its_last_inner_task(bool waits) =>
         Assert.Contains("Assert.False", Failure(() =>
         {
             var source = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -86,7 +86,7 @@ public partial class Exhaustive
         }));
 
     [Fact]
-    public void A_wait_can_be_cancelled_while_an_earlier_continuation_of_its_task_runs() =>
+    public void WaitAsync_can_be_cancelled_while_an_earlier_continuation_of_its_task_runs() =>
         Assert.Contains("TaskCanceledException", Failure(async () =>
         {
             var (source, stop, cell) = (new TaskCompletionSource(), new CancellationTokenSource(), new Cell());
@@ -104,7 +104,7 @@ public partial class Exhaustive
         }));
 
     [Theory, InlineData("channel"), InlineData("task"), InlineData("semaphore")]
-    public void A_wait_can_succeed_after_its_token_is_seen_to_be_cancelled(string kind) =>
+    public void An_async_wait_can_succeed_after_IsCancellationRequested_is_true(string kind) =>
         Assert.Contains("Assert.True", Failure(async () =>
         {
             var (stop, channel) = (new CancellationTokenSource(), Channel.CreateUnbounded<int>());
@@ -123,27 +123,29 @@ public partial class Exhaustive
         }));
 
     [Fact]
-    public void A_linked_token_is_cancelled_after_its_parent() => Assert.Contains("Assert.True", Failure(() =>
-    {
-        var parent = new CancellationTokenSource();
-        var linked = CancellationTokenSource.CreateLinkedTokenSource(parent.Token);
-        return Task.WhenAll(Task.Run(() => parent.Cancel()),
-            Task.Run(() => Assert.True(!parent.IsCancellationRequested || linked.IsCancellationRequested)));
-    }));
+    public void A_parent_token_can_be_seen_cancelled_before_its_linked_token() =>
+        Assert.Contains("Assert.True", Failure(() =>
+        {
+            var parent = new CancellationTokenSource();
+            var linked = CancellationTokenSource.CreateLinkedTokenSource(parent.Token);
+            return Task.WhenAll(Task.Run(() => parent.Cancel()),
+                Task.Run(() => Assert.True(!parent.IsCancellationRequested || linked.IsCancellationRequested)));
+        }));
 
     [Fact]
-    public void A_wait_that_got_its_slot_ignores_a_later_cancellation() => Assert.True(CoyoteTest.Explore(async () =>
-    {
-        var (stop, slots) = (new CancellationTokenSource(), new SemaphoreSlim(0));
-        var wait = slots.WaitAsync(stop.Token);
-        slots.Release();
-        stop.Cancel();
-        await wait;
-    }).IsComplete);
+    public void SemaphoreSlim_WaitAsync_ignores_a_cancellation_after_Release() =>
+        Assert.True(CoyoteTest.Explore(async () =>
+        {
+            var (stop, slots) = (new CancellationTokenSource(), new SemaphoreSlim(0));
+            var wait = slots.WaitAsync(stop.Token);
+            slots.Release();
+            stop.Cancel();
+            await wait;
+        }).IsComplete);
 
     [Theory, InlineData(0), InlineData(1)]
-    public void Either_of_two_waits_for_a_token_can_end_first(int first) => Assert.Contains("Assert.Same", Failure(
-        async () =>
+    public void Two_delays_cancelled_by_one_token_can_complete_in_either_order(int first) =>
+        Assert.Contains("Assert.Same", Failure(async () =>
         {
             var stop = new CancellationTokenSource();
             var (token, waits) = (stop.Token, new Task[2]);
@@ -156,8 +158,8 @@ public partial class Exhaustive
         }));
 
     [Fact]
-    public void A_method_of_the_library_races_as_a_callback_for_dropped_items() => Assert.Contains("Assert.False",
-        Failure(() =>
+    public void A_race_with_a_BCL_method_as_a_channels_itemDropped_callback_is_found() =>
+        Assert.Contains("Assert.False", Failure(() =>
         {
             var dropped = new ConcurrentQueue<int>();
             var channel = Channel.CreateBounded<int>(
@@ -168,55 +170,58 @@ public partial class Exhaustive
         }));
 
     [Fact]
-    public void A_method_of_the_library_races_as_a_continuation() => Assert.Contains("Assert.False", Failure(() =>
-    {
-        var (channel, stop) = (Channel.CreateUnbounded<int>(), new CancellationTokenSource());
-        channel.Reader.WaitToReadAsync().GetAwaiter().OnCompleted(stop.Cancel);
-        channel.Writer.TryWrite(1);
-        Assert.False(stop.IsCancellationRequested);
-        return Task.CompletedTask;
-    }));
-
-    [Fact]
-    public void An_await_races_with_a_token_that_completes_its_source() => Assert.Contains("Assert.True", Failure(() =>
-    {
-        var (source, stop) = (new TaskCompletionSource(), new CancellationTokenSource());
-        stop.Token.Register(source.SetResult);
-        return Task.WhenAll(Task.Run(() => stop.Cancel()), Task.Run(() =>
+    public void A_race_with_a_BCL_method_passed_to_OnCompleted_is_found() =>
+        Assert.Contains("Assert.False", Failure(() =>
         {
-            var cell = new Cell();
-            _ = Set(cell);
-            Assert.True(cell.Value == 1);
+            var (channel, stop) = (Channel.CreateUnbounded<int>(), new CancellationTokenSource());
+            channel.Reader.WaitToReadAsync().GetAwaiter().OnCompleted(stop.Cancel);
+            channel.Writer.TryWrite(1);
+            Assert.False(stop.IsCancellationRequested);
+            return Task.CompletedTask;
         }));
 
-        async Task Set(Cell cell)
+    [Fact]
+    public void A_race_between_await_and_SetResult_in_a_cancellation_callback_is_found() =>
+        Assert.Contains("Assert.True", Failure(() =>
         {
-            await source.Task;
-            cell.Value = 1;
-        }
-    }));
+            var (source, stop) = (new TaskCompletionSource(), new CancellationTokenSource());
+            stop.Token.Register(source.SetResult);
+            return Task.WhenAll(Task.Run(() => stop.Cancel()), Task.Run(() =>
+            {
+                var cell = new Cell();
+                _ = Set(cell);
+                Assert.True(cell.Value == 1);
+            }));
+
+            async Task Set(Cell cell)
+            {
+                await source.Task;
+                cell.Value = 1;
+            }
+        }));
 
     [Fact]
-    public void A_source_may_hide_its_task() =>
+    public void A_TaskCompletionSource_subclass_may_hide_the_Task_property() =>
         Assert.True(CoyoteTest.Explore(() => new Signal().SetResult(1)).IsComplete);
 
     [Fact]
-    public void A_stored_awaiter_is_not_taken_for_a_later_one() => Assert.Contains("Assert.True", Failure(() =>
-    {
-        var channel = Channel.CreateUnbounded<int>();
-        var read = channel.Reader.ReadAsync();
-        return Task.WhenAll(Task.Run(() => channel.Writer.TryWrite(1)), Task.Run(() => Check(read)));
-
-        static void Check(ValueTask<int> read)
+    public void A_stored_ValueTaskAwaiter_is_not_confused_with_a_later_one() =>
+        Assert.Contains("Assert.True", Failure(() =>
         {
-            var awaiter = read.GetAwaiter();
-            _ = new ValueTask().GetAwaiter();
-            Assert.True(awaiter.IsCompleted);
-        }
-    }));
+            var channel = Channel.CreateUnbounded<int>();
+            var read = channel.Reader.ReadAsync();
+            return Task.WhenAll(Task.Run(() => channel.Writer.TryWrite(1)), Task.Run(() => Check(read)));
+
+            static void Check(ValueTask<int> read)
+            {
+                var awaiter = read.GetAwaiter();
+                _ = new ValueTask().GetAwaiter();
+                Assert.True(awaiter.IsCompleted);
+            }
+        }));
 
     [Theory, InlineData(1), InlineData(2)]
-    public void A_described_state_need_not_cover_an_item_that_a_task_has_received(int wrong) =>
+    public void DescribeState_need_not_include_an_item_that_a_task_has_read_from_a_channel(int wrong) =>
         Assert.Contains("Assert.NotEqual", Failure(() =>
         {
             var (channel, last) = (Channel.CreateUnbounded<int>(), 0);
@@ -236,7 +241,7 @@ public partial class Exhaustive
         }));
 
     [Fact]
-    public void A_run_can_end_inside_a_continuation_that_runs_at_once() => Assert.True(CoyoteTest.Explore(async () =>
+    public void A_run_can_end_inside_an_inlined_continuation() => Assert.True(CoyoteTest.Explore(async () =>
     {
         var (source, cell) = (new TaskCompletionSource(), new Cell());
         CoyoteTest.DescribeState(() => cell.Value);

@@ -53,12 +53,13 @@ public partial class Exhaustive
         "The test passes in every schedule (16 schedules).", $"{CoyoteTest.Explore(() => UseQueue(true, each: 1))}");
 
     [Fact]
-    public void A_wait_for_a_pulse_does_not_race_with_later_pulses() => Assert.Equal(8, CoyoteTest.Explore(() =>
-    {
-        var queue = new BoundedQueue(wakesAll: true);
-        return Task.WhenAll(
-            Task.Run(() => { queue.Put(1); queue.Put(2); }), Task.Run(() => queue.Take() + queue.Take()));
-    }).Schedules);
+    public void Monitor_Wait_adds_no_schedules_for_pulses_after_the_one_that_wakes_it() =>
+        Assert.Equal(8, CoyoteTest.Explore(() =>
+        {
+            var queue = new BoundedQueue(wakesAll: true);
+            return Task.WhenAll(
+                Task.Run(() => { queue.Put(1); queue.Put(2); }), Task.Run(() => queue.Take() + queue.Take()));
+        }).Schedules);
 
     [Fact]
     public void Tasks_with_channels_of_their_own_take_one_schedule() => Assert.Equal(1, CoyoteTest.Explore(() =>
@@ -101,7 +102,7 @@ public partial class Exhaustive
     }
 
     [Fact]
-    public void A_search_that_stops_says_what_holds_and_why()
+    public void Explore_reports_the_preemption_bound_that_it_covered_when_it_hits_the_run_limit()
     {
         Assert.Matches(@"with up to \d preemptions? \(\d+ schedules\)\. But the search has stopped after 100 runs",
             $"{CoyoteTest.Explore(Contend, runs: 100)}");
@@ -119,7 +120,7 @@ public partial class Exhaustive
     }
 
     [Fact]
-    public void Each_of_the_tests_own_choices_is_tried()
+    public void Explore_tries_every_value_of_NextInteger_and_NextBoolean()
     {
         var drawn = 0;
         var result = CoyoteTest.Explore(() =>
@@ -144,7 +145,7 @@ public partial class Exhaustive
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public void A_loop_that_polls_ends_and_the_result_names_it(bool awaits)
+    public void Explore_terminates_on_a_polling_loop_and_mentions_it_in_the_result(bool awaits)
     {
         var result = CoyoteTest.Explore(async () =>
         {
@@ -158,7 +159,7 @@ public partial class Exhaustive
     }
 
     [Fact]
-    public void A_test_with_a_cycle_ends_if_it_describes_its_state()
+    public void Explore_terminates_on_an_infinite_loop_if_the_test_calls_DescribeState()
     {
         var result = CoyoteTest.Explore(() => Peterson(givesWay: true));
         Assert.True(result is { IsComplete: true, States: > 5 }, $"{result}");
@@ -187,8 +188,8 @@ public partial class Exhaustive
     }
 
     [Fact]
-    public void A_described_state_need_not_cover_what_a_task_has_just_read() => Assert.Contains("Assert.Equal", Failure(
-        async () =>
+    public void DescribeState_need_not_include_a_value_that_a_task_has_just_read() =>
+        Assert.Contains("Assert.Equal", Failure(async () =>
         {
             var (cell, done) = (new Cell(), 0);
             CoyoteTest.DescribeState(() => (cell.Value, done));
@@ -205,7 +206,7 @@ public partial class Exhaustive
         }));
 
     [Fact]
-    public void A_described_state_keeps_callers_and_earlier_reads_apart()
+    public void DescribeState_does_not_merge_states_with_different_call_sites_or_earlier_reads()
     {
         Assert.Contains("reached", Failure(() =>
         {
@@ -234,32 +235,34 @@ public partial class Exhaustive
     }
 
     [Fact]
-    public void A_task_that_fails_beside_an_endless_one_is_reported() => Assert.Contains("Unobserved", Failure(() =>
-    {
-        var cell = new Cell();
-        CoyoteTest.DescribeState(() => cell.Value);
-        return Task.WhenAll(Task.Run(() => Assert.Equal(0, cell.Value)), Task.Run(() =>
+    public void A_faulted_task_is_reported_although_another_task_never_ends() =>
+        Assert.Contains("Unobserved", Failure(() =>
         {
-            while (true) cell.Value = 1 - cell.Value;
+            var cell = new Cell();
+            CoyoteTest.DescribeState(() => cell.Value);
+            return Task.WhenAll(Task.Run(() => Assert.Equal(0, cell.Value)), Task.Run(() =>
+            {
+                while (true) cell.Value = 1 - cell.Value;
+            }));
         }));
-    }));
 
     [Theory, InlineData("file class"), InlineData("callback"), InlineData("after a callback throws")]
     [InlineData("neighbour")]
-    public void A_lost_update_is_found_in(string place) => Assert.Contains("Assert.Equal", Failure(async () =>
-    {
-        var (box, cells, turn) = (new Box(), new int[2], 0);
-        await Twice(() =>
+    public void A_lost_update_is_found_in_file_classes_around_callbacks_and_through_Unsafe_Add(string place) =>
+        Assert.Contains("Assert.Equal", Failure(async () =>
         {
-            using var source = new CancellationTokenSource();
-            source.Token.Register(() => cells[1] += place == "callback" ? 1 : throw new InvalidDataException());
-            if (place is "callback" or "after a callback throws") _ = Record.Exception(source.Cancel);
-            if (place == "file class") box.Value++;
-            else if (place == "neighbour" && Interlocked.Increment(ref turn) == 1) Unsafe.Add(ref cells[0], 1)++;
-            else if (place != "callback") cells[1]++;
-        });
-        Assert.Equal(2, box.Value + cells[1]);
-    }));
+            var (box, cells, turn) = (new Box(), new int[2], 0);
+            await Twice(() =>
+            {
+                using var source = new CancellationTokenSource();
+                source.Token.Register(() => cells[1] += place == "callback" ? 1 : throw new InvalidDataException());
+                if (place is "callback" or "after a callback throws") _ = Record.Exception(source.Cancel);
+                if (place == "file class") box.Value++;
+                else if (place == "neighbour" && Interlocked.Increment(ref turn) == 1) Unsafe.Add(ref cells[0], 1)++;
+                else if (place != "callback") cells[1]++;
+            });
+            Assert.Equal(2, box.Value + cells[1]);
+        }));
 
     [Fact]
     public void Either_task_can_get_the_item_of_a_shared_enumerator() => Assert.Contains("Assert.True", Failure(
@@ -284,7 +287,7 @@ public partial class Exhaustive
     }).IsComplete);
 
     [Fact]
-    public void A_race_on_a_collection_and_a_task_that_is_seen_too_early_are_found()
+    public void Explore_finds_races_on_List_Add_and_on_Task_IsCompleted()
     {
         Assert.Contains("Race on a List", Failure(() =>
         {
@@ -301,7 +304,7 @@ public partial class Exhaustive
     }
 
     [Fact]
-    public void A_test_that_changes_from_run_to_run_is_refused()
+    public void Explore_rejects_a_nondeterministic_test()
     {
         var runs = 0;
         Assert.Contains("doesn't do the same in the same schedule", Failure(() =>

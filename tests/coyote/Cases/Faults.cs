@@ -5,14 +5,14 @@ public class Faults
     private const string Unobserved = "Unobserved exception. System.FormatException: lost";
 
     [Fact]
-    public void A_forgotten_task_fails_the_run_and_shows_where_it_threw() => Explains(async () =>
+    public void An_unobserved_task_exception_fails_the_run_and_shows_where_it_was_thrown() => Explains(async () =>
     {
         _ = Task.Run(() => Assert.Fail("lost"));
         await Task.Delay(1000);
     }, "Unobserved exception.*lost", "Nobody awaits", @"Faults.cs:\d+ .*<- throws FailException");
 
     [Fact]
-    public void Every_kind_of_task_is_watched()
+    public void Unobserved_exceptions_are_detected_in_every_kind_of_task()
     {
         Fails(Unobserved, () => Forget(Task.Run(() => ThrowAfter(0))));
         Fails(Unobserved, () => Forget(ThrowAfter(0)));
@@ -35,7 +35,7 @@ public class Faults
     }
 
     [Fact]
-    public void The_loser_of_a_race_is_watched() => Fails(Unobserved, async () =>
+    public void An_unobserved_exception_in_the_task_that_loses_WhenAny_fails_the_run() => Fails(Unobserved, async () =>
     {
         await Task.WhenAny(Task.Delay(1), ThrowAfter(500));
         await Task.Delay(10_000);
@@ -46,7 +46,7 @@ public class Faults
         Fails(Unobserved, () => ThrowAfter(1).ContinueWith(_ => { }));
 
     [Fact]
-    public void Code_without_a_task_fails_the_run_at_once()
+    public void An_exception_in_async_void_a_Timer_or_a_ThreadPool_callback_fails_the_run()
     {
         Action handler = async () => await ThrowAfter(1);
         Fails("lost", () => Forget(Task.Run(handler)));
@@ -66,7 +66,7 @@ public class Faults
     });
 
     [Fact]
-    public Task The_observer_may_outlive_the_test() => Passes(() =>
+    public Task An_exception_may_be_observed_after_the_test_method_returns() => Passes(() =>
     {
         _ = Task.Run(Throw).ContinueWith(task => task.Exception, TaskContinuationOptions.OnlyOnFaulted);
         _ = ObserveLater(ThrowAfter(0));
@@ -80,11 +80,11 @@ public class Faults
     });
 
     [Fact]
-    public Task A_combination_observes_all_its_parts() => Passes(() =>
+    public Task Awaiting_WhenAll_observes_the_exceptions_of_all_its_inner_tasks() => Passes(() =>
         Assert.ThrowsAsync<FormatException>(() => Task.WhenAll(ThrowAfter(1), Task.Run(() => ThrowAfter(1)))));
 
     [Fact]
-    public Task The_parts_of_a_combination_may_be_observed_in_its_place() => Passes(async () =>
+    public Task A_failed_WhenAll_counts_as_observed_if_its_inner_tasks_are() => Passes(async () =>
     {
         var (awaited, read) = (ThrowAfter(1), Task.Run(Throw));
         await Task.WhenAny(Task.WhenAll(awaited, read), Task.Delay(10_000));
@@ -93,7 +93,7 @@ public class Faults
     });
 
     [Fact]
-    public Task Cancellation_is_no_failure() => Passes(async () =>
+    public Task Cancellation_does_not_count_as_an_unobserved_exception() => Passes(async () =>
     {
         var cancelled = new CancellationToken(canceled: true);
         await Task.WhenAny(Task.Run(cancelled.ThrowIfCancellationRequested));

@@ -5,7 +5,7 @@ namespace Cases;
 public class HttpClients
 {
     [Fact]
-    public Task A_fake_handler_may_take_its_time() => Passes(async () =>
+    public Task HttpClient_works_with_a_fake_HttpMessageHandler_that_awaits_a_delay() => Passes(async () =>
     {
         using var client = Client(delay: 1);
         var (text, number) = (client.GetStringAsync(""), client.GetFromJsonAsync<int>(""));
@@ -13,7 +13,7 @@ public class HttpClients
     });
 
     [Fact]
-    public void A_request_times_out_by_the_virtual_clock() => CoyoteTest.Run(async () =>
+    public void HttpClient_Timeout_uses_the_virtual_clock() => CoyoteTest.Run(async () =>
     {
         using var client = Client(Timeout.Infinite);
         var error = await Assert.ThrowsAsync<TaskCanceledException>(() => client.GetAsync(""));
@@ -21,7 +21,7 @@ public class HttpClients
     }, runs: 12);
 
     [Fact]
-    public Task A_request_can_be_cancelled() => Passes(async () =>
+    public Task HttpClient_GetAsync_can_be_cancelled() => Passes(async () =>
     {
         using var client = Client(Timeout.Infinite);
         using var stop = new CancellationTokenSource();

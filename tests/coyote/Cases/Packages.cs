@@ -8,7 +8,7 @@ namespace Cases;
 public class Packages
 {
     [Fact]
-    public void An_update_of_a_cache_gets_lost() => Fails("Assert.Equal", async () =>
+    public void A_lost_update_in_a_MemoryCache_is_found() => Fails("Assert.Equal", async () =>
     {
         using var cache = new MemoryCache(new MemoryCacheOptions());
         await Twice(() => cache.Set("hits", cache.Get<int>("hits") + 1));
@@ -16,7 +16,7 @@ public class Packages
     });
 
     [Fact]
-    public void A_cache_sees_the_virtual_clock() => CoyoteTest.Run(async () =>
+    public void MemoryCache_expiration_uses_the_virtual_clock() => CoyoteTest.Run(async () =>
     {
         using var cache = new MemoryCache(new MemoryCacheOptions());
         cache.Set("key", 1, TimeSpan.FromHours(1));
@@ -37,7 +37,7 @@ public class Packages
     });
 
     [Fact]
-    public void An_exception_that_a_package_keeps_to_itself_counts_only_if_our_code_has_thrown_it()
+    public void An_unobserved_exception_inside_a_package_fails_the_run_only_if_user_code_threw_it()
     {
         Fails("Unobserved exception", () => Use(block => block.Post(1)));
         CoyoteTest.Run(() => Use(block => ((IDataflowBlock)block).Fault(new IOException())), runs: 10);
@@ -50,7 +50,7 @@ public class Packages
     }
 
     [Fact]
-    public Task A_library_of_the_shared_framework_is_controlled() => Passes(async () =>
+    public Task TPL_Dataflow_from_the_shared_framework_runs_under_Coyotes_scheduler() => Passes(async () =>
     {
         var twice = new TransformBlock<int, int>(number => 2 * number);
         await twice.SendAsync(1);
@@ -58,7 +58,7 @@ public class Packages
     });
 
     [Fact]
-    public void The_test_framework_and_Coyote_stay_as_they_are() => Assert.All(
+    public void The_xUnit_and_Coyote_assemblies_are_not_rewritten() => Assert.All(
         [typeof(Assert), typeof(FactAttribute), typeof(CoyoteTest), typeof(Microsoft.Coyote.Configuration)],
         type => Assert.False(Microsoft.Coyote.Rewriting.RewritingEngine.IsAssemblyRewritten(type.Assembly)));
 

@@ -10,7 +10,7 @@ namespace Libraries;
 public class Extensions
 {
     [Fact]
-    public Task A_whole_host_starts_and_stops() => Passes(async () =>
+    public Task A_Generic_Host_with_a_hosted_service_starts_and_stops() => Passes(async () =>
     {
         var builder = Host.CreateEmptyApplicationBuilder(null);
         builder.Logging.AddConsole().SetMinimumLevel(LogLevel.Warning);
@@ -23,7 +23,7 @@ public class Extensions
     });
 
     [Fact]
-    public Task A_scope_makes_its_service_once() => Passes(async () =>
+    public Task A_scoped_service_is_created_once_per_scope_under_concurrent_GetService_calls() => Passes(async () =>
     {
         var made = 0;
         await using var services = new ServiceCollection().AddScoped(_ => $"{++made}").BuildServiceProvider();
@@ -35,7 +35,7 @@ public class Extensions
     });
 
     [Fact]
-    public void A_rate_limiter_sees_the_virtual_clock() => CoyoteTest.Run(async () =>
+    public void FixedWindowRateLimiter_uses_the_virtual_clock() => CoyoteTest.Run(async () =>
     {
         using var limiter = new FixedWindowRateLimiter(
             new() { PermitLimit = 1, QueueLimit = 1, Window = TimeSpan.FromHours(1) });
@@ -57,7 +57,7 @@ public class Extensions
     }
 
     [Fact]
-    public void A_client_from_a_factory_keeps_its_headers()
+    public void A_client_from_IHttpClientFactory_keeps_its_DefaultRequestHeaders()
     {
         var services = new ServiceCollection();
         services.AddHttpClient("named", client => client.DefaultRequestHeaders.Add("key", "value"));
@@ -67,7 +67,7 @@ public class Extensions
     }
 
     [Fact]
-    public void A_part_of_the_framework_is_rewritten_if_it_is_named()
+    public void An_ASP_NET_Core_assembly_is_rewritten_if_the_project_lists_it()
     {
         Assert.True(IsRewritten(typeof(Microsoft.AspNetCore.Http.HttpContext)));
         Assert.False(IsRewritten(typeof(WebApplication)));

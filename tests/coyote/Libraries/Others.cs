@@ -9,7 +9,7 @@ namespace Libraries;
 public class Others
 {
     [Fact]
-    public void Retries_with_jitter_take_the_same_time_in_each_run()
+    public void Polly_retries_with_jitter_take_the_same_virtual_time_in_each_run()
     {
         HashSet<DateTime> ends = [];
         CoyoteTest.Run(async () =>
@@ -23,7 +23,7 @@ public class Others
     }
 
     [Fact]
-    public Task A_lock_with_its_own_awaitable_keeps_tasks_apart() => Passes(async () =>
+    public Task AsyncLock_with_its_custom_awaitable_provides_mutual_exclusion() => Passes(async () =>
     {
         var (gate, step, count) = (new AsyncLock(), new AsyncLazy<int>(() => Task.Run(() => 1)), 0);
         await Task.WhenAll(Task.Run(Add), Task.Run(Add));
@@ -36,7 +36,7 @@ public class Others
     });
 
     [Fact]
-    public void Such_locks_deadlock() => Fails("Deadlock detected", () =>
+    public void A_lock_order_deadlock_of_two_AsyncLocks_is_found() => Fails("Deadlock detected", () =>
     {
         AsyncLock one = new(), other = new();
         return Task.WhenAll(Take(one, other), Take(other, one));
@@ -48,7 +48,7 @@ public class Others
     });
 
     [Fact]
-    public void The_workers_of_a_block_race() => Fails("Assert.Equal", async () =>
+    public void A_race_between_the_parallel_workers_of_an_ActionBlock_is_found() => Fails("Assert.Equal", async () =>
     {
         var sum = 0;
         var block = new ActionBlock<int>(number => sum += number, new() { MaxDegreeOfParallelism = 2 });

@@ -16,30 +16,31 @@ public class TestTools
     }
 
     [Fact]
-    public void Tasks_switch_between_two_calls_of_a_mock() => FailsInBothSearches("Assert.Equal", async () =>
-    {
-        var store = Substitute.For<IStore>();
-        await Twice(() => store.Count++);
-        Assert.Equal(2, store.Count);
-    });
+    public void A_race_between_two_calls_to_an_NSubstitute_mock_is_found() =>
+        FailsInBothSearches("Assert.Equal", async () =>
+        {
+            var store = Substitute.For<IStore>();
+            await Twice(() => store.Count++);
+            Assert.Equal(2, store.Count);
+        });
 
     [Fact]
-    public void A_library_in_which_nobody_waits_stays_as_it_is() =>
+    public void A_library_that_never_waits_such_as_NSubstitute_is_not_rewritten() =>
         Assert.False(RewritingEngine.IsAssemblyRewritten(typeof(Substitute).Assembly));
 
     [Fact]
-    public void The_failed_task_of_a_mock_is_watched() => Fails("Unobserved exception", () =>
+    public void An_unobserved_exception_from_Moq_ThrowsAsync_fails_the_run() => Fails("Unobserved exception", () =>
     {
         _ = Mocked(mock => mock.Setup(store => store.Load()).ThrowsAsync(new IOException())).Load();
         return Task.CompletedTask;
     });
 
     [Fact]
-    public void A_mock_answers_by_the_virtual_clock() => CoyoteTest.Run(async () => Assert.Equal(1,
+    public void The_delay_of_Moq_ReturnsAsync_uses_the_virtual_clock() => CoyoteTest.Run(async () => Assert.Equal(1,
         await Mocked(mock => mock.Setup(store => store.Load()).ReturnsAsync(1, TimeSpan.FromHours(1))).Load()), 10);
 
     [Fact]
-    public Task Assertions_may_wait_for_a_task() => Passes(async () =>
+    public Task Async_assertions_of_Shouldly_MSTest_and_NUnit_are_supported() => Passes(async () =>
     {
         await Should.ThrowAsync<IOException>(ThrowLater);
         await MSTestAssert.ThrowsExactlyAsync<IOException>(ThrowLater);

@@ -7,7 +7,7 @@ public class Skips
     private const string SkippedLine = "\n  <CoyoteRewrite Include=\"Skipped.dll\" />";
 
     [Fact]
-    public void Skipped_code_is_named_if_it_returns_a_task_or_should_wake_one()
+    public void The_report_suggests_CoyoteRewrite_if_a_skipped_assembly_returns_or_should_complete_a_task()
     {
         Explains(() => Outside.Wait(), "Outside.Wait", SkippedLine);
         Explains(async () =>
@@ -19,6 +19,6 @@ public class Skips
     }
 
     [Fact]
-    public async Task Skipped_code_still_finds_the_members_of_its_packages() =>
+    public async Task A_skipped_assembly_can_still_call_a_rewritten_package() =>
         Assert.Equal(1, await Outside.ValueOf(new(() => Task.FromResult(1))));
 }

@@ -6,7 +6,7 @@ namespace Reference.Integration.Ensemble;
 public sealed class CountsTests
 {
     [Fact]
-    public async Task Four_letter_words_count_themselves_and_the_root_twice_as_ZooKeeper_does()
+    public async Task The_stat_dump_and_mntr_commands_count_connections_and_znodes_as_ZooKeeper_does()
     {
         using var folder = new TemporaryFolder();
         await using var server = new ConfiguredServer(folder.At("data"), "4lw.commands.whitelist=*");
@@ -23,7 +23,7 @@ public sealed class CountsTests
     }
 
     [Fact]
-    public async Task A_leader_shows_the_sizes_of_its_proposals()
+    public async Task A_leader_reports_proposal_sizes_in_srvr_stat_and_mntr_and_srst_resets_them()
     {
         using var folder = new TemporaryFolder();
         await using var server = new ConfiguredServer(ConfiguredServer.WithId(folder.At("data"), 1),

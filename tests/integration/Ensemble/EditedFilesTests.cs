@@ -15,7 +15,7 @@ namespace Reference.Integration.Ensemble;
 public sealed class EditedFilesTests : EditedEnsemble
 {
     [Fact, Trait("Tier", "Full"), Trait("Rule", "ZAB-LIVE-6")]
-    public async Task One_server_becomes_three_five_and_three_under_writers_that_lose_no_write_and_no_session()
+    public async Task Rolling_restarts_from_1_to_3_to_5_to_3_servers_lose_no_write_and_no_session()
     {
         ConcurrentQueue<string>[] acknowledged = [[], []];
         Start(1, []);
@@ -72,7 +72,7 @@ public sealed class EditedFilesTests : EditedEnsemble
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-12")]
-    public async Task A_fourth_server_is_refused_until_lines_list_it_and_votes_once_a_quorum_has_them()
+    public async Task A_fourth_server_becomes_a_voter_only_once_a_quorum_lists_it_in_zoo_cfg()
     {
         await Found(1, 2, 3);
         Start(4, [1, 2, 3, 4]);
@@ -89,7 +89,7 @@ public sealed class EditedFilesTests : EditedEnsemble
     }
 
     [Theory, InlineData(1, false), InlineData(1, true), InlineData(0, false), InlineData(2, false)]
-    public async Task A_standalone_server_grows_to_three_under_its_id_or_another_and_shrinks_again(int id, bool hasLine)
+    public async Task A_standalone_server_grows_to_three_servers_and_back_whatever_its_myid(int id, bool hasLine)
     {
         int[] all = id == 0 ? [0, 2, 3] : [1, 2, 3], alone = hasLine ? [id] : [];
         Start(id, alone, hasId: false);
@@ -109,7 +109,7 @@ public sealed class EditedFilesTests : EditedEnsemble
     }
 
     [Fact]
-    public async Task A_server_whose_peers_were_removed_first_waits_for_one_of_them_and_says_so()
+    public async Task Shrinking_to_one_server_waits_for_a_quorum_of_the_old_voters_and_logs_a_warning()
     {
         await Found(1, 2, 3);
         await Stop(3, 2);
@@ -123,7 +123,7 @@ public sealed class EditedFilesTests : EditedEnsemble
     }
 
     [Fact]
-    public async Task All_servers_restart_at_once_with_a_replaced_member_and_then_with_other_ports_and_roles()
+    public async Task A_full_restart_with_an_edited_zoo_cfg_can_replace_a_member_or_change_ports_and_roles()
     {
         await Found(1, 2, 3);
         await Stop(1, 2, 3);
@@ -140,7 +140,7 @@ public sealed class EditedFilesTests : EditedEnsemble
     }
 
     [Fact]
-    public async Task The_lowest_server_moves_first_and_serves_before_the_others_know_its_address()
+    public async Task The_server_with_the_lowest_id_serves_on_a_new_quorum_port_before_its_peers_know_that_port()
     {
         await Found(1, 2, 3);
         PeerPorts[1] = Ports.Free();
@@ -154,7 +154,7 @@ public sealed class EditedFilesTests : EditedEnsemble
     }
 
     [Fact]
-    public async Task An_observer_of_a_sole_voter_becomes_a_voter_and_begins_no_ensemble_of_its_own()
+    public async Task An_observer_promoted_in_zoo_cfg_waits_for_the_only_voter_and_starts_no_new_ensemble()
     {
         foreach (var id in (int[])[1, 2]) Start(id, [1], more: Line(2, "observer"));
         await Mark(2);
@@ -168,7 +168,7 @@ public sealed class EditedFilesTests : EditedEnsemble
     }
 
     [Fact]
-    public async Task Outdated_lines_do_not_undo_a_reconfig()
+    public async Task An_outdated_zoo_cfg_does_not_undo_a_reconfig()
     {
         foreach (var id in (int[])[1, 2, 3]) Start(id, [1, 2, 3], more: ["reconfigEnabled=true", "skipACL=yes"]);
         foreach (var id in Servers.Keys) await (await Servers[id].ConnectAsync()).DisposeAsync();
@@ -185,7 +185,7 @@ public sealed class EditedFilesTests : EditedEnsemble
     }
 
     [Fact]
-    public async Task After_edited_files_have_changed_the_members_a_peer_that_sends_no_file_is_refused()
+    public async Task A_peer_on_an_older_release_is_reported_after_a_membership_change_through_zoo_cfg()
     {
         await Found(1);
         foreach (var id in (int[])[1, 2]) await Restart(id, [1, 2]);

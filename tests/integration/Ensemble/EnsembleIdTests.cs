@@ -14,7 +14,7 @@ public sealed class EnsembleIdTests : EditedEnsemble
     /// <summary>The folders are as a crash leaves them. The next epoch begins while server 1 is down.</summary>
     [Theory]
     [InlineData(true), InlineData(false)]
-    public async Task A_crash_during_the_agreement_leaves_one_id(bool hadQuorum)
+    public async Task All_servers_store_the_same_ensemble_id_after_a_crash_while_agreeing_on_it(bool hadQuorum)
     {
         await Found(All);
         await UntilAsync(() => All.All(id => Servers[id].Server.Status.Service.Tree.Find("/mark") is not null));
@@ -34,7 +34,7 @@ public sealed class EnsembleIdTests : EditedEnsemble
 
     [Theory, Trait("Rule", "ZAB-ID-2")]
     [InlineData(true, false, false), InlineData(true, true, true), InlineData(false, false, true)]
-    public void Data_without_an_id_passes_only_for_a_member_that_may_have_missed_the_upgrade(
+    public void A_peer_with_data_but_no_ensemble_id_is_accepted_only_if_it_may_have_missed_the_upgrade(
         bool isPending, bool precedesData, bool isRefused)
     {
         var id = new EnsembleId(42, 1, 1)
@@ -50,7 +50,8 @@ public sealed class EnsembleIdTests : EditedEnsemble
     }
 
     [Theory, InlineData(true), InlineData(false)]
-    public void An_empty_follower_takes_the_id_of_a_peer_only_if_its_leader_runs_an_older_release(bool isLeaderOlder)
+    public void An_empty_follower_adopts_a_peers_ensemble_id_only_if_its_leader_runs_an_older_release(
+        bool isLeaderOlder)
     {
         NodeId self = new(1), peer = new(2), leader = new(3);
         var blank = new Origin(null, IsStored: true, HasEnteredEpoch: false, HasData: false, HasQuorum: false, default);
@@ -69,7 +70,7 @@ public sealed class EnsembleIdTests : EditedEnsemble
     }
 
     [Fact]
-    public async Task Each_flipped_byte_of_the_file_is_reported()
+    public async Task A_flipped_bit_in_any_byte_of_the_ensembleId_file_is_reported()
     {
         Directory.CreateDirectory(Folder.At("1/version-2"));
         await Store(1, new(42, 1, 1) { Pending = [new(2)] });

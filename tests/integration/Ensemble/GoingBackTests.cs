@@ -8,7 +8,7 @@ namespace Reference.Integration.Ensemble;
 public sealed class GoingBackTests
 {
     [InstalledFact(Installed.Kazoo), Trait("Tier", "Full")]
-    public async Task The_manuals_script_copies_settings_but_no_change_notifications()
+    public async Task The_documented_rollback_script_copies_config_znodes_but_no_change_notifications()
     {
         using var folder = new TemporaryFolder();
         await using ConfiguredServer from = new(folder.At("from")), to = new(folder.At("to"));

@@ -11,7 +11,7 @@ public sealed class LeftoverFolderTests : EditedEnsemble
     private static readonly int[] All = [1, 2, 3];
 
     [Theory, Trait("Rule", "ZAB-ID-4"), InlineData(true, true), InlineData(true, false), InlineData(false, true)]
-    public async Task A_server_grows_past_a_leftover_folder_and_names_it(bool hadGrown, bool hasId)
+    public async Task A_growing_ensemble_rejects_and_reports_a_dataDir_of_an_earlier_ensemble(bool hadGrown, bool hasId)
     {
         await Found(hadGrown ? [1] : All);
         foreach (var id in All) await Restart(id, All);
@@ -28,7 +28,8 @@ public sealed class LeftoverFolderTests : EditedEnsemble
     }
 
     [Theory, InlineData(1, true), InlineData(3, false)]
-    public async Task A_leftover_folder_with_later_epochs_wins_no_election_during_a_restart(int leftover, bool hasId)
+    public async Task A_dataDir_of_an_earlier_ensemble_wins_no_election_despite_its_higher_epoch(
+        int leftover, bool hasId)
     {
         await Found(All);
         await Stop(All);
@@ -47,7 +48,7 @@ public sealed class LeftoverFolderTests : EditedEnsemble
     }
 
     [Fact]
-    public async Task A_leftover_observer_stops()
+    public async Task An_observer_with_the_dataDir_of_an_earlier_ensemble_stops()
     {
         foreach (var id in (int[])[1, 2]) Start(id, [1], more: Line(2, "observer"));
         await KeepOnly(2, hasId: true);
@@ -61,7 +62,7 @@ public sealed class LeftoverFolderTests : EditedEnsemble
     }
 
     [Theory, Trait("Rule", "ZAB-ID-3"), InlineData(true), InlineData(false)]
-    public async Task A_leftover_standalone_folder_with_a_lower_id_does_not_stop_the_sole_voter(bool hasId)
+    public async Task A_peer_with_an_old_standalone_dataDir_and_a_lower_myid_does_not_stop_the_only_voter(bool hasId)
     {
         Start(1, []);
         await KeepOnly(1, hasId);
@@ -76,7 +77,7 @@ public sealed class LeftoverFolderTests : EditedEnsemble
     }
 
     [Fact]
-    public async Task A_leftover_dataLogDir_is_refused()
+    public async Task A_dataLogDir_of_an_earlier_ensemble_is_rejected_at_startup()
     {
         var logDir = PropertiesSyntax.Line("dataLogDir", Folder.At("logs"));
         Start(1, [], more: logDir);

@@ -12,7 +12,7 @@ namespace Reference.Integration.Ensemble;
 public sealed class MisplacedFolderTests : EditedEnsemble
 {
     [Fact, Trait("Rule", "ZAB-RECONF-13")]
-    public async Task A_server_with_the_folder_of_another_ensemble_stops_and_the_others_go_on()
+    public async Task A_server_with_the_dataDir_of_another_ensemble_stops_and_its_peers_keep_serving()
     {
         await Found(1, 2, 3);
         await Stop(1);
@@ -28,7 +28,7 @@ public sealed class MisplacedFolderTests : EditedEnsemble
     }
 
     [Theory, Trait("Rule", "ZAB-RECONF-13"), InlineData(2), InlineData(3)]
-    public async Task Of_standalone_servers_that_list_each_other_all_stop_but_the_one_with_the_lowest_id(int count)
+    public async Task If_standalone_servers_are_configured_as_one_ensemble_all_but_the_lowest_myid_stop(int count)
     {
         int[] all = [.. Enumerable.Range(1, count)];
         await Task.WhenAll(all.Select(id => Start(id, []).ServingAsync()));
@@ -44,7 +44,7 @@ public sealed class MisplacedFolderTests : EditedEnsemble
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-10")]
-    public async Task A_copied_folder_is_refused_at_other_addresses_and_so_is_a_damaged_list_of_voters()
+    public async Task Startup_rejects_a_dataDir_copied_to_other_addresses_and_a_corrupt_members_file()
     {
         await Found(1, 2, 3);
         await Stop(1);
@@ -61,7 +61,7 @@ public sealed class MisplacedFolderTests : EditedEnsemble
     }
 
     [Theory, InlineData(3), InlineData(4)]
-    public async Task An_observer_whose_folder_lacks_its_earlier_lines_must_start_once_with_them(int other)
+    public async Task An_observer_without_its_stored_server_list_must_start_once_with_its_old_zoo_cfg(int other)
     {
         foreach (var id in (int[])[3, 2]) Start(id, [3], more: Line(2, "observer"));
         await Mark(2);
@@ -77,7 +77,8 @@ public sealed class MisplacedFolderTests : EditedEnsemble
 
     /// <summary>A folder without <c>myid</c> can't be an observer's.</summary>
     [Theory, InlineData(1, true), InlineData(2, false)]
-    public async Task A_standalone_folder_of_an_older_release_grows_as_server_1_or_without_myid(int id, bool hasMyId)
+    public async Task A_standalone_server_of_an_older_release_can_add_a_peer_if_its_myid_is_1_or_missing(
+        int id, bool hasMyId)
     {
         Start(id, [], hasId: false);
         await Mark(id);
@@ -91,7 +92,7 @@ public sealed class MisplacedFolderTests : EditedEnsemble
     }
 
     [Fact]
-    public async Task A_standalone_server_with_a_line_is_refused_under_another_id_while_its_own_is_listed()
+    public async Task A_standalone_server_cannot_change_its_id_while_zoo_cfg_still_lists_the_old_id()
     {
         Start(1, [1], hasId: false);
         await Mark(1);
@@ -108,7 +109,7 @@ public sealed class MisplacedFolderTests : EditedEnsemble
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-10")]
-    public async Task Lines_without_a_logged_observer_are_refused_at_other_addresses_and_remove_it_at_the_same()
+    public async Task Deleting_an_observer_from_zoo_cfg_removes_it_but_is_rejected_if_all_addresses_change_too()
     {
         await Found(1);
         await Stop(1);
@@ -126,7 +127,7 @@ public sealed class MisplacedFolderTests : EditedEnsemble
     }
 
     [Fact, Trait("Rule", "ZAB-VOTE-2")]
-    public async Task Emptied_voters_name_the_observer_whose_data_keeps_them_from_beginning_anew()
+    public async Task A_voter_with_a_wiped_dataDir_warns_that_an_observer_still_has_data()
     {
         foreach (var id in (int[])[1, 2, 4]) Start(id, [1, 2], more: Line(4, "observer"));
         await Mark(4);

@@ -61,7 +61,8 @@ public sealed class SlowLinks : IDisposable
     }
 
     [Theory, InlineData(2, LargeBytes), InlineData(500, 4000), Trait("Rule", "COORD-SESSION-7")]
-    public async Task A_session_outlives_the_writes_behind_which_its_report_waits(int writes, int bytes)
+    public async Task A_session_does_not_expire_while_writes_congest_its_servers_link_to_the_leader(
+        int writes, int bytes)
     {
         await using ConfiguredServer first = Start(1, "observer", SlowForPeers()), second = Start(2, "observer"),
             third = Start(3, "observer");
@@ -91,7 +92,7 @@ public sealed class SlowLinks : IDisposable
     }
 
     [Fact, Trait("Rule", "LIMIT-SLOW-1")]
-    public async Task A_session_outlives_a_slow_request_and_a_slow_reply()
+    public async Task A_session_does_not_expire_while_a_large_request_or_reply_crosses_a_slow_link()
     {
         await using var server = new ConfiguredServer(_folder.At("alone"));
         await server.ServingAsync();
@@ -106,7 +107,7 @@ public sealed class SlowLinks : IDisposable
     }
 
     [Fact, Trait("Rule", "LIMIT-SLOW-2"), Trait("Rule", "REPL-FETCH-7")]
-    public async Task A_follower_and_a_consumer_wait_for_a_response_that_is_arriving()
+    public async Task Followers_and_consumers_do_not_time_out_while_a_Fetch_response_is_still_arriving()
     {
         await using var ensemble = TestEnsemble.Start();
         await using var leader = await TestBroker.StartAsync(1, ensemble.Connect);

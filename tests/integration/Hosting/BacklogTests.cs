@@ -8,7 +8,7 @@ public class BacklogTests
     private readonly Backlog _backlog = new(limit: 100);
 
     [Fact]
-    public void At_the_limit_only_connections_with_an_equal_share_wait()
+    public void A_full_backlog_blocks_only_connections_that_have_used_their_fair_share()
     {
         var (greedy, modest, idle) = (With(80), With(19), With(0));
         Assert.False(greedy.IsSpent);
@@ -23,7 +23,7 @@ public class BacklogTests
     }
 
     [Fact]
-    public void A_connection_without_requests_goes_on_beside_more_connections_than_the_limit_has_shares()
+    public void An_idle_connection_is_not_blocked_even_if_the_fair_share_rounds_to_zero()
     {
         var busy = Enumerable.Range(0, 200).Select(_ => With(1)).ToList();
 
@@ -32,7 +32,7 @@ public class BacklogTests
     }
 
     [Fact]
-    public void A_closed_connection_leaves_nothing_behind()
+    public void Closing_a_connection_releases_its_share_of_the_backlog_and_ends_its_wait()
     {
         var (closed, other) = (With(500), With(99));
         var room = closed.WaitForRoomAsync();

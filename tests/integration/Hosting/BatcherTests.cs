@@ -7,7 +7,7 @@ namespace Reference.Integration.Hosting;
 public class BatcherTests
 {
     [Fact]
-    public async Task Retries_wait_for_the_request_in_flight_and_share_the_next_even_if_it_fails()
+    public async Task Retries_are_batched_into_one_request_after_the_request_in_flight_fails()
     {
         var sent = Channel.CreateUnbounded<(string Items, TaskCompletionSource<int> Result)>();
         var batcher = new Batcher<char, int, int>((key, items) =>

@@ -9,20 +9,20 @@ public sealed class ClientPatternTests
 
     [Theory, InlineData("a|ab", "a ab"), InlineData(@"\Qa.b\E", "a.b"), InlineData(@"(?P<x>a)[[:digit:]]", "a1")]
     [InlineData(@"(?i)A\pL", "ab"), InlineData("(a*)*c", ""), InlineData(@"a\\Q|a1", "a1")]
-    public void A_pattern_matches_whole_names_without_backtracking(string pattern, string matches) => Assert.Equal(
+    public void A_regex_matches_whole_names_without_backtracking(string pattern, string matches) => Assert.Equal(
         matches, string.Join(' ', new ClientPattern(pattern).Filter(Names, name => name, SystemClock.Instance)));
 
     [Theory, InlineData("a)|(b"), InlineData(@"(a)\1"), InlineData("(?=a)a"), InlineData("(a{1000}){1000}")]
     [InlineData("[[:odd:]]"), InlineData(@"a\")]
-    public void A_malformed_or_huge_pattern_is_refused(string pattern) =>
+    public void A_malformed_unsupported_or_huge_regex_is_rejected(string pattern) =>
         Assert.Throws<FormatException>(() => new ClientPattern(pattern));
 
     [Fact]
-    public void A_pattern_with_many_different_characters_is_refused() => Assert.Throws<FormatException>(() =>
+    public void A_regex_with_too_many_distinct_characters_is_rejected() => Assert.Throws<FormatException>(() =>
         new ClientPattern(string.Concat(Enumerable.Range(0x4e00, 1000).Select(code => (char)code))));
 
     [Fact]
-    public async Task Costly_searches_take_turns_and_a_cheap_one_passes_them()
+    public async Task Slow_regex_matches_run_one_at_a_time_and_do_not_delay_fast_ones()
     {
         var clock = new ManualClock();
         var searches = new PatternSearches(clock);
@@ -51,7 +51,7 @@ public sealed class ClientPatternTests
     }
 
     [Fact]
-    public void A_search_that_takes_too_long_is_given_up()
+    public void Filter_throws_if_regex_matching_takes_too_long()
     {
         var clock = new ManualClock();
         Assert.Throws<FormatException>(() => new ClientPattern("a").Filter(Names, Slowly, clock));

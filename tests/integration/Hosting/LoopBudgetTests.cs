@@ -11,7 +11,7 @@ public sealed class LoopBudgetTests
     public LoopBudgetTests() => _disk.CreateFolder("t-0");
 
     [Theory, InlineData("t-0/0#.log"), InlineData("t-0/log.a#")]
-    public void A_loop_fails_at_its_third_numbered_file_of_a_kind_and_shows_its_stack(string pattern)
+    public void Opening_a_third_segment_of_a_log_on_an_event_loop_throws_with_a_stack_trace(string pattern)
     {
         using var inside = EnterLoop();
         Open(1);
@@ -23,7 +23,7 @@ public sealed class LoopBudgetTests
     }
 
     [Fact]
-    public void A_loop_may_use_any_number_of_logs()
+    public void An_event_loop_may_access_one_segment_each_of_many_logs()
     {
         using var inside = EnterLoop();
 
@@ -31,7 +31,7 @@ public sealed class LoopBudgetTests
     }
 
     [Fact]
-    public void A_loop_may_not_scan_a_file()
+    public void Reading_a_file_more_than_100_times_in_a_row_on_an_event_loop_throws()
     {
         var file = _disk.Open("t-0/0.log", create: true);
         using var inside = EnterLoop();
@@ -41,7 +41,7 @@ public sealed class LoopBudgetTests
     }
 
     [Fact]
-    public void Only_other_threads_may_list_or_delete_a_log()
+    public void Listing_or_deleting_a_partition_directory_throws_only_on_an_event_loop()
     {
         for (var number = 0; number < 3; number++) _disk.Open($"t-0/{number}.log", create: true).Dispose();
 

@@ -16,7 +16,7 @@ public sealed class LoopRuleTests
     internal static void CheckTheServersOfAllTests() => LoopRule.IsOn = true;
 
     [Fact]
-    public void Each_call_to_a_disk_fails_under_a_lock_and_shows_its_stack()
+    public void Disk_IO_under_a_lock_throws_with_a_stack_trace()
     {
         var file = _disk.Open("log", create: true);
         Action[] calls =
@@ -35,7 +35,7 @@ public sealed class LoopRuleTests
     }
 
     [Fact]
-    public Task Posting_under_a_lock_to_an_idle_loop_that_calls_a_disk_fails() => Task.Run(async () =>
+    public Task Posting_under_a_lock_fails_an_idle_EventLoop_whose_handler_does_disk_IO() => Task.Run(async () =>
     {
         var loop = new EventLoop<string>("test", 1, _disk.CreateFolder, () => { });
         var running = loop.RunAsync();
@@ -46,7 +46,7 @@ public sealed class LoopRuleTests
     });
 
     [Fact]
-    public void A_pool_opens_flushes_and_closes_its_files_without_its_lock()
+    public void FilePool_does_no_disk_IO_under_its_lock()
     {
         var pooled = new FilePool(8).Over(_disk);
         var files = Enumerable.Range(0, 30).Select(n => pooled.Open($"{n}", create: true)).ToList();
@@ -59,7 +59,7 @@ public sealed class LoopRuleTests
     }
 
     [Fact]
-    public async Task A_checkpoint_that_is_lowered_just_before_a_background_rename_stays_lowered()
+    public async Task CheckpointFile_Lower_is_not_undone_by_a_concurrent_WriteAsync()
     {
         var (partition, faulty) = (new PartitionId("orders", 0), new Storage.FaultyDisk(_disk));
         var file = new CheckpointFile(faulty, "offsets", new());
@@ -75,7 +75,7 @@ public sealed class LoopRuleTests
     }
 
     [Fact]
-    public void A_trace_is_written_and_closed_without_its_lock()
+    public void TraceWriter_does_no_disk_IO_under_its_lock()
     {
         using (var trace = new TraceWriter(_disk.Open("trace", create: true)))
             trace.ObserverFor(TracedCores.Broadcast, "server");

@@ -14,7 +14,7 @@ public sealed class Backlogs : IRequestHandler
         Channel.CreateUnbounded<TaskCompletionSource<Message?>>();
 
     [Fact, Trait("Rule", "LIMIT-QUEUE-1")]
-    public async Task Pipelined_requests_beyond_the_limit_wait_while_another_client_is_served()
+    public async Task Pipelined_requests_over_the_backlog_limit_wait_while_another_client_is_served()
     {
         var (log, clock) = (new WarningLog(), SystemClock.Instance);
         using var server = new KafkaServer(

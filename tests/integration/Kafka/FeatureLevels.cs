@@ -20,7 +20,7 @@ public sealed class FeatureLevels : ConfiguredCluster
     private const string Name = "transaction.version";
 
     [Fact, Trait("Rule", "CTRL-FEATURE-1"), Trait("Rule", "CTRL-FEATURE-2"), Trait("Rule", "CTRL-FEATURE-3")]
-    public async Task A_new_cluster_has_the_highest_levels_and_every_broker_follows_a_change()
+    public async Task A_new_cluster_has_the_highest_transaction_version_and_UpdateFeatures_reaches_every_broker()
     {
         var (one, two) = (await Start(1), await Start(2));
         Assert.Equal((0, 2), await LevelAt(two));
@@ -51,7 +51,7 @@ public sealed class FeatureLevels : ConfiguredCluster
     }
 
     [Fact, Trait("Rule", "CTRL-FEATURE-2"), Trait("Rule", "CTRL-FEATURE-4"), Trait("Rule", "CTRL-FEATURE-5")]
-    public async Task An_existing_cluster_is_upgraded_only_when_all_its_brokers_support_the_level()
+    public async Task UpdateFeatures_upgrades_a_cluster_only_if_all_its_brokers_support_the_level()
     {
         await using var session = await Ensemble();
         await EnsembleFolders.CreateAsync(session.Client);
@@ -76,7 +76,7 @@ public sealed class FeatureLevels : ConfiguredCluster
     }
 
     [Fact, Trait("Rule", "CTRL-FEATURE-1")]
-    public async Task A_broker_neither_runs_nor_starts_at_a_level_that_it_does_not_support()
+    public async Task A_broker_stops_or_fails_to_start_at_an_unsupported_feature_level()
     {
         await Start(1);
         await using var session = await Ensemble();
@@ -90,7 +90,7 @@ public sealed class FeatureLevels : ConfiguredCluster
     }
 
     [Fact, Trait("Tier", "Full")]
-    public async Task The_command_shows_and_changes_levels()
+    public async Task The_features_command_describes_disables_and_upgrades_a_feature()
     {
         await Start(1);
         Assert.Equal($"{Name} was disabled.\n", Operator.AssertSuccess(await Run($"disable --feature {Name}")));

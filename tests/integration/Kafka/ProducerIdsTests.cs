@@ -7,7 +7,7 @@ namespace Reference.Integration.Kafka;
 public sealed class ProducerIdsTests : ConfiguredCluster
 {
     [Fact]
-    public async Task A_request_for_a_producer_id_ends_after_its_broker_has_stopped()
+    public async Task InitProducerId_returns_CoordinatorNotAvailable_after_the_broker_has_stopped()
     {
         await Start(1);
         var ids = new ProducerIds(PartsOf(1).Cluster);

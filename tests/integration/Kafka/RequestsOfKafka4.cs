@@ -8,7 +8,7 @@ namespace Reference.Integration.Kafka;
 public sealed class RequestsOfKafka4 : TransactionalBroker
 {
     [Fact]
-    public async Task Offsets_are_committed_and_fetched_by_the_ids_of_topics()
+    public async Task OffsetCommit_and_OffsetFetch_v10_use_topic_ids()
     {
         await Begin();
         var (id, other) = ((await Describe(Broker, Topic)).TopicId, Guid.NewGuid());
@@ -36,7 +36,7 @@ public sealed class RequestsOfKafka4 : TransactionalBroker
     }
 
     [Fact, Trait("Setting", "max.request.partition.size.limit")]
-    public async Task Partitions_are_described_page_by_page()
+    public async Task DescribeTopicPartitions_paginates_with_a_cursor_and_a_partition_limit()
     {
         var broker = await Start(1, "max.request.partition.size.limit=2");
         await TryCreate(broker, new() { Name = "a", PartitionCount = 3, ReplicationFactor = 1 });
@@ -63,7 +63,7 @@ public sealed class RequestsOfKafka4 : TransactionalBroker
     }
 
     [Fact]
-    public async Task Resources_transactions_and_pending_uploads_are_listed()
+    public async Task ListConfigResources_ListTransactions_by_regex_and_ListOffsets_v11_are_served()
     {
         await Begin();
         await Init();

@@ -22,7 +22,7 @@ public sealed class ControllerPortTests : IAsyncLifetime
     private readonly CertificateAuthority _authority = CertificateAuthority.Create("ours");
 
     [Fact]
-    public async Task Only_a_node_of_the_same_cluster_reaches_the_ensemble_server()
+    public async Task The_controller_listener_accepts_only_nodes_with_the_same_cluster_id()
     {
         await using var controller = Open(1, [1]);
 
@@ -32,7 +32,7 @@ public sealed class ControllerPortTests : IAsyncLifetime
     }
 
     [Fact, Trait("Setting", "sasl.mechanism.controller.protocol")]
-    public async Task With_SASL_and_an_authorizer_only_the_nodes_own_user_and_super_users_get_through()
+    public async Task With_SASL_and_an_authorizer_a_controller_accepts_only_its_own_user_and_super_users()
     {
         await using var controller = Open(1, [1], [.. Login("node", "a"), Authorizer, "super.users=User:admin"]);
 
@@ -58,7 +58,7 @@ public sealed class ControllerPortTests : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "CTRL-NODE-3")]
-    public async Task A_controller_of_the_real_KRaft_is_named_and_one_of_ours_is_not()
+    public async Task RefuseKRaftAsync_throws_for_an_Apache_Kafka_controller_but_not_for_a_ZAB_controller()
     {
         await using (Open(1, [1])) await Dialer([]).RefuseKRaftAsync(default);
 

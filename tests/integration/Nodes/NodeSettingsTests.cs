@@ -27,11 +27,11 @@ public sealed class NodeSettingsTests : IAsyncLifetime
     [InlineData("controller", "listener.security.protocol.map=CONTROLLER:SSL", "has no key store")]
     [InlineData("controller", "listener.security.protocol.map=CONTROLLER:SASL_PLAINTEXT\n"
         + "sasl.enabled.mechanisms=SCRAM-SHA-256\nsasl.mechanism.controller.protocol=SCRAM-SHA-256", "SCRAM can't")]
-    public void A_wrong_file_is_refused_with_advice(string roles, string lines, string advice) =>
+    public void An_invalid_KRaft_style_config_is_rejected_with_advice(string roles, string lines, string advice) =>
         Assert.Contains(advice, Assert.Throws<UserError>(() => new NodeStorage(Read(roles, lines)).Open()).Message);
 
     [Fact, Trait("Tier", "Full")]
-    public async Task Preflight_ends_with_a_verdict_whatever_the_values_of_a_nodes_keys_are()
+    public async Task Preflight_does_not_crash_on_invalid_values_of_KRaft_settings()
     {
         var cases = from roles in new[] { "broker", "controller", Both }
                     from key in NodeKeys.Rows.Select(row => row.Name).Concat(["node.id", "listeners", "log.dirs"])
@@ -55,7 +55,7 @@ public sealed class NodeSettingsTests : IAsyncLifetime
     }
 
     [Theory, Trait("Tier", "Full"), InlineData("1/bootstrap.properties", "checksum"), InlineData("1", "is a file")]
-    public async Task Preflight_refuses_a_folder_with_which_a_node_would_not_start(string damaged, string cause)
+    public async Task Preflight_rejects_a_log_dir_that_would_fail_at_startup(string damaged, string cause)
     {
         var storage = new NodeStorage(Read(Both));
         if (damaged != "1") storage.Format("ours", [], []);
@@ -86,7 +86,7 @@ public sealed class NodeSettingsTests : IAsyncLifetime
 
     [Fact, Trait("Setting", "broker.session.timeout.ms"), Trait("Setting", "initial.broker.registration.timeout.ms")]
     [Trait("Setting", "controller.quorum.fetch.timeout.ms")]
-    public void KRafts_timeouts_take_the_place_of_ZooKeepers()
+    public void With_process_roles_the_KRaft_timeout_settings_override_the_ZooKeeper_ones()
     {
         var settings = Read(Both, "broker.session.timeout.ms=4000", "initial.broker.registration.timeout.ms=5000",
             "controller.quorum.fetch.timeout.ms=600", "zookeeper.session.timeout.ms=7000", "zookeeper.connect=zk:1");
@@ -98,11 +98,11 @@ public sealed class NodeSettingsTests : IAsyncLifetime
     }
 
     [Fact]
-    public void A_controller_names_the_keys_that_only_brokers_obey() =>
+    public void A_controller_only_node_lists_broker_settings_as_ignored() =>
         Assert.Contains("num.partitions", Read("controller", "num.partitions=3").IgnoredKeys);
 
     [Fact, Trait("Rule", "CTRL-NODE-3"), Trait("Setting", "metadata.log.dir")]
-    public void A_node_opens_only_folders_that_are_formatted_for_it()
+    public void A_node_opens_only_log_dirs_that_are_formatted_with_its_node_id()
     {
         var apart = $"metadata.log.dir={_nodes.Folder.At("metadata")}";
         var storage = new NodeStorage(Read(Both, apart));
@@ -123,7 +123,7 @@ public sealed class NodeSettingsTests : IAsyncLifetime
     [Theory, Trait("Rule", "CTRL-NODE-3")]
     [InlineData("meta.properties", "version=1\nnode.id=1\ncluster.id=ours\n")]
     [InlineData("__cluster_metadata-0/00000000000000000000.log", "")]
-    public void A_folder_of_the_real_KRaft_is_refused_by_name_and_left_untouched(string file, string text)
+    public void A_log_dir_written_by_Apache_Kafka_in_KRaft_mode_is_rejected_and_left_untouched(string file, string text)
     {
         var storage = new NodeStorage(Read(Both, $"metadata.log.dir={_nodes.Folder.At("metadata")}"));
         Directory.CreateDirectory(Path.GetDirectoryName(_nodes.Folder.At($"1/{file}"))!);
@@ -136,7 +136,7 @@ public sealed class NodeSettingsTests : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "CTRL-NODE-3")]
-    public void No_second_ensemble_is_founded_beside_data_that_another_one_knows()
+    public void Startup_rejects_log_dirs_that_would_start_a_new_quorum_beside_existing_data()
     {
         var (a, b) = (_nodes.Folder.At("a"), _nodes.Folder.At("b"));
         new NodeStorage(Read(Both, $"log.dirs={a}")).Format("ours", [], []);
@@ -151,7 +151,7 @@ public sealed class NodeSettingsTests : IAsyncLifetime
     }
 
     [Fact]
-    public void A_voter_without_a_host_is_on_this_machine() =>
+    public void An_empty_host_in_controller_quorum_voters_means_localhost() =>
         Assert.Equal("localhost:9093", Read(Both, "controller.quorum.voters=1@:9093").ZooKeeperConnect);
 
     public Task InitializeAsync() => Task.CompletedTask;

@@ -92,7 +92,7 @@ public sealed class NodeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_standalone_node_gets_two_more_controllers_by_edited_voters()
+    public async Task Editing_controller_quorum_voters_adds_two_controllers_to_a_standalone_node()
     {
         _nodes.Write(1, Both, $"controller.quorum.bootstrap.servers={_nodes.AddressOf(1, "CONTROLLER")}");
         await _nodes.FormatAsync(1, "-t ours --standalone");
@@ -111,7 +111,7 @@ public sealed class NodeTests : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "CTRL-NODE-1")]
-    public async Task Three_controllers_shrink_to_one_by_files_that_list_only_that_one()
+    public async Task Editing_controller_quorum_voters_shrinks_three_controllers_to_one()
     {
         await StartThreeControllersAsync();
 
@@ -152,7 +152,7 @@ public sealed class NodeTests : IAsyncLifetime
     }
 
     [Theory, InlineData(Both), InlineData("controller")]
-    public async Task A_voter_whose_name_does_not_resolve_is_named_in_the_log(string roles)
+    public async Task A_failed_DNS_lookup_of_a_voter_is_logged_with_its_host_name(string roles)
     {
         // A label of more than 63 characters fails without a question to any name server.
         var host = $"{new string('a', 64)}.invalid";
@@ -165,7 +165,7 @@ public sealed class NodeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_first_users_of_a_controller_can_log_in_at_a_broker_and_stay_deleted()
+    public async Task A_user_from_format_add_scram_reaches_the_broker_and_once_deleted_stays_deleted_on_restart()
     {
         _nodes.Write(1, "controller", _nodes.Voters(1));
         _nodes.Write(2, "broker", _nodes.Voters(1));

@@ -66,7 +66,7 @@ public sealed class ProtectionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_session_from_before_the_brokers_authorizer_loses_its_connection()
+    public async Task A_controller_disconnects_an_ordinary_user_once_a_broker_with_an_authorizer_joins()
     {
         await WriteAndRun(1, "controller", Mutual, "");
         await using var early = new ZooKeeperClient(new() { Connect = _nodes.AddressOf(1, "CONTROLLER") },
@@ -100,7 +100,7 @@ public sealed class ProtectionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task With_allow_everyone_an_open_controller_matters_once_the_cluster_has_an_ACL()
+    public async Task With_allow_everyone_an_unsecured_controller_blocks_CreateAcls_once_a_cluster_ACL_exists()
     {
         await WriteAndRun(1, "controller", "PLAINTEXT", "");
         await WriteAndRun(Broker, "broker", "PLAINTEXT", Strict + AllowsEveryone);
@@ -111,7 +111,7 @@ public sealed class ProtectionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_broker_that_only_its_own_super_users_list_is_not_locked_out_while_it_restarts()
+    public async Task A_broker_that_is_only_in_its_own_super_users_can_rejoin_after_a_restart()
     {
         await WriteAndRun(1, "controller", Mutual, "");
         var other = await WriteAndRun(2, "broker", Mutual, "");
@@ -124,7 +124,7 @@ public sealed class ProtectionTests : IAsyncLifetime
     }
 
     [Theory, InlineData(""), InlineData(Strict + AllowsEveryone)]
-    public async Task A_second_process_with_a_brokers_node_id_does_not_open_the_controller(string authorizer)
+    public async Task A_laxer_broker_with_a_duplicate_node_id_does_not_open_the_controller_to_clients(string authorizer)
     {
         await WriteAndRun(1, "controller", Mutual, "");
         await WriteAndRun(Broker, "broker", Mutual, Strict);

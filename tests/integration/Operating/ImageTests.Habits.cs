@@ -26,7 +26,7 @@ public sealed partial class ImageTests
     [InlineData(1, false, $"{Connect}|KAFKA_ADVERTISED_HOST_NAME=k")]
     [InlineData(3, true, $"{Connect}|{Told}|{Bound}")]
     [InlineData(2, false, $"{Connect}|{Told}|{Bound}|KAFKA_OFFSETS_TOPIC_REPLICATION_FACTOR=2")]
-    public void Internal_topics_get_the_images_default_or_fit_the_cluster_if_images_differ(
+    public void The_offsets_topic_replication_factor_follows_the_image_or_if_that_is_ambiguous_the_cluster(
         int replicas, bool fits, string variables)
     {
         var settings = Started(Of(variables));
@@ -43,7 +43,8 @@ public sealed partial class ImageTests
     [InlineData(Bitnamis, "KAFKA_MIN_INSYNC_REPLICAS=7")]
     [InlineData(Bitnamis, "KAFKA_CREATE_TOPICS=a:1:1")]
     [InlineData(Bitnamis, "KAFKA_CLIENT_PASSWORDS=a")]
-    public void A_variable_that_its_image_would_ignore_changes_nothing_and_is_named(string variables, string stray)
+    public void An_environment_variable_that_the_original_image_ignores_only_causes_a_warning(
+        string variables, string stray)
     {
         var (plain, mixed) = (Of(variables), Of($"{variables}|{stray}"));
         var (expected, actual) = (BrokerFile(plain), BrokerFile(mixed));
@@ -58,11 +59,11 @@ public sealed partial class ImageTests
     [InlineData($"{Bitnamis}|KAFKA_AUTHORIZER_CLASS_NAME=a", "authorizer.class.name", "a")]
     [InlineData($"{Connect}|{Told}|KAFKA_CFG_LOG_RETENTION_MS=-1", "log.retention.ms", "-1")]
     [InlineData($"{Bitnamis}|KAFKA_CFG_NUM_PARTITIONS=2|KAFKA_NUM_PARTITIONS=3", "num.partitions", "3")]
-    public void Protections_count_in_either_spelling_and_Bitnamis_older_name_wins(
+    public void Authorizer_and_retention_variables_work_with_either_prefix_and_Bitnamis_legacy_alias_wins(
         string variables, string key, string value) => Assert.Equal(value, BrokerFile(Of(variables)).Find(key));
 
     [Fact]
-    public void The_default_four_letter_words_give_way_to_a_Java_option()
+    public void A_4lw_whitelist_in_KAFKA_OPTS_replaces_the_images_default()
     {
         const string Key = "4lw.commands.whitelist", Port = "ZOOKEEPER_CLIENT_PORT=1";
         Assert.Equal("ruok", EnsembleFile(Of(Port)).Find(Key));
@@ -70,7 +71,7 @@ public sealed partial class ImageTests
     }
 
     [Fact]
-    public void A_tmpfs_for_the_log_gets_no_snapshots()
+    public void A_tmpfs_mounted_at_datalog_is_not_used_as_dataDir()
     {
         Mount("proc/self/mountinfo", "2 1 0:9 / /datalog rw - tmpfs tmpfs rw");
         Assert.EndsWith("/data", EnsembleFile(Of("ZOO_MY_ID=1")).Find("dataDir"));
@@ -105,7 +106,7 @@ public sealed partial class ImageTests
     [InlineData($"{Connect}|ZOOKEEPER_CLIENT_PORT=2181", true, true)]
     [InlineData($"{Connect}|ZOOKEEPER_CLIENT_PORT=2181", false, false)]
     [InlineData("ZOOKEEPER_CLIENT_PORT=2181", true, false)]
-    public void The_containers_name_decides_only_what_its_variables_leave_open(
+    public void The_container_name_chooses_broker_or_ZooKeeper_only_if_the_environment_is_ambiguous(
         string variables, bool? isCalledBroker, bool isBroker) =>
         Assert.Equal(isBroker, BrokerImage.IsMeant(Of(variables, isCalledBroker)));
 
@@ -115,11 +116,12 @@ public sealed partial class ImageTests
         "4@localhost:9093")]
     [InlineData("KAFKA_CFG_PROCESS_ROLES=broker,controller|KAFKA_CFG_LISTENERS=PLAINTEXT://:1,CONTROLLER://:2"
         + "|KAFKA_CFG_CONTROLLER_QUORUM_BOOTSTRAP_SERVERS=localhost:2", "1@localhost:2")]
-    public void A_broker_without_ensemble_or_voters_is_a_cluster_of_one_node(string variables, string voter) =>
+    public void A_broker_without_zookeeper_connect_or_quorum_voters_is_a_single_node_cluster(
+        string variables, string voter) =>
         Assert.Equal(voter, $"{Assert.Single(new NodeStorage(Started(Of(variables))).Open().Settings.Node!.Voters)}");
 
     [Fact]
-    public void A_container_formats_new_folders_and_refuses_those_of_another_cluster()
+    public void A_container_formats_new_log_dirs_and_rejects_a_different_CLUSTER_ID_later()
     {
         Assert.Equal("one", new NodeStorage(Started(Of($"{Node}|CLUSTER_ID=one"))).Open().Cluster);
         Assert.Equal("one", new NodeStorage(Started(Of(Node))).Open().Cluster);
@@ -128,7 +130,7 @@ public sealed partial class ImageTests
     }
 
     [Fact]
-    public void Bitnamis_users_can_log_in_and_its_default_user_is_not_added_to_them()
+    public void KAFKA_CLIENT_USERS_configures_SASL_users_without_adding_Bitnamis_default_user()
     {
         Mount("secret", "a\"\\,b\n");
         var settings = Started(Of($"{Bitnamis}|KAFKA_CFG_LISTENERS=PLAINTEXT://k:1,SASL_PLAINTEXT://k:2"
@@ -144,7 +146,7 @@ public sealed partial class ImageTests
     [InlineData("/datalog", "/datalog", null)]
     [InlineData("/data /datalog", "/data", "/datalog")]
     [InlineData("", "/data", "/datalog")]
-    public void If_only_one_of_a_servers_folders_has_a_named_volume_all_is_kept_there(
+    public void If_only_one_of_dataDir_and_dataLogDir_is_a_named_volume_it_holds_all_data(
         string named, string data, string? log)
     {
         Mount("proc/self/mountinfo", string.Join('\n', ((string[])["/data", "/datalog"]).Select(folder =>
@@ -156,7 +158,7 @@ public sealed partial class ImageTests
     }
 
     [Fact]
-    public void A_log_that_is_already_in_an_unnamed_volume_stays_there_with_a_warning()
+    public void An_existing_transaction_log_outside_a_named_volume_stays_there_with_a_warning()
     {
         Mount("proc/self/mountinfo", "2 1 8:1 /volumes/mine/_data /data rw -");
         Mount("datalog/version-2/log.1", "");

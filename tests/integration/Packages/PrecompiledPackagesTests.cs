@@ -14,7 +14,7 @@ public sealed class PrecompiledPackagesTests(PrecompiledPackagesTests.Feed feed,
     public void Packing_prints_no_warning() => Assert.DoesNotContain("warning", feed.Log);
 
     [Fact]
-    public async Task A_cluster_starts_from_precompiled_code_and_without_it_on_another_platform()
+    public async Task TestCluster_uses_precompiled_code_and_falls_back_to_the_JIT_on_another_platform()
     {
         var compiled = await new Consumer(feed, "Cold", "Reference.Testing").With("Program.cs", """
             await using var cluster = await Reference.Testing.TestCluster.StartAsync();

@@ -11,7 +11,8 @@ public sealed class EntityConfigsTests
     [Theory]
     [InlineData("users/alice", false), InlineData("users/alice", true)]
     [InlineData("users/alice/clients/app", false), InlineData("ips/::1", true)]
-    public async Task A_late_change_notices_that_its_znode_was_deleted_and_created_again(string entity, bool deletes)
+    public async Task A_config_write_retries_if_its_znode_was_deleted_and_recreated_after_the_read(
+        string entity, bool deletes)
     {
         using var folder = new TemporaryFolder();
         await using var server = new ConfiguredServer(folder.At("data"));
@@ -35,7 +36,7 @@ public sealed class EntityConfigsTests
     }
 
     [Fact]
-    public async Task A_repeated_deletion_removes_the_empty_user_that_the_first_attempt_has_left()
+    public async Task Retrying_a_config_deletion_removes_the_empty_user_znode_left_by_the_first_attempt()
     {
         using var folder = new TemporaryFolder();
         await using var server = new ConfiguredServer(folder.At("data"));

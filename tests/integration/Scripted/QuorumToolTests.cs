@@ -21,7 +21,7 @@ public sealed class QuorumToolTests
     };
 
     [Fact]
-    public void The_status_names_the_leader_and_the_lag_of_the_slowest_voter() => Assert.Equal("""
+    public void Describe_status_prints_the_leader_and_the_lag_of_the_slowest_voter() => Assert.Equal("""
         ClusterId:              abc
         LeaderId:               2
         LeaderEpoch:            3
@@ -34,7 +34,7 @@ public sealed class QuorumToolTests
         [new() { NodeId = 1, Listeners = [new() { Name = "CONTROLLER", Host = "a", Port = HighPort }] }]));
 
     [Fact]
-    public void The_table_begins_with_the_leader() => Assert.Matches(
+    public void Describe_replication_lists_the_leader_first() => Assert.Matches(
         @"^NodeId .*\n2 +A{22} +42 +0 +10 ms ago +10 ms ago +Leader\n1 .* 4 .*Follower\n7 .* -1 +-1 +Observer$",
         string.Join('\n', QuorumTool.Replication(_quorum, nowMs: 1010)));
 }

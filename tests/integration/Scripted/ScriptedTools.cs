@@ -20,7 +20,7 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
     private string Server => $"--bootstrap-server {broker.Bootstrap}";
 
     [InstalledFact(Installed.Linux)]
-    public async Task The_name_of_a_link_chooses_the_tool()
+    public async Task A_symlink_named_after_a_Kafka_script_runs_that_tool()
     {
         using var folder = new TemporaryFolder();
         var link = File.CreateSymbolicLink(folder.At("kafka-cluster.sh"), ClusterProcess.OwnProgram).FullName;
@@ -29,7 +29,7 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
     }
 
     [Fact]
-    public async Task Topics_have_the_words_of_Kafkas_tool()
+    public async Task Kafka_topics_prints_the_same_messages_as_Apache_Kafka()
     {
         var topics = $"kafka-topics.sh {Server} --topic quick";
         Assert.Equal("Created topic quick.\n", await Run($"{topics} --create --config retention.ms=5000"));
@@ -44,7 +44,7 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
     }
 
     [Fact]
-    public async Task A_group_reads_what_the_producer_has_sent_to_a_topic_that_the_consumer_has_created()
+    public async Task The_console_producer_console_consumer_and_consumer_groups_tools_work_on_an_auto_created_topic()
     {
         var consume = $"kafka-console-consumer {Server} --topic talk --group g --from-beginning --max-messages 1";
         await TryRun($"kafka-console-consumer {Server} --topic talk --timeout-ms 500")
@@ -63,7 +63,7 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
     }
 
     [Fact]
-    public async Task Missing_keys_and_offsets_are_treated_as_in_Kafka()
+    public async Task The_console_tools_handle_a_missing_key_separator_and_an_out_of_range_offset_as_in_Kafka()
     {
         var topic = $"{Server} --topic keyed";
         await TryRun($"kafka-console-producer {topic} --property parse.key=true", "k\tv\nbare\n")
@@ -81,7 +81,7 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
     }
 
     [Fact]
-    public async Task Old_scripts_create_topics_although_they_cannot_reach_a_broker()
+    public async Task Kafka_topics_with_the_zookeeper_option_creates_a_topic_without_reaching_a_broker()
     {
         var (connect, closed) = ($"{broker.ZooKeeper}/old", Ports.Free());
         var topics = $"kafka-topics --zookeeper {connect} --topic old";
@@ -98,7 +98,7 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
     }
 
     [Fact]
-    public async Task Other_uses_of_zookeeper_go_to_the_brokers_that_have_registered()
+    public async Task Tools_with_the_zookeeper_option_send_their_requests_to_the_registered_brokers()
     {
         var ensemble = $"--zookeeper {broker.ZooKeeper}";
         await Run($"kafka-topics {ensemble} --create --topic found --partitions 1 --replication-factor 1");
@@ -126,7 +126,7 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
     }
 
     [Fact]
-    public async Task Health_checks_pass_only_if_their_server_is_there()
+    public async Task Health_checks_such_as_cub_and_dub_pass_only_if_the_server_is_reachable()
     {
         var closed = $"127.0.0.1:{Ports.Free()}";
         Assert.Matches(@"\(id: 1 .*\) -> \(\n\tProduce\(0\): 0 to \d+ \[usable: \d+],\n",
@@ -144,7 +144,8 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
     }
 
     [Theory, InlineData("sr-ready", "/config", "compatibilityLevel"), InlineData("connect-ready", "/", "version")]
-    public async Task A_service_is_ready_once_it_has_its_page(string action, string path, string word)
+    public async Task Cub_polls_an_HTTP_service_until_it_returns_200_with_the_expected_body(
+        string action, string path, string word)
     {
         using var service = new TcpListener(IPAddress.Loopback, 0);
         service.Start();
@@ -165,7 +166,7 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
     }
 
     [Fact]
-    public async Task Controllers_are_asked_with_the_settings_of_the_file()
+    public async Task Kafka_metadata_quorum_applies_command_config_with_bootstrap_controller()
     {
         using var folder = new TemporaryFolder();
         File.WriteAllText(folder.At("admin"), "default.api.timeout.ms=1\ntheirs=1\n");
@@ -177,7 +178,7 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
     }
 
     [Fact]
-    public async Task The_status_of_an_ensemble_server_is_asked_at_the_port_of_its_file_or_its_variables()
+    public async Task ZkServer_status_takes_the_client_port_from_zoo_cfg_or_the_environment()
     {
         using var folder = new TemporaryFolder();
         var port = broker.ZooKeeper.Split(',')[0].Split(':')[1];
@@ -194,7 +195,7 @@ public sealed class ScriptedTools(OneBrokerFixture broker) : IClassFixture<OneBr
     }
 
     [Fact]
-    public async Task The_shell_answers_on_the_lines_that_scripts_pick_and_returns_the_last_outcome()
+    public async Task The_ZooKeeper_shell_keeps_the_original_output_layout_and_exits_with_the_last_commands_status()
     {
         Assert.Equal("[1]", (await Run($"zookeeper-shell {broker.ZooKeeper} ls /brokers/ids")).Split('\n')[5]);
         Assert.Matches("(?s)\n/\n.*/brokers\n.*/zookeeper\n.*/brokers/ids/1\n",

@@ -13,7 +13,7 @@ public sealed class ToolArgumentsTests
     [InlineData("--partitions -1 --topic @list -- --delete", "--partitions -1 --topic @list")]
     [InlineData("--delete --force --name t", "--delete --topic t")]
     [InlineData("--delete --forc --nam t", "--delete --topic t")]
-    public void Options_are_read_however_Kafka_takes_them(string typed, string meant) =>
+    public void Options_may_be_abbreviated_or_use_one_dash_or_an_equals_sign_as_in_Kafka(string typed, string meant) =>
         Assert.Equal(meant.Split(' '), Translate(typed));
 
     [Theory]
@@ -23,11 +23,11 @@ public sealed class ToolArgumentsTests
     [InlineData("--list --topic", "Option topic requires an argument")]
     [InlineData("--bootstrap-controller c:9093", "--bootstrap-controller is refused")]
     [InlineData("--config password=a -hunter2", "an argument that may be part of a secret is not")]
-    public void A_wrong_option_is_refused_by_name(string typed, string error) =>
+    public void An_invalid_option_is_named_in_the_error_unless_it_may_be_a_secret(string typed, string error) =>
         Assert.StartsWith(error, Assert.Throws<UserError>(() => Translate(typed)).Message);
 
     [Fact]
-    public void An_optional_value_is_never_the_next_option() => Assert.Equal(
+    public void An_option_with_an_optional_value_does_not_consume_the_next_option() => Assert.Equal(
         ["--state", "--type", "classic"],
         new ToolArguments(GroupsCommand.Make(), new KafkaTool().Renamed, ["-state", "-type", "classic"]).Translate());
 

@@ -10,7 +10,7 @@ public sealed class DamageOrNot : LogOnDisk
     private const string Log = "t-0/00000000000000000000.log";
 
     [Theory, InlineData("0\n1\n0 4\n"), InlineData(null)]
-    public void A_log_whose_leader_epochs_fell_under_Kafka_is_served(string? checkpoint)
+    public void A_Kafka_log_with_decreasing_leader_epochs_is_readable(string? checkpoint)
     {
         var batches = Store(0, 0, 1, 1, 0, 0);
         if (checkpoint is not null) File.WriteAllText(FullPath($"t-0/{LeaderEpochFile.Name}"), checkpoint);
@@ -21,7 +21,7 @@ public sealed class DamageOrNot : LogOnDisk
     }
 
     [Fact]
-    public void A_raised_length_of_the_last_flushed_batch_is_not_taken_for_a_missing_end()
+    public void A_corrupt_length_in_the_last_flushed_batch_is_not_mistaken_for_a_torn_write()
     {
         var batches = Store(0, 0);
         batches[batches.Length / 2 + 10] ^= 1;
@@ -31,7 +31,7 @@ public sealed class DamageOrNot : LogOnDisk
     }
 
     [Fact]
-    public void A_txncrc_whose_segment_an_older_release_has_deleted_is_removed_without_a_warning()
+    public void An_orphaned_txncrc_file_is_deleted_without_a_warning()
     {
         Store(0, 0);
         var orphan = FullPath("t-0/00000000000000000001.txncrc");
@@ -44,7 +44,7 @@ public sealed class DamageOrNot : LogOnDisk
     }
 
     [Fact, Trait("Rule", "LIMIT-LOOP-2")]
-    public void A_start_deletes_the_snapshots_of_interrupted_rolls_except_the_latest()
+    public void Startup_deletes_the_producer_snapshots_of_interrupted_segment_rolls_except_the_latest()
     {
         Store(0, 0, 0, 0);
         string[] snapshots = [.. Enumerable.Range(1, 3).Select(offset => FullPath($"t-0/{offset:D20}.snapshot"))];

@@ -52,12 +52,12 @@ public sealed class DamagedBytes
 
     [Theory, Trait("Tier", "Full")]
     [InlineData(Moment.AfterCleanStop), InlineData(Moment.AfterKill), InlineData(Moment.WhileRunning)]
-    public void A_flip_of_the_lowest_bit_of_any_byte_gives_the_right_answer_or_names_the_file(Moment moment) =>
+    public void Flipping_the_lowest_bit_of_any_byte_is_harmless_or_reported_with_the_file_name(Moment moment) =>
         Check(moment, 1);
 
     [Theory, Trait("Tier", "Nightly")]
     [InlineData(Moment.AfterCleanStop), InlineData(Moment.AfterKill), InlineData(Moment.WhileRunning)]
-    public void A_flip_of_other_bits_of_any_byte_gives_the_right_answer_or_names_the_file(Moment moment) =>
+    public void Flipping_other_bits_of_any_byte_is_harmless_or_reported_with_the_file_name(Moment moment) =>
         Check(moment, 2, 4, 8, 16, 32, 64, 128, 255);
 
     [Fact]
@@ -72,7 +72,7 @@ public sealed class DamagedBytes
     }
 
     [Fact]
-    public void A_segment_that_is_cut_while_the_broker_runs_is_not_taken_for_the_end_of_the_log()
+    public void A_segment_file_truncated_under_a_running_broker_is_reported_as_corrupt()
     {
         var (path, disk) = (Segment.PathOf("t-0", 0, ".log"), NewDisk());
         var log = Fill(disk).Logs[Id];

@@ -26,7 +26,7 @@ public sealed class PowerFailureAfterKill
     };
 
     [Fact, Trait("Rule", "LOG-RECOVER-7"), Trait("Rule", "LOG-MOVE-2")]
-    public Task A_move_leaves_one_complete_log() => SweepAsync(async machine =>
+    public Task An_interrupted_move_between_log_dirs_leaves_exactly_one_complete_log() => SweepAsync(async machine =>
         {
             var (folders, log) = await FillAsync(machine);
             var future = folders.All[1].CreateFuture(T, Settings);
@@ -52,7 +52,7 @@ public sealed class PowerFailureAfterKill
         });
 
     [Fact, Trait("Rule", "LOG-RECOVER-7"), Trait("Rule", "LOG-COMPACT-5")]
-    public Task A_compaction_keeps_the_last_record_of_each_key() => SweepAsync(async machine =>
+    public Task An_interrupted_compaction_keeps_a_record_that_is_the_latest_of_its_key() => SweepAsync(async machine =>
         {
             var (_, log) = await FillAsync(machine);
             log.Settings = Settings with { SegmentBytes = 2000 };
@@ -64,29 +64,31 @@ public sealed class PowerFailureAfterKill
         check: machine => Assert.Equal(3, new RecordBatch(LogOnDisk.ReadAll(OpenLog(machine), from: 3)).BaseOffset));
 
     [Fact, Trait("Rule", "ZAB-DISK-7")]
-    public Task An_ensemble_server_that_begins_a_log_file_keeps_its_vote() => SweepAsync(async machine =>
-        {
-            await FoundEnsembleAsync(machine);
-            return () => LogFile.Create(machine.A, sequence: 2, Zxid.Of(1, 2));
-        },
-        restart: machine => Recovery.Run(machine.A, NullLogger.Instance),
-        check: machine => Assert.True(Recovery.Run(machine.A, NullLogger.Instance).Durable.HasVote));
+    public Task A_ZooKeeper_server_can_still_vote_after_an_interrupted_transaction_log_roll() =>
+        SweepAsync(async machine =>
+            {
+                await FoundEnsembleAsync(machine);
+                return () => LogFile.Create(machine.A, sequence: 2, Zxid.Of(1, 2));
+            },
+            restart: machine => Recovery.Run(machine.A, NullLogger.Instance),
+            check: machine => Assert.True(Recovery.Run(machine.A, NullLogger.Instance).Durable.HasVote));
 
     [Fact, Trait("Rule", "ZAB-DISK-9")]
-    public Task An_ensemble_server_that_moves_its_log_to_dataLogDir_starts_again() => SweepAsync(async machine =>
-        {
-            await FoundEnsembleAsync(machine);
-            LogFile.Create(machine.A, sequence: 2, Zxid.Of(1, 2));
-            DropPreallocation(machine.A);
-            return () => EnsembleLogFolder.Settle(machine.A, machine.B, NullLogger.Instance);
-        },
-        restart: machine => EnsembleLogFolder.Settle(machine.A, machine.B, NullLogger.Instance),
-        check: machine =>
-        {
-            EnsembleLogFolder.Settle(machine.A, machine.B, NullLogger.Instance);
-            var recovered = Recovery.Run(new SplitDisk(machine.A, machine.B), NullLogger.Instance);
-            Assert.Equal(Zxid.Of(1, 1), recovered.Durable.History.Last);
-        });
+    public Task A_ZooKeeper_server_recovers_its_log_after_an_interrupted_move_to_dataLogDir() =>
+        SweepAsync(async machine =>
+            {
+                await FoundEnsembleAsync(machine);
+                LogFile.Create(machine.A, sequence: 2, Zxid.Of(1, 2));
+                DropPreallocation(machine.A);
+                return () => EnsembleLogFolder.Settle(machine.A, machine.B, NullLogger.Instance);
+            },
+            restart: machine => EnsembleLogFolder.Settle(machine.A, machine.B, NullLogger.Instance),
+            check: machine =>
+            {
+                EnsembleLogFolder.Settle(machine.A, machine.B, NullLogger.Instance);
+                var recovered = Recovery.Run(new SplitDisk(machine.A, machine.B), NullLogger.Instance);
+                Assert.Equal(Zxid.Of(1, 1), recovered.Durable.History.Last);
+            });
 
     /// <param name="prepare">Fills the disks, and returns the work during which the process is killed.</param>
     private static async Task SweepAsync(

@@ -9,7 +9,7 @@ namespace Reference.Integration.Testing;
 public sealed class ChosenPorts
 {
     [Fact]
-    public async Task Servers_keep_their_chosen_ports_and_leave_them_to_the_next_cluster()
+    public async Task BrokerPorts_and_EnsemblePorts_are_bound_and_can_be_reused_by_the_next_cluster()
     {
         var (broker, ensemble) = (Ports.Free(), Ports.Free());
         TestClusterOptions options = new() { Brokers = 2, BrokerPorts = [0, broker], EnsemblePorts = [ensemble] };
@@ -29,7 +29,7 @@ public sealed class ChosenPorts
     }
 
     [Fact]
-    public async Task A_port_in_use_is_refused_by_its_number()
+    public async Task StartAsync_throws_with_the_port_number_if_a_port_is_in_use()
     {
         using var other = new TcpListener(IPAddress.Loopback, 0);
         other.Start();
@@ -42,7 +42,7 @@ public sealed class ChosenPorts
     }
 
     [Fact]
-    public async Task The_port_of_a_killed_broker_is_refused_to_another_cluster()
+    public async Task Another_cluster_cannot_take_the_port_of_a_killed_broker()
     {
         TestClusterOptions options = new() { Brokers = 1, BrokerPorts = [Ports.Free()] };
         await using var cluster = await TestCluster.StartAsync(options);
@@ -59,7 +59,7 @@ public sealed class ChosenPorts
     [InlineData(new[] { 0, 0, 65536 }, new int[0], "There is no port 65536.")]
     [InlineData(new int[0], new[] { -1 }, "There is no port -1.")]
     [InlineData(new[] { 0, 0, 9092 }, new[] { 9092 }, "Two servers have the port 9092.")]
-    public async Task Wrong_ports_are_refused(int[] brokers, int[] ensemble, string message)
+    public async Task Invalid_BrokerPorts_or_EnsemblePorts_are_rejected(int[] brokers, int[] ensemble, string message)
     {
         var e = await Assert.ThrowsAnyAsync<ArgumentException>(
             () => TestCluster.StartAsync(new() { BrokerPorts = brokers, EnsemblePorts = ensemble }));

@@ -16,7 +16,7 @@ public sealed class ClientRequests(ITestOutputHelper output)
     private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
     [Fact]
-    public async Task A_delayed_request_takes_effect_at_once_and_is_answered_when_its_time_has_passed()
+    public async Task DelayNextResponse_applies_the_request_at_once_and_delays_only_the_response()
     {
         await using var cluster = await StartAsync();
         using var producer = cluster.Producer();
@@ -34,7 +34,7 @@ public sealed class ClientRequests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task The_delays_of_reads_on_one_connection_overlap()
+    public async Task DelayResponses_delays_pipelined_Metadata_requests_concurrently()
     {
         await using var cluster = await TestCluster.StartAsync(new() { Brokers = 1 });
         using var connection = await ConnectAsync(cluster);
@@ -51,7 +51,7 @@ public sealed class ClientRequests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_short_delay_ends_by_itself()
+    public async Task A_response_delay_elapses_in_real_time_without_AdvanceClockAsync()
     {
         await using var cluster = await StartAsync();
         var fault = cluster.DelayNextResponse(KafkaRequest.Produce, TimeSpan.FromMilliseconds(20));
@@ -64,7 +64,7 @@ public sealed class ClientRequests(ITestOutputHelper output)
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public async Task A_slow_broker_stays_slow_after_a_restart_but_only_for_clients(bool secure)
+    public async Task DelayResponses_survives_a_restart_and_does_not_delay_replication(bool secure)
     {
         await using var cluster = await StartAsync(secure);
         var leader = await cluster.LeaderAsync("orders");
@@ -88,7 +88,7 @@ public sealed class ClientRequests(ITestOutputHelper output)
     }
 
     [Theory, InlineData(false), InlineData(true)]
-    public async Task Clients_keep_to_limited_versions_while_brokers_replicate_with_theirs(bool secure)
+    public async Task LimitVersions_applies_to_clients_but_not_to_replication(bool secure)
     {
         await using var cluster = await StartAsync(secure);
         cluster.LimitVersions(KafkaRequest.Produce, max: 7);
@@ -109,7 +109,7 @@ public sealed class ClientRequests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_connected_client_loses_its_connection_and_then_keeps_to_a_new_limit()
+    public async Task LimitVersions_applies_to_a_client_that_is_already_connected()
     {
         await using var cluster = await StartAsync();
         using var producer = cluster.Producer();
@@ -124,7 +124,7 @@ public sealed class ClientRequests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_limit_holds_at_both_ends_until_it_is_lifted()
+    public async Task LimitVersions_enforces_min_and_max_until_it_is_reset()
     {
         await using var cluster = await TestCluster.StartAsync(new() { Brokers = 1 });
         cluster.LimitVersions(KafkaRequest.Metadata, min: 4, max: 5);
@@ -146,7 +146,7 @@ public sealed class ClientRequests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task A_request_that_is_turned_off_is_neither_offered_nor_served()
+    public async Task An_API_disabled_by_LimitVersions_is_neither_listed_in_ApiVersions_nor_served()
     {
         await using var cluster = await TestCluster.StartAsync(new() { Brokers = 1 });
         using var connection = await ConnectAsync(cluster);
@@ -160,7 +160,7 @@ public sealed class ClientRequests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Wrong_limits_and_delays_are_refused()
+    public async Task LimitVersions_and_DelayResponses_reject_invalid_arguments()
     {
         await using var cluster = await TestCluster.StartAsync(new() { Brokers = 1 });
 
@@ -174,7 +174,7 @@ public sealed class ClientRequests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task The_list_has_each_try_of_a_client_and_nothing_of_the_brokers()
+    public async Task ServedRequests_lists_every_client_retry_and_no_inter_broker_request()
     {
         await using var cluster = await StartAsync();
         var leader = await cluster.LeaderAsync("orders");
@@ -195,7 +195,7 @@ public sealed class ClientRequests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void The_list_forgets_its_oldest_requests_and_the_end_of_a_long_id()
+    public void RequestHistory_drops_the_oldest_requests_and_truncates_long_client_ids()
     {
         var (history, id) = (new RequestHistory(), new string('x', 256));
 
@@ -206,7 +206,7 @@ public sealed class ClientRequests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Each_request_of_clients_has_its_name_and_number()
+    public void KafkaRequest_has_the_name_and_number_of_every_client_ApiKey()
     {
         ApiKey[] ofBrokers =
         [

@@ -41,7 +41,7 @@ public sealed class NodeLayouts(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task Options_that_nodes_would_ignore_are_refused()
+    public async Task CombinedNodes_rejects_ZooKeeper_settings_and_more_controllers_than_brokers()
     {
         const ClusterLayout Layout = ClusterLayout.CombinedNodes;
         TestClusterOptions[] wrong =

@@ -17,7 +17,7 @@ public sealed class SecondStep : TransactionalBroker
 
     /// <summary>These are the late messages of <c>zoo F1</c>, <c>zoo F3</c> and <c>txn39-late-marker</c>.</summary>
     [Fact, Trait("Rule", "TXN-END-2"), Trait("Rule", "TXN-ADD-2"), Trait("Rule", "REPL-TXN-5")]
-    public async Task No_late_message_of_one_transaction_affects_the_next()
+    public async Task A_late_EndTxn_Produce_or_WriteTxnMarkers_does_not_affect_the_next_transaction()
     {
         await Begin();
         _leader = await Start(2);
@@ -55,7 +55,7 @@ public sealed class SecondStep : TransactionalBroker
     }
 
     [Fact, Trait("Rule", "TXN-ADD-2"), Trait("Rule", "TXN-END-2")]
-    public async Task Batches_and_offsets_join_by_themselves_and_a_repeated_end_gets_the_same_epoch()
+    public async Task Produce_and_TxnOffsetCommit_add_partitions_implicitly_and_EndTxn_is_idempotent()
     {
         await BeginAlone("transaction.partition.verification.enable=false");
         var first = await Identity();
@@ -79,7 +79,7 @@ public sealed class SecondStep : TransactionalBroker
     }
 
     [Fact, Trait("Rule", "TXN-END-2"), Trait("Rule", "TXN-INIT-3")]
-    public async Task The_transaction_of_the_last_epoch_is_followed_by_a_new_producer_id()
+    public async Task EndTxn_returns_a_new_producer_id_when_the_producer_epoch_is_exhausted()
     {
         await BeginAlone();
         ProducerIdentity last = new(77_000, short.MaxValue - 1);

@@ -10,7 +10,7 @@ public class EmptyCheckTests
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     [Fact]
-    public void A_property_that_the_first_state_decides_is_refused()
+    public void An_Eventually_or_Sometimes_property_that_holds_in_the_initial_state_is_rejected()
     {
         Refuses("DONE .* first state.* EventuallyAlways.* LeadsTo", new Goals(eventually: n => n[1] == 0));
         Refuses("\"seen\" .* first state", new Goals(sometimes: n => n[1] == 0));
@@ -23,22 +23,23 @@ public class EmptyCheckTests
     [InlineData("never answers a read", "node 2's read never ends")]
     [InlineData("never ends a read of 1", "read never ends once node 1 has answered 1")]
     [InlineData("reports no read", "no result depends on")]
-    public void Operations_that_check_nothing_are_refused(string flaw, string reason) =>
+    public void A_linearizability_check_is_rejected_if_reads_never_complete_or_are_not_recorded(
+        string flaw, string reason) =>
         Refuses(reason, new Register(flaw));
 
     [Fact]
-    public void An_operation_may_stay_open_in_some_runs() =>
+    public void An_operation_may_stay_incomplete_after_a_crash_or_a_lost_message() =>
         Passes(new Register("") { LosesMessages = true, MaxCrashes = 1 });
 
     [Fact]
-    public void An_operation_that_a_client_gives_up_is_named_beside_the_verdict()
+    public void The_linearizability_report_mentions_an_operation_that_a_client_abandons()
     {
         Assert.Matches("linearizable, but node .'s read can stay open", Passes(new Register("is busy")));
         Assert.DoesNotContain("open", Passes(new Register("") { LosesMessages = true }));
     }
 
     [Fact]
-    public void An_effect_that_a_statement_drops_is_refused_although_other_steps_return_it()
+    public void A_handler_that_discards_an_effect_is_rejected_even_if_other_steps_return_that_effect()
     {
         Refuses("drops the result of Timer", Ticking(_ => { Pair.Timer("t"); return new(1, []); }));
         Refuses("drops the result of CancelTimer", new Cancelling());
@@ -50,7 +51,7 @@ public class EmptyCheckTests
     }
 
     [Fact]
-    public void An_effect_that_has_no_way_out_of_its_branch_is_refused_although_other_steps_return_it()
+    public void A_handler_that_adds_an_effect_to_a_list_that_it_never_returns_is_rejected()
     {
         Refuses("drops the result of Timer", Ticking(step =>
         {
@@ -80,7 +81,7 @@ public class EmptyCheckTests
     }
 
     [Fact]
-    public void A_query_that_is_dropped_is_refused()
+    public void A_handler_that_discards_a_LINQ_query_of_effects_is_rejected()
     {
 #pragma warning disable CA1806 // This is the mistake.
         Refuses("of Select", Ticking(step => { Enumerable.Range(1, 2).Select(n => new Effect(n, "m")); return step; }));
@@ -88,7 +89,7 @@ public class EmptyCheckTests
     }
 
     [Fact]
-    public void A_mistake_in_code_that_is_switched_off_is_not_refused()
+    public void A_mistake_in_a_branch_that_a_flag_disables_is_not_rejected()
     {
         Passes(new Switchable(dropsTimer: false, countsFromZero: false) { MaxCrashes = 1 });
         Refuses("drops the result of Timer", new Switchable(dropsTimer: true, countsFromZero: false));
@@ -96,7 +97,7 @@ public class EmptyCheckTests
     }
 
     [Fact]
-    public void An_effect_may_wait_for_a_condition_that_is_never_true()
+    public void An_effect_that_is_returned_only_under_a_condition_does_not_count_as_discarded()
     {
         Passes(Ticking(step => Pair.Timer("u") is var retry && step.State > 1 ? step.Then(retry) : step));
         Passes(Ticking(step =>
@@ -130,7 +131,7 @@ public class EmptyCheckTests
     }
 
     [Fact]
-    public void A_node_that_never_acts_is_refused_unless_it_is_listed()
+    public void A_node_that_never_acts_is_rejected_unless_it_is_in_IdleNodes()
     {
         Refuses("node 1 and node 2 never act", new Pair(node => node == 3 ? [new(2, "m")] : []) { MaxCrashes = 1 });
         Refuses("node 2 never acts.* IdleNodes", new Pair(node => node == 1 ? [new(1, "m")] : []));
@@ -139,15 +140,16 @@ public class EmptyCheckTests
     }
 
     [Fact]
-    public void A_node_that_only_receives_is_named_but_not_refused() => Assert.Contains("node 2 ignores every message",
-        Passes(new Pair(node => node == 1 ? [new(1, "m"), new(2, "log")] : [], _ => new(0, []), only: "log")));
+    public void A_node_that_ignores_every_message_is_reported_but_not_rejected() =>
+        Assert.Contains("node 2 ignores every message",
+            Passes(new Pair(node => node == 1 ? [new(1, "m"), new(2, "log")] : [], _ => new(0, []), only: "log")));
 
     [Fact]
-    public void A_protocol_without_properties_is_told_so() =>
+    public void Explore_reports_that_a_protocol_has_no_properties() =>
         Assert.Contains("there is no property", Passes(Ticking(step => step)));
 
     [Fact]
-    public void A_handler_that_expects_a_node_0_is_refused_although_all_nodes_act()
+    public void A_handler_that_assumes_zero_based_node_ids_is_rejected()
     {
         Refuses("CountingFromZero.Start compares node with 0", new CountingFromZero());
         Refuses("SwitchingFromZero.Receive compares node with 0", new SwitchingFromZero());
@@ -156,8 +158,9 @@ public class EmptyCheckTests
     }
 
     [Fact]
-    public void A_failing_run_is_reported_in_place_of_a_refusal() => Assert.Equal("DONE",
-        new Goals(eventually: n => n[1] == 1, to: 1).Explore(TextWriter.Null).Violation?.Broken.Invariant);
+    public void Explore_reports_a_violation_even_if_it_would_otherwise_reject_the_check_as_vacuous() =>
+        Assert.Equal("DONE",
+            new Goals(eventually: n => n[1] == 1, to: 1).Explore(TextWriter.Null).Violation?.Broken.Invariant);
 
     private static void Refuses(string reason, Protocol<int, string> protocol)
     {

@@ -9,15 +9,17 @@ public class ProgressPropertyTests
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);
 
     [Theory, InlineData(false, 0, null), InlineData(false, 1, "DECIDES"), InlineData(true, 1, null)]
-    public void A_participant_blocks_after_a_crash_unless_it_asks_again(bool asksAgain, int crashes, string? broken)
+    public void LeadsTo_finds_that_two_phase_commit_blocks_after_a_crash_unless_the_participant_retries(
+        bool asksAgain, int crashes, string? broken)
     {
         var explored = Check(new Commit(asksAgain) { MaxCrashes = crashes, MaxDelay = Second });
         Assert.Equal((broken is null, broken), (explored.Fixpoint, explored.Violation?.Broken.Invariant));
     }
 
     [Fact]
-    public void A_blocked_participant_breaks_a_condition_that_was_true_at_the_start() => Assert.Equal("UNBLOCKED",
-        Check(new OnlyUnblocked { MaxCrashes = 1, MaxDelay = Second }).Violation?.Broken.Invariant);
+    public void EventuallyAlways_fails_for_a_blocked_participant_although_it_held_initially() =>
+        Assert.Equal("UNBLOCKED",
+            Check(new OnlyUnblocked { MaxCrashes = 1, MaxDelay = Second }).Violation?.Broken.Invariant);
 
     /// <summary>Each letter is the state after one step, and the run goes on with the letters after the bar for ever.
     /// The properties are "p leads to q" and "eventually always not p".</summary>
@@ -25,24 +27,25 @@ public class ProgressPropertyTests
     [InlineData("-p-q|", true, true), InlineData("-pqp|", false, false), InlineData("-qp-|", false, true)]
     [InlineData("-|pq", true, false), InlineData("-pq|p-", false, false), InlineData("p|-", false, true)]
     [InlineData("-p|-q", true, true), InlineData("-|qp-", true, false)]
-    public void Both_properties_judge_the_whole_run(string run, bool leadsTo, bool eventuallyAlways)
+    public void LeadsTo_and_EventuallyAlways_are_evaluated_over_the_whole_run(
+        string run, bool leadsTo, bool eventuallyAlways)
     {
         Assert.Equal(leadsTo, Check(new Scripted(run, isLeadsTo: true)).Fixpoint);
         Assert.Equal(eventuallyAlways, Check(new Scripted(run, isLeadsTo: false)).Fixpoint);
     }
 
     [Theory, InlineData("-q-|", "no run makes its first condition true"), InlineData("-b-|", "so is the second")]
-    public void A_leads_to_that_never_waits_is_refused(string run, string reason) => Assert.Contains(reason,
+    public void A_vacuously_true_LeadsTo_property_is_rejected(string run, string reason) => Assert.Contains(reason,
         Assert.ThrowsAny<InvalidOperationException>(() => Check(new Scripted(run, isLeadsTo: true))).Message);
 
     [Fact]
-    public void An_eventually_always_that_is_never_false_is_refused() => Assert.Contains("NO-P is never false",
+    public void An_EventuallyAlways_property_that_is_never_false_is_rejected() => Assert.Contains("NO-P is never false",
         Assert.ThrowsAny<InvalidOperationException>(() => Check(new Scripted("-q|", isLeadsTo: false))).Message);
 
     [Theory]
     [InlineData("-qp-|", true, "2      ► begins a wait for P-Q that never ends")]
     [InlineData("-p-pp|", false, "3      ► makes NO-P false")]
-    public void The_report_marks_the_step_that_began_the_wait(string run, bool isLeadsTo, string text)
+    public void The_report_marks_the_step_at_which_a_liveness_violation_begins(string run, bool isLeadsTo, string text)
     {
         var output = new StringWriter();
         new Scripted(run, isLeadsTo).Explore(output);

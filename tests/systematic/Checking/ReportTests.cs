@@ -20,7 +20,7 @@ public class ReportTests
     }
 
     [Fact]
-    public void A_saved_run_keeps_the_names()
+    public void A_counterexample_saved_as_JSON_keeps_the_node_names()
     {
         var world = new CarelessLease().ToWorld("lease");
         var found = world.Explore(new(0, true, new())).Violation!.In("lease");
@@ -30,7 +30,7 @@ public class ReportTests
     }
 
     [Theory, InlineData(2), InlineData(3), InlineData(4), InlineData(5), InlineData(7)]
-    public void Every_row_fits_120_columns_and_keeps_its_words(int nodes)
+    public void Diagram_rows_wrap_at_120_columns_without_losing_words(int nodes)
     {
         var text = string.Join(' ', Enumerable.Repeat("word", 40));
         for (var node = 0; node <= nodes; node++)

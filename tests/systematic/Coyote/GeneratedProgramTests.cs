@@ -7,10 +7,12 @@ namespace Reference.Systematic.Coyote;
 public class GeneratedProgramTests
 {
     [Fact, Trait("Tier", "Full")]
-    public Task The_exhaustive_search_finds_every_outcome_of_a_few_programs() => AssertNoDifference(1, count: 30);
+    public Task The_exhaustive_search_finds_every_outcome_of_30_generated_programs() =>
+        AssertNoDifference(1, count: 30);
 
     [Fact, Trait("Tier", "Nightly")]
-    public Task The_exhaustive_search_finds_every_outcome_of_more_programs() => AssertNoDifference(100, count: 500);
+    public Task The_exhaustive_search_finds_every_outcome_of_500_generated_programs() =>
+        AssertNoDifference(100, count: 500);
 
     private static async Task AssertNoDifference(int first, int count)
     {

@@ -10,7 +10,7 @@ public class SmallWorldTests
         SmallWorld.All.SelectMany(form => form.Bugs.Select(bug => new object[] { form.World.Name, bug }));
 
     [Theory, Trait("Tier", "Nightly"), InlineData("failover"), InlineData("epoch")]
-    public void Coyote_reaches_the_states_of_the_explorer(string scenario)
+    public void Coyote_and_the_model_checker_reach_the_same_states(string scenario)
     {
         var form = SmallWorld.Of(scenario)!;
         var (_, states, found) = form.Exhaust(bug: null);

@@ -19,7 +19,8 @@ public class CoordinatorWatchTests
     /// <param name="loaded">How many of the records each later coordinator reads.</param>
     [Theory, Trait("Rule", "GROUP-LOAD-2")]
     [InlineData(true, 2), InlineData(true, 2, 3), InlineData(false, 0), InlineData(false, 1), InlineData(false, 3, 2)]
-    public void A_group_coordinator_must_load_what_was_confirmed_or_loaded_before(bool isRight, params int[] loaded)
+    public void A_new_group_coordinator_must_load_every_offset_that_was_committed_or_loaded_before(
+        bool isRight, params int[] loaded)
     {
         var core = new Core<CoordinatorState, GroupInput, GroupEffect>(
             CoordinatorState.Start, new Coordinator(new()).Take, [_watch.OfGroups(0)]);
@@ -46,7 +47,7 @@ public class CoordinatorWatchTests
     }
 
     [Theory, Trait("Rule", "TXN-LOAD-1"), InlineData(false), InlineData(true)]
-    public void A_transaction_coordinator_may_lack_only_an_unconfirmed_record(bool isConfirmed)
+    public void A_new_transaction_coordinator_must_load_every_committed_record(bool isConfirmed)
     {
         var (observer, empty) = (_watch.OfTransactions(0), TransactionsState.Start with { Epoch = 1 });
         var store = new Store(0, new("id", new(new(7, 0), TransactionPhase.Empty, 1000, [], -1, 0)));

@@ -17,8 +17,9 @@ public class CostRunTests
     });
 
     [Fact]
-    public void Ten_times_the_entries_cost_at_most_fifteen_times_the_steps_and_bytes() => AssertAll((_, few, many) =>
-        many.Steps <= 15 * few.Steps + NoiseSteps && many.Bytes <= 15 * few.Bytes + NoiseBytes);
+    public void A_request_with_10_times_the_entries_costs_at_most_15_times_the_steps_and_bytes() =>
+        AssertAll((_, few, many) =>
+            many.Steps <= 15 * few.Steps + NoiseSteps && many.Bytes <= 15 * few.Bytes + NoiseBytes);
 
     [Fact]
     public void A_single_entry_request_stays_cheap_in_a_larger_cluster() => AssertAll((request, few, many) =>
@@ -27,7 +28,7 @@ public class CostRunTests
 
     /// <summary>A single write to the ensemble takes three flushes and eight sends.</summary>
     [Fact]
-    public void Wide_requests_batch_their_round_trips_and_flushes() => AssertAll((request, _, many) =>
+    public void Requests_with_many_entries_batch_their_round_trips_and_flushes() => AssertAll((request, _, many) =>
         many.Flushes <= Many * (0.5 + FlushesOfOwnFiles(request)) && many.Sends <= 3 * Many);
 
     [Fact, Trait("Rule", "LIMIT-LOOP-3")]

@@ -11,7 +11,7 @@ public class NodeRuns
     private static IEnumerable<Plan> Plans => Plan.Draw(seed: 1, minutes: 1000);
 
     [Fact]
-    public void A_third_of_the_runs_have_nodes_and_the_operator_works_on_each_kind_of_cluster()
+    public void Over_a_third_of_the_plans_use_process_roles_and_every_layout_gets_a_simulated_operator()
     {
         var mixes = Plans.Select(plan => plan.Mix!).ToList();
 
@@ -20,11 +20,12 @@ public class NodeRuns
     }
 
     [Theory, Trait("Tier", "Full"), InlineData("None"), InlineData("Combined")]
-    public void All_procedures_and_mistakes_of_the_operator_end_well_during_faults(string nodes) => Assert.Empty(
-        SimulatorTests.Correct.Run(Plans.First(p => p.Mix!.HasOperator && $"{p.Mix.Nodes}" == nodes)).Findings);
+    public void A_run_with_faults_and_a_simulated_operators_procedures_and_mistakes_has_no_violation(string nodes) =>
+        Assert.Empty(
+            SimulatorTests.Correct.Run(Plans.First(p => p.Mix!.HasOperator && $"{p.Mix.Nodes}" == nodes)).Findings);
 
     [Fact, Trait("Tier", "Full")]
-    public void A_run_of_secured_nodes_repeats_exactly()
+    public void A_simulation_of_secured_nodes_is_deterministic()
     {
         var plan = Plans.First(plan => plan.Mix is { Nodes: Nodes.Apart, IsSecured: true, Focus: Focus.Ensemble });
 
@@ -38,7 +39,7 @@ public class NodeRuns
     [Theory, Trait("Tier", "Nightly")]
     [InlineData("open-controller", "a stranger's read"), InlineData("only-the-seed", "the operator has waited")]
     [InlineData("refused-leaver", "lacks this controller"), InlineData("leftover-folder", "serves after")]
-    public void A_planted_bug_of_nodes_is_found(string bug, string finding)
+    public void The_simulator_finds_each_bug_injected_into_nodes_with_process_roles(string bug, string finding)
     {
         var simulator = new Simulator(PlantedBug.Named(bug));
         var plans = Plans.Where(plan => plan.Mix is { Nodes: Nodes.Apart, Shape: Shape.Whole, HasOperator: true });

@@ -79,7 +79,7 @@ public class SlowCallsTests
     }
 
     [Theory, InlineData(1), InlineData(100), InlineData(471)]
-    public void Consecutive_traps_give_each_place_each_mishap(int places)
+    public void Consecutive_Trap_numbers_cover_every_pair_of_call_site_and_fault(int places)
     {
         int[] all = [.. Enumerable.Range(0, places)];
         Assert.Equal(4 * places,

@@ -23,7 +23,7 @@ public class TheoremWatchTests
     }
 
     [Fact]
-    public void A_leader_that_is_no_last_resort_must_have_all_committed_records()
+    public void A_cleanly_elected_leader_that_lacks_committed_records_is_a_violation()
     {
         Lead(One, epoch: 1, Five with { End = 3 });
 
@@ -32,7 +32,7 @@ public class TheoremWatchTests
     }
 
     [Fact]
-    public void A_readmitted_replica_may_lose_what_it_lacks_but_only_once()
+    public void Data_loss_is_allowed_when_a_replica_is_readmitted_but_not_in_a_later_leader_epoch()
     {
         _terms.Store(Alone(One, epoch: 1));
         _terms.Readmit(One);
@@ -48,7 +48,7 @@ public class TheoremWatchTests
     }
 
     [Fact]
-    public void An_unclean_election_loses_the_records_that_the_new_leader_has_of_another_epoch()
+    public void After_an_unclean_election_records_count_as_lost_from_where_the_logs_diverge()
     {
         Lead(Two, epoch: 2, Five with { Epochs = LeaderEpochs.Of(From(0, 0), From(1, 1)), End = 9 });
 
@@ -57,7 +57,7 @@ public class TheoremWatchTests
     }
 
     [Fact]
-    public void Commits_count_for_the_first_assumption_that_was_broken_before_them()
+    public void Commits_after_a_topic_deletion_are_reported_as_not_covered_by_the_proofs()
     {
         _terms.Store(null);
         Lead(One, epoch: 0, Five with { End = 1 }, commits: 1);
@@ -68,7 +68,7 @@ public class TheoremWatchTests
     }
 
     [Fact]
-    public void An_emptied_server_is_outside_the_theorems_once_no_other_voter_has_kept_an_epoch()
+    public void Wiping_a_server_breaks_the_proofs_assumptions_only_if_no_other_voter_has_an_acceptedEpoch()
     {
         NodeId first = new(1), second = new(2);
         var used = Durable.New with { AcceptedEpoch = 1 };

@@ -11,11 +11,11 @@ public class VisitorTests
     [Theory]
     [InlineData("E28", "GROUP-LIVE-3|GROUP-INV-7|GROUP-INV-13"), InlineData("E29", "GROUP-INV-17")]
     [InlineData("E30", "GROUP-INV-17"), InlineData("E31", "GROUP-INV-15")]
-    public void The_subscribers_notice_a_bug_of_the_consumer_protocol(string bug, string property) =>
+    public void Simulated_consumers_expose_known_bugs_of_the_consumer_group_protocol(string bug, string property) =>
         Assert.Matches(property, FirstFinding(Visited(Visiting.CarelessMembers, bug)));
 
     [Fact]
-    public void The_lists_of_unreached_inputs_and_branches_shrink_by_what_a_visitor_does()
+    public void Additional_simulated_clients_increase_input_and_branch_coverage()
     {
         const string Input = "Groups.RegexMatched", Method = "Groups.ConsumerGroups.OnRegexMatched (";
 

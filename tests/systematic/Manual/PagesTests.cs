@@ -27,12 +27,12 @@ public partial class PagesTests
         LinksOf(page).Where(link => !Exists(link.File, link.Heading)).Select(link => $"{page}: {link}")));
 
     [Fact]
-    public void Every_path_in_docs_that_a_file_names_exists() => Assert.Equal([], SourceFiles.Union(Pages)
+    public void Every_docs_path_mentioned_in_a_source_file_or_page_exists() => Assert.Equal([], SourceFiles.Union(Pages)
         .SelectMany(file => DocsPath().Matches(Read(file)), (file, path) => (File: file, Path: path.Value))
         .Where(named => !Exists(named.Path, "")));
 
     [Fact]
-    public void The_README_links_to_each_door_and_each_door_to_all_its_pages()
+    public void The_README_links_to_each_section_index_and_each_index_to_all_its_pages()
     {
         string[] doors = [.. Doors.Select(door => $"docs/{door}/README.md")];
         var listed = doors.SelectMany(door => LinksOf(door).Select(link => link.File)
@@ -46,11 +46,11 @@ public partial class PagesTests
     public void The_README_has_at_most_600_words() => Assert.InRange(WordsIn("README.md"), 1, 600);
 
     [Fact]
-    public void Only_a_page_for_look_up_has_more_than_1500_words() => Assert.Equal([], Manual.Append("ARCHITECTURE.md")
+    public void Only_reference_pages_have_more_than_1500_words() => Assert.Equal([], Manual.Append("ARCHITECTURE.md")
         .Where(page => !page.StartsWith("docs/reference/", StringComparison.Ordinal) && WordsIn(page) > 1500));
 
     [Fact]
-    public void Only_the_page_of_releases_names_commits() =>
+    public void Only_the_releases_page_contains_commit_hashes() =>
         Assert.Equal([Releases], Pages.Where(page => Commit().IsMatch(Read(page))));
 
     private static string Read(string file) => File.ReadAllText(Path.Combine(Root, file));

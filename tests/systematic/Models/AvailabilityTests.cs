@@ -18,7 +18,7 @@ public class AvailabilityTests
     [InlineData(typeof(ChecksLagOnce), "SetsLagCheck"), InlineData(typeof(NeverRetries), "SendsItsRequest")]
     [InlineData(typeof(KeepsLaggards), "DropsWhoLags"), InlineData(typeof(AddsNobody), "AddsWhoCaughtUp")]
     [InlineData(typeof(NeverRereads), "AsksZooKeeper"), InlineData(typeof(AnswersLate), "AnswersWhenCommitted")]
-    public void A_replica_that_neglects_a_duty_is_refused_at_that_step(Type wrong, string duty)
+    public void A_replica_with_a_liveness_bug_violates_the_matching_guard_of_the_proved_model(Type wrong, string duty)
     {
         var rules = Rules.Correct.With(wrong);
         var found = SimulatedRuns.Run("partition3", () => PartitionWorlds.Partition3(
@@ -29,7 +29,8 @@ public class AvailabilityTests
     [Theory]
     [InlineData(typeof(OverlooksTheDead), "ElectsAtOnce"), InlineData(typeof(TellsNobody), "TellsTheReplicas")]
     [InlineData(typeof(PausesForEver), "AwaitsWhatItBegan"), InlineData(typeof(DropsFailedCommands), "KeepsTheCommand")]
-    public void A_controller_that_neglects_a_duty_is_refused_at_that_step(Type wrong, string duty)
+    public void A_controller_with_a_liveness_bug_violates_the_matching_guard_of_the_proved_model(
+        Type wrong, string duty)
     {
         var setup = ClusterWorlds.Cluster(Rules.Correct.With(wrong), [PartitionJudge.Invariant], brokers: 3,
             controllers: 1);

@@ -108,7 +108,7 @@ public class ProvedModelsTests
             && !type.IsAssignableTo(typeof(IModelExempt)));
 
     [Theory, InlineData("Clients"), InlineData("Wire")]
-    public void The_client_packages_depend_on_neither_the_package_nor_the_assembly_of_the_models(
+    public void The_client_packages_do_not_depend_on_Reference_Models(
         string project)
     {
         // NuGet lists all direct and transitive dependencies of a project in this file.
@@ -120,7 +120,7 @@ public class ProvedModelsTests
     }
 
     [Fact]
-    public void Without_the_models_traces_replay_and_the_report_on_a_server_says_that_the_models_are_missing()
+    public void Replay_works_without_Reference_Models_and_sets_LacksModels_for_a_server_trace()
     {
         var replay = new WithoutModels().LoadFromAssemblyPath(typeof(Replay).Assembly.Location)
             .GetType(typeof(Replay).FullName!)!.GetMethod(nameof(Replay.Run))!.CreateDelegate<Func<Stream, object>>();

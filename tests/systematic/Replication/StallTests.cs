@@ -21,11 +21,11 @@ public class StallTests
     }
 
     [Fact, Trait("Rule", "LIMIT-DISK-7")]
-    public void A_write_that_went_to_the_back_after_each_stall_would_be_overtaken() =>
+    public void Model_checking_finds_reordered_writes_if_a_stalled_write_is_requeued_last() =>
         Assert.Equal("LIMIT-INV-1", Explore(Rules.Correct.With(typeof(RestGoesLast))).Violation?.Broken.Invariant);
 
     [Fact, Trait("Rule", "LIMIT-DISK-7")]
-    public void The_partition_with_the_oldest_work_resumes_first()
+    public void After_a_disk_stall_the_partition_with_the_oldest_queued_work_resumes_first()
     {
         var s = After(new CallStalled(0, 0), new WorkQueued(Second, 1), new WorkQueued(First, 2));
 
@@ -33,7 +33,7 @@ public class StallTests
     }
 
     [Fact, Trait("Rule", "LIMIT-DISK-6")]
-    public void A_job_parks_only_its_own_partition()
+    public void A_background_disk_job_blocks_only_its_own_partition()
     {
         var s = After(new JobBegan(First));
 
@@ -42,11 +42,11 @@ public class StallTests
     }
 
     [Theory, InlineData(1000, 500), InlineData(21_000, 500), InlineData(21_001, 250), Trait("Rule", "LIMIT-DISK-5")]
-    public void A_stall_doubles_the_patience_until_it_is_forgotten(long nowMs, int patienceMs) => Assert.Equal(
+    public void A_disk_stall_doubles_the_stall_timeout_for_20_seconds(long nowMs, int patienceMs) => Assert.Equal(
         patienceMs, new Parking().PatienceMs(After(new CallStalled(0, 0), new CallReturned(0, 1000)), 0, nowMs));
 
     [Fact, Trait("Rule", "CTRL-REG-9")]
-    public void A_broker_opens_its_ports_only_once_it_has_registered_again()
+    public void After_a_disk_stall_a_broker_reopens_its_ports_only_once_it_has_registered_again()
     {
         var away = new Withdrawal().Take(WithdrawalState.Initial, new DisksChecked(true, HasPeers: true));
         var late = new Withdrawal().Take(away.State, new RegistrationChanged(new(1)));
@@ -59,7 +59,7 @@ public class StallTests
     }
 
     [Fact, Trait("Rule", "CTRL-REG-9")]
-    public void The_only_broker_stays() => Assert.Empty(
+    public void A_broker_without_peers_stays_registered_when_its_disk_stalls() => Assert.Empty(
         new Withdrawal().Take(WithdrawalState.Initial, new DisksChecked(true, HasPeers: false)).Effects);
 
     private static ParkingState After(params ParkingInput[] inputs) =>

@@ -16,7 +16,7 @@ public class FailoverTests
     [InlineData(typeof(WaitsForSilentLeader), "PostponesForAReason")]
     [InlineData(typeof(NeverAnswersVoters), "AnswersVoters")]
     [InlineData(typeof(CommitsOnlyOnItsOwnWrite), "CommitsAtOnce")]
-    public void The_deadline_and_a_duty_each_find_an_error_of_progress(Type wrong, string duty)
+    public void The_failover_deadline_and_the_proved_model_each_detect_a_liveness_bug(Type wrong, string duty)
     {
         var rules = Rules.Correct.With(wrong);
 
@@ -28,7 +28,7 @@ public class FailoverTests
     }
 
     [Fact, Trait("Tier", "Full")]
-    public void The_reductions_keep_the_verdict_on_an_error_that_needs_one_order()
+    public void An_order_dependent_liveness_bug_is_found_with_and_without_state_space_reduction()
     {
         var world = ComparedWorld.All.Single(w => w.Name == "zab-failover");
         var rules = Rules.Correct.With(typeof(CommitsOnlyOnItsOwnWrite));

@@ -9,7 +9,7 @@ public class QuietEndTests
 {
     /// <summary>The deadline is 28 ticks, and a run of 20 steps has no time for it before its end.</summary>
     [Fact, Trait("Rule", "ZAB-TIME-6")]
-    public void A_short_walk_finds_servers_that_give_way_to_each_other_for_ever()
+    public void A_short_random_run_finds_a_livelock_of_leaders_that_keep_stepping_down()
     {
         var stage = HalfDeadWorlds.Stall.Make(Rules.Correct.With(typeof(GivesWayAgain)), ["ZAB-TIME-6"], "again");
 
@@ -21,7 +21,7 @@ public class QuietEndTests
     }
 
     [Theory, InlineData("heal", "healed"), InlineData("heal-partition", "recovered")]
-    public void Each_walk_ends_with_a_check_of_recovery(string name, string goal)
+    public void Every_random_run_ends_by_checking_that_the_cluster_recovers(string name, string goal)
     {
         var world = WorldCatalog.Find(name) ?? ProgressChecks.Recovery(name);
 

@@ -17,7 +17,7 @@ public class TimedClusterTests
 
     [Theory, InlineData("E20"), InlineData("E21"), InlineData("E22"), InlineData("E23"), InlineData("E24")]
     [Trait("Tier", "Full")]
-    public void The_search_finds_a_known_bug_of_half_dead_brokers(string id)
+    public void Model_checking_finds_each_known_bug_with_partially_failed_brokers(string id)
     {
         var bug = ZooBugs.Find(id)!;
 
@@ -27,7 +27,7 @@ public class TimedClusterTests
     [Theory, Trait("Tier", "Full")]
     [InlineData(typeof(KeepsIdleLeaders), "CTRL-TIME-1"), InlineData(typeof(NeverRetries), "CTRL-TIME-1")]
     [InlineData(typeof(NeverAnnounces), "CTRL-TIME-1")]
-    public void The_search_finds_a_partition_that_takes_no_writes(Type wrong, string property) =>
+    public void Model_checking_finds_bugs_that_leave_a_partition_unavailable_for_writes(Type wrong, string property) =>
         Assert.Equal(property, BrokenBy(Rules.Correct.With(wrong)));
 
     /// <summary>The run must also break the property when it is replayed.</summary>

@@ -14,7 +14,7 @@ public class PeerRetriesTests
     private static NodeState Unanimous => Third.After(BackingOff, One.Votes(Three, 2), Two.Votes(Three, 2)).State;
 
     [Fact, Trait("Rule", "ZAB-ELECT-10")]
-    public void A_leader_that_has_stepped_down_leads_again_only_after_a_unanimous_wait()
+    public void A_leader_that_stepped_down_is_reelected_only_after_a_unanimous_vote_and_the_finalize_wait()
     {
         Assert.Null(Third.After(BackingOff, One.Votes(Three, 2), Settles).State.Leading);
         Assert.Null(Unanimous.Leading);
@@ -22,7 +22,7 @@ public class PeerRetriesTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-10")]
-    public void A_link_that_breaks_or_opens_restarts_the_wait()
+    public void During_backoff_a_peer_that_connects_or_disconnects_restarts_the_finalize_wait()
     {
         var alone = Third.After(Unanimous, new Disconnected(Two));
 
@@ -31,11 +31,11 @@ public class PeerRetriesTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-10")]
-    public void After_syncLimit_a_quorum_is_enough_again() => Assert.NotNull(
+    public void The_backoff_ends_after_syncLimit_and_a_quorum_of_votes_suffices_again() => Assert.NotNull(
         Third.After(BackingOff, One.Votes(Three, 2), new AlarmFired(Alarm.Backoff), Settles).State.Leading);
 
     [Fact, Trait("Rule", "ZAB-ELECT-10")]
-    public void A_leader_that_backs_off_chooses_an_epoch_after_those_of_all_its_voters()
+    public void During_backoff_a_leader_waits_for_CEPOCH_from_all_its_voters_before_choosing_an_epoch()
     {
         var waiting = Third.After(Unanimous, Settles, One.Sends(new CEpoch(0))).State;
 
@@ -47,7 +47,7 @@ public class PeerRetriesTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-11")]
-    public void A_sole_voter_that_is_still_writing_its_epoch_stays_when_an_observer_leaves()
+    public void The_only_voter_keeps_leading_if_an_observer_disconnects_while_it_writes_its_epoch()
     {
         var sole = new Peer(new(One, [One]) { BoundsFailover = true, Observers = [Two] });
 
@@ -57,14 +57,14 @@ public class PeerRetriesTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-11")]
-    public void A_leader_steps_down_when_it_loses_the_link_to_a_follower_that_it_needs()
+    public void A_leader_steps_down_when_a_disconnect_leaves_it_without_a_quorum()
     {
         Assert.True(Third.After(Established(Third), new Disconnected(Two)).State.IsEstablished);
         Assert.Null(Third.After(Established(Third), new Disconnected(One)).State.Leading);
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-11")]
-    public void A_new_leader_steps_down_when_it_loses_the_last_follower_that_could_promise()
+    public void A_new_leader_steps_down_when_a_disconnect_makes_a_quorum_of_ACKEPOCH_impossible()
     {
         var waiting = Third.After(Leading(Third), One.Sends(new CEpoch(0)), Two.Sends(new CEpoch(0)), new Persisted(1),
             One.Sends(new AckEpoch(false, 0, Zxid.Zero, [Zxid.Zero]))).State;

@@ -10,7 +10,7 @@ namespace Reference.Systematic.Zab;
 public class EditedFilesTests
 {
     [Fact, Trait("Tier", "Nightly"), Trait("Rule", "ZAB-LIVE-6")]
-    public void One_of_three_voters_is_replaced_in_any_order_of_restarts_and_two_are_removed_despite_a_kill()
+    public void Config_file_edits_replace_a_voter_in_any_restart_order_and_remove_two_despite_a_crash()
     {
         var result = Explore(new([1, 2, 3], [1, 2, 4]), new([1, 2, 3], [1]) { Surprises = 1 });
 
@@ -20,25 +20,27 @@ public class EditedFilesTests
     }
 
     [Fact, Trait("Rule", "ZAB-RECONF-11"), Trait("Rule", "ZAB-INV-32")]
-    public void If_the_new_voters_need_not_agree_their_old_files_undo_the_change() => Assert.Equal("ZAB-INV-32",
-        BrokenBy(new([1, 2, 3], [1], (zab, settings) => new AsksOnly(newVoters: false, new(zab), settings))));
+    public void Without_a_quorum_of_the_new_voters_outdated_config_files_would_undo_a_membership_change() =>
+        Assert.Equal("ZAB-INV-32",
+            BrokenBy(new([1, 2, 3], [1], (zab, settings) => new AsksOnly(newVoters: false, new(zab), settings))));
 
     [Fact, Trait("Rule", "ZAB-RECONF-11"), Trait("Rule", "ZAB-INV-32")]
-    public void If_the_old_voters_need_not_agree_one_file_removes_the_other_servers() => Assert.Equal("ZAB-INV-32",
-        BrokenBy(new([1, 2, 3], [1], (zab, settings) => new AsksOnly(newVoters: true, new(zab), settings))));
+    public void Without_a_quorum_of_the_old_voters_one_config_file_could_remove_the_other_servers() =>
+        Assert.Equal("ZAB-INV-32",
+            BrokenBy(new([1, 2, 3], [1], (zab, settings) => new AsksOnly(newVoters: true, new(zab), settings))));
 
     [Fact, Trait("Rule", "ZAB-VOTE-2"), Trait("Rule", "ZAB-INV-33")]
     public void If_a_quorum_of_empty_servers_could_vote_two_new_servers_would_replace_the_data() => Assert.Equal(
         "ZAB-INV-33", BrokenBy(new([1], [1, 2, 3], (zab, settings) => new(new FoundsByQuorum(zab), settings))));
 
     [Fact, Trait("Rule", "ZAB-RECONF-12"), Trait("Rule", "ZAB-LIVE-6")]
-    public void A_server_that_admits_only_its_own_voters_never_grows() => Assert.Equal("ZAB-LIVE-6",
+    public void An_ensemble_could_never_grow_if_servers_connected_only_to_current_voters() => Assert.Equal("ZAB-LIVE-6",
         BrokenBy(new([1], [1, 2, 3], (zab, settings) => new AdmitsOnlyVoters(new(zab), settings))));
 
     [Theory, Trait("Rule", "ZAB-RECONF-13")]
     [InlineData(7, false, false, true), InlineData(8, false, true, false)]
     [InlineData(7, true, false, false), InlineData(8, true, true, true)]
-    public void A_sole_voter_stops_for_a_majority_of_one_other_ensemble_or_for_a_sole_voter_that_prevails(
+    public void A_sole_voter_stops_if_another_ensemble_has_a_majority_or_another_sole_voter_takes_precedence(
         ulong idOfThird, bool areAlone, bool prevail, bool stops)
     {
         var rules = new FileEdit([1], [1, 2, 3]).RulesOf(new(1), isEdited: true, isFounder: true);
@@ -52,7 +54,7 @@ public class EditedFilesTests
     }
 
     [Theory, Trait("Rule", "ZAB-RECONF-11"), InlineData(true), InlineData(false)]
-    public void A_leader_changes_the_members_only_if_each_linked_member_has_sent_its_file(bool hasSent)
+    public void A_leader_changes_membership_only_if_every_connected_member_has_sent_its_config_file(bool hasSent)
     {
         var rules = new FileEdit([1, 2, 3], [2, 3]).RulesOf(new(3), isEdited: true, isFounder: true);
         var leader = Given.Established(Given.Server(3));

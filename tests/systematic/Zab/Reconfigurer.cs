@@ -29,7 +29,7 @@ public class ReconfigurerTests
         Assert.Equal("COORD-INV-35", BrokenBy((zab, settings) => new StartsAnyCopy(zab, settings)));
 
     [Fact, Trait("Rule", "COORD-CONFIG-4")]
-    public void A_server_that_forgets_its_client_port_loses_it_when_a_later_line_has_none() =>
+    public void A_server_that_forgets_its_client_port_loses_it_when_a_reconfig_omits_the_port() =>
         Assert.Equal("COORD-INV-35", BrokenBy((zab, settings) => new ForgetsClientPort(zab, settings)));
 
     [Fact, Trait("Rule", "COORD-CONFIG-3")]
