@@ -12,7 +12,7 @@ internal sealed class ClusterRun(
     KafkaClusterResource resource, ServerResource[] servers, TestClusterOptions options, IServiceProvider services)
     : IDisposable
 {
-    /// <summary>Leaders change by themselves, and tests make faults without the dashboard.</summary>
+    /// <summary>The state is polled, because elections and injected faults happen outside the dashboard.</summary>
     private static readonly TimeSpan Refresh = TimeSpan.FromMilliseconds(250);
 
     private readonly ResourceNotificationService _states = services.GetRequiredService<ResourceNotificationService>();

@@ -36,7 +36,7 @@ public static class KafkaClusterExtensions
         ];
         var check = $"{name}_check";
         builder.Services.AddHealthChecks().AddCheck(check, cluster.Resource.CheckHealth);
-        // The services own the run, so it also ends if a test disposes the application without stopping it.
+        // The DI container owns the cluster, so it stops even if a test only disposes the application.
         builder.Services.AddKeyedSingleton(name,
             (services, _) => new ClusterRun(cluster.Resource, servers, options, services));
         return cluster

@@ -9,7 +9,8 @@ namespace Reference.Broker;
 
 /// <summary>Runs what a <c>server.properties</c> describes: a broker, a controller, or both.</summary>
 /// <param name="folders">Returns the folder at a path of the settings, without creating it.</param>
-/// <param name="newBroker">Creates the broker, from the settings with what formatting has added.</param>
+/// <param name="newBroker">Creates the broker. Its settings include those stored by <c>kafka-storage
+/// format</c>.</param>
 internal sealed class KafkaNode(BrokerSettings settings, INetwork network, Func<string, IDisk> folders, IClock clock,
     ILoggerFactory logs, Func<BrokerSettings, KafkaBroker> newBroker) : IAsyncDisposable
 {
@@ -45,7 +46,7 @@ internal sealed class KafkaNode(BrokerSettings settings, INetwork network, Func<
                 Controller = new(settings, cluster, network, disk, clock, logs, Hooks);
                 _parts.Run(Controller.Failed);
             }
-            // A controller that has had a quorum stays, whoever has taken another's address since.
+            // Skip this check after the first quorum, so that KRaft at a peer's old address can't stop this node.
             if (Controller is not { HasJoinedBefore: true })
                 _parts.Run(new ControllerDialer(settings, ControllerPort.AsBroker, cluster, network, clock, log)
                     .RefuseKRaftAsync(_starting.Token));

@@ -7,16 +7,16 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Broker;
 
-/// <summary>Adds the names to a request that has only topics' ids, and the ids to its response. So ACLs and handlers
-/// treat all versions alike. A topic with an unknown id doesn't reach them.</summary>
+/// <summary>Resolves a request's topic ids to names, and adds the ids to its response, so that ACLs and handlers treat
+/// all versions alike. Unknown topic ids are rejected here.</summary>
 /// <remarks>Fetch isn't among these requests, because its sessions keep the ids.</remarks>
 internal sealed class TopicIdGate(IRequestHandler inner, BrokerCluster cluster) : IRequestHandler
 {
     private const short FirstProduceVersionWithIds = 13, FirstOffsetsVersionWithIds = 10;
     private const ErrorCode Unknown = ErrorCode.UnknownTopicId;
 
-    /// <summary>Learns of the batches that are refused here. Otherwise the producer's next batch could overtake them
-    /// once the id is known (REPL-IDEM-8).</summary>
+    /// <summary>Records the batches that are rejected here. Otherwise the producer's next batch could overtake them
+    /// once the topic id is known (REPL-IDEM-8).</summary>
     public LastRefusals? Refused { get; init; }
 
     /// <inheritdoc/>

@@ -11,7 +11,8 @@ internal sealed class OffsetTransactions(string id, ClusterClient cluster)
     private const int TimeoutMs = 4000, TransactionMs = 3000;
     private const sbyte GroupKey = 0, TransactionKey = 1;
 
-    /// <summary>Returns the first error, after which the transaction is left to its timeout or to the next.</summary>
+    /// <summary>Returns the first error. The transaction is then aborted by its timeout or the next
+    /// InitProducerId.</summary>
     public async Task<ErrorCode> CommitAsync(OffsetCommitRequest commit)
     {
         try

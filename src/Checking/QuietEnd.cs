@@ -7,13 +7,13 @@ namespace Reference.Checking;
 /// <param name="GoesOn">Selects the events that still happen between the ticks. Faults never do.</param>
 internal sealed record QuietEnd(int Tick, int Ticks = 1, Predicate<Move>? GoesOn = null)
 {
-    /// <summary>Ends the run of wrong code that is always busy, so that its clock never ticks.</summary>
+    /// <summary>Limits the run of a livelocked protocol, whose clock never ticks.</summary>
     public const int MaxSteps = 10_000;
 }
 
 /// <summary>A world with a progress property.</summary>
 internal interface IEndsQuietly
 {
-    /// <summary>The end that a random run gets after this state.</summary>
+    /// <summary>The fault-free final phase that a random run gets after this state.</summary>
     QuietEnd? QuietEnd { get; }
 }

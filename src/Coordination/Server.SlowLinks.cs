@@ -30,8 +30,8 @@ public partial class Server
         static bool IsPing(Pending one) => one is { Xid: PingXid, Request: PingRequest };
     }
 
-    /// <summary>A server's report of its active clients waits behind the writes that it forwards. The leader doesn't
-    /// count that time against the server's sessions.</summary>
+    /// <summary>A server's session heartbeats queue behind the writes that it forwards. The leader extends that
+    /// server's session deadlines by this delay.</summary>
     [Rule("COORD-SESSION-7")]
     protected virtual Leadership PauseTimeouts(Leadership l, ServerId server, Moment at)
     {

@@ -10,9 +10,8 @@ internal sealed record SearchLimits(int Runs, int? Preemptions, bool Reduces = t
 
 internal enum Trees { Both, Bounded, Unbounded }
 
-/// <summary>One exhaustive search. It has two trees: one of all schedules, and one whose bound on preemptions grows
-/// whenever it is finished. The first ends sooner, and the second finds the simplest bug and has a result at any time.
-/// </summary>
+/// <summary>An exhaustive search that interleaves an unbounded schedule tree with iterative preemption bounding. The
+/// former finishes sooner. The latter finds the simplest bug, and has a partial result at any time.</summary>
 internal sealed class Deepening
 {
     private const int SharedRuns = 200;
@@ -36,7 +35,7 @@ internal sealed class Deepening
         Restart();
     }
 
-    /// <summary>Says how simple the failed run is.</summary>
+    /// <summary>Text for the report on how many preemptions the failing run has.</summary>
     public string Remark { get; private set; } = "";
 
     public ExplorationResult Result
@@ -66,11 +65,11 @@ internal sealed class Deepening
     private IDecider Next =>
         _states ?? (IDecider)(_all is not null && (_limits.Trees != Trees.Both || IsTurnOfAll) ? _all : _bounded);
 
-    /// <summary>The trees take turns at first, which finds most bugs. The last third of the runs is for a bound.
-    /// </summary>
+    /// <summary>The two searches alternate at first, which finds most bugs. The bounded one gets the last third of the
+    /// runs.</summary>
     private bool IsTurnOfAll => _runs < _limits.Runs / 3 * 2 && (_runs % 2 == 0 || _runs >= SharedRuns);
 
-    /// <summary>Returns a failed run, with as few preemptions as the runs allow to find.</summary>
+    /// <summary>Returns a failing run, with the fewest preemptions that can be found within the run limit.</summary>
     public Failure? Run()
     {
         var failure = Explore(goesOn: () => true);

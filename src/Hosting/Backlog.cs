@@ -1,8 +1,8 @@
 namespace Reference.Hosting;
 
-/// <summary>Bounds the work that a server has accepted from all its connections, and hasn't answered yet. Beyond the
-/// limit, a connection that has its equal share must wait for its own responses. So one without a request in flight
-/// never waits, and no connection depends on another's progress.</summary>
+/// <summary>Limits a server's in-flight requests across all connections. Above the limit, a connection that has used
+/// its fair share must wait for its own responses. So an idle connection never waits, and no connection depends on
+/// another's progress.</summary>
 /// <param name="limit">The sum of the requests' weights.</param>
 [Rule("LIMIT-QUEUE-1")]
 internal sealed class Backlog(long limit)

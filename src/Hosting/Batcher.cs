@@ -1,7 +1,7 @@
 namespace Reference.Hosting;
 
-/// <summary>Keeps at most one request in flight for each key. What is asked for meanwhile goes into the next request
-/// together, and equal items only once. So callers that retry add nothing to the receiver's queue.</summary>
+/// <summary>Keeps at most one request in flight per key. Items submitted meanwhile are deduplicated and batched into
+/// the next request, so retries add nothing to the receiver's queue.</summary>
 /// <remarks>A caller never gets the result of a request that began before its call. Any thread can use this class.
 /// </remarks>
 [Rule("LIMIT-RETRY-1")]

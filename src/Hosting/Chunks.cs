@@ -4,8 +4,8 @@ internal static class Chunks
 {
     private const int Size = 400;
 
-    /// <summary>Asks for each item, some hundreds at a time. They share a round trip and a flush, and others get a turn
-    /// between two chunks.</summary>
+    /// <summary>Sends a request per item, in concurrent chunks. A chunk shares a round trip and a flush, and other
+    /// clients are served between chunks.</summary>
     public static async Task<TResult[]> InChunksAsync<T, TResult>(this IEnumerable<T> items, Func<T, Task<TResult>> ask)
     {
         List<TResult> results = [];

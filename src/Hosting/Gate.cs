@@ -1,6 +1,6 @@
 namespace Reference.Hosting;
 
-/// <summary>A lock that <see cref="LoopRule"/> sees, for code that has a disk in reach.</summary>
+/// <summary>A lock that <see cref="LoopRule"/> tracks, for code that can do disk I/O.</summary>
 internal sealed class Gate
 {
     private readonly Lock _lock = new();

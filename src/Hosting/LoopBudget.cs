@@ -2,9 +2,9 @@ using System.Buffers;
 
 namespace Reference.Hosting;
 
-/// <summary>Checks that an event loop does no work on a disk that grows with the data. What grows in a log is the
-/// number and the length of its numbered files, such as segments. So one piece of work may use two such files of each
-/// kind in a folder, which a roll needs, and may read each only so often as searches in an index do.</summary>
+/// <summary>Checks that an event loop's disk I/O doesn't grow with the data, that is, with the number or size of
+/// numbered files such as segments. One work item may use two such files of each kind per directory, enough for a
+/// segment roll, and may read each only as often as index lookups need.</summary>
 /// <remarks>It is checked while <see cref="LoopRule.IsOn"/>.</remarks>
 [Rule("LIMIT-LOOP-2")]
 internal static class LoopBudget
@@ -22,7 +22,7 @@ internal static class LoopBudget
 
     private static bool Applies => LoopRule.IsOn && LoopScope.IsInsideAny && !_isLifted;
 
-    /// <summary>Begins a piece of work: an item of a loop, or what a request asks of one partition.</summary>
+    /// <summary>Resets the budget for a new work item: an event, or one partition of a request.</summary>
     public static void Renew()
     {
         if (!LoopRule.IsOn) return;
@@ -59,7 +59,8 @@ internal static class LoopBudget
         foreach (var name in names) Count("list", $"{folder}/{name}");
     }
 
-    /// <summary>Precedes work that grows with the data, so that it fails on a loop however small the data is.</summary>
+    /// <summary>Call this before I/O that grows with the data. It fails on an event loop even if the data is
+    /// small.</summary>
     public static void AssertOutside(string what, string path)
     {
         if (Applies) LoopRule.Fail(Rule, what, path);

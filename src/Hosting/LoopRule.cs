@@ -1,10 +1,10 @@
 namespace Reference.Hosting;
 
-/// <summary>Checks that an event loop never waits for another thread's call to a disk. That call would pass for
-/// background work, so nobody would notice that the loop stalls.</summary>
-/// <remarks>An idle loop runs on any thread that posts to it, so hardly a lock is safe from it. The check is therefore
-/// stricter and simpler: no thread holds any lock while it calls a disk. A real server counts each
-/// <see cref="Gate"/>, and a simulated one also each plain <c>lock</c>.</remarks>
+/// <summary>Checks that an event loop never blocks on another thread's disk I/O. That I/O would look like background
+/// work, so the stall would go undetected.</summary>
+/// <remarks>An idle loop runs on any thread that posts to it, so almost any lock can block it. The check is therefore
+/// stricter and simpler: no thread holds a lock during disk I/O. A real server tracks each <see cref="Gate"/>, and a
+/// simulated one also each plain <c>lock</c>.</remarks>
 internal static class LoopRule
 {
     [ThreadStatic]
@@ -13,7 +13,7 @@ internal static class LoopRule
     /// <summary>Whether the rule is checked, for all servers of this process.</summary>
     public static bool IsOn { get; set; }
 
-    /// <summary>Hears of a breach before it is thrown, because the caller may be a task that nobody awaits.</summary>
+    /// <summary>Called with a violation before it is thrown, because the throwing task may never be awaited.</summary>
     public static Action<InvariantBrokenException>? Broken { get; set; }
 
     public static void NoteLock() => _locksHeld++;

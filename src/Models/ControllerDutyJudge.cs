@@ -8,8 +8,8 @@ using Step =
 
 namespace Reference.Models;
 
-/// <summary>Checks each step of the active controller against its duties in spec/proofs/Availability.dfy. Partitions
-/// that are being created, reassigned or deleted aren't checked.</summary>
+/// <summary>Checks each step of the active controller against its liveness obligations in spec/proofs/Availability.dfy.
+/// Partitions that are being created, reassigned or deleted aren't checked.</summary>
 [Rule("REPL-INV-30")]
 internal static class ControllerDutyJudge
 {
@@ -141,7 +141,8 @@ internal static class ControllerDutyJudge
     private static M._ILink LinkOf(Outbox outbox) => outbox.InFlight is not null ? new M.Link_Busy()
         : outbox.IsBackingOff ? new M.Link_Pausing() : new M.Link_Free();
 
-    /// <summary>Returns where each command was and is. A later one about its partition may stand in for it.</summary>
+    /// <summary>Returns each command's status before and after the step. A newer command for the same partition may
+    /// replace it.</summary>
     private static IEnumerable<(M._ICommand, M._ICommand)> FatesOfCommands(Outbox old, Outbox outbox)
     {
         var (queued, sent) = (QueuedIn(outbox).ToHashSet(), SentBy(outbox).ToHashSet());

@@ -7,8 +7,8 @@ using M = Reference.Models.Compiled.Failover;
 
 namespace Reference.Models;
 
-/// <summary>Checks each step of a ZAB server against its duties in spec/proofs/Failover.dfy. This class translates the
-/// step for the model, and the translation itself isn't proved.</summary>
+/// <summary>Checks each step of a ZAB server against its liveness obligations in spec/proofs/Failover.dfy. This class
+/// translates the step for the model, and the translation itself isn't proved.</summary>
 [Rule("ZAB-INV-30")]
 internal static class FailoverJudge
 {

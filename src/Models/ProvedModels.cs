@@ -42,13 +42,13 @@ internal static class ProvedModels
         };
     }
 
-    /// <summary>Asks only the model of safety, for a world that skips elections, or forgets heartbeats.</summary>
+    /// <summary>Checks only safety, for simulations that skip elections or omit heartbeats.</summary>
     public static Refusal? RefusesAsUnsafe(Zab.Peer core, Zab.NodeState before, Zab.Input input,
         Step<Zab.NodeState, Zab.Effect> step, ImmutableArray<string> checks) =>
         OperatingSystem.IsBrowser() || !IsChecked(core, checks) ? null : ZabJudge.Refuses(core, before, input, step);
 
-    /// <summary>A subclass may make progress in a way of its own, such as another order of votes. So it has our duties
-    /// only if the models are asked for as the sole judges.</summary>
+    /// <summary>Whether liveness is checked too. A subclass may make progress differently, such as by ordering votes
+    /// another way, so it is checked only if the proved model is the only requested check.</summary>
     private static bool HasDuties<TCore>(TCore core, ImmutableArray<string> checks) where TCore : class =>
         core.GetType() == typeof(TCore)
         || (!checks.IsDefault && checks is [ZabJudge.Invariant or PartitionJudge.Invariant]);

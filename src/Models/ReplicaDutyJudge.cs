@@ -8,8 +8,8 @@ using Step =
 
 namespace Reference.Models;
 
-/// <summary>Checks each step of a replica against its duties in spec/proofs/Availability.dfy. This class translates the
-/// step for the model, and the translation itself isn't proved.</summary>
+/// <summary>Checks each step of a replica against its liveness obligations in spec/proofs/Availability.dfy. This class
+/// translates the step for the model, and the translation itself isn't proved.</summary>
 [Rule("REPL-INV-30")]
 internal static class ReplicaDutyJudge
 {

@@ -19,9 +19,9 @@ namespace Reference.Simulation;
 /// <param name="Found">The schedule that breaks an invariant, which ends the search.</param>
 internal sealed record Exhaustion(long Schedules, IReadOnlySet<ulong> States, Finding? Found);
 
-/// <summary>The form of a scenario whose schedules Coyote can all try. It has the servers' cores without their hosts,
-/// and one of Coyote's operations for each node.</summary>
-/// <param name="Bugs">Bugs of the zoo that it finds.</param>
+/// <summary>A version of a scenario that is small enough for Coyote to try all schedules. It runs the servers' state
+/// machines without I/O, with one Coyote operation per node.</summary>
+/// <param name="Bugs">The ids of the known bugs that it finds.</param>
 internal sealed record SmallWorld(WorldEntry World, params string[] Bugs)
 {
     public static readonly ImmutableArray<SmallWorld> All =
@@ -80,7 +80,7 @@ internal sealed record SmallWorld(WorldEntry World, params string[] Bugs)
             }
             catch (InvalidOperationException) when (_found is not null)
             {
-                // The world's own account of the schedule says more than Coyote's.
+                // The model's own trace of the failure is more useful than Coyote's.
             }
             return new(_schedules, _states, _found);
         }

@@ -6,17 +6,17 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Testing;
 
-/// <summary>Stands between one process of a broker and its clients. It lists their requests, and applies the test's
-/// limits, faults and delays. The requests of other brokers pass untouched.</summary>
+/// <summary>Intercepts a broker's client requests, records them, and applies the test's version limits, faults and
+/// delays. Inter-broker requests pass untouched.</summary>
 internal sealed class Interceptor(Surroundings cluster, BrokerNode node, ProcessClock clock, Action<string> log)
 {
     public IRequestHandler Around(IRequestHandler broker) => new Handler(this, broker);
 
-    /// <summary>A login has already dealt with its request, so no error can be injected.</summary>
+    /// <summary>The SASL layer has already processed the request, so no error can be injected.</summary>
     public ValueTask<Message?> OnLoginResponse(Api api, Message response, Caller caller) =>
         Serve(api, request: null, caller, _ => new(response));
 
-    /// <param name="respond">Returns the response. It gets the one with a fault's error, or null.</param>
+    /// <param name="respond">Produces the response. Its argument is an injected error response, or null.</param>
     private ValueTask<Message?> Serve(
         Api api, Message? request, Caller caller, Func<Message?, ValueTask<Message?>> respond)
     {
@@ -43,7 +43,7 @@ internal sealed class Interceptor(Surroundings cluster, BrokerNode node, Process
 
     /// <summary>Lets the request take effect first. A cancelled response makes the broker close the connection.
     /// </summary>
-    /// <param name="shiftMs">Turns the machine's time at which the response is ready into the delays' start.</param>
+    /// <param name="shiftMs">Added to the system time at which the response is ready, to get the delay's start.</param>
     private async ValueTask<Message?> DeliverAsync(
         ValueTask<Message?> responding, RequestFault? fault, long shiftMs, CancellationToken closed)
     {

@@ -7,7 +7,7 @@ internal sealed class ResponseDelay
 {
     private Setting _setting = new(TimeSpan.Zero, new());
 
-    /// <summary>Also ends the waits for the last delay.</summary>
+    /// <summary>Also releases the responses that the previous delay is holding back.</summary>
     public void Set(TimeSpan delay) => Interlocked.Exchange(ref _setting, new(delay, new())).Replaced.Cancel();
 
     /// <summary>Waits for a response's own delay, and then for the broker's. It never throws.</summary>

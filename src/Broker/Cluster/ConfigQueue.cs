@@ -2,11 +2,11 @@ using Reference.Hosting;
 
 namespace Reference.Broker.Cluster;
 
-/// <summary>Lets concurrent requests share a writer of settings. Otherwise each change of a znode would make all others
-/// begin again. A wide request goes in chunks, and only changes of other entities get in between.</summary>
+/// <summary>Batches the config changes of concurrent requests. Otherwise each write of a znode would force the other
+/// writers to retry. A large request is split into chunks, between which only other entities can change.</summary>
 internal sealed class ConfigQueue(Func<IReadOnlyCollection<ConfigEdit>, Task<bool>> store)
 {
-    /// <summary>The key is true for brokers' settings, whose checks may wait for DNS or a key store.</summary>
+    /// <summary>The key is true for broker configs, whose validation may block on DNS or a keystore.</summary>
     private readonly Batcher<bool, ConfigEdit, bool> _writes = new((_, edits) => store(edits));
 
     /// <summary>For each entity, the latest request that hasn't queued all its chunks yet.</summary>

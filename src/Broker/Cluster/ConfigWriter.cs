@@ -21,15 +21,15 @@ internal sealed class ConfigEdit(string entity, Func<Config, Config?> change)
     /// <summary>What <see cref="Change"/> has last returned.</summary>
     public Config? Result { get; set; }
 
-    /// <summary>Why the ensemble hasn't stored the result. NoNode means that the topic doesn't exist.</summary>
+    /// <summary>Why ZooKeeper rejected the write. NoNode means that the topic doesn't exist.</summary>
     public ZooKeeperException? Refusal { get; set; }
 
-    /// <summary>Returns one edit that makes several of one entity in order.</summary>
+    /// <summary>Combines several edits of the same entity into one edit that applies them in order.</summary>
     public static ConfigEdit Merge(IGrouping<string, ConfigEdit> edits) => new(edits.Key, stored => edits.Aggregate(
         (Config?)null, (changed, edit) => (edit.Result = edit.Change(changed ?? stored)) ?? changed));
 }
 
-/// <summary>Stores changes of settings, many in one transaction, each with the notification for all brokers.</summary>
+/// <summary>Writes config changes in ZooKeeper multi operations, together with their change notifications.</summary>
 internal sealed class ConfigWriter(ZooKeeperClient client, bool mayShareNotifications = false)
 {
     /// <summary>A larger transaction would keep the ensemble's other clients waiting.</summary>
@@ -57,7 +57,7 @@ internal sealed class ConfigWriter(ZooKeeperClient client, bool mayShareNotifica
             }
             catch (ZooKeeperException e) when (!EnsembleTroubles.IsConnectionLost(e))
             {
-                // A try that is too large for a lowered jute.maxbuffer costs connections.
+                // Split faster, because each attempt that exceeds a lowered jute.maxbuffer drops the connection.
                 var parts = e.Error == ZooKeeperError.TooLarge ? 16 : 2;
                 if (edits.Length > 1)
                     foreach (var part in edits.Chunk((edits.Length + parts - 1) / parts))
@@ -70,9 +70,9 @@ internal sealed class ConfigWriter(ZooKeeperClient client, bool mayShareNotifica
             e.Error is ZooKeeperError.BadVersion or ZooKeeperError.NodeExists or ZooKeeperError.NotEmpty;
     }
 
-    /// <summary>Returns false if it had to create folders first.</summary>
-    /// <remarks>A znode that is created again starts at version 0 again. So each deletion raises the version of the
-    /// folder, such as <c>/config/users</c>, and each write depends on that version too.</remarks>
+    /// <summary>Returns false if it had to create parent znodes, and the caller must retry.</summary>
+    /// <remarks>A recreated znode restarts at version 0. So each deletion increments the version of an ancestor, such
+    /// as <c>/config/users</c>, and each write is conditional on that version too.</remarks>
     [Rule("CTRL-CONFIG-3"), Rule("CTRL-CONFIG-6")]
     private async Task<bool> TryStoreAsync(ConfigEdit[] edits)
     {
@@ -121,7 +121,7 @@ internal sealed class ConfigWriter(ZooKeeperClient client, bool mayShareNotifica
         return stat is { } old ? new SetDataOperation(path, data, old.Version) : new CreateOperation(path, data);
     }
 
-    /// <summary>Deletes the users whose last client has gone, unless they have settings of their own.</summary>
+    /// <summary>Deletes the znodes of users that have no client configs left, and no configs of their own.</summary>
     private async Task DeleteEmptyUsersAsync(ConfigEdit[] edits)
     {
         string[] users =
@@ -143,7 +143,7 @@ internal sealed class ConfigWriter(ZooKeeperClient client, bool mayShareNotifica
         var errors = await Task.WhenAll([.. missing.Select(path => ErrorOf(client.CreateAsync(path, Blob.None)))])
             .ConfigureAwait(false);
 
-        // Another client may be faster, or may just have deleted an empty user.
+        // Another client may have created the znode first, or may just have deleted an empty user znode.
         foreach (var (path, error) in missing.Zip(errors))
             if (error is { Error: not ZooKeeperError.NodeExists }
                 && !(error.Error == ZooKeeperError.NoNode && path.Split('/') is [_, _, "users", _, _]))

@@ -7,8 +7,8 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Broker.Cluster;
 
-/// <summary>Handles UpdateFeatures. Any broker can, because a write names the epoch of the levels that it has
-/// checked.</summary>
+/// <summary>Handles UpdateFeatures. Any broker can do so, because the write is conditional on the feature epoch that it
+/// validated.</summary>
 internal sealed class FeatureRequests(BrokerCluster cluster, FeatureWatch watch, IClock clock)
 {
     private const int PeerResponseMs = 5000;
@@ -66,7 +66,7 @@ internal sealed class FeatureRequests(BrokerCluster cluster, FeatureWatch watch,
         }
     }
 
-    /// <summary>The whole of a long name would make a message that no response can hold.</summary>
+    /// <summary>Truncates a feature name, so that the error message fits into a response.</summary>
     private static string Shortened(string name) => string.Concat(name.EnumerateRunes().Take(100));
 
     [Rule("CTRL-FEATURE-4")]

@@ -63,8 +63,7 @@ internal sealed class FeatureWatch(BrokerCluster cluster, ILogger log) : ISessio
 
     private void Reload() => cluster.Background.Run(cluster.Insist("follow the cluster's features", ReadAsync));
 
-    /// <summary>A broker stores the cluster's id only after this, so whoever finds the id also finds the levels.
-    /// </summary>
+    /// <summary>Runs before the cluster id is stored, so a broker that finds the id also finds the levels.</summary>
     [Rule("CTRL-FEATURE-2")]
     private static async Task<bool> FinalizeIfNewAsync(ZooKeeperClient client) =>
         await client.ExistsAsync(MetadataKey.Cluster.Path).ConfigureAwait(false) is null

@@ -28,7 +28,8 @@ internal static class FeatureZnode
         }
     }
 
-    /// <summary>Stores levels. Returns false if the stored ones no longer have their epoch.</summary>
+    /// <summary>Writes the feature levels. Returns false if the stored epoch has changed since they were
+    /// read.</summary>
     public static async Task<bool> TryWriteAsync(ZooKeeperClient client, FinalizedFeatures features)
     {
         var data = Blob.Wrap(ZnodeJson.Json(w =>

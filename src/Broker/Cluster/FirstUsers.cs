@@ -3,11 +3,10 @@ using Reference.Clients.ZooKeeper;
 
 namespace Reference.Broker.Cluster;
 
-/// <summary>Stores the SCRAM credentials with which a cluster begins.</summary>
+/// <summary>Stores a new cluster's initial SCRAM credentials.</summary>
 internal static class FirstUsers
 {
-    /// <summary>Exists once they are stored. Otherwise each start would bring back a user who has been deleted.
-    /// </summary>
+    /// <summary>Marks that the credentials were stored. Otherwise each restart would recreate deleted users.</summary>
     private const string Stored = "/cluster/first_users";
 
     public static async Task StoreAsync(ZooKeeperClient client, ImmutableArray<FirstUser> users)

@@ -10,8 +10,8 @@ namespace Reference.Broker.Cluster;
 /// <param name="maxPartitions">The size of the largest page.</param>
 internal sealed class PartitionPages(ClusterView view, int maxPartitions)
 {
-    /// <summary>Whether the client may describe a topic. Others count towards no page, and no cursor names them.
-    /// </summary>
+    /// <summary>Whether the client may describe a topic. Unauthorized topics don't count towards the page size, and
+    /// never appear in a cursor.</summary>
     public Func<string, bool> MaySee { get; init; } = _ => true;
 
     public Func<string, int> OperationsOn { get; init; } = _ => MetadataAnswer.AllOnTopic;

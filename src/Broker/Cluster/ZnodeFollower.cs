@@ -4,8 +4,7 @@ using Reference.Hosting;
 
 namespace Reference.Broker.Cluster;
 
-/// <summary>Repeats a read of znodes after each new connection and each of its watches' events, one at a time.
-/// </summary>
+/// <summary>Rereads znodes after each reconnect and each watch event. Only one read runs at a time.</summary>
 /// <param name="task">What the read is for, as it follows "can't" in the log.</param>
 internal sealed class ZnodeFollower(string task, IClock clock, ILogger log) : ISessionListener
 {

@@ -6,7 +6,7 @@ namespace Reference.Broker.Connections;
 internal static class ResponseFrames
 {
     /// <param name="header">The header of the request.</param>
-    /// <param name="isBare">Whether only the response's token is sent, as in a login after handshake 0.</param>
+    /// <param name="isBare">Whether to send only the raw SASL token, as after SaslHandshake v0.</param>
     public static void Response(
         this WireWriter writer, Api api, RequestHeader header, Message answer, bool isBare = false)
     {

@@ -3,8 +3,8 @@ using Reference.Hosting;
 
 namespace Reference.Broker.Nodes;
 
-/// <summary>The connections that a <see cref="ControllerPort"/> has admitted for one purpose, until the ensemble server
-/// closes them.</summary>
+/// <summary>The broker or quorum connections that a <see cref="ControllerPort"/> has authorized. They are tracked until
+/// the ensemble server closes them.</summary>
 internal sealed class AdmittedConnections : IDisposable
 {
     private readonly object _gate = new();
@@ -29,7 +29,7 @@ internal sealed class AdmittedConnections : IDisposable
         return true;
     }
 
-    /// <summary>Ends the connections whose principals are no longer admitted.</summary>
+    /// <summary>Aborts the connections whose principals are no longer authorized.</summary>
     public void Review()
     {
         List<Connection> refused;

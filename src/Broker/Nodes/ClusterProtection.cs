@@ -4,19 +4,19 @@ using Reference.Replication.Access;
 
 namespace Reference.Broker.Nodes;
 
-/// <summary>The <see cref="Protection"/> of all running servers, and what follows from it.</summary>
+/// <summary>Compares the authorization settings (<see cref="Protection"/>) of all running servers.</summary>
 internal sealed record ClusterProtection(ImmutableArray<Protection> Servers)
 {
     /// <summary>The ids of the controllers that are members, whether they run or not.</summary>
     public ImmutableArray<int> Members { get; init; } = [];
 
-    /// <summary>Whether each member, and each broker that was seen registered, has published its protection.
-    /// </summary>
+    /// <summary>Whether all controllers, and all brokers that were seen registered, have published their
+    /// settings.</summary>
     public bool IsComplete { get; init; }
 
     private IEnumerable<Protection> Brokers => Servers.Where(server => !server.IsController);
 
-    /// <summary>Returns whom a controller without an authorizer admits from now on, or null for everybody.</summary>
+    /// <summary>Returns the principals that a controller without an authorizer accepts, or null for all.</summary>
     [Rule("CTRL-NODE-5")]
     public ImmutableArray<string>? AdmittedBy(Protection controller)
     {
@@ -28,7 +28,7 @@ internal sealed record ClusterProtection(ImmutableArray<Protection> Servers)
         var ofControllers = Members.Concat(Servers.Except(Brokers).Select(server => server.Id))
             .Select(id => controller.Nodes.GetValueOrDefault(id)).OfType<string>().ToList();
 
-        // Closing the port must lock out no node, whichever brokers run when it returns.
+        // Restricting access must not lock out a node, whichever brokers are running when it restarts.
         var coversAll = IsComplete && Servers.All(server => server.OwnPrincipal is not null)
             && controller.Nodes.Values.Except(ofControllers).All(node => lists.TrueForAll(list => list.Contains(node)));
         if (controller.SuperUsers is null && !coversAll) return null;
@@ -36,7 +36,7 @@ internal sealed record ClusterProtection(ImmutableArray<Protection> Servers)
         return [.. lists.SelectMany(list => list).Union(ofControllers).Union(ofBrokers).Order(StringComparer.Ordinal)];
     }
 
-    /// <summary>Says at which server a client gets more than some broker's ACLs give it, or returns null.</summary>
+    /// <summary>Describes a server at which a client can bypass some broker's ACLs, or returns null.</summary>
     [Rule("CTRL-NODE-6")]
     public string? MismatchUnder(AclTable acls)
     {
@@ -47,8 +47,8 @@ internal sealed record ClusterProtection(ImmutableArray<Protection> Servers)
             .FirstOrDefault(excess => excess is not null);
     }
 
-    /// <summary>Whoever may alter the cluster can write ACLs through the broker, and so gains nothing elsewhere.
-    /// </summary>
+    /// <summary>Ignores principals with Alter on the cluster, because they can already grant themselves any
+    /// ACL.</summary>
     private string? Excess(Protection server, Protection broker, AclTable acls, HashSet<string> nodes)
     {
         var mayAllAlter = broker.AllowsEveryone && MayAlter("") == AccessVerdict.NoAclFound;

@@ -8,10 +8,9 @@ using Reference.Hosting.Tls;
 
 namespace Reference.Broker.Nodes;
 
-/// <summary>Knows whom a controller's port admits. Whoever is admitted can change all metadata, the ACLs too, so a
-/// controller without an authorizer follows those of the brokers.</summary>
-/// <remarks>The port opens before there is a quorum to ask, so the answer is kept in the file <c>admitted</c>.
-/// </remarks>
+/// <summary>Decides which principals may use the controller listener. They can change all metadata, including ACLs, so
+/// a controller without an authorizer adopts the brokers' <c>super.users</c>.</summary>
+/// <remarks>The listener opens before there is a quorum, so the list is cached in the file <c>admitted</c>.</remarks>
 internal sealed class ControllerAccess
 {
     private const string Name = "admitted";
@@ -29,7 +28,7 @@ internal sealed class ControllerAccess
     {
         (_settings, _disk, _clock, _log) = (settings, disk, clock, log);
         _authenticates = settings.Node!.Listeners.Any(listener => Authenticates(listener.Name));
-        // Before its first quorum, a controller may have taken the list of one with a leftover folder.
+        // Ignore a list stored before the first quorum: it may come from a peer with an earlier cluster's data.
         var stored = isNew || !disk.Exists(Name) ? null : Protection.Parse(NodeFile.Read(disk, Name,
             "Give this controller the brokers' authorizer.class.name and super.users, and then delete this file"));
         _own = stored ?? new(settings.BrokerId, IsController: true, null)
@@ -52,8 +51,8 @@ internal sealed class ControllerAccess
 
     private bool FollowsBrokers => _authenticates && _settings.Authorizer is null;
 
-    /// <summary>The principal with which this node connects, if its file shows that. A cluster works only if it gets
-    /// through, so it needn't be a super user.</summary>
+    /// <summary>The principal with which this node connects, if its config shows it. It is always allowed, even if it
+    /// is no super user, because the cluster can't work otherwise.</summary>
     private string[] OwnPrincipal => _settings.Node!.ListenerNames[0] is var first && !Authenticates(first)
         ? [Caller.Anonymous]
         : _settings.Logins.Own.GetValueOrDefault(first)?.User is { } user ? [$"User:{user}"] : [];
@@ -66,8 +65,8 @@ internal sealed class ControllerAccess
         : $"{principal} isn't in super.users of the running brokers. If it is a node, give this controller "
             + "authorizer.class.name and super.users of its own, or add it to a broker that is admitted";
 
-    /// <summary>A new folder may replace a lost one, so its controller admits whom another admits. It admits everybody
-    /// only if all voters are new.</summary>
+    /// <summary>An empty data directory may replace a lost one, so its controller copies the allowed principals from a
+    /// peer. It defaults to allowing everybody only if all voters are new.</summary>
     [Rule("CTRL-NODE-5")]
     public async Task DecideAsync(ControllerDialer controllers, CancellationToken closing)
     {

@@ -20,7 +20,7 @@ internal sealed class ControllerDialer(
 {
     private const int BetweenReportsMs = 10_000, BetweenProbesMs = 500, ProbeMs = 5000, MaxAnswerBytes = 1 << 20;
 
-    /// <summary>Vote, which only Raft has.</summary>
+    /// <summary>The API key of Vote, which only KRaft controllers serve.</summary>
     private const ApiKey OfRaft = (ApiKey)52;
 
     private readonly INetwork _secured =
@@ -40,7 +40,7 @@ internal sealed class ControllerDialer(
     public Task<IConnection> ConnectAsync(string host, int port, CancellationToken cancellation) =>
         ConnectAsync(host, port, purpose, answer => answer is "", cancellation);
 
-    /// <summary>Asks controllers whom they admit, and returns the answers that come in time.</summary>
+    /// <summary>Asks controllers for their allowed principals, and returns the responses that arrive in time.</summary>
     public async Task<Protection[]> InquireAsync(IEnumerable<(string Host, int Port)> asked)
     {
         using var late = new CancellationTokenSource();
@@ -66,8 +66,8 @@ internal sealed class ControllerDialer(
             answer == ControllerPort.NoPurpose ? Protection.OfOlderRelease : Protection.Parse(answer);
     }
 
-    /// <summary>Asks each controller until it has answered once, and completes when all have or when cancelled.
-    /// </summary>
+    /// <summary>Checks that no configured controller runs Apache Kafka. Retries until each has responded once, or until
+    /// cancelled.</summary>
     /// <exception cref="UserError">A controller is one of Kafka's.</exception>
     [Rule("CTRL-NODE-3")]
     public async Task RefuseKRaftAsync(CancellationToken cancellation)
@@ -79,7 +79,7 @@ internal sealed class ControllerDialer(
                 + "cluster, and copy the records over");
     }
 
-    /// <summary>Passes a client's request on to the controller that leads.</summary>
+    /// <summary>Forwards a client's DescribeQuorum to the quorum leader.</summary>
     public async Task<DescribeQuorumResponse> DescribeQuorumAsync(DescribeQuorumRequest request)
     {
         if (request.Topics is not [{ Name: DescribeQuorumRequest.MetadataTopic, Partitions: [{ Index: 0 }] }])
@@ -120,7 +120,7 @@ internal sealed class ControllerDialer(
         return null;
     }
 
-    /// <summary>Returns the address if it is that of one of Kafka's controllers.</summary>
+    /// <summary>Returns the address if an Apache Kafka KRaft controller listens there, and null otherwise.</summary>
     private async Task<string?> ProbeAsync(string host, int port, CancellationToken cancellation)
     {
         do
@@ -174,15 +174,15 @@ internal sealed class ControllerDialer(
         writer.EndFrame();
         await connection.SendAsync(writer).ConfigureAwait(false);
 
-        // The other side sends nothing more before we do, so this reader takes no bytes of the next protocol.
+        // The peer sends nothing more until we do, so this reader can't consume bytes of the next protocol.
         using var frames = new FrameSource(connection, MaxAnswerBytes);
         using var answer = await frames.ReadAsync().ConfigureAwait(false) ?? throw new MalformedFrameException(
             "it closed the connection. Its listener may need TLS or a login, or be that of a broker or of KRaft");
         return Encoding.UTF8.GetString(answer.Bytes.Span);
     }
 
-    /// <summary>Callers take a failure for an outage and try again in silence, but a refusal needs an operator.
-    /// </summary>
+    /// <summary>Logs a rejection, which an operator must fix. Callers treat it as an outage and retry
+    /// silently.</summary>
     private void Report(string address, string reason)
     {
         if (clock.NowMs < Volatile.Read(ref _nextReportMs)) return;

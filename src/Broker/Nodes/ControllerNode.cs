@@ -11,8 +11,7 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Broker.Nodes;
 
-/// <summary>The role <c>controller</c> of a file that was written for KRaft: an ensemble server behind the controller's
-/// listener.</summary>
+/// <summary>Implements <c>process.roles=controller</c>: a ZooKeeper server behind the controller listener.</summary>
 [Rule("CTRL-NODE-1")]
 internal sealed class ControllerNode : IAsyncDisposable
 {
@@ -56,7 +55,7 @@ internal sealed class ControllerNode : IAsyncDisposable
         _parts.Run(_session.Faulted);
         _parts.Run(Joined = JoinAsync());
 
-        // Stores what the cluster begins with, as a starting broker does.
+        // Writes the cluster's initial znodes, as a starting broker does.
         async Task JoinAsync()
         {
             await _access.DecideAsync(_controllers, _closing.Token).ConfigureAwait(false);
@@ -107,7 +106,7 @@ internal sealed class ControllerNode : IAsyncDisposable
         MinSessionTimeout = 1,
         MaxSessionTimeout = int.MaxValue,
         MaxClientCnxns = 0,
-        // The controller's port takes the place of both of ZooKeeper's.
+        // The controller listener replaces ZooKeeper's client port and quorum port.
         IsBehindController = true,
         ClientAddress = new(IPAddress.Any, 0),
         QuorumListenOnAllIPs = true,

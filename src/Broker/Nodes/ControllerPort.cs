@@ -10,12 +10,11 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Broker.Nodes;
 
-/// <summary>The network of an ensemble server that has only a controller's listeners, where ZooKeeper has one port for
-/// servers and another for clients.</summary>
-/// <remarks>A connection begins as one to a broker does, with TLS and a SASL login if the listener has them. Then a
-/// node sends an <see cref="Introduction"/>, whose client id is its purpose, a blank, and its cluster's id. The answer
-/// is a frame with the reason for a refusal. If that is empty, the connection goes on in the protocol between servers,
-/// or in ZooKeeper's. An inquiry is answered with the controller's <see cref="Protection"/> instead.</remarks>
+/// <summary>Multiplexes ZooKeeper's quorum port and client port over the controller listeners.</summary>
+/// <remarks>A connection begins like one to a broker, with TLS and SASL if the listener uses them. Then the node sends
+/// an <see cref="Introduction"/>, whose client id is the connection's purpose, a space, and the cluster id. The
+/// response is a frame with an error message. If that is empty, the connection switches to the quorum protocol or to
+/// ZooKeeper's client protocol. An inquiry gets the controller's <see cref="Protection"/> instead.</remarks>
 internal sealed class ControllerPort : INetwork, IDisposable
 {
     public const ApiKey Introduction = (ApiKey)short.MaxValue;
@@ -37,7 +36,7 @@ internal sealed class ControllerPort : INetwork, IDisposable
     private readonly AdmittedConnections _servers = new(), _brokers = new();
     private readonly CancellationTokenSource _closing = new();
 
-    /// <summary>The connections that haven't introduced themselves, the oldest first.</summary>
+    /// <summary>The connections that haven't completed the handshake, oldest first.</summary>
     private readonly List<IConnection> _strangers = [];
 
     /// <exception cref="UserError">A port or a store can't be used.</exception>
@@ -126,8 +125,8 @@ internal sealed class ControllerPort : INetwork, IDisposable
         connection.Dispose();
     }
 
-    /// <summary>Closes the oldest stranger if there are too many. Refusing the newest instead would let idle
-    /// connections lock out real nodes.</summary>
+    /// <summary>Closes the oldest connection if too many handshakes are pending. Rejecting the newest instead would let
+    /// idle connections lock out real nodes.</summary>
     private void AddStranger(IConnection connection)
     {
         IConnection oldest;
@@ -142,7 +141,7 @@ internal sealed class ControllerPort : INetwork, IDisposable
         oldest.Abort();
     }
 
-    /// <summary>SCRAM's credentials are behind this port, so nobody can log in to it with them.</summary>
+    /// <summary>SCRAM can't be used on this listener, because reading its credentials requires this listener.</summary>
     private sealed class NoStoredUsers : IStoredUsers
     {
         public string Seed { get; } = Convert.ToHexString(SecureRandom.Bytes(16));

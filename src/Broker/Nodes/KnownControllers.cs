@@ -10,9 +10,10 @@ using Reference.Hosting;
 
 namespace Reference.Broker.Nodes;
 
-/// <summary>The controllers that a node can connect to: those of its file, and the members that they name.</summary>
-/// <remarks>A broker keeps the latter in the file <c>controllers</c>, below the list from which it has learnt them.
-/// They count only while that list stays the same, or a copy of the folder would find the original cluster.</remarks>
+/// <summary>The controllers that a node can connect to: the configured ones, and those discovered through
+/// them.</summary>
+/// <remarks>A broker caches the discovered ones in the file <c>controllers</c>, after the configured list. The cache is
+/// ignored if that list changes. Otherwise a copied log directory would connect to the original cluster.</remarks>
 [Rule("CTRL-NODE-4")]
 internal sealed class KnownControllers(NodeSettings node, IClock clock, ILogger log)
 {
@@ -26,7 +27,7 @@ internal sealed class KnownControllers(NodeSettings node, IClock clock, ILogger 
 
     public IEnumerable<(string Host, int Port)> Unlisted() => _unlisted.Select(voter => (voter.Host, voter.Port));
 
-    /// <summary>Takes what an earlier process has stored in a folder, and stores later changes there.</summary>
+    /// <summary>Loads the cached controllers from a directory, and saves later changes there.</summary>
     public void KeepIn(IDisk disk)
     {
         _disk = disk;
@@ -57,7 +58,7 @@ internal sealed class KnownControllers(NodeSettings node, IClock clock, ILogger 
     /// <summary>Returns false if the file couldn't be written.</summary>
     private bool Learn(Voter[] members)
     {
-        // What a controller on another machine calls localhost may be another cluster here.
+        // Ignore localhost addresses from a remote controller: on this machine, they may belong to another cluster.
         var isNear = node.Controllers.Any(at => IsLocal(at.Host));
         var unlisted = Array.FindAll(members,
             member => !node.Controllers.Contains((member.Host, member.Port)) && (isNear || !IsLocal(member.Host)));

@@ -3,7 +3,7 @@ using Reference.Hosting;
 
 namespace Reference.Broker.Nodes;
 
-/// <summary>A node's file with a <see cref="SealedText"/>.</summary>
+/// <summary>Reads and writes a node's small checksummed files. See <see cref="SealedText"/>.</summary>
 internal static class NodeFile
 {
     public static void Replace(IDisk disk, string name, string text) =>

@@ -9,7 +9,7 @@ using Reference.Wire.Protocol;
 namespace Reference.Broker.Nodes;
 
 /// <summary>Serves a connection to a <see cref="ControllerPort"/> while it speaks Kafka's protocol.</summary>
-/// <param name="desk">The listener's logins, or null if it has no SASL.</param>
+/// <param name="desk">The listener's SASL authenticator, or null if it has no SASL.</param>
 internal sealed class NodeGreeting(IConnection connection, BrokerSettings settings, string cluster,
     ControllerAccess access, LoginDesk? desk, AuditLog audit, Func<DescribeQuorumResponse> describe)
     : ILoginAnswers, IDisposable
@@ -22,7 +22,7 @@ internal sealed class NodeGreeting(IConnection connection, BrokerSettings settin
 
     private readonly WireWriter _answers = new();
 
-    /// <summary>Returns the node that is admitted, or null if the connection must end.</summary>
+    /// <summary>Returns the purpose and principal of an authorized node, or null to close the connection.</summary>
     /// <exception cref="MalformedRequestException">A controller doesn't serve the request.</exception>
     public async Task<(string Purpose, string Principal)?> RunAsync()
     {

@@ -5,8 +5,8 @@ using Reference.Hosting;
 
 namespace Reference.Broker.Nodes;
 
-/// <summary>The folders of a node whose file was written for KRaft. Like Kafka's, they must be formatted before the
-/// first start, so that a forgotten mount doesn't pass for a new node.</summary>
+/// <summary>The directories of a node with <c>process.roles</c>. As in Kafka, they must be formatted before the first
+/// start, so that a missing mount isn't mistaken for a new node.</summary>
 /// <remarks>Formatting writes a broker's <c>meta.properties</c> into each folder. <c>bootstrap.properties</c> beside
 /// it marks the folder as a node's, and has what the cluster begins with: <c>version=1</c>, <c>voters</c>, and
 /// <c>user.NAME/MECHANISM</c> for each credential.</remarks>
@@ -101,8 +101,8 @@ internal sealed class NodeStorage(BrokerSettings settings, Func<string, IDisk> f
         return blank;
     }
 
-    /// <summary>Returns the cluster's id, and the settings with what formatting has added. This method only reads.
-    /// </summary>
+    /// <summary>Returns the cluster id, and the settings plus the initial voters and users from formatting. This method
+    /// only reads.</summary>
     /// <exception cref="UserError">The folders aren't formatted for this node.</exception>
     [Rule("CTRL-NODE-3")]
     public (string Cluster, BrokerSettings Settings) Open()

@@ -5,21 +5,22 @@ using Reference.Hosting;
 
 namespace Reference.Broker.Nodes;
 
-/// <summary>What a broker or a controller tells the others about who may do everything at its ports.</summary>
-/// <param name="SuperUsers">Those principals, or null for all who get through its listeners.</param>
+/// <summary>The authorization settings that a broker or controller publishes to the other servers.</summary>
+/// <param name="SuperUsers">The principals with full access, or null if every connected client has it.</param>
 internal sealed record Protection(int Id, bool IsController, ImmutableArray<string>? SuperUsers)
 {
-    /// <summary>Stands for a controller that doesn't understand the question.</summary>
+    /// <summary>Represents a controller of an older release, which can't report these settings.</summary>
     public static readonly Protection OfOlderRelease = new(-1, IsController: true, null);
 
     /// <summary>A broker's <c>allow.everyone.if.no.acl.found</c>.</summary>
     public bool AllowsEveryone { get; init; }
 
-    /// <summary>The principals that nodes have at the controllers' listener, by <c>node.id</c>. A broker names its
-    /// own, and a controller all that it has heard of, so that a node's is known while it is down.</summary>
+    /// <summary>Each node's principal on the controller listener, by <c>node.id</c>. A broker lists only its own. A
+    /// controller lists all that it has seen, so that they stay known while a node is down.</summary>
     public ImmutableSortedDictionary<int, string> Nodes { get; init; } = ImmutableSortedDictionary<int, string>.Empty;
 
-    /// <summary>Whether a controller on a new folder has yet to learn whom to admit.</summary>
+    /// <summary>Whether a controller with an empty data directory is still waiting for the allowed
+    /// principals.</summary>
     public bool IsUndecided { get; init; }
 
     /// <summary>In a controller's answer to an inquiry, the principal of the node that has asked.</summary>

@@ -22,8 +22,8 @@ internal sealed class ProtectionWatch(BrokerCluster cluster, ControllerDialer? c
     public string? Mismatch =>
         acls is not null && _seen?.MismatchUnder(acls()) is { } why ? $"ACLs can be bypassed: {why}" : null;
 
-    /// <summary>Returns when the others can know this broker's protection, and the controllers have had a moment to
-    /// adopt it.</summary>
+    /// <summary>Returns once this broker's authorization settings are published, and the controllers have had a moment
+    /// to adopt them.</summary>
     public async Task StartAsync(EnsembleSession session, CancellationToken closing)
     {
         var follower = new ZnodeFollower("compare the servers' authorizers", clock, log);
@@ -36,8 +36,8 @@ internal sealed class ProtectionWatch(BrokerCluster cluster, ControllerDialer? c
         cluster.Background.Run(ReportAsync(closing));
     }
 
-    /// <summary>Nodes publish only once the first broker with an authorizer has asked, and a controller's list may
-    /// follow from this broker's.</summary>
+    /// <summary>Whether startup should keep waiting. Nodes publish only once a broker with an authorizer has started,
+    /// and a controller may still have to adopt this broker's super users.</summary>
     private bool AwaitsOthers => controllers is not null && !_znodes.HasOlderController && _seen is { } seen
         && ((_isFirst && !seen.IsComplete) || (Mismatch is not null && seen.Servers.Any(one =>
             one.IsController && (one.SuperUsers is null || !one.Nodes.ContainsKey(cluster.Self.Value)))));

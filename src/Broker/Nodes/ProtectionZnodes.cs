@@ -15,17 +15,17 @@ internal sealed class ProtectionZnodes(ControllerDialer? controllers)
 {
     private const string Folder = "/cluster/protection";
 
-    /// <summary>The brokers that have registered without publishing. They stay here while they are down, which may be
-    /// for their upgrade.</summary>
+    /// <summary>The registered brokers that have published nothing. They stay listed while they are down, for example
+    /// for an upgrade.</summary>
     private readonly HashSet<string> _olderBrokers = [];
 
     private Dictionary<string, Entry> _entries = [];
     private string? _principal;
 
-    /// <summary>Whether a controller has answered the last read neither by a znode nor directly.</summary>
+    /// <summary>Whether the last read lacks a controller, which had no znode and didn't respond either.</summary>
     public bool MissesController { get; private set; }
 
-    /// <summary>Whether a controller can't tell its protection.</summary>
+    /// <summary>Whether a controller runs a release that can't report its authorization settings.</summary>
     public bool HasOlderController { get; private set; }
 
     public static Task CreateFolderAsync(ZooKeeperClient client) => EnsembleFolders.CreateIfMissing(client, Folder);
@@ -63,8 +63,8 @@ internal sealed class ProtectionZnodes(ControllerDialer? controllers)
         };
     }
 
-    /// <summary>Publishes a server's protection with its principal, unless the last read has found just that. Returns
-    /// whether it had.</summary>
+    /// <summary>Publishes a server's authorization settings and principal. Returns true, without writing, if the last
+    /// read found them up to date.</summary>
     public async Task<bool> PublishAsync(ZooKeeperClient client, Protection own)
     {
         var json = (_principal is null ? own : own with { Nodes = own.Nodes.SetItem(own.Id, _principal) }).ToJson();
@@ -78,8 +78,8 @@ internal sealed class ProtectionZnodes(ControllerDialer? controllers)
 
     private IEnumerable<Entry> Latest => _entries.Values.OrderByDescending(entry => entry.Name, StringComparer.Ordinal);
 
-    /// <summary>Asks the silent controllers, or all if this node has yet to learn under which name they admit it.
-    /// </summary>
+    /// <summary>Queries the controllers without a znode, or all if this node doesn't know its own principal
+    /// yet.</summary>
     private async Task<Protection[]> InquireAsync(Voter[] silent)
     {
         if (_principal is not null)

@@ -6,8 +6,8 @@ using static Reference.Kernel.SettingForm;
 
 namespace Reference.Broker.Settings;
 
-/// <summary>The keys of a file that was written for KRaft. <see cref="ListenerReader"/> reads the controller's
-/// listeners with the others.</summary>
+/// <summary>The KRaft-style config keys. <see cref="ListenerReader"/> parses the controller listeners with all other
+/// listeners.</summary>
 internal static class NodeKeys
 {
     public const string Roles = "process.roles", ListenerNames = "controller.listener.names";
@@ -36,7 +36,7 @@ internal static class NodeKeys
         Silence, Session, Start,
     ];
 
-    /// <summary>The beginnings of the other keys that concern a node without a broker.</summary>
+    /// <summary>The prefixes of the other keys that apply to a controller-only node.</summary>
     private static readonly string[] OfControllers =
     [
         "node.id", "broker.id", "log.dir", "listener", "advertised.listeners", "ssl.", "sasl.", "connection.", "admin.",
@@ -74,7 +74,7 @@ internal static class NodeKeys
         return node;
     }
 
-    /// <summary>Replaces the settings of a broker's link to the ensemble by those that the node's keys imply.</summary>
+    /// <summary>Derives a broker's ZooKeeper connection settings from the KRaft-style keys.</summary>
     public static BrokerSettings Link(Properties p, BrokerSettings settings, NodeSettings node) => settings with
     {
         Node = node,

@@ -4,8 +4,7 @@ using Reference.Hosting;
 
 namespace Reference.Broker.Settings;
 
-/// <summary>What a file that was written for KRaft says about its node. A node with the role <c>controller</c> runs an
-/// ensemble server.</summary>
+/// <summary>A node's KRaft-style settings. A node with the role <c>controller</c> runs a ZooKeeper server.</summary>
 /// <param name="ListenerNames">The controllers' listeners. Nodes connect to the first.</param>
 internal sealed record NodeSettings(bool IsBroker, bool IsController, ImmutableArray<string> ListenerNames)
 {
@@ -17,10 +16,11 @@ internal sealed record NodeSettings(bool IsBroker, bool IsController, ImmutableA
     /// <summary>Where a node finds controllers if it knows no <see cref="Voters"/>.</summary>
     public ImmutableArray<(string Host, int Port)> BootstrapServers { get; init; } = [];
 
-    /// <summary>The folder in which a controller keeps its ensemble server's folder.</summary>
+    /// <summary>The setting <c>metadata.log.dir</c>, which contains a controller's ZooKeeper data directory.</summary>
     public string MetadataDir { get; init; } = "";
 
-    /// <summary>How long a controller may be silent before the others go on without it.</summary>
+    /// <summary>The setting <c>controller.quorum.fetch.timeout.ms</c>, after which a silent controller counts as
+    /// failed.</summary>
     public int SilenceMs { get; init; }
 
     /// <summary>After how many transactions a controller takes a snapshot, or null for ZooKeeper's default.</summary>
@@ -58,16 +58,16 @@ internal sealed partial record Voter(int Id, string Host, int Port)
             : [];
     }
 
-    /// <summary>Reads a list of <c>id@host:port:directory</c>. Our servers notice a replaced disk without the last
-    /// part.</summary>
+    /// <summary>Parses a list of <c>id@host:port:directory</c>. The directory id is ignored, because our servers detect
+    /// a replaced disk without it.</summary>
     public static ImmutableArray<Voter> ParseInitial(string list) =>
         ParseAll([.. list.Split(',', StringSplitOptions.TrimEntries).Select(v => DirectoryId().Replace(v, "$1"))])
             is [_, ..] voters
             ? voters
             : throw new UserError($"the initial controllers must be {ListForm}");
 
-    /// <summary>Reads <c>host:port</c>. Like Kafka, it skips a listener's name in front, and takes no host for this
-    /// one.</summary>
+    /// <summary>Parses <c>host:port</c>. As in Kafka, a listener name in front is skipped, and an empty host means
+    /// localhost.</summary>
     public static (string Host, int Port)? AddressIn(string text)
     {
         text = text.Split("://", 2)[^1];

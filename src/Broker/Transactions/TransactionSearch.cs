@@ -6,7 +6,7 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Broker.Transactions;
 
-/// <summary>Handles ListTransactions. Requests with a pattern take turns, so that they never occupy more than one
+/// <summary>Handles ListTransactions. Requests with a regex run one at a time, so they occupy at most one
 /// thread.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphore has no handle to free.")]
 internal sealed class TransactionSearch(TransactionHost host, IClock clock)

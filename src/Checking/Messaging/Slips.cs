@@ -3,10 +3,10 @@ using Reference.Checking.Purity;
 
 namespace Reference.Checking.Messaging;
 
-/// <summary>Finds mistakes that compile, and that take runs out of a search without a trace: an effect that is dropped,
-/// and a handler that counts nodes from 0.</summary>
-/// <remarks>It reads the compiled code, because a running step can't tell them from a deliberate choice. But that code
-/// may be switched off, so wherever a step can bear a finding out, it is refused only then.</remarks>
+/// <summary>Finds mistakes that compile but silently shrink the state space: a discarded effect, and a handler that
+/// assumes zero-based node ids.</summary>
+/// <remarks>It inspects IL, because at run time these look deliberate. But the code may be disabled, so where possible
+/// the protocol is rejected only once a step confirms the mistake.</remarks>
 internal sealed class Slips
 {
     private const string ReturnIt =
@@ -84,7 +84,7 @@ internal sealed class Slips
         (method as MethodInfo)?.GetBaseDefinition().DeclaringType is { } first && first.IsProtocol() && !first.IsUsers()
         && Enum.TryParse<Handler>(method.Name, out var handler) ? handler : null;
 
-    /// <summary>The comparison may be meant if the handler asserts it, or has changed the number before.</summary>
+    /// <summary>The comparison may be intentional if the handler asserts, or reassigns the parameter.</summary>
     private static bool ExpectsNodeZero(MethodBase method, List<Instruction> code)
     {
         var name = method.GetParameters()[0].Name;

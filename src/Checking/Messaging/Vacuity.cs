@@ -1,6 +1,6 @@
 namespace Reference.Checking.Messaging;
 
-/// <summary>Says why a protocol would pass its check without having been tested by it.</summary>
+/// <summary>Detects vacuous checks, which a protocol would pass without being tested.</summary>
 /// <remarks>Source: Beer, Ben-David, Eisner and Rodeh, "Efficient detection of vacuity in temporal model checking"
 /// (2001).</remarks>
 internal sealed class Vacuity(IHandlers handlers)
@@ -25,7 +25,7 @@ internal sealed class Vacuity(IHandlers handlers)
         return null;
     }
 
-    /// <summary>Explains a progress property for which no run has ever waited.</summary>
+    /// <summary>Returns the error for a liveness property that held trivially in every run.</summary>
     public static string OfNoWait(ProgressKind kind, Broken property, bool hasBegun) => property.Invariant + (
         kind != ProgressKind.LeadsTo
             ? $" is never false, so {kind} shows no progress. Correct the condition, allow the fault that makes it "
@@ -40,7 +40,7 @@ internal sealed class Vacuity(IHandlers handlers)
     {
         foreach (var (node, effect, operation) in state.Operations)
         {
-            // Of interchangeable nodes, a search may follow only one to the end of its operation.
+            // With symmetry reduction, the search may complete the operation on only one of the symmetric nodes.
             var client = handlers.SymmetricNodes.Contains(node) ? handlers.SymmetricNodes.Min() : node;
             (effect.Kind == EffectKind.BeginOperation ? _begun : _ended).Add((client, operation));
         }
@@ -57,8 +57,8 @@ internal sealed class Vacuity(IHandlers handlers)
         return OfOperations(steps) ?? OfNodes(steps);
     }
 
-    /// <summary>For a check that isn't refused: its verdict on operations, and the gaps that may well be meant.
-    /// </summary>
+    /// <summary>Returns the linearizability result of a non-vacuous check, and notes on gaps that may be
+    /// intentional.</summary>
     public IEnumerable<string> Findings()
     {
         if (handlers.FirstValue is not null)

@@ -5,8 +5,8 @@ namespace Reference.Clients.Kafka;
 /// <summary>This part of the class shows and changes the cluster's feature levels.</summary>
 public sealed partial class AdminClient
 {
-    /// <summary>Returns the broker with the lowest id that supports any feature, or else the one with the lowest id.
-    /// It has put a change into force before it confirms it, so a later question to it shows the change.</summary>
+    /// <summary>Returns the lowest id of a broker that supports features, or else the lowest broker id. A broker
+    /// applies an update before it responds, so always asking the same one gives read-your-writes.</summary>
     internal async Task<int> FindFeatureBrokerAsync()
     {
         int[] brokers = [.. (await MetadataAsync([]).ConfigureAwait(false)).Brokers.Select(b => b.NodeId).Order()];

@@ -31,8 +31,8 @@ internal sealed class Manifest
     /// <summary>The assemblies of which .NET loads another copy, from the folder <c>runtimes</c>.</summary>
     public HashSet<string> PerPlatform { get; }
 
-    /// <summary>Saves a copy in which these files of the output folder win over those of the shared frameworks. .NET
-    /// takes the higher version, and believes what the first entry for a file says.</summary>
+    /// <summary>Saves a copy in which these output files override those of the shared frameworks. .NET loads the higher
+    /// version, and takes that from the first entry for a file.</summary>
     public void Prefer(IEnumerable<string> names, string folder)
     {
         var files = new JsonObject(names.Select(name => KeyValuePair.Create<string, JsonNode?>(name, new JsonObject

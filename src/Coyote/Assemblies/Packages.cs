@@ -42,8 +42,8 @@ internal sealed partial class Packages
         ];
     }
 
-    /// <summary>Coyote changes the types of awaiters in signatures. An assembly that stays as it is would miss such a
-    /// member, so the member's own assembly must stay too.</summary>
+    /// <summary>Excludes an assembly from rewriting, and also those whose members with awaiter types it uses. Coyote
+    /// changes such signatures, so the excluded assembly would no longer find those members.</summary>
     private void Keep(string name)
     {
         if (!_kept.Add(name) || !File.Exists(name)) return;

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Reference.Coyote.Assemblies;
 
-/// <summary>The assemblies with which tests are made, by the names of their files. They aren't under test.</summary>
+/// <summary>Recognizes test frameworks and test helper assemblies by file name. They aren't under test.</summary>
 internal static partial class Tools
 {
     /// <summary>Whether this runs tests or is a part of Coyote, and so must never be under its control.</summary>
@@ -11,8 +11,8 @@ internal static partial class Tools
     /// <summary>Whether this is rewritten only if the project names it.</summary>
     public static bool IsHelper(string name) => MocksOrAsserts(name) || Helper().IsMatch(name);
 
-    /// <summary>Such a helper is also rewritten if a project waits in it. Coyote then controls its tasks, timers and
-    /// locks, but doesn't switch at its accesses.</summary>
+    /// <summary>Whether this is a mocking or assertion library, which is rewritten if a project waits in it. Coyote
+    /// then controls its tasks, timers and locks, but adds no scheduling points at its memory accesses.</summary>
     public static bool MocksOrAsserts(string name) => MockOrAssertion().IsMatch(name);
 
     [GeneratedRegex(@"^(xunit|nunit|TUnit|MSTest|testhost|coverlet|Mono\.Cecil|Reference\.Coyote|Microsoft\.(Coyote"

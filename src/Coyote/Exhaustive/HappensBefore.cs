@@ -9,8 +9,8 @@ internal sealed class HappensBefore
     private readonly List<Step> _steps;
     private readonly bool _countsPreemptions;
 
-    /// <summary>For each step and thread, how many steps of the run it takes to include the thread's last that happens
-    /// before it.</summary>
+    /// <summary>The vector clock of each step: per thread, 1 + the index of its last step that happens before
+    /// it.</summary>
     private readonly List<int[]> _clocks = [];
 
     private readonly Dictionary<Location, Dictionary<(int Thread, Use Use), int>> _lastUses = [];
@@ -25,7 +25,7 @@ internal sealed class HappensBefore
         for (var step = 0; step < steps.Count; step++) Add(step);
     }
 
-    /// <summary>Each race comes with the steps that its second needs if the two are swapped.</summary>
+    /// <summary>Each race, with the vector clock of what its second step depends on if the two are reversed.</summary>
     public List<(int First, int Second, int[] Past)> Races { get; } = [];
 
     /// <summary>Returns the threads that can begin a run in which a race is swapped: those whose next step after the
@@ -60,7 +60,7 @@ internal sealed class HappensBefore
                 Races.Add((first, at, clock));
         }
 
-        // A lock can't be taken before its release, but before it was last taken.
+        // An acquire can't be reordered with the preceding release, so it races with the preceding acquire.
         foreach (var (gate, _) in step.Touches.Where(touch => touch.Use == Use.Take))
         {
             var takes = UsesOf(gate).Where(use => use.Key.Use is Use.Take or Use.Write).Select(use => use.Value);

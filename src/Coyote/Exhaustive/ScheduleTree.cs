@@ -16,8 +16,8 @@ internal sealed class ScheduleTree(int? bound, bool reduces) : IDecider
     private readonly List<Node> _path = [];
     private bool _repeatsOthers;
 
-    /// <summary>A thread whose next step has been tried, and needs no other try until a step conflicts with it.
-    /// </summary>
+    /// <summary>A sleep set entry: a thread whose next step needn't be tried again until another conflicts with
+    /// it.</summary>
     private sealed record Sleeper(int Thread, HashSet<Touch> Touches, int KnownOwners)
     {
         public bool IsWokenBy(Step step) => step.Touches.Any(now => Touches.Any(then =>
@@ -62,7 +62,7 @@ internal sealed class ScheduleTree(int? bound, bool reduces) : IDecider
     /// <summary>Whether a run has failed to repeat the beginning of an earlier one.</summary>
     public bool HasDiverged { get; private set; }
 
-    /// <summary>Whether a step has raced that is really several, between which no thread could come.</summary>
+    /// <summary>Whether a racing step contained accesses at which no thread switch was possible.</summary>
     public bool HasMissedPoints { get; private set; }
 
     public int? Decide(Execution run, Decision decision)

@@ -3,9 +3,10 @@ using Reference.Coyote.Steps;
 
 namespace Reference.Coyote.Exhaustive;
 
-/// <summary>Lets each thread take its step once from each state, for a test that describes its state. The runs come in
-/// the order of their preemptions, as the paths do in Dijkstra's algorithm.</summary>
-/// <remarks>No order is left out here, because a run that ends at a known state doesn't show its later races.</remarks>
+/// <summary>A stateful search for tests that call <c>DescribeState</c>: each thread steps once from each state. Runs
+/// are ordered by their number of preemptions, like paths in Dijkstra's algorithm.</summary>
+/// <remarks>It uses no partial-order reduction, because a run that stops at a known state hides its later
+/// races.</remarks>
 internal sealed class StateSearch : IDecider
 {
     private const int Taken = -1;
@@ -20,7 +21,7 @@ internal sealed class StateSearch : IDecider
     private Branch? _branch;
     private int _queued, _overtime;
 
-    /// <summary>A run that follows its parent up to a detour.</summary>
+    /// <summary>A run that replays its parent, and then makes one different decision.</summary>
     private sealed record Branch(Branch? Parent, Detour Detour, ulong? Step);
 
     public int States => _descriptions.Count;

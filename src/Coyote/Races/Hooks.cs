@@ -8,11 +8,11 @@ using Reference.Coyote.Steps;
 
 namespace Reference.Coyote.Races;
 
-/// <summary>A replacement that tells an exhaustive search by itself what its methods touch.</summary>
+/// <summary>Marks a replacement type that reports its own memory accesses to an exhaustive search.</summary>
 internal interface IAnnouncesAccesses;
 
-/// <summary>Rewritten code announces here what it is about to touch. An exhaustive search records that, and a sampled
-/// run may switch tasks.</summary>
+/// <summary>Rewritten code calls these hooks before it accesses shared state. An exhaustive search records the access,
+/// and a random run may switch tasks.</summary>
 internal static class Hooks
 {
     private static readonly ConcurrentDictionary<Type, bool> Rewritten = new();
@@ -37,7 +37,7 @@ internal static class Hooks
         }
     }
 
-    /// <summary>The caller begins a round of a loop.</summary>
+    /// <summary>The caller begins a loop iteration.</summary>
     public static void Loops(Frame frame, int loop)
     {
         if (Thread is { } thread) thread.Loops(frame.Reads, loop);
@@ -92,8 +92,8 @@ internal static class Hooks
         }
     }
 
-    /// <summary>A body such as that of <c>Task.Run(source.Cancel)</c> announces nothing by itself. So from here on,
-    /// all code outside the rewritten counts as a change of any object of .NET.</summary>
+    /// <summary>A delegate that isn't rewritten, as in <c>Task.Run(source.Cancel)</c>, reports no accesses. So from
+    /// here on, all code that isn't rewritten counts as a write to every BCL object.</summary>
     public static void Starts(Delegate? body)
     {
         if (Thread is not { Execution: var run } || body is null || IsRewritten(body, Reach.Starts)) return;
@@ -106,13 +106,15 @@ internal static class Hooks
     private static Location LocationOf(ExploredThread thread, object? owner, int part) =>
         owner is null ? new(Location.Statics, part) : thread.Execution.LocationOf(owner, part);
 
-    /// <summary>Sites below zero are those at which the runs of older saved names don't switch.</summary>
+    /// <summary>Negative sites are scheduling points only if the run switches at calls, so older replay ids still
+    /// work.</summary>
     private static void Switch(int site, string? intent)
     {
         if (site > 0 || Accesses.Current is { SwitchesAtCalls: true }) Accesses.Before(site, intent);
     }
 
-    /// <summary>An interface may hide any object, and only a collection of .NET keeps to itself.</summary>
+    /// <summary>Widens a call's effects by its runtime target, because an interface may hide any object. Only known BCL
+    /// types, such as collections, access nothing but their own state.</summary>
     private static Reach OfTarget(object? target, Reach reach) =>
         target is IAnnouncesAccesses ? reach & ~Reach.Library | Reach.Starts
         : (reach & (Reach.ReadsTarget | Reach.WritesTarget)) == 0 || reach.HasFlag(Reach.Scans)
@@ -137,7 +139,7 @@ internal static class Hooks
     private static bool IsRewrittenOutsideLibrary(Type type) => IsRewritten(type)
         && (type.BaseType!.Assembly == typeof(object).Assembly || IsRewrittenOutsideLibrary(type.BaseType));
 
-    /// <summary>The libraries of mocks and assertions announce nothing.</summary>
+    /// <summary>Mocking and assertion libraries don't count, because they report no accesses.</summary>
     private static bool IsRewritten(Type type) => Rewritten.GetOrAdd(type, static type =>
         RewritingEngine.IsAssemblyRewritten(type.Assembly) && !Tools.MocksOrAsserts(type.Module.ScopeName));
 }

@@ -6,7 +6,7 @@ using static Reference.Coyote.Runs.Deadline;
 
 namespace Reference.Coyote.Replacements;
 
-/// <summary>A task tries the call without blocking, and again once that can succeed.</summary>
+/// <summary>Replaces each blocking call by a non-blocking attempt, which is retried once it can succeed.</summary>
 [Replaces(typeof(BlockingCollection<>))]
 internal static class BlockingCollections
 {
@@ -53,7 +53,7 @@ internal static class BlockingCollections
         using var deadline = new Deadline(timeout);
         do
         {
-            // An exhaustive search takes a step of an enumerator for a read.
+            // Record a write, because the search would otherwise treat a consuming enumerator's MoveNext as a read.
             ExploredThread.Current?.Execution.Touch(Location.Library, Use.Write);
             if (self.TryTake(out item, 0, token)) return true;
         }

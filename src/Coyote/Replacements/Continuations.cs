@@ -24,8 +24,8 @@ internal sealed record Continuing(CancellationToken Token, TaskContinuationOptio
             : new(token, options, scheduler);
 }
 
-/// <summary>The original would go on on the thread pool if the inner task <see cref="Control.NotifiesOnPool"/>.
-/// </summary>
+/// <summary>The real <c>Unwrap</c> would continue on the thread pool if the inner task
+/// <see cref="Control.NotifiesOnPool"/>.</summary>
 [Replaces(typeof(TaskExtensions))]
 internal static class Unwrappings
 {

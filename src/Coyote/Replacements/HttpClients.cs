@@ -17,8 +17,8 @@ internal static class HttpClients
     }
 }
 
-/// <summary>Stands between a client and its handler. The client isn't rewritten, so it would take the handler's answer
-/// on the thread pool, and time out by the real clock.</summary>
+/// <summary>Wraps the handler of an <c>HttpClient</c>. The client isn't rewritten, so it would otherwise continue on
+/// the thread pool, and time out by the real clock.</summary>
 internal sealed class HttpRelay(HttpMessageHandler handler) : DelegatingHandler(handler)
 {
     /// <summary>Whether the caller's last call into a client waits for a handler that is under control.</summary>
@@ -47,10 +47,10 @@ internal sealed class HttpRelay(HttpMessageHandler handler) : DelegatingHandler(
         var relayed = new TaskCompletionSource<HttpResponseMessage>();
         Control.WhenDone(response, () =>
         {
-            // The client disposes of its source, and would wait there for a task that is still cancelling it.
+            // HttpClient disposes its CancellationTokenSource, which would block while a task is still cancelling it.
             if (source.IsCancellationRequested) Cancellations.Unlink(source);
 
-            // Without a context, .NET lets the client go on at once, on this thread.
+            // Without a SynchronizationContext, HttpClient's continuation runs inline on this thread.
             Control.WithoutInlining(() => relayed.SetFromTask(response));
         });
         _hasRelayed = !relayed.Task.IsCompleted;

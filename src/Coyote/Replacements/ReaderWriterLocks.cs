@@ -6,8 +6,8 @@ using Gate = System.Threading.ReaderWriterLockSlim;
 
 namespace Reference.Coyote.Replacements;
 
-/// <summary>A task tries the lock without blocking, and again whenever another has left it. Each run uses a twin of the
-/// lock, so a run that ends in a deadlock leaves no static lock held for the next.</summary>
+/// <summary>A task tries the lock without blocking, and retries after each release. Each run uses its own copy of the
+/// lock, so a deadlocked run leaves no static lock held for the next.</summary>
 [Replaces(typeof(Gate))]
 internal static class ReaderWriterLocks
 {
@@ -79,7 +79,7 @@ internal static class ReaderWriterLocks
         Notes.Releases(twin);
     }
 
-    /// <summary>A disposed lock throws by itself.</summary>
+    /// <summary>Returns this run's copy of a lock. A disposed lock is returned as it is, so that it throws.</summary>
     private static Gate Of(Gate self) => Run.Current is { Clock: not null } run && !IsDisposed(self)
         ? Twins.GetOrCreateValue(run).GetValue(self, static gate => new(gate.RecursionPolicy))
         : self;

@@ -3,7 +3,8 @@ using static Reference.Coyote.Runs.Deadline;
 
 namespace Reference.Coyote.Replacements;
 
-/// <summary>The events that are no <see cref="WaitHandle"/>. Only their waits need a replacement.</summary>
+/// <summary><c>ManualResetEventSlim</c> and <c>CountdownEvent</c>, which aren't a <see cref="WaitHandle"/>. Only their
+/// waits are replaced.</summary>
 [Replaces(typeof(ManualResetEventSlim))]
 internal static class Signals
 {

@@ -30,7 +30,7 @@ internal static partial class Remedy
         : Stuck().IsMatch(bug) ? bug + ForDeadlock()
         : bug;
 
-    /// <summary>Coyote doesn't see it coming if code that isn't rewritten would wake a task.</summary>
+    /// <summary>Coyote reports a false deadlock if code that isn't rewritten would wake a task.</summary>
     public static string ForDeadlock() =>
         Rewrite(LeftOutButUsed.Where(IsInOutput)) is { } advice ? $"\n\n{advice}" : "";
 

@@ -8,7 +8,7 @@ using static Mono.Cecil.Cil.Instruction;
 
 namespace Reference.Coyote.Rewriter;
 
-/// <summary>Announces the calls.</summary>
+/// <summary>This part instruments method calls.</summary>
 internal sealed partial class AccessPass
 {
     /// <summary>Moves the arguments into variables, to get at the target below them and at those that are collections.

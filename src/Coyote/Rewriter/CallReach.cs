@@ -4,15 +4,15 @@ using Reference.Coyote.Steps;
 
 namespace Reference.Coyote.Rewriter;
 
-/// <summary>Says what a call into another assembly may touch. The default is the worst case, so a type that is missing
-/// here costs schedules, but hides none.</summary>
+/// <summary>Classifies what a call into another assembly may access. The default is the worst case, so a type that is
+/// missing here adds schedules, but never hides one.</summary>
 internal static partial class CallReach
 {
     private const Reach Reads = Reach.ReadsTarget | Reach.NeedsSwitch, Writes = Reach.WritesTarget | Reach.NeedsSwitch;
     private const Reach Scans = Reach.Scans | Reach.NeedsSwitch, Library = Reach.Library | Reach.NeedsSwitch;
     private const Reach Anything = Reach.Anything | Reach.OrdersTasks | Reach.NeedsSwitch;
 
-    /// <summary>That of code outside .NET, unless the run finds it rewritten.</summary>
+    /// <summary>The effects assumed for code outside the BCL, unless it turns out to be rewritten.</summary>
     public const Reach Unknown = Anything | Reach.NamesType;
 
     /// <summary>The same for an inherited method, such as <c>Dispose</c>, that is called on a known struct.</summary>

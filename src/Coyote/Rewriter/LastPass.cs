@@ -7,7 +7,7 @@ using Reference.Coyote.Replacements;
 
 namespace Reference.Coyote.Rewriter;
 
-/// <summary>Corrects what Coyote's passes have added to an assembly, and marks that of a package.</summary>
+/// <summary>Fixes up the output of Coyote's passes, and marks assemblies that come from packages.</summary>
 internal sealed partial class LastPass(ModuleDefinition module, ReplacementTable replacements, bool isPackage)
 {
     public void Run()

@@ -5,8 +5,7 @@ using Reference.Coyote.Replacements;
 
 namespace Reference.Coyote.Rewriter;
 
-/// <summary>Users can't change a package, so a call that would fail their own code must work there if it can.
-/// </summary>
+/// <summary>Rewrites calls that Coyote would reject in user code, because users can't change a package.</summary>
 internal sealed class PackagePass(MethodBody body, ReplacementTable replacements)
 {
     public void Run()
@@ -23,7 +22,7 @@ internal sealed class PackagePass(MethodBody body, ReplacementTable replacements
         body.OptimizeMacros();
     }
 
-    /// <summary>The call of a base class's constructor has none.</summary>
+    /// <summary>A call to a base class constructor is never replaced.</summary>
     private MethodReference? ReplacementOf(Instruction instruction, MethodReference call) =>
         call.Name == ".ctor" && instruction.OpCode != OpCodes.Newobj
             ? null

@@ -81,7 +81,8 @@ internal sealed class Rewriting : IDisposable
             if (File.Exists(file)) File.Move(Path.Join(_scratch, file), file, overwrite: true);
     }
 
-    /// <summary>The others serve features of Coyote that are off by default, but slow down each call.</summary>
+    /// <summary>Skips the passes for Coyote features that are off by default, because they slow down every
+    /// call.</summary>
     private static bool SuitsPackages(object pass) =>
         pass.GetType().Name is not ("CallSiteExtractionRewritingPass" or "MemoryAccessRewritingPass");
 

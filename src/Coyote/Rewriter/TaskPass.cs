@@ -7,8 +7,8 @@ using static Mono.Cecil.Cil.Instruction;
 
 namespace Reference.Coyote.Rewriter;
 
-/// <summary>Shows <see cref="Faults"/> the tasks that one method gets from other assemblies, which is where all tasks
-/// come from, and leads its calls of <c>ContinueWith</c> to <see cref="Continuations"/>.</summary>
+/// <summary>Registers with <see cref="Faults"/> each task that a method gets from another assembly, where all tasks
+/// originate, and redirects <c>ContinueWith</c> to <see cref="Continuations"/>.</summary>
 internal sealed class TaskPass(MethodBody body, ReplacementTable replacements, bool isPackage)
 {
     private const string Tasks = "System.Threading.Tasks";

@@ -3,7 +3,7 @@ using Reference.Coyote.Assemblies;
 
 namespace Reference.Coyote.Rewriter;
 
-/// <summary>Which assemblies use which. Each goes by the name of its file.</summary>
+/// <summary>The references between assemblies, by file name.</summary>
 internal static class Uses
 {
     public static List<string> Of(string path)

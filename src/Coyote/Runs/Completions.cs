@@ -2,7 +2,8 @@ using Reference.Coyote.Steps;
 
 namespace Reference.Coyote.Runs;
 
-/// <summary>The tasks of one run. .NET completes a task unseen, so they are polled after each step.</summary>
+/// <summary>The tasks of one run. They complete inside uninstrumented BCL code, so they are polled after each
+/// step.</summary>
 internal sealed class Completions
 {
     private const int NoStep = -1;
@@ -19,8 +20,8 @@ internal sealed class Completions
 
     public void Tie(Use use) => LibraryUse = LibraryUse == Use.Write ? Use.Write : use;
 
-    /// <summary>The completion of this task races with a token or a timer, whose callbacks are .NET's code. The
-    /// news may take further steps to arrive, so each later step of .NET races with them too.</summary>
+    /// <summary>Marks a task whose completion races with a token or a timer, whose callbacks are BCL code. The
+    /// completion may take several steps to propagate, so all later BCL steps race with them too.</summary>
     public void Race(Execution run, Task task)
     {
         Watch(run, task);
@@ -38,8 +39,8 @@ internal sealed class Completions
 
     public bool Knows(Task task) => _completedIn.ContainsKey(task);
 
-    /// <summary>The task of <c>WhenAll</c> stands for its parts, so that they can complete in any order. It is
-    /// watched too, because it may complete some steps after the last.</summary>
+    /// <summary>Treats a <c>WhenAll</c> task as its inner tasks, so that they can complete in any order. It is also
+    /// tracked itself, because it may complete a few steps after the last one.</summary>
     public void Combine(Task all, Task[] parts)
     {
         if (!parts.Contains(all)) _parts[all] = parts;
@@ -73,7 +74,7 @@ internal sealed class Completions
         return true;
     });
 
-    /// <summary>Records a look at whether a task has completed.</summary>
+    /// <summary>Records a read of a task's completion status.</summary>
     public void Read(Execution run, Task? task, Use use)
     {
         foreach (var touch in TouchesOf(run, task, use)) run.Touch(touch.Location, touch.Use);

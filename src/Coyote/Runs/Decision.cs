@@ -23,7 +23,7 @@ internal interface IDecider
     bool PrepareNext(Execution run);
 }
 
-/// <summary>Repeats one run. Its detours are the decisions that didn't take the first option.</summary>
+/// <summary>Replays one run, given the decisions that didn't take the first option.</summary>
 internal sealed class Replay(IEnumerable<Detour> detours) : IDecider
 {
     private readonly ILookup<int, ulong> _options = detours.ToLookup(detour => detour.Step, detour => detour.To);

@@ -7,8 +7,8 @@ namespace Reference.Coyote.Runs;
 /// <param name="switchesAtMemory">Whether a plain access to memory is a step of its own.</param>
 internal sealed class Execution(Run run, IDecider decider, bool switchesAtMemory)
 {
-    /// <summary>A test that describes its state may never end. So if an exception has gone unobserved for this many
-    /// steps, its threads take turns, and then it fails.</summary>
+    /// <summary>A test that calls <c>DescribeState</c> may never end. So after these numbers of steps with an
+    /// unobserved exception, scheduling becomes round-robin, and then the test fails.</summary>
     public const int StepsBeforeTurns = 100, StepsToObserve = 1000;
 
     private readonly Dictionary<object, ExploredThread> _threads = new(ReferenceEqualityComparer.Instance);
@@ -45,7 +45,8 @@ internal sealed class Execution(Run run, IDecider decider, bool switchesAtMemory
     /// <summary>Coyote unwinds the threads that are left, all at once, so from then on nothing is recorded.</summary>
     public bool IsOver => _isOver;
 
-    /// <summary>The search calls the test's description of its state meanwhile, which is no step.</summary>
+    /// <summary>True while the search calls the <c>DescribeState</c> callback, whose accesses aren't
+    /// recorded.</summary>
     public bool IsDeciding { get; private set; }
 
     /// <summary>Whether the test has ended without a failure, or has come to a known state.</summary>
@@ -80,7 +81,7 @@ internal sealed class Execution(Run run, IDecider decider, bool switchesAtMemory
         var threads = enabled.ConvertAll(ThreadOf);
         if (me.IsInAtomicCall && threads.Contains(me)) return current;
 
-        // Coyote takes a thread in front of a held lock for enabled until it has tried the lock.
+        // Coyote considers a thread that is about to block on a lock enabled until it has tried the lock.
         var ready = threads.FindAll(thread => thread.CanGoOn?.Invoke() != false);
         if (ready is []) return enabled[0];
 

@@ -55,7 +55,7 @@ internal sealed partial class ExploredThread
         if (Flowing.Value is { } method) run.Positions?.Remove(method.Name);
     }
 
-    /// <summary>The thread asks a task for its awaiter. Null stands for a task that we can't tell.</summary>
+    /// <summary>Records the task whose <c>GetAwaiter</c> the thread calls, or null if that task is unknown.</summary>
     public void Wants(Task? task) => _awaitable = task;
 
     /// <summary>The same for what a <c>ValueTask</c> wraps. Of other sources we don't know who completes them.

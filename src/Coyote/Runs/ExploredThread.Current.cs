@@ -26,7 +26,7 @@ internal sealed partial class ExploredThread
     public static bool HasOutlivedRun => HasSearched && Initializers == 0
         && Run.Current is { Execution.IsOver: true } run && !Internals.IsRunning(run.Runtime);
 
-    /// <summary>Records an access of our own code, which has no point before it.</summary>
+    /// <summary>Records an access by this library's own code, without a scheduling point.</summary>
     public static void Touches(Location location, Use use) => Current?.Execution.Touch(location, use);
 
     private static ExploredThread? Find()

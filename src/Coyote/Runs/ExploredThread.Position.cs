@@ -25,8 +25,8 @@ internal sealed partial class ExploredThread
     /// <param name="value">A result that the state doesn't decide.</param>
     public void Reads(ulong value = 0) => Remember(Mix(Mix(run.Positions?.Visible ?? 0, (ulong)Site), value));
 
-    /// <summary>The thread reads a field or an element. If that holds a number, it says less than the whole state.
-    /// </summary>
+    /// <summary>Records a read of a field or an element. For a number, only its value is hashed, not the whole
+    /// state.</summary>
     /// <param name="intent">Ends with the name of the field.</param>
     public void Reads(object? owner, Location location, string? intent)
     {
@@ -41,7 +41,7 @@ internal sealed partial class ExploredThread
         else if (positions.HasChanged(location) || (owner is Array && positions.HasChanged(Location.Library))) Reads();
     }
 
-    /// <summary>Forgets the last round of a loop. Otherwise no cycle would ever close.</summary>
+    /// <summary>Forgets the previous loop iteration's reads. Otherwise no state would ever repeat.</summary>
     /// <param name="firstRead">Where the reads of the loop's method begin.</param>
     public void Loops(int firstRead, int loop)
     {

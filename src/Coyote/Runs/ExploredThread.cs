@@ -9,8 +9,8 @@ namespace Reference.Coyote.Runs;
 internal readonly record struct Frame(
     int Calls, int References, int Reads, bool IsCallback, bool CallerMayHoldRealLock, bool MayHoldRealLock);
 
-/// <summary>One of Coyote's operations in an exhaustive search. It stops at a <i>point</i> before each access to shared
-/// state, where the search may switch, and then records the access.</summary>
+/// <summary>A Coyote operation in an exhaustive search. It stops at a scheduling point before each access to shared
+/// state, and then records the access.</summary>
 /// <param name="background">What the thread touches outside rewritten code. For example, the thread that waits on
 /// behalf of <c>WaitAsync</c> touches the semaphore.</param>
 internal sealed partial class ExploredThread(Execution run, object operation, Touch[] background)
@@ -47,7 +47,8 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
     public bool IsInAtomicCall =>
         !IsAtPoint && _isOutside && _calls is [.., var call] && !call.Reach.HasFlag(Reach.Anything);
 
-    /// <summary>What the code outside touches, and so also a thread that it starts.</summary>
+    /// <summary>The accesses of the uninstrumented code that is running. A thread that it starts inherits
+    /// them.</summary>
     public Touch[] Inheritance => !_isOutside ? [] : _calls is [.., var call] ? call.Touches : background;
 
     /// <summary>The <see cref="Step.Causes"/> of the next step.</summary>
@@ -55,13 +56,13 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
 
     public object? WantedLock { get; private set; }
 
-    /// <summary>What the thread waits for at its point, such as a free lock.</summary>
+    /// <summary>The condition that the thread waits for at its scheduling point, such as a free lock.</summary>
     public Func<bool>? CanGoOn { get; private set; }
 
     /// <summary>Zero, or the thread's place in the queue of those that let all others go first.</summary>
     public int YieldsSince { get; private set; }
 
-    /// <summary>Runs when the thread leaves the point at which it stands.</summary>
+    /// <summary>Runs when the thread leaves its current scheduling point.</summary>
     public Action? Leaving { get; set; }
 
     public Frame Enter()
@@ -106,7 +107,8 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
         run.Touch(location, writes ? Use.Write : Use.Read);
     }
 
-    /// <summary>The same for a change of an object that .NET's code may read, with no point before it.</summary>
+    /// <summary>Records a replacement's write to an object that BCL code may read, without a scheduling
+    /// point.</summary>
     public void Changes(object target)
     {
         foreach (var (location, use) in TouchesOf(run.LocationOf(target), isInLibrary: true, writes: true))
@@ -114,7 +116,7 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
         Reads();
     }
 
-    /// <summary>The thread goes on in code that may change any object of .NET.</summary>
+    /// <summary>The thread continues in code that may change any BCL object.</summary>
     public void RunsLibrary()
     {
         background = [new(Location.Library, Use.Write)];
@@ -145,7 +147,7 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
         if (reach.HasFlag(Reach.Advances)) _polling.Advance();
         if (reach.HasFlag(Reach.Awaits) && _awaitable is not null) reach = Reach.Awaits;
 
-        // The task of a source never changes, and the source is done with before that task's continuations run.
+        // A TaskCompletionSource's task never changes, and its continuations run after the last access to the source.
         var promised = reach.HasFlag(Reach.Promises) && target is not null ? Internals.TaskOf(target) : null;
         if (promised is not null) run.Tasks.Watch(run, promised);
 
@@ -248,7 +250,8 @@ internal sealed partial class ExploredThread(Execution run, object operation, To
         run.End();
     }
 
-    /// <summary>The step has ended at no point of ours: the thread waits, has ended, or Coyote switches.</summary>
+    /// <summary>Ends a step outside our scheduling points: the thread blocks or has ended, or Coyote
+    /// switches.</summary>
     public void Stop(bool hasEnded)
     {
         TouchOutside();

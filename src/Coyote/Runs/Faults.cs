@@ -24,7 +24,7 @@ internal sealed class Faults
     {
         _run = run;
 
-        // Without a clock, either threads that Coyote doesn't control may observe, or the run has an old name.
+        // Without a virtual clock, uncontrolled threads may observe the exception, or the run has an old replay id.
         if (run.Clock is not null) WhenBodyEnds(OperationsOf(run.Runtime)[0UL]!, Check);
     }
 
@@ -43,13 +43,13 @@ internal sealed class Faults
         faults._tasks.Add((task, isInPackage));
     }
 
-    /// <summary>Whoever is told that a task has failed knows it, even though .NET doesn't count that.</summary>
+    /// <summary>Reading a faulted task's status counts as observing its exception here, unlike in .NET.</summary>
     public static void Inspects(Task? task)
     {
         if (task is { IsFaulted: true }) Run.Current?.Faults._inspected.UnionWith(FaultsIn(HolderOf(task)));
     }
 
-    /// <summary>Leaves room for as many again, so that a long run prunes ever more rarely.</summary>
+    /// <summary>Drops completed tasks that haven't faulted, and reserves twice the rest to amortize the cost.</summary>
     private void Prune()
     {
         var open = _tasks.Where(it => !it.Task.IsCompleted || it.Task.IsFaulted).Distinct().ToList();
@@ -73,8 +73,8 @@ internal sealed class Faults
         Exception? First() => failed.Select(Unobserved).FirstOrDefault(error => error is not null);
     }
 
-    /// <summary>A combination such as <c>WhenAll</c> shares the faults of its parts, and either may be observed.
-    /// </summary>
+    /// <summary>Returns a task's unobserved exception. For <c>WhenAll</c>, observing the inner tasks is
+    /// enough.</summary>
     private Exception? Unobserved((Task Task, bool IsInPackage) watched)
     {
         var task = watched.Task;
@@ -84,8 +84,8 @@ internal sealed class Faults
             .FirstOrDefault(error => !IsCancellation(error) && (!watched.IsInPackage || IsFromProject(error)));
     }
 
-    /// <summary>Users can do nothing about a task that a package keeps to itself, unless their code has thrown.
-    /// </summary>
+    /// <summary>Whether user code threw the exception. Users can't fix other failures of a package's internal
+    /// tasks.</summary>
     private static bool IsFromProject(Exception? error) => error is not null
         && (RewrittenPackageAttribute.IsMissingIn(new(error)) || IsFromProject(error.InnerException));
 
@@ -95,8 +95,8 @@ internal sealed class Faults
     private static List<ExceptionDispatchInfo> FaultsIn(object holder) =>
         (List<ExceptionDispatchInfo>)Member(holder, "m_faultExceptions")!;
 
-    /// <summary>An <c>await</c> has then passed it on to a handler, or to another task that we watch. Each throw
-    /// changes the exception's stack trace, but not the copy that the task has taken.</summary>
+    /// <summary>Whether an <c>await</c> has rethrown the exception, to a handler or into another tracked task. Each
+    /// throw changes the exception's stack trace, but not the copy that the task has captured.</summary>
     private static bool WasThrownAgain(ExceptionDispatchInfo fault)
     {
         var asTaken = new InvalidOperationException();

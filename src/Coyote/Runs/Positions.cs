@@ -2,8 +2,8 @@ using Reference.Coyote.Steps;
 
 namespace Reference.Coyote.Runs;
 
-/// <summary>The part of a run's state that a test can't describe: where its threads and async methods stand, and what
-/// they may have read into local variables.</summary>
+/// <summary>The state that <c>DescribeState</c> can't capture: the program counters of threads and async methods, and
+/// what they may have read into local variables.</summary>
 /// <remarks>Each of them has a <i>name</i>, which is a hash of who has started it. Unlike an id, a name is used again
 /// after its bearer has ended, so a cycle comes back to the same names.</remarks>
 /// <param name="numberOf">Numbers the test's descriptions, alike in all runs.</param>
@@ -15,7 +15,7 @@ internal sealed class Positions(Func<object, int> numberOf)
     /// <summary>The state at the current decision, or null while the test describes none.</summary>
     public ulong? Hash { get; private set; }
 
-    /// <summary>All that the current step can read.</summary>
+    /// <summary>A hash of all state that the current step can read.</summary>
     public ulong Visible { get; private set; }
 
     public static ulong Mix(ulong one, ulong other)

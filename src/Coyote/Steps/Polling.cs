@@ -6,8 +6,7 @@ namespace Reference.Coyote.Steps;
 /// the first never ends.</summary>
 internal sealed class Polling
 {
-    /// <summary>How often a task may pass one place without a change, and at all, before it lets others go first.
-    /// </summary>
+    /// <summary>How often a task may pass one call site, without a change and in total, before it must yield.</summary>
     public const int MostIdlePasses = 16, MostPasses = 1000;
 
     private readonly Dictionary<int, int> _idle = [], _all = [];

@@ -40,7 +40,7 @@ internal enum Reach
     /// <summary>Reads any array or collection.</summary>
     Scans = 1 << 11,
 
-    /// <summary>Changes any array, or any object of .NET.</summary>
+    /// <summary>May change any array or BCL object.</summary>
     Library = 1 << 12,
 
     /// <summary>Lets a task's completion race with something else, such as a token.</summary>
@@ -59,7 +59,7 @@ internal enum Reach
     /// knows whether it is rewritten.</summary>
     NamesType = 1 << 17,
 
-    /// <summary>A sampled run has no other switch at this call.</summary>
+    /// <summary>A random run has no other scheduling point at this call.</summary>
     NeedsSwitch = 1 << 18,
 
     /// <summary>The target is a <c>TaskCompletionSource</c>.</summary>

@@ -21,7 +21,7 @@ internal enum Use
 }
 
 /// <summary>A field, an element, or a whole object such as a lock.</summary>
-/// <param name="Owner">A run numbers objects as it meets them, so two runs agree only until their orders part.</param>
+/// <param name="Owner">Objects are numbered on first access, so two runs agree only until they diverge.</param>
 internal readonly record struct Location(int Owner, int Part = 0)
 {
     public const int Statics = 3, FirstObject = 4;
@@ -29,7 +29,7 @@ internal readonly record struct Location(int Owner, int Part = 0)
     /// <summary>Nearly every step reads this, so a call that might do anything writes it.</summary>
     public static readonly Location Anything = new(0);
 
-    /// <summary>All arrays, and all objects of .NET itself.</summary>
+    /// <summary>All arrays and all BCL objects.</summary>
     public static readonly Location Library = new(1);
 
     /// <summary>Which threads and tasks have started or ended. A step that may change this reads the location, since

@@ -9,7 +9,8 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Deterministic.Runs;
 
-/// <summary>Keeps asking a broker whose disk hangs, as a client does that hasn't heard of any trouble.</summary>
+/// <summary>A client that keeps sending requests to a broker with a stalled disk, as if its metadata were
+/// stale.</summary>
 internal sealed class Bystander(ClusterRun run, ClusterAccess access)
 {
     public const string Topic = "bystander";
@@ -83,7 +84,7 @@ internal sealed class Bystander(ClusterRun run, ClusterAccess access)
         if (Indexes.Except(NotLedBy(broker)).ToArray() is not [var index, ..]) return;
         broker.Log(LogLine.OfFault, $"{Topic}-{index} moves between folders, and its files crawl for {ms} ms");
         var ended = Process.Running.Sleep(ms * 1000L);
-        // If the old folder crawls too, few moves get to their end.
+        // If the source directory is slow too, few moves complete.
         var target = run.Scheduler.Random.Next(4) == 0 ? null : Targets().FirstOrDefault();
         broker.Disk.Crawl($"{Path.GetFileName(target?.Root)}/{Topic}-{index}", ended);
         for (; !ended.IsCompleted; await Process.Running.Sleep(run.Scheduler.Random.Next(MaxWritePauseUs)))

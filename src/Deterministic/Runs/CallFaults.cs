@@ -3,7 +3,7 @@ using Reference.Deterministic.Watching;
 
 namespace Reference.Deterministic.Runs;
 
-/// <summary>Injects the faults that begin at a call.</summary>
+/// <summary>Injects the faults that a specific disk or network call triggers.</summary>
 /// <param name="run">The run.</param>
 /// <param name="kill">Kills a server for a while.</param>
 internal sealed class CallFaults(ClusterRun run, Func<Server, Fault, Task> kill)
@@ -21,8 +21,8 @@ internal sealed class CallFaults(ClusterRun run, Func<Server, Fault, Task> kill)
     private (Server Server, bool IsInjecting)? _victim;
     private int _faults;
 
-    /// <summary>In a run that has only these faults, they come one at a time, so that the others must live with each.
-    /// But a server that is starting again can have the next.</summary>
+    /// <summary>In a run with only these faults, one server is hit at a time, so the others must tolerate each fault.
+    /// But that server can be hit again while it restarts.</summary>
     public bool MayHit(Server server) => (server.IsBroker || run.Plan.Mix?.Shape != Shape.OneEnsembleServer)
         && (_victim is not var (victim, isInjecting) || (victim == server && !isInjecting && !server.IsServing));
 
@@ -59,12 +59,12 @@ internal sealed class CallFaults(ClusterRun run, Func<Server, Fault, Task> kill)
             ? run.Bystander.ExpectAnswerAsync(call, ended.Task)
             : Task.CompletedTask;
         var (lost, link) = (Array.Empty<int>(), call.Device as Machines.Connection);
-        // A client whose own link hangs has no promise.
+        // No progress is guaranteed to a client whose own connection stalls.
         if (!isAlone || call.Mishap == Mishap.Crawls || link?.Peer.Machine == Plan.Clients) await Sleep(fault.LastsMs);
         else
         {
-            // If nothing ever passes again, both ends need a timeout of their own. But an idle connection between
-            // brokers has none, and would add its delay to a later fault.
+            // On a blackholed connection, each end needs its own timeout. But an idle inter-broker connection has none,
+            // and would add its delay to a later fault.
             if (!IsBetweenBrokers(call) && run.Scheduler.Random.Next(2) == 0) link?.Deaden();
             lost = await SurviveAsync(call);
         }
@@ -74,7 +74,8 @@ internal sealed class CallFaults(ClusterRun run, Func<Server, Fault, Task> kill)
         await woken;
     }
 
-    /// <summary>Returns the partitions of the <see cref="Bystander"/> that a broker has lost for its disk.</summary>
+    /// <summary>Returns the partitions of the <see cref="Bystander"/> that a broker doesn't lead after a disk stall has
+    /// deregistered it.</summary>
     private async Task<int[]> SurviveAsync(TrappedCall call)
     {
         var survived = run.Survival!.AwaitWritersAsync($"{call.Server.Name}'s {call}",

@@ -37,7 +37,8 @@ internal sealed class CostRun
 
     private static IEnumerable<int> Ids => Enumerable.Range(1, Plan.PerKind);
 
-    /// <summary>Rewrites the servers, and returns a function from a width to the cost of each request.</summary>
+    /// <summary>Instruments the servers, and returns a function from the entries per request to each request's
+    /// cost.</summary>
     public static Func<int, Dictionary<string, Cost>> Load()
     {
         var run = Rewriter.Load([], instrument: StepCounter.AddTo)
@@ -93,7 +94,7 @@ internal sealed class CostRun
     private Task RunServer(Machine machine)
     {
         var (id, logs) = (Plan.IdOf(machine.Number), new MachineLog((_, _) => { }) { Failed = Fail });
-        // Otherwise few partitions would get their folders from one request, and many from another.
+        // Otherwise the partition count would decide which request pays for creating the directories.
         if (Plan.IsBroker(machine.Number))
             return machine.RunBroker(
                 BrokerOn(machine), logs, [machine.Disk], storage: new() { LogsWithoutJournal = 0 });

@@ -5,7 +5,7 @@ using Reference.Wire.Messages;
 
 namespace Reference.Deterministic.Runs;
 
-/// <summary>Why a server isn't the one that the cluster knows.</summary>
+/// <summary>A misconfiguration that gives a server the wrong identity or data.</summary>
 internal sealed record Mistake
 {
     /// <summary>What the server's file adds to its id.</summary>
@@ -18,7 +18,8 @@ internal sealed record Mistake
     public string? Refusal { get; set; }
 }
 
-/// <summary>This part makes people's mistakes. None may harm data, and undoing each must heal the cluster.</summary>
+/// <summary>This part simulates operator errors. None may damage data, and the cluster must recover once it is
+/// undone.</summary>
 internal sealed partial class HostOperator
 {
     private const int MistypedBy = 20, MaxEarlierEpochs = 12;
@@ -60,8 +61,7 @@ internal sealed partial class HostOperator
         await ShrinkAndGrowAsync(staying);
     }
 
-    /// <summary>Removes voters from some files, so that the others are stale, and takes that back at any moment.
-    /// </summary>
+    /// <summary>Removes voters from only some config files, and reverts the edit after a random time.</summary>
     private async Task RollBackAsync()
     {
         var edited = Shuffled(All)[Random.Next(All.Length)..];
@@ -103,7 +103,7 @@ internal sealed partial class HostOperator
                 Report($"{server.Name} has changed {path} in a folder that it refuses");
     }
 
-    /// <summary>One of the two new voters finds a folder that nobody has removed.</summary>
+    /// <summary>Grows the ensemble while one of the two new voters has an earlier cluster's data directory.</summary>
     private async Task GrowOntoEarlierFolderAsync(Server[] servers)
     {
         await ShrinkAsync(servers[0]);

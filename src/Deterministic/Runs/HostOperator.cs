@@ -136,7 +136,7 @@ internal sealed partial class HostOperator(ClusterRun run, ClusterAccess access)
     private Task UntilAsync(Func<bool> isDone, string otherwise) =>
         UntilAsync(() => Task.FromResult(isDone() ? null : otherwise));
 
-    /// <summary>Waits for longer than a minute's faults last.</summary>
+    /// <summary>Polls until the problem is gone. The timeout outlasts the faults of one simulated minute.</summary>
     private async Task UntilAsync(Func<Task<string?>> findProblem)
     {
         for (var end = access.Clock.NowMs + PatienceMs; await findProblem() is { } problem; await Sleep(PollMs))

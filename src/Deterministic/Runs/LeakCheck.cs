@@ -7,8 +7,8 @@ using Reference.Hosting;
 
 namespace Reference.Deterministic.Runs;
 
-/// <summary>Looks for what the faults have left behind in the processes that have survived them: requests without a
-/// response, the slots of closed connections, and work that keeps a server from stopping.</summary>
+/// <summary>Checks the surviving processes for leaks after the faults: unanswered requests, closed connections that
+/// still count towards limits, and work that blocks shutdown.</summary>
 internal sealed class LeakCheck(ClusterRun run, ClusterAccess access)
 {
     private const int PatienceMs = 90_000, PollMs = 200;

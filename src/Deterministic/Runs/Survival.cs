@@ -6,8 +6,8 @@ using Reference.Deterministic.Scheduling;
 
 namespace Reference.Deterministic.Runs;
 
-/// <summary>Checks progress beside a fault that doesn't end by itself. Each check returns once it has seen progress,
-/// and only then does the fault end.</summary>
+/// <summary>Checks that the cluster makes progress during a persistent fault. The fault is lifted only after the check
+/// has seen progress.</summary>
 internal sealed class Survival(ClusterRun run, ClusterAccess access, Workload work)
 {
     private const int PollMs = 250, LargeBytes = 60_000;
@@ -18,9 +18,10 @@ internal sealed class Survival(ClusterRun run, ClusterAccess access, Workload wo
     private const string LargeZnode = "/large";
 
     /// <summary>Waits until each writer and each partition has an acknowledgement.</summary>
-    /// <param name="fault">What they have to live with.</param>
-    /// <param name="settleMs">How long the fault needs to take its full effect. Earlier ones don't count.</param>
-    /// <param name="limitMs">How long they have, from the fault's beginning.</param>
+    /// <param name="fault">A description of the fault.</param>
+    /// <param name="settleMs">How long the fault needs to take full effect. Earlier acknowledgements don't
+    /// count.</param>
+    /// <param name="limitMs">The timeout, from the start of the fault.</param>
     public async Task AwaitWritersAsync(string fault, int settleMs, int limitMs = LastingFaults.LastsMs)
     {
         await Sleep(settleMs);
@@ -36,7 +37,7 @@ internal sealed class Survival(ClusterRun run, ClusterAccess access, Workload wo
                     : $"{Replication.Controllers.ClusterProgress.HealthyReplicasCommit}"));
     }
 
-    /// <summary>Writes something that needs longer than any timeout to pass a server's thin links, and waits until
+    /// <summary>Writes a value that takes longer than any timeout to cross a server's throttled links, and waits until
     /// that server has it and serves.</summary>
     public async Task AwaitLargeWriteAsync(Server server)
     {

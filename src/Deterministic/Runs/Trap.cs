@@ -5,27 +5,26 @@ using Reference.Hosting;
 
 namespace Reference.Deterministic.Runs;
 
-/// <summary>A fault that waits for a server to call a disk or a link at a certain place, and begins at that call.
-/// </summary>
-/// <param name="Number">Counts through all places with all mishaps, and then begins again.</param>
-/// <param name="AtNewPlace">Whether it takes any place that the run hasn't called yet, and so is a rare one.</param>
+/// <summary>A fault that is triggered when a server does disk or network I/O at a certain call site.</summary>
+/// <param name="Number">Cycles through all pairs of call site and fault kind.</param>
+/// <param name="AtNewPlace">Whether it fires at any call site that the run hasn't reached before.</param>
 internal sealed record Trap(int Number, bool AtNewPlace = false)
 {
-    /// <summary>A prime, so that neighbouring numbers are distant places, and each still gets its turn.</summary>
+    /// <summary>A prime, so that consecutive numbers map to distant call sites and still cover all of them.</summary>
     private const long Stride = 7919;
     private const int Mishaps = 4;
 
-    /// <summary>Whether it spares a place that the run calls often, and that so gets its faults anyway.</summary>
+    /// <summary>Whether it skips frequently reached call sites, which get enough faults anyway.</summary>
     public bool IfRare { get; init; }
 
-    /// <summary>Returns one of the given places, or −1 for a new one.</summary>
+    /// <summary>Returns the fault kind and one of the given call sites, or −1 for any new call site.</summary>
     public (int Place, Mishap Mishap) Among(int[] places) => AtNewPlace
         ? (-1, (Mishap)(Number % Mishaps))
         : (places[Number * Stride % places.Length],
             (Mishap)((Number / places.Length + Number % places.Length) % Mishaps));
 }
 
-/// <summary>A call that has sprung a trap.</summary>
+/// <summary>An I/O call that has triggered a fault.</summary>
 internal sealed partial record TrappedCall(Server Server, Place Place, Mishap Mishap, IDevice Device, string Path)
 {
     public CallKind Kind { get; init; }

@@ -4,7 +4,7 @@ using Reference.Hosting;
 
 namespace Reference.Deterministic.Runs;
 
-/// <summary>Keeps the traps that are set, and springs them.</summary>
+/// <summary>Holds the armed I/O faults, and triggers each when a server reaches its call site.</summary>
 internal sealed class Traps(ClusterRun run, IReadOnlyList<Place> places) : ICallWatch
 {
     private const int OnThreads = 200, RareCalls = 40;
@@ -13,26 +13,27 @@ internal sealed class Traps(ClusterRun run, IReadOnlyList<Place> places) : ICall
     private readonly List<Armed>?[] _atPlace = new List<Armed>?[places.Count];
     private readonly List<Armed> _atNewPlace = [];
 
-    /// <summary>The trap of the call that is on its way to a device, perhaps in vain.</summary>
+    /// <summary>The fault for the current call, which may or may not reach a disk or a connection.</summary>
     private (Aim Aim, int Place, long Step)? _next;
 
-    /// <summary>The traps of requests that wait in a process's ZooKeeper client for its next write.</summary>
+    /// <summary>The faults for requests that are queued in a process's ZooKeeper client until its next socket
+    /// write.</summary>
     private readonly Dictionary<Process, Aim> _queued = [];
 
-    /// <summary>The call after which its process ends.</summary>
+    /// <summary>The call after which its process is killed.</summary>
     private (Aim Aim, int Place, TrappedCall Call, long Step)? _last;
 
-    /// <summary>A trap can't block work that runs inline, so some later work gets real threads instead.</summary>
+    /// <summary>How many more work items get real threads, because a fault can't block work that runs inline.</summary>
     private int _onThreads;
     private long _inlineStep = -1;
 
-    /// <summary>The places that have had a mishap, by <see cref="Place.With"/>.</summary>
+    /// <summary>The pairs of call site and fault that were injected, as named by <see cref="Place.With"/>.</summary>
     public HashSet<string> Hits { get; } = [];
 
-    /// <summary>How many traps have sprung.</summary>
+    /// <summary>How many faults have been triggered.</summary>
     public int Sprung { get; private set; }
 
-    /// <summary>Decides whether a trap may spring on a server now.</summary>
+    /// <summary>Decides whether a fault may be triggered on a server now.</summary>
     public Func<Server, bool> MayHit { get; set; } = _ => true;
 
     public IEnumerable<string> Called => places.Where((_, i) => _calls[i] > 0).Select(place => place.Name);
@@ -46,10 +47,10 @@ internal sealed class Traps(ClusterRun run, IReadOnlyList<Place> places) : ICall
         _ => true,
     })];
 
-    /// <summary>Sets a trap, and waits for the end of its fault.</summary>
+    /// <summary>Arms a fault, and waits until it has expired and, if triggered, ended.</summary>
     /// <param name="trap">The trap.</param>
     /// <param name="inject">Injects the fault, in the middle of the call.</param>
-    /// <param name="expired">Removes the trap if it hasn't sprung.</param>
+    /// <param name="expired">Disarms the fault if it hasn't been triggered.</param>
     public async Task SetAsync(Trap trap, Func<TrappedCall, Task> inject, Task expired)
     {
         var (place, mishap) = trap.Among(Targets);
@@ -119,7 +120,8 @@ internal sealed class Traps(ClusterRun run, IReadOnlyList<Place> places) : ICall
         }
     }
 
-    /// <summary>The trap stays set meanwhile, because the call may never end.</summary>
+    /// <summary>Kills the process once the call completes. The fault stays armed, because the call may never do
+    /// so.</summary>
     private void EndProcessAfter(Task running, Armed trap, TrappedCall call)
     {
         var process = Process.Running;

@@ -9,8 +9,8 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Deterministic.Visitors;
 
-/// <summary>After the last fault, changes each kind of metadata that brokers cache, and sees each broker act on it. A
-/// watch that an expired session has lost shows nowhere else.</summary>
+/// <summary>After the last fault, changes each kind of metadata that brokers cache, and checks that every broker
+/// applies it. Nothing else detects a ZooKeeper watch that was lost with an expired session.</summary>
 internal sealed class Auditor(Visit visit, ClusterClient cluster)
 {
     private const string Name = $"{OddRequests.Prefix}-auditor";

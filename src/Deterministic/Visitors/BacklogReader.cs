@@ -8,9 +8,9 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Deterministic.Visitors;
 
-/// <summary>Gives one leader's partitions more records than fit into a response, so that they must take turns, both for
-/// the followers and in this consumer's fetch session. Then it waits in that session for records that trickle in. Only
-/// a cluster without faults promises what it checks.</summary>
+/// <summary>Checks fetch fairness. It writes more to one leader's partitions than fits into a Fetch response, so they
+/// must be served round-robin, both to followers and in this consumer's fetch session. Then it checks long polling with
+/// a trickle of records. These checks hold only without faults.</summary>
 internal sealed class BacklogReader(Visit visit, ClusterClient consumer, ClusterClient producer, int leader)
 {
     public const string Topic = "backlog";
@@ -75,7 +75,7 @@ internal sealed class BacklogReader(Visit visit, ClusterClient consumer, Cluster
         while (Behind is [_, ..] waiting && visit.Checker.IsClean)
         {
             var served = await FetchAsync(minBytes: 1, waitMs: 0);
-            // Without a session, it is the client that must change the order.
+            // Without a fetch session, rotating the partitions is the client's job.
             if (_session.Id != 0 || served is []) turns.Add(served, waiting);
         }
     }

@@ -3,9 +3,9 @@ using Reference.Wire.Messages;
 
 namespace Reference.Deterministic.Visitors;
 
-/// <summary>Writes to topics with Kafka's default of <c>min.insync.replicas=1</c>: one with its default of a single
-/// replica, and one with three. A power failure may cost them committed records, and a lost disk their leader for good.
-/// So no client judges them, but the brokers' steps show whether they lose more than the theorems allow.</summary>
+/// <summary>Writes to two topics with Kafka's default <c>min.insync.replicas=1</c>, with one and three replicas. They
+/// may lose committed records in a power failure, and stay leaderless after a disk loss. So no client checks them, but
+/// the brokers' steps show whether they lose more than the proofs allow.</summary>
 internal sealed class DefaultProducer(Visit visit) : Visitor(visit)
 {
     private const int Partitions = 3, DeliveryMs = 1000;

@@ -6,7 +6,7 @@ using GroupWrite = Reference.Deterministic.Watching.Promises<Reference.Replicati
 
 namespace Reference.Deterministic.Watching;
 
-/// <summary>Checks that a coordinator that has loaded its log promises what its predecessors had promised.</summary>
+/// <summary>Checks that a new coordinator loads all the state that its predecessors had committed.</summary>
 internal sealed class CoordinatorWatch(Action<Broken> report)
 {
     private const string Claim = "a coordinator that has loaded its log keeps its predecessors' promises";

@@ -5,9 +5,8 @@ using Reference.Deterministic.Rewriting;
 
 namespace Reference.Deterministic.Watching;
 
-/// <summary>Finds out which kinds of input the cores take in a run, and which of their branches. Both lists come from
-/// the compiled code, so a new input or condition counts as unreached until some client or fault brings it about.
-/// </summary>
+/// <summary>Measures input and branch coverage of the state machines. Both lists come from the compiled code, so a new
+/// input or branch counts as uncovered until some client or fault reaches it.</summary>
 internal sealed class CoreProbes
 {
     private const string Take = "Take";

@@ -2,7 +2,8 @@ using Reference.Checking.Observed;
 
 namespace Reference.Deterministic.Watching;
 
-/// <summary>What only a host decides, so that no check of a core can see it go wrong.</summary>
+/// <summary>Properties of the I/O code around the state machines, which checks of the state machines can't
+/// see.</summary>
 internal static class HostProperties
 {
     [Rule("LIMIT-INV-3")]

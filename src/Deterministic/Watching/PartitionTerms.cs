@@ -33,7 +33,7 @@ internal sealed class PartitionTerms(PartitionId id, Action<Broken> report) : Wa
         return copy;
     }
 
-    /// <summary>Takes the partition's new state in the ensemble, or null if the topic is deleted.</summary>
+    /// <summary>Records the partition's new state in ZooKeeper, or null if the topic is deleted.</summary>
     public void Store(PartitionState? state)
     {
         Assume(Assumption.NoDeletedTopic, state is not null);
@@ -100,7 +100,8 @@ internal sealed class PartitionTerms(PartitionId id, Action<Broken> report) : Wa
         _broken = assumption;
     }
 
-    /// <summary>Follows each leader's commits through all later terms. Only a last resort may lack some.</summary>
+    /// <summary>Checks that each leader has all records committed in earlier epochs, unless it was elected uncleanly or
+    /// as a last resort.</summary>
     private void Judge()
     {
         List<(int Epoch, ReplicaLog Log, long Count)> standing = [];

@@ -6,10 +6,10 @@ using Reference.Deterministic.Scheduling;
 
 namespace Reference.Deterministic.Watching;
 
-/// <summary>What can happen to a call.</summary>
+/// <summary>The faults of an I/O call: it stalls, is slow, fails, or the process is killed right after it.</summary>
 internal enum Mishap { Hangs, Crawls, Fails, IsTheLast }
 
-/// <summary>A place in a server's code that calls a disk or a link.</summary>
+/// <summary>A call site of disk or network I/O in a server's code.</summary>
 /// <param name="Name">The calling method and the called one, such as <c>Broker/Segment.Append: Write</c>.</param>
 /// <param name="IsDisk">Whether it calls a disk.</param>
 /// <param name="CanFail">False for a call that reports no error, such as closing a file.</param>
@@ -57,8 +57,8 @@ internal sealed partial class Places
     private static bool IsCaller(TypeDefinition type) =>
         Array.Exists(Callers, prefix => type.FullName.StartsWith(prefix, StringComparison.Ordinal));
 
-    /// <summary>Returns true for a call to a disk, false for one to a link, and null for any other. Frames and requests
-    /// count where they are sent or awaited, because all links share the few lines that move their bytes.</summary>
+    /// <summary>Returns true for disk I/O, false for network I/O, and null for other calls. Network I/O is attributed
+    /// to where a frame or request is sent or awaited, because all connections share the same socket code.</summary>
     private static bool? IsOfDisk(MethodDefinition caller, Instruction call, MethodReference called) =>
         (called.DeclaringType.Name, called.Name) switch
         {
@@ -87,8 +87,7 @@ internal sealed partial class Places
         _ => null,
     };
 
-    /// <summary>Returns whether a wrapper only passes a call on, which has its place where the wrapper is called.
-    /// </summary>
+    /// <summary>Returns whether a wrapper only forwards the call, so that its caller counts as the call site.</summary>
     private static bool Forwards(MethodDefinition caller, MethodReference called)
     {
         var (type, method) = SourceOf(caller);

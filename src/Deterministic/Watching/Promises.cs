@@ -1,14 +1,14 @@
 namespace Reference.Deterministic.Watching;
 
-/// <summary>What the coordinators of one log have written under each key. A write that is confirmed is a promise: each
-/// later coordinator must load its value, or one that was written after it.</summary>
+/// <summary>What the coordinators of one log have written under each key. Once a write is committed, each later
+/// coordinator must load its value or a newer one.</summary>
 internal sealed class Promises<TState>
 {
     private readonly Dictionary<string, List<Write>> _writes = [];
     private long _now;
 
-    /// <summary>Returns the present moment. The writes of an earlier epoch precede it, however late they come.
-    /// </summary>
+    /// <summary>Returns a logical timestamp. Writes of an earlier epoch sort before it, however late they
+    /// happen.</summary>
     public (int Epoch, long Time) Now(int epoch) => (epoch, ++_now);
 
     /// <param name="read">Finds the key's value in a coordinator's state.</param>
@@ -20,8 +20,8 @@ internal sealed class Promises<TState>
         return writes[^1];
     }
 
-    /// <summary>Returns the first promise that a coordinator breaks once it has loaded its log, or null. Clients see
-    /// what it has loaded, so that is promised from now on.</summary>
+    /// <summary>Describes the first committed write that a coordinator lacks after loading its log, or returns null.
+    /// Clients see the loaded values, so those count as committed from now on.</summary>
     public string? BrokenBy(TState loaded, int epoch)
     {
         foreach (var (key, writes) in _writes)
@@ -39,7 +39,7 @@ internal sealed class Promises<TState>
         static string Shown(object? value) => $"{value ?? "absent"}";
     }
 
-    /// <summary>A record that gets its place in the log between two moments, if at all.</summary>
+    /// <summary>A record that is appended at some point between two timestamps, if at all.</summary>
     public sealed record Write(
         IFingerprinted? Value, Func<TState, IFingerprinted?> Read, (int Epoch, long Time) Earliest)
     {

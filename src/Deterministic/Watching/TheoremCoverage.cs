@@ -13,8 +13,8 @@ internal enum Assumption
     RestartRaisesNoWatermark, CommandsAreCurrent, EmptyFollowerAsksForItsEpoch, EmptyLogsFit,
 }
 
-/// <summary>Counts commits. One is outside the theorems if its ensemble or partition has broken an assumption before,
-/// and counts for the first that was broken.</summary>
+/// <summary>Counts commits. A commit isn't covered by the proofs if its ensemble or partition has violated an
+/// assumption before. It is then attributed to the first violated assumption.</summary>
 internal sealed record Commits(long All, IReadOnlyDictionary<Assumption, long> Outside)
 {
     public static readonly Commits None = new(0, new Dictionary<Assumption, long>());

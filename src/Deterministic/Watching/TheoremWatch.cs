@@ -8,8 +8,8 @@ using Reference.Zab;
 
 namespace Reference.Deterministic.Watching;
 
-/// <summary>Compares a run with what the theorems assume. The models judge each step of a server, but the assumptions
-/// are about restarts and about the whole cluster. It follows all topics, also those that may lose records.</summary>
+/// <summary>Checks whether a run meets the proofs' assumptions. The models check single steps, but the assumptions are
+/// about restarts and the whole cluster. It tracks all topics, including those that may lose records.</summary>
 internal sealed class TheoremWatch(Action<Broken> report)
 {
     private readonly Dictionary<PartitionId, PartitionTerms> _partitions = [];
@@ -28,7 +28,8 @@ internal sealed class TheoremWatch(Action<Broken> report)
     public IStepObserver<ReplicaState, ReplicaInput, ReplicaEffect> Of(int broker, PartitionId id,
         ReplicaState first) => TermsOf(id).Open(new(broker), first);
 
-    /// <summary>Takes the disk with which an ensemble server starts. See <c>MayStart</c> in Zab.System.dfy.</summary>
+    /// <summary>Checks the durable state with which an ensemble server starts. See <c>MayStart</c> in
+    /// Zab.System.dfy.</summary>
     public void Starting(EnsembleHistory ensemble, NodeId node, Durable found)
     {
         var (disks, known) = (ensemble.Disks, ensemble.Disks[node]);
@@ -66,7 +67,8 @@ internal sealed class TheoremWatch(Action<Broken> report)
         }
     }
 
-    /// <summary>Reports each loss that the theorems forbid, and returns what they cover.</summary>
+    /// <summary>Fails the run if committed records were lost while the proofs' assumptions held. Returns how many
+    /// commits met those assumptions.</summary>
     public TheoremCoverage Conclude() => TheoremCoverage.Sum(_partitions.Values.Select(terms => terms.Conclude())) with
     {
         Ensemble = Commits.Of(_inside, Broken, _outside),

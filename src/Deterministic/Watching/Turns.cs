@@ -2,7 +2,7 @@ using Reference.Checking;
 
 namespace Reference.Deterministic.Watching;
 
-/// <summary>Counts how often in a row each partition of a topic is passed over in one client's fetches.</summary>
+/// <summary>Detects starvation: counts how many of a client's Fetch responses in a row skip each partition.</summary>
 internal sealed class Turns(string client, int mostPassed, Action<Broken> report)
 {
     private readonly Dictionary<int, int> _passed = [];

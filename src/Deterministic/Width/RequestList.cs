@@ -28,7 +28,7 @@ internal sealed record RequestList(Api Api, ImmutableArray<FieldInfo> Path)
         return list?.Length ?? 0;
     }
 
-    /// <summary>Returns a copy of a request in which this list has so many different entries.</summary>
+    /// <summary>Returns a copy of a request in which this list has <c>width</c> distinct entries.</summary>
     public T Widened<T>(T request, int width) where T : class => (T)Widened(request, width, depth: 0);
 
     private object Widened(object parent, int width, int depth)

@@ -3,8 +3,8 @@ using Reference.Wire.Messages;
 
 namespace Reference.Deterministic.Width;
 
-/// <summary>A bystander of a <see cref="WidthSurvey"/>. It heartbeats and produces at the broker that gets the wide
-/// requests.</summary>
+/// <summary>An ordinary client during a <see cref="WidthSurvey"/>. It sends Heartbeat and Produce to the broker that
+/// gets the large requests.</summary>
 internal sealed class SteadyClient(ClusterAccess access, string name) : IDisposable
 {
     private readonly SurveyClient _client = new(access);

@@ -5,8 +5,8 @@ using Reference.Hosting;
 
 namespace Reference.Deterministic.Width;
 
-/// <summary>Counts the calls and the turns of loops in rewritten code, as a measure of processor time that needs no
-/// clock. Work inside .NET's libraries shows only where it calls back or allocates.</summary>
+/// <summary>Counts calls and loop iterations in instrumented code, as a deterministic measure of CPU time. Work inside
+/// the BCL shows only where it calls back or allocates.</summary>
 public static class StepCounter
 {
     [ThreadStatic]

@@ -7,8 +7,8 @@ using static Reference.Wire.Protocol.ErrorCode;
 
 namespace Reference.Deterministic.Width;
 
-/// <summary>Sends the Kafka requests of a <see cref="WidthSurvey"/>, and insists that all their entries succeed.
-/// Otherwise a quick refusal would pass for a quick request.</summary>
+/// <summary>Sends the Kafka requests of a <see cref="WidthSurvey"/>, and requires all their entries to succeed.
+/// Otherwise a fast rejection would be measured as a fast request.</summary>
 internal sealed class SurveyClient(ClusterAccess access) : IDisposable
 {
     public const int TimeoutMs = 120_000;
@@ -45,7 +45,8 @@ internal sealed class SurveyClient(ClusterAccess access) : IDisposable
         Brokers = [.. _cluster.Brokers.Keys.OrderBy(id => (id != coordinator, id)).Take(3)];
     }
 
-    /// <summary>With few partitions in the internal topics, these aren't all brokers.</summary>
+    /// <summary>Returns some coordinators. If the internal topics have few partitions, not every broker is
+    /// one.</summary>
     public async Task<IEnumerable<int>> CoordinatorsAsync(sbyte type)
     {
         FindCoordinatorRequest some = new() { KeyType = type, Keys = [.. Enumerable.Range(0, 9).Select(i => $"{i}")] };
@@ -56,7 +57,7 @@ internal sealed class SurveyClient(ClusterAccess access) : IDisposable
     public Task<KafkaConnection> NewConnectionAsync() => KafkaConnection.ConnectAsync(
         access.Network, _cluster.Brokers[Leader].Host, _cluster.Brokers[Leader].Port, "survey", default);
 
-    /// <summary>Repeats a request until no entry has an error that passes by itself.</summary>
+    /// <summary>Retries a request until no entry has a retriable error.</summary>
     /// <param name="expected">An error that counts as success.</param>
     /// <exception cref="KafkaException">An entry has another error.</exception>
     public async Task<TResponse> AskAsync<TRequest, TResponse>(Api<TRequest, TResponse> api, TRequest request,
@@ -102,7 +103,8 @@ internal sealed class SurveyClient(ClusterAccess access) : IDisposable
 
     public bool HasSent(RequestList list, int width) => _widest.GetValueOrDefault(list.Name) >= width;
 
-    /// <summary>Widens a list in the latest request of its kind. The broker may refuse the invented entries.</summary>
+    /// <summary>Fills a list in this API's latest request with synthetic entries, which the broker may
+    /// reject.</summary>
     public Func<Task> PrepareWidened(RequestList list, int width) => (Func<Task>)typeof(SurveyClient)
         .GetMethod(nameof(Widen), BindingFlags.Instance | BindingFlags.NonPublic)!
         .MakeGenericMethod(list.Api.GetType().GenericTypeArguments).Invoke(this, [list.Api, list, width])!;

@@ -18,7 +18,7 @@ internal sealed class TopicTour(SurveyClient client, string prefix, int topics, 
     private readonly int[] _indexes = Many(partitions, i => i);
     private string _group = "";
 
-    /// <summary><see cref="DeleteAsync"/> needs all three.</summary>
+    /// <summary>The replication factor. <see cref="DeleteAsync"/> needs 3.</summary>
     public int Replicas { get; init; } = 3;
 
     private TopicPartitions[] Named => Topics(name => new TopicPartitions { Name = name, Partitions = _indexes });

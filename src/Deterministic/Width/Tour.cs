@@ -26,7 +26,7 @@ internal abstract class Tour(SurveyClient client, Measure measure)
     protected static T[] Many<T>(int count, Func<int, T> entry) => [.. Enumerable.Range(0, count).Select(entry)];
 
     /// <param name="detail">Tells this request from others of its kind.</param>
-    /// <param name="awaitEffect">Waits for what the response doesn't promise yet.</param>
+    /// <param name="awaitEffect">Waits for effects that may happen after the response.</param>
     protected async Task<TResponse> MeasureAsync<TRequest, TResponse>(Api<TRequest, TResponse> api, TRequest request,
         string? detail = null, int? broker = null, int? version = null, Func<Task>? awaitEffect = null)
         where TRequest : Message, IMessage<TRequest>, new() where TResponse : Message, IMessage<TResponse>, new()

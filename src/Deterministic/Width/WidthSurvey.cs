@@ -5,11 +5,11 @@ namespace Reference.Deterministic.Width;
 /// <summary>Runs <paramref name="send"/>, which ends when its request has taken effect, and records the cost.</summary>
 internal delegate Task Measure(string request, Func<Task> send);
 
-/// <summary>Sends each list of each request with many entries, and each request with one entry beside that many
-/// existing ones. A benchmark times this on real servers, and a test counts its costs on simulated ones.</summary>
+/// <summary>Measures how requests scale. Each request is sent with many entries in each of its lists, and with one
+/// entry while many exist. A benchmark times this on real servers, and a test counts its costs in simulation.</summary>
 internal static class WidthSurvey
 {
-    /// <summary>Ends the name of a request that has one entry.</summary>
+    /// <summary>The name suffix for the measurement of a single-entry request.</summary>
     public const string Beside = ", one beside many";
 
     public static readonly Measure Unmeasured = (_, send) => send();

@@ -5,8 +5,8 @@ using Reference.Wire.Jute;
 
 namespace Reference.Deterministic.Width;
 
-/// <summary>Sends ZooKeeper's lists with many entries, and each of its requests beside many ephemeral znodes that the
-/// session watches.</summary>
+/// <summary>Sends ZooKeeper requests with many entries, and each opcode while the session watches many ephemeral
+/// znodes.</summary>
 internal sealed class ZooKeeperTour(ClusterAccess access, string root, int width, Measure measure)
 {
     private const int SessionMs = 40_000, Ephemeral = 1, Container = 4, AnyVersion = -1, AnyWatch = 3;

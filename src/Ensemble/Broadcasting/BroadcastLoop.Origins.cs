@@ -19,10 +19,11 @@ internal sealed partial class BroadcastLoop
         ImmutableSortedDictionary<NodeId, OtherEnsemble>.Empty;
     private EnsembleId? _storedId;
 
-    /// <summary>The peers whose links end after the present input, because ZAB takes one step at a time.</summary>
+    /// <summary>The peers to disconnect after the current input, because ZAB takes one step at a time.</summary>
     private readonly Queue<NodeId> _foreignLinks = [];
 
-    /// <summary>The inputs that ZAB doesn't get while a sole voter asks the other servers in its file.</summary>
+    /// <summary>The inputs that are held back from ZAB while a sole voter probes the peers in its config
+    /// file.</summary>
     private List<Item>? _deferred;
     private ImmutableSortedSet<NodeId> _unprobed = [];
 
@@ -36,7 +37,7 @@ internal sealed partial class BroadcastLoop
 
     public void OnIdStored(EnsembleId id) => _loop.Inbox.Post(new(null, id));
 
-    /// <summary>Any thread can report a call that has opened no link, and whether another ensemble answered.</summary>
+    /// <summary>Reports a failed connection attempt, and whether another ensemble answered. Thread-safe.</summary>
     public void OnCallFailed(NodeId peer, OtherEnsemble? other) =>
         _loop.Inbox.Post(new(null, new CallFailed(peer, other)));
 
@@ -51,8 +52,8 @@ internal sealed partial class BroadcastLoop
     private (Zxid, long) FirstTransaction() => State.Durable.History.Entries.FirstOrDefault(e => !e.Txn.Bytes.IsEmpty)
         is { Txn: { } txn } first && _service.WallMsOf(txn) is { } wallMs ? (first.Zxid, wallMs) : default;
 
-    /// <summary>Spares the steps that only replicate writes. Heartbeats catch what such a step may have changed, such
-    /// as the voters.</summary>
+    /// <summary>Skips the steps that only replicate writes. If such a step changes something, such as the voters, the
+    /// next heartbeat picks that up.</summary>
     private bool MayChangeOrigin(Input input) => !_isActive || !_origin.HasData
         || input is AlarmFired or Zab.Received { Message: AckEpoch };
 
@@ -78,7 +79,8 @@ internal sealed partial class BroadcastLoop
         AgreeOnId();
     }
 
-    /// <summary>A link between two ensembles exists if one of its servers was still blank when it opened.</summary>
+    /// <summary>Disconnects a peer of another ensemble. It can be connected if either side was empty at the
+    /// time.</summary>
     [Rule("ZAB-ID-2")]
     private void CloseIfForeign(NodeId peer)
     {
@@ -98,8 +100,8 @@ internal sealed partial class BroadcastLoop
         }
     }
 
-    /// <summary>A new server adopts the founders of the first peer that has any, for good. A leftover folder has no
-    /// leader, so the founders of a listed peer count only once that peer has one.</summary>
+    /// <summary>A new server permanently adopts the initial voters of the first peer that reports any. A peer with an
+    /// earlier ensemble's data has no leader, so a listed peer's report counts only once it has one.</summary>
     [Rule("ZAB-ID-4")]
     private Notification WithoutUnprovenFounders(NodeId peer, Notification m) =>
         State.Durable is { HasPast: false, HasVote: false } && Rules.Configured.Has(peer)
@@ -107,8 +109,8 @@ internal sealed partial class BroadcastLoop
             ? m with { Members = members with { Founders = Rules.Configured.Founders } }
             : m;
 
-    /// <summary>A sole voter needs nobody to serve its folder, so it first calls the other voters in its file.
-    /// </summary>
+    /// <summary>A sole voter could serve the wrong data without any peer noticing, so it first probes the other voters
+    /// in its config file.</summary>
     [Rule("ZAB-ID-3")]
     private void BeginProbe()
     {

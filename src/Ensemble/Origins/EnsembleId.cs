@@ -3,10 +3,10 @@ using Reference.Zab;
 
 namespace Reference.Ensemble.Origins;
 
-/// <summary>What tells an ensemble from all others, even from one with the same servers, addresses and zxids.</summary>
+/// <summary>Uniquely identifies an ensemble, even among those with the same servers, addresses and zxids.</summary>
 /// <param name="Value">The random number that a leader has drawn.</param>
-/// <param name="SinceMs">The earliest wall time at which that leader knew the ensemble to exist. It only decides whom
-/// the advice names, and which of two sole voters gives way.</param>
+/// <param name="SinceMs">The earliest wall time at which that leader knew the ensemble to exist. It only decides which
+/// server an error message blames, and which of two sole voters stops.</param>
 /// <param name="Epoch">The epoch whose leader has proposed the id to this server.</param>
 internal sealed record EnsembleId(ulong Value, long SinceMs, int Epoch)
 {

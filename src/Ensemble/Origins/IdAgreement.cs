@@ -13,8 +13,8 @@ namespace Reference.Ensemble.Origins;
 internal readonly record struct IdAgreement(
     NodeId Self, NodeState Zab, MemberConfig Members, Origin Own, ImmutableSortedDictionary<NodeId, Origin?> Peers)
 {
-    /// <summary>Returns the id that the server must store before any later write, and tell before any later message.
-    /// </summary>
+    /// <summary>Returns the id that the server must persist before its next write, and send before its next
+    /// message.</summary>
     /// <param name="random">The value of a new id, if one is needed.</param>
     /// <param name="wallMs">The time.</param>
     [Rule("ZAB-ID-1")]
@@ -54,8 +54,7 @@ internal readonly record struct IdAgreement(
         return Members.HasQuorum(promised.Keys) ? Propose(promised.Values, random, wallMs) : null;
     }
 
-    /// <summary>An earlier leader may have committed the latest proposal that the quorum knows, so that one stays.
-    /// </summary>
+    /// <summary>Keeps the latest id proposed to the quorum, because an earlier leader may have committed it.</summary>
     private EnsembleId Propose(IEnumerable<Origin> quorum, ulong random, long wallMs)
     {
         var latest = quorum.Select(origin => origin.Id).OfType<EnsembleId>().MaxBy(id => (id.IsCommitted, id.Epoch));
@@ -75,7 +74,8 @@ internal readonly record struct IdAgreement(
             : null;
     }
 
-    /// <summary>An older release gets data without the id, and must still be let in after its upgrade.</summary>
+    /// <summary>Tracks the peers that lack the id. An older release replicates data without it, and must still be
+    /// accepted after its upgrade.</summary>
     [Rule("ZAB-ID-2")]
     private EnsembleId WithPending(EnsembleId id)
     {

@@ -4,8 +4,8 @@ using Reference.Zab;
 
 namespace Reference.Ensemble.Origins;
 
-/// <summary>What a server tells its peers about the ensemble from which its data comes: in its greeting, and again
-/// after each change. On the wire it is an array of these fields, to which a later release may add.</summary>
+/// <summary>Identifies the ensemble that a server's data comes from. It is sent to peers in the handshake and after
+/// each change, as an array of these fields, to which a later release may append.</summary>
 /// <param name="Id">Null until a leader proposes one, and in the folder of an older release.</param>
 /// <param name="IsStored">Whether the id is on disk as it is here, apart from its pending members.</param>
 /// <param name="HasEnteredEpoch">Whether the server has ever copied a leader's whole history.</param>

@@ -3,14 +3,14 @@ using Reference.Zab;
 
 namespace Reference.Ensemble.Origins;
 
-/// <summary>Compares the origins of two servers' data. Both servers come to the same results.</summary>
+/// <summary>Checks whether two servers' data comes from the same ensemble. Both reach the same result.</summary>
 internal readonly record struct OriginCheck(NodeId Self, Origin Own, NodeId Peer, Origin Theirs)
 {
     /// <summary>Whether each of the two servers is its ensemble's only voter.</summary>
     public bool AreAlone { get; init; }
 
-    /// <summary>Whether it is probably this server that has the wrong folder. A working quorum is right. Otherwise the
-    /// older folder is the leftover, unless the other is that of a standalone server which nobody has used.</summary>
+    /// <summary>Whether this server, rather than the peer, probably has the wrong dataDir. A server with a quorum wins.
+    /// Otherwise the newer data wins, unless it belongs to an unused standalone server.</summary>
     [Rule("ZAB-ID-3")]
     public bool IsOwnMisplaced => RankOf(Self, Own).CompareTo(RankOf(Peer, Theirs)) < 0;
 

@@ -7,11 +7,12 @@ namespace Reference.Ensemble.Peers;
 /// <summary>This part recognizes the servers of other ensembles.</summary>
 public sealed partial class PeerPort
 {
-    /// <summary>The peers that this server calls once more, even if it is up to them to call.</summary>
+    /// <summary>The peers to which this server connects once more, even if they normally initiate the
+    /// connection.</summary>
     private readonly HashSet<NodeId> _suspects = [];
 
-    /// <summary>Is told of a call that opens no link, unless the call before it had the same result. Only the answer to
-    /// this server's own call counts, so nobody can stop it by connecting to it.</summary>
+    /// <summary>Called when an outgoing connection fails, unless the previous attempt had the same result. Incoming
+    /// connections don't count, so nobody can stop this server by connecting to it.</summary>
     internal Action<NodeId, OtherEnsemble?> CallFailed { get; init; } = (_, _) => { };
 
     internal Func<Origin?> OwnOrigin { get; init; } = () => null;
@@ -45,7 +46,8 @@ public sealed partial class PeerPort
             isOwnMisplaced, $"{what}. {OriginCheck.AdviceFor(isOwnMisplaced ? _self : hello.From)}");
     }
 
-    /// <summary>Without a call of its own, the server with the lowest id would never learn that it must stop.</summary>
+    /// <summary>Connects back to a peer. Otherwise the server with the lowest id, which only accepts connections, would
+    /// never learn that it must stop.</summary>
     [Rule("ZAB-RECONF-13")]
     private void CallBack(NodeId peer)
     {

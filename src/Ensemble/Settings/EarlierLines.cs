@@ -58,7 +58,7 @@ internal static class EarlierLines
     public static string TextOf(IEnumerable<ServerLine> lines) => string.Concat(
         lines.DistinctBy(line => line.Id).OrderBy(line => line.Id).Select(line => $"{line.Node}={line.Value}\n"));
 
-    /// <summary>Before data format 10, the file has no checksum, and begins with a line or a mark.</summary>
+    /// <summary>Before data format 10, the file has no checksum, and begins with a server line or a marker.</summary>
     private static ImmutableArray<ServerLine> Parse(string text, string dataDir)
     {
         if (text.Split('\n')[0] is not ("" or EditedMark or StandaloneMark or [>= '0' and <= '9', ..]))

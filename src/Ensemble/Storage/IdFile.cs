@@ -5,7 +5,8 @@ using Reference.Hosting;
 namespace Reference.Ensemble.Storage;
 
 /// <summary>The file <c>ensembleId</c>: the line <c>version=1</c>, an <see cref="EnsembleId"/>, and its checksum. A
-/// <c>dataLogDir</c> has a copy of a committed id, because either folder can be a leftover.</summary>
+/// committed id is copied to <c>dataLogDir</c>, because either directory can be left over from an earlier
+/// ensemble.</summary>
 internal static class IdFile
 {
     private const string Name = StorageNames.EnsembleId;

@@ -26,7 +26,7 @@ internal sealed partial class ClientPattern
         try
         {
             var translated = SpelledDifferently().Replace(text, Translate);
-            // On its own first, because the parentheses around it would make a pattern such as a)|(b valid.
+            // Validate it unwrapped first, because the added parentheses would make a pattern such as a)|(b valid.
             _ = new Regex(translated, RegexOptions.CultureInvariant, PerName);
             _whole = new($@"\A(?:{translated})\z",
                 RegexOptions.NonBacktracking | RegexOptions.CultureInvariant | RegexOptions.ExplicitCapture, PerName);
@@ -60,7 +60,8 @@ internal sealed partial class ClientPattern
     [GeneratedRegex(@"[^\x00-\x7f]|\\[upPx0-9]")]
     private static partial Regex BeyondAscii();
 
-    /// <summary>Finds what .NET spells in another way, and all other escapes, so that none is taken apart.</summary>
+    /// <summary>Matches RE2 syntax that differs in .NET. It also matches all other escapes, to keep them
+    /// intact.</summary>
     [GeneratedRegex(@"\\Q(?<quoted>.*?)(\\E|\z)|\\[pP][A-Z]|\\.|\(\?P?<\w+>|\[:\^?[a-z]+:\]", RegexOptions.Singleline)]
     private static partial Regex SpelledDifferently();
 

@@ -2,12 +2,12 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace Reference.Hosting.Patterns;
 
-/// <summary>Runs the searches of many clients on at most two threads. Each gets a short try on the first. Those that
-/// need more take turns on the second, so a cheap search never waits for the end of a costly one.</summary>
+/// <summary>Matches clients' regexes on at most two threads. Each search first runs with a small budget. If it exceeds
+/// that, it queues for the second thread, so slow searches don't block fast ones.</summary>
 [SuppressMessage("Design", "CA1001", Justification = "The semaphores have no handles to free.")]
 internal sealed class PatternSearches(IClock clock)
 {
-    /// <summary>The short try's share of the limits on time and memory.</summary>
+    /// <summary>The fraction of the time and memory limits that the first attempt gets.</summary>
     private const double ShortShare = 0.01;
 
     private readonly SemaphoreSlim _shortTurn = new(1), _longTurn = new(1);
@@ -31,7 +31,7 @@ internal sealed class PatternSearches(IClock clock)
 
     private static async Task<T> InTurn<T>(SemaphoreSlim turn, Func<T> search)
     {
-        // The caller may be on a thread that serves sockets, so this always goes on in the pool.
+        // The caller may be on a network thread, so always continue on the thread pool.
         await turn.WaitAsync().ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         try
         {

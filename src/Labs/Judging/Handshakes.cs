@@ -3,7 +3,7 @@ using Reference.Checking;
 
 namespace Reference.Labs.Judging;
 
-/// <summary>Folds the rows in which ZAB's servers join a leader, as long as the student's code takes no part.</summary>
+/// <summary>Collapses the diagram rows of ZAB's leader handshake where the student's code isn't involved.</summary>
 internal static partial class Handshakes
 {
     private const int FewestRows = 3;

@@ -18,7 +18,7 @@ internal sealed class AclFilters(IReadOnlyList<AclFilter?> filters)
 
     public bool Select(Acl acl) => FirstFor(acl) >= 0;
 
-    /// <summary>Returns the place of the first filter that selects an ACL, or −1.</summary>
+    /// <summary>Returns the index of the first filter that matches an ACL, or −1.</summary>
     public int FirstFor(Acl acl) => (
         from principal in (string?[])[acl.Entry.Principal, null]
         from host in (string?[])[acl.Entry.Host, null]

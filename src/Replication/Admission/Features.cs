@@ -43,7 +43,7 @@ internal sealed record FinalizedFeatures(int Epoch, ImmutableSortedDictionary<st
         .Where(one => one.Value > (maxLevelOf(one.Key) ?? 0)).Select(one => $"{one.Key}={one.Value}").FirstOrDefault();
 }
 
-/// <summary>What an operator allows a change of a level to be. The numbers are those of UpdateFeatures.</summary>
+/// <summary>The kind of level change that an operator allows. The numbers are those of UpdateFeatures.</summary>
 internal enum UpgradeType : sbyte
 {
     Upgrade = 1,
@@ -53,7 +53,7 @@ internal enum UpgradeType : sbyte
     UnsafeDowngrade = 3,
 }
 
-/// <summary>An operator's request for a level.</summary>
+/// <summary>A requested change of a feature level.</summary>
 internal sealed record FeatureChange(string Name, short Level, UpgradeType Type)
 {
     /// <summary>Returns why the change is wrong whatever the other brokers support, or null if it isn't.</summary>

@@ -22,14 +22,16 @@ internal class Parking
         _ => throw new ArgumentOutOfRangeException(nameof(input), input, "unknown input"),
     });
 
-    /// <summary>Returns whether new work must wait: for a stalled call, for a job, or behind older work.</summary>
+    /// <summary>Returns whether new work must wait: for stalled disk I/O, for a background job, or behind older
+    /// work.</summary>
     [Rule("LIMIT-DISK-4"), Rule("LIMIT-DISK-6")]
     public virtual bool IsParked(ParkingState s, Owner owner) => !s.Lines.IsEmpty
         && s.Lines.TryGetValue(owner.Id, out var line)
             ? !IsFree(s, line) || !line.Tickets.IsEmpty
             : s.Folders[owner.Folder].IsStalled;
 
-    /// <summary>Returns how long the event loop waits for a call, before it parks the call's folder.</summary>
+    /// <summary>Returns the stall timeout: how long the event loop waits for disk I/O before it marks the log directory
+    /// as stalled.</summary>
     [Rule("LIMIT-DISK-5")]
     public virtual int PatienceMs(ParkingState s, int folder, long nowMs) =>
         nowMs - s.Folders[folder].ReturnedMs > PatiencesUntilForgotten * s.Folders[folder].PatienceMs
@@ -46,7 +48,8 @@ internal class Parking
         return With(s, m.Folder, new(IsStalled: false, patienceMs, m.NowMs)) with { Turns = [.. s.Turns, .. turns] };
     }
 
-    /// <summary>What the work has queued for its own owner is the rest of that work, so it goes first.</summary>
+    /// <summary>If resumed work queues more work for the same partition or directory, that continuation runs
+    /// first.</summary>
     [Rule("LIMIT-DISK-7")]
     protected virtual ParkingState OnWorkRan(ParkingState s)
     {
@@ -55,7 +58,7 @@ internal class Parking
         return s with { Lines = s.Lines.SetItem(id, line with { Tickets = tickets }), Behind = null };
     }
 
-    /// <summary>The waiting work changes folders with its partition.</summary>
+    /// <summary>Queued work moves with its partition to the new log directory.</summary>
     [Rule("LIMIT-DISK-8")]
     protected virtual ParkingState OnFolderChanged(ParkingState s, Owner owner) =>
         WithTurn(With(s, owner, line => line with { Folder = owner.Folder }), owner);

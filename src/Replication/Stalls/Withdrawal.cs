@@ -14,8 +14,8 @@ internal class Withdrawal
         _ => throw new ArgumentOutOfRangeException(nameof(input), input, "unknown input"),
     };
 
-    /// <summary>A role ends when its broker leaves or registers again, because another broker may have it by then.
-    /// </summary>
+    /// <summary>A leader or follower role ends when its broker leaves or registers again, because the controller may
+    /// have reassigned it.</summary>
     [Rule("CTRL-REG-10")]
     public virtual bool HoldsRole(BrokerEpoch givenIn, BrokerEpoch roleEpoch) => givenIn == roleEpoch;
 

@@ -2,7 +2,8 @@ namespace Reference.Replication.Stalls;
 
 /// <summary>Whether a broker takes part in the cluster.</summary>
 /// <param name="Epoch">The broker's registration, or <see cref="BrokerEpoch.Unknown"/> if it has none.</param>
-/// <param name="RoleEpoch">The registration whose roles it serves: its latest, unless it has left since.</param>
+/// <param name="RoleEpoch">The broker epoch whose leader and follower roles are valid: the latest, unless the broker
+/// has left since.</param>
 /// <param name="IsAway">Whether it has ended its session because of a disk, and waits for that disk.</param>
 /// <param name="IsClosed">Whether it turns all connections away.</param>
 internal sealed partial record WithdrawalState(BrokerEpoch Epoch, BrokerEpoch RoleEpoch, bool IsAway, bool IsClosed)

@@ -3,7 +3,7 @@ using static Reference.Wire.Protocol.FieldTypes;
 
 namespace Reference.Wire.Messages;
 
-/// <summary>Asks for the servers that keep the cluster's metadata, and how far each has come (KIP-595).</summary>
+/// <summary>Describes the metadata quorum's members and their replication progress (KIP-595).</summary>
 internal sealed class DescribeQuorumRequest : Message, IMessage<DescribeQuorumRequest>
 {
     /// <summary>KRaft keeps the metadata in partition 0 of this topic, and no other partition can be asked for.
@@ -125,7 +125,7 @@ internal sealed class QuorumListener
     public string Name = "";
     public string Host = "";
 
-    /// <summary>The bits of an unsigned number.</summary>
+    /// <summary>A uint16 on the wire. Cast it to <c>ushort</c>.</summary>
     public short Port;
 
     public static Layout<QuorumListener> Layout { get; } = new()

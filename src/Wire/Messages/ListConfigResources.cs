@@ -6,8 +6,8 @@ namespace Reference.Wire.Messages;
 /// <summary>Asks for the names of the resources that have settings (KIP-1142).</summary>
 internal sealed class ListConfigResourcesRequest : Message, IMessage<ListConfigResourcesRequest>
 {
-    /// <summary>The types as in DescribeConfigs, or none for all. Version 0 asks for subscriptions to clients'
-    /// metrics.</summary>
+    /// <summary>The resource types as in DescribeConfigs, or empty for all. Version 0 lists client metrics
+    /// subscriptions.</summary>
     public sbyte[] Types = [];
 
     public static Layout<ListConfigResourcesRequest> Layout { get; } = new()

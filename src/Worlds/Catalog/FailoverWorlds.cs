@@ -5,7 +5,8 @@ using static Reference.Worlds.Ensembles.Failover;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>The worlds in which an ensemble must get over its faults in time, with real elections and timers.</summary>
+/// <summary>The models in which an ensemble must recover from faults by a deadline, with real elections and
+/// timers.</summary>
 internal static class FailoverWorlds
 {
     private const Failure Lasting = Failure.HungDisk | Failure.CutLink;

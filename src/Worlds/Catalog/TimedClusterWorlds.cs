@@ -7,7 +7,7 @@ using static Reference.Worlds.Clusters.Outage;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>The worlds in which brokers must get over a fault by a deadline.</summary>
+/// <summary>The models in which brokers must recover from a fault by a deadline.</summary>
 internal static class TimedClusterWorlds
 {
     private const string Crashes = "is killed, loses power, freezes or is cut off",

@@ -13,7 +13,7 @@ internal sealed partial record TimedBroker(RegistrarState Registration) : IFinge
     /// <summary>Whether the broker believes that it is connected to the ensemble.</summary>
     public bool IsConnected { get; init; }
 
-    /// <summary>The watch events that wait until the broker hears the ensemble again.</summary>
+    /// <summary>The watch events that are delivered once the broker reaches ZooKeeper again.</summary>
     public ImmutableArray<Changed> Missed { get; init; } = [];
 
     public ImmutableArray<Effect> ControllerRequests { get; init; } = [];
@@ -33,7 +33,7 @@ internal sealed partial record TimedBroker(RegistrarState Registration) : IFinge
     /// <summary>The leaders from which the last fetch has failed.</summary>
     public BrokerSet Unreached { get; init; } = BrokerSet.Empty;
 
-    /// <summary>Whether the leader holds the replica's fetch, until it has news or the tick ends.</summary>
+    /// <summary>Whether the leader delays the replica's fetch until its state changes or the tick ends.</summary>
     public bool IsFetchHeld { get; init; }
 
     /// <summary>For how many ticks the replica's request has waited on a dead link.</summary>

@@ -77,8 +77,8 @@ internal sealed partial record TimedCluster
             .FirstOrDefault();
     }
 
-    /// <summary>A silent controller may lead the partitions without replicas, since only followers would report it.
-    /// </summary>
+    /// <summary>An unresponsive controller may lead partitions whose replicas aren't simulated, since only followers
+    /// would report it.</summary>
     private bool IsLed(PartitionId id) => Store.StateOf(id)?.Leader is { Value: > 0 } leader
         && (AnswersClients(leader.Value - 1) || leader == ControllerId);
 

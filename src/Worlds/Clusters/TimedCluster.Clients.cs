@@ -31,8 +31,8 @@ internal sealed partial record TimedCluster
 
     private static PartitionId[] PartitionsOf(string topic) => [new(topic, 0), new(topic, 1)];
 
-    /// <summary>Logs would grow for ever, so a record is only tried on a copy of the world if it is acknowledged at
-    /// once, and isn't the first of its leader epoch.</summary>
+    /// <summary>Produces a record. To keep logs finite, it goes only to a discarded copy of the state if it is
+    /// acknowledged at once, and isn't the first of its leader epoch.</summary>
     private void WriteRecord()
     {
         (_hasSent, _isServed, _awaited) = (true, false, Nobody);

@@ -3,11 +3,11 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Worlds.Clusters;
 
-/// <summary>Tries each event that is due, and keeps its result at once if it decides nothing. So only the other events
-/// happen in all orders. See spec/exploration.md.</summary>
+/// <summary>State space reduction: a due event that decides nothing is applied at once, so only the other events are
+/// explored in all orders. See spec/exploration.md.</summary>
 internal sealed partial record TimedCluster
 {
-    /// <summary>Wrong code may never come to rest, which the search then finds move by move.</summary>
+    /// <summary>Buggy code may never become idle. The search then finds the livelock step by step.</summary>
     private const int MaxEvents = 200;
 
     private TimedCluster AfterRoutineEvents()

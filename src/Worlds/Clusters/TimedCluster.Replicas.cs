@@ -11,7 +11,7 @@ internal sealed partial record TimedCluster
 {
     private ReplicaState ReplicaOf(int i) => _replicas[i].Value.State;
 
-    /// <summary>What ends the wait of a fetch that a broker holds.</summary>
+    /// <summary>The parts of a leader's state whose change completes a delayed fetch.</summary>
     private static (ReplicaPhase, LeaderEpoch, long, long) NewsOf(ReplicaState s) =>
         (s.Phase, s.EnteredEpoch, s.Log.End, s.HighWatermark);
 

@@ -10,7 +10,8 @@ namespace Reference.Worlds.Clusters;
 /// <summary>The clock, and the beginning and end of a fault.</summary>
 internal sealed partial record TimedCluster
 {
-    /// <summary>The time in every input. A tick moves the timestamps instead, until they are long ago.</summary>
+    /// <summary>Every input has this time. A tick moves stored timestamps back instead, down to a lower
+    /// bound.</summary>
     private const long NowMs = 1_000_000, LongAgoMs = NowMs - ((LagTicks + 1) * TickMs);
 
     private void EndTick()

@@ -35,7 +35,7 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IEndsQuietly
     private ImmutableArray<Part<ReplicaNode>> _replicas;
     private ImmutableArray<TimedBroker> _brokers;
 
-    /// <summary>The sessions that the ensemble doesn't hear, and for how many ticks.</summary>
+    /// <summary>The sessions from which ZooKeeper gets no heartbeats, and for how many ticks.</summary>
     private ImmutableArray<(long Session, int Ticks)> _unheard = [];
 
     private Outage _outage;
@@ -256,7 +256,8 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IEndsQuietly
         }
     }
 
-    /// <summary>Carries out all that is due, in one fixed order. Wrong code may never come to rest.</summary>
+    /// <summary>Runs all due events in one fixed order, up to a limit, because buggy code may never become
+    /// idle.</summary>
     private void Settle()
     {
         var due = new List<Move>();

@@ -59,16 +59,17 @@ internal sealed record TimedClusterSetup(params ImmutableArray<Outage> Outages)
     /// <summary>The brokers on which the controller may start. Broker 1 leads the partition.</summary>
     public ImmutableArray<int> Controllers { get; init; } = [1, 2, 3];
 
-    /// <summary><c>zookeeper.session.timeout.ms</c>. Its default outlasts the controller's patience.</summary>
+    /// <summary><c>zookeeper.session.timeout.ms</c>. The default is longer than the controller's probe
+    /// timeout.</summary>
     public int SessionTicks { get; init; } = 8;
 
-    /// <summary>Whether the controller takes two partitions for thousands, gets work for two more in every tick, and
-    /// may have to start a new topic.</summary>
+    /// <summary>Whether the controller treats two partitions as a bulk operation, gets work for two more in every tick,
+    /// and may have to create a topic.</summary>
     public bool IsBusy { get; init; }
 }
 
-/// <summary>The cores of a <see cref="TimedCluster"/>. Unless a step is narrated, and so must show which rules have
-/// run, it is taken and judged only once.</summary>
+/// <summary>The state machines of a <see cref="TimedCluster"/>. Steps and their checks are cached, unless a trace must
+/// show which rules have run.</summary>
 internal sealed class TimedCores(TimedClusterSetup setup, Rules rules, ImmutableArray<string> checks, ulong seed)
 {
     private readonly ImmutableArray<Controller> _controllers = Each(id => rules.New<Controller>(

@@ -33,7 +33,8 @@ internal sealed partial record EditedFilesWorld
             _inFlight.RemoveAll(sent => sent.From == server.Id || sent.To == server.Id);
         }
 
-        /// <summary>As a real folder does, the disk keeps the old lines' voters as its founders.</summary>
+        /// <summary>As in a real dataDir, the voters of the old config file stay stored as the initial
+        /// voters.</summary>
         public void Start(NodeId id)
         {
             var server = _servers[id];

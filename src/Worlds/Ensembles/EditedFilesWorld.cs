@@ -4,8 +4,8 @@ using Reference.Zab.Reconfig;
 
 namespace Reference.Worlds.Ensembles;
 
-/// <summary>An operator brings new <c>server.N</c> lines to an ensemble. It stops and starts the servers in any order,
-/// one by one or together, and may leave those down that the lines remove. A server may be killed or wiped.</summary>
+/// <summary>An operator rolls out new <c>server.N</c> lines. Servers stop and start in any order, one by one or
+/// together, and removed ones may stay down. A server may be killed or wiped.</summary>
 /// <remarks>Between the operator's moves, the servers run in one fixed order, and pause whenever a configuration
 /// reaches a disk. The worlds <c>reconfig…</c> try the other orders of their messages.</remarks>
 internal sealed partial record EditedFilesWorld : IWorld<EditedFilesWorld>
@@ -135,8 +135,8 @@ internal sealed partial record EditedFilesWorld : IWorld<EditedFilesWorld>
             && (IsChanged || Files.Before.HasQuorum(others));
     }
 
-    /// <summary>Demands the new members if enough servers run with the new lines. After a fault, these must include
-    /// all that the lines list.</summary>
+    /// <summary>Checks that the membership has changed if enough servers run with the new config file. After a fault,
+    /// all servers that it lists must be running.</summary>
     private EditedFilesWorld AtRest()
     {
         var running = Servers.Where(s => s is { IsEdited: true, Zab: not null }).ToList();

@@ -18,7 +18,7 @@ internal static class ReconfigInvariants
                 && at.Lines.SelectMany(line => line.Endpoints).CountBy(address => address).All(uses => uses.Value == 1)
                 && !(at.IsTlsOnly && at.Lines.Any(line => line.Client is not null)));
 
-    /// <summary>Holds while an operator brings one new set of <c>server.N</c> lines to the servers.</summary>
+    /// <summary>Holds while an operator rolls out one new set of <c>server.N</c> lines.</summary>
     [Rule("ZAB-INV-32")]
     public static readonly Invariant<(MemberConfig Before, ImmutableArray<NodeId> Edited, int Changes)>
         AnEditChangesTheMembersOnce = new("ZAB-INV-32",

@@ -3,8 +3,8 @@ namespace Reference.Zab.Reconfig;
 /// <summary>The rules by which edited <c>server.N</c> lines change the members.</summary>
 internal partial class Reconfigurer
 {
-    /// <summary>Returns the members that the files of a quorum name, or null. Files have no say after a
-    /// <c>reconfig</c> request, because those that weren't rewritten would undo it.</summary>
+    /// <summary>Returns the membership on which a quorum's config files agree, or null. Config files are ignored after
+    /// a <c>reconfig</c> request, because outdated ones would undo it.</summary>
     [Rule("ZAB-RECONF-11")]
     protected virtual MemberConfig? AskedByFiles(MemberConfig present, ZabChanged i)
     {
@@ -36,7 +36,7 @@ internal partial class Reconfigurer
             .Select(l => l.Id).Append(Self);
         if (isInForce || !IsAgreedAmong(asked, HoldersOf(asked, i).Intersect(ready))) return new(s, []);
 
-        // An older release sends no file. With reconfigEnabled, it would rewrite its file as after a request.
+        // An older release doesn't send its config. With reconfigEnabled, it would rewrite it as after a reconfig.
         var silent = i.Zab.Connected.Except(i.Files.Keys).Where(id => present.Has(id) || asked.Has(id)).ToList();
         return new(s, zab.ObjectionTo(i.Zab, asked) switch
         {
@@ -56,9 +56,9 @@ internal partial class Reconfigurer
     protected virtual bool IsAgreedAmong(MemberConfig members, IEnumerable<NodeId> holders) =>
         members.HasQuorum(holders);
 
-    /// <summary>Returns whether this server must stop, because its file puts it into another ensemble than its folder.
-    /// Servers of different ensembles add up to no majority, and each sole voter is an ensemble of its own. If two of
-    /// those list each other, one prevails.</summary>
+    /// <summary>Returns whether this server must stop, because its config file and its dataDir belong to different
+    /// ensembles. Only peers of the same ensemble count towards a majority, and each sole voter is its own ensemble. If
+    /// two sole voters list each other, only one stops.</summary>
     [Rule("ZAB-RECONF-13")]
     protected virtual bool IsInAnotherEnsemblesPlace(MemberConfig members, ZabChanged i)
     {
@@ -74,8 +74,8 @@ internal partial class Reconfigurer
         .Where(other => (other.Key == Self || i.Zab.Connected.Contains(other.Key)) && other.Value.HasServersOf(file))
         .Select(other => other.Key);
 
-    /// <summary>Returns the line to log for a server. Only a quorum of equal lines replaces a logged one, so files that
-    /// differ for good can't take turns.</summary>
+    /// <summary>Returns the <c>server.N</c> line to log. It changes only if a quorum agrees on the new line, so config
+    /// files that permanently differ can't make it flap.</summary>
     private ServerLine? LineFor(NodeId id, MemberConfig agreed, MemberConfig present, ZabChanged i)
     {
         var holders = HoldersOf(agreed, i).ToList();

@@ -14,8 +14,8 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
 
     private NodeId Self => zab.Settings.Self;
 
-    /// <summary>Whether the config file is a standalone server's that could be anywhere. Its folder may be a copy, so
-    /// the server connects to nobody. The other members find it if it is the original.</summary>
+    /// <summary>Whether the config file is a standalone server's and has no host name. The dataDir may be a copy, so
+    /// the server connects to no peer. If it is the original, the peers connect to it.</summary>
     private bool NamesNoHost => settings.Lines.All(line => IsOwn(line) && line.IsWildcard);
 
     public ReconfigStep Take(ReconfigState s, ReconfigInput input) => input switch
@@ -26,8 +26,8 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
         _ => throw new ArgumentOutOfRangeException(nameof(input), input, "no rule handles this input"),
     };
 
-    /// <summary>A server whose lines name other members than its data folder goes on under those of the
-    /// folder.</summary>
+    /// <summary>If the config file and the dataDir list different members, the server uses those in the
+    /// dataDir.</summary>
     [Rule("ZAB-RECONF-10"), Rule("ZAB-RECONF-11")]
     protected virtual ReconfigStep OnFolderRead(ReconfigState s, Durable disk)
     {
@@ -90,8 +90,8 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
         return asked is null ? step : step.Then(n => OnFilesAgree(n, i, asked));
     }
 
-    /// <summary>A server links to the contacts of ZAB. While files choose the members, it also links to the servers in
-    /// its file, and a leader to those that a quorum asks for.</summary>
+    /// <summary>A server connects to the peers that ZAB needs. Until the first <c>reconfig</c>, it also connects to
+    /// those in its config file, and a leader to those in a quorum's config files.</summary>
     [Rule("ZAB-RECONF-9"), Rule("ZAB-RECONF-12")]
     protected virtual KeepLinks LinksOf(ReconfigState s, NodeState node, MemberConfig? asked)
     {
@@ -102,7 +102,7 @@ internal partial class Reconfigurer(Peer zab, ReconfigSettings settings)
             .DistinctBy(line => line.Id).OrderBy(line => line.Id).ToImmutableArray();
         var peers = contacts.Select(line => line.Node).ToImmutableSortedSet().Remove(Self);
 
-        // Once lines may differ, only one server of a pair may know where the other is, so both connect.
+        // If config files may differ, perhaps only one of two peers knows the other's address, so both connect.
         var mayDiffer = settings.AdmitsUnlisted || members.At != Zxid.Zero || node.Durable.Founders is not null
             || asked?.HasServersOf(members) == false || settings.WasEdited;
         var listens = settings.AdmitsUnlisted || (!peers.IsEmpty && (mayDiffer || members.Counts(Self)));

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 
 namespace Cases;
 
-/// <summary>A check and an act, both in .NET's own code, with no access to memory between them.</summary>
+/// <summary>Check-then-act races between two BCL calls, with no memory access in user code between them.</summary>
 public class Calls
 {
     [Fact]

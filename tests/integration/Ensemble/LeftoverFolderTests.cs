@@ -95,7 +95,8 @@ public sealed class LeftoverFolderTests : EditedEnsemble
         Assert.True(Has(1, "/mark"));
     }
 
-    /// <summary>Ends the ensemble. Without its id, the folder that remains is as an older release leaves it.</summary>
+    /// <summary>Stops the ensemble and keeps one dataDir. Without <c>ensembleId</c>, it looks like an older
+    /// release's.</summary>
     private async Task KeepOnly(int id, bool hasId)
     {
         await using (var client = await Servers[id].ConnectAsync()) await client.CreateAsync("/old", Blob.None);

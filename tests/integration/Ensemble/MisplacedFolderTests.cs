@@ -6,8 +6,8 @@ using static Reference.Integration.Ensemble.ConfiguredServer;
 
 namespace Reference.Integration.Ensemble;
 
-/// <summary>Other <c>server.N</c> lines are an edit only if the data folder is this server's, and no copy or another
-/// ensemble's.</summary>
+/// <summary>Changed <c>server.N</c> lines change the membership only if the dataDir is this server's own, not a copy or
+/// another ensemble's.</summary>
 [Trait("Rule", "ZAB-RECONF-11")]
 public sealed class MisplacedFolderTests : EditedEnsemble
 {

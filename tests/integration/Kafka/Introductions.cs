@@ -4,7 +4,7 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Integration.Kafka;
 
-/// <summary>Tests how clients introduce themselves to a broker, and a broker itself to the cluster.</summary>
+/// <summary>Tests the client software fields of ApiVersions, and the broker and controller znodes.</summary>
 public sealed class Introductions
 {
     [Fact]

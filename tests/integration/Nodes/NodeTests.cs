@@ -154,7 +154,7 @@ public sealed class NodeTests : IAsyncLifetime
     [Theory, InlineData(Both), InlineData("controller")]
     public async Task A_failed_DNS_lookup_of_a_voter_is_logged_with_its_host_name(string roles)
     {
-        // A label of more than 63 characters fails without a question to any name server.
+        // A label of more than 63 characters fails without a DNS query.
         var host = $"{new string('a', 64)}.invalid";
         _nodes.Write(1, roles, $"controller.quorum.voters=1@{host}:{_nodes.PortOf(1, "CONTROLLER")}");
         await _nodes.FormatAsync(1);

@@ -113,7 +113,8 @@ public sealed class DamagedBytes
         if (string.Concat(wrong) is [_, ..] report) Assert.Fail(report);
     }
 
-    /// <summary>Returns the answer of each way, or null where it fails. A failed start is the only answer.</summary>
+    /// <summary>Returns the result of each kind of read, or null if it throws. Stops early if the log can't be
+    /// opened.</summary>
     private static List<(string? Answer, string Errors)> Answers(Moment moment, MemoryDisk stopped,
         Action<MemoryDisk> damage)
     {
@@ -125,7 +126,7 @@ public sealed class DamagedBytes
             {
                 folder ??= Damaged();
                 var log = folder.Logs[Id];
-                // A line in the broker's log excuses no records that have changed in a replica that may still lead.
+                // Logging an error about a segment is enough only if the replica is also marked as incomplete.
                 var excuses = logged.Where(line => log.IsIncomplete || !line.Contains(Segment.LogSuffix));
                 answers.Add(($"{answer(folder, log)} {Text(folder.Lost.Partitions)}", Text(excuses)));
             }

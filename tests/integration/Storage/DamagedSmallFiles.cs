@@ -9,8 +9,8 @@ using Reference.Replication;
 
 namespace Reference.Integration.Storage;
 
-/// <summary>Flips each bit of the files that say whose a folder is and who its peers are. A start must find what it
-/// finds without the damage, or name the file.</summary>
+/// <summary>Flips each bit of a server's identity and membership files. Startup must behave as without the damage, or
+/// report the file by name.</summary>
 [Trait("Tier", "Full")]
 public sealed class DamagedSmallFiles
 {

@@ -4,7 +4,7 @@ using Step = Reference.Kernel.Step<int, Reference.Checking.Messaging.Protocol<in
 
 namespace Reference.Systematic.Checking;
 
-/// <summary>Tests that a check which would pass without testing anything is refused, and no other.</summary>
+/// <summary>Tests that the model checker rejects vacuous checks, and only those.</summary>
 public class EmptyCheckTests
 {
     private static readonly TimeSpan Second = TimeSpan.FromSeconds(1);

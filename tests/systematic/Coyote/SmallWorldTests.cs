@@ -3,7 +3,7 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Coyote;
 
-/// <summary>Coyote's exhaustive search and our explorer share only the world, so each vouches for the other.</summary>
+/// <summary>Cross-checks Coyote's exhaustive search and our model checker, which share only the model.</summary>
 public class SmallWorldTests
 {
     public static IEnumerable<object[]> Bugs =>

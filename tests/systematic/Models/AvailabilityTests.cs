@@ -10,7 +10,8 @@ using Step =
 
 namespace Reference.Systematic.Models;
 
-/// <summary>Each wrong core here is safe, and only neglects one duty of spec/proofs/Availability.dfy.</summary>
+/// <summary>Each buggy state machine here is safe, but breaks one liveness obligation of
+/// spec/proofs/Availability.dfy.</summary>
 [Trait("Rule", "REPL-INV-30")]
 public class AvailabilityTests
 {

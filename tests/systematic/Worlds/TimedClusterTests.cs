@@ -8,7 +8,8 @@ using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Worlds;
 
-/// <summary>Tests that the searches of brokers with clocks reach failovers, and find those that don't end.</summary>
+/// <summary>Tests that model checking of brokers with clocks reaches failovers, and detects those that never
+/// finish.</summary>
 public class TimedClusterTests
 {
     [Fact, Trait("Rule", "CTRL-TIME-1"), Trait("Rule", "CTRL-TIME-3")]

@@ -8,8 +8,8 @@ using Reference.Replication.Replicas;
 
 namespace Reference.Deterministic.Watching.Hosts;
 
-/// <summary>Watches the hosts of all cores in a broker's process, and checks what concerns several replicas: that they
-/// take turns in a fetcher, and that the broker withdraws once their oldest flush is overdue.</summary>
+/// <summary>Checks the I/O code around all of a broker's state machines, and two properties that span replicas: a
+/// fetcher serves them fairly, and the broker leaves the cluster once their oldest flush is overdue.</summary>
 internal sealed class BrokerDuties(WatchedHost host, BrokerSettings settings)
 {
     /// <summary>A stall counts from 3 s on (LIMIT-DISK-3), and the broker looks twice a second.</summary>
@@ -88,7 +88,8 @@ internal sealed class BrokerDuties(WatchedHost host, BrokerSettings settings)
             && other.Value.State.Log.End < host.Partitions.EndOf(other.Key)
         select other.Key.Partition);
 
-    /// <summary>A broker that knows of no other stays, so this needs a run in which the others are healthy.</summary>
+    /// <summary>A broker without known peers never leaves, so this check needs a run in which they are
+    /// healthy.</summary>
     private void WatchStall()
     {
         var (running, ended) = host.Disk.Flushes;

@@ -7,7 +7,7 @@ using MetadataKey = Reference.Replication.Controllers.MetadataKey;
 
 namespace Reference.Deterministic.Watching.Hosts;
 
-/// <summary>Checks that a coordinator's records are committed in its log when it hears so, that it hears of each append
+/// <summary>Checks that a coordinator's appends are reported as successful only once committed, that each gets a result
 /// in time, and that its timers fire.</summary>
 /// <param name="replica">Returns this broker's replica of the coordinator's log, if it has one.</param>
 /// <param name="appendMs">How long an append may wait for the followers.</param>

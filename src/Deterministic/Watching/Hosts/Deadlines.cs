@@ -3,8 +3,8 @@ using Reference.Deterministic.Scheduling;
 
 namespace Reference.Deterministic.Watching.Hosts;
 
-/// <summary>What a host owes its cores, and by when. Time counts only while the process can act: not while it is paused
-/// or a thread of it is blocked.</summary>
+/// <summary>Deadlines for the timers and I/O that a server's state machines have requested. Time doesn't count while
+/// the process is paused or one of its threads is blocked.</summary>
 internal sealed class Deadlines
 {
     private const int TickMs = 250, SlackMs = 750, ClockErrorPercent = 4;
@@ -23,11 +23,12 @@ internal sealed class Deadlines
     /// <summary>Is raised a few times a second.</summary>
     public event Action? Ticked;
 
-    /// <summary>Whether these duties may have to wait for a flush, so that its time doesn't count either.</summary>
+    /// <summary>Whether this work may have to wait for a flush, so that time spent flushing doesn't count
+    /// either.</summary>
     public bool WaitForFlushes { get; init; }
 
     /// <summary>Sets a deadline, unless an older one is running.</summary>
-    /// <param name="isStored">Is asked at the deadline. Without it, only <see cref="End"/> meets the duty.</param>
+    /// <param name="isStored">Evaluated at the deadline. If null, only <see cref="End"/> meets the deadline.</param>
     public void Begin(string what, object of, long ms, Func<bool>? isStored = null) =>
         _duties.TryAdd((what, of), new(_nowMs + Math.Max(ms, 0) * (100 + ClockErrorPercent) / 100, ms, isStored));
 

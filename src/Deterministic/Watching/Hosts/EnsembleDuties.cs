@@ -54,7 +54,7 @@ internal sealed class EnsembleDuties(
         {
             if (effect is not SetAlarm(var alarm)) continue;
             _setAtMs[alarm] = NowMs;
-            // A link that moves extends the time for synchronization (ZAB-LINK-3).
+            // Progress on the connection extends the synchronization timeout (ZAB-LINK-3).
             if (alarm != Alarm.Synchronization) host.Timers.Renew(Timer, alarm, settings.Alarms.Of(alarm));
         }
     }

@@ -36,7 +36,8 @@ internal sealed class ReplicaDuties(WatchedHost host, BrokerSettings settings, P
     /// <summary>Is called for each response to a fetch.</summary>
     public Action? Answered { get; init; }
 
-    /// <summary>While a leader keeps responding to another replica, no fault explains why this one waits.</summary>
+    /// <summary>If the leader keeps answering other fetches, this replica's OffsetForLeaderEpoch must complete
+    /// too.</summary>
     public void NoteAnswerTo(ReplicaDuties other)
     {
         if (_request is not AskEpochEnd asked || asked.Leader != other.State.Partition?.Leader
@@ -134,7 +135,7 @@ internal sealed class ReplicaDuties(WatchedHost host, BrokerSettings settings, P
         if (host.Disk.Mounts is [_]) host.DiskWork.Begin(alarm.ToString(), id, ms);
     }
 
-    /// <summary>A move between log folders stores a later one.</summary>
+    /// <summary>Also accepts a higher checkpoint, which a move between log directories can write.</summary>
     private bool HasHighWatermark(long asked) => State.Log.IsEmpty || Files.Checkpoints(OffsetCheckpoint.HighWatermark)
         .Any(stored => asked <= stored && stored <= Math.Max(asked, State.HighWatermark));
 

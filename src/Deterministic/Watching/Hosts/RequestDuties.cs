@@ -52,7 +52,7 @@ internal sealed class RequestDuties(
         _ => null,
     };
 
-    /// <summary>The fuzzer's requests and members have any timeouts.</summary>
+    /// <summary>The fuzzer's requests and group members have arbitrary timeouts.</summary>
     private static bool MayWaitForDays(Message request) => request switch
     {
         JoinGroupRequest join => OddRequests.MayUse(join.GroupId),

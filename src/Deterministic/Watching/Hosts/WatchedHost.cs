@@ -25,7 +25,7 @@ internal sealed class WatchedHost(
     /// <summary>Whether the run's clients must make progress while a fault lasts.</summary>
     public bool LivesWithFaults { get; init; }
 
-    /// <summary>The checks' own choices, which leave those of the run as they are.</summary>
+    /// <summary>A separate random generator, so that checks don't change the run's random sequence.</summary>
     public Random Random { get; } = new((int)Process.Running.Scheduler.Steps);
 
     public Deadlines Timers => field ??= new(this);
@@ -34,7 +34,8 @@ internal sealed class WatchedHost(
 
     public Outstanding Outstanding { get; } = new();
 
-    /// <summary>Whether the process is ending, or has had a reason to, so that it owes its cores nothing.</summary>
+    /// <summary>Whether the process is stopping or has had an I/O failure, so that these checks no longer
+    /// apply.</summary>
     public bool IsExcused => field |= machine.IsStopping || hasFailed() || Disk.Refusals > _refusals;
 
     public void Report(Property property, string facts) => checker.Report(property.BrokenBy($"{name}: {facts}"));

@@ -7,8 +7,8 @@ using Reference.Wire.Protocol;
 
 namespace Reference.Commands;
 
-/// <summary>Runs one of our commands under the name of Kafka's tool. The command finds this object in its parsed
-/// command line, and then waits as long as that tool, and prints the words that scripts look for.</summary>
+/// <summary>Runs one of our commands under the name of a Kafka tool. The command finds this object in its parse result,
+/// and then uses that tool's timeouts and the messages that scripts match on.</summary>
 internal sealed class KafkaTool : ParserConfiguration
 {
     /// <summary>How long Kafka's tools wait for a cluster. Scripts start them while the brokers still start.</summary>
@@ -24,11 +24,11 @@ internal sealed class KafkaTool : ParserConfiguration
     /// <summary>Whether to add the option <c>--zookeeper</c>, which the tool had before Kafka 3.</summary>
     public bool TakesEnsemble { get; init; }
 
-    /// <summary>The words with which the tool reports a failure on standard output, if it does.</summary>
+    /// <summary>The prefix of the tool's error message on standard output, or null if it prints none.</summary>
     public string? ErrorHeading { get; init; }
 
-    /// <summary>Our names for some of the tool's options, without dashes. Null marks a flag that asks for what the
-    /// command always does.</summary>
+    /// <summary>Maps Kafka's option names to ours, without dashes. Null marks a flag that is accepted as a
+    /// no-op.</summary>
     public Dictionary<string, string?> Renamed { get; } = [];
 
     /// <summary>Returns null if the command runs under its own name.</summary>

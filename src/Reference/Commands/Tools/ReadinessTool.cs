@@ -107,7 +107,7 @@ internal sealed class ReadinessTool
     private Command Wait() => Poll(new("wait", "Wait until a port takes connections."), "takes no connection",
         async (host, port, late) => (await TcpNetwork.Instance.ConnectAsync(host, port, late)).Dispose());
 
-    /// <summary>Waits until a service has a page with a certain word.</summary>
+    /// <summary>Polls an HTTP path until the response contains a given word.</summary>
     private Command PageReady(string name, string service, string path, string word) =>
         Poll(new(name, $"Wait until {service} answers over HTTP."), "isn't ready", async (host, port, late) =>
         {

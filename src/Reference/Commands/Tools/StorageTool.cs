@@ -10,8 +10,7 @@ using Reference.Replication.Logins;
 
 namespace Reference.Commands;
 
-/// <summary>The tool <c>kafka-storage</c>, which formats the folders of a node whose file was written for KRaft.
-/// </summary>
+/// <summary>The tool <c>kafka-storage</c>, which formats the directories of a node with <c>process.roles</c>.</summary>
 internal static partial class StorageTool
 {
     public static Command Make()
@@ -117,7 +116,7 @@ internal static partial class StorageTool
         return new(name, mechanism.Name, ScramPasswords.Credential(mechanism, password, iterations).Text);
     }
 
-    /// <summary>An id that began with a hyphen would pass for an option.</summary>
+    /// <summary>Avoids a leading hyphen, with which the id would be parsed as an option.</summary>
     private static string NewId() => LogDirs.NewId() is [not '-', ..] id ? id : NewId();
 
     private static Option<string> ConfigOption() =>

@@ -8,7 +8,7 @@ using Reference.Replication.Controllers;
 
 namespace Reference.Commands;
 
-/// <summary>A cluster that a tool knows only by its ensemble.</summary>
+/// <summary>A cluster that a tool accesses through ZooKeeper instead of through brokers.</summary>
 /// <param name="connect">The ensemble, with the cluster's chroot.</param>
 /// <param name="settingsFile">A file with the brokers' settings for the ensemble, or null.</param>
 /// <param name="timeoutMs">How long to wait for the ensemble and for brokers, in all.</param>

@@ -3,8 +3,8 @@ using Reference.Hosting;
 
 namespace Reference.Commands;
 
-/// <summary>Reads a command line as Kafka's tools do, and spells it for our parser. An option has one dash or two, may
-/// be abbreviated, and takes its value after a blank or an equals sign.</summary>
+/// <summary>Parses a command line as Kafka's tools do, and normalizes it for our parser. An option has one dash or two,
+/// may be abbreviated, and takes its value after a space or an equals sign.</summary>
 /// <param name="command">The command whose options are meant.</param>
 /// <param name="renamed">See <see cref="KafkaTool.Renamed"/>.</param>
 /// <param name="typed">The command line.</param>
@@ -30,8 +30,8 @@ internal sealed class ToolArguments(Command command, IReadOnlyDictionary<string,
 
     private static bool IsOption(string word) => word is ['-', _, ..];
 
-    /// <summary>A tool without subcommands passes over other words. Health checks depend on that, because many end in
-    /// <c>|| exit 1</c> although no shell reads them.</summary>
+    /// <summary>A tool without subcommands ignores positional arguments. Health checks depend on that, because many end
+    /// in <c>|| exit 1</c> although no shell runs them.</summary>
     private void AddWord(string word)
     {
         if (command.Subcommands.Count == 0)
@@ -87,7 +87,8 @@ internal sealed class ToolArguments(Command command, IReadOnlyDictionary<string,
                 .Concat(renamed.Where(other => $"--{other.Value}" == option.Name).Select(other => other.Key));
     }
 
-    /// <summary>A password with a blank falls into several words.</summary>
+    /// <summary>Hides every argument if any sets a secret, because a password with a space spans several
+    /// arguments.</summary>
     private string Shown(string word) =>
         typed.Any(Secrets.IsAssignedIn) ? "an argument that may be part of a secret" : Printable.Of(word);
 }

@@ -13,7 +13,8 @@ internal enum ToolFamily { Kafka, ZooKeeper, Confluent }
 /// printed, and gives exit code 1.</param>
 internal sealed record Tool(string Name, ToolFamily Family, Func<string[], Task<int>> Run);
 
-/// <summary>The names under which this program acts as another project's tool. An image has a link for each.</summary>
+/// <summary>The Kafka, ZooKeeper and Confluent tools that this program emulates. The image has a symlink for
+/// each.</summary>
 internal static class ToolNames
 {
     public static readonly ImmutableArray<Tool> All =
@@ -74,8 +75,8 @@ internal static class ToolNames
     public static string[] WithOwnName(string[] arguments) =>
         Find(Path.GetFileName(StartedAs())) is { } tool ? [tool.Name, .. arguments] : arguments;
 
-    /// <summary>.NET reports the file that a link leads to, or the assembly, so only the system knows the name.
-    /// </summary>
+    /// <summary>Returns argv[0]. .NET reports the symlink's target or the assembly instead, so this asks the
+    /// OS.</summary>
     private static string StartedAs() => OperatingSystem.IsLinux() && File.Exists("/proc/self/cmdline")
         ? Posix.OwnArguments.FirstOrDefault("")
         : Environment.GetCommandLineArgs()[0];

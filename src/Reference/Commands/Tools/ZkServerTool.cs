@@ -50,7 +50,7 @@ internal static class ZkServerTool
         var tls = isSecure ? new StoredCluster(host, null, 0).Settings.Tls : null;
         if (isSecure && tls is null)
             Screen.Line("This port needs -Dzookeeper.client.secure=true and the stores in CLIENT_JVMFLAGS.");
-        // A certificate names the host, but plain connections need no resolver.
+        // TLS needs the host name for the certificate. Plaintext uses the IP address, to avoid a DNS lookup.
         var answer = await ClusterProbe.FourLetterWord(tls?.Over(TcpNetwork.Instance) ?? TcpNetwork.Instance,
             isSecure ? host : $"{(isAny ? IPAddress.Loopback : own.Address)}", own.Port, "srvr", default);
         var mode = ClusterProbe.ValueOf(answer, "Mode: ");

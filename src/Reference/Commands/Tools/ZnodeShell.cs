@@ -35,7 +35,7 @@ internal sealed partial class ZnodeShell(ZooKeeperClient client)
                     + "-timeout MS, -zk-tls-config-file FILE and -waitforconnection"));
             arguments = arguments[(option == "-waitforconnection" ? 1 : 2)..];
         }
-        // Scripts pick an answer by the number of its line.
+        // Scripts select output by line number, so print the same banner as ZooKeeper.
         Print($"Connecting to {server}");
         if (arguments is []) Print("Welcome to ZooKeeper!\nJLine support is disabled");
         return new StoredCluster(server, file, timeoutMs).RunAsync(async client =>

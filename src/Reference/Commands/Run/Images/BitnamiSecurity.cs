@@ -136,7 +136,7 @@ internal sealed partial class BitnamiSecurity(ImageVariables variables, Properti
             (Value(name) ?? "").Split([',', ';', ' '], StringSplitOptions.RemoveEmptyEntries);
     }
 
-    /// <summary>Each variable has a twin that names a file with its value.</summary>
+    /// <summary>Reads a variable, or the file that its <c>_FILE</c> variant names.</summary>
     private string? Value(string name)
     {
         var (value, path) = (Given(name), Given($"{name}_FILE"));

@@ -4,14 +4,14 @@ using System.Text.RegularExpressions;
 
 namespace Reference.Commands;
 
-/// <summary>Guesses a container's server from its name, if its variables don't tell.</summary>
+/// <summary>Guesses from a container's name whether it runs Kafka or ZooKeeper, if the environment is
+/// ambiguous.</summary>
 internal static partial class ContainerName
 {
     private const int LookupMs = 1000;
 
-    /// <summary>Returns whether the container is called like a broker or like an ensemble server, or null if neither.
-    /// Compose doesn't tell a container its service's name, but that name resolves to the container's address.
-    /// </summary>
+    /// <summary>Returns true for a name like a broker's, false for one like ZooKeeper's, and otherwise null. Compose
+    /// doesn't pass the service name to a container, but that name resolves to the container's address.</summary>
     public static bool? IsOfBroker()
     {
         if (Usual().Match(Dns.GetHostName()) is { Success: true } host) return host.Groups["broker"].Success;

@@ -4,7 +4,7 @@ using Reference.Wire.Messages;
 
 namespace Reference.Commands;
 
-/// <summary>All that an image makes of a <see cref="Container"/>. Making a plan changes no file.</summary>
+/// <summary>The startup configuration derived from a <see cref="Container"/>. Computing it changes no file.</summary>
 internal abstract class ImagePlan(Properties config)
 {
     /// <summary>A line for the log, if <see cref="ImageFolders"/> had to choose.</summary>
@@ -44,7 +44,7 @@ internal sealed class BrokerPlan(Properties config) : ImagePlan(config)
     /// <summary>The topics to create once the broker serves.</summary>
     public required ImmutableArray<CreatableTopic> Topics { get; init; }
 
-    /// <summary>Reads the settings from the opened config, together with the two that have no key.</summary>
+    /// <summary>Parses the config, and adds the two settings that have no config key.</summary>
     public BrokerSettings SettingsFrom(Properties opened) =>
         BrokerSettings.From(opened) with { FirstUsers = Users, FitsInternalTopics = FitsInternalTopics };
 }

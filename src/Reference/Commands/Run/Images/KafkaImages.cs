@@ -15,13 +15,14 @@ internal enum KafkaImage
     Wurstmeister = 4,
 }
 
-/// <summary>Rules out each image that couldn't have started with a container's variables. Compose files are copied
-/// together, so the mere presence of an image's variable says little.</summary>
+/// <summary>Rules out the images that couldn't have started with a container's environment. Compose files often mix
+/// snippets for different images, so a single variable proves little.</summary>
 internal static partial class KafkaImages
 {
     public const string Prefix = "KAFKA_", BitnamiPrefix = "KAFKA_CFG_";
 
-    /// <summary>A file that has one of these only with <c>CFG_</c> hardly works with another image.</summary>
+    /// <summary>Essential settings. If one is given only with <c>CFG_</c>, the environment is probably for
+    /// Bitnami.</summary>
     private static readonly string[] Needed =
         ["CONTROLLER_LISTENER_NAMES", "CONTROLLER_QUORUM_VOTERS", "LISTENER_SECURITY_PROTOCOL_MAP"];
 
@@ -52,7 +53,7 @@ internal static partial class KafkaImages
         bool Has(string name) => variables.Has(Prefix + name);
     }
 
-    /// <summary>Returns the part of a variable's name that spells a key, or null if it is to be ignored.</summary>
+    /// <summary>Returns the config key in a variable's name, or null if the variable is ignored.</summary>
     public static string? KeyIn(string name, string value, KafkaImage images)
     {
         var isOfBitnami = name.StartsWith(BitnamiPrefix, StringComparison.Ordinal);
@@ -72,8 +73,8 @@ internal static partial class KafkaImages
         };
     }
 
-    /// <summary>If the guess of the image is wrong, ignoring such a variable would open a door or lose records.
-    /// </summary>
+    /// <summary>Whether ignoring this variable, after a wrong guess of the image, would weaken security or lose
+    /// data.</summary>
     private static bool Protects(string key, string value) => OfSecurity().IsMatch(key)
         || (key.StartsWith("LOG_RETENTION_", StringComparison.Ordinal) && value is "-1")
         || (key is "LOG_DIR" or "LOG_DIRS" && File.Exists($"{value.Split(',')[0]}/meta.properties"));

@@ -30,7 +30,8 @@ internal sealed record NodeFormat(string? Cluster, bool StoredClusterWins = fals
         : IsOwnBootstrapServer(node) ? [node.AsOnlyVoter(id)]
         : [];
 
-    /// <summary>Returns whether a node looks for controllers only at itself, so that it is a cluster's first.</summary>
+    /// <summary>Returns whether a node is its own only bootstrap server, and so the cluster's first
+    /// controller.</summary>
     private static bool IsOwnBootstrapServer(NodeSettings node)
     {
         if (node.BootstrapServers is not [var (host, port)] || node.Listeners.All(own => own.Port != port))
