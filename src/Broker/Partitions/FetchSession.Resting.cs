@@ -83,7 +83,8 @@ public sealed partial class FetchSession
         _awake.Add(wanted);
         foreach (var fetch in Waiting) fetch.Watch(partition, wanted);
         if (_terms.Replica.Value < 0) return;
-        if (FetchOf(wanted) is var last && FetchRules.Standard.IsOwed(partition.State, last)) partition.Take(last);
+        if (FetchOf(wanted) is var last && FetchRules.Standard.IsOwed(partition.State, last))
+            partition.HearSkippedFetch(last);
     }
 
     /// <summary>Unregisters a closed session from its idle partitions.</summary>

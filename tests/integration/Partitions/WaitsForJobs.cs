@@ -61,28 +61,34 @@ public sealed class WaitsForJobs : IAsyncLifetime
     [Fact, Trait("Rule", "LIMIT-DISK-10")]
     public async Task A_follower_with_every_record_counts_as_caught_up_while_a_Produce_waits_for_a_long_job()
     {
-        _all.Start(2);      // It only registers, and the test fetches in its name.
-        await Partitions.LeaderAndIsr(new()
-        {
-            Topics = [new()
-            {
-                Name = "t",
-                Partitions = [new() { Leader = 1, LeaderEpoch = 1, Isr = [1, 2], Replicas = [1, 2], ZkVersion = 1 }],
-            }],
-        });
+        await LeadWithFollower();
         _hang.At("read", $"{Busy}/", ".log");
         _ = FindByTime();
         await _hang.Began;
         var produced = Partitions.Produce(ReplicationTests.Batch(Busy, 1, "x"), default).AsTask();
 
         _clock.Advance(60_000);
-        using var follower = await _all.Connect(1);
-        using var fetched = await follower.Send(Apis.Fetch, new FetchRequest
-        {
-            ReplicaId = 2,
-            RackId = $"{_all.Brokers[2].SelfEpoch.Value}",
-            Topics = [new() { Name = "t", Partitions = [new() { CurrentLeaderEpoch = 1, FetchOffset = 2 }] }],
-        }, version: 11);
+        await FetchAsFollower();
+        _hang.Dispose();
+        await produced;
+
+        Assert.Equal(_clock.NowMs, Assert.Single(_all.Brokers[1].ReplicaOf(Busy).Lead!.Followers).CaughtUpMs);
+    }
+
+    [Fact, Trait("Rule", "LIMIT-DISK-10")]
+    public async Task An_incremental_Fetch_that_skipped_an_idle_partition_counts_before_a_Produce_that_waits_for_a_job()
+    {
+        await LeadWithFollower();
+        await FetchAsFollower();
+        var session = await FetchAsFollower(epoch: 0);
+        _clock.Advance(1000);
+        await FetchAsFollower(session, epoch: 1);
+        _hang.At("read", $"{Busy}/", ".log");
+        _ = FindByTime();
+        await _hang.Began;
+
+        var produced = Partitions.Produce(ReplicationTests.Batch(Busy, 1, "x"), default).AsTask();
+        await Partitions.Do(() => Partitions.Find(Busy)!.WakeSessions());
         _hang.Dispose();
         await produced;
 
@@ -103,6 +109,35 @@ public sealed class WaitsForJobs : IAsyncLifetime
     {
         _hang.Dispose();
         await _all.DisposeAsync();
+    }
+
+    private async Task LeadWithFollower()
+    {
+        _all.Start(2);      // It only registers, and the test fetches in its name.
+        await Partitions.LeaderAndIsr(new()
+        {
+            Topics = [new()
+            {
+                Name = "t",
+                Partitions = [new() { Leader = 1, LeaderEpoch = 1, Isr = [1, 2], Replicas = [1, 2], ZkVersion = 1 }],
+            }],
+        });
+    }
+
+    /// <summary>Fetches from the end of the log, and returns the id of the fetch session.</summary>
+    private async Task<int> FetchAsFollower(int session = 0, int epoch = -1)
+    {
+        FetchTopic topic = new() { Name = "t", Partitions = [new() { CurrentLeaderEpoch = 1, FetchOffset = 2 }] };
+        using var follower = await _all.Connect(1);
+        using var fetched = await follower.Send(Apis.Fetch, new FetchRequest
+        {
+            ReplicaId = 2,
+            RackId = $"{_all.Brokers[2].SelfEpoch.Value}",
+            SessionId = session,
+            SessionEpoch = epoch,
+            Topics = session == 0 ? [topic] : [],
+        }, version: 11);
+        return fetched.SessionId;
     }
 
     private Task<ListOffsetsResponse> FindByTime() => Partitions.ListOffsets(
