@@ -38,6 +38,8 @@ public sealed partial class KafkaBroker
         TopicFacts topics = new(settings.AutoCreateTopicsEnable, FindTopicAsync, IsCreator);
         var gate = new AccessGate(handler, dispatch.RowOf, new(authorizer), () => _acls!.Acls, topics, _audit);
         _partitions!.RightsOf = caller => new Rights(gate, Apis.Fetch, caller);
+        _groups!.Regexes.VisibleTo =
+            (caller, names) => Needs.Describable(names, new(gate, Apis.ConsumerGroupHeartbeat, caller));
         return gate;
     }
 

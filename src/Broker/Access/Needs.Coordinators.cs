@@ -39,11 +39,11 @@ internal static partial class Needs
 
     /// <summary>A regular expression needs no right, but matches only the topics that its sender may describe.
     /// </summary>
-    public static bool MaySubscribe(ConsumerGroupHeartbeatRequest r, Rights rights)
-    {
-        r.MaySee = topic => rights.May(Describe, Topic, topic);
-        return (r.SubscribedTopicNames ?? []).All(topic => rights.Demand(Describe, Topic, topic));
-    }
+    public static bool MaySubscribe(ConsumerGroupHeartbeatRequest r, Rights rights) =>
+        (r.SubscribedTopicNames ?? []).All(topic => rights.Demand(Describe, Topic, topic));
+
+    public static IEnumerable<string> Describable(IEnumerable<string> topics, Rights rights) =>
+        topics.Where(topic => rights.May(Describe, Topic, topic));
 
     /// <summary>As in Kafka, one assigned topic that the client may not describe hides the whole group.</summary>
     public static void HideGroups(ConsumerGroupDescribeRequest r, ConsumerGroupDescribeResponse response, Rights rights)

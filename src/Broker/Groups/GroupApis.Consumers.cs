@@ -1,8 +1,6 @@
 using System.Buffers.Text;
-using System.Collections.Concurrent;
 using Reference.Broker.Connections;
 using Reference.Hosting;
-using Reference.Hosting.Patterns;
 using Reference.Replication.Admission;
 using Reference.Replication.Groups;
 using Reference.Wire.Messages;
@@ -19,9 +17,6 @@ public sealed partial class GroupApis
     private const string ProtocolIsOff = "The consumer protocol is off in this cluster. Set group.protocol=classic, or "
         + "have an operator run: features upgrade --feature group.version=1";
 
-    private readonly PatternSearches _searches = new(groups.Clock);
-    private readonly ConcurrentDictionary<(string Group, string Regex), bool> _refreshing = [];
-
     private bool ServesConsumers => cluster.Features.LevelOf(Feature.Groups) >= 1;
 
     internal async Task<ConsumerGroupHeartbeatResponse> HeartbeatAsync(ConsumerGroupHeartbeatRequest r, Caller caller)
@@ -29,10 +24,6 @@ public sealed partial class GroupApis
         if (!ServesConsumers) return new() { Error = ErrorCode.UnsupportedVersion, ErrorMessage = ProtocolIsOff };
         if (r.SubscribedTopicNames?.Sum(name => name.Length + 1L) > MostLettersOfTopics)
             return new() { Error = ErrorCode.InvalidRequest, ErrorMessage = "The list of topics is too long." };
-        var (matched, wrong) = r.SubscribedTopicRegex is [_, ..] regex
-            ? await MatchAsync(regex, r).ConfigureAwait(false)
-            : default;
-        if (wrong is not null) return new() { Error = ErrorCode.InvalidRegularExpression, ErrorMessage = wrong };
 
         var id = r is { MemberId: "", MemberEpoch: 0 } && caller.Version == 0
             ? Base64Url.EncodeToString(Guid.NewGuid().ToByteArray())
@@ -46,13 +37,11 @@ public sealed partial class GroupApis
             RebalanceTimeoutMs = r.RebalanceTimeoutMs == -1 ? null : r.RebalanceTimeoutMs,
             Topics = r.SubscribedTopicNames is { } names ? ConsumerMember.Sorted(names) : null,
             Regex = r.SubscribedTopicRegex,
-            Matched = matched,
             Assignor = r.ServerAssignor,
             Owned = r.TopicPartitions is { } owned ? TopicIdPartitions.SetOf(owned) : null,
         };
-        var answer = (ConsumerHeartbeatAnswer)await Ask(
-            r.GroupId, (token, now) => heartbeat with { Token = token, NowMs = now }).ConfigureAwait(false);
-        if (answer.StaleRegex is { } stale && _refreshing.TryAdd((r.GroupId, stale), true)) _ = RefreshAsync(stale, r);
+        var answer =
+            (ConsumerHeartbeatAnswer)await groups.Ask(PartitionOf(r.GroupId), heartbeat, caller).ConfigureAwait(false);
         return new()
         {
             Error = (ErrorCode)answer.Error,
@@ -71,35 +60,6 @@ public sealed partial class GroupApis
         Groups = await r.GroupIds.InChunksAsync(id => DescribeConsumersAsync(id, r.IncludeAuthorizedOperations))
             .ConfigureAwait(false),
     };
-
-    /// <summary>No response waits for this, or a member's session could end behind other clients' searches.</summary>
-    private async Task RefreshAsync(string regex, ConsumerGroupHeartbeatRequest r)
-    {
-        try
-        {
-            if (await MatchAsync(regex, r).ConfigureAwait(false) is ({ } fresh, _))
-                groups.Tell(PartitionOf(r.GroupId), now => new RegexMatched(r.GroupId, regex, fresh, now));
-        }
-        finally
-        {
-            _refreshing.TryRemove((r.GroupId, regex), out _);
-        }
-    }
-
-    private async Task<(MatchedTopics? Matched, string? Wrong)> MatchAsync(string regex,
-        ConsumerGroupHeartbeatRequest r)
-    {
-        var facts = await groups.Loop.Ask(() => groups.Facts).ConfigureAwait(false);
-        try
-        {
-            var matching = await _searches.FilterAsync(regex, facts.Topics.Keys).ConfigureAwait(false);
-            return (new([.. matching.Where(r.MaySee ?? (_ => true))], facts.TopicsVersion, groups.NowMs), null);
-        }
-        catch (FormatException e)
-        {
-            return (null, e.Message);
-        }
-    }
 
     private async Task<DescribedConsumerGroup> DescribeConsumersAsync(string id, bool withOperations)
     {

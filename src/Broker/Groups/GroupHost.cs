@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Logging;
 using Reference.Broker.Cluster;
+using Reference.Broker.Connections;
 using Reference.Broker.Partitions;
 using Reference.Broker.Settings;
 using Reference.Hosting;
@@ -32,6 +33,7 @@ public sealed class GroupHost
         var coordinator = new Coordinator(limits);
         _partitions = new(Loop, InternalTopics.ConsumerOffsets,
             index => new(this, index, new(CoordinatorState.Start, coordinator.Take, observers(index, limits))));
+        Regexes = new(Loop, clock, (partition, result, sender) => _partitions.At(partition).Take(result, sender));
         _alarms = new(clock, PostAlarm);
         Loop.FollowLeadership();
         SetExpiryAlarm();
@@ -40,6 +42,8 @@ public sealed class GroupHost
     internal CoordinatorLoop Loop { get; }
 
     internal IClock Clock { get; }
+
+    internal RegexMatcher Regexes { get; }
 
     public BrokerSettings Settings => Loop.Settings;
 
@@ -114,9 +118,10 @@ public sealed class GroupHost
         return Topics;
     }
 
-    /// <summary>Gives a coordinator an input that has no response. Any thread can call this method.</summary>
-    internal void Tell(int partition, Func<long, GroupInput> input) =>
-        Loop.Post(() => _partitions.At(partition).Take(input(NowMs)));
+    /// <summary>Passes a heartbeat to a coordinator, with a token and the current time.</summary>
+    internal Task<GroupAnswer> Ask(int partition, ConsumerHeartbeatReceived heartbeat, Caller sender) =>
+        _partitions.Ask(partition,
+            (coordinator, token) => coordinator.Take(heartbeat with { Token = token, NowMs = NowMs }, sender));
 
     internal void Answer(Answer answer) => _partitions.Answer(answer.Token, answer.Body);
 

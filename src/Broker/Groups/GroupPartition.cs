@@ -1,3 +1,4 @@
+using Reference.Broker.Connections;
 using Reference.Broker.Partitions;
 using Reference.Broker.Settings;
 using Reference.Hosting;
@@ -31,13 +32,16 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
 
     /// <summary>Passes an input to the coordinator's state machine. Then carries out the resulting effects, such as
     /// appends and responses.</summary>
-    public void Take(GroupInput input)
+    public void Take(GroupInput input) => Take(input, sender: null);
+
+    /// <param name="sender">Who has sent a ConsumerGroupHeartbeat. Its rights limit what a regex matches.</param>
+    internal void Take(GroupInput input, Caller? sender)
     {
         host.Loop.AssertInside();
         if (NeedsFacts(input) && host.Facts is var facts && !ReferenceEquals(facts, State.Facts))
             Take(new FactsChanged(facts, host.NowMs));
         var step = core.Take(input);
-        foreach (var effect in step.Effects) Run(effect);
+        foreach (var effect in step.Effects) Run(effect, sender);
     }
 
     int IHostedCoordinator.Epoch => State.Epoch;
@@ -52,7 +56,7 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
         _ => false,
     };
 
-    private void Run(GroupEffect effect)
+    private void Run(GroupEffect effect, Caller? sender)
     {
         switch (effect)
         {
@@ -61,6 +65,7 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
             case AppendInTransaction e: RunAppend(e.Number, e.Records, e); break;
             case AppendMarker e: RunMarker(e.Number, e.Marker); break;
             case Answer e: host.Answer(e); break;
+            case MatchRegex e: host.Regexes.Start(index, e, sender!.Value); break;
             case SetSessionAlarm e: host.SetAlarm(new(index, e.Group, e.Member), e.AtMs); break;
             case SetRebalanceAlarm e: host.SetAlarm(new(index, e.Group, null), e.AtMs); break;
             default: throw new InvalidOperationException($"{_id}: no host runs the effect {effect}");

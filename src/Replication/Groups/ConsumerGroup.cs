@@ -130,9 +130,6 @@ internal sealed partial record MemberReply(long Token, string Member, int Epoch)
     /// <summary>Null if the member knows its partitions.</summary>
     public Partitions? Assigned { get; init; }
 
-    /// <inheritdoc cref="ConsumerHeartbeatAnswer.StaleRegex"/>
-    public string? StaleRegex { get; init; }
-
     /// <summary>The protocol that a classic member is told to use, and otherwise null.</summary>
     public string? Protocol { get; init; }
 
@@ -143,8 +140,7 @@ internal sealed partial record MemberReply(long Token, string Member, int Epoch)
     {
         { Synced: { } assignment } => new SyncAnswer(GroupError.None, assignment),
         { Protocol: not null } => new JoinAnswer(GroupError.None, Epoch, Protocol, Leader: "", Member, []),
-        _ => new ConsumerHeartbeatAnswer(
-            GroupError.None, Why: null, Member, Epoch, HeartbeatIntervalMs, Assigned, StaleRegex),
+        _ => new ConsumerHeartbeatAnswer(GroupError.None, Why: null, Member, Epoch, HeartbeatIntervalMs, Assigned),
     });
 
     public Answer Refused(GroupError error) => new(Token, this switch

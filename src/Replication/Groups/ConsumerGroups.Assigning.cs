@@ -26,6 +26,11 @@ internal partial class ConsumerGroups
             ? NextEpoch(g)
             : g;
 
+    /// <summary>Whether a heartbeat must wait for its regular expression to be matched.</summary>
+    [Rule("GROUP-ASSIGN-2")]
+    public static bool BringsNewRegex(ConsumerGroup? g, ConsumerHeartbeatReceived i) =>
+        i is { Regex: [_, ..] regex, Matched: null } && g?.Matches.ContainsKey(regex) != true;
+
     [Rule("GROUP-ASSIGN-2")]
     protected virtual bool IsStale(MatchedTopics? matched, ClusterFacts facts, long nowMs) => matched is null
         || matched.Version != facts.TopicsVersion || nowMs - matched.AtMs >= facts.Settings.RegexRefreshMs;

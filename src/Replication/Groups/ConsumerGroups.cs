@@ -25,6 +25,9 @@ internal partial class ConsumerGroups
     [Rule("GROUP-CONSUMER-1")]
     public static ConsumerHeartbeatAnswer? Invalidity(ConsumerHeartbeatReceived i, ConsumerProtocolSettings settings)
     {
+        if (i.RegexError is { } error)
+            return ConsumerHeartbeatAnswer.Refused(ConsumerHeartbeatAnswer.InvalidRegex, error);
+
         var why = i switch
         {
             _ when string.IsNullOrWhiteSpace(i.Group) => "GroupId can't be empty.",
@@ -112,14 +115,16 @@ internal partial class ConsumerGroups
         g = Advance(g, i.Member, i.Epoch, i.Owned, facts, i.NowMs);
 
         var after = g.AssignmentOf(i.Member);
-        return ExtendSession(Reply(g, new(i.Token, i.Member, after.Epoch)
+        var served = ExtendSession(Reply(g, new(i.Token, i.Member, after.Epoch)
         {
             HeartbeatIntervalMs = facts.TimeoutsOf(g.Name).HeartbeatIntervalMs,
             Assigned = MustTellPartitions(before, after, i) ? [.. after.Assigned.Keys] : null,
-            StaleRegex = member.Regex is { } own && IsStale(g.Matches.GetValueOrDefault(own), facts, i.NowMs)
-                ? own
-                : null,
         }), i.Member, facts, i.NowMs);
+
+        // The response doesn't wait for a refresh, or the member's session could end behind other clients' searches.
+        return member.Regex is { } own && IsStale(g.Matches.GetValueOrDefault(own), facts, i.NowMs)
+            ? served.Then(new MatchRegex(g.Name, own, facts, Waiting: null))
+            : served;
     }
 
     /// <summary>After an error or a timeout, a member sends all its fields, and may have missed a change.</summary>

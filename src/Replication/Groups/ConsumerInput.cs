@@ -25,8 +25,11 @@ internal sealed record ConsumerHeartbeatReceived(long Token, string Group, strin
     /// <summary>Empty ends a subscription by regular expression.</summary>
     public string? Regex { get; init; }
 
-    /// <summary>What the <see cref="Regex"/> matches, of the topics that the member may describe.</summary>
+    /// <summary>The result of the <see cref="MatchRegex"/> that this heartbeat has waited for, if any.</summary>
     public MatchedTopics? Matched { get; init; }
+
+    /// <summary>Why that search has failed, or null.</summary>
+    public string? RegexError { get; init; }
 
     public string? Assignor { get; init; }
 
@@ -36,13 +39,34 @@ internal sealed record ConsumerHeartbeatReceived(long Token, string Group, strin
 
 /// <param name="Why">Explains an error.</param>
 /// <param name="Assigned">Null if the member knows its partitions.</param>
-/// <param name="StaleRegex">The broker must match this expression again with the member's rights, and report
-/// <see cref="RegexMatched"/>.</param>
 internal sealed record ConsumerHeartbeatAnswer(GroupError Error, string? Why, string? Member, int Epoch,
-    int HeartbeatIntervalMs, Partitions? Assigned, string? StaleRegex) : GroupAnswer(Error)
+    int HeartbeatIntervalMs, Partitions? Assigned) : GroupAnswer(Error)
 {
+    /// <summary>Kafka's INVALID_REGULAR_EXPRESSION, which no public response of a coordinator has.</summary>
+    public const GroupError InvalidRegex = (GroupError)128;
+
     public static ConsumerHeartbeatAnswer Refused(GroupError error, string? why = null) =>
-        new(error, why, null, 0, 0, null, null);
+        new(error, why, null, 0, 0, null);
+}
+
+/// <summary>The broker must find the topics that a regular expression matches, of those that the sender of this step's
+/// heartbeat may describe. It reports the input that <see cref="Found"/> or <see cref="Failed"/> returns.</summary>
+/// <param name="Waiting">The heartbeat, if it can't be served without the result. Otherwise the search only refreshes
+/// an earlier result, and the broker may skip it, because the next heartbeat asks again.</param>
+internal sealed record MatchRegex(string Group, string Regex, ClusterFacts Facts, ConsumerHeartbeatReceived? Waiting)
+    : GroupEffect
+{
+    public GroupInput Found(ImmutableArray<string> topics, long nowMs)
+    {
+        var matched = new MatchedTopics(topics, Facts.TopicsVersion, nowMs);
+        return Waiting is null
+            ? new RegexMatched(Group, Regex, matched, nowMs)
+            : Waiting with { Matched = matched, NowMs = nowMs };
+    }
+
+    /// <summary>Returns null for a refresh, so the group keeps its topics.</summary>
+    public GroupInput? Failed(string why, long nowMs) =>
+        Waiting is null ? null : Waiting with { RegexError = why, NowMs = nowMs };
 }
 
 internal sealed record RegexMatched(string Group, string Regex, MatchedTopics Matched, long NowMs) : GroupInput;

@@ -16,6 +16,8 @@ public partial class Coordinator
             return new(s, [new Answer(i.Token, invalid)]);
 
         var group = s.Groups.GetValueOrDefault(i.Group) ?? Group.New(i.Group, i.NowMs);
+        if (ConsumerGroups.BringsNewRegex(group.Consumers, i))
+            return new(s, [new MatchRegex(i.Group, i.Regex!, s.Facts, Waiting: i)]);
         if (group.Consumers is not null) return Pass(s, group, i, i.NowMs);
         if (i.Epoch != MemberAssignment.Joining) return NotFound("There is no such group of the consumer protocol.");
         if (!group.Members.IsEmpty && !s.Facts.Settings.Upgrades)

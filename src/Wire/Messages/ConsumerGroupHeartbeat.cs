@@ -24,9 +24,6 @@ internal sealed class ConsumerGroupHeartbeatRequest : Message, IMessage<Consumer
     /// <summary>The partitions that the member owns.</summary>
     public TopicIdPartitions[]? TopicPartitions;
 
-    /// <summary>Whether the sender may describe a topic. The check of ACLs sets it, and null allows all.</summary>
-    public Func<string, bool>? MaySee { get; set; }
-
     public static Layout<ConsumerGroupHeartbeatRequest> Layout { get; } = new()
     {
         { Text, m => ref m.GroupId },

@@ -71,6 +71,7 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(9, typeof(ControllerSettings), nameof(ControllerSettings.ReplacesIdleLeaders))]
 [AddedInFormat(9, typeof(Zab.PeerSettings), nameof(Zab.PeerSettings.BoundsFailover))]
 [AddedInFormat(10, typeof(OffsetsRequested), nameof(OffsetsRequested.Member))]
+[AddedInFormat(11, typeof(ConsumerHeartbeatReceived), nameof(ConsumerHeartbeatReceived.RegexError))]
 public sealed partial class TraceCodec
 {
     private readonly List<string> _names = [];

@@ -134,8 +134,6 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
         },
     };
 
-    private MatchedTopics Matched => new([Topic], Version: 0, _nowMs);
-
     public void Moves(List<Move> moves) => AddMoves(moves, isLimited: true);
 
     public ConsumerWorld? After(Move move) => IsLeft(move.Kind) && Can(move) ? Take(move) : null;
@@ -264,7 +262,7 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
             Put(m, member with { IsWaiting = !isLost, SendsAll = isLost, MustAcknowledge = false });
             var heartbeat = member.Heartbeat(m, RebalanceMs);
             Send(_setup.ByRegex && heartbeat.Topics is not null
-                ? heartbeat with { Topics = null, Regex = ".*", Matched = Matched, Assignor = ServerAssignors.Range }
+                ? heartbeat with { Topics = null, Regex = ".*", Assignor = ServerAssignors.Range }
                 : heartbeat, isLost);
             return;
         }
@@ -307,6 +305,8 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
             _open = _open.Remove(answer.Token);
             if (MemberNode.SenderOf(answer.Token) is >= 0 and var m && !_members[m].IsDead) Receive(m, answer);
         }
+        foreach (var effect in step.Effects)
+            if (effect is MatchRegex search) Give(search.Found([Topic], _nowMs));
     }
 
     private void Receive(int m, Answer answer)
@@ -316,7 +316,6 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
         {
             CheckResponse(m, heartbeat);
             Put(m, member.After(heartbeat, _setup.AssignsLate));
-            if (heartbeat.StaleRegex is { } regex) Give(new RegexMatched(Name, regex, Matched, _nowMs));
         }
         else
         {

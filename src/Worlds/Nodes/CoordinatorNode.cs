@@ -28,6 +28,7 @@ internal sealed record CoordinatorNode(
             switch (effect)
             {
                 case Load: break; // The world gives the inputs of Reading when it likes.
+                case MatchRegex: break; // The world knows what matches, and gives the result.
                 case Append e: writes = writes.Add(e); break;
                 case AppendInTransaction e: writes = writes.Add(new(e.Number, [.. PendingOffsets(e)])); break;
                 case AppendMarker e:

@@ -29,6 +29,32 @@ public sealed class PartialRights : GuardedBroker
         Assert.Equal((1, 0), (await EndOf(Topic), await EndOf(Secret)));
     }
 
+    [Fact, Trait("Rule", "GROUP-ASSIGN-2")]
+    public async Task The_regex_of_a_ConsumerGroupHeartbeat_matches_only_topics_that_its_sender_may_describe()
+    {
+        using var alice =
+            await Alice(Allow("alice", To.Describe, On.Topic, Topic), Allow("alice", To.Read, On.Group, Group));
+        await Until(async () =>
+        {
+            await alice.Send(Apis.FindCoordinator, new() { Key = Group, Keys = [Group] });
+            return (await Join("(")).Error == InvalidRegularExpression;
+        });
+
+        var joined = await Join(".*");
+
+        Assert.Equal((await alice.Send(Apis.Metadata, Asking(Topic))).Topics[0].TopicId,
+            Assert.Single(joined.Assignment!.TopicPartitions).TopicId);
+
+        Task<ConsumerGroupHeartbeatResponse> Join(string regex) => alice.Send(Apis.ConsumerGroupHeartbeat, new()
+        {
+            GroupId = Group,
+            MemberId = "a",
+            RebalanceTimeoutMs = 60_000,
+            SubscribedTopicRegex = regex,
+            TopicPartitions = [],
+        });
+    }
+
     [Fact]
     public async Task A_producer_without_acks_learns_of_its_refusal_by_losing_its_connection()
     {

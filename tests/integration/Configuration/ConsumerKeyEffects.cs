@@ -75,7 +75,7 @@ public sealed class ConsumerKeyEffects : ConfiguredCluster
         var step = new ConsumerGroups()
             .Take(new("g"), join, ClusterFacts.None with { Settings = settings.Consumers.Protocol });
 
-        Assert.Equal(stale, step.State.Replies.Single().StaleRegex);
+        Assert.Equal(stale, step.Effects.OfType<MatchRegex>().SingleOrDefault()?.Regex);
     }
 
     private async Task StartCoordinator(params string[] lines)

@@ -25,7 +25,7 @@ public static class WhatRunsTests
 
         // No rule returns these effects and no hostile world pins them, so this test can't see them.
         "Controllers.ProbeBrokers", "Controllers.ReportUnreached", "Membership.SendSync", "Membership.SendHeartbeat",
-        "Transactions.GiveProducerId",
+        "Transactions.GiveProducerId", "Groups.MatchRegex",
 
         // Only an explored world uses this, and none with random runs.
         "Replicas.Replica.KeepsReport",

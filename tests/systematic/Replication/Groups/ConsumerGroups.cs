@@ -160,19 +160,51 @@ public class ConsumerGroupTests
     [Fact, Trait("Rule", "GROUP-ASSIGN-1"), Trait("Rule", "GROUP-ASSIGN-2")]
     public void A_group_follows_its_topics_and_what_its_expression_matches()
     {
-        Assert.Equal([0, 1], Told(Send(Joining("a") with { Topics = null, Regex = "t.*", Matched = Matched("t") })));
+        Assert.Equal([0, 1], Told(Resume(JoinByRegex("a").Found(["t"], _group.Now))));
         Change(WithTopic("t", Topic, 3));
         Assert.Equal([0, 1, 2], Told(Beat("a")));
 
         Change(WithTopic("t2", new(2, 2), 1) with { TopicsVersion = 7 });
-        Assert.Equal("t.*", Beat("a").StaleRegex);
-        _group.Take(new RegexMatched(Name, "t.*", Matched("t", "t2"), _group.Now));
-        Assert.Equal((4, null), Beat("a") is var answer ? (answer.Assigned!.Count, answer.StaleRegex) : default);
+        Assert.Equal(None, Beat("a").Error);
+        _group.Take(_group.Searches.Dequeue().Found(["t", "t2"], _group.Now));
+        Assert.Equal(4, Beat("a").Assigned!.Count);
+        Assert.Empty(_group.Searches);
 
         Assert.Empty(Told(Send(Heartbeat("a", _epochs["a"]) with { Regex = "" })));
         Assert.Empty(Consumers.Matches);
+    }
 
-        MatchedTopics Matched(params ImmutableArray<string> topics) => new(topics, _facts.TopicsVersion, _group.Now);
+    [Fact, Trait("Rule", "GROUP-ASSIGN-2")]
+    public void A_heartbeat_waits_for_MatchRegex_only_if_its_regex_is_new_to_the_group()
+    {
+        var search = JoinByRegex("a");
+        Assert.Empty(_group.Answers);
+        Resume(search.Found(["t"], _group.Now));
+
+        Assert.Equal(None, Send(Joining("b") with { Regex = search.Regex }).Error);
+        Assert.Empty(_group.Searches);
+    }
+
+    [Fact, Trait("Rule", "GROUP-ASSIGN-2")]
+    public void A_topic_that_is_created_during_MatchRegex_causes_another_search()
+    {
+        var search = JoinByRegex("a");
+        Change(WithTopic("t2", new(2, 2), 1) with { TopicsVersion = 7 });
+
+        Assert.Equal([0, 1], Told(Resume(search.Found(["t"], _group.Now))));
+        Assert.Equal(["t", "t2"], Assert.Single(_group.Searches).Facts.Topics.Keys);
+    }
+
+    [Fact, Trait("Rule", "GROUP-ASSIGN-2")]
+    public void A_waiting_heartbeat_is_refused_if_MatchRegex_fails_or_the_coordinator_resigns()
+    {
+        var refused = Resume(JoinByRegex("a").Failed("too costly", _group.Now)!);
+        Assert.Equal((ConsumerHeartbeatAnswer.InvalidRegex, "too costly"), (refused.Error, refused.Why));
+        Assert.Empty(_group.State.Groups);
+
+        var search = JoinByRegex("a");
+        _group.Take(new Resigned(_group.State.Epoch));
+        Assert.Equal(NotCoordinator, Resume(search.Found(["t"], _group.Now)).Error);
     }
 
     [Fact, Trait("Rule", "GROUP-CONSUMER-1")]
@@ -321,6 +353,14 @@ public class ConsumerGroupTests
         Heartbeat(member, 0) with { Topics = ["t"], RebalanceTimeoutMs = RebalanceMs, Owned = [] };
 
     private ConsumerHeartbeatAnswer Join(string member) => Send(Joining(member));
+
+    private MatchRegex JoinByRegex(string member)
+    {
+        _group.Take(Joining(member) with { Topics = null, Regex = "t.*" });
+        return _group.Searches.Dequeue();
+    }
+
+    private ConsumerHeartbeatAnswer Resume(GroupInput result) => Send((ConsumerHeartbeatReceived)result);
 
     private ConsumerHeartbeatAnswer Beat(string member, params int[] owned) =>
         Send(Heartbeat(member, _epochs[member]) with { Owned = owned is [] ? null : Set(owned) });

@@ -17,6 +17,7 @@ internal sealed class SmallGroup(GroupSettings? settings = null)
     public IReadOnlyList<Append> InFlight => _node.Writes;
     public List<GroupRecord> Log => [.. _node.Log];
     public Dictionary<long, GroupAnswer> Answers { get; } = [];
+    public Queue<MatchRegex> Searches { get; } = [];
     public Dictionary<string, long> SessionAlarms => _node.Alarms.ToDictionary(a => a.Member, a => a.AtMs);
     public long RebalanceAlarm => SessionAlarms[""];
     public long Now { get; set; } = 1_000;
@@ -56,6 +57,7 @@ internal sealed class SmallGroup(GroupSettings? settings = null)
         Assert.Null(Reference.Models.ConsumersJudge.Refuses(before, input, step));
         foreach (var answer in answers)
             Assert.True(Answers.TryAdd(answer.Token, answer.Body), $"request {answer.Token} got two responses");
+        foreach (var search in step.Effects.OfType<MatchRegex>()) Searches.Enqueue(search);
         return step.Ignored;
     }
 
