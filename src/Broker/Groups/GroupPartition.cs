@@ -20,6 +20,7 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
     private const int InitialBatchBytes = 512;
 
     private readonly PartitionId _id = new(InternalTopics.ConsumerOffsets, index);
+    private ClusterFacts _reported = ClusterFacts.None;
 
     public CoordinatorState State
     {
@@ -38,8 +39,7 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
     internal void Take(GroupInput input, Caller? sender)
     {
         host.Loop.AssertInside();
-        if (NeedsFacts(input) && host.Facts is var facts && !ReferenceEquals(facts, State.Facts))
-            Take(new FactsChanged(facts, host.NowMs));
+        if (input is GroupRequest or LogRead) ReportMetadata();
         var step = core.Take(input);
         foreach (var effect in step.Effects) Run(effect, sender);
     }
@@ -48,13 +48,15 @@ public sealed class GroupPartition(GroupHost host, int index, Core<CoordinatorSt
 
     void IHostedCoordinator.ChangeTerm(int epoch, bool leads) => Take(leads ? new Elected(epoch) : new Resigned(epoch));
 
-    private bool NeedsFacts(GroupInput input) => input switch
+    /// <summary>A coordinator hears of changes only when it has work, so a burst of new topics costs it one step.
+    /// </summary>
+    private void ReportMetadata()
     {
-        ConsumerHeartbeatReceived => State.Phase == CoordinatorPhase.Active,
-        GroupRequest request => State.Groups.GetValueOrDefault(request.Group)?.Consumers is not null,
-        LogRead => State.Groups.Values.Any(group => group.Consumers is not null),
-        _ => false,
-    };
+        var facts = host.Facts;
+        if (ReferenceEquals(facts, _reported)) return;
+        _reported = facts;
+        Take(new ClusterMetadataChanged(facts, host.NowMs));
+    }
 
     private void Run(GroupEffect effect, Caller? sender)
     {

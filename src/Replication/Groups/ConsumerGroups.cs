@@ -12,7 +12,7 @@ internal partial class ConsumerGroups
         ConsumerHeartbeatReceived i => OnHeartbeat(g, i, facts),
         SessionDue i => OnDeadline(g, i),
         RegexMatched i => new(OnRegexMatched(g, i), []),
-        FactsChanged => new(NoticeTopics(g, facts), []),
+        ClusterMetadataChanged => new(NoticeTopics(g, facts), []),
         LogRead i => OnLoaded(g, facts, i.NowMs),
         JoinRequested i => OnClassicJoin(g, i, facts),
         SyncRequested i => OnClassicSync(g, i, facts),

@@ -71,9 +71,9 @@ internal sealed record MatchRegex(string Group, string Regex, ClusterFacts Facts
 
 internal sealed record RegexMatched(string Group, string Regex, MatchedTopics Matched, long NowMs) : GroupInput;
 
-/// <summary>The broker gives this input before any other that concerns a <see cref="ConsumerGroup"/>, if the facts have
-/// changed.</summary>
-internal sealed record FactsChanged(ClusterFacts Facts, long NowMs) : GroupInput;
+/// <summary>The broker reports a change before the next request or <see cref="LogRead"/>. The coordinator keeps the
+/// facts from one term to the next.</summary>
+internal sealed record ClusterMetadataChanged(ClusterFacts Facts, long NowMs) : GroupInput;
 
 /// <summary>What consumer groups need to know of the cluster.</summary>
 /// <param name="TopicsVersion">Differs whenever the names of the topics do.</param>

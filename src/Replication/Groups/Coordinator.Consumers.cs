@@ -54,7 +54,7 @@ public partial class Coordinator
         _ => Pass(s, group, request, request.NowMs),
     };
 
-    private Step OnFactsChanged(CoordinatorState s, FactsChanged i)
+    private Step OnClusterMetadataChanged(CoordinatorState s, ClusterMetadataChanged i)
     {
         var step = new Step(s with { Facts = i.Facts }, []);
         if (s.Phase != CoordinatorPhase.Active) return step;

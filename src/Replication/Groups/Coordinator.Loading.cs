@@ -129,6 +129,6 @@ public partial class Coordinator
             if (pending is StoreDeletion deletion)
                 answers.Add(new Answer(deletion.Token, new(GroupError.NotCoordinator)));
         }
-        return new(CoordinatorState.Start with { LastAppend = s.LastAppend }, answers.ToImmutable());
+        return new(CoordinatorState.Start with { LastAppend = s.LastAppend, Facts = s.Facts }, answers.ToImmutable());
     }
 }

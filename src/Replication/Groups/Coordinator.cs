@@ -20,7 +20,7 @@ public partial class Coordinator(GroupSettings settings)
         AppendFailed i => OnAppendFailed(s, i),
         SessionDue i when ConsumerGroupOf(s, i.Group) is { } group => Pass(s, group, i, i.NowMs),
         RebalanceDue i when ConsumerGroupOf(s, i.Group) is { } group => Save(s, group, group.Consumers!, i.NowMs),
-        FactsChanged i => OnFactsChanged(s, i),
+        ClusterMetadataChanged i => OnClusterMetadataChanged(s, i),
         RegexMatched i => OnRegexMatched(s, i),
         SessionDue i => OnSessionDue(s, i),
         RebalanceDue i => OnRebalanceDue(s, i),

@@ -113,9 +113,13 @@ public sealed partial class TraceCodec
     internal string ReadName(ref MessagePackReader r)
     {
         var number = r.ReadInt32();
-        if (number == _names.Count) _names.Add(r.ReadString() ?? "");
+        if (number == _names.Count) _names.Add(CurrentName(r.ReadString() ?? ""));
         return number >= 0 && number < _names.Count ? _names[number] : throw Unknown($"{number}");
     }
+
+    /// <summary>Translates the name that a type has in traces of format 10.</summary>
+    private static string CurrentName(string stored) =>
+        stored == "Reference.Replication.Groups.FactsChanged" ? typeof(ClusterMetadataChanged).FullName! : stored;
 
     private static void Write(ref MessagePackWriter w, ReadOnlyMemory<byte> v) => w.Write(v.Span);
 

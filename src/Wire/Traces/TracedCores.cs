@@ -15,6 +15,8 @@ public static class TracedCores
     // A controller takes few steps, so only with more than a thousand partitions is it too large to hash in each.
     private const int PartitionsPerItem = 125;
 
+    private const int TopicsPerItem = 10;
+
     /// <summary>Describes how to trace and replay ZAB's state machine. A trace stores the server's settings
     /// (<see cref="PeerSettings"/>) and the initial data on its disk (<see cref="Durable"/>).</summary>
     public static readonly TracedCore<NodeState, Zab.Input, Zab.Effect> Broadcast = new("broadcast",
@@ -80,7 +82,7 @@ public static class TracedCores
         CoordinatorState.Invariants, CoordinatorState.StepInvariants)
     {
         QuickHash = QuickHash,
-        CountItems = s => s.Groups.Count,
+        CountItems = s => s.Groups.Count + s.Facts.Topics.Count / TopicsPerItem,
         ModelledCore = header => new Coordinator((GroupSettings)header[0]),
     };
 

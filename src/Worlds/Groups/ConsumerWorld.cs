@@ -103,7 +103,7 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
             setup.Deaths, setup.Hangs, setup.NewPartitions,
         ];
         _members = [.. setup.Members.Select((kind, m) => NewMember(kind, m, rules))];
-        _coordinator = new CoordinatorNode(CoreWith(rules)).Successor(0).Take(new FactsChanged(Facts, 0)).Next;
+        _coordinator = new CoordinatorNode(CoreWith(rules)).Successor(0, new ClusterMetadataChanged(Facts, 0));
     }
 
     public static IReadOnlyList<string> Kinds { get; } =
@@ -221,7 +221,7 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
             case Restart: Leave(m); break;
             case Die: Put(m, _members[m].Dead()); break;
             case Hang: Put(m, _members[m] with { Hangs = true }); break;
-            default: Give(new FactsChanged(Facts, _nowMs)); break;
+            default: Give(new ClusterMetadataChanged(Facts, _nowMs)); break;
         }
     }
 
@@ -240,7 +240,7 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
         Give(new Resigned(epoch - 1));
         if (!_open.IsEmpty) Fail(EachRequestGetsOneResponse, "the former coordinator has left a request open");
         _coordinator = _coordinator.Restarted();
-        GroupInput[] inputs = [new Elected(epoch), new FactsChanged(Facts, _nowMs)];
+        GroupInput[] inputs = [new Elected(epoch), new ClusterMetadataChanged(Facts, _nowMs)];
         foreach (var input in inputs.Concat(_coordinator.Reading(epoch, _nowMs))) Give(input);
     }
 

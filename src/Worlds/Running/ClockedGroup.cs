@@ -94,7 +94,7 @@ internal sealed partial class ClockedGroup : ClockedCluster
 
     protected override void OnRestarted(int node)
     {
-        if (node == Broker) Become(_coordinator.Successor(Now, new FactsChanged(Facts, Now)));
+        if (node == Broker) Become(_coordinator.Successor(Now, new ClusterMetadataChanged(Facts, Now)));
         else if (node > Broker) StartReader(node);
         else
         {

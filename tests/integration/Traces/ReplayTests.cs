@@ -1,3 +1,5 @@
+using System.Buffers;
+using MessagePack;
 using Reference.Commands;
 using Reference.Hosting;
 using Reference.Integration.Hosting;
@@ -115,6 +117,22 @@ public sealed class ReplayTests : IDisposable
             changed[at] ^= 1;
             Assert.Matches("the file is damaged", Run(changed).Difference);
         }
+    }
+
+    [Fact]
+    public void FactsChanged_of_format_10_is_read_as_ClusterMetadataChanged()
+    {
+        var current = new MessagePackReader(
+            TraceCodec.Encode(new ClusterMetadataChanged(ClusterFacts.None, NowMs: 7)).ToArray());
+        new TraceCodec().ReadName(ref current);
+        var bytes = new ArrayBufferWriter<byte>();
+        var writer = new MessagePackWriter(bytes);
+        new TraceCodec().WriteName(ref writer, "Reference.Replication.Groups.FactsChanged");
+        writer.WriteRaw(current.Sequence.Slice(current.Position));
+        writer.Flush();
+
+        var old = new MessagePackReader(bytes.WrittenMemory);
+        Assert.Equal(7, Assert.IsType<ClusterMetadataChanged>(new TraceCodec { Format = 10 }.ReadAny(ref old)).NowMs);
     }
 
     [Fact]

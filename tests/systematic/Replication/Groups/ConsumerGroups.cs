@@ -334,13 +334,12 @@ public class ConsumerGroupTests
     private ClusterFacts WithTopic(string name, TopicUuid id, int partitions) =>
         _facts with { Topics = _facts.Topics.SetItem(name, new(id, partitions)) };
 
-    private void Change(ClusterFacts facts) => _group.Take(new FactsChanged(_facts = facts, _group.Now));
+    private void Change(ClusterFacts facts) => _group.Take(new ClusterMetadataChanged(_facts = facts, _group.Now));
 
     private void FailOver()
     {
         var epoch = _group.State.Epoch + 1;
         _group.Take(new Elected(epoch));
-        Change(_facts);
         _group.Take(new RecordsRead(epoch, [.. _group.Log]));
         _group.Take(new LogRead(epoch, _group.Now));
     }
