@@ -1,5 +1,6 @@
 using Reference.Checking;
 using Reference.Hosting;
+using Reference.Replication.Groups;
 using Reference.Replication.Replicas;
 
 namespace Reference.Deterministic.Scheduling;
@@ -92,9 +93,9 @@ public static partial class Substitutes
         // A broker's replica would take the standard rules for producers, which a bug may have to replace.
         if (rules.ClassOf(typeof(TCore)) == typeof(Replica) && arguments.Length == 2)
             arguments = [.. arguments, rules.New<ProducerRules>()];
-        var core = rules.New<TCore>(arguments!);
-        if (core is Replication.Groups.Coordinator groups)
-            groups.ConsumerGroups = rules.New<Replication.Groups.ConsumerGroups>();
-        return core;
+        // Likewise for a coordinator and its rules for consumer groups.
+        if (arguments is [GroupSettings groups] && rules.ClassOf(typeof(ConsumerGroups)) != typeof(ConsumerGroups))
+            return (TCore)(object)new Coordinator(groups) { ConsumerGroups = rules.New<ConsumerGroups>() };
+        return rules.New<TCore>(arguments!);
     }
 }

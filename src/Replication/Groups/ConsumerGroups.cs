@@ -51,15 +51,21 @@ internal partial class ConsumerGroups
 
     private Step OnHeartbeat(ConsumerGroup g, ConsumerHeartbeatReceived i, ClusterFacts facts)
     {
-        if (i.Epoch == MemberAssignment.Joining)
-            return AdmissionError(g, i.Member, i.Instance, facts, takesOver: false) is { } refusal
-                ? Refuse(g, i, refusal)
-                : Serve(Admit(g, i.Member, i.Instance), i, facts);
-        if (Fence(g, i.Member, i.Instance) is { } unknown) return Refuse(g, i, unknown);
+        if (HeartbeatError(g, i, facts) is { } error) return Refuse(g, i, error);
         if (i.Epoch < 0) return new(Reply(OnLeave(g, i), new(i.Token, i.Member, i.Epoch)), []);
-        if (!IsCurrent(g.AssignmentOf(i.Member), i)) return Refuse(g, i, GroupError.FencedMemberEpoch);
 
-        return Serve(g, i, facts);
+        return Serve(i.Epoch == MemberAssignment.Joining ? Admit(g, i.Member, i.Instance) : g, i, facts);
+    }
+
+    /// <summary>Returns why the group refuses a heartbeat, or null. A refusal changes nothing, so it is sent at once,
+    /// while a success waits for the log.</summary>
+    public GroupError? HeartbeatError(ConsumerGroup g, ConsumerHeartbeatReceived i, ClusterFacts facts)
+    {
+        if (i.Epoch == MemberAssignment.Joining)
+            return AdmissionError(g, i.Member, i.Instance, facts, takesOver: false);
+        if (Fence(g, i.Member, i.Instance) is { } unknown) return unknown;
+
+        return i.Epoch < 0 || IsCurrent(g.AssignmentOf(i.Member), i) ? null : GroupError.FencedMemberEpoch;
     }
 
     /// <summary>Returns why a member can't join, or null.</summary>

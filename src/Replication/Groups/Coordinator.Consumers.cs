@@ -7,8 +7,8 @@ namespace Reference.Replication.Groups;
 /// </summary>
 public partial class Coordinator
 {
-    /// <summary>A check replaces these rules by wrong ones, before the first input.</summary>
-    internal ConsumerGroups ConsumerGroups { get; set; } = new();
+    /// <summary>The rules for groups of the consumer protocol.</summary>
+    internal ConsumerGroups ConsumerGroups { private get; init; } = new();
 
     private Step OnConsumerHeartbeat(CoordinatorState s, ConsumerHeartbeatReceived i)
     {
@@ -18,19 +18,23 @@ public partial class Coordinator
         var group = s.Groups.GetValueOrDefault(i.Group) ?? Group.New(i.Group, i.NowMs);
         if (ConsumerGroups.BringsNewRegex(group.Consumers, i))
             return new(s, [new MatchRegex(i.Group, i.Regex!, s.Facts, Waiting: i)]);
-        if (group.Consumers is not null) return Pass(s, group, i, i.NowMs);
+
+        return group.Consumers is not null ? Pass(s, group, i, i.NowMs) : UpgradeAndJoin(s, group, i);
+    }
+
+    /// <summary>A member that is refused leaves the classic group as it is.</summary>
+    private Step UpgradeAndJoin(CoordinatorState s, Group group, ConsumerHeartbeatReceived i)
+    {
         if (i.Epoch != MemberAssignment.Joining) return NotFound("There is no such group of the consumer protocol.");
         if (!group.Members.IsEmpty && !s.Facts.Settings.Upgrades)
             return NotFound("The group has classic members, and group.consumer.migration.policy allows no upgrade.");
         if (ConsumerGroups.Upgrade(group, s.Facts, i.NowMs) is not { } upgraded)
             return NotFound(
                 "The group has classic members that aren't plain consumers, or that use a custom assignor.");
+        if (ConsumerGroups.HeartbeatError(upgraded, i, s.Facts) is { } error) return Refuse(s, i, error);
 
-        // A member that is refused leaves the classic group as it is.
         var started = ConsumerGroups.Take(upgraded, new LogRead(s.Epoch, i.NowMs), s.Facts);
         var joined = started.Then(after => ConsumerGroups.Take(after, i, s.Facts));
-        if (joined.State.Replies.IsEmpty) return new(s, [joined.Effects[^1]]);
-
         var next = Group.New(i.Group, i.NowMs) with
         {
             ProtocolType = ConsumerGroups.ProtocolType,
@@ -111,6 +115,10 @@ public partial class Coordinator
             new SetRebalanceAlarm(group.Name, i.NowMs + settings.StoreRetryMs),
         ]);
     }
+
+    /// <summary>A consumer group has no rebalance that could time out, so its timer only retries a write.</summary>
+    [Rule("GROUP-CONSUMER-12")]
+    private Step RetrySave(CoordinatorState s, Group group, long nowMs) => Save(s, group, group.Consumers!, nowMs);
 
     /// <summary>Kafka's coordinators expect the deletions first, and those of a group's parts before the group's.
     /// </summary>

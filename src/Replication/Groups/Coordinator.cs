@@ -19,7 +19,7 @@ public partial class Coordinator(GroupSettings settings)
         Appended i => OnAppended(s, i),
         AppendFailed i => OnAppendFailed(s, i),
         SessionDue i when ConsumerGroupOf(s, i.Group) is { } group => Pass(s, group, i, i.NowMs),
-        RebalanceDue i when ConsumerGroupOf(s, i.Group) is { } group => Save(s, group, group.Consumers!, i.NowMs),
+        RebalanceDue i when ConsumerGroupOf(s, i.Group) is { } group => RetrySave(s, group, i.NowMs),
         ClusterMetadataChanged i => OnClusterMetadataChanged(s, i),
         RegexMatched i => OnRegexMatched(s, i),
         SessionDue i => OnSessionDue(s, i),

@@ -32,7 +32,7 @@ public sealed record Answer(long Token, GroupAnswer Body) : GroupEffect;
 /// <remarks>The timer may fire late, early, or after the member has left.</remarks>
 public sealed record SetSessionAlarm(string Group, string Member, long AtMs) : GroupEffect;
 
-/// <summary>The coordinator sets a timer for a group's rebalance. When the timer fires, the input
+/// <summary>The coordinator sets a timer for a group's rebalance, or to retry a failed write. When it fires, the input
 /// <see cref="RebalanceDue"/> arrives. A new timer replaces the group's earlier timer.</summary>
 public sealed record SetRebalanceAlarm(string Group, long AtMs) : GroupEffect;
 

@@ -31,7 +31,7 @@ public sealed record AppendFailed(long Append, GroupError Error, long NowMs) : G
 /// really ended.</summary>
 public sealed record SessionDue(string Group, string Member, long NowMs) : GroupInput;
 
-/// <summary>The timer for a group's rebalance has fired.</summary>
+/// <summary>A group's timer has fired: its rebalance times out, or it must retry a failed write.</summary>
 public sealed record RebalanceDue(string Group, long NowMs) : GroupInput;
 
 /// <summary>The coordinator must now look for expired offsets. This input arrives at regular intervals.</summary>

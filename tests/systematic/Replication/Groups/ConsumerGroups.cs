@@ -285,6 +285,17 @@ public class ConsumerGroupTests
         Assert.Equal(None, ClassicBeat(1));
     }
 
+    [Fact, Trait("Rule", "GROUP-MIGRATE-1"), Trait("Rule", "GROUP-CONSUMER-2")]
+    public void A_refused_ConsumerGroupHeartbeat_does_not_convert_a_classic_group()
+    {
+        Change(_facts with { Settings = _facts.Settings with { MaxSize = 1 } });
+        ClassicJoin("");
+        var before = _group.State;
+
+        Assert.Equal(GroupMaxSizeReached, Join("new").Error);
+        Assert.Same(before, _group.State);
+    }
+
     [Fact, Trait("Rule", "GROUP-MIGRATE-2")]
     public void A_classic_member_that_is_too_large_to_store_is_refused()
     {
