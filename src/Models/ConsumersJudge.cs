@@ -24,8 +24,8 @@ internal sealed class ConsumersJudge(CoordinatorState was, GroupInput input, Ste
     {
         if (was.Phase != CoordinatorPhase.Active || step.State.Phase != CoordinatorPhase.Active) return null;
         foreach (var name in input is GroupRequest request ? [request.Group] : was.Groups.Keys)
-            if (was.Groups.GetValueOrDefault(name)?.Consumers is { } before
-                && step.State.Groups.GetValueOrDefault(name)?.Consumers is { } after
+            if (was.Groups.GetValueOrDefault(name)?.Kind is ConsumerGroup before
+                && step.State.Groups.GetValueOrDefault(name)?.Kind is ConsumerGroup after
                 && (input is GroupRequest || !ReferenceEquals(before, after))
                 && new ConsumersJudge(was, input, step, before, after).Judge() is { } refusal) return refusal;
         return null;

@@ -64,7 +64,7 @@ public sealed partial class TestCluster
         if (answer is not DescribeAnswer { Group: { HasMembers: true } found })
             throw await NoGroupAsync(group).ConfigureAwait(false);
         _cluster.Log("test", LogLevel.Information, $"the group {Properties.Shown(group)} must rebalance");
-        return await (found.Consumers is { } consumers
+        return await (found.Kind is ConsumerGroup consumers
             ? VisitAsync(host, partition, consumers)
             : VisitAsync(host, partition, found))
             .ConfigureAwait(false);

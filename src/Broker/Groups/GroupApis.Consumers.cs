@@ -68,7 +68,7 @@ public sealed partial class GroupApis
         var answer = (DescribeAnswer)await Ask(id, (token, now) => new DescribeRequested(token, id, now))
             .ConfigureAwait(false);
         if (answer.Error != GroupError.None) return new() { GroupId = id, Error = (ErrorCode)answer.Error };
-        if (answer.Group?.Consumers is not { } g)
+        if (answer.Group?.Kind is not ConsumerGroup g)
             return new()
             {
                 GroupId = id,

@@ -15,7 +15,6 @@ namespace Reference.Broker.Groups;
 public sealed partial class GroupApis(
     BrokerSettings settings, BrokerCluster cluster, GroupHost groups, TopicCreation topics)
 {
-    private const string ClassicType = "classic", ConsumerType = "consumer";
     private const int AllOperations = (1 << 3) | (1 << 6) | (1 << 8);    // READ, DELETE and DESCRIBE
     private const short FirstVersionRequiringId = 4;
     private const short FirstVersionWithBatchLeave = 3;
@@ -154,13 +153,13 @@ public sealed partial class GroupApis(
     {
         var answers = (await groups.AskAll((token, _) => new ListRequested(token)).ConfigureAwait(false))
             .Cast<ListAnswer>().ToList();
-        var all = answers.SelectMany(a => a.Groups.Select((g, at) => new ListedGroup
+        var all = answers.SelectMany(a => a.Listed).Select(g => new ListedGroup
         {
-            GroupId = g.Group,
-            ProtocolType = g.ProtocolType,
-            GroupState = a.Consumers[at]?.State ?? a.Phases[at].ToString(),
-            GroupType = a.Consumers[at] is null ? ClassicType : ConsumerType,
-        }));
+            GroupId = g.Name,
+            ProtocolType = g.ProtocolType ?? "",
+            GroupState = g.Status.State,
+            GroupType = g.Status.Type,
+        });
         var (hasState, hasType) = (Filter(r.StatesFilter), Filter(r.TypesFilter));
         return new()
         {
@@ -187,7 +186,7 @@ public sealed partial class GroupApis(
         var answer = (DescribeAnswer)await Ask(group, (token, now) => new DescribeRequested(token, group, now))
             .ConfigureAwait(false);
         if (answer.Error != GroupError.None) return new() { GroupId = group, Error = (ErrorCode)answer.Error };
-        if (answer.Group is not { Consumers: null } g) return new() { GroupId = group, State = "Dead" };
+        if (answer.Group is not { Kind: ClassicGroup } g) return new() { GroupId = group, State = "Dead" };
         var isStable = g.Phase == GroupPhase.Stable;
         return new()
         {

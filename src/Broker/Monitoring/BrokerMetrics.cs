@@ -80,11 +80,10 @@ internal static class BrokerMetrics
                 "The number of groups that this broker coordinates.", groups.Length),
             new("kafka_server_group_coordinator_metrics_consumer_group_count",
                 "The number of this broker's groups of the consumer protocol that are in a state.",
-                groups.Select(g => g.Consumers?.State).OfType<string>().CountBy(state => state)
+                groups.Select(g => g.Kind).OfType<ConsumerGroup>().CountBy(g => g.State)
                     .Select(count => new Sample(count.Value, ("state", count.Key.ToLowerInvariant())))),
             new("kafka_consumergroup_members", "The number of members in a group.",
-                groups.Select(g =>
-                    new Sample(g.Consumers?.Members.Count ?? g.Members.Count, ("consumergroup", g.Name)))),
+                groups.Select(g => new Sample(g.MemberIds.Count(), ("consumergroup", g.Name)))),
             new("kafka_consumergroup_current_offset", "The offset that a group has committed.",
                 offsets.Select(o => o.Sample)),
             new("kafka_consumergroup_lag", "How far a group's committed offset is behind the high watermark.",

@@ -66,13 +66,12 @@ public static class StateJson
     public static JsonObject Of(Group group) => new()
     {
         ["name"] = group.Name,
-        ["phase"] = group.Consumers?.State ?? group.Phase.ToString(),
-        ["type"] = group.Consumers is null ? "classic" : "consumer",
-        ["generation"] = group.Consumers?.Epoch ?? group.Generation,
+        ["phase"] = group.Status.State,
+        ["type"] = group.Status.Type,
+        ["generation"] = group.Kind is ConsumerGroup g ? g.Epoch : group.Generation,
         ["protocol"] = group.Protocol,
         ["leader"] = group.Leader,
-        ["members"] = (group.Consumers?.Members.Select(m => (Id: m.Key, m.Value.ClientId, m.Value.ClientHost))
-                ?? group.Members.Values.Select(m => (m.Id, m.ClientId, m.ClientHost)))
+        ["members"] = group.Kind.Clients(group)
             .ToJson(m => new JsonObject { ["id"] = m.Id, ["clientId"] = m.ClientId, ["host"] = m.ClientHost }),
         ["offsets"] = group.Offsets.ToJson(o =>
             new JsonObject { ["topic"] = o.Key.Topic, ["partition"] = o.Key.Partition, ["offset"] = o.Value.Offset }),

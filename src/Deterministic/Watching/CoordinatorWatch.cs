@@ -102,7 +102,8 @@ internal sealed class CoordinatorWatch(Action<Broken> report)
             {
                 OffsetRecord r => Of($"the offset in {r.Partition}", r.Value,
                     group => group.Offsets.GetValueOrDefault(r.Partition)),
-                ConsumerRecord r => Of($"{r.Key.Kind} {r.Key.Name}", r.Value, group => group.Consumers?.ValueOf(r.Key)),
+                ConsumerRecord r => Of($"{r.Key.Kind} {r.Key.Name}", r.Value,
+                    group => (group.Kind as ConsumerGroup)?.ValueOf(r.Key)),
                 _ => Of("the generation", Generation.Of(((GenerationRecord)record).Value), Generation.Of),
             };
 

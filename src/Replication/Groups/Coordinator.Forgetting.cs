@@ -71,10 +71,7 @@ public partial class Coordinator
         if (!s.Groups.TryGetValue(i.Group, out var group)) return Refuse(s, i, GroupError.GroupIdNotFound);
         if (!group.Members.IsEmpty && group.ProtocolType != "consumer") return Refuse(s, i, GroupError.NonEmptyGroup);
 
-        var subscriptions = group.Members.Values.SelectMany(m => m.Protocols)
-            .Select(p => SubscribedTopics.Of(group, p.Metadata)).ToList();
-        if (group.Consumers is { } g)
-            subscriptions.Add(g.Members.Values.SelectMany(g.TopicsOf).ToImmutableSortedSet(StringComparer.Ordinal));
+        var subscriptions = group.Kind.TopicsInUse(group).ToList();
         ImmutableArray<string> inUse = [.. i.Partitions.Select(p => p.Topic).Distinct()
             .Where(topic => subscriptions.Exists(topics => topics?.Contains(topic) ?? true))];
         var kept = inUse.ToImmutableSortedSet(StringComparer.Ordinal);

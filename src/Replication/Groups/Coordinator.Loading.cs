@@ -50,7 +50,7 @@ public partial class Coordinator
             OffsetRecord { Value: { } value } r => group with { Offsets = group.Offsets.SetItem(r.Partition, value) },
             OffsetRecord r => group with { Offsets = group.Offsets.Remove(r.Partition) },
             GenerationRecord { Value: { } value } => Restored(group, value),
-            GenerationRecord => Group.New(group.Name, 0) with { Offsets = group.Offsets, Consumers = group.Consumers },
+            GenerationRecord => Group.New(group.Name, 0) with { Offsets = group.Offsets, Kind = group.Kind },
             _ => throw new ArgumentException($"A coordinator can't handle the record {record}.", nameof(record)),
         };
         return Kept(s, folded);
@@ -58,7 +58,7 @@ public partial class Coordinator
 
     /// <summary>Forgets a group of which the log holds nothing.</summary>
     private static CoordinatorState Kept(CoordinatorState s, Group group) =>
-        group is { Generation: 0, ProtocolType: null, Offsets.IsEmpty: true, Consumers: null }
+        group is { Generation: 0, ProtocolType: null, Offsets.IsEmpty: true, Kind: ClassicGroup }
             ? s with { Groups = s.Groups.Remove(group.Name) }
             : s.With(group);
 
@@ -84,10 +84,9 @@ public partial class Coordinator
         if (s.Phase != CoordinatorPhase.Loading || i.Epoch != s.Epoch) return new(s, [], Ignored: "for another term");
 
         var step = new Step(s with { Phase = CoordinatorPhase.Active, DeletedTopics = s.DeletedTopics.Clear() }, []);
-        step = step.ThenEach(s.Groups.Values.Where(group => group.Consumers is not null),
-            (after, group) => StartConsumers(after, group, i));
+        step = step.ThenEach(s.ConsumerGroups, (after, group) => StartConsumers(after, group, i));
         if (!s.DeletedTopics.IsEmpty) step = step.Then(after => OnTopicsDeleted(after, new(s.DeletedTopics)));
-        var members = s.Groups.Values.Where(group => group.Consumers is null)
+        var members = s.Groups.Values.Where(group => group.Kind is ClassicGroup)
             .SelectMany(group => group.Members.Keys, (group, id) => (Group: group.Name, Id: id));
         return step.ThenEach(members, (after, member) => ExtendSession(after, member.Group, member.Id, i.NowMs));
     }
@@ -113,7 +112,7 @@ public partial class Coordinator
                 answers.Add(new Answer(sync, new SyncAnswer(GroupError.NotCoordinator, default)));
         }
         var replies = s.Appends.Values.OfType<StoreConsumers>().SelectMany(pending => pending.Replies)
-            .Concat(s.Groups.Values.SelectMany(group => group.Consumers?.Replies ?? []));
+            .Concat(s.ConsumerGroups.SelectMany(group => group.Replies));
         answers.AddRange(replies.Select(reply => reply.Refused(GroupError.NotCoordinator)));
         foreach (var pending in s.Appends.Values)
         {

@@ -23,14 +23,14 @@ public partial class Coordinator
     protected virtual Step OnCommitRequested(CoordinatorState s, CommitRequested i)
     {
         var group = s.Groups.GetValueOrDefault(i.Group);
-        var refusal = group?.Consumers is { } consumers
+        var refusal = group?.Kind is ConsumerGroup consumers
             ? ConsumerGroups.CommitError(consumers, i.Member, i.Generation, i.Offsets.Keys, s.Facts)
             : CommitError(group, i);
         if (refusal is { } error) return Refuse(s, i, error);
         if (i.Offsets.IsEmpty) return Refuse(s, i, GroupError.None);
 
         var step = new Step(s, []);
-        if (i.Generation >= 0 && group?.Consumers is null)
+        if (i.Generation >= 0 && group?.Kind is not ConsumerGroup)
             step = step.Then(after => ExtendSession(after, i.Group, i.Member, i.NowMs));
         return step.Then(after => Append(
             after,
@@ -48,7 +48,7 @@ public partial class Coordinator
     private Step OnOffsetsRequested(CoordinatorState s, OffsetsRequested i)
     {
         if (i.Member is var (id, epoch) && ConsumerGroupOf(s, i.Group) is { } group
-            && ConsumerGroups.FetchError(group.Consumers!, id, epoch) is { } error) return Refuse(s, i, error);
+            && ConsumerGroups.FetchError(group, id, epoch) is { } error) return Refuse(s, i, error);
 
         var offsets = s.Groups.GetValueOrDefault(i.Group)?.Offsets
             ?? ImmutableSortedDictionary<TopicPartition, CommittedOffset>.Empty;
@@ -87,9 +87,7 @@ public partial class Coordinator
             [.. TombstonesOf(group, offsets), .. isLast ? (GroupRecord[])[new GenerationRecord(group, null)] : []]);
 
     private bool IsExpired(Group group, CommittedOffset offset, long nowMs) =>
-        nowMs - Math.Max(offset.CommittedMs,
-            group.Consumers?.AssignedMs ?? (group.ProtocolType is null ? 0 : group.SinceMs))
-            >= settings.OffsetsRetentionMs;
+        nowMs - Math.Max(offset.CommittedMs, group.Kind.UnusedSinceMs(group)) >= settings.OffsetsRetentionMs;
 
     private static IEnumerable<GroupRecord> TombstonesOf(string group, IEnumerable<TopicPartition> partitions) =>
         partitions.Select(p => new OffsetRecord(group, p, null));
@@ -110,7 +108,7 @@ public partial class Coordinator
     protected virtual Step OnDeleteRequested(CoordinatorState s, DeleteRequested i)
     {
         if (!s.Groups.TryGetValue(i.Group, out var group)) return Refuse(s, i, GroupError.GroupIdNotFound);
-        if (group.Consumers is { Members.IsEmpty: true, IsSaved: false })
+        if (group.Kind is ConsumerGroup { Members.IsEmpty: true, IsSaved: false })
             return Refuse(s, i, GroupError.LoadInProgress);
         if (!group.IsUnused) return Refuse(s, i, GroupError.NonEmptyGroup);
 
@@ -138,6 +136,6 @@ public partial class Coordinator
             : new ListAnswer(GroupError.None, [.. s.Groups.Values.Select(g => (g.Name, g.ProtocolType ?? ""))])
             {
                 Phases = [.. s.Groups.Values.Select(g => g.Phase)],
-                Consumers = [.. s.Groups.Values.Select(g => g.Consumers)],
+                Listed = [.. s.Groups.Values],
             })]);
 }

@@ -23,7 +23,7 @@ public partial class Coordinator
     protected virtual Step OnTransactionalCommitRequested(CoordinatorState s, TransactionalCommitRequested i)
     {
         var group = s.Groups.GetValueOrDefault(i.Group);
-        var refusal = group?.Consumers is { } consumers && i is not { Generation: < 0, Member: "", Instance: null }
+        var refusal = group?.Kind is ConsumerGroup consumers && i is not { Generation: < 0, Member: "", Instance: null }
             ? ConsumerGroups.CommitError(consumers, i.Member, i.Generation, i.Offsets.Keys, s.Facts)
             : TransactionalCommitError(group, i);
 

@@ -90,8 +90,8 @@ public partial class Coordinator(GroupSettings settings)
         var next =
             Supersede(s with { Appends = s.Appends.Remove(i.Append) }, pending.Group, PartitionsChangedBy(pending));
         var group = next.Groups.GetValueOrDefault(pending.Group);
-        if (pending is StoreAssignment or StoreEmpty && group is { Superseded.IsEmpty: false })
-            next = next.With(group = group with { Superseded = [] });
+        if (pending is StoreAssignment or StoreEmpty && group?.Kind is ClassicGroup { Superseded.IsEmpty: false })
+            next = next.With(group = group with { Kind = ClassicGroup.Plain });
         return pending switch
         {
             StorePendingOffsets p => OnPendingOffsetsStored(next, p),
@@ -103,7 +103,7 @@ public partial class Coordinator(GroupSettings settings)
                 new(next with { Groups = next.Groups.Remove(p.Group) }, [new Answer(p.Token, new(GroupError.None))]),
             _ when group is null => new(next, [], Ignored: "the group no longer exists"),
             StoreAssignment p => OnAssignmentStored(next, group, p, i.NowMs),
-            StoreConsumers p => OnConsumersStored(next, group, p, i.NowMs),
+            StoreConsumers p => OnConsumersStored(next, (ConsumerGroup)group.Kind, p, i.NowMs),
             StoreExpiry p => OnExpiryStored(next, group, p),
             _ => new(next, []),
         };
@@ -133,7 +133,7 @@ public partial class Coordinator(GroupSettings settings)
             StoreAssignment p when p.Generation == group.Generation && group.Phase == GroupPhase.CompletingRebalance =>
                 PrepareRebalance(next, group, i.NowMs),
             StoreConsumers p => OnConsumersNotStored(next, group, p, i),
-            StoreEmpty when group is { Phase: GroupPhase.Empty, Consumers: null } =>
+            StoreEmpty when group is { Phase: GroupPhase.Empty, Kind: ClassicGroup } =>
                 new(next.With(group with { Unsaved = true }),
                     [new SetRebalanceAlarm(group.Name, i.NowMs + settings.StoreRetryMs)]),
             _ => new(next, []),

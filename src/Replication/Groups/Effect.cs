@@ -89,6 +89,6 @@ public sealed record ListAnswer(GroupError Error, ImmutableArray<(string Group, 
     /// <summary>The phase of each group, in the same order.</summary>
     public ImmutableArray<GroupPhase> Phases { get; init; } = [];
 
-    /// <summary>Likewise, with null for each classic group.</summary>
-    internal ImmutableArray<ConsumerGroup?> Consumers { get; init; } = [];
+    /// <summary>The groups themselves, in the same order.</summary>
+    internal ImmutableArray<Group> Listed { get; init; } = [];
 }

@@ -27,14 +27,14 @@ public sealed partial record CoordinatorState
     [Rule("GROUP-INV-11")]
     internal static readonly Invariant<CoordinatorState> NoPartitionIsHeldTwice = new("GROUP-INV-11",
         "in a consumer group, a partition is assigned to, or awaits revocation by, at most one member",
-        s => s.Phase != CoordinatorPhase.Active || s.Groups.Values.All(g => (g.Consumers?.Assignments.Values ?? [])
+        s => s.Phase != CoordinatorPhase.Active || s.ConsumerGroups.All(g => g.Assignments.Values
             .SelectMany(a => a.Assigned.Keys.Concat(a.Revoking.Keys)).CountBy(p => p).All(held => held.Value == 1)));
 
     [Rule("GROUP-INV-12")]
     internal static readonly Invariant<CoordinatorState> EpochsFollowEachOther = new("GROUP-INV-12",
         "in a consumer group, no member's epoch is above the assignment's, which isn't above the group's",
-        s => s.Phase != CoordinatorPhase.Active || s.Groups.Values.All(group => group.Consumers is not { } g
-            || (g.AssignmentEpoch <= g.Epoch && g.Assignments.Values.All(a => a.Epoch <= g.AssignmentEpoch))));
+        s => s.Phase != CoordinatorPhase.Active || s.ConsumerGroups.All(g =>
+            g.AssignmentEpoch <= g.Epoch && g.Assignments.Values.All(a => a.Epoch <= g.AssignmentEpoch)));
 
     /// <summary>The invariants that must be true in every state of a coordinator.</summary>
     public static readonly ImmutableArray<Invariant<CoordinatorState>> Invariants =

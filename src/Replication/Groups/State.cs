@@ -56,17 +56,16 @@ public sealed partial record Group(
     long SinceMs, long RebalanceDueMs, long? InitialUntilMs, bool HasNewMember, bool Deleting, bool Unsaved = false)
     : IFingerprinted
 {
-    /// <summary>Null unless the group uses the consumer protocol. It then looks empty to the classic rules.</summary>
-    internal ConsumerGroup? Consumers { get; init; }
+    /// <summary>A <see cref="ConsumerGroup"/> has members of its own, and looks empty to the classic rules.</summary>
+    internal GroupKind Kind { get; init; } = ClassicGroup.Plain;
 
-    /// <summary>What the log still holds of the consumer group that this classic group was.</summary>
-    internal ImmutableSortedSet<ConsumerKey> Superseded { get; init; } = [];
+    internal (string Type, string State) Status => Kind.Status(this);
 
-    internal bool HasMembers => !Members.IsEmpty || Consumers is { Members.IsEmpty: false };
+    internal IEnumerable<string> MemberIds => Kind.Clients(this).Select(member => member.Id);
 
-    /// <summary>Whether the group has no members of either protocol, and expects none.</summary>
-    internal bool IsUnused => Phase == GroupPhase.Empty && Pending.IsEmpty
-        && Consumers is null or { Members.IsEmpty: true, IsSaved: true };
+    internal bool HasMembers => MemberIds.Any();
+
+    internal bool IsUnused => Kind.IsUnused(this);
 
     /// <summary>Returns a new group, which has no members yet.</summary>
     public static Group New(string name, long nowMs) =>
@@ -171,6 +170,8 @@ public sealed partial record CoordinatorState(
         ImmutableSortedSet.Create<string>(StringComparer.Ordinal);
 
     internal ClusterFacts Facts { get; init; } = ClusterFacts.None;
+
+    internal IEnumerable<ConsumerGroup> ConsumerGroups => Groups.Values.Select(g => g.Kind).OfType<ConsumerGroup>();
 
     /// <summary>The offsets of open transactions, in the order of the log.</summary>
     public ImmutableArray<PendingOffset> PendingOffsets { get; init; } = [];

@@ -46,7 +46,9 @@ internal sealed partial record ConsumerWorld
 
     public static IReadOnlyList<string> Goals { get; } = [Moved, Upgraded, Downgraded, Zombie];
 
-    private IEnumerable<string> Ids => Group?.Consumers?.Members.Keys ?? Group?.Members.Keys ?? [];
+    private IEnumerable<string> Ids => Group?.MemberIds ?? [];
+
+    private ConsumerGroup? Consumers => Group?.Kind as ConsumerGroup;
 
     private string Readings => Words.List(_members.Select((member, m) => $"{MemberName(m)} {member}"));
 
@@ -76,7 +78,7 @@ internal sealed partial record ConsumerWorld
         var running = _members.Where(member => !member.IsDead).ToList();
         return _open.IsEmpty && Ids.SequenceEqual(running.Select(member => member.Id)) && (running is []
             || (running.Sum(member => member.Reads) == (1 << Partitions) - 1
-                && (Group!.Consumers is { } g ? g.State == "Stable" : Group.Phase == GroupPhase.Stable)));
+                && Group!.Status.State == "Stable"));
     }
 
     private void Check()
@@ -117,7 +119,7 @@ internal sealed partial record ConsumerWorld
     {
         Reach(Moved, commit.IsOvertaken);
         if (commit.IsOvertaken && IsAccepted(commit)) Fail(FormerOwnersCommitNothing, $"{commit} is accepted");
-        if (commit is not { IsKept: true, IsOvertaken: false } || Group?.Consumers is not { } group
+        if (commit is not { IsKept: true, IsOvertaken: false } || Group?.Kind is not ConsumerGroup group
             || !Ids.Contains(commit.Id) || IsAccepted(commit)) return;
 
         var (m, partition) = (_members.TakeWhile(member => member.Id != commit.Id).Count(), $"P{commit.Partition}");
@@ -147,7 +149,7 @@ internal sealed partial record ConsumerWorld
                 new($"Member {m + 1} joins again.", "The group has a place for it.", m + 1),
                 new($"Yet the coordinator refuses it with {answer.Error}.",
                     "It stays out until its old session ends, and nobody reads its partitions.", Column)));
-        if (answer.Error != GroupError.None || Group?.Consumers?.Members.ContainsKey(member.Id) != true) return;
+        if (answer.Error != GroupError.None || Consumers?.Members.ContainsKey(member.Id) != true) return;
 
         var fetch = new OffsetsRequested(Abandoned, Name, [], _nowMs) { Member = (member.Id, answer.Epoch) };
         if (_coordinator.Core.Take(_coordinator.State, fetch).Effects is not [Answer { Body.Error: GroupError.None }])
@@ -163,8 +165,8 @@ internal sealed partial record ConsumerWorld
             Fail(new(invariant.Rule, invariant.Claim, ""), Readings);
         foreach (var invariant in CoordinatorState.StepInvariants.Where(invariant => !invariant.Holds((before, after))))
             Fail(new(invariant.Rule, invariant.Claim, ""), Readings);
-        Reach(Upgraded, Group?.Consumers?.Members.Values.Any(member => member.Classic is not null) ?? false);
-        Reach(Downgraded, Group is { Superseded.IsEmpty: false, Members.IsEmpty: false });
+        Reach(Upgraded, Consumers?.Members.Values.Any(member => member.Classic is not null) ?? false);
+        Reach(Downgraded, Group is { Kind: ClassicGroup { Superseded.IsEmpty: false }, Members.IsEmpty: false });
     }
 
     private void Fail(Broken property, string facts) => Fail(property,

@@ -91,7 +91,7 @@ internal sealed partial record ConsumerWorld : IPlayable<ConsumerWorld>
                 .Concat(taken.Effects.Select(effect => ActionOf(input, effect)).OfType<NodeAction>()));
 
     private static List<string> NamesIn(CoordinatorState state) =>
-        [.. state.Groups.Values.SelectMany(g => g.Consumers?.Members.Keys ?? g.Members.Keys).Select(MemberName)];
+        [.. state.Groups.Values.SelectMany(g => g.MemberIds).Select(MemberName)];
 
     private IEnumerable<NodeAction> Changes(List<string> before, List<string> after) =>
     [

@@ -29,7 +29,7 @@ internal static class GroupPicture
     public static NodePicture OfCoordinator(CoordinatorPhase phase, Group? group) =>
         new("the coordinator", "C", NodeRole.Leader, Status(phase, group))
         {
-            Memory = group is null ? [] : group.Consumers is { } consumers ? Blocks(consumers) : Blocks([
+            Memory = group is null ? [] : group.Kind is ConsumerGroup consumers ? Blocks(consumers) : Blocks([
                 GenerationName(group.Generation), .. group.Members.Keys.Select(MemberName),
                 .. group.Pending.Keys.Select(PendingName)]),
         };
@@ -45,7 +45,7 @@ internal static class GroupPicture
     public static string Dump(IEnumerable<ConsumerState?> members, CoordinatorState coordinator) =>
         string.Join('\n', members.Select((state, m) => $"{MemberName(m)}: {(state is null ? "down" : Dump(state))}")
             .Append($"coordinator: {coordinator.Phase}, epoch {coordinator.Epoch}, {coordinator.Appends.Count} appends")
-            .Concat(coordinator.Groups.Values.SelectMany(g => g.Consumers is null ? Dump(g) : Dump(g.Consumers))));
+            .Concat(coordinator.Groups.Values.SelectMany(g => g.Kind is ConsumerGroup kind ? Dump(kind) : Dump(g))));
 
     private static string Dump(ConsumerState s) =>
         $"{s.Phase}, id '{s.Member}', generation {s.Generation}, owns {PartitionNames(s.Owned)}, "
@@ -95,7 +95,7 @@ internal static class GroupPicture
     {
         (CoordinatorPhase.Idle, _) => "serves no group",
         (CoordinatorPhase.Loading, _) => "reads its log",
-        _ when group?.Consumers is { Members.Count: > 0 } g =>
+        _ when group?.Kind is ConsumerGroup { Members.Count: > 0 } g =>
             g.State == "Stable" ? $"serves {Words.Count(g.Members.Count, "member")}" : "moves partitions",
         (_, GroupPhase.PreparingRebalance) => "waits for all to join",
         (_, GroupPhase.CompletingRebalance) => "completes a rebalance",

@@ -17,7 +17,7 @@ internal sealed partial class ClockedGroup
 
     private bool HasTwoGroups => !_readers.IsEmpty;
 
-    private ConsumerGroup? Readers => _coordinator.State.Groups.GetValueOrDefault(ReadersName)?.Consumers;
+    private ConsumerGroup? Readers => _coordinator.State.Groups.GetValueOrDefault(ReadersName)?.Kind as ConsumerGroup;
 
     /// <summary>Both groups use the assignor <c>range</c>, so that they divide the partitions alike.</summary>
     private ClusterFacts Facts => ClusterFacts.None with

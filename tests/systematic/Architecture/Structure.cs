@@ -74,6 +74,9 @@ public partial class Structure
             var expected = folder.StartsWith("Reference", StringComparison.Ordinal) ? folder : $"Reference.{folder}";
             // The commands' folders follow the groups of --help, but their public types share one released namespace.
             if (expected.StartsWith("Reference.Commands.", StringComparison.Ordinal)) expected = "Reference.Commands";
+            // Both kinds of group hold parts of the released class Coordinator, and traces store their types' names.
+            if (folder is "Replication.Groups.Classic" or "Replication.Groups.Consumers")
+                expected = "Reference.Replication.Groups";
             if (Namespace().Match(File.ReadAllText(file)) is { Success: true } match
                 && match.Groups[1].Value != expected) wrong.Add($"{file}: {match.Groups[1].Value}");
         }

@@ -21,7 +21,7 @@ public class ConsumerGroupTests
 
     public ConsumerGroupTests() => Change(WithTopic("t", Topic, 2));
 
-    private ConsumerGroup Consumers => _group.Group.Consumers!;
+    private ConsumerGroup Consumers => (ConsumerGroup)_group.Group.Kind;
 
     [Fact, Trait("Rule", "GROUP-ASSIGN-3"), Trait("Rule", "GROUP-ASSIGN-4"), Trait("Rule", "GROUP-ASSIGN-5")]
     [Trait("Rule", "GROUP-INV-11"), Trait("Rule", "GROUP-INV-12")]
@@ -242,7 +242,7 @@ public class ConsumerGroupTests
 
         Send(Heartbeat("new", -1));
         FailOver();
-        Assert.Null(_group.Group.Consumers);
+        Assert.IsType<ClassicGroup>(_group.Group.Kind);
         Assert.Equal(RebalanceInProgress, ClassicBeat(epoch));
         Assert.Equal("old", ClassicJoin("old", 0).Leader);
         Ask(new SyncRequested(0, Name, epoch + 1, "old", null, Group.ByName<Opaque>().Add("old", Encoded(0, 1)), 0));

@@ -28,8 +28,8 @@ internal partial class ConsumerGroups
 
     /// <summary>Whether a heartbeat must wait for its regular expression to be matched.</summary>
     [Rule("GROUP-ASSIGN-2")]
-    public static bool BringsNewRegex(ConsumerGroup? g, ConsumerHeartbeatReceived i) =>
-        i is { Regex: [_, ..] regex, Matched: null } && g?.Matches.ContainsKey(regex) != true;
+    public static bool BringsNewRegex(GroupKind kind, ConsumerHeartbeatReceived i) =>
+        i is { Regex: [_, ..] regex, Matched: null } && !(kind is ConsumerGroup g && g.Matches.ContainsKey(regex));
 
     [Rule("GROUP-ASSIGN-2")]
     protected virtual bool IsStale(MatchedTopics? matched, ClusterFacts facts, long nowMs) => matched is null

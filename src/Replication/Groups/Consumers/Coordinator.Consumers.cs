@@ -16,10 +16,10 @@ public partial class Coordinator
             return new(s, [new Answer(i.Token, invalid)]);
 
         var group = s.Groups.GetValueOrDefault(i.Group) ?? Group.New(i.Group, i.NowMs);
-        if (ConsumerGroups.BringsNewRegex(group.Consumers, i))
+        if (ConsumerGroups.BringsNewRegex(group.Kind, i))
             return new(s, [new MatchRegex(i.Group, i.Regex!, s.Facts, Waiting: i)]);
 
-        return group.Consumers is not null ? Pass(s, group, i, i.NowMs) : UpgradeAndJoin(s, group, i);
+        return group.Kind is ConsumerGroup g ? Pass(s, g, i, i.NowMs) : UpgradeAndJoin(s, group, i);
     }
 
     /// <summary>A member that is refused leaves the classic group as it is.</summary>
@@ -42,74 +42,69 @@ public partial class Coordinator
             Offsets = group.Offsets,
         };
         var waiting = group.Members.Values.SelectMany(m => RefuseWaiting(m, GroupError.RebalanceInProgress));
-        return Save(s, next, joined.State, i.NowMs).Then([.. waiting, .. joined.Effects]);
+        return Save(s.With(next), joined.State, i.NowMs).Then([.. waiting, .. joined.Effects]);
 
         Step NotFound(string why) =>
             new(s, [new Answer(i.Token, ConsumerHeartbeatAnswer.Refused(GroupError.GroupIdNotFound, why))]);
     }
 
     /// <summary>An empty consumer group becomes whatever its next member is.</summary>
-    private Step OnClassicRequest(CoordinatorState s, Group group, GroupRequest request) => request switch
+    private Step OnClassicRequest(CoordinatorState s, ConsumerGroup g, GroupRequest request) => request switch
     {
         JoinRequested i when !IsValidSessionTimeout(i.SessionTimeoutMs) =>
             Refuse(s, i, GroupError.InvalidSessionTimeout),
-        JoinRequested i when group.IsUnused => OnJoinRequested(s.With(Downgraded(group, s.Facts, i.NowMs)), i),
-        JoinRequested i when group.Consumers!.Members.IsEmpty => Refuse(s, i, GroupError.LoadInProgress),
-        _ => Pass(s, group, request, request.NowMs),
+        JoinRequested i when s.Groups[g.Name].IsUnused => OnJoinRequested(s.With(Downgraded(s, g, i.NowMs)), i),
+        JoinRequested i when g.Members.IsEmpty => Refuse(s, i, GroupError.LoadInProgress),
+        _ => Pass(s, g, request, request.NowMs),
     };
 
     private Step OnClusterMetadataChanged(CoordinatorState s, ClusterMetadataChanged i)
     {
         var step = new Step(s with { Facts = i.Facts }, []);
         if (s.Phase != CoordinatorPhase.Active) return step;
-        return step.ThenEach(s.Groups.Values.Where(group => group.Consumers is not null),
-            (after, group) => Pass(after, group, i, i.NowMs));
+        return step.ThenEach(s.ConsumerGroups, (after, group) => Pass(after, group, i, i.NowMs));
     }
 
     private Step OnRegexMatched(CoordinatorState s, RegexMatched i) =>
         ConsumerGroupOf(s, i.Group) is { } group ? Pass(s, group, i, i.NowMs) : new(s, [], Ignored: "no such group");
 
-    private static Group? ConsumerGroupOf(CoordinatorState s, string name) =>
-        s.Phase == CoordinatorPhase.Active && s.Groups.GetValueOrDefault(name) is { Consumers: not null } group
-            ? group
-            : null;
+    private static ConsumerGroup? ConsumerGroupOf(CoordinatorState s, string name) =>
+        s.Phase == CoordinatorPhase.Active ? s.Groups.GetValueOrDefault(name)?.Kind as ConsumerGroup : null;
 
-    private Step Pass(CoordinatorState s, Group group, GroupInput input, long nowMs)
+    private Step Pass(CoordinatorState s, ConsumerGroup g, GroupInput input, long nowMs)
     {
-        var step = ConsumerGroups.Take(group.Consumers!, input, s.Facts);
-        return new Step(s, step.Effects).Then(after => Save(after, group, step.State, nowMs)) with
-        {
-            Ignored = step.Ignored,
-        };
+        var step = ConsumerGroups.Take(g, input, s.Facts);
+        return new Step(s, step.Effects).Then(after => Save(after, step.State, nowMs)) with { Ignored = step.Ignored };
     }
 
     /// <summary>Writes all changes of a group as one batch, unless another is under way. So the log always holds a
     /// state that the group has had. The members are answered once it holds the state that they are told of.</summary>
     [Rule("GROUP-CONSUMER-11")]
-    private Step Save(CoordinatorState s, Group group, ConsumerGroup g, long nowMs)
+    private Step Save(CoordinatorState s, ConsumerGroup g, long nowMs)
     {
-        if (g.IsSaving) return new(s.With(group with { Consumers = g }), []);
+        var group = s.Groups[g.Name];
+        if (g.IsSaving) return new(s.With(group with { Kind = g }), []);
 
-        var next = group with { Consumers = g with { Unsaved = [], Replies = [], IsSaving = !g.Unsaved.IsEmpty } };
+        var next = group with { Kind = g with { Unsaved = [], Replies = [], IsSaving = !g.Unsaved.IsEmpty } };
         if (!g.Unsaved.IsEmpty)
             return Append(s.With(next), new StoreConsumers(g.Name, g.Unsaved, g.Replies),
                 RecordsOf(g.Name, g.Unsaved, g));
 
         var answered = new Step(s.With(next), [.. g.Replies.Select(reply => reply.ToAnswer())]);
-        return MustDowngrade(g, s.Facts) ? answered.Then(after => Downgrade(after, next, nowMs)) : answered;
+        return MustDowngrade(g, s.Facts) ? answered.Then(after => Downgrade(after, g, nowMs)) : answered;
     }
 
-    private Step OnConsumersStored(CoordinatorState s, Group group, StoreConsumers p, long nowMs) =>
+    private Step OnConsumersStored(CoordinatorState s, ConsumerGroup g, StoreConsumers p, long nowMs) =>
         new Step(s, [.. p.Replies.Select(reply => reply.ToAnswer())])
-            .Then(after => Save(after, group, group.Consumers! with { IsSaving = false }, nowMs));
+            .Then(after => Save(after, g with { IsSaving = false }, nowMs));
 
     /// <summary>The batch may be in the log or not, so the next one has its keys too.</summary>
     [Rule("GROUP-CONSUMER-12")]
     private Step OnConsumersNotStored(CoordinatorState s, Group group, StoreConsumers p, AppendFailed i)
     {
-        var g = group.Consumers!;
+        var g = (ConsumerGroup)group.Kind;
         var unsaved = g with { Unsaved = g.Unsaved.Union(p.Keys), IsSaving = false, Replies = [] };
-        return new(s.With(group with { Consumers = unsaved }),
+        return new(s.With(group with { Kind = unsaved }),
         [
             .. p.Replies.Concat(g.Replies).Select(reply => reply.Refused(i.Error)),
             new SetRebalanceAlarm(group.Name, i.NowMs + settings.StoreRetryMs),
@@ -118,7 +113,7 @@ public partial class Coordinator
 
     /// <summary>A consumer group has no rebalance that could time out, so its timer only retries a write.</summary>
     [Rule("GROUP-CONSUMER-12")]
-    private Step RetrySave(CoordinatorState s, Group group, long nowMs) => Save(s, group, group.Consumers!, nowMs);
+    private Step RetrySave(CoordinatorState s, ConsumerGroup g, long nowMs) => Save(s, g, nowMs);
 
     /// <summary>Kafka's coordinators expect the deletions first, and those of a group's parts before the group's.
     /// </summary>
@@ -140,28 +135,29 @@ public partial class Coordinator
         CoordinatorState s, PendingAppend purpose, ImmutableArray<GroupRecord> records) =>
         purpose is not StoreConsumers && records is [.., GenerationRecord last]
         && s.Groups.GetValueOrDefault(last.Group) is { } group
-            ? [.. RecordsOf(group.Name, group.Superseded.Union(group.Consumers?.Keys ?? []), null), .. records]
+            ? [.. RecordsOf(group.Name, [.. group.Kind.Keys], null), .. records]
             : records;
 
     private static CoordinatorState ApplyToConsumers(CoordinatorState s, ConsumerRecord record)
     {
         var group = s.Groups.GetValueOrDefault(record.Group) ?? Group.New(record.Group, 0);
-        if (record.Value is null && group.Consumers is null) return s;
+        if (record.Value is null && group.Kind is ClassicGroup) return s;
 
         var isDeleted = record.Value is null && record.Key == ConsumerKey.Epoch;
-        return Kept(s, group with
-        {
-            Consumers = isDeleted ? null : (group.Consumers ?? new(record.Group)).After(record.Key, record.Value),
-        });
+        var g = group.Kind as ConsumerGroup ?? new(record.Group);
+        return Kept(s, group with { Kind = isDeleted ? ClassicGroup.Plain : g.After(record.Key, record.Value) });
     }
 
     /// <summary>Only a damaged log has a classic group's record beside those of a consumer group.</summary>
-    private Step StartConsumers(CoordinatorState s, Group read, LogRead i) => Pass(s, Group.New(read.Name, 0) with
+    private Step StartConsumers(CoordinatorState s, ConsumerGroup g, LogRead i)
     {
-        ProtocolType = ConsumerGroups.ProtocolType,
-        Offsets = read.Offsets,
-        Consumers = read.Consumers,
-    }, i, i.NowMs);
+        var group = Group.New(g.Name, 0) with
+        {
+            ProtocolType = ConsumerGroups.ProtocolType,
+            Offsets = s.Groups[g.Name].Offsets,
+        };
+        return Pass(s.With(group), g, i, i.NowMs);
+    }
 
     private bool MustDowngrade(ConsumerGroup g, ClusterFacts facts) =>
         facts.Settings.Downgrades && g.Members.Count > 0 && g.Members.Count <= settings.MaxSize
@@ -171,23 +167,18 @@ public partial class Coordinator
     /// <summary>The last member of the consumer protocol has gone, so the others choose a leader again. The log learns
     /// of this with the leader's first assignment, and until then the next coordinator would do the same.</summary>
     [Rule("GROUP-MIGRATE-4")]
-    private Step Downgrade(CoordinatorState s, Group group, long nowMs)
-    {
-        var classic = Downgraded(group, s.Facts, nowMs);
-        return PrepareRebalance(s, classic with { Phase = GroupPhase.Stable }, nowMs);
-    }
+    private Step Downgrade(CoordinatorState s, ConsumerGroup g, long nowMs) =>
+        PrepareRebalance(s, Downgraded(s, g, nowMs) with { Phase = GroupPhase.Stable }, nowMs);
 
-    private static Group Downgraded(Group group, ClusterFacts facts, long nowMs)
+    private static Group Downgraded(CoordinatorState s, ConsumerGroup g, long nowMs)
     {
-        var g = group.Consumers!;
         var members = g.Members.ToImmutableSortedDictionary(m => m.Key, m => new Member(
             m.Key, m.Value.Instance, m.Value.ClientId, m.Value.ClientHost, m.Value.Classic!.SessionTimeoutMs,
-            m.Value.RebalanceTimeoutMs, m.Value.Classic.Protocols, ConsumerGroups.ClassicAssignment(g, m.Key, facts),
+            m.Value.RebalanceTimeoutMs, m.Value.Classic.Protocols, ConsumerGroups.ClassicAssignment(g, m.Key, s.Facts),
             JoinToken: null, SyncToken: null, g.Deadlines[m.Key].SessionMs), StringComparer.Ordinal);
-        return group with
+        return s.Groups[g.Name] with
         {
-            Consumers = null,
-            Superseded = [.. g.Keys],
+            Kind = new ClassicGroup(Superseded: [.. g.Keys]),
             Generation = g.AssignmentEpoch,
             Members = members,
             SinceMs = nowMs,

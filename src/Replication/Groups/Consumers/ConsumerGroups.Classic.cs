@@ -117,7 +117,7 @@ internal partial class ConsumerGroups
     [Rule("GROUP-MIGRATE-1")]
     public virtual ConsumerGroup? Upgrade(Group classic, ClusterFacts facts, long nowMs)
     {
-        var g = new ConsumerGroup(classic.Name) { Unsaved = classic.Superseded.Add(ConsumerKey.ClassicGroup) }
+        var g = new ConsumerGroup(classic.Name) { Unsaved = [.. classic.Kind.Keys, ConsumerKey.ClassicGroup] }
             .With(ConsumerKey.Epoch, new GroupEpoch(classic.Generation, 0))
             .With(ConsumerKey.AssignmentEpoch, new TargetEpoch(classic.Generation, nowMs));
         var taken = ImmutableSortedSet.CreateBuilder<TopicIdPartition>();

@@ -4,7 +4,7 @@ namespace Reference.Replication.Groups;
 
 /// <summary>A group of the consumer protocol (KIP-848), as its coordinator knows it. A change takes effect at once, but
 /// no member hears of it before the log has committed it.</summary>
-internal sealed partial record ConsumerGroup(string Name) : IFingerprinted
+internal sealed partial record ConsumerGroup(string Name) : GroupKind
 {
     /// <summary>Rises whenever the members, their subscriptions or their topics change.</summary>
     public int Epoch { get; private init; }
@@ -51,9 +51,21 @@ internal sealed partial record ConsumerGroup(string Name) : IFingerprinted
         : Members.Keys.All(id => AssignmentOf(id).IsReconciledTo(AssignmentEpoch)) ? "Stable"
         : "Reconciling";
 
-    public IEnumerable<ConsumerKey> Keys => Members.Keys.SelectMany(ConsumerKey.OfMember)
+    public override IEnumerable<ConsumerKey> Keys => Members.Keys.SelectMany(ConsumerKey.OfMember)
         .Concat(Matches.Keys.Select(ConsumerKey.OfRegex))
         .Append(ConsumerKey.Epoch).Append(ConsumerKey.AssignmentEpoch);
+
+    public override (string Type, string State) Status(Group group) => ("consumer", State);
+
+    public override IEnumerable<(string Id, string ClientId, string ClientHost)> Clients(Group group) =>
+        Members.Select(m => (m.Key, m.Value.ClientId, m.Value.ClientHost));
+
+    public override bool IsUnused(Group group) => Members.IsEmpty && IsSaved;
+
+    public override long UnusedSinceMs(Group group) => AssignedMs;
+
+    public override IEnumerable<ImmutableSortedSet<string>?> TopicsInUse(Group group) =>
+        [Members.Values.SelectMany(TopicsOf).ToImmutableSortedSet(StringComparer.Ordinal)];
 
     public MemberAssignment AssignmentOf(string member) => Assignments.GetValueOrDefault(member, MemberAssignment.None);
 
