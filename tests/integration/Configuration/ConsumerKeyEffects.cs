@@ -16,7 +16,7 @@ public sealed class ConsumerKeyEffects : ConfiguredCluster
 
     [Fact, Trait("Setting", "group.consumer.session.timeout.ms"), Trait("Setting", "group.consumer.max.size")]
     [Trait("Setting", "group.consumer.heartbeat.interval.ms")]
-    public async Task A_full_group_has_room_once_a_silent_member_is_removed()
+    public async Task A_group_at_its_max_size_admits_a_member_after_the_session_timeout_of_another()
     {
         await StartCoordinator("max.size=1", "session.timeout.ms=1234", "heartbeat.interval.ms=77");
         Assert.Equal(77, (await Join("first")).HeartbeatIntervalMs);
@@ -27,7 +27,7 @@ public sealed class ConsumerKeyEffects : ConfiguredCluster
     }
 
     [Fact, Trait("Setting", "group.consumer.assignors"), Trait("Setting", "group.consumer.migration.policy")]
-    public async Task A_broker_offers_only_its_assignors_and_can_keep_classic_members_out()
+    public async Task An_unlisted_assignor_is_refused_and_so_is_JoinGroup_if_the_migration_policy_is_disabled()
     {
         await StartCoordinator("assignors=range", "migration.policy=disabled");
         Assert.Equal(ErrorCode.UnsupportedAssignor, (await Join("new", "uniform")).Error);
@@ -48,7 +48,7 @@ public sealed class ConsumerKeyEffects : ConfiguredCluster
     [Trait("Setting", "group.consumer.max.session.timeout.ms")]
     [Trait("Setting", "group.consumer.min.heartbeat.interval.ms")]
     [Trait("Setting", "group.consumer.max.heartbeat.interval.ms")]
-    public async Task A_group_has_timeouts_of_its_own_within_the_limits_of_the_broker()
+    public async Task IncrementalAlterConfigs_sets_the_timeouts_of_a_group_within_the_min_and_max_of_the_broker()
     {
         await StartCoordinator("min.session.timeout.ms=30000", "max.session.timeout.ms=90000",
             "min.heartbeat.interval.ms=10", "max.heartbeat.interval.ms=20");
@@ -66,7 +66,7 @@ public sealed class ConsumerKeyEffects : ConfiguredCluster
 
     [Theory, InlineData(9_999, null), InlineData(10_000, "t.*")]
     [Trait("Setting", "group.consumer.regex.refresh.interval.ms")]
-    public void An_expression_is_matched_again_after_its_interval(long nowMs, string? stale)
+    public void A_regex_is_matched_again_after_regex_refresh_interval_ms(long nowMs, string? stale)
     {
         var settings = BrokerSettings.From(
             TestSettings.Parse("server.properties", [.. FileOf(1), "group.consumer.regex.refresh.interval.ms=10000"]));

@@ -41,7 +41,7 @@ public sealed class ConsumerProtocolClients : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "GROUP-ASSIGN-5"), Trait("Rule", "GROUP-CONSUMER-9")]
-    public async Task Members_come_and_go_while_the_coordinator_is_killed_and_only_moved_partitions_pause()
+    public async Task Only_reassigned_partitions_pause_when_members_join_or_leave_and_the_coordinator_is_killed()
     {
         await StartAsync(GroupProtocol.Consumer);
         await StartAsync(GroupProtocol.Consumer);
@@ -88,7 +88,7 @@ public sealed class ConsumerProtocolClients : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "GROUP-ASSIGN-2")]
-    public async Task An_expression_finds_a_new_topic_and_a_group_has_settings_of_its_own()
+    public async Task A_regex_subscription_finds_a_new_topic_and_group_configs_can_be_altered()
     {
         await StartAsync(GroupProtocol.Consumer, topic: "^t.*");
         await CreateAsync("t2");

@@ -43,7 +43,7 @@ public sealed class SessionTimers : IAsyncLifetime
     }
 
     [Fact, Trait("Rule", "LIMIT-QUEUE-3")]
-    public async Task A_member_stays_while_its_heartbeat_waits_behind_a_session_timeout_of_work()
+    public async Task A_session_does_not_expire_while_its_heartbeat_is_queued_in_a_stalled_event_loop()
     {
         var clock = (ProcessClock)_groups.Clock;
 

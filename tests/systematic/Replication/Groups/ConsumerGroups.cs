@@ -41,7 +41,7 @@ public class ConsumerGroupTests
     }
 
     [Fact, Trait("Rule", "GROUP-CONSUMER-5"), Trait("Rule", "GROUP-CONSUMER-6")]
-    public void A_member_that_misses_responses_catches_up_but_any_other_epoch_is_fenced()
+    public void A_heartbeat_may_name_the_previous_member_epoch_but_any_other_gets_FENCED_MEMBER_EPOCH()
     {
         Join("a");
         Join("b");
@@ -60,7 +60,7 @@ public class ConsumerGroupTests
     }
 
     [Fact, Trait("Rule", "GROUP-CONSUMER-8"), Trait("Rule", "GROUP-CONSUMER-9"), Trait("Rule", "GROUP-CONSUMER-7")]
-    public void A_member_that_does_not_revoke_or_is_silent_is_removed_by_the_next_coordinator_too()
+    public void The_rebalance_timeout_and_the_session_timeout_remove_members_after_a_coordinator_failover()
     {
         Join("a");
         Join("b");
@@ -96,7 +96,7 @@ public class ConsumerGroupTests
     }
 
     [Fact, Trait("Rule", "GROUP-CONSUMER-3")]
-    public void A_static_member_that_restarts_without_its_expression_loses_what_that_matched()
+    public void A_static_member_that_restarts_without_its_regex_loses_the_matched_topics()
     {
         Send(Joining("a") with { Instance = "i", Topics = [], Regex = "t.*", Matched = new(["t"], 0, _group.Now) });
         Send(Heartbeat("a", -2) with { Instance = "i" });
@@ -106,7 +106,7 @@ public class ConsumerGroupTests
     }
 
     [Fact, Trait("Rule", "GROUP-CONSUMER-10")]
-    public void An_earlier_epoch_commits_only_the_partitions_that_the_member_has_had_since()
+    public void OffsetCommit_accepts_an_earlier_member_epoch_only_for_partitions_owned_since_that_epoch()
     {
         Join("a");
         Join("b");
@@ -126,7 +126,7 @@ public class ConsumerGroupTests
     }
 
     [Fact, Trait("Rule", "GROUP-ASSIGN-4"), Trait("Rule", "GROUP-CONSUMER-10")]
-    public void A_member_that_must_revoke_twice_frees_nothing_while_its_epoch_can_still_commit()
+    public void A_revoked_partition_is_not_reassigned_until_its_owner_enters_a_new_epoch()
     {
         Change(WithTopic("t", Topic, 3));
         Join("a");
@@ -142,7 +142,7 @@ public class ConsumerGroupTests
     }
 
     [Fact, Trait("Rule", "GROUP-CONSUMER-11"), Trait("Rule", "GROUP-CONSUMER-12")]
-    public void No_member_is_answered_before_the_log_has_its_state_even_if_a_write_is_lost()
+    public void A_heartbeat_response_waits_for_the_log_write_and_a_failed_write_is_retried()
     {
         _group.Take(Joining("a") with { Token = 1 });
         _group.Take(Joining("b") with { Token = 2 });
@@ -158,7 +158,7 @@ public class ConsumerGroupTests
     }
 
     [Fact, Trait("Rule", "GROUP-ASSIGN-1"), Trait("Rule", "GROUP-ASSIGN-2")]
-    public void A_group_follows_its_topics_and_what_its_expression_matches()
+    public void New_partitions_and_new_topics_that_match_a_regex_are_assigned()
     {
         Assert.Equal([0, 1], Told(Resume(JoinByRegex("a").Found(["t"], _group.Now))));
         Change(WithTopic("t", Topic, 3));
@@ -223,7 +223,7 @@ public class ConsumerGroupTests
 
     [Fact, Trait("Rule", "GROUP-MIGRATE-1"), Trait("Rule", "GROUP-MIGRATE-2"), Trait("Rule", "GROUP-MIGRATE-3")]
     [Trait("Rule", "GROUP-MIGRATE-4")]
-    public void A_live_group_changes_its_protocol_and_back()
+    public void A_classic_group_with_members_upgrades_to_the_consumer_protocol_and_downgrades_again()
     {
         Assert.Equal(1, ClassicJoin("").Generation);
         Ask(new SyncRequested(0, Name, 1, "old", null, Group.ByName<Opaque>().Add("old", Encoded(0, 1)), 0));
@@ -252,7 +252,7 @@ public class ConsumerGroupTests
     }
 
     [Fact, Trait("Rule", "GROUP-CONSUMER-11"), Trait("Rule", "GROUP-MIGRATE-2")]
-    public void A_classic_member_gets_no_partitions_from_a_conversion_that_the_log_lacks()
+    public void SyncGroup_waits_until_the_upgrade_to_the_consumer_protocol_is_in_the_log()
     {
         ClassicJoin("");
         _group.Take(Joining("new") with { Token = 101 });
@@ -264,7 +264,7 @@ public class ConsumerGroupTests
     }
 
     [Fact, Trait("Rule", "GROUP-CONSUMER-10"), Trait("Rule", "GROUP-MIGRATE-1")]
-    public void A_classic_member_cannot_commit_what_it_gave_up_before_the_conversion()
+    public void OffsetCommit_is_refused_for_a_partition_that_a_classic_member_revoked_before_the_upgrade()
     {
         ClassicJoin("");
         Ask(new SyncRequested(0, Name, 1, "old", null, Group.ByName<Opaque>().Add("old", Encoded(0)), 0));
@@ -274,7 +274,7 @@ public class ConsumerGroupTests
     }
 
     [Fact, Trait("Rule", "GROUP-MIGRATE-1")]
-    public void A_group_whose_assignor_sends_data_of_its_own_stays_classic()
+    public void A_classic_group_whose_assignments_carry_user_data_is_not_upgraded()
     {
         _assignor = "stream";
         ClassicJoin("");
@@ -305,7 +305,7 @@ public class ConsumerGroupTests
     }
 
     [Theory, InlineData(true), InlineData(false)]
-    public void Only_an_empty_group_is_deleted_or_expires_and_nothing_of_it_stays_in_the_log(bool isDeleted)
+    public void DeleteGroups_and_expiry_remove_only_an_empty_group_and_delete_all_its_records(bool isDeleted)
     {
         Join("a");
         Commit("a", 1, 0);

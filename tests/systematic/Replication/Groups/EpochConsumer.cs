@@ -35,7 +35,7 @@ public class EpochConsumerTests
     }
 
     [Fact, Trait("Rule", "GROUP-MEMBER-11")]
-    public void A_member_lists_a_partition_until_it_is_released_and_only_then_takes_up_another()
+    public void Heartbeats_list_a_partition_until_it_is_revoked_and_new_partitions_wait_for_the_revocation()
     {
         Join();
         Tick(IntervalMs);
@@ -63,7 +63,7 @@ public class EpochConsumerTests
     }
 
     [Fact, Trait("Rule", "GROUP-MEMBER-10")]
-    public void A_member_that_is_fenced_during_a_revocation_joins_only_after_it()
+    public void A_fenced_member_finishes_its_revocation_before_it_rejoins()
     {
         Join();
         Tick(IntervalMs);
@@ -94,7 +94,7 @@ public class EpochConsumerTests
     }
 
     [Theory, InlineData(null, -1), InlineData("static", -2), Trait("Rule", "GROUP-MEMBER-13")]
-    public void A_static_member_leaves_only_for_a_while(string? instance, int epoch)
+    public void A_member_leaves_with_epoch_minus_1_or_with_minus_2_if_it_is_static(string? instance, int epoch)
     {
         _rules = new(Settings with { Instance = instance });
         Join();
@@ -102,7 +102,7 @@ public class EpochConsumerTests
     }
 
     [Fact, Trait("Rule", "GROUP-MEMBER-14")]
-    public void A_member_drops_its_partitions_before_it_falls_back()
+    public void A_member_drops_its_partitions_before_it_falls_back_to_the_classic_protocol()
     {
         Join();
         Assert.True(Take(new EpochsUnsupported(_nowMs)) is [Lose, NotifyUser, FallBack]);

@@ -7,7 +7,7 @@ public class ServerAssignorsTests
     private static readonly string[] Names = ["a", "b", "c", "d"];
 
     [Fact, Trait("Rule", "GROUP-ASSIGN-7")]
-    public void Uniform_gives_each_partition_to_one_subscriber_and_no_move_would_even_the_loads()
+    public void The_uniform_assignor_gives_each_partition_to_one_subscriber_and_balances_the_members()
     {
         foreach (var (group, facts) in Histories(areAlike: false))
         {
@@ -19,7 +19,7 @@ public class ServerAssignorsTests
     }
 
     [Fact, Trait("Rule", "GROUP-ASSIGN-7")]
-    public void Uniform_moves_no_more_than_it_must_among_equal_subscriptions()
+    public void The_uniform_assignor_moves_the_fewest_partitions_if_all_subscriptions_are_equal()
     {
         foreach (var (group, facts) in Histories(areAlike: true))
         {
@@ -33,7 +33,7 @@ public class ServerAssignorsTests
     }
 
     [Fact, Trait("Rule", "GROUP-ASSIGN-6")]
-    public void Range_divides_topics_of_one_size_alike_and_serves_static_members_first()
+    public void The_range_assignor_co_partitions_topics_of_equal_size_and_serves_static_members_first()
     {
         foreach (var (group, facts) in Histories(areAlike: false)) AssertCovers(group, facts, ServerAssignors.ByRange);
         var member = ConsumerMember.New with { Topics = ["a", "b"] };
