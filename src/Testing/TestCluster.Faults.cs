@@ -70,7 +70,7 @@ public sealed partial class TestCluster
             .ConfigureAwait(false);
     }
 
-    /// <summary>Joins with a member's subscription, and leaves again. The members get new epochs, and some of their
+    /// <summary>Joins with a member's topics, and leaves again. The members get new epochs, and some of their
     /// partitions may move.</summary>
     private static async Task<bool> VisitAsync(GroupHost host, int partition, ConsumerGroup group)
     {
@@ -79,8 +79,7 @@ public sealed partial class TestCluster
         {
             ClientId = Visitor,
             RebalanceTimeoutMs = like.RebalanceTimeoutMs,
-            Topics = like.Topics,
-            Regex = like.Regex,
+            Topics = ConsumerMember.Sorted(group.TopicsOf(like)),       // A regex would need a client's rights.
             Owned = [],
         };
         var answers = await Task.WhenAll(Send(MemberAssignment.Joining), Send(MemberAssignment.Leaving))

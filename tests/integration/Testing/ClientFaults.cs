@@ -129,6 +129,22 @@ public sealed class ClientFaults(ITestOutputHelper output) : IAsyncLifetime
     }
 
     [Fact]
+    public async Task StartRebalanceAsync_works_for_a_regex_subscription_right_after_a_topic_is_created()
+    {
+        using var consumer = new ConsumerBuilder<Null, string>(new ConsumerConfig
+        {
+            BootstrapServers = _cluster.BootstrapServers,
+            GroupId = "readers",
+            GroupProtocol = GroupProtocol.Consumer,
+        }).Build();
+        consumer.Subscribe("^ord.*");
+        await consumer.PollUntil(() => consumer.Assignment.Count > 0);
+        await _cluster.CreateTopicAsync("unrelated");
+
+        Assert.Null(await Record.ExceptionAsync(() => _cluster.StartRebalanceAsync("readers")));
+    }
+
+    [Fact]
     public async Task The_clock_ends_the_session_of_a_consumer()
     {
         List<string> events = [];
