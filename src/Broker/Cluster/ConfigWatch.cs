@@ -12,7 +12,7 @@ namespace Reference.Broker.Cluster;
 public sealed class ConfigWatch(BrokerCluster cluster, Action changed) : ISessionListener
 {
     /// <summary>The path of the znode whose children are notifications about changed settings.</summary>
-    public const string Path = "/config/changes";
+    public const string Path = ConfigZnodes.Changes;
 
     private GuardedWatches? _watches;
     private ZnodeChildren? _seen;       // the notifications whose changes have been read
@@ -37,17 +37,7 @@ public sealed class ConfigWatch(BrokerCluster cluster, Action changed) : ISessio
     }
 
     /// <summary>Returns the settings in a znode's data. If the data is invalid, returns empty settings.</summary>
-    public static TopicOverrides SettingsIn(ReadOnlyMemory<byte> bytes)
-    {
-        try
-        {
-            return ConfigZnodes.Parse(bytes);
-        }
-        catch (InvalidDataException)
-        {
-            return TopicOverrides.None;
-        }
-    }
+    public static TopicOverrides SettingsIn(ReadOnlyMemory<byte> bytes) => ConfigZnodes.ParseOrEmpty(bytes);
 
     private void Reload(bool readsAll) => cluster.RunReadOfSettings(Reads.SendAsync(default, readsAll));
 

@@ -72,11 +72,7 @@ public partial class Structure
             var folder = Path.GetDirectoryName(Path.GetRelativePath(Path.Combine(root, "src"), file))!
                 .Replace(Path.DirectorySeparatorChar, '.');
             var expected = folder.StartsWith("Reference", StringComparison.Ordinal) ? folder : $"Reference.{folder}";
-            // The commands' folders follow the groups of --help, but their public types share one released namespace.
-            if (expected.StartsWith("Reference.Commands.", StringComparison.Ordinal)) expected = "Reference.Commands";
-            // Both kinds of group hold parts of the released class Coordinator, and traces store their types' names.
-            if (folder is "Replication.Groups.Classic" or "Replication.Groups.Consumers")
-                expected = "Reference.Replication.Groups";
+            if (ReleasedNamespace().Match(expected) is { Success: true } shared) expected = shared.Value;
             if (Namespace().Match(File.ReadAllText(file)) is { Success: true } match
                 && match.Groups[1].Value != expected) wrong.Add($"{file}: {match.Groups[1].Value}");
         }
@@ -186,6 +182,12 @@ public partial class Structure
         if (type is TypeSpecification outer) foreach (var part in Parts(outer.ElementType)) yield return part;
         else if (!type.IsGenericParameter) yield return type;
     }
+
+    /// <summary>Matches the namespace that a subfolder keeps, because its types were released under that name.
+    /// </summary>
+    [GeneratedRegex(@"^Reference\.(Commands(?=\.)|Broker\.Cluster(?=\.)|Replication\.Groups(?=\.(Classic|Consumers)$)"
+        + @"|Hosting(?=\.(Clocks|Disks|Loops|Network|Runtime|Settings)$))")]
+    private static partial Regex ReleasedNamespace();
 
     [GeneratedRegex(@"\b(IDisk|IFile|FileDisk)\b|Reference\.\w+\.Storage;")]
     private static partial Regex DiskInReach();

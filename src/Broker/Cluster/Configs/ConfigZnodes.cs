@@ -11,11 +11,25 @@ namespace Reference.Broker.Cluster;
 /// <summary>Reads and writes the znodes below <c>/config</c>.</summary>
 internal static class ConfigZnodes
 {
+    public const string Changes = "/config/changes";
+
     private const int MaxSeparateNotifications = 8, WritesKept = 4, LeastKept = 16;
 
     /// <exception cref="InvalidDataException">The data aren't settings.</exception>
     public static TopicOverrides Parse(ReadOnlyMemory<byte> data) =>
         (TopicOverrides)ZnodeJson.Read(MetadataKey.TopicSettings(""), data, 0);
+
+    public static TopicOverrides ParseOrEmpty(ReadOnlyMemory<byte> data)
+    {
+        try
+        {
+            return Parse(data);
+        }
+        catch (InvalidDataException)
+        {
+            return TopicOverrides.None;
+        }
+    }
 
     /// <summary>Returns the settings in a znode, and its stat, which is null if the znode doesn't exist.</summary>
     public static async Task<(TopicOverrides Settings, Stat? Stat)> ReadAsync(ZooKeeperClient client, string path)
@@ -23,7 +37,7 @@ internal static class ConfigZnodes
         try
         {
             var (data, stat) = await client.GetDataAsync(path).ConfigureAwait(false);
-            return (ConfigWatch.SettingsIn(data.Memory), stat);
+            return (ParseOrEmpty(data.Memory), stat);
         }
         catch (ZooKeeperException e) when (e.Error == ZooKeeperError.NoNode)
         {
@@ -49,7 +63,7 @@ internal static class ConfigZnodes
         await client.MultiWithinLimitAsync([.. operations, .. notes.Select(Notification)]).ConfigureAwait(false);
         await RemoveOlderNotifications(client, Math.Max(LeastKept, WritesKept * notes.Length)).ConfigureAwait(false);
 
-        static CreateOperation Notification(string json) => new($"{ConfigWatch.Path}/config_change_",
+        static CreateOperation Notification(string json) => new($"{Changes}/config_change_",
             Blob.Wrap(Encoding.UTF8.GetBytes(json)), CreateMode.PersistentSequential);
     }
 
@@ -79,13 +93,13 @@ internal static class ConfigZnodes
     {
         try
         {
-            var folder = await client.ExistsAsync(ConfigWatch.Path).ConfigureAwait(false);
+            var folder = await client.ExistsAsync(Changes).ConfigureAwait(false);
             if (folder?.NumChildren < 2 * kept) return;
-            var names = await client.GetChildrenAsync(ConfigWatch.Path).ConfigureAwait(false);
+            var names = await client.GetChildrenAsync(Changes).ConfigureAwait(false);
             var brokers = await Registrations.ReadAsync(client, Replication.BrokerId.None).ConfigureAwait(false);
             if (brokers.Any(broker => broker.Registration.IsKafka)) return;
             await names.Order(StringComparer.Ordinal).SkipLast(kept)
-                .InChunksAsync(name => client.MultiAsync(new DeleteOperation($"{ConfigWatch.Path}/{name}")))
+                .InChunksAsync(name => client.MultiAsync(new DeleteOperation($"{Changes}/{name}")))
                 .ConfigureAwait(false);
         }
         catch (ZooKeeperException)

@@ -103,7 +103,7 @@ internal sealed class ConfigWriter(ZooKeeperClient client, bool mayShareNotifica
         }
         catch (ZooKeeperMultiException e) when (e.Error == ZooKeeperError.NoNode && e.FailedIndex >= topicsExist.Length)
         {
-            await CreateParentsAsync([$"{ConfigWatch.Path}/", .. writes.Select(write => write.Store.Path)])
+            await CreateParentsAsync([$"{ConfigZnodes.Changes}/", .. writes.Select(write => write.Store.Path)])
                 .ConfigureAwait(false);
             return false;
         }
