@@ -242,7 +242,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
         throw new InvalidOperationException("a part of the broker has ended, although the broker isn't stopping");
     }
 
-    private static ControllerSettings ControllerSettingsOf(BrokerSettings settings) =>
+    internal static ControllerSettings ControllerSettingsOf(BrokerSettings settings) =>
         new(new BrokerId(settings.BrokerId))
         {
             DefaultPartitions = settings.NumPartitions,

@@ -157,7 +157,13 @@ public static class ExploreCommand
         Console.Out.WriteLine($"  goals reached: {found.Reached.ToText()}; "
             + $"limits reached: {found.Limited.Where(limit => limit.Value > 0).ToText()}; "
             + $"probability of a hash collision: {found.CollisionOdds:E1}");
+        PrintDifferences(world.StageOf(narrates: false, request.Reduced).Differences);
         return found;
+    }
+
+    internal static void PrintDifferences(IEnumerable<string> differences)
+    {
+        foreach (var difference in differences) Console.Out.WriteLine($"  unchecked: {difference}");
     }
 
     private static JsonNode ToJson(string world, ulong seed, Exploration found) => new JsonObject

@@ -74,6 +74,7 @@ public static class WalkCommand
     private static int Report(ShardedWalk walk, SimulationResult result, string? json, Action<Finding> save)
     {
         Console.Out.WriteLine($"{walk.Stage.World}, seed {walk.Seed}: {result}");
+        ExploreCommand.PrintDifferences(walk.Stage.Differences.Except([IDiffersFromServers.OtherHistories]));
         if (json is not null)
             File.WriteAllText(json, new JsonObject
             {

@@ -26,11 +26,10 @@ public sealed record ExploredWorld(string Name, string Says, Func<ExplorationReq
 
     /// <summary>Prints the run that breaks an invariant. The parameter <c>reduced</c> says whether the search that
     /// found the run used state-space reductions.</summary>
-    public void Tell(Violation violation, TextWriter to, bool reduced = true)
-    {
-        var make = reduced ? Make : MakeUnreduced ?? Make;
-        Story.Print(make(true), violation.In(Name), to);
-    }
+    public void Tell(Violation violation, TextWriter to, bool reduced = true) =>
+        Story.Print(StageOf(narrates: true, reduced), violation.In(Name), to);
+
+    internal Stage StageOf(bool narrates, bool reduced) => (reduced ? Make : MakeUnreduced ?? Make)(narrates);
 
     /// <summary>Makes a simulation available to the command <c>explore</c>. The command calls <c>make(false)</c> to
     /// create the simulation for its search. To print a run, it calls <c>make(true)</c>, which must turn on the

@@ -16,6 +16,9 @@ public abstract class Stage
 
     public abstract IReadOnlyList<string> Kinds { get; }
 
+    /// <inheritdoc cref="IDiffersFromServers.Differences"/>
+    internal virtual IEnumerable<string> Differences => [];
+
     /// <summary>Simulates random runs, and evaluates all invariants after each event.</summary>
     public abstract SimulationResult Simulate(ulong seed, long runs = long.MaxValue, TimeSpan? budget = null,
         int stepsPerRun = 250);
@@ -59,6 +62,9 @@ public sealed class Stage<TWorld>(Func<TWorld> make) : Stage where TWorld : clas
 {
     /// <inheritdoc/>
     public override IReadOnlyList<string> Kinds => TWorld.Kinds;
+
+    internal override IEnumerable<string> Differences =>
+        typeof(TWorld).IsAssignableTo(typeof(IDiffersFromServers)) ? ((IDiffersFromServers)make()).Differences : [];
 
     /// <summary>Creates the simulation in the state in which every run begins.</summary>
     public TWorld Start() => make();

@@ -19,7 +19,7 @@ namespace Reference.Ensemble;
 /// inbox, or read <see cref="Status"/>.</remarks>
 public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDisposable
 {
-    private const int MinuteMs = 60_000, MinReadOnlyAfterMs = 2000;
+    private const int MinuteMs = 60_000;
 
     private readonly EnsembleSettings _settings;
     private readonly IClock _clock;
@@ -35,23 +35,9 @@ public sealed partial class EnsembleLoop : ILinkEvents, IClientPortBackend, IDis
         (_settings, _clock, _trace, _logger) = (settings, clock, trace, logger);
         _startedMs = clock.NowMs;
         Broadcast = new(this, settings, recovered, clock, trace, observer, logger);
-        var serverSettings = new Service.Settings(new(settings.MyId))
-        {
-            MinSessionTimeoutMs = settings.MinSessionTimeout,
-            MaxSessionTimeoutMs = settings.MaxSessionTimeout,
-            HeartbeatMs = Math.Max(1, settings.TickTime / 2),
-            SuperDigest = settings.SuperDigest,
-            SkipsAcls = settings.SkipAcl,
-            ContainerCheckMs = settings.ContainerCheckIntervalMs,
-            MaxDeletionsPerCheck = int.CreateSaturating(
-                Math.Max(1, (long)settings.ContainerMaxPerMinute * settings.ContainerCheckIntervalMs / MinuteMs)),
-            UnusedContainerMs = settings.ContainerMaxNeverUsedIntervalMs,
-            AllowsTtl = settings.ExtendedTypesEnabled,
-            EnforcesQuotas = settings.EnforceQuota,
-            Config = UnlistedFounders(Broadcast.State) is { } first ? ServerLines.TextOf(first) : settings.Config,
-            AllowsReconfig = settings.ReconfigEnabled,
-            ReadOnlyAfterMs = settings.ReadOnlyModeEnabled ? Math.Max(MinReadOnlyAfterMs, settings.TickTime) : 0,
-        };
+        var serverSettings = settings.OfService;
+        if (UnlistedFounders(Broadcast.State) is { } first)
+            serverSettings = serverSettings with { Config = ServerLines.TextOf(first) };
         var service = recovered.Snapshot is { } snapshot ? SnapshotCodec.Read(snapshot)
             : recovered.SnapshotParts is { } parts ? SnapshotCodec.ReadParts(parts)
             : Service.ServiceState.Initial;

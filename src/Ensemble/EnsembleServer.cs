@@ -61,7 +61,7 @@ public sealed class EnsembleServer : IDisposable
             throw;
         }
         _loop.Attach(_loop.Broadcast.Storage, _clients);
-        if (_loop.Broadcast.Rules.Settings.AllowsChanges)
+        if (_loop.Broadcast.AllowsChanges)
             _loop.Broadcast.ApplyMembers =
                 (_ownLine = new(settings, _clients, network, loggers.CreateLogger("ensemble"))).Run;
         else if (settings.ReconfigEnabled) log.LogWarning("reconfigEnabled has no effect: {Why}", settings.WhyFixed);

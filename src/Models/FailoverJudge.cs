@@ -17,7 +17,7 @@ internal static class FailoverJudge
     public static Refusal? Refuses(Peer core, NodeState before, Input input, Step<NodeState, Effect> step)
     {
         if (!HasDuties(core.Settings) || IsOutsideTheModel(before, input, step.State)) return null;
-        if (core.Settings.AllowsChanges && MeetsOtherMembers(core.Settings, before, input, step.State)) return null;
+        if (MeetsOtherMembers(core.Settings, before, input, step.State)) return null;
         if (input is Connected again && before.Connected.Contains(again.Peer))
         {
             // A link that replaces an open one is two events for the model.
@@ -29,7 +29,7 @@ internal static class FailoverJudge
 
         var view = Views.GetValue(core, peer => new(peer.Settings));
         var taken = new M.Step(view.Of(before), InputOf(view, before, input), view.Of(step.State),
-            OutputsOf(view, step.Effects), ArmedBy(step.Effects), WrittenBy(step.Effects));
+            OutputsOf(view, step.Effects), ArmedBy(step), WrittenBy(step.Effects));
         if (JudgeServer(taken) is { is_Allowed: false } duty) return Guards.Describe(duty);
         for (var p = 0; p < view.Voters.Length; p++)
             if (JudgePeer(taken, p) is { is_Allowed: false } owed)
@@ -37,13 +37,11 @@ internal static class FailoverJudge
         return null;
     }
 
-    /// <summary>The model has only voters. And a sole voter that doesn't back off can step down and lead again in one
-    /// step, which the model can't tell from one term.</summary>
-    private static bool HasDuties(PeerSettings settings) =>
-        settings.Members.Contains(settings.Self) && (settings.Members.Count > 1 || settings.BoundsFailover);
+    /// <summary>The model has only voters.</summary>
+    private static bool HasDuties(PeerSettings settings) => settings.Members.Contains(settings.Self);
 
-    /// <summary>The model's voters never change. So it judges a server whose members can change only while that server
-    /// knows of no other members, and has no link to a server that might become one.</summary>
+    /// <summary>The model's voters never change. So it judges a server only while that server knows of no other
+    /// members, and has no link to a server that might become one.</summary>
     private static bool MeetsOtherMembers(PeerSettings settings, NodeState before, Input input, NodeState after)
     {
         return !IsAmongVoters(before) || !IsAmongVoters(after) || before.FixedPeers != after.FixedPeers
@@ -76,7 +74,7 @@ internal static class FailoverJudge
         Received r => new M.Input_Received(view.NumberOf(r.From), MessageOf(r.Message)),
         Persisted p => new M.Input_Persisted(p.Count, LastAppended(s.Outstanding.Writes, p.Count)),
         Proposed => new M.Input_Proposed(),
-        AlarmFired a => new M.Input_Fired(AlarmOf(a.Alarm)),
+        AlarmFired a => new M.Input_Fired(AlarmOf(a.Alarm, s)),
         Connected c when view.IsVoter(c.Peer) && c.Peer != view.Self => new M.Input_Connected(view.NumberOf(c.Peer)),
         Disconnected d when view.IsVoter(d.Peer) && s.Connected.Contains(d.Peer) =>
             new M.Input_Disconnected(view.NumberOf(d.Peer)),
@@ -111,8 +109,8 @@ internal static class FailoverJudge
         return Row(outputs);
     }
 
-    private static Dafny.ISequence<M._IAlarm> ArmedBy(ImmutableArray<Effect> effects) =>
-        Row([.. effects.OfType<SetAlarm>().Select(set => AlarmOf(set.Alarm))]);
+    private static Dafny.ISequence<M._IAlarm> ArmedBy(Step<NodeState, Effect> step) =>
+        Row([.. step.Effects.OfType<SetAlarm>().Select(set => AlarmOf(set.Alarm, step.State))]);
 
     private static Dafny.ISequence<long> WrittenBy(ImmutableArray<Effect> effects) =>
         Row([.. effects.OfType<Persist>().Select(persist => (persist.Write as Append)?.Zxid.Value ?? 0)]);
@@ -133,14 +131,15 @@ internal static class FailoverJudge
         _ => new M.Message_Data(),
     };
 
-    private static M._IAlarm AlarmOf(Alarm alarm) => alarm switch
+    /// <summary>The model has a timer each for the quorum check and the backoff, which share one in the core.</summary>
+    private static M._IAlarm AlarmOf(Alarm alarm, NodeState s) => alarm switch
     {
         Alarm.ElectionResend => new M.Alarm_Resend(),
         Alarm.ElectionSettles => new M.Alarm_Settles(),
         Alarm.Discovery => new M.Alarm_Discovery(),
         Alarm.Synchronization => new M.Alarm_Synchronization(),
         Alarm.Heartbeat => new M.Alarm_Heartbeat(),
-        Alarm.QuorumCheck => new M.Alarm_QuorumCheck(),
+        Alarm.QuorumCheck when s.IsEstablished => new M.Alarm_QuorumCheck(),
         Alarm.LeaderSilent => new M.Alarm_LeaderSilent(),
         _ => new M.Alarm_Backoff(),
     };

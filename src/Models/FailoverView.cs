@@ -53,14 +53,16 @@ internal sealed class FailoverView(PeerSettings settings)
 
     private M.Vote VoteOf(Vote vote) => new(vote.CurrentEpoch, vote.LastZxid.Value, NumberOf(vote.Candidate));
 
+    /// <remarks>In the model only an alarm ends a backoff, so an established leader keeps it. There it has no effect.
+    /// </remarks>
     private M.Server Convert(NodeState s)
     {
         var peers = new M._IPeer[Voters.Length];
         for (var p = 0; p < peers.Length; p++) peers[p] = PeerOf(s, Voters[p]);
-        return new(NumberOf(Self), settings.BoundsFailover, settings.MaxUnansweredVotes, Row(peers),
+        return new(NumberOf(Self), bounded: true, settings.MaxUnansweredVotes, Row(peers),
             s.Leading is not null ? Leads : s.Following is not null ? Follows : Elects, StageOf(s),
             s.Round, VoteOf(s.Vote), own: VoteOf(new(Self, s.Durable.CurrentEpoch, s.LastZxid)),
-            s.UnansweredVotes, s.Settling, s.IsBackingOff, s.HasVote, s.IsStalled,
+            s.UnansweredVotes, s.Settling, backsOff: s.IsBackingOff || s.IsEstablished, s.HasVote, s.IsStalled,
             s.Outstanding.Writes.Count, AwaitedBy(s),
             epoch: s.Leading is { Epoch: 0 } choosing ? choosing.MaxAccepted + 1
                 : s.Leading?.Epoch ?? s.Durable.AcceptedEpoch,

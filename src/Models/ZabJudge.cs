@@ -20,7 +20,7 @@ internal static class ZabJudge
     {
         var (after, disk) = (step.State, step.State.Durable);
         var view = Views.GetValue(core, p => new(p.Settings, [.. p.Settings.Members, .. p.Settings.Observers]));
-        if (core.Settings.AllowsChanges) view = view.Including(before).Including(after);
+        view = view.Including(before).Including(after);
         // A new server can adopt the ensemble's initial members (Founders) before its first epoch. The model has no
         // such event, so we present the server as if it had always known them.
         if (before.Durable.AcceptedEpoch == 0 && before.Durable.Founders != disk.Founders)

@@ -24,15 +24,14 @@ public enum Alarm
     /// <c>tickTime</c>.</summary>
     Heartbeat,
 
-    /// <summary>When this alarm fires, a leader checks whether it has heard from a quorum. The setting <c>syncLimit</c>
-    /// determines the alarm's delay.</summary>
+    /// <summary>When this alarm fires, an established leader checks whether it has heard from a quorum. Any other
+    /// server ends its backoff (ZAB-ELECT-10). The setting <c>syncLimit</c> determines the alarm's delay.</summary>
     QuorumCheck,
 
     /// <summary>This alarm fires when a follower has received nothing from its leader for the time <c>syncLimit</c>.
     /// The follower then leaves its leader.</summary>
     LeaderSilent,
 
-    /// <summary>This alarm fires <c>syncLimit</c> after a leader has stepped down or has won again, and ends its
-    /// backoff. Only a server with <see cref="PeerSettings.BoundsFailover"/> sets it.</summary>
+    /// <summary>Ends a backoff in a recorded trace. No rule sets it, so a host needs no such timer.</summary>
     Backoff,
 }

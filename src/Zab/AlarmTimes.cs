@@ -11,8 +11,11 @@ public readonly record struct AlarmTimes(int TickTime, int InitLimit, int SyncLi
 
     /// <summary>The value of <see cref="PeerSettings.MaxUnansweredVotes"/> with which a server waits
     /// <c>syncLimit</c> for a silent candidate.</summary>
-    public int MaxUnansweredVotes =>
-        (int)Math.Min(int.MaxValue, (Of(Alarm.LeaderSilent) - 1) / Of(Alarm.ElectionResend) + 1);
+    public int MaxUnansweredVotes => MaxUnansweredVotesFor(Of);
+
+    /// <summary>Computes <see cref="MaxUnansweredVotes"/> from any table of the alarms' times.</summary>
+    internal static int MaxUnansweredVotesFor(Func<Alarm, long> timeOf) =>
+        (int)Math.Min(int.MaxValue, (timeOf(Alarm.LeaderSilent) - 1) / timeOf(Alarm.ElectionResend) + 1);
 
     /// <summary>Returns the time from setting an alarm until it fires, in milliseconds.</summary>
     public long Of(Alarm alarm) => alarm switch

@@ -50,7 +50,8 @@ public sealed partial record SetAlarm(Alarm Alarm) : Effect
     public override string ToString() => $"SetAlarm {Alarm}";
 }
 
-/// <summary>Tells the server to apply the next committed transaction to its znodes and sessions.</summary>
+/// <summary>Tells the server to apply the next committed transaction to its znodes and sessions. An empty one
+/// is the leader's own (ZAB-VOTE-3), and changes nothing.</summary>
 public sealed partial record Deliver(Zxid Zxid, Payload Txn) : Effect
 {
     /// <inheritdoc/>

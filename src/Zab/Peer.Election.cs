@@ -227,7 +227,7 @@ public partial class Peer
         if (s.Phase != Phase.Election) return Ignore(s, "this server has a leader");
         if (IsCandidateSilent(s)) return DropCandidate(s);
 
-        var counted = WatchesCandidate(s) ? s with { UnansweredVotes = s.UnansweredVotes + 1 } : s;
+        var counted = s.Vote.Candidate != Self ? s with { UnansweredVotes = s.UnansweredVotes + 1 } : s;
         return new(counted, [.. NotifyAll(s), new SetAlarm(Alarm.ElectionResend)]);
     }
 
@@ -237,9 +237,7 @@ public partial class Peer
     /// blame its candidate.</remarks>
     [Rule("ZAB-ELECT-7")]
     protected virtual bool IsCandidateSilent(NodeState s) =>
-        WatchesCandidate(s) && s.UnansweredVotes >= settings.MaxUnansweredVotes;
-
-    private bool WatchesCandidate(NodeState s) => settings.MaxUnansweredVotes > 0 && s.Vote.Candidate != Self;
+        s.Vote.Candidate != Self && s.UnansweredVotes >= settings.MaxUnansweredVotes;
 
     private Step DropCandidate(NodeState s) =>
         new Step(s, [new Disconnect(s.Vote.Candidate, "the candidate has been silent for longer than syncLimit")])
@@ -258,7 +256,7 @@ public partial class Peer
             Ballots = SupportingBallots(s, s.Ballots),
         };
         var step = new Step(leading, [.. NotifyAll(leading), new SetAlarm(Alarm.Discovery)]);
-        return (s.IsBackingOff ? step.Then(new SetAlarm(Alarm.Backoff)) : step).Then(ChooseEpoch);
+        return (s.IsBackingOff ? step.Then(BackoffTimer) : step).Then(ChooseEpoch);
     }
 
     /// <summary>This server becomes a follower of the candidate that it voted for. It sends CEPOCH to the new leader,
@@ -280,7 +278,7 @@ public partial class Peer
     private Notification BallotOf(NodeState s) => new(s.Vote, s.Round, Abstains(s) ? Standing.Joining : s.Standing)
     {
         HasAcceptedEpoch = s.Durable.HasPast,
-        Members = AnnouncedMembers(s),
+        Members = MembersOf(s),
     };
 
     private bool Abstains(NodeState s) => s.Phase == Phase.Election && s.Vote.Candidate == Self && !MayLead(s);

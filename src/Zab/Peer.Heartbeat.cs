@@ -10,7 +10,7 @@ public partial class Peer
     [Rule("ZAB-ELECT-4")]
     protected virtual Step OnConnected(NodeState s, NodeId peer)
     {
-        if (!MayLinkTo(peer)) return Ignore(s, "this is not another member of the ensemble");
+        if (peer == Self) return Ignore(s, "a server needs no link to itself");
         if (s.Connected.Contains(peer)) return OnDisconnected(s, peer).Then(n => OnConnected(n, peer));
         var step = new Step(s with { Connected = s.Connected.Add(peer) }, [new Send(peer, BallotOf(s))]);
         return s is { IsBackingOff: true, Settling: true } ? step.Then(Decide) : step;
@@ -32,7 +32,7 @@ public partial class Peer
             var learners = s.Leading.Learners.RemoveAll(l => l.Id == peer);
             return OnLeaderLosesLink(without with { Leading = s.Leading with { Learners = learners } });
         }
-        if (s.Phase != Phase.Election || NeverVotes(peer)) return new(without, []);
+        if (s.Phase != Phase.Election) return new(without, []);
         if (s.Vote.Candidate == peer) return StartRound(without, s.Round + 1);
         return Decide(s.IsBackingOff ? without with { Settling = false } : without);
     }
@@ -83,7 +83,6 @@ public partial class Peer
     [Rule("ZAB-BEAT-3")]
     protected virtual Step OnQuorumCheck(NodeState s)
     {
-        if (!s.IsEstablished) return Ignore(s, "this server isn't an established leader");
         if (!IsQuorum(s, [Self, .. Voters(s.Leading!).Where(l => l.WasHeardFrom).Select(l => l.Id)]))
             return Leave(s, "the leader hasn't heard from a quorum in time");
         var unheard = s.Leading!.Learners.Select(l => l with { WasHeardFrom = false });
@@ -118,7 +117,7 @@ public partial class Peer
         };
         var effects = closed.Select(link => (Effect)new Disconnect(link, why));
         if (s.Phase == Phase.Broadcast) effects = effects.Prepend(new Depose(why));
-        if (BacksOffAfter(s)) effects = effects.Append(new SetAlarm(Alarm.Backoff));
+        if (BacksOffAfter(s)) effects = effects.Append(BackoffTimer);
         return new Step(without, [.. effects]).Then(n => StartRound(n, nextRound));
     }
 }

@@ -1,7 +1,7 @@
 namespace Reference.Zab;
 
 /// <summary>The rules for observers, which follow the leader and apply its commits, but don't vote. Voters never wait
-/// for an observer, and its messages don't affect elections or commits.</summary>
+/// for an observer. But it acknowledges like a follower, so that a reconfig can make it a voter.</summary>
 public partial class Peer
 {
     [Rule("ZAB-OBS-1")]
@@ -10,25 +10,13 @@ public partial class Peer
     /// <summary>Returns whether a server is outside every quorum: an observer, a server that a reconfig has yet to add,
     /// or a server that a reconfig has removed.</summary>
     [Rule("ZAB-RECONF-7")]
-    private bool IsOutsider(NodeState s, NodeId server) => NeverVotes(server) || !MembersOf(s).Counts(server);
+    private bool IsOutsider(NodeState s, NodeId server) => !MembersOf(s).Counts(server);
 
-    /// <summary>Returns whether a server can never become a voter. If the members can change, any server can.
-    /// Otherwise observers can't, and neither can servers that the config file doesn't list.</summary>
-    [Rule("ZAB-RECONF-7")]
-    private bool NeverVotes(NodeId server) => !settings.AllowsChanges
-        && (IsObserver(server) || !(Members.Contains(server) || settings.Observers.Contains(server)));
-
-    /// <summary>Returns whether this server accepts a link to a peer. Two permanent observers need no link, because
-    /// they have nothing to tell each other.</summary>
-    [Rule("ZAB-OBS-1")]
-    private bool MayLinkTo(NodeId peer) =>
-        peer != Self && (!NeverVotes(peer) || (IsObserver(peer) && !NeverVotes(Self)));
-
-    /// <summary>Decides whether a notification is a vote, or only asks who leads. During an election, any server that
-    /// could be a voter may vote, because this server may have missed the reconfig that added it.</summary>
+    /// <summary>Decides whether a notification is a vote, or only asks who leads. During an election, any server
+    /// may vote, because this server may have missed the reconfig that added it.</summary>
     [Rule("ZAB-OBS-2")]
     private Step OnVoteOrQuestion(NodeState s, NodeId from, Notification m) =>
-        NeverVotes(from) || (s.Phase != Phase.Election && IsOutsider(s, from) && !IsLeader(s, from))
+        s.Phase != Phase.Election && IsOutsider(s, from) && !IsLeader(s, from)
             ? OnObserverAsks(s, from, m)
             : OnNotification(s, from, m);
 
@@ -40,18 +28,10 @@ public partial class Peer
             ? new(s, [new Send(from, BallotOf(s))])
             : Ignore(s, "an observer has no vote");
 
-    /// <summary>A leader accepts an observer's CEPOCH. Unlike a follower's accepted epoch, the observer's neither
-    /// raises the new epoch nor makes the leader step down.</summary>
+    /// <summary>An observer's CEPOCH is handled like a follower's. It may have promised a failed epoch while it was a
+    /// voter, and could otherwise never join.</summary>
     [Rule("ZAB-OBS-3")]
-    protected virtual Step OnObserverJoins(NodeState s, NodeId from, CEpoch m)
-    {
-        if (s.Leading is not { } term) return Ignore(s, "this server doesn't lead");
-        if (LearnerOf(s, from) is not null) return Ignore(s, "the sender has already sent CEPOCH on this link");
-        if (HasLaterEpoch(term, m)) return Ignore(s, "the observer has followed a later leader");
-
-        var observer = new Learner(from, LearnerStage.Joined, Zxid.Zero, WasHeardFrom: true, Zxid.Zero, []);
-        return AdmitObservers(With(s, observer with { HasVote = false }));
-    }
+    protected virtual Step OnObserverJoins(NodeState s, NodeId from, CEpoch m) => OnCEpoch(s, from, m);
 
     /// <summary>A leader sends NEWEPOCH to observers only once it is established. Otherwise an observer could accept
     /// the epoch of a leader that fails, and then be unable to join a leader with a lower epoch.</summary>

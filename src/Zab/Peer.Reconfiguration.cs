@@ -2,8 +2,7 @@ namespace Reference.Zab;
 
 /// <summary>The rules for a reconfig, which uses joint consensus and takes two transactions. From the first transaction
 /// on, a quorum needs a majority of both the old and the new voters. From the second on, a majority of the new voters
-/// is enough. Without <see cref="PeerSettings.AllowsChanges"/>, the first configuration simply stays in
-/// force.</summary>
+/// is enough.</summary>
 public partial class Peer
 {
     /// <summary>The members in the config file.</summary>
@@ -26,14 +25,6 @@ public partial class Peer
     [Rule("ZAB-RECONF-1")]
     protected virtual MemberConfig? ChangedMembers(NodeState s) => s.Durable.History.Members;
 
-    /// <summary>Returns the configuration that this server puts into its notifications. A server with fixed
-    /// members sends none, which tells its peers that it can't take part in a reconfig.</summary>
-    private MemberConfig? AnnouncedMembers(NodeState s) => settings.AllowsChanges ? MembersOf(s) : null;
-
-    /// <summary>Returns whether a reconfig is ruled out, because this server or the given peer has fixed
-    /// members.</summary>
-    private bool IsFixed(NodeState s, NodeId peer) => !settings.AllowsChanges || s.FixedPeers.Contains(peer);
-
     /// <summary>Returns why an established leader would refuse a reconfig, or null if it would accept it.</summary>
     /// <param name="s">The leader's state.</param>
     /// <param name="wanted">The requested configuration. Its version is that of the configuration which it should
@@ -43,7 +34,7 @@ public partial class Peer
     {
         var present = MembersOf(s);
         var ready = Voters(s.Leading!).Where(l => l.Stage == LearnerStage.Serving).Select(l => l.Id);
-        if (IsFixed(s, Self) || !s.FixedPeers.IsEmpty) return Objection.FixedMember;
+        if (!s.FixedPeers.IsEmpty) return Objection.FixedMember;
         if (IsChanging(s)) return Objection.InProgress;
         if (wanted.Version != present.Version && wanted.Version != MemberConfig.OfFiles) return Objection.OtherVersion;
         return Among(wanted.Voters).HasQuorum(ready.Append(Self)) ? null : Objection.NoQuorum;
@@ -109,7 +100,8 @@ public partial class Peer
     /// <summary>Returns whether this server must earn its right to vote before it serves clients. Then an operator who
     /// sees a new server serve clients knows that a reconfig can make it a voter.</summary>
     [Rule("ZAB-RECONF-7")]
-    private bool AwaitsVoteToServe(NodeState s) => !HasVote(s) && !IsFixed(s, s.Vote.Candidate);
+    private bool AwaitsVoteToServe(NodeState s) =>
+        !HasVote(s) && !s.FixedPeers.Contains(s.Vote.Candidate) && !this.NeedsNoVote(s, Self);
 
     /// <summary>Before a server considers a vote, it checks that the sender belongs to the same ensemble, by comparing
     /// their initial voters. A server with no history adopts the sender's ensemble. The server also notes whether the

@@ -14,7 +14,7 @@ public partial class Peer
     /// once it is saved on disk. Until then, the server can't count towards a quorum, so it doesn't join a
     /// leader.</summary>
     [Rule("ZAB-VOTE-1")]
-    private bool IsGainingVote(NodeState s) => s.Durable.HasVote && !HasVote(s) && !NeverVotes(Self);
+    private bool IsGainingVote(NodeState s) => s.Durable.HasVote && !HasVote(s);
 
     /// <summary>Returns the followers that the leader is allowed to count in a quorum. Followers that may have lost
     /// data are left out.</summary>
@@ -39,8 +39,8 @@ public partial class Peer
     /// <summary>Called on the leader when a follower that had lost data has finished synchronizing. If the leader
     /// already has a synchronized quorum without this follower, it allows the follower to serve clients.</summary>
     [Rule("ZAB-VOTE-3")]
-    private Step OnNonVoterSynchronized(NodeState s, NodeId from) =>
-        !s.IsEstablished ? new(s, []) : NeverVotes(from) ? SendUpToDate(s) : SendUpToDate(s).Then(ProveQuorum);
+    private Step OnNonVoterSynchronized(NodeState s) =>
+        s.IsEstablished ? SendUpToDate(s).Then(ProveQuorum) : new(s, []);
 
     /// <summary>Makes the leader propose an empty transaction if one of its followers is waiting to regain its right to
     /// vote. After losing data, a follower can vote again only once it has seen a new commit. The empty transaction
@@ -50,7 +50,7 @@ public partial class Peer
     /// transaction steps down when it learns of that server's more recent history (ZAB-DISC-7).</remarks>
     [Rule("ZAB-VOTE-3")]
     protected virtual Step ProveQuorum(NodeState s) =>
-        s.Leading!.Learners.Any(l => l is { HasVote: false, Stage: LearnerStage.Serving } && !NeverVotes(l.Id))
+        s.Leading!.Learners.Any(l => l is { HasVote: false, Stage: LearnerStage.Serving } && !this.NeedsNoVote(s, l.Id))
             ? OnProposed(s, Payload.Empty)
             : new(s, []);
 
@@ -60,7 +60,7 @@ public partial class Peer
     /// <remarks>The commit proves that the leader still has a quorum without this follower.</remarks>
     [Rule("ZAB-VOTE-4")]
     protected virtual Step RegainVote(NodeState s) =>
-        s.Committed > s.Following!.Target && !NeverVotes(Self) ? Write(s, new GainVote()) : new(s, []);
+        s.Committed > s.Following!.Target && !this.NeedsNoVote(s, Self) ? Write(s, new GainVote()) : new(s, []);
 
     /// <summary>Called when a server has recorded on disk that it is now a voter. If the server is in an election, it
     /// sends its vote. If it is following a leader, it acknowledges the transactions that it has stored.</summary>

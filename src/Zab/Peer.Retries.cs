@@ -1,14 +1,17 @@
 namespace Reference.Zab;
 
-/// <summary>The rules that keep failed leaders from replacing each other for ever. They apply with
-/// <see cref="PeerSettings.BoundsFailover"/>.</summary>
+/// <summary>The rules that keep failed leaders from replacing each other for ever.</summary>
 /// <remarks>A leader that steps down closes its links, which restarts the elections of other servers. A quick win
 /// in the middle of that fails too, and so on. So a second attempt waits until the servers agree.</remarks>
 public partial class Peer
 {
+    /// <summary>The backoff borrows this timer, which lasts <c>syncLimit</c> and is free until a leader is established.
+    /// </summary>
+    private static readonly SetAlarm BackoffTimer = new(Alarm.QuorumCheck);
+
     /// <summary>Returns whether a server that stops leading or following backs off for <c>syncLimit</c>.</summary>
     [Rule("ZAB-ELECT-10")]
-    protected virtual bool BacksOffAfter(NodeState s) => settings.BoundsFailover && s.Leading is not null;
+    protected virtual bool BacksOffAfter(NodeState s) => s.Leading is not null;
 
     /// <summary>A candidate that backs off waits for <see cref="Alarm.ElectionSettles"/>, and begins that wait again
     /// whenever a connected voter doesn't vote as it does.</summary>
@@ -46,7 +49,6 @@ public partial class Peer
     [Rule("ZAB-ELECT-11")]
     protected virtual Step OnLeaderLosesLink(NodeState s)
     {
-        if (!settings.BoundsFailover) return new(s, []);
         if (!IsSupported(s)) return ResumeElection(s, "no quorum supports the leader");
         if (s.Epoch == 0) return ChooseEpoch(s);
         return s.Phase == Phase.Discovery && s.Leading!.Promises.Contains(Self) && IsEpochRejected(s)

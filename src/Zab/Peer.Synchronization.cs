@@ -148,7 +148,7 @@ public partial class Peer
         if (!IsOfThisTerm(s, m)) return Ignore(s, "the sender acknowledges another epoch");
 
         if (!learner.HasVote)
-            return OnNonVoterSynchronized(With(s, learner with { Stage = LearnerStage.Synchronized }), from);
+            return OnNonVoterSynchronized(With(s, learner with { Stage = LearnerStage.Synchronized }));
         var synchronized = With(s, learner with { Stage = LearnerStage.Synchronized, Position = m.LastZxid });
         if (s.IsEstablished) return SendUpToDate(synchronized).Then(AdvanceCommit);
         return Establish(synchronized with
@@ -171,6 +171,7 @@ public partial class Peer
         {
             Phase = Phases.After(s.Phase, Trigger.QuorumSynchronized),
             Committed = s.Leading.Initial,
+            IsBackingOff = false,
         };
         return DeliverCommitted(established)
             .Then(SendUpToDate)

@@ -69,8 +69,8 @@ public sealed partial record NodeState : IFingerprinted
     /// won't do so again. A write that finishes in the broadcast phase clears the flag.</summary>
     public bool HasGivenWay { get; init; }
 
-    /// <summary>Whether this server has stepped down as leader, and <see cref="Alarm.Backoff"/> hasn't fired since. It
-    /// then leads again only if all its peers agree.</summary>
+    /// <summary>Whether this server has stepped down as leader, less than <c>syncLimit</c> before now or before its
+    /// next win. It then leads again only if all its peers agree. An established leader doesn't back off.</summary>
     public bool IsBackingOff { get; init; }
 
     /// <summary>The peers that don't support reconfig, according to their last election notification.</summary>

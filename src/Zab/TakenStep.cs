@@ -9,7 +9,7 @@ namespace Reference.Zab;
 public readonly record struct TakenStep(NodeId Node, NodeState Before, Input Input, Step<NodeState, Effect> Step,
     ImmutableSortedSet<NodeId> Members)
 {
-    /// <inheritdoc cref="PeerSettings.AllowsChanges"/>
+    [Obsolete("The invariants read the members from the server's history, so this has no effect.")]
     public bool AllowsChanges { get; init; }
 
     /// <summary>A server follows a leader only if the leader itself has reported that it leads. Reports from other
@@ -64,13 +64,9 @@ public readonly record struct TakenStep(NodeId Node, NodeState Before, Input Inp
 
     [Rule("ZAB-INV-29")]
     public static readonly Invariant<TakenStep> ObserversDecideNothing = new("ZAB-INV-29",
-        "an observer never leads, promises or acknowledges a proposal, and none of its messages changes a voter's "
-            + "phase, vote, epoch or commits",
-        t => t.AllowsChanges || (t.Members.Contains(t.Node)
-            ? t.Input is not Received r || t.Members.Contains(r.From)
-                || DecisionsOf(t.Before) == DecisionsOf(t.Step.State)
-            : t.Step.State.Leading is null
-                && !t.Step.Effects.Any(x => x is Send { Message: Ack or AckEpoch { Promised: true } })));
+        "an observer is never elected, and none of its messages commits a transaction",
+        t => t.Step.State.Leading is null || ((t.Before.Leading is not null || t.IsOrWasVoter(t.Node))
+            && (t.Input is not Received r || t.IsOrWasVoter(r.From) || t.Before.Committed == t.Step.State.Committed)));
 
     /// <summary>The invariants that examine not only a server's state, but also the input that the server has just
     /// handled and the actions that it took in response.</summary>
@@ -80,8 +76,10 @@ public readonly record struct TakenStep(NodeId Node, NodeState Before, Input Inp
         ProposalsHaveTheLeadersEpoch, ObserversDecideNothing,
     ];
 
-    private static (Phase, int, Vote, int, Zxid) DecisionsOf(NodeState s) =>
-        (s.Phase, s.Round, s.Vote, s.Epoch, s.Committed);
+    /// <summary>A voter that the last reconfig has removed may still have to finish it.</summary>
+    private bool IsOrWasVoter(NodeId server) => Before.Durable.History.Members is { } changed
+        ? changed.Voters.Contains(server) || changed.Former.Contains(server)
+        : Members.Contains(server);
 
     private static bool HasHeardItsLeader(NodeState before, Input input, NodeState after)
     {

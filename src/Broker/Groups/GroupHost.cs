@@ -25,11 +25,7 @@ public sealed class GroupHost
         GroupObservers observers)
     {
         (Loop, Partitions, Clock) = (new(settings, partitions, clock, log), partitions, clock);
-        GroupSettings limits = new(settings.GroupMinSessionTimeoutMs, settings.GroupMaxSessionTimeoutMs,
-            settings.GroupInitialRebalanceDelayMs, settings.OffsetsRetentionMs)
-        {
-            MaxSize = settings.GroupMaxSize,
-        };
+        var limits = CoordinatorSettingsOf(settings);
         var coordinator = new Coordinator(limits);
         _partitions = new(Loop, InternalTopics.ConsumerOffsets,
             index => new(this, index, new(CoordinatorState.Start, coordinator.Take, observers(index, limits))));
@@ -38,6 +34,13 @@ public sealed class GroupHost
         Loop.FollowLeadership();
         SetExpiryAlarm();
     }
+
+    internal static GroupSettings CoordinatorSettingsOf(BrokerSettings settings) =>
+        new(settings.GroupMinSessionTimeoutMs, settings.GroupMaxSessionTimeoutMs,
+            settings.GroupInitialRebalanceDelayMs, settings.OffsetsRetentionMs)
+        {
+            MaxSize = settings.GroupMaxSize,
+        };
 
     internal CoordinatorLoop Loop { get; }
 

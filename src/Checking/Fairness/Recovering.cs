@@ -9,7 +9,8 @@ namespace Reference.Checking.Fairness;
 /// recovers.</param>
 /// <param name="variants">The number of recovery scenarios that can be tried from each state.</param>
 public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>> recover, int variants)
-    : IWorld<Recovering<TWorld>>, IPlayable<Recovering<TWorld>>, IEndsQuietly where TWorld : class, IWorld<TWorld>
+   
+    : IWorld<Recovering<TWorld>>, IDiffersFromServers, IPlayable<Recovering<TWorld>>, IEndsQuietly where TWorld : class, IWorld<TWorld>
 {
     private static readonly int FaultsStop = TWorld.Kinds.Count;
 
@@ -50,6 +51,8 @@ public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>>
     private RecoveryRun<TWorld>? Recovery { get; init; }
 
     private bool HasRecovered { get; init; }
+
+    IEnumerable<string> IDiffersFromServers.Differences => (world as IDiffersFromServers)?.Differences ?? [];
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)

@@ -39,7 +39,7 @@ internal sealed class EnsembleWatch(IEnumerable<int> voters, IEnumerable<int> ob
         var node = new NodeId(server);
         if (input is Started) Starting(_broadcast, node, before.Durable);
         _broadcast = _broadcast.After(node, before, input, step);
-        var taken = new TakenStep(node, before, input, step, _broadcast.Members) { AllowsChanges = true };
+        var taken = new TakenStep(node, before, input, step, _broadcast.Members);
         Check(TakenStep.Invariants, taken, name, input);
         if (input is Received { Message: Ping or Pong }) return;
         Check(EnsembleHistory.Invariants, _broadcast, name, input);

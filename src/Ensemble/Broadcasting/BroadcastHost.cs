@@ -28,7 +28,7 @@ internal sealed class BroadcastHost : IDisposable
         if (settings.ReadOnlyModeEnabled) loop.CommitNote = new(disk);
         _peers = OpenPort(loop.PeerAddress?.Port ?? 0,
             () => new PeerPort(settings, network, clock, loop, loop.OnOpened, loggers.CreateLogger("peers"),
-                loop.Rules.Settings.AllowsChanges, loop.PeerAddress)
+                loop.AllowsChanges, loop.PeerAddress)
             {
                 PingLoop = loop.PingAsync,
                 CallFailed = loop.OnCallFailed,

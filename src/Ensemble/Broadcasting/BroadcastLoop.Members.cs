@@ -18,6 +18,9 @@ internal sealed partial class BroadcastLoop
 
     public Peer Rules { get; }
 
+    /// <summary>Whether this host can follow a change of members. If not, its links tell the peers so.</summary>
+    public bool AllowsChanges { get; }
+
     /// <summary>Opens and closes the links to peers. It is set before the loop runs.</summary>
     public Action<KeepLinks, Durable> KeepLinks { get; set; } = null!;
 
@@ -39,24 +42,26 @@ internal sealed partial class BroadcastLoop
     /// <summary>Returns a <see cref="ProposeChange"/> or a <see cref="RefuseChange"/>.</summary>
     public ReconfigEffect Decide(ReconfigRequested request) => _reconfig.Take(request).Effects.Single();
 
-    private static Reconfigurer RulesFor(EnsembleSettings settings, Durable disk)
+    private static bool CanChangeMembers(EnsembleSettings settings, Durable disk) =>
+        settings.AllowsChanges || disk.Founders is not null
+        || (settings.FollowsFiles && (!settings.IsListed || settings.Servers.Count + settings.Observers.Count > 1));
+
+    internal static Reconfigurer RulesFor(EnsembleSettings settings, Durable disk)
     {
         var zab = new PeerSettings(new(settings.MyId), [.. settings.Servers.Keys.Select(id => new NodeId(id))])
         {
             RetainedTransactions = RetainedTransactions,
             MaxUnansweredVotes = settings.Alarms.MaxUnansweredVotes,
-            BoundsFailover = true,
             Observers = [.. settings.Observers.Keys.Select(id => new NodeId(id))],
         };
         var lines = settings.PeerLines;
-        var hasPeers = !settings.IsListed || zab.Members.Count + zab.Observers.Count > 1;
         // Until the log has a configuration, only the earlier lines say where an unlisted founder is.
         var founders = settings.EarlierLines
             .Where(line => disk.History.Members is null && disk.Founders?.Contains(line.Node) == true);
-        if (settings.AllowsChanges || disk.Founders is not null || (settings.FollowsFiles && hasPeers))
+        var canChange = CanChangeMembers(settings, disk);
+        if (canChange)
             zab = zab with
             {
-                AllowsChanges = true,
                 Version = settings.Version,
                 Addresses = lines.Concat(founders).DistinctBy(line => line.Id)
                     .ToImmutableSortedDictionary(line => line.Node, line => line.Value),
@@ -69,14 +74,14 @@ internal sealed partial class BroadcastLoop
             StandaloneEnabled = settings.StandaloneEnabled,
             HasPlainPort = settings.Security.HasPlainPort,
             SecurePort = settings.Security.SecureAddress?.Port,
-            WhyFixed = settings.WhyFixed,
+            WhyFixed = canChange ? null : settings.WhyFixed ?? "this server's members are fixed",
         });
     }
 
     /// <summary>A server that has a line begins at that address, and moves when the log says so.</summary>
     private (string Host, int Port)? FirstAddress(Reconfigurer rules)
     {
-        if (!Rules.Settings.AllowsChanges) return PeerPort.FixedAddressOf(_settings);
+        if (!AllowsChanges) return PeerPort.FixedAddressOf(_settings);
         var effects = rules.Take(rules.Initial, new ZabChanged(State, false, false)).Effects;
         if (effects.OfType<KeepLinks>().Single().Own is not { } logged) return null;
         var own = _settings.PeerLines.FirstOrDefault(line => line.Node == logged.Node) ?? logged;

@@ -41,6 +41,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         var (durable, reconfigurer) = (recovered.Durable, RulesFor(settings, recovered.Durable));
         Rules = reconfigurer.Zab;
         _reconfig = new(reconfigurer.Initial, reconfigurer.Take, []);
+        AllowsChanges = CanChangeMembers(settings, durable);
         _broadcast = new(Peer.Recover(durable), Rules.Take, ObserversOf(Rules.Settings, durable, observer));
         _snapshots = new(settings, recovered.SnapshotBytes);
         PeerAddress = FirstAddress(reconfigurer);
@@ -249,7 +250,7 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
         EndProbeIfDone();
         // A snapshot needs no note, and the proof of ZAB allows none before that snapshot is on disk.
         if (State.Delivered > State.Durable.History.Base) CommitNote?.Advance(State.Delivered);
-        if (Rules.Settings.AllowsChanges) ReportZab();
+        if (AllowsChanges) ReportZab();
         _service.Publish();
         foreach (var link in _links.Values) link.Flush();
         Storage.Start();

@@ -10,6 +10,8 @@ namespace Reference.Ensemble.Settings;
 /// file <c>zoo.cfg</c>.</summary>
 public sealed record EnsembleSettings
 {
+    private const int MinReadOnlyAfterMs = 2000;
+
     /// <summary>The id of this server. It comes from the command line or from the file <c>myid</c> in the data
     /// folder.</summary>
     public required int MyId { get; init; }
@@ -145,6 +147,25 @@ public sealed record EnsembleSettings
         IsStandalone || (IsListed && AddressOf(MyId).Port == 0)
             ? "this server is standalone: give it standaloneEnabled=false and a server.N line"
             : HasLargeIds ? $"a server's id is above {int.MaxValue}" : null;
+
+    /// <summary>The settings of the coordination service's state machine.</summary>
+    internal Coordination.Settings OfService => new(new(MyId))
+    {
+        MinSessionTimeoutMs = MinSessionTimeout,
+        MaxSessionTimeoutMs = MaxSessionTimeout,
+        HeartbeatMs = Math.Max(1, TickTime / 2),
+        SuperDigest = SuperDigest,
+        SkipsAcls = SkipAcl,
+        ContainerCheckMs = ContainerCheckIntervalMs,
+        MaxDeletionsPerCheck = int.CreateSaturating(
+            Math.Max(1, (long)ContainerMaxPerMinute * ContainerCheckIntervalMs / TimeSpan.MillisecondsPerMinute)),
+        UnusedContainerMs = ContainerMaxNeverUsedIntervalMs,
+        AllowsTtl = ExtendedTypesEnabled,
+        EnforcesQuotas = EnforceQuota,
+        Config = Config,
+        AllowsReconfig = ReconfigEnabled,
+        ReadOnlyAfterMs = ReadOnlyModeEnabled ? Math.Max(MinReadOnlyAfterMs, TickTime) : 0,
+    };
 
     internal bool AllowsChanges => ReconfigEnabled && WhyFixed is null;
 

@@ -16,7 +16,10 @@ internal sealed record Dialog(long HeardMs, long AliveMs, long SaidMs, bool IsMe
     public bool Follows { get; private init; }
 
     /// <summary>Whether the follower has said that it may vote, by CEPOCH or by an ACK.</summary>
-    public bool Votes { get; private init; }
+    public bool HasVote { get; private init; }
+
+    /// <summary>Whether the follower counts in a quorum.</summary>
+    public bool Votes => HasVote && IsMember;
 
     /// <summary>The epoch in CEPOCH.</summary>
     public int Accepted { get; private init; }
@@ -67,14 +70,14 @@ internal sealed record Dialog(long HeardMs, long AliveMs, long SaidMs, bool IsMe
     public Dialog After(Message message, bool isSent) => message switch
     {
         Notification m => isSent ? this with { Said = m } : this with { Heard = m, News = m },
-        CEpoch m => this with { Turn = 1, Follows = isSent, Votes = m.HasVote && IsMember, Accepted = m.AcceptedEpoch },
+        CEpoch m => this with { Turn = 1, Follows = isSent, HasVote = m.HasVote, Accepted = m.AcceptedEpoch },
         NewEpoch m => this with { Turn = 2, Epoch = m.Epoch },
         AckEpoch m => this with { Turn = 3, Report = m },
         Diff or Trunc or Snap => this with { Turn = 4 },
         NewLeader m => this with { Turn = 5, Target = m.LastZxid },
         AckNewLeader m => this with { Turn = 6, Acked = Votes ? m.LastZxid : Zxid.Zero },
         UpToDate => this with { Turn = 7 },
-        Ack m => this with { Votes = IsMember, Acked = m.Zxid },
+        Ack m => this with { HasVote = true, Acked = m.Zxid },
         _ => this,
     };
 }

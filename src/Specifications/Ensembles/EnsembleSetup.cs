@@ -13,9 +13,6 @@ internal sealed record EnsembleSetup(
 
     public ImmutableSortedSet<NodeId> Observers { get; init; } = [];
 
-    /// <summary>Whether a server gives up on a silent candidate.</summary>
-    public bool WatchesCandidates { get; init; } = true;
-
     public ImmutableSortedSet<NodeId> All => Members.Union(Observers);
 
     public AlarmTimes Times => new(TickMs, InitLimit, SyncLimit);
@@ -42,18 +39,15 @@ internal sealed record EnsembleSetup(
         };
     }
 
-    public bool MayLink(NodeId one, NodeId other) => one != other
-        && (Members.Contains(one) ? Members.Contains(other) || Observers.Contains(other) : Members.Contains(other));
-
     /// <summary>Creates a server, whose first input must be <see cref="Started"/>.</summary>
     public ObservedServer Boot(Rules rules, NodeId id, Durable disk)
     {
         var settings = new PeerSettings(id, Members)
         {
             RetainedTransactions = Retained,
-            MaxUnansweredVotes = WatchesCandidates ? Times.MaxUnansweredVotes : 0,
+            MaxUnansweredVotes = Times.MaxUnansweredVotes,
             Observers = Observers,
-            BoundsFailover = true,
+            Addresses = All.ToImmutableSortedDictionary(each => each, _ => ""),
         };
         return new(rules.New<Peer>(LastCounter is { } last ? settings with { LastCounter = last } : settings), this,
             disk);

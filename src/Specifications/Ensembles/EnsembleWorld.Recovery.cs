@@ -64,8 +64,7 @@ internal sealed partial class EnsembleWorld
         {
             var term = servers.Where(server => server.State.Leader == leader.Self).ToArray();
             var wanted = (leader.Written.History.Last, true);
-            Report(Finished.Check(!HasQuorum(term) || term.All(server => server.Service == wanted
-                && server.HasVote == _setup.Members.Contains(server.Self)),
+            Report(Finished.Check(!HasQuorum(term) || term.All(server => server.Service == wanted && server.HasVote),
                 () => StatusOf(calm)));
         }
     }

@@ -70,7 +70,7 @@ internal sealed partial class EnsembleWorld(Rules rules)
             if (!_servers[node].Pending.IsEmpty) yield return new((int)Kind.Disk, node);
             for (var peer = 0; peer < _servers.Length; peer++)
                 if (peer != node && !_links.Queue(peer, node).IsEmpty) yield return new((int)Kind.Deliver, node, peer);
-                else if (peer < node && peer < _setup.Members.Count && nodes.Contains(peer)
+                else if (peer < node && nodes.Contains(peer)
                     && _links.CanConnect(node, peer))
                     yield return new((int)Kind.Connect, node, peer);
         }
@@ -119,7 +119,8 @@ internal sealed partial class EnsembleWorld(Rules rules)
         Give(node, new Started());
     }
 
-    private bool HasQuorum(IEnumerable<ObservedServer> some) => 2 * some.Count(s => s.HasVote) > _setup.Members.Count;
+    private bool HasQuorum(IEnumerable<ObservedServer> some) =>
+        2 * some.Count(s => s.HasVote && _setup.Members.Contains(s.Self)) > _setup.Members.Count;
 
     private void Give(int node, Input input)
     {

@@ -57,7 +57,7 @@ internal sealed partial class ObservedServer
     private long WhenAQuorum(Func<Dialog, long> when) => Links.Values.Where(link => link.Votes).Select(when)
         .Append(NowMs).OrderDescending().Skip(setup.Members.Count / 2).FirstOrDefault(-setup.SyncMs);
 
-    private bool HasWaitedLongEnough() => !Service.Serves ? NowMs - _sinceMs >= setup.InitMs
+    private bool HasWaitedLongEnough() => !Service.Serves && ToLeader?.Turn != 7 ? NowMs - _sinceMs >= setup.InitMs
         : NowMs - (ToLeader?.AliveMs ?? WhenAQuorum(link => link.AliveMs)) >= setup.SyncMs;
 
     private void CheckDeadlines()
@@ -66,10 +66,10 @@ internal sealed partial class ObservedServer
         {
             Require(RepeatsVote, Links.Values.All(link => Since(link.SaidMs) <= setup.VoteMs));
             Require(Settles, Since(_outvotedMs) <= setup.VoteMs);
-            if (setup.WatchesCandidates && Links.TryGetValue(State.Vote.Candidate, out var candidate))
+            if (Links.TryGetValue(State.Vote.Candidate, out var candidate))
                 Require(LeavesCandidate, Since(candidate.HeardMs) < setup.SyncMs + 2 * setup.VoteMs);
         }
-        else if (!Service.Serves) Require(Joins, NowMs - _sinceMs <= setup.InitMs);
+        else if (!IsUpToDate) Require(Joins, NowMs - _sinceMs <= setup.InitMs);
         else if (ToLeader is { } leader) Require(LeavesLeader, Since(leader.HeardMs) <= setup.SyncMs);
         else
         {

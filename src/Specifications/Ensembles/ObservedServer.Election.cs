@@ -19,10 +19,13 @@ internal sealed partial class ObservedServer
 
     /// <summary>Whether this server and all others have said that they never accepted an epoch.</summary>
     private bool IsNew => Written.AcceptedEpoch == 0
-        && Links.Values.Count(link => link.Heard?.HasAcceptedEpoch == false) == setup.Members.Count - 1;
+        && Links.Values.Count(link => link.IsMember && link.Heard?.HasAcceptedEpoch == false) == setup.Members.Count - 1;
 
-    private bool CouldLead => State.Standing == Standing.Looking && State.Vote.Candidate == Self
-        && IsQuorumWith(link => Supports(link.News)) && !_alarms.Any(set => set.Alarm == Alarm.Backoff);
+    /// <summary>An observer without a leader must say that it can't be elected.</summary>
+    private Standing Stands => State.Leader is null && !IsMember(Self) ? Standing.Joining : State.Standing;
+
+    private bool CouldLead => Stands == Standing.Looking && State.Vote.Candidate == Self
+        && IsQuorumWith(link => Supports(link.News)) && !_alarms.Any(set => set.Alarm == Alarm.QuorumCheck);
 
     private static bool IsBelow(int round, Vote vote, int otherRound, Vote other) =>
         (round, vote.CurrentEpoch, vote.LastZxid.Value, vote.Candidate.Value)
@@ -43,7 +46,7 @@ internal sealed partial class ObservedServer
         var (before, round, vote) = (Last.Before, State.Round, State.Vote);
         var heard = (Last.Input as Received)?.Message as Notification;
         Require(Spreads, Links.Values.All(link => link.Follows
-            || (link.Said?.Vote, link.Said?.Round, link.Said?.Standing) == (vote, round, State.Standing)));
+            || (link.Said?.Vote, link.Said?.Round, link.Said?.Standing) == (vote, round, Stands)));
         if (HasJoined) CheckMandate(State.Leader!.Value, heard);
         if (heard is not null && Last.Input is Received r && Links.ContainsKey(r.From)) CheckAnswer(r.From, heard);
         if (State.Leader is not null) return;
@@ -63,7 +66,7 @@ internal sealed partial class ObservedServer
 
     private void CheckAnswer(NodeId from, Notification heard)
     {
-        var compares = IsMember(from) && State.Standing == Standing.Looking && heard.Standing == Standing.Looking;
+        var compares = IsMember(from) && Stands == Standing.Looking && heard.Standing == Standing.Looking;
         Require(Climbs, !compares || HasLeft || !IsBelow(State.Round, State.Vote, heard.Round, heard.Vote)
             || State.Round == heard.Round && !IsEligible(heard.Vote.Candidate));
         Require(Elected, State.Leader != Self || !IsMember(from)
@@ -85,7 +88,7 @@ internal sealed partial class ObservedServer
         var hasItsVote = (Last.Before.Vote.Candidate, Last.Before.Round) == (leader, State.Round)
             || heard?.Standing == Standing.Looking && (heard.Vote.Candidate, heard.Round) == (leader, State.Round);
         var witnesses = Links.Values.Count(link =>
-            link.Heard is { Standing: not Standing.Looking } m && m.Vote.Candidate == leader);
+            link.IsMember && link.Heard is { Standing: not Standing.Looking } m && m.Vote.Candidate == leader);
         Require(Convinced, Links.GetValueOrDefault(leader)?.Heard is { Standing: Standing.Leading } claim
             && (hasItsVote && claim.Round == State.Round || 2 * witnesses > setup.Members.Count));
     }

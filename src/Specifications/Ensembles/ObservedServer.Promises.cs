@@ -25,6 +25,8 @@ internal sealed partial class ObservedServer
 
     private History Log => Written.History;
 
+    private bool IsUpToDate => State.Phase == Phase.Broadcast;
+
     private Dialog? ToLeader => Links.Values.FirstOrDefault(link => link.Follows);
 
     private bool IsTrue(NodeId to, Dialog link, Message message) => message switch
@@ -52,11 +54,11 @@ internal sealed partial class ObservedServer
     private bool MayWrite(Write write) => write switch
     {
         AcceptEpoch w when State.Leader == Self && !HasLeft =>
-            IsQuorumWith(link => link.Votes) && Links.Values.All(link => !link.IsMember || link.Accepted < w.Epoch),
+            IsQuorumWith(link => link.Votes) && Links.Values.All(link => link.Accepted < w.Epoch),
         EnterEpoch when State.Leader == Self => 2 * (1 + _promised.Count) > setup.Members.Count,
         Append w when State.Leader == Self => w.Zxid.Counter <= setup.MaxCounter,
-        GainVote => IsMember(Self) && !Written.HasVote
-            && (ToLeader is { } link ? Service.Applied > link.Target : IsNew),
+        GainVote => !Written.HasVote
+            && (ToLeader is { } link ? Service.Applied > link.Target : IsMember(Self) && IsNew),
         _ => true,
     };
 
@@ -68,7 +70,7 @@ internal sealed partial class ObservedServer
         Restore e => e.Zxid == Log.Base && (Last.Input as Received)?.Message == new Snap(e.Zxid, e.Content),
         Activate e => !Service.Serves && (e.Epoch, e.Leader) == (Written.CurrentEpoch, Last.Before.Leader)
             && (e.Leader == Self ? Service.Applied == Log.Last && IsOnQuorum(Log.Last) : ToLeader?.Turn == 7),
-        Depose => Service.Serves && HasLeft,
+        Depose => (Service.Serves || !HasVote) && HasLeft,
         TakeSnapshot e => e.Zxid == Service.Applied && e.Zxid > State.Durable.History.Base,
         _ => true,
     };
@@ -81,7 +83,7 @@ internal sealed partial class ObservedServer
         Received { Message: Propose m } => Log.Last == m.Zxid,
         Received { Message: NewLeader m } =>
             m == new NewLeader(Written.CurrentEpoch, Log.Last) && m.Epoch == State.Epoch,
-        Received { Message: UpToDate m } => Service == (m.Committed, true),
+        Received { Message: UpToDate m } => Service == (m.Committed, HasVote),
         Received { Message: Commit m } => Service.Applied == m.Zxid,
         Received { Message: Ping } r => Last.Step.Effects.Contains(new Send(r.From, new Pong())),
         CommitRecalled noted => Service.Applied >= Recalled(noted),
@@ -134,7 +136,7 @@ internal sealed partial class ObservedServer
         if (State.Leader == Self) Require(Answers, Service.Serves ? !KeepsAnybodyWaiting() : !WaitsInVain());
 
         Require(Status, State.Durable with { History = Log } == Written && State.LastZxid == Log.Last);
-        Require(Status, (State.Delivered, State.Phase == Phase.Broadcast) == Service && State.HasVote == HasVote);
+        Require(Status, (State.Delivered, IsUpToDate && HasVote) == Service && State.HasVote == HasVote);
         Require(Status,
             (State.SyncedAcceptedEpoch, State.SyncedCurrentEpoch) == (Disk.AcceptedEpoch, Disk.CurrentEpoch));
         Require(Status, State.Connected.SequenceEqual(Links.Keys));
@@ -146,7 +148,7 @@ internal sealed partial class ObservedServer
     /// <remarks>A follower that lost its data needs a commit beyond the history that it has copied.</remarks>
     private bool KeepsAnybodyWaiting() =>
         Links.Values.Any(link => link.AwaitsLeader
-            || link is { HasEntered: true, IsMember: true, Votes: false } && link.Target == Log.Last)
+            || link is { HasEntered: true, HasVote: false } && link.Target == Log.Last)
         || Service.Applied < Log.Last && IsOnQuorum(Log.Entries[Log.IndexAfter(Service.Applied)].Zxid,
             Links.Values.Where(link => link.IsMember).Select(link => link.Acked));
 
@@ -165,7 +167,7 @@ internal sealed partial class ObservedServer
     }
 
     /// <summary>Returns whether a voter has reported a more recent history than this leader has.</summary>
-    private bool IsAhead(Dialog link) => link is { Votes: true, Report: { } report }
+    private bool IsAhead(Dialog link) => link is { HasVote: true, Report: { } report }
         && (report.CurrentEpoch, report.LastZxid).CompareTo((Written.CurrentEpoch, Log.Last)) > 0;
 
     /// <summary>Returns whether both this leader and the follower have a transaction.</summary>

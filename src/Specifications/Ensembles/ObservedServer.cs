@@ -48,8 +48,8 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
 
     public Input NextSnapshotInput => _node.Saving?.Last is { } zxid ? new SnapshotTaken(zxid) : new SnapshotWanted();
 
-    /// <summary>Whether the server may vote: it has its data, and is no observer.</summary>
-    public bool HasVote => Disk.HasVote && IsMember(Self);
+    /// <summary>Whether the server has its data, so that it may vote if it is a voter.</summary>
+    public bool HasVote => Disk.HasVote;
 
     private bool HasJoined => State.Leader is not null && (Last.Before.Leader is null || HasLeft);
 
@@ -101,7 +101,7 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         switch (input)
         {
             case Received r: return TryReceive(r.From, r.Message);
-            case Connected c when !setup.MayLink(Self, c.Peer): return false;
+            case Connected c when c.Peer == Self: return false;
             case Connected c: Links = Links.SetItem(c.Peer, new(NowMs, NowMs, NowMs, IsMember(c.Peer))); break;
             case Disconnected d when !Links.ContainsKey(d.Peer): return false;
             case Disconnected d: Links = Links.Remove(d.Peer); break;
@@ -119,10 +119,8 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         if (!Links.TryGetValue(from, out var link)) return false;
         Links = Links.SetItem(from, link = link with { HeardMs = NowMs });
         if (!link.Allows(message, isSent: false) || message is Commit m && m.Zxid <= Service.Applied) return false;
-        if (message is Notification question && !link.IsMember)
-            return State.Leader is not null && question.Standing is Standing.Looking or Standing.Joining;
-        if (message is CEpoch c && !link.IsMember && Last.Before.Epoch > 0 && c.AcceptedEpoch > Last.Before.Epoch)
-            return false;
+        if (message is Notification question && !link.IsMember && Last.Before.Leader is not null)
+            return question.Standing is Standing.Looking or Standing.Joining;
         if (message is CEpoch && (Last.Before.Leader != Self || HasLeft)) return Last.Before.Leader == Self;
 
         if (message is CEpoch) link = link with { SaidMs = NowMs };
@@ -168,7 +166,7 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
 
     private void Close(NodeId peer)
     {
-        var wasCandidate = setup.WatchesCandidates && Last.Before.Leader is null && peer == Last.Before.Vote.Candidate;
+        var wasCandidate = Last.Before.Leader is null && peer == Last.Before.Vote.Candidate;
         Require(Stays, Links.TryGetValue(peer, out var link)
             && (HasLeft ? link.Turn > 0 : wasCandidate && Math.Min(_waitedMs, NowMs - link.AliveMs) >= setup.SyncMs));
         Links = Links.Remove(peer);
@@ -176,7 +174,8 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
 
     private bool IsMember(NodeId server) => setup.Members.Contains(server);
 
-    private bool IsQuorumWith(Func<Dialog, bool> counts) => 2 * (1 + Links.Values.Count(counts)) > setup.Members.Count;
+    private bool IsQuorumWith(Func<Dialog, bool> counts) =>
+        2 * (1 + Links.Values.Count(link => link.IsMember && counts(link))) > setup.Members.Count;
 
     private void Require(Requirement property, bool holds) =>
         Broken ??= holds ? null : new(property.Rule, property.Text, $"server {Self}: {State}");

@@ -30,7 +30,8 @@ internal sealed class RandomMessages(Dice dice, ObservedServer receiver, NodeId 
     private Message ForRole() =>
         _state.Leader == receiver.Self ? FromFollower()
         : _state.Leader is not null ? FromLeader()
-        : !_state.HasVote || dice.OneIn(4) ? BallotNaming(setup.Members.Remove(receiver.Self).Max)
+        : !_state.HasVote || !setup.Members.Contains(receiver.Self) || dice.OneIn(4)
+            ? BallotNaming(setup.Members.Remove(receiver.Self).Max)
         : Ballot(_state.Vote, _state.Round, _state.Vote.Candidate == sender ? Standing.Leading : Standing.Looking);
 
     private Message Heartbeat() => dice.OneIn(2) ? new Ping() : new Pong();
@@ -38,8 +39,13 @@ internal sealed class RandomMessages(Dice dice, ObservedServer receiver, NodeId 
     private Notification BallotNaming(NodeId leader) => Ballot(_state.Vote with { Candidate = leader },
         dice.NumberNear(_state.Round, min: 1), sender == leader ? Standing.Leading : Standing.Following);
 
+    /// <remarks>An observer that votes or leads is believed, since a reconfig may have made it a voter.</remarks>
     private Notification Ballot(Vote vote, int round, Standing standing) =>
-        new(vote, round, standing) { HasAcceptedEpoch = dice.OneIn(2) };
+        new(vote, round, setup.Members.Contains(sender) || standing == Standing.Following ? standing : Standing.Joining)
+        {
+            HasAcceptedEpoch = dice.OneIn(2),
+            Members = new(setup.Members),
+        };
 
     private Message FromLeader() => dice.Below(11) switch
     {

@@ -28,14 +28,14 @@ internal sealed class ServerWorld(Rules rules) : RandomWorld<ServerWorld>, IWorl
 
     protected override void Start()
     {
-        _setup = EnsembleSetup.Random(Dice) with { WatchesCandidates = !Dice.OneIn(8) };
+        _setup = EnsembleSetup.Random(Dice);
         Note(_setup.ToString);
         Boot(Dice.AnyIn(Dice.OneIn(2) ? _setup.Members : _setup.All), Dice.Disk());
     }
 
     protected override void AddMoves(List<Move> moves)
     {
-        foreach (var peer in _setup.All.Where(peer => _setup.MayLink(_server.Self, peer)))
+        foreach (var peer in _setup.All.Remove(_server.Self))
         {
             if (_server.Links.ContainsKey(peer)) Add(Kind.ValidMessage, LeaderOr(peer).Value);
             else Add(Kind.Connect, peer.Value);

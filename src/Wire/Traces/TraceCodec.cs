@@ -62,14 +62,14 @@ namespace Reference.Wire.Traces;
     nameof(ConnectRequested.SessionBits))]
 [AddedInFormat(6, typeof(Revalidated), nameof(Revalidated.HasWritesInFlight))]
 [AddedInFormat(7, typeof(ControllerSettings), nameof(ControllerSettings.ProbeRoundMs))]
-[AddedInFormat(8, typeof(Zab.PeerSettings), nameof(Zab.PeerSettings.AllowsChanges),
+[AddedInFormat(8, typeof(Zab.PeerSettings), "AllowsChanges",
     nameof(Zab.PeerSettings.Addresses), nameof(Zab.PeerSettings.Version))]
 [AddedInFormat(8, typeof(Zab.Durable), nameof(Zab.Durable.Founders))]
 [AddedInFormat(8, typeof(Zab.History), nameof(Zab.History.Configurations))]
 [AddedInFormat(8, typeof(Zab.Notification), nameof(Zab.Notification.Members))]
 [AddedInFormat(8, typeof(Settings), nameof(Settings.AllowsReconfig))]
 [AddedInFormat(9, typeof(ControllerSettings), nameof(ControllerSettings.ReplacesIdleLeaders))]
-[AddedInFormat(9, typeof(Zab.PeerSettings), nameof(Zab.PeerSettings.BoundsFailover))]
+[AddedInFormat(9, typeof(Zab.PeerSettings), "BoundsFailover")]
 [AddedInFormat(10, typeof(OffsetsRequested), nameof(OffsetsRequested.Member))]
 [AddedInFormat(11, typeof(ConsumerHeartbeatReceived), nameof(ConsumerHeartbeatReceived.RegexError))]
 public sealed partial class TraceCodec

@@ -17,7 +17,7 @@ internal static class FailoverWorlds
 
     public static WorldEntry Restart { get; } = Of("failover-crash",
         "the leader crashes at any moment, and returns at any moment",
-        new([Failure.Crash], Repair.AnyTime, Deadline: 1));
+        new([Failure.Crash], Repair.AnyTime, Deadline: 1) { MayLoseRuns = true });
 
     public static WorldEntry Stall { get; } = Of("failover-stall",
         "a disk hangs or a link is cut, then that or a restart, and the faults end after the failover",
@@ -27,12 +27,16 @@ internal static class FailoverWorlds
         "each write takes longer than syncLimit, and a server restarts",
         new([Failure.SlowDisks, Failure.Restart], Repair.Never, Deadline: 4 * InitLimit));
 
+    public static WorldEntry Candidate { get; } = Of("failover-candidate",
+        "a server restarts, and then the leader is cut off at any moment, even as it wins",
+        new([Failure.Restart, Failure.CutOff], Repair.Never, Deadline: InitLimit + SyncLimit) { MayLoseRuns = true });
+
     private static WorldEntry Silent => Of("failover-silent",
         "the leader freezes or is cut off at any moment, and returns at any moment",
         new([Failure.Freeze | Failure.CutOff], Repair.AnyTime, Deadline: SyncLimit + 1));
 
     public static IEnumerable<ExploredWorld> Explored =>
-        new[] { Small, Restart, Silent, Stall, SlowDisks }.Select(world => world.ToExplored());
+        new[] { Small, Restart, Silent, Candidate, Stall, SlowDisks }.Select(world => world.ToExplored());
 
     private static WorldEntry Of(string name, string faults, Failover rules)
     {

@@ -41,10 +41,15 @@ public static class LivenessWorlds
     /// <summary>Creates the simulation <c>timed3</c>, in which servers have clocks. Servers may pause or crash, and a
     /// connection may break.</summary>
     public static TimedZab Timed3(Func<PeerSettings, Peer>? rules = null, int servers = 3, int crashes = 1,
-        int breaks = 1, int proposals = 1, TimedSetup? setup = null, ImmutableArray<string> invariants = default) =>
-        TimedZab.Of(
-            RunningEnsemble.Of(servers, crashes, breaks, proposals, 0, 0, rules, invariants).Ensemble,
-            setup ?? new(InitLimit: 8, SyncLimit: 4, MessageTicks: 1, DiskTicks: 1, Pauses: 2, LongestPause: 40));
+        int breaks = 1, int proposals = 1, TimedSetup? setup = null, ImmutableArray<string> invariants = default)
+    {
+        setup ??= new(InitLimit: 8, SyncLimit: 4, MessageTicks: 1, DiskTicks: 1, Pauses: 2, LongestPause: 40);
+        rules ??= settings => new Peer(settings);
+        var votes = AlarmTimes.MaxUnansweredVotesFor(alarm => setup.TicksOf(alarm));
+        var running = RunningEnsemble.Of(servers, crashes, breaks, proposals, 0, 0,
+            settings => rules(settings with { MaxUnansweredVotes = votes }), invariants);
+        return TimedZab.Of(running.Ensemble, setup);
+    }
 
     /// <summary>Creates the simulation <c>timed-session</c>, in which servers and clients have clocks. Some clients
     /// die, and the leader changes.</summary>

@@ -14,7 +14,7 @@ namespace Reference.Worlds.Clusters;
 /// one step. A controller's request to a broker may arrive at any time, even after its connection has broken. The
 /// simulation has no clocks. The session of a stopped broker may expire at any time. Sessions of running brokers expire
 /// only a limited number of times. Such a broker continues as before until it notices the expiry.</remarks>
-public sealed partial record ClusterWorld : IWorld<ClusterWorld>
+public sealed partial record ClusterWorld : IWorld<ClusterWorld>, IDiffersFromServers
 {
     // The kinds of moves. The numbers below 17 belong to IsrWorld.
     private const int Serve = 17, NoticeExpiry = 18, Expire = 19, ExpireOrphan = 20, Restart = 21, Arrive = 22,
@@ -141,6 +141,13 @@ public sealed partial record ClusterWorld : IWorld<ClusterWorld>
     private bool HasSession(int i) => IsUp(i) && Stored.Sessions.Contains(Broker(i).Session);
 
     private bool Narrates => _setup.Partition.Narrates;
+
+    IEnumerable<string> IDiffersFromServers.Differences =>
+    [
+        Unchecked.Probes, Unchecked.LeaderRebalance,
+        .. Unchecked.If(!_setup.ReadsOneByOne, Unchecked.TornReads),
+        .. Unchecked.If(_setup.Partition.Crashes > 0, Unchecked.SomeCheckpoints),
+    ];
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)

@@ -14,7 +14,7 @@ namespace Reference.Worlds.Clusters;
 /// The controllers are the real code. The replicas are a model without records: a follower is in sync while it knows
 /// the leader epoch and reaches the leader. One step is a whole probe round.
 /// </remarks>
-internal sealed partial record ReachWorld : IWorld<ReachWorld>, IEndsQuietly
+internal sealed partial record ReachWorld : IWorld<ReachWorld>, IDiffersFromServers, IEndsQuietly
 {
     private const int Round = 0, Mend = 1, Restart = 2, Isolate = 3, Refuse = 4, Hide = 5, Kill = 6, CutAll = 7;
     private const int Size = 3, RoundsWithFaults = 40, MinInSync = 2, Sound = -1;
@@ -77,6 +77,8 @@ internal sealed partial record ReachWorld : IWorld<ReachWorld>, IEndsQuietly
     private ImmutableArray<DiagramRow> Rows { get; init; } = [];
 
     private BrokerSet Healthy => Fault.Kind is Sound or CutAll ? BrokerSet.Empty : All.Remove(IdOf(Fault.Broker));
+
+    IEnumerable<string> IDiffersFromServers.Differences => [Unchecked.LeaderRebalance];
 
     public void Moves(List<Move> moves)
     {

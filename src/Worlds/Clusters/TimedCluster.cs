@@ -14,7 +14,7 @@ namespace Reference.Worlds.Clusters;
 /// <remarks>Messages take less than a tick, and arrive in any order: the clock ticks only when nothing else is due.
 /// Timers count down and timestamps are ages, so states repeat without a limit on epochs. Each move changes a shallow
 /// copy of the world.</remarks>
-internal sealed partial record TimedCluster : IWorld<TimedCluster>, IEndsQuietly
+internal sealed partial record TimedCluster : IWorld<TimedCluster>, IDiffersFromServers, IEndsQuietly
 {
     // The kinds of events. In a move, Other names a broker, and Detail a timer or an outage.
     internal const int Tick = 0;
@@ -101,6 +101,9 @@ internal sealed partial record TimedCluster : IWorld<TimedCluster>, IEndsQuietly
         if (world.Stored is null) throw new InvalidOperationException("the partition never gets a leader");
         return world with { _ticksLeft = Overdue, _faults = cores.Setup.Faults, _rows = [], Reached = 0 };
     }
+
+    IEnumerable<string> IDiffersFromServers.Differences =>
+        [Unchecked.LeaderRebalance, Unchecked.TornReads, .. Unchecked.If(_cores.Reduced, Unchecked.SomeOrders)];
 
     public void Moves(List<Move> moves)
     {

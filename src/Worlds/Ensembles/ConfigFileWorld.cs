@@ -156,7 +156,6 @@ internal sealed partial record ConfigFileWorld : IWorld<ConfigFileWorld>
         var observers = file.Lines.Where(line => line.IsObserver).Select(line => line.Node);
         var zab = new Peer(new(new(1), [new(1)])
         {
-            AllowsChanges = true,
             Observers = [.. observers],
             Addresses = file.Lines.ToImmutableSortedDictionary(line => line.Node, line => line.Value),
             Version = file.Version,

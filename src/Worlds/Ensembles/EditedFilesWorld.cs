@@ -8,7 +8,7 @@ namespace Reference.Worlds.Ensembles;
 /// together, and removed ones may stay down. A server may be killed or wiped.</summary>
 /// <remarks>Between the operator's moves, the servers run in one fixed order, and pause whenever a configuration
 /// reaches a disk. The worlds <c>reconfig…</c> try the other orders of their messages.</remarks>
-internal sealed partial record EditedFilesWorld : IWorld<EditedFilesWorld>
+internal sealed partial record EditedFilesWorld : IWorld<EditedFilesWorld>, IDiffersFromServers
 {
     private const int Begin = 0, Edit = 1, Start = 2, Run = 3, Write = 4, Kill = 5, Wipe = 6;
     private const ulong Changed = 1, GoesOn = 2, EmptyQuorumWaits = 4, Interrupted = 8, RemovedAgrees = 16;
@@ -58,6 +58,8 @@ internal sealed partial record EditedFilesWorld : IWorld<EditedFilesWorld>
     private FileEdit Files => Edits[Chosen];
 
     private bool IsChanging => !IsChanged && Servers.Any(server => server.Zab?.Durable.History.Members is not null);
+
+    IEnumerable<string> IDiffersFromServers.Differences => [Unchecked.Timeouts, Unchecked.SomeOrders];
 
     public void Moves(List<Move> moves)
     {

@@ -23,13 +23,7 @@ public sealed partial record ElectionWorld : INarrator<ElectionWorld>
     {
         var node = move.Owner + 1;
         var (was, now) = (StatusOf(before.Servers[move.Owner].State), StatusOf(Servers[move.Owner].State));
-        var correct = before with
-        {
-            Setup = new(Size, Setup.Crashes, 0, 0, 0, settings => new(settings))
-            {
-                MaxUnansweredVotes = Setup.MaxUnansweredVotes,
-            },
-        };
+        var correct = before with { Setup = new(Size, Setup.Crashes, 0, 0, 0, settings => new(settings)) };
         var expected = StatusOf(correct.Apply(move).Servers[move.Owner].State);
 
         var cause = RunEvent.OfTrail([before.Describe(move)], node, number).Single();

@@ -17,7 +17,7 @@ namespace Reference.Worlds.Ensembles;
 /// <param name="Crashes">The number of crashes so far.</param>
 public sealed partial record ElectionWorld(
     [NotInFingerprint("the same in every state of a run")] ZabSetup Setup,
-    ImmutableArray<ZabServer> Servers, Links Links, int Crashes) : IWorld<ElectionWorld>
+    ImmutableArray<ZabServer> Servers, Links Links, int Crashes) : IWorld<ElectionWorld>, IDiffersFromServers
 {
     private const int Deliver = 0, Connect = 1, Settle = 2, Repeat = 3, Stop = 4, Restart = 5, LoseDisk = 6,
         Vanish = 7;
@@ -58,7 +58,7 @@ public sealed partial record ElectionWorld(
     /// <summary>Starts an election in which server 3 may freeze. Its links stay open, so only its silence shows
     /// it.</summary>
     internal static ElectionWorld StartFreezing(Func<PeerSettings, Peer> rules) =>
-        Start(new ZabSetup(Size, 1, 0, 0, 0, rules) { MaxUnansweredVotes = 2 }) with { FailsSilently = true };
+        Start(new ZabSetup(Size, 1, 0, 0, 0, rules)) with { FailsSilently = true, Freezes = true };
 
     private static ElectionWorld Start(ZabSetup setup)
     {
@@ -67,6 +67,12 @@ public sealed partial record ElectionWorld(
         for (var i = 0; i < Size; i++) world = world.Do(i, LocalMove.Start);
         return world.AfterConnect(0, 1).AfterConnect(1, 2);
     }
+
+    IEnumerable<string> IDiffersFromServers.Differences =>
+    [
+        Unchecked.LaterPhases, Unchecked.SomeOrders,
+        .. Unchecked.If(FailsSilently && !Freezes, Unchecked.SilentCandidate),
+    ];
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
@@ -139,7 +145,8 @@ public sealed partial record ElectionWorld(
         _ => !FailsSilently && Crashes < Setup.Crashes && (Crashes == 0 ? i == BestCandidate : kind == Restart),
     };
 
-    private bool Freezes => Setup.MaxUnansweredVotes > 0;
+    [NotInFingerprint("the same in every state of a run")]
+    private bool Freezes { get; init; }
 
     private bool VotesForBest(int i) => Servers[i].State?.Vote.Candidate == new NodeId(BestCandidate + 1);
 
@@ -176,6 +183,10 @@ public sealed partial record ElectionWorld(
     {
         foreach (var (peer, message) in step.Links)
             links = message is null ? links.Close(i, peer) : links.Send(i, peer, message);
-        return this with { Servers = Servers.SetItem(i, step.Next), Links = links };
+        // If a voter has seen the link break, the election must end without the timeout for a silent candidate.
+        var next = FailsSilently && !Freezes && step.Next.State is { } s
+            ? step.Next with { State = s with { UnansweredVotes = 0 } }
+            : step.Next;
+        return this with { Servers = Servers.SetItem(i, next), Links = links };
     }
 }

@@ -25,13 +25,17 @@ internal interface ITimedFrame : IZabFrame
 /// <param name="Deadline">The ticks that the ensemble has after each fault and after the repair.</param>
 internal sealed record Failover(ImmutableArray<Failure> Faults, Repair Repair, int Deadline)
 {
-    public const int Servers = 3, Alarms = (int)Alarm.Backoff + 1, InitLimit = 8, SyncLimit = 2;
+    public const int Servers = 3, Alarms = (int)Alarm.LeaderSilent + 1, InitLimit = 8, SyncLimit = 2;
 
     public static readonly int Tick = ZabMoves.Kinds.Count, Strike = Tick + 1, Mend = Tick + 2, Stall = Tick + 3;
 
     public static readonly IReadOnlyList<string> Kinds = [.. ZabMoves.Kinds, "tick", "!fault", "faults end", "stall"];
 
     public const Failure OfLeader = Failure.Crash | Failure.Freeze | Failure.CutOff;
+
+    /// <summary>Whether the search may use two reductions that can hide a bug: a vote replaces one that still waits,
+    /// and the hash leaves out the checker's history.</summary>
+    public bool MayLoseRuns { get; init; }
 
     public static int TicksOf(Alarm alarm) => alarm switch
     {

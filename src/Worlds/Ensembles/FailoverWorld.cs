@@ -9,7 +9,7 @@ namespace Reference.Worlds.Ensembles;
 /// same states in <see cref="ZabModel"/>.</summary>
 internal sealed partial record FailoverWorld(
     [NotInFingerprint("the same in every state of a run")] Failover Rules, ZabWorld Ensemble, FailoverClocks Clocks)
-    : IWorld<FailoverWorld>
+    : IWorld<FailoverWorld>, IDiffersFromServers
 {
     private const ulong CommitsAgain = 1, Elects = 2;
 
@@ -23,6 +23,8 @@ internal sealed partial record FailoverWorld(
 
     public IReadOnlyList<string> Trail { get; private init; } = [];
 
+    public bool LosesRuns => Rules.MayLoseRuns && Ensemble.Setup.Reduced;
+
     [NotInFingerprint("the search counts this itself")]
     private int EventsSinceTick { get; init; }
 
@@ -31,12 +33,12 @@ internal sealed partial record FailoverWorld(
         Failover rules, Func<PeerSettings, Peer> peers, ImmutableArray<string> invariants, bool reduced)
     {
         var running = RunningEnsemble.Of(Failover.Servers, 0, 0, 0, 0, 0, invariants: invariants).Ensemble;
-        var setup = new ZabSetup(Failover.Servers, 0, 0, 0, 0,
-            settings => peers(settings with { BoundsFailover = true, MaxUnansweredVotes = Failover.SyncLimit }))
+        var setup = new ZabSetup(Failover.Servers, 0, 0, 0, 0, peers)
         {
+            MaxUnansweredVotes = AlarmTimes.MaxUnansweredVotesFor(alarm => Failover.TicksOf(alarm)),
             Invariants = running.Setup.Invariants,
             Reduced = reduced,
-            ReplacesVotes = true,
+            ReplacesVotes = rules.MayLoseRuns,
         };
         return new(rules, running with { Setup = setup, Snapshots = 0 }, Failover.ClocksOf(running));
     }
@@ -52,6 +54,9 @@ internal sealed partial record FailoverWorld(
         var who = Failover.HasFaults(c) ? "no quorum has" : "not all servers have";
         return (Late(f.Setup, $"after {Words.Count(rules.Deadline, "tick")}, {who} applied a new write"), 0);
     }
+
+    IEnumerable<string> IDiffersFromServers.Differences =>
+        Unchecked.If(LosesRuns, Unchecked.StaleVotes, Unchecked.OtherHistories);
 
     public void Moves(List<Move> moves)
     {

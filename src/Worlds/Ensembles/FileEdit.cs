@@ -28,8 +28,6 @@ internal sealed class FileEdit(
             var (lines, earlier) = (LinesOf(voters, self), isFounder ? LinesOf(Before.Voters, self) : []);
             var zab = new PeerSettings(self, voters)
             {
-                AllowsChanges = true,
-                BoundsFailover = true,
                 Addresses = lines.Union(earlier).ToImmutableSortedDictionary(line => line.Node, line => line.Value),
             };
             var settings = new ReconfigSettings(lines, Parse)

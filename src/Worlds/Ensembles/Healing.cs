@@ -32,7 +32,7 @@ public static class Healing
 {
     /// <summary>After all faults have stopped, the ensemble must recover within this number of election
     /// timeouts.</summary>
-    public const int MaxTimeouts = 4;
+    public const int MaxTimeouts = 6;
 
     /// <summary>The length of an election timeout, measured in simulation rounds. A round delivers all messages in
     /// flight. The timeout is one round shorter on a server with a fast clock, and one round longer with a slow
@@ -276,6 +276,9 @@ public static class Healing
             if (isAlarm && ((before.Alarms >> move.Detail & 1) == 0 || _due[i * AlarmCount + move.Detail] > _now))
                 return;
             var fired = isAlarm ? 1 << move.Detail : 0;
+            // The timeout for a silent candidate is a long one, so it must not help a recovery.
+            if (before.State is { UnansweredVotes: > 0 } s)
+                before = before with { State = s with { UnansweredVotes = 0 } };
             var cleared = _world with { Servers = _world.Servers.SetItem(i, before with { Alarms = fired }) };
             if (cleared.After(move) is not { } after) return;
             var set = after.Servers[i].Alarms;

@@ -9,7 +9,8 @@ namespace Reference.Worlds.Ensembles;
 /// <param name="TimeOuts">How many more long timeouts, such as <c>initLimit</c>, may expire.</param>
 /// <param name="ShortAlarms">How many more election timers may fire. The leader's heartbeat timer never fires in this
 /// simulation.</param>
-public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortAlarms) : IWorld<RunningEnsemble>
+public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortAlarms)
+    : IWorld<RunningEnsemble>, IDiffersFromServers
 {
     private static readonly int Fire = ZabWorld.Kinds.ToList().IndexOf("ring");
     private static readonly int TimeOut = ZabWorld.Kinds.ToList().IndexOf("!time out");
@@ -72,6 +73,12 @@ public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortA
         return new(start, seed, world => check(world.Ensemble));
     }
 
+    IEnumerable<string> IDiffersFromServers.Differences =>
+    [
+        Unchecked.Heartbeats, Unchecked.OtherHistories,
+        .. Unchecked.If(Ensemble.Setup.ReplacesVotes, Unchecked.StaleVotes, Unchecked.SomeOrders),
+    ];
+
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
     {
@@ -79,7 +86,7 @@ public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortA
         Ensemble.Moves(moves);
         moves.RemoveAll(m =>
             m.Kind == Fire && (ShortAlarms == 0 || m.Detail == (int)Alarm.Heartbeat)
-            || m.Kind == TimeOut && TimeOuts == 0);
+            || IsTimeOut(m) && TimeOuts == 0);
         if (!Ensemble.Setup.ReplacesVotes || (TimeOuts, ShortAlarms, Ensemble.Breaks, Ensemble.Crashes) != default)
             return;
         var group = ZabModel.FirstToMove(moves, Ensemble.Servers.Length, (i, j) => i != j);
@@ -89,7 +96,7 @@ public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortA
     /// <inheritdoc/>
     public RunningEnsemble? After(Move move)
     {
-        var (timeOut, alarm) = (move.Kind == TimeOut ? 1 : 0, move.Kind == Fire ? 1 : 0);
+        var (timeOut, alarm) = (IsTimeOut(move) ? 1 : 0, move.Kind == Fire ? 1 : 0);
         if (TimeOuts < timeOut || ShortAlarms < alarm || Ensemble.After(move) is not { } after) return null;
         return new(after, TimeOuts - timeOut, ShortAlarms - alarm);
     }
@@ -102,4 +109,8 @@ public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortA
         f.Add(ShortAlarms);
         return f.Value;
     }
+
+    /// <summary>The end of a backoff is free, or a leader that has timed out could never win again.</summary>
+    private bool IsTimeOut(Move move) => move.Kind == TimeOut
+        && !(move.Detail == (int)Alarm.QuorumCheck && Ensemble.Servers[move.Owner].State is { IsBackingOff: true });
 }

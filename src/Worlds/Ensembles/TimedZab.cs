@@ -23,7 +23,8 @@ namespace Reference.Worlds.Ensembles;
 public sealed partial record TimedZab(
     ZabWorld Ensemble, [NotInFingerprint("the same in every state of a run")] TimedSetup Setup,
     ImmutableArray<ServerClock> Clocks, ImmutableArray<ImmutableArray<int>> Arrivals,
-    ImmutableArray<int> HealthyFor, ImmutableArray<int> DownFor, int Pauses) : IWorld<TimedZab>, IEndsQuietly
+    ImmutableArray<int> HealthyFor, ImmutableArray<int> DownFor, int Pauses)
+    : IWorld<TimedZab>, IDiffersFromServers, IEndsQuietly
 {
     private static readonly int Tick = ZabMoves.Kinds.Count, Pause = Tick + 1, Wake = Tick + 2;
 
@@ -68,6 +69,8 @@ public sealed partial record TimedZab(
             setup.Pauses);
         return world.WithArrivals(running, deliveredPair: -1);
     }
+
+    IEnumerable<string> IDiffersFromServers.Differences => [Unchecked.OtherHistories];
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)

@@ -26,10 +26,8 @@ public sealed partial class ZabModel
 
         public IEnumerable<TimedState> Initial => [new(model._initial, start.Clocks)];
 
-        /// <summary>Omits the checker's history, so cross-server invariants are checked on only one path to each
-        /// state.</summary>
-        public ulong Fingerprint(in TimedState state) => state.Clocks.Fingerprint(
-            state.Ensemble.Hash - model.HashOf(model._historySlot, state.Ensemble.Parts[model._historySlot]));
+        public ulong Fingerprint(in TimedState state) => state.Clocks.Fingerprint(state.Ensemble.Hash
+            - (start.LosesRuns ? model.HashOf(model._historySlot, state.Ensemble.Parts[model._historySlot]) : 0));
 
         public void Expand(in TimedState state, Successors<TimedState> to)
         {

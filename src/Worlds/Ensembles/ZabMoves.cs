@@ -214,6 +214,7 @@ public static class ZabMoves
         var setup = f.Setup;
         if (setup.Scope != ZabScope.Detailed)
         {
+            if (server.State!.IsBackingOff) moves.Add(new(TimeOut, i, 0, (int)Alarm.QuorumCheck));
             // With appointed leaders and reductions, a follower times out only when it is given a new role.
             if (server.TimeOut is not { } timeOut || (IsReducedOracle(setup) && server.State!.Leading is null)) return;
             if (setup.Scope == ZabScope.Oracle || timeOut == Alarm.ElectionSettles
@@ -303,6 +304,10 @@ public static class ZabMoves
                 f.Budgets = budgets with { Proposals = budgets.Proposals - 1 };
                 if (move.Detail > 0) f.Do(i, LocalMove.Change, move.Detail - 1);
                 else f.Do(i, LocalMove.Propose, f.Setup.Proposals - budgets.Proposals + 1);
+                break;
+            case TimeOut when f.Setup.Scope != ZabScope.Detailed && server.State!.IsBackingOff
+                && move.Detail == (int)Alarm.QuorumCheck:
+                f.Do(i, LocalMove.Alarm, move.Detail);
                 break;
             case Fire or TimeOut when f.Setup.Scope == ZabScope.Detailed
                 ? (server.Alarms >> move.Detail & 1) != 0

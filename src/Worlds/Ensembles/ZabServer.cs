@@ -130,7 +130,7 @@ public sealed partial record ZabServer(
                 var informed = this with { State = WithKnownLeader(setup, i, number) };
                 var announcement = new Notification(new(new(number + 1), 0, Zxid.Zero), State.Round, Standing.Leading)
                 {
-                    Members = setup.AllowsChanges ? new([new(number + 1)]) { Founders = setup.Members } : null,
+                    Members = new([new(number + 1)]) { Founders = setup.Members },
                 };
                 return informed.Take(setup, i, new Received(new(number + 1), announcement));
             case LocalMove.Appoint:
@@ -147,6 +147,7 @@ public sealed partial record ZabServer(
     {
         var before = State!;
         var step = setup.Peers[i].Take(before, input);
+        if (setup.Scope == ZabScope.Oracle && input is Disconnected lost) step = KeptInOffice(before, lost.Peer, step);
         if (setup.Scope != ZabScope.Detailed) step = step with { State = Simplify(setup.Scope, step.State) };
         var (node, alarms, links) = (Node(), 0, ImmutableArray.CreateBuilder<LinkEffect>());
         foreach (var effect in step.Effects) node = node.After(effect, Send, SetAlarm);
@@ -202,10 +203,20 @@ public sealed partial record ZabServer(
         {
             Round = 0,
             Settling = false,
+            IsBackingOff = false,
             Ballots = ImmutableSortedDictionary<NodeId, Notification>.Empty,
             Vote = s.Phase == Phase.Election ? default : new(s.Vote.Candidate, 0, Zxid.Zero),
         };
     }
+
+    /// <summary>An appointed leader has no votes to count, so it doesn't step down when a link breaks (ZAB-ELECT-11).
+    /// That loses no run, because it can time out at any moment.</summary>
+    private static Step<NodeState, Effect> KeptInOffice(NodeState before, NodeId lost, Step<NodeState, Effect> step) =>
+        before.Leading is not { } term || step.State.Leading is not null ? step : new(before with
+        {
+            Connected = before.Connected.Remove(lost),
+            Leading = term with { Learners = term.Learners.RemoveAll(learner => learner.Id == lost) },
+        }, []);
 
     private static bool IsSimulated(ZabScope scope, Message message) => scope switch
     {

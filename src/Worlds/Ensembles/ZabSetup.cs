@@ -89,8 +89,8 @@ public sealed record ZabSetup(
     /// an epoch runs out of zxids.</summary>
     public uint LastCounter { get; init; } = uint.MaxValue;
 
-    /// <summary>See <see cref="PeerSettings.MaxUnansweredVotes"/>.</summary>
-    internal int MaxUnansweredVotes { get; init; }
+    /// <summary>See <see cref="PeerSettings.MaxUnansweredVotes"/>. It is small, so that short runs reach it.</summary>
+    internal int MaxUnansweredVotes { get; init; } = 4;
 
     /// <summary>How many of the servers are observers. They have the highest ids.</summary>
     internal int Observers { get; init; }
@@ -138,8 +138,7 @@ public sealed record ZabSetup(
     public ImmutableArray<Peer> Peers => _peers ??= [.. Enumerable.Range(1, Servers).Select(id =>
         Rules(new(new(id), ListsAll(id) ? IdsUpTo(Servers) : Members)
         {
-            AllowsChanges = AllowsChanges,
-            Addresses = AddressesOf(!AllowsChanges ? [] : ListsAll(id) ? IdsUpTo(Servers) : Members),
+            Addresses = AddressesOf(ListsAll(id) ? IdsUpTo(Servers) : Members),
             LastCounter = LastCounter,
             MaxUnansweredVotes = MaxUnansweredVotes,
             Observers = ListsAll(id) ? [] : IdsUpTo(Servers).Except(Members),

@@ -132,6 +132,8 @@ public sealed partial record ZabWorld
             $"is asked to change the voters to {string.Join(", ", Setup.Changes[move.Detail - 1])}",
         ZabMoves.Propose => "gets a client's request",
         ZabMoves.Fire or ZabMoves.TimeOut when IsStale(move) => "ignores an old timer",
+        ZabMoves.Fire or ZabMoves.TimeOut when move.Detail == (int)Alarm.QuorumCheck
+            && Servers[move.Owner].State is { IsBackingOff: true } => ZabText.Of(Alarm.Backoff),
         ZabMoves.TimeOut when move.Detail == (int)Alarm.QuorumCheck && Setup.Scope != ZabScope.Detailed =>
             "hears from no follower",
         ZabMoves.Fire or ZabMoves.TimeOut => ZabText.Of((Alarm)move.Detail),

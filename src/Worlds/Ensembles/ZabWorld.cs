@@ -13,7 +13,8 @@ namespace Reference.Worlds.Ensembles;
 public sealed partial record ZabWorld(
     ZabSetup Setup, ImmutableArray<ZabServer> Servers, Links Links,
     int Crashes, int Breaks, int Proposals, int Snapshots, EnsembleHistory Observed,
-    int Round = 0, int Leader = -1, int TimeOuts = ZabSetup.Unbounded, int LostDisks = 0) : IWorld<ZabWorld>
+    int Round = 0, int Leader = -1, int TimeOuts = ZabSetup.Unbounded, int LostDisks = 0)
+    : IWorld<ZabWorld>, IDiffersFromServers
 {
     /// <inheritdoc/>
     public static IReadOnlyList<string> Kinds => ZabMoves.Kinds;
@@ -82,7 +83,7 @@ public sealed partial record ZabWorld(
 
     private ZabWorld UnderFirstLeader()
     {
-        // A sole voter needs no appointment. It re-elects itself after a timeout, so the others may join it again.
+        // A sole voter needs no appointment. It re-elects itself after a restart, so the others may join it again.
         var isAlone = Setup.Members.Count == 1;
         var world = isAlone ? this with { Round = 1, Leader = 0 } : After(new(ZabMoves.Appoint, 0))!;
         for (List<Move> moves = []; ; moves.Clear())
@@ -94,6 +95,14 @@ public sealed partial record ZabWorld(
         }
         return isAlone ? world with { Servers = [.. world.Servers.Select(s => s with { Joined = false })] } : world;
     }
+
+    IEnumerable<string> IDiffersFromServers.Differences =>
+    [
+        .. Unchecked.If(Setup.Scope == ZabScope.Oracle, Unchecked.Election, Unchecked.Heartbeats),
+        .. Unchecked.If(Setup.Scope == ZabScope.Election, Unchecked.LaterPhases, Unchecked.ResentVotes),
+        .. Unchecked.If(Setup.Scope == ZabScope.Full, Unchecked.Heartbeats, Unchecked.ResentVotes, Unchecked.Timeouts),
+        .. Unchecked.If(Setup is { ReplacesVotes: true, Reduced: true }, Unchecked.StaleVotes),
+    ];
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
@@ -154,10 +163,7 @@ public sealed partial record ZabWorld(
         foreach (var invariant in NodeState.StepInvariants)
             if (setup.Checks(invariant.Rule) && !invariant.Holds((before, after)))
                 return new(invariant.Rule, invariant.Claim, $"server {i + 1}: {before} became {after}");
-        var taken = new TakenStep(new(i + 1), before, input, step, setup.Members)
-        {
-            AllowsChanges = setup.AllowsChanges,
-        };
+        var taken = new TakenStep(new(i + 1), before, input, step, setup.Members);
         foreach (var invariant in TakenStep.Invariants)
             if (setup.Checks(invariant.Rule) && !invariant.Holds(taken))
                 return new(invariant.Rule, invariant.Claim, $"server {i + 1}: {before} became {after} on {input}");

@@ -67,7 +67,7 @@ internal sealed record ConsumerSetup(params ImmutableArray<MemberKind> Members)
 /// members behave like Kafka's Java consumer.</summary>
 /// <remarks>Requests and responses arrive at once, but writes take any time, and so does a member between two steps.
 /// A member can thus miss any timeout, as long as the clock has ticks left.</remarks>
-internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
+internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>, IDiffersFromServers
 {
     private const int Act = 0, Reconcile = 1, Store = 2, Tick = 3, LoseResponse = 4, FailWrite = 5, FailOver = 6,
         Restart = 7, Die = 8, Hang = 9, Grow = 10;
@@ -133,6 +133,8 @@ internal sealed partial record ConsumerWorld : IWorld<ConsumerWorld>
             MaxSize = _setup.Members.All(kind => kind == MemberKind.Static) ? _members.Length : int.MaxValue,
         },
     };
+
+    IEnumerable<string> IDiffersFromServers.Differences => [Unchecked.InitialDelay];
 
     public void Moves(List<Move> moves) => AddMoves(moves, isLimited: true);
 

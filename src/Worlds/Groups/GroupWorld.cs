@@ -79,7 +79,7 @@ public sealed record GroupWorldMember(
 /// expire only a limited number of times. Requests and responses arrive at once, because a slow network looks the same
 /// as a slow member. The coordinator's log commits writes in order. When another broker becomes coordinator, any prefix
 /// of the uncommitted writes may survive.</remarks>
-public sealed partial record GroupWorld : IWorld<GroupWorld>
+public sealed partial record GroupWorld : IWorld<GroupWorld>, IDiffersFromServers
 {
     private const string Name = MemberNode.GroupName, Loaded = "loaded anew", Dropped = "went on without a member";
     private const int Poll = 0, Heartbeat = 1, Read = 2, Commit = 3, Store = 4, RebalanceTimeout = 5, Evict = 6,
@@ -127,6 +127,8 @@ public sealed partial record GroupWorld : IWorld<GroupWorld>
     public Group? Group => _coordinator.State.Groups.GetValueOrDefault(Name);
 
     private ImmutableArray<Append> Writes => _coordinator.Writes;
+
+    IEnumerable<string> IDiffersFromServers.Differences => [Unchecked.InitialDelay];
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)

@@ -69,7 +69,7 @@ public sealed record TimedGroupSetup(Rules Rules, int Members = 2, int Generatio
 /// <remarks>Messages arrive at once. Each member checks its timers once per tick, and its application may or may not
 /// poll in a tick. All times are stored relative to the present, so equal situations at different times are the same
 /// state. Every timer fires when it is due, even if the coordinator has since set a later one.</remarks>
-public sealed partial record TimedGroup : IWorld<TimedGroup>, IEndsQuietly
+public sealed partial record TimedGroup : IWorld<TimedGroup>, IDiffersFromServers, IEndsQuietly
 {
     private const string StaleAlarm = "a stale alarm rang", NeverJoined = "a pending member never came";
     private const int Tick = 0, Fire = 1, CheckTimers = 2, Poll = 3, Crash = 4, CrashPending = 5;
@@ -117,6 +117,9 @@ public sealed partial record TimedGroup : IWorld<TimedGroup>, IEndsQuietly
     private ImmutableSortedSet<GroupAlarm> Alarms => _coordinator.Alarms;
 
     private bool IsAlarmDue => !Alarms.IsEmpty && Alarms[0].AtMs <= 0;
+
+    IEnumerable<string> IDiffersFromServers.Differences =>
+        Unchecked.If(_setup.CoordinatorSettings.InitialDelayMs == 0, Unchecked.InitialDelay);
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)

@@ -11,7 +11,7 @@ namespace Reference.Worlds.Partitions;
 /// lag, and a follower may repeat a request at any time. The page spec/exploration.md lists all simplifications. The
 /// simulation stores equal parts only once, and remembers the steps of single brokers. So most events cost only a few
 /// look-ups.</remarks>
-public sealed partial record IsrWorld : IWorld<IsrWorld>
+public sealed partial record IsrWorld : IWorld<IsrWorld>, IDiffersFromServers
 {
     private const int Order = 0, Fetch = 1, AskEpoch = 2, LateArrival = 3, Produce = 4, Lag = 5, Store = 6,
         StoreAnswer = 7, Elect = 8, Expire = 9, Restart = 10, Consume = 11, RequestArrival = 12,
@@ -100,6 +100,9 @@ public sealed partial record IsrWorld : IWorld<IsrWorld>
             new IsrWorld(setup, caches, [.. parts], caches.Stored.Of(stored), caches.Histories.Of(new([], [], 0)));
         return setup.Reduced ? start.DeliverFirstOrders() : start;
     }
+
+    IEnumerable<string> IDiffersFromServers.Differences =>
+        [Unchecked.Controller, .. Unchecked.If(Setup.Crashes > 0, Unchecked.SomeCheckpoints)];
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)

@@ -17,6 +17,7 @@ internal sealed class ClockedEnsemble : ClockedCluster
     private static readonly Peer[] Cores = [.. Members.Select(id => new Peer(new(id, Members)
     {
         RetainedTransactions = Kept,
+        MaxUnansweredVotes = AlarmTimes.MaxUnansweredVotesFor(alarm => MsOf(alarm)),
     }))];
 
     private ImmutableArray<NodeState> _states = [.. Members.Select(_ => Peer.Recover(Durable.New))];

@@ -12,7 +12,7 @@ namespace Reference.Worlds.Transactions;
 /// <remarks>An event is the arrival of a request, or the commit of a record. Its response arrives in the same event,
 /// because a delay there only delays the sender's next request. A lost response is a late message that arrives before
 /// its repetition. A failed coordinator is gone at once, but its markers are still on their way.</remarks>
-internal sealed partial record TransactionWorld : IWorld<TransactionWorld>
+internal sealed partial record TransactionWorld : IWorld<TransactionWorld>, IDiffersFromServers
 {
     private const int Send = 0, Deliver = 1, Commit = 2, Retry = 3, Copy = 4, TimeOutAtRest = 5, FailOver = 6,
         Delay = 7, DelayMarker = 8, TimeOut = 9, FailWrite = 10, EndHolding = 11, FailLeader = 12, Restart = 13,
@@ -99,6 +99,9 @@ internal sealed partial record TransactionWorld : IWorld<TransactionWorld>
             world = world.With(client, world._clients[client] with { Stage = ClientStage.Absent });
         return world.LoadGroup().Join(0);
     }
+
+    IEnumerable<string> IDiffersFromServers.Differences =>
+        [Unchecked.InitialDelay, .. Unchecked.If(_setup.OrdersProducers, Unchecked.SomeOrders)];
 
     public void Moves(List<Move> moves)
     {

@@ -98,8 +98,24 @@ public class StaysWithoutFollowers(PeerSettings settings) : Peer(settings), IMod
 
 /// <summary>Bug A16: a leader that has stepped down can win again at once. If it always wins before it hears of a
 /// better candidate, and then steps down when that candidate joins it, the election never ends.</summary>
-/// <remarks>Source: this implementation without <see cref="PeerSettings.BoundsFailover"/>.</remarks>
+/// <remarks>Source: this project.</remarks>
 internal class NeverBacksOff(PeerSettings settings) : Peer(settings), IModelExempt
 {
     protected override bool BacksOffAfter(NodeState s) => false;
+}
+
+/// <summary>Bug A17: a server votes for its candidate for as long as their link is open. If that candidate freezes, the
+/// election never ends.</summary>
+/// <remarks>Source: this project.</remarks>
+internal class WaitsForFrozenCandidate(PeerSettings settings) : Peer(settings), IModelExempt
+{
+    protected override Step OnElectionResend(NodeState s) => base.OnElectionResend(s with { UnansweredVotes = 0 });
+}
+
+/// <summary>Bug A18: a leader whose followers' links have broken stays in office until a timeout, and its clients wait
+/// that long.</summary>
+/// <remarks>Source: this project.</remarks>
+internal class IgnoresLostLinks(PeerSettings settings) : Peer(settings), IModelExempt
+{
+    protected override Step OnLeaderLosesLink(NodeState s) => new(s, []);
 }

@@ -28,8 +28,6 @@ internal static class ModelledBugs
 
     /// <summary>Returns the same search with the model as its only judge, or null if the bug's core has no
     /// model.</summary>
-    /// <remarks>Only a leader with <see cref="PeerSettings.BoundsFailover"/> has the duty that A13 and A15 neglect.
-    /// </remarks>
     public static ZooBug? JudgedByModel(this ZooBug bug) =>
         ModelOf(bug.Classes[0].Type) is not { } model || KeepsRecords(bug) ? null
         : bug.Id is "A13" or "A15" ? bug with { Invariants = [model], Simulation = FailoverWorlds.Small }

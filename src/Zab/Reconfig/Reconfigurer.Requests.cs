@@ -8,7 +8,7 @@ internal partial class Reconfigurer
     [Rule("COORD-CONFIG-3")]
     protected virtual ReconfigEffect OnRequested(ReconfigState s, ReconfigRequested r)
     {
-        if (!zab.Settings.AllowsChanges) return new RefuseChange(Objection.FixedMember, settings.WhyFixed);
+        if (settings.WhyFixed is { } why) return new RefuseChange(Objection.FixedMember, why);
 
         var present = zab.Corrected(zab.MembersOf(r.Leader), s.FileWins);
         var before = LinesOf(present).ToList();

@@ -42,6 +42,8 @@ public class ExploredWorldTests
         A_small_world_has_its_published_number_of_states(name);
 
     [Theory, MemberData(nameof(LongFixpoints)), Trait("Tier", "Nightly")]
+    [InlineData("failover-crash"), InlineData("failover-silent"), InlineData("failover-stall")]
+    [InlineData("failover-slow-disks")]
     public void A_long_search_has_its_published_number_of_states(string name) =>
         A_small_world_has_its_published_number_of_states(name);
 

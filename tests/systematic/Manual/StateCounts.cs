@@ -16,7 +16,7 @@ internal static class StateCounts
 {
     private const string Fixpoint = "fixpoint";
 
-    private static readonly GeneratedPart Part = new("states.md", "state counts");
+    public static readonly GeneratedPart Part = new("states.md", "state counts");
 
     /// <summary>The worlds that <c>explore --list</c> shows, without those that contain a deliberate bug.</summary>
     public static IEnumerable<ExploredWorld> Worlds => ExploredWorlds.All.Where(world => !world.HasBug);
@@ -33,17 +33,22 @@ internal static class StateCounts
     {
         var counts = Read();
         counts[count.World] = count;
-        Part.Write(GeneratedPart.Table(
-        [
-            ["world", "states", "depth", "result", "bounds of the world"],
-            .. Worlds.Where(world => counts.ContainsKey(world.Name)).Select(world => RowOf(world, counts[world.Name])),
-        ]));
+        Part.Write(TableOf(counts));
     }
+
+    public static string TableOf(Dictionary<string, StateCount> counts) => GeneratedPart.Table(
+    [
+        ["world", "states", "depth", "result", "bounds of the world"],
+        .. Worlds.Where(world => counts.ContainsKey(world.Name)).Select(world => RowOf(world, counts[world.Name])),
+    ]);
 
     private static string[] RowOf(ExploredWorld world, StateCount count) =>
     [
         $"`{world.Name}`", count.States.ToString("N0", CultureInfo.InvariantCulture), $"{count.Depth}",
-        count.IsFixpoint ? Fixpoint : "stopped", world.Says,
+        count.IsFixpoint ? Fixpoint : "stopped",
+        world.Make(false).Differences.ToList() is [_, ..] differences
+            ? $"{world.Says}. *Unchecked:* {string.Join(", ", differences)}"
+            : world.Says,
     ];
 
     private static long Number(string text) => long.Parse(text, NumberStyles.Number, CultureInfo.InvariantCulture);

@@ -12,7 +12,7 @@ namespace Reference.Systematic.Models;
 public class ZabJudgeTests
 {
     private static readonly PeerSettings First = new(new(1), [new(1), new(2), new(3)]);
-    private static readonly PeerSettings Third = First with { Self = Three, AllowsChanges = true };
+    private static readonly PeerSettings Third = First with { Self = Three };
     private static readonly NodeId Stranger = new(70);
 
     private static readonly MemberConfig Joint =

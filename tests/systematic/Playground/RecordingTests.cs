@@ -90,6 +90,21 @@ public class RecordingTests
         Assert.Equal("next vote", recording.Draw().Nodes[node - 1].Timeout?.Name);
     }
 
+    [Fact, Trait("Rule", "ZAB-ELECT-7")]
+    public void Two_servers_elect_a_leader_whenever_their_candidate_is_cut_off()
+    {
+        for (var atMs = 0; atMs < 2000; atMs += 20)
+        {
+            var cluster = new Recording(Recording.Zab);
+            cluster.RunUntil(atMs);
+            Assert.True(cluster.Do(Deed.CutOff.At(3)));
+
+            cluster.RunUntil(atMs + 12_000);
+
+            AssertCommitsWithin(cluster, 5000);
+        }
+    }
+
     [Fact]
     public void The_past_of_an_hour_without_clicks_is_one_short_word()
     {

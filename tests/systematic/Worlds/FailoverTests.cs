@@ -41,8 +41,7 @@ public class FailoverTests
     [Fact]
     public void Three_healthy_servers_of_five_elect_nobody_while_the_best_candidate_reaches_only_one_of_them()
     {
-        var world = ZabWorld.Start(new(5, 0, 0, 0, 0,
-            settings => new(settings with { BoundsFailover = true, MaxUnansweredVotes = 2 })));
+        var world = ZabWorld.Start(new(5, 0, 0, 0, 0, settings => new(settings)));
         foreach (var server in new[] { 0, 1, 2, 4 }) world = world.After(new(ZabMoves.Restart, server))!;
         foreach (var (a, b) in new[] { (0, 4), (0, 1), (0, 2), (1, 2) })
             world = Idle(world.After(new(ZabMoves.Connect, a, b))!);

@@ -1,6 +1,6 @@
 using Reference.Checking;
 using Reference.Worlds.Catalog;
-using Reference.Zab;
+using Reference.Worlds.Zoo;
 
 namespace Reference.Systematic.Worlds;
 
@@ -17,10 +17,8 @@ public class FrozenCandidateTests
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
     public void A_server_that_never_gives_up_on_its_candidate_causes_a_livelock()
     {
-        var explored = ElectionCheck.Frozen.Explore(Rules.Correct.With(typeof(WaitsForever)), seed: 0, new());
+        var explored = ElectionCheck.Frozen.Explore(Rules.Correct.With(typeof(WaitsForFrozenCandidate)), 0, new());
 
         Assert.Equal("ZAB-LIVE-2", explored.Violation?.Broken.Invariant);
     }
-
-    private sealed class WaitsForever(PeerSettings settings) : Peer(settings with { MaxUnansweredVotes = 0 });
 }

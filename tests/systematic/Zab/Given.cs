@@ -8,6 +8,8 @@ internal static class Given
 {
     public static readonly NodeId One = new(1), Two = new(2), Three = new(3);
 
+    public static readonly MemberConfig Voters = new([One, Two, Three]);
+
     public static readonly Payload Text = new("text"u8.ToArray());
 
     public static Zxid Z(int epoch, uint counter) => Zxid.Of(epoch, counter);
@@ -34,7 +36,7 @@ internal static class Given
 
     public static Input Votes(this NodeId from, NodeId candidate, int round = 1, Standing standing = Standing.Looking,
         int epoch = 0, Zxid last = default) =>
-        from.Sends(new Notification(new(candidate, epoch, last), round, standing));
+        from.Sends(new Notification(new(candidate, epoch, last), round, standing) { Members = Voters });
 
     /// <summary>Builds the state of a server that is electing a leader, and is connected to the other two servers of
     /// its three-server ensemble.</summary>

@@ -5,7 +5,7 @@ namespace Reference.Systematic.Zab;
 
 public class PeerRetriesTests
 {
-    private static readonly Peer Third = new(Server(3).Settings with { BoundsFailover = true });
+    private static readonly Peer Third = Server(3);
     private static readonly AlarmFired Settles = new(Alarm.ElectionSettles);
 
     /// <summary>Server 3 has won round 1, and has stepped down because nobody joined it. It is in round 2.</summary>
@@ -32,7 +32,7 @@ public class PeerRetriesTests
 
     [Fact, Trait("Rule", "ZAB-ELECT-10")]
     public void The_backoff_ends_after_syncLimit_and_a_quorum_of_votes_suffices_again() => Assert.NotNull(
-        Third.After(BackingOff, One.Votes(Three, 2), new AlarmFired(Alarm.Backoff), Settles).State.Leading);
+        Third.After(BackingOff, One.Votes(Three, 2), new AlarmFired(Alarm.QuorumCheck), Settles).State.Leading);
 
     [Fact, Trait("Rule", "ZAB-ELECT-10")]
     public void During_backoff_a_leader_waits_for_CEPOCH_from_all_its_voters_before_choosing_an_epoch()
@@ -43,13 +43,13 @@ public class PeerRetriesTests
         Assert.Equal(8, Third.After(waiting, Two.Sends(new CEpoch(7))).State.Epoch);
         Assert.Equal(1, Third.After(waiting, Two.Votes(Two, round: 3)).State.Epoch);
         Assert.Equal(1, Third.After(waiting, new Disconnected(Two)).State.Epoch);
-        Assert.Equal(1, Third.After(waiting, new AlarmFired(Alarm.Backoff)).State.Epoch);
+        Assert.Equal(1, Third.After(waiting, new AlarmFired(Alarm.QuorumCheck)).State.Epoch);
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-11")]
     public void The_only_voter_keeps_leading_if_an_observer_disconnects_while_it_writes_its_epoch()
     {
-        var sole = new Peer(new(One, [One]) { BoundsFailover = true, Observers = [Two] });
+        var sole = new Peer(new(One, [One]) { Observers = [Two] });
 
         var step = sole.After(Peer.Recover(Durable.New), new Started(), new Connected(Two), new Disconnected(Two));
 

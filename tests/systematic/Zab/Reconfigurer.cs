@@ -88,7 +88,6 @@ public class ReconfigurerTests
         var file = MembersAt("file");
         var zab = new PeerSettings(Three, file.Voters)
         {
-            AllowsChanges = true,
             Addresses = file.Addresses,
             Version = file.Version,
         };

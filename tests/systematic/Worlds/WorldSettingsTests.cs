@@ -1,0 +1,109 @@
+using System.Net;
+using System.Reflection;
+using Reference.Broker;
+using Reference.Broker.Groups;
+using Reference.Broker.Settings;
+using Reference.Checking;
+using Reference.Ensemble.Broadcasting;
+using Reference.Ensemble.Settings;
+using Reference.Replication.Controllers;
+using Reference.Replication.Groups;
+using Reference.Systematic.Manual;
+using Reference.Worlds.Catalog;
+using Reference.Worlds.Partitions;
+using Reference.Zab;
+
+namespace Reference.Systematic.Worlds;
+
+/// <summary>Compares the cores' settings with those of servers whose files have only the required keys. Worlds scale
+/// times and sizes down, so only a setting that is false or 0 counts as different.</summary>
+public class WorldSettingsTests
+{
+    private const BindingFlags Own = BindingFlags.Instance | BindingFlags.Public | BindingFlags.NonPublic;
+
+    /// <summary>For these, 0 is a size like any other, and switches no rule off.</summary>
+    private static readonly string[] Sizes =
+        [nameof(PeerSettings.RetainedTransactions), nameof(GroupSettings.MinSessionTimeoutMs)];
+
+    private static readonly EnsembleSettings ZooCfg = new()
+    {
+        MyId = 1,
+        DataDir = "data",
+        Servers = Enumerable.Range(1, 3).ToImmutableSortedDictionary(id => id, id => ("localhost", id)),
+        ClientAddress = new(IPAddress.Loopback, 4),
+    };
+
+    private static readonly BrokerSettings ServerProperties = new()
+    {
+        BrokerId = 1,
+        Listener = ("localhost", 5),
+        Advertised = ("localhost", 5),
+        LogDir = "logs",
+        ZooKeeperConnect = "localhost:4",
+    };
+
+    private static readonly Dictionary<Type, object> OfServers = new object[]
+    {
+        BroadcastLoop.RulesFor(ZooCfg, Durable.New).Zab.Settings, ZooCfg.OfService,
+        KafkaBroker.ControllerSettingsOf(ServerProperties), GroupHost.CoordinatorSettingsOf(ServerProperties),
+    }.ToDictionary(settings => settings.GetType());
+
+    [Fact]
+    public void The_default_settings_of_a_core_switch_on_all_that_a_server_does()
+    {
+        object[] defaults =
+        [
+            new PeerSettings(new(1), [new(1)]), new Reference.Coordination.Settings(new(1)),
+            new ControllerSettings(new(1)), new GroupSettings(),
+        ];
+
+        Assert.Empty(defaults.SelectMany(SwitchedOff));
+    }
+
+    [Fact]
+    public void A_world_names_each_setting_of_the_servers_that_it_switches_off()
+    {
+        var worlds = ExploredWorlds.All.Select(world => world.Make(false))
+            .Concat(WorldCatalog.All.Select(world => world.Unguarded(new(Rules.Correct, [], Narrates: false))))
+            .ToDictionary(stage => stage, stage => stage.Accept(new SettingsFinder()));
+
+        Assert.Empty(OfServers.Keys.Except(worlds.Values.SelectMany(all => all).Select(found => found.GetType())));
+        Assert.Equal("", string.Join(", ", worlds.SelectMany(world => world.Value.SelectMany(SwitchedOff)
+            .Except(world.Key.Differences).Select(setting => $"{world.Key.World}: {setting}"))));
+    }
+
+    [Fact]
+    public void The_table_of_state_counts_says_what_each_world_leaves_unchecked() =>
+        Assert.Equal(StateCounts.TableOf(StateCounts.Read()), StateCounts.Part.Read());
+
+    private static IEnumerable<string> SwitchedOff(object settings) => settings.GetType().GetProperties(Own)
+        .Where(setting => IsOff(setting.GetValue(settings)) && !IsOff(setting.GetValue(OfServers[settings.GetType()])))
+        .Select(setting => setting.Name).Except(Sizes);
+
+    private static bool IsOff(object? value) => value is false or 0 or 0L;
+
+    /// <summary>Finds the settings among the objects of a world. It makes a few moves first, because some worlds create
+    /// their cores on first use.</summary>
+    private sealed class SettingsFinder : IStageVisitor<List<object>>
+    {
+        private readonly HashSet<object> _seen = new(ReferenceEqualityComparer.Instance);
+
+        public List<object> Visit<TWorld>(Func<TWorld> make, int nodes) where TWorld : class, IWorld<TWorld>
+        {
+            var world = make();
+            for (var moves = 0; moves < 3 && world.ListMoves() is [var first, ..]; moves++)
+                world = world.After(first) ?? world;
+            Follow(world);
+            return [.. _seen.Where(found => OfServers.ContainsKey(found.GetType()))];
+        }
+
+        private void Follow(object? found)
+        {
+            if (found is null or MemberInfo or Delegate || found.GetType().IsPrimitive || !_seen.Add(found)) return;
+            if (found is Array items && !items.GetType().GetElementType()!.IsPrimitive)
+                foreach (var item in items) Follow(item);
+            for (var type = found.GetType(); type is not null; type = type.BaseType)
+                foreach (var field in type.GetFields(Own | BindingFlags.DeclaredOnly)) Follow(field.GetValue(found));
+        }
+    }
+}
