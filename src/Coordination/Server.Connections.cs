@@ -96,20 +96,6 @@ public partial class Server
     protected virtual Step OnMoved(ServerState s, ServerId from, Moved m) =>
         new(s, [], "the old connection of a session stays open until it writes");
 
-    /// <summary>Adds the identities that <see cref="SessionGate"/> has authenticated to a connection, or closes the
-    /// connection if the gate has rejected the client.</summary>
-    [Rule("SEC-ZK-6")]
-    private Step OnChecked(ServerState s, Connection c, int xid, AuthOutcome outcome)
-    {
-        if (outcome.Error != ErrorCode.Ok)
-            return new(Without(s, c),
-                [Reply(s, c, xid, new ErrorResult(outcome.Error)), new Close(c.Id, "the client's login has failed")]);
-
-        var proven = outcome.Proven.SelectMany(one => one.Scheme == "digest" ? WithPrivileges(one) : [one]);
-        s = With(s, c with { Identities = [.. c.Identities.Union(proven)] });
-        return new(s, [Reply(s, c, xid, DoneResult.Instance)]);
-    }
-
     /// <summary>Forgets a connection that has ended. The session stays open, because the client can connect
     /// again.</summary>
     private static Step OnConnectionClosed(ServerState s, ConnectionClosed i) =>

@@ -29,21 +29,18 @@ public partial class Server
     [Rule("COORD-ORDER-1")]
     protected virtual bool MustWait(Connection c) => !c.Waiting.IsEmpty;
 
-    /// <summary>Authenticates a client, and adds the resulting identity to the client's connection. If the server
-    /// doesn't know the authentication scheme, it closes the connection.</summary>
+    /// <summary>Adds the identities that <see cref="SessionGate"/> has authenticated to a connection, or closes the
+    /// connection if the gate has rejected the client.</summary>
     [Rule("COORD-ACL-3")]
     protected virtual Step OnAuth(ServerState s, Connection c, int xid, AuthRequest request)
     {
-        if (request.Outcome is { } outcome) return OnChecked(s, c, xid, outcome);
-        if (Access.Authenticate(request.Scheme, request.Credentials, c.Address) is not { } identity)
+        var outcome = UngatedHosts.OutcomeOf(request, c.Address);
+        if (outcome.Error != ErrorCode.Ok)
             return new(Without(s, c),
-            [
-                Reply(s, c, xid, new ErrorResult(ErrorCode.AuthFailed)),
-                new Close(c.Id, "the server doesn't know the client's authentication scheme"),
-            ]);
+                [Reply(s, c, xid, new ErrorResult(outcome.Error)), new Close(c.Id, "the client's login has failed")]);
 
-        if (!c.Identities.Contains(identity))
-            s = With(s, c with { Identities = c.Identities.AddRange(WithPrivileges(identity)) });
+        var proven = outcome.Proven.SelectMany(one => one.Scheme == "digest" ? WithPrivileges(one) : [one]);
+        s = With(s, c with { Identities = [.. c.Identities.Union(proven)] });
         return new(s, [Reply(s, c, xid, DoneResult.Instance)]);
     }
 
