@@ -35,9 +35,8 @@ public partial class Replica
     }
 
     private ProducerVerdict CheckSequence(ReplicaState s, ProduceReceived i, ProducerBatch batch) =>
-        i.FollowsRefusal is { } followsRefusal
-            ? producers.CheckInOrder(s.Lead!.Producers!, batch, followsRefusal)
-            : producers.Check(s.Lead!.Producers!, batch, isWholeLog: s.Log.Start == 0);
+        UnorderedHosts.Check(producers, s, i, batch)
+        ?? producers.CheckInOrder(s.Lead!.Producers!, batch, i.FollowsRefusal is true);
 
     /// <summary>Returns whether a batch outside a transaction comes from a producer whose transaction is open.
     /// </summary>

@@ -244,8 +244,9 @@ public static class ExploredWorlds
         ExploredWorld.Of("producer-2",
             "an idempotent producer at a broker: 4 batches, 2 broken connections, 1 refused batch, 2 new leaders, "
             + "1 restart, 1 new producer",
-            () => new ProducerWorld(
-                PartitionWorlds.Producer(records: 4, failovers: 2) with { KnowsConnections = true })),
+            () => new ProducerWorld(PartitionWorlds.Producer(records: 4, failovers: 2))),
+        ExploredWorld.Of("producer-unordered", "like producer, but with REPL-IDEM-4 in place of REPL-IDEM-8",
+            () => new ProducerWorld(PartitionWorlds.Unordered())) with { IsLong = true },
         ExploredWorld.Of("load",
             "a leader under constant load, and a follower that fetches everything: 16 ticks",
             () => new LoadWorld((me, lag) => new Reference.Replication.Replicas.Replica(me, lag), 16, isChecked: true)),

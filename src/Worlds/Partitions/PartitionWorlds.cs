@@ -65,5 +65,9 @@ public static class PartitionWorlds
         };
 
     internal static ProducerSetup ProducerAtBroker(ProducerRules? rules = null, ImmutableArray<string> ids = default) =>
-        Producer(rules, ids, breaks: 1, restarts: 0) with { KnowsConnections = true };
+        Producer(rules, ids, breaks: 1, restarts: 0);
+
+    /// <summary>Returns the setup for a host that doesn't know the connections of batches (REPL-IDEM-4).</summary>
+    internal static ProducerSetup Unordered(ProducerRules? rules = null, ImmutableArray<string> ids = default) =>
+        Producer(rules, ids) with { KnowsConnections = false };
 }

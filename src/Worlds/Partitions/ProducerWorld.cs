@@ -23,7 +23,7 @@ public sealed record ProducerSetup(int Records, int Breaks, int Refusals, int Fa
 
     /// <summary>Whether the leader knows each batch's connection, as a broker does (REPL-IDEM-8). Otherwise it must
     /// expect them in any order (REPL-IDEM-4).</summary>
-    internal bool KnowsConnections { get; init; }
+    internal bool KnowsConnections { get; init; } = true;
 }
 
 /// <summary>Simulates an idempotent producer, a leader and one follower. The leader runs the real code that accepts or

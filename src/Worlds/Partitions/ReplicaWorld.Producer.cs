@@ -11,11 +11,13 @@ public sealed partial record ReplicaWorld
 
     /// <summary>Delivers a batch from the simulation's idempotent producer to a leader. The leader may already have
     /// another copy of this batch.</summary>
+    /// <remarks>A connection begins with the oldest unacknowledged batch. So if a later batch finds the producer
+    /// unknown, the leader has refused those before it.</remarks>
     private ReplicaWorld DeliverBatch(int i, int value)
     {
         var batch = SimulatedProducer.BatchOf(value);
         return (this with { Producer = Producer with { Arrivals = Producer.Arrivals - 1 } })
-            .Step(i, new ProduceReceived(value, 1, Acks.All, batch),
+            .Step(i, new ProduceReceived(value, 1, Acks.All, batch) { FollowsRefusal = batch.FirstSequence > 0 },
                 $"producer→{i + 1} batch {batch.FirstSequence} of producer epoch {batch.Epoch}");
     }
 

@@ -7,7 +7,7 @@ public class ReplicaProducersTests
 {
     /// <summary>Returns a produce request with a batch of one record. The producer's id is 7.</summary>
     private static ProduceReceived Numbered(long token, int sequence, Acks acks = Acks.All, short epoch = 0) =>
-        new(token, 1, acks, new(7, epoch, sequence, 1, -1));
+        new(token, 1, acks, new(7, epoch, sequence, 1, -1)) { FollowsRefusal = false };
 
     /// <summary>Builds the state of a leader that has received the given number of batches from one producer (producer
     /// id 7). The first batch has sequence number 0 and is stored at offset 5.</summary>
@@ -90,11 +90,21 @@ public class ReplicaProducersTests
         }
     }
 
+    [Fact, Trait("Rule", "REPL-IDEM-8")]
+    public void An_unknown_producer_may_start_at_any_sequence_number_unless_it_follows_a_refusal()
+    {
+        var first = new ProducersRead(Producers.None, Numbered(9, 4));
+        Assert.Equal([new Append(9, new(new(3), 5, 5))], Leader().Take(first).Effects.ToArray());
+
+        var overtaking = first with { Waiting = first.Waiting with { FollowsRefusal = true } };
+        Assert.Equal([new AnswerProduce(9, ReplicaError.NotLeader, -1)], Leader().Take(overtaking).Effects.ToArray());
+    }
+
     [Fact, Trait("Rule", "REPL-IDEM-4")]
-    public void After_retention_an_unknown_producer_may_start_at_any_sequence_number()
+    public void Without_FollowsRefusal_an_unknown_producer_must_start_at_0_until_retention()
     {
         var leader = Leader(highWatermark: 5);
-        var first = new ProducersRead(Producers.None, Numbered(9, 4));
+        var first = new ProducersRead(Producers.None, Numbered(9, 4) with { FollowsRefusal = null });
         Assert.Equal([new AnswerProduce(9, ReplicaError.OutOfOrderSequence, -1)], leader.Take(first).Effects.ToArray());
         Assert.Equal([new Append(9, new(new(3), 5, 5))],
             leader.After(new LogStartMoved(2)).Take(first).Effects.ToArray());
