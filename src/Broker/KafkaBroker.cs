@@ -31,8 +31,6 @@ namespace Reference.Broker;
 public sealed partial class KafkaBroker(BrokerSettings settings, INetwork network, IDisk disk, IClock clock,
     ILoggerFactory logs, BrokerObservers observers) : IAsyncDisposable
 {
-    private const int MinProbeRoundMs = 1000;
-
     private readonly ILogger _log = logs.CreateLogger("broker");
     private readonly AuditLog _audit = new(logs, clock);
     private readonly CancellationTokenSource _closing = new();
@@ -254,8 +252,7 @@ public sealed partial class KafkaBroker(BrokerSettings settings, INetwork networ
             DeleteTopics = settings.DeleteTopicEnable,
             AutoLeaderRebalance = settings.AutoLeaderRebalanceEnable,
             LeaderImbalanceCheckMs = settings.LeaderImbalanceCheckIntervalSeconds * 1000,
-            ProbeRoundMs = Math.Max(MinProbeRoundMs, settings.ReplicaLagTimeMaxMs / (Controller.PatientRounds + 1)),
-            ReplacesIdleLeaders = true,
+            ProbeRoundMs = ControllerSettings.ProbeRoundMsFor(settings.ReplicaLagTimeMaxMs),
             LeaderImbalancePercent = settings.LeaderImbalancePerBrokerPercentage,
         };
 }

@@ -88,7 +88,6 @@ internal static class ControllerDutyJudge
 
         var live = BrokerSet.Of(view.Replicas.Where(s.Brokers.ContainsKey)).Except(s.Doubted);
         var silent = BrokerSet.Of(live.Where(b => s.Reach.Missed.GetValueOrDefault(b) >= Controller.PatientRounds));
-        if (!silent.IsEmpty && !core.Settings.ReplacesIdleLeaders) return null;
         // Apache Kafka's brokers report no lost records, so they count only in the ISR (CTRL-MIX-5).
         var unsure = BrokerSet.Of(state.Elr.Where(b => Controller.IsKafka(s, b)));
         var fit = live.Except(silent).Except(s.ShuttingDown).Except(unsure).Except(view.Suspects)

@@ -17,6 +17,13 @@ public partial class Controller
 
     private const int HeadStartMs = 500;
 
+    /// <summary>
+    /// Starts the first probe round. This can't wait for a response, because a controller that is cut off gets none.
+    /// </summary>
+    private Step OnProbingStarted(ControllerState s) => s.Phase == ControllerPhase.Active
+        ? Done(s, new SetAlarm(new ProbeRoundEnds(), settings.ProbeRoundMs))
+        : Ignore(s, "this broker is not the active controller");
+
     private Step OnProbeAnswered(ControllerState s, ProbeAnswered m)
     {
         if (m.BrokerEpoch == BrokerEpoch.Unknown)
@@ -37,7 +44,7 @@ public partial class Controller
             YieldedEpoch = 0,
         };
         var heard = s with { Reach = reach };
-        if (settings.ReplacesIdleLeaders && Silent(s).Contains(m.Broker)) heard = RecheckSilentLeaders(heard);
+        if (Silent(s).Contains(m.Broker)) heard = RecheckSilentLeaders(heard);
         return s.Reach.Refusing.Remove(m.Broker).Aggregate(Done(heard),
             (step, dead) => step.Then(s => OnConnectionRefused(s, new(dead, s.Brokers[dead].Epoch))));
     }
@@ -91,7 +98,10 @@ public partial class Controller
     private static bool HasNoRival(ControllerState s) =>
         s.Reach.YieldedEpoch > 0 && s.Epoch == s.Reach.YieldedEpoch + 1;
 
-    private Step OnProbeRoundEnds(ControllerState s)
+    /// <summary>Counts the round against the brokers that haven't answered or, if too few have, against the controller
+    /// itself.</summary>
+    [Rule("CTRL-REACH-3")]
+    protected virtual Step OnProbeRoundEnds(ControllerState s)
     {
         if (s.Phase != ControllerPhase.Active) return Ignore(s, "this broker is not the active controller");
         var next = new SetAlarm(new ProbeRoundEnds(), settings.ProbeRoundMs);
@@ -176,7 +186,7 @@ public partial class Controller
     /// Returns whether at least two of this broker's followers can't fetch from it. A single report doesn't show who is
     /// cut off, and that of a former follower may be out of date.
     /// </summary>
-    private bool IsAccused(ControllerState s) => settings.ReplacesIdleLeaders && s.Reach.Complaints.Count(
+    private bool IsAccused(ControllerState s) => s.Reach.Complaints.Count(
         report => report.Value.Contains(settings.Me)
             && s.Partitions.Values.Any(p => p.State?.Leader == settings.Me && p.Replicas.Contains(report.Key))) > 1;
 

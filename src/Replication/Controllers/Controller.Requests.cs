@@ -28,7 +28,6 @@ public partial class Controller
                 s with { Outboxes = s.Outboxes.SetItem(broker.Id, InitialOutbox(s, broker, metadata)) },
                 new ConnectBroker(broker)));
         }
-        if (settings.ProbeRoundMs > 0) step = step.Then(new SetAlarm(new ProbeRoundEnds(), settings.ProbeRoundMs));
         return settings.AutoLeaderRebalance
             ? step.Then(new SetAlarm(new RebalanceLeaders(), settings.LeaderImbalanceCheckMs))
             : step;

@@ -27,6 +27,7 @@ public partial class Controller(ControllerSettings settings)
         Answered m => OnAnswered(s, m),
         Unanswered m => OnUnanswered(s, m),
         ConnectionRefused m => OnConnectionRefused(s, m),
+        ProbingStarted => OnProbingStarted(s),
         ProbeAnswered m => OnProbeAnswered(s, m),
         ProbeRefused m => OnProbeRefused(s, m),
         AlarmFired m => OnAlarm(s, m.Alarm),

@@ -6,6 +6,8 @@ public sealed record ControllerSettings(BrokerId Me)
 {
     internal const int DefaultBulk = 1000;
 
+    private const int MinProbeRoundMs = 1000, DefaultLagTimeMaxMs = 10_000;
+
     /// <summary>The number of partitions that a new topic gets if the client doesn't choose a number
     /// (<c>num.partitions</c>).</summary>
     public int DefaultPartitions { get; init; } = 1;
@@ -60,16 +62,19 @@ public sealed record ControllerSettings(BrokerId Me)
     public bool FoldersIgnoreCase { get; init; }
 
     /// <summary>
-    /// The length of a round of health probes from the controller to all brokers, in milliseconds. The value 0 disables
-    /// the rounds, so that the controller detects only refused connections.
+    /// The length of a round of health probes, in milliseconds. The rounds begin when the host starts to probe the
+    /// brokers, which <c>ControllerHost</c> does unless the value is 0.
     /// </summary>
-    public int ProbeRoundMs { get; init; }
+    public int ProbeRoundMs { get; init; } = ProbeRoundMsFor(DefaultLagTimeMaxMs);
 
-    /// <summary>Whether an unreachable leader is replaced before its ISRs shrink, also if it is the controller itself
-    /// (CTRL-REACH-5), or if its followers were silent too. Brokers switch this on, and only older traces replay
-    /// without it.</summary>
-    public bool ReplacesIdleLeaders { get; init; }
+    /// <summary>Has no effect.</summary>
+    [Obsolete("The controller always replaces an idle leader that can't be reached (CTRL-REACH-4 and -5).")]
+    public bool ReplacesIdleLeaders { get; init; } = true;
 
     /// <summary>How many pending partitions count as very many. Only checks lower this number.</summary>
     internal int Bulk { get; init; } = DefaultBulk;
+
+    /// <summary>Returns a round that finds a silent broker within <c>replica.lag.time.max.ms</c>.</summary>
+    internal static int ProbeRoundMsFor(int lagTimeMaxMs) =>
+        Math.Max(MinProbeRoundMs, lagTimeMaxMs / (Controller.PatientRounds + 1));
 }

@@ -54,6 +54,14 @@ internal sealed partial record Reach : IFingerprinted
     public bool IsYielding { get; init; }
 }
 
+/// <summary>
+/// After <see cref="Activate"/>, the host has started to probe all brokers. From now on, a missing response is a fault.
+/// </summary>
+internal sealed partial record ProbingStarted : Input
+{
+    public override string ToString() => "the probes start";
+}
+
 /// <summary>A broker has answered a probe.</summary>
 /// <param name="Broker">The broker that answers.</param>
 /// <param name="BrokerEpoch">As in <see cref="ConnectionRefused"/>.</param>

@@ -68,8 +68,8 @@ namespace Reference.Wire.Traces;
 [AddedInFormat(8, typeof(Zab.History), nameof(Zab.History.Configurations))]
 [AddedInFormat(8, typeof(Zab.Notification), nameof(Zab.Notification.Members))]
 [AddedInFormat(8, typeof(Settings), nameof(Settings.AllowsReconfig))]
-[AddedInFormat(9, typeof(ControllerSettings), nameof(ControllerSettings.ReplacesIdleLeaders))]
 [AddedInFormat(9, typeof(Zab.PeerSettings), "BoundsFailover")]
+[AddedInFormat(9, typeof(ControllerSettings), "ReplacesIdleLeaders")]
 [AddedInFormat(10, typeof(OffsetsRequested), nameof(OffsetsRequested.Member))]
 [AddedInFormat(11, typeof(ConsumerHeartbeatReceived), nameof(ConsumerHeartbeatReceived.RegexError))]
 public sealed partial class TraceCodec

@@ -60,7 +60,9 @@ internal sealed partial record ReachWorld
                 }
                 Settle();
             }
-            foreach (var i in Running) _inputs.Enqueue((i, new AlarmFired(new ProbeRoundEnds())));
+            foreach (var i in Running)
+                foreach (var alarm in _brokers[i].Host.Alarms.OfType<ProbeRoundEnds>())
+                    _inputs.Enqueue((i, new AlarmFired(alarm)));
             Settle();
             return Replicate();
         }
@@ -97,7 +99,11 @@ internal sealed partial record ReachWorld
             {
                 var (i, step) = (next.Broker, _brokers[next.Broker].Host.Take(world.Cores[next.Broker], next.Input));
                 _brokers[i] = _brokers[i] with { Host = step.Node };
-                if (step.ToOperator.Any(news => news is Activate)) Rows.Add(new(i + 1, "becomes the controller"));
+                if (step.Activates)
+                {
+                    Rows.Add(new(i + 1, "becomes the controller"));
+                    _inputs.Enqueue((i, new ProbingStarted()));
+                }
                 foreach (var broker in step.Probed) Probe(i, broker.Id, broker.Epoch);
                 foreach (var request in step.ToStore) Serve(i, request);
                 foreach (var (to, request) in step.ToBrokers) _inputs.Enqueue((i, Send(i, to.Value - 1, request)));

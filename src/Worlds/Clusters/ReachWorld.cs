@@ -138,8 +138,6 @@ internal sealed partial record ReachWorld : IWorld<ReachWorld>, IDiffersFromServ
         {
             MinInsyncReplicas = MinInSync,
             AutoLeaderRebalance = false,
-            ProbeRoundMs = 1,
-            ReplacesIdleLeaders = true,
         })),
     ];
 

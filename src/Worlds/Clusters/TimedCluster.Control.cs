@@ -21,6 +21,7 @@ internal sealed partial record TimedCluster
             ControllerRequests = _brokers[i].ControllerRequests.AddRange(step.ToStore),
             DueProbes = _brokers[i].DueProbes.Union([.. step.Probed.Select(broker => broker.Id)]),
         });
+        if (step.Activates) StepController(i, new ProbingStarted());
     }
 
     /// <summary>A broker registers in one move, and that ends its replica's role (CTRL-REG-10).</summary>

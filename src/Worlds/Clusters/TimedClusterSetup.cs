@@ -77,8 +77,6 @@ internal sealed class TimedCores(TimedClusterSetup setup, Rules rules, Immutable
         {
             MinInsyncReplicas = TimedClusterSetup.MinInSync,
             AutoLeaderRebalance = false,
-            ProbeRoundMs = TimedClusterSetup.TickMs,
-            ReplacesIdleLeaders = true,
             Bulk = setup.IsBusy ? 1 : ControllerSettings.DefaultBulk,
         }));
 

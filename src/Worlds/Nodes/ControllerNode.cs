@@ -61,6 +61,9 @@ internal sealed class ControllerStep(Controller core, ControllerNode node, Input
     /// <summary>The brokers whose old connections are closed. A resignation closes all others too.</summary>
     public BrokerSet Closed { get; private set; } = BrokerSet.Empty;
 
+    /// <summary>A world with probes answers this with <see cref="ProbingStarted"/>.</summary>
+    public bool Activates => ToOperator.Any(news => news is Activate);
+
     public bool Resigns { get; private set; }
     public bool StartsOver { get; private set; }
 

@@ -76,6 +76,25 @@ internal class StuckLeaderStays(ControllerSettings settings) : Controller(settin
 }
 
 /// <summary>
+/// Bug E33: the controller counts no probe rounds. It notices a refused connection, but never a silent broker.
+/// </summary>
+internal class NoProbeRounds(ControllerSettings settings) : Controller(settings), IModelExempt
+{
+    protected override Step<ControllerState, Replication.Controllers.Effect> OnProbeRoundEnds(ControllerState s) =>
+        new(s, [new Replication.Controllers.SetAlarm(new ProbeRoundEnds(), Settings.ProbeRoundMs)]);
+}
+
+/// <summary>
+/// Bug E34: a partition counts as stuck only after its ISR has shrunk. But a leader that no producer reaches never
+/// shrinks its ISR.
+/// </summary>
+internal class IdleLeaderStays(ControllerSettings settings) : Controller(settings), IModelExempt
+{
+    protected override bool IsStuck(ControllerState s, PartitionId id, PartitionView view) =>
+        base.IsStuck(s, id, view) && view.State!.Isr.Count < MinInsyncReplicas(s, id.Topic);
+}
+
+/// <summary>
 /// Bug E27: a controller with very many partitions puts off its other work while any broker has a backlog of requests.
 /// A silent broker keeps its backlog, so no new partition gets a leader.
 /// </summary>

@@ -135,6 +135,10 @@ public static partial class ZooBugs
             Entries.Cluster("cluster-new",
                 rules => Cluster(rules, brokers: 2, controllers: 1) with { CreatesTopicLater = true }),
             ByExplorer, "CTRL-INV-24"),
+        new("E33", "CTRL-REACH-3", "A controller notices refused connections, but no unanswered probes.",
+            [typeof(NoProbeRounds)], HalfDeadWorlds.Reach, BySimulation, "CTRL-TIME-1"),
+        new("E34", "CTRL-REACH-5", "A controller that nobody reaches keeps the partitions whose ISR is full.",
+            [typeof(IdleLeaderStays)], TimedClusterWorlds.LostLeader, ByExplorer, "CTRL-TIME-1"),
     ];
 
     private static ZooBug[] Groups() =>

@@ -26,7 +26,7 @@ public class TimedClusterTests
     }
 
     [Theory, Trait("Tier", "Full")]
-    [InlineData(typeof(KeepsIdleLeaders), "CTRL-TIME-1"), InlineData(typeof(NeverRetries), "CTRL-TIME-1")]
+    [InlineData(typeof(NeverRetries), "CTRL-TIME-1")]
     [InlineData(typeof(NeverAnnounces), "CTRL-TIME-1")]
     public void Model_checking_finds_bugs_that_leave_a_partition_unavailable_for_writes(Type wrong, string property) =>
         Assert.Equal(property, BrokenBy(Rules.Correct.With(wrong)));
@@ -38,9 +38,6 @@ public class TimedClusterTests
         var found = world.Explore(variant, seed: 0, new()).Violation;
         return found is null ? null : world.Unguarded(variant).Replay(found.Moves).Broken?.Invariant;
     }
-
-    private sealed class KeepsIdleLeaders(ControllerSettings settings)
-        : Controller(settings with { ReplacesIdleLeaders = false });
 
     private sealed class NeverAnnounces(ControllerSettings settings) : Controller(settings)
     {

@@ -219,6 +219,7 @@ public sealed partial class ControllerHost
                 break;
             case Activate activate:
                 _log.LogInformation("this broker is now the controller, in epoch {Epoch}", activate.ControllerEpoch);
+                if (_links.ProbeRoundMs > 0) _core.Post(new ProbingStarted());
                 break;
             case Resign resign:
                 _log.LogInformation("this broker is not the controller: {Why}", resign.Why);

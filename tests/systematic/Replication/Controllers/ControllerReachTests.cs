@@ -79,16 +79,15 @@ public class ControllerReachTests
         Assert.Equal(Three, State.Leader);
     }
 
-    [Theory, Trait("Rule", "CTRL-REACH-4"), InlineData(true, 2), InlineData(false, 3)]
-    public void A_silent_leader_is_replaced_as_soon_as_enough_of_its_silent_followers_answer_again(
-        bool replacesIdleLeaders, int leader)
+    [Fact, Trait("Rule", "CTRL-REACH-4")]
+    public void A_silent_leader_is_replaced_as_soon_as_enough_of_its_silent_followers_answer_again()
     {
-        _cluster = WithTopic(minInSync: 2, replacesIdleLeaders, brokers: 4);
+        _cluster = WithTopic(minInSync: 2, brokers: 4);
         Rounds(5, new BrokerId(4));
         Assert.Equal(Three, State.Leader);
 
         Answer(Two);
-        Assert.Equal(leader, State.Leader.Value);
+        Assert.Equal(Two, State.Leader);
     }
 
     [Fact, Trait("Rule", "CTRL-REACH-5")]
@@ -111,13 +110,12 @@ public class ControllerReachTests
     }
 
     [Theory, Trait("Rule", "CTRL-REACH-5")]
-    [InlineData(new[] { 1, 2, 3 }, new[] { 2, 3 }, true, 2), InlineData(new[] { 1, 2, 3 }, new[] { 2, 3 }, false, 1)]
-    [InlineData(new[] { 1, 2, 3 }, new[] { 2 }, true, 1), InlineData(new[] { 1, 2 }, new[] { 2, 3 }, true, 1)]
-    [InlineData(new[] { 3, 2, 1 }, new[] { 1, 2 }, true, 3)]
+    [InlineData(new[] { 1, 2, 3 }, new[] { 2, 3 }, 2), InlineData(new[] { 1, 2, 3 }, new[] { 2 }, 1)]
+    [InlineData(new[] { 1, 2 }, new[] { 2, 3 }, 1), InlineData(new[] { 3, 2, 1 }, new[] { 1, 2 }, 3)]
     public void Only_the_controller_loses_a_partition_with_a_full_ISR_and_only_if_two_followers_do_not_reach_it(
-        int[] replicas, int[] complaining, bool replacesIdleLeaders, int leader)
+        int[] replicas, int[] complaining, int leader)
     {
-        _cluster = WithTopic(minInSync: 1, replacesIdleLeaders, replicas);
+        _cluster = WithTopic(minInSync: 1, replicas);
         if (replicas.Length > 2) _cluster.SetIsr([.. replicas.Take(2).Order()]);
         (_complainers, _unreached) = ([.. complaining.Select(id => new BrokerId(id))], new(replicas[0]));
         Rounds(2, One, Two, Three);
@@ -151,6 +149,29 @@ public class ControllerReachTests
         Assert.Equal((One, 2), (_cluster.Active.Id, _cluster.Active.State.Epoch));
     }
 
+    [Fact, Trait("Rule", "CTRL-REACH-3")]
+    public void ProbingStarted_starts_a_round_only_at_the_active_controller()
+    {
+        Give(One, new ProbingStarted());
+        Give(Two, new ProbingStarted());
+        Assert.Contains(new SetAlarm(new ProbeRoundEnds(), 2500), _cluster.Nodes[One].Host.Timers);
+        Assert.Empty(_cluster.Nodes[Two].Host.Timers);
+    }
+
+    [Theory, Trait("Rule", "CTRL-REACH-3"), InlineData(null), InlineData(0), InlineData(1000)]
+    public void A_host_that_never_probes_gets_only_public_alarms_and_keeps_its_controller(int? roundMs)
+    {
+        _cluster = new(settings: settings => settings with { ProbeRoundMs = roundMs ?? settings.ProbeRoundMs });
+        _cluster.StartAll();
+        for (var round = 0; round <= Controller.PatientRounds; round++)
+        {
+            Assert.DoesNotContain(_cluster.Active.Host.Alarms, alarm => !alarm.GetType().IsPublic);
+            _cluster.FireAlarms();
+            _cluster.Run();
+        }
+        Assert.Equal((One, 1), (_cluster.Active.Id, _cluster.Active.State.Epoch));
+    }
+
     private void LoseFollowers(BrokerId[] complaining)
     {
         _complainers = complaining;
@@ -158,11 +179,9 @@ public class ControllerReachTests
         _cluster.Run();
     }
 
-    private static SmallCluster WithTopic(
-        int minInSync, bool replacesIdleLeaders = true, int[]? replicas = null, int brokers = 3)
+    private static SmallCluster WithTopic(int minInSync, int[]? replicas = null, int brokers = 3)
     {
-        var cluster = new SmallCluster(brokers, settings: settings =>
-            settings with { MinInsyncReplicas = minInSync, ReplacesIdleLeaders = replacesIdleLeaders });
+        var cluster = new SmallCluster(brokers, settings: settings => settings with { MinInsyncReplicas = minInSync });
         cluster.StartAll();
         cluster.Create(SmallCluster.Topic("t", [], replicas ?? [3, 2, 1]));
         return cluster;
