@@ -18,6 +18,7 @@ internal sealed partial class ClockedPartition
     {
         AutoLeaderRebalance = false,
         MinInsyncReplicas = MinInSync,
+        ProbeRoundMs = ControllerSettings.ProbeRoundMsFor(LagMs),
         RetryMs = RetryMs,
     });
 
@@ -77,11 +78,20 @@ internal sealed partial class ClockedPartition
             case SessionEnd end: EndSession(end.Node); break;
             case Replicas.WriteIsr write: StoreIsr(from, write); break;
             case Replicas.ReadState read: Respond(from, new Replicas.StateRead(read.LeaderEpoch, Stored)); break;
+            case ProbeRoundEnds end: ProbeAndEndRound(end); break;
             case Alarm alarm: Give(Control, new AlarmFired(alarm)); break;
             case Input input: Give(Control, input); break;
         }
         TakeInputs();
         Narrate(before, Stored!);
+    }
+
+    /// <summary>Probes take no time, and the diagram leaves them out. A killed broker is silent.</summary>
+    private void ProbeAndEndRound(ProbeRoundEnds end)
+    {
+        foreach (var broker in _controller.Connections.Where(broker => Reaches(Control, NodeOf(broker.Id))))
+            Give(Control, new ProbeAnswered(broker.Id, broker.Epoch, this[NodeOf(broker.Id)].Unreached));
+        Give(Control, new AlarmFired(end));
     }
 
     private void OnHeartbeat(int node)
@@ -157,6 +167,7 @@ internal sealed partial class ClockedPartition
         var step = _controller.Take(ControllerCore, input);
         _controller = step.Node with { Timers = [] };
         Raise(step.Judge([]));
+        if (step.Activates) Give(Control, new ProbingStarted());
         foreach (var (alarm, afterMs) in step.Node.Timers) SetTimer(Control, alarm, afterMs);
         foreach (var (to, request) in step.ToBrokers)
             if (request is UpdateMetadata) Give(Control, new Answered(to, request.BrokerEpoch, ErrorCode.None, []));

@@ -176,7 +176,13 @@ internal sealed partial class ClockedPartition : ClockedCluster
         var was = this[node];
         var step = new ReplicaNode(was.State, was.Disk).Take(Cores[node - FirstBroker], input, arriving);
         var (state, disk) = step.Node;
-        this[node] = was with { State = state, Disk = disk with { Flushed = disk.End } };
+        var unreached = input switch
+        {
+            LeaderUnreachable lost when lost.LeaderEpoch == state.Partition?.LeaderEpoch => [state.Partition.Leader],
+            FetchAnswered or EpochEndAnswered => BrokerSet.Empty,
+            _ => was.Unreached,
+        };
+        this[node] = was with { State = state, Disk = disk with { Flushed = disk.End }, Unreached = unreached };
         Raise(step.Judge([]));
         Narrate(node, was, this[node]);
         foreach (var alarm in step.Node.Timers)
@@ -268,6 +274,9 @@ internal sealed partial class ClockedPartition : ClockedCluster
     {
         /// <summary>The fetches that wait for news.</summary>
         public ImmutableArray<FetchReceived> Held { get; init; } = [];
+
+        /// <summary>The leader that this broker's last request has failed to reach, if any.</summary>
+        public BrokerSet Unreached { get; init; } = BrokerSet.Empty;
 
         /// <summary>The high watermark that each broker was last told.</summary>
         public ImmutableArray<long> Told { get; init; } = [0, 0, 0];
