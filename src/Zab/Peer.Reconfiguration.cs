@@ -114,14 +114,16 @@ public partial class Peer
             var noted = s with { FixedPeers = s.FixedPeers.SymmetricExcept([from]) };
             return OnMembersHeard(noted, from, m) with { Ignored = null };
         }
-        if (m.Members is null || m.Members.Founders.SetEquals(MembersOf(s).Founders))
-            return OnVoteOrQuestion(s, from, m);
+        if (m.Members is null || HasSameFounders(s, m)) return OnVoteOrQuestion(s, from, m);
         if (!m.HasAcceptedEpoch) return OnObserverAsks(s, from, m);
         if (s.Durable.HasPast || s.Phase != Phase.Election) return Ignore(s, "the sender is of another ensemble");
 
         return Write(s with { Ballots = s.Ballots.Clear().Add(from, m) }, new AdoptFounders(m.Members.Founders))
             .Then(n => StartRound(n, n.Round));
     }
+
+    private bool HasSameFounders(NodeState s, Notification m) =>
+        m.Members?.Founders.SetEquals(MembersOf(s).Founders) == true;
 
     /// <summary>Returns the addresses of this server and of the peers that it should connect to.</summary>
     [Rule("ZAB-RECONF-9")]

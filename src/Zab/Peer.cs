@@ -57,6 +57,7 @@ public partial class Peer(PeerSettings settings)
         Commit m => OnCommit(s, from, m),
         Ping => OnPing(s, from),
         Pong => OnPong(s, from),
+        Notification m when HasSameFounders(s, m) && !s.FixedPeers.Contains(from) => OnVoteOrQuestion(s, from, m),
         Notification m => OnMembersHeard(s, from, m),
         CEpoch m when IsOutsider(s, from) => OnObserverJoins(s, from, m),
         CEpoch m => OnCEpoch(s, from, m),

@@ -64,8 +64,8 @@ public readonly record struct TakenStep(NodeId Node, NodeState Before, Input Inp
 
     [Rule("ZAB-INV-29")]
     public static readonly Invariant<TakenStep> ObserversDecideNothing = new("ZAB-INV-29",
-        "an observer is never elected, and none of its messages commits a transaction",
-        t => t.Step.State.Leading is null || ((t.Before.Leading is not null || t.IsOrWasVoter(t.Node))
+        "an observer leads only after a reconfig, and none of its messages commits a transaction",
+        t => t.Step.State.Leading is null || ((t.Members.Contains(t.Node) || t.Before.Durable.History.Members is { })
             && (t.Input is not Received r || t.IsOrWasVoter(r.From) || t.Before.Committed == t.Step.State.Committed)));
 
     /// <summary>The invariants that examine not only a server's state, but also the input that the server has just

@@ -10,7 +10,8 @@ namespace Reference.Checking.Fairness;
 /// <param name="variants">The number of recovery scenarios that can be tried from each state.</param>
 public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>> recover, int variants)
    
-    : IWorld<Recovering<TWorld>>, IDiffersFromServers, IPlayable<Recovering<TWorld>>, IEndsQuietly where TWorld : class, IWorld<TWorld>
+    : IWorld<Recovering<TWorld>>, IDiffersFromServers, IPlayable<Recovering<TWorld>>, IEndsQuietly
+    where TWorld : class, IWorld<TWorld>
 {
     private static readonly int FaultsStop = TWorld.Kinds.Count;
 

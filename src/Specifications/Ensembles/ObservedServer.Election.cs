@@ -19,7 +19,8 @@ internal sealed partial class ObservedServer
 
     /// <summary>Whether this server and all others have said that they never accepted an epoch.</summary>
     private bool IsNew => Written.AcceptedEpoch == 0
-        && Links.Values.Count(link => link.IsMember && link.Heard?.HasAcceptedEpoch == false) == setup.Members.Count - 1;
+        && Links.Values.Count(link => link.IsMember && link.Heard?.HasAcceptedEpoch == false)
+            == setup.Members.Count - 1;
 
     /// <summary>An observer without a leader must say that it can't be elected.</summary>
     private Standing Stands => State.Leader is null && !IsMember(Self) ? Standing.Joining : State.Standing;

@@ -35,7 +35,7 @@ public sealed record ProducerSetup(int Records, int Breaks, int Refusals, int Fa
 /// numbers, so that they wrap around in the second batch. A batch is acknowledged when the follower has copied it. If
 /// the follower becomes leader, the batches that it hasn't copied are lost. A restarted leader rebuilds the producer's
 /// state from the log.</remarks>
-public sealed partial record ProducerWorld : IWorld<ProducerWorld>
+public sealed partial record ProducerWorld : IWorld<ProducerWorld>, IDiffersFromServers
 {
     private const long ProducerId = 1;
     private const int Send = 0, Deliver = 1, DeliverLate = 2, Copy = 3, Break = 4, Refuse = 5, FailOver = 6,
@@ -84,6 +84,8 @@ public sealed partial record ProducerWorld : IWorld<ProducerWorld>
     /// <inheritdoc/>
     /// <remarks>The list is empty, because <see cref="Tell"/> describes each event on demand.</remarks>
     public IReadOnlyList<string> Trail => [];
+
+    IEnumerable<string> IDiffersFromServers.Differences => Unchecked.If(!_setup.KnowsConnections, "REPL-IDEM-8");
 
     /// <inheritdoc/>
     public void Moves(List<Move> moves)

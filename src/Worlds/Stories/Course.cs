@@ -35,9 +35,9 @@ public static class Course
                 Until("Server 1 applies 1.1")),
             new("Now server 1 dies. The other two are still a quorum, so the next write is committed just as fast.",
                 Until("Server 1 is killed", Kill.At(1)), Until("Server 2 applies 1.2", Write.At())),
-            new("When server 2 dies too, the leader is alone. It saves 1.3, but can't commit it, so 1.3 stays beyond "
-                + "the bar. ZooKeeper would rather stop than promise what it may not keep.",
-                Until("Server 2 is killed", Kill.At(2)), Until("Server 3 saves 1.3", Write.At())),
+            new("When server 2 is cut off, the leader is alone. It saves 1.3, but can't commit it, so 1.3 stays "
+                + "beyond the bar. ZooKeeper would rather stop than promise what it may not keep.",
+                Until("Server 2 is cut off", CutOff.At(2)), Until("Server 3 saves 1.3", Write.At())),
         ],
         Question = "What is a quorum, and why is it enough?",
         Answer = "A quorum is more than half of the servers. Any two quorums share a server, so whichever quorum "

@@ -8,8 +8,6 @@ internal static class Given
 {
     public static readonly NodeId One = new(1), Two = new(2), Three = new(3);
 
-    public static readonly MemberConfig Voters = new([One, Two, Three]);
-
     public static readonly Payload Text = new("text"u8.ToArray());
 
     public static Zxid Z(int epoch, uint counter) => Zxid.Of(epoch, counter);
@@ -36,7 +34,13 @@ internal static class Given
 
     public static Input Votes(this NodeId from, NodeId candidate, int round = 1, Standing standing = Standing.Looking,
         int epoch = 0, Zxid last = default) =>
-        from.Sends(new Notification(new(candidate, epoch, last), round, standing) { Members = Voters });
+        from.Sends(Ballot(new(candidate, epoch, last), round, standing));
+
+    /// <summary>A candidate with an id above 3 belongs to an ensemble of five.</summary>
+    public static Notification Ballot(Vote vote, int round, Standing standing) => new(vote, round, standing)
+    {
+        Members = new(vote.Candidate.Value > 3 ? [One, Two, Three, new(4), new(5)] : [One, Two, Three]),
+    };
 
     /// <summary>Builds the state of a server that is electing a leader, and is connected to the other two servers of
     /// its three-server ensemble.</summary>

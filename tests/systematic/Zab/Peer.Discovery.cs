@@ -112,7 +112,7 @@ public class PeerDiscoveryTests
         var leading = five.After(Peer.Recover(Durable.New), new Started(), new Connected(One), new Connected(Two),
             One.Votes(new(5)), Two.Votes(new(5))).State;
         var asked = five.After(leading, One.Sends(new CEpoch(0)), Two.Sends(new CEpoch(0)), new Persisted(1),
-            One.Sends(Promise)).State;
+            new Connected(Three), Three.Sends(new CEpoch(0)), One.Sends(Promise)).State;
         var again = five.After(asked, new Disconnected(One), new Connected(One), One.Sends(new CEpoch(1)),
             One.Sends(Promise)).State;
         Assert.Equal(Phase.Discovery, again.Phase);

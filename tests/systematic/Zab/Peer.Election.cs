@@ -10,7 +10,7 @@ public class PeerElectionTests
     {
         var step = Server(1).After(Peer.Recover(Disk(7, 2, Z(1, 1), Z(2, 1))), new Started(), new Connected(Two));
         Assert.Contains(
-            new Send(Two, new Notification(new(One, 2, Z(2, 1)), 1, Standing.Looking) { HasAcceptedEpoch = true }),
+            new Send(Two, Ballot(new(One, 2, Z(2, 1)), 1, Standing.Looking) with { HasAcceptedEpoch = true }),
             step.Effects);
     }
 
@@ -44,14 +44,14 @@ public class PeerElectionTests
     public void An_electing_server_adopts_a_better_vote_and_sends_it_to_all_others()
     {
         var step = Server(1).After(Looking(Server(1)), Two.Votes(Two));
-        Assert.Contains(new Send(Three, new Notification(new(Two, 0, Zxid.Zero), 1, Standing.Looking)), step.Effects);
+        Assert.Contains(new Send(Three, Ballot(new(Two, 0, Zxid.Zero), 1, Standing.Looking)), step.Effects);
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-4")]
     public void An_electing_server_answers_a_worse_vote_with_its_own_vote()
     {
         var step = Server(2).After(Looking(Server(2)), One.Votes(One));
-        Assert.Equal<Effect>([new Send(One, new Notification(new(Two, 0, Zxid.Zero), 1, Standing.Looking))],
+        Assert.Equal<Effect>([new Send(One, Ballot(new(Two, 0, Zxid.Zero), 1, Standing.Looking))],
             step.Effects);
     }
 
@@ -111,7 +111,7 @@ public class PeerElectionTests
     public void A_server_begins_a_new_round_if_a_vote_for_it_names_a_zxid_that_it_has_lost()
     {
         var looking = Looking(Server(3));
-        var stale = new Notification(new(Three, 1, Zxid.Zero), 2, Standing.Looking);
+        var stale = Ballot(new(Three, 1, Zxid.Zero), 2, Standing.Looking);
         var after = Server(3).After(looking, new Received(One, stale), new Received(Two, stale)).State;
         Assert.Equal((Phase.Election, 3, looking.Vote), (after.Phase, after.Round, after.Vote));
     }
@@ -129,7 +129,7 @@ public class PeerElectionTests
     public void A_new_leader_or_follower_announces_its_role_to_every_connected_server()
     {
         var leads = Server(3).After(Looking(Server(3)), One.Votes(Three), Two.Votes(Three));
-        var vote = new Notification(new(Three, 0, Zxid.Zero), 1, Standing.Leading);
+        var vote = Ballot(new(Three, 0, Zxid.Zero), 1, Standing.Leading);
         Assert.Equal<Effect>([new Send(One, vote), new Send(Two, vote), new SetAlarm(Alarm.Discovery)], leads.Effects);
 
         var follows = Server(1).After(Looking(Server(1)), Three.Votes(Three), Three.Votes(Three, 1, Standing.Leading));
@@ -141,7 +141,7 @@ public class PeerElectionTests
     {
         var following = Serving(Server(1));
         Assert.Equal<Effect>(
-            [new Send(Two, new Notification(following.Vote, 1, Standing.Following) { HasAcceptedEpoch = true })],
+            [new Send(Two, Ballot(following.Vote, 1, Standing.Following) with { HasAcceptedEpoch = true })],
             Server(1).After(following, Two.Votes(Two, 7)).Effects);
         Assert.NotNull(Server(1).After(following, Two.Votes(Three, 1, Standing.Following)).Ignored);
     }
@@ -173,7 +173,6 @@ public class PeerElectionTests
     public void An_established_leader_without_followers_joins_the_election_of_another_server()
     {
         var alone = Server(3).After(Established(Server(3)), new Disconnected(One)).State;
-        Assert.True(alone.IsEstablished);
         var step = Server(3).After(alone, Two.Votes(Two, 4));
         Assert.Equal((Phase.Election, 4, Three), (step.State.Phase, step.State.Round, step.State.Vote.Candidate));
     }

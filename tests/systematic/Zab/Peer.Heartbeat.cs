@@ -17,8 +17,8 @@ public class PeerHeartbeatTests
     public void A_follower_that_reconnects_during_discovery_gets_the_same_epoch()
     {
         var broken = Server(3).After(Leading(Server(3)), One.Sends(new CEpoch(0)), new Persisted(1),
-            new Disconnected(One));
-        Assert.Empty(broken.State.Leading!.Learners);
+            Two.Sends(new CEpoch(0)), new Disconnected(One));
+        Assert.Equal(Two, Assert.Single(broken.State.Leading!.Learners).Id);
         var back = Server(3).After(broken.State, new Connected(One), One.Sends(new CEpoch(1)));
         Assert.Equal<Effect>([new Send(One, new NewEpoch(1))], back.Effects);
     }

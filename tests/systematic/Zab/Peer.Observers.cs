@@ -10,28 +10,31 @@ public class ObserverTests
     private static readonly NodeId Four = new(4);
 
     [Fact, Trait("Rule", "ZAB-OBS-1")]
-    public void An_observer_delivers_every_transaction()
+    public void An_observer_earns_a_vote_by_an_empty_transaction_and_delivers_every_transaction()
     {
         var ensemble = new ScriptedEnsemble(observers: 1).Start(1, 2, 3, 4).Run();
 
         ensemble.Propose(ensemble.Leader, "a");
         ensemble.Run();
 
-        Assert.Equal([Z(1, 1)], ensemble.Applied(4));
+        Assert.Equal([Z(1, 1), Z(1, 2)], ensemble.Applied(4));
+        Assert.True(ensemble[4].HasVote);
     }
 
     [Fact, Trait("Rule", "ZAB-OBS-1")]
     public void One_of_three_voters_and_two_observers_are_not_a_quorum()
     {
         var ensemble = new ScriptedEnsemble(observers: 2).Start(1, 2, 3, 4, 5).Run();
-        ensemble.Kill(1);
-        ensemble.Kill(2);
+        var applied = ensemble.Applied(3);
+        ensemble.HoldDisk(1);
+        ensemble.HoldDisk(2);
 
         ensemble.Propose(3, "a");
         ensemble.Run();
-        Assert.Empty(ensemble.Applied(3));
+        Assert.Equal(applied, ensemble.Applied(3));
 
-        ensemble.Fire(3, Alarm.QuorumCheck);
+        ensemble.Kill(1);
+        ensemble.Kill(2);
         ensemble.Run();
         Assert.All([3, 4, 5], id => Assert.Equal(Phase.Election, ensemble[id].Phase));
     }
@@ -48,7 +51,7 @@ public class ObserverTests
         ensemble.Run().LoseDisk(4);
         ensemble.Start(4).Run();
 
-        Assert.Equal([Z(1, 1), Z(2, 1)], ensemble.Applied(4));
+        Assert.Equal([Z(1, 1), Z(1, 2), Z(2, 1), Z(2, 2)], ensemble.Applied(4));
     }
 
     [Fact, Trait("Rule", "ZAB-OBS-2")]

@@ -77,6 +77,7 @@ public class PeerTests
         run.Cut(2, 3);
         run.Propose(3, "lost");
         run.Fire(3, Alarm.QuorumCheck);
+        run.Fire(3, Alarm.QuorumCheck);
         run.Run();
         Assert.Equal(2, run.Leader);
         run.Propose(2, "b");

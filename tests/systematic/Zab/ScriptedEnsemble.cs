@@ -73,7 +73,8 @@ internal sealed class ScriptedEnsemble
         _world = _world with { Servers = _world.Servers.SetItem(id - 1, ZabServer.With(Durable.Empty)) };
     }
 
-    /// <summary>Breaks the link between two servers until the test calls <see cref="Heal"/>.</summary>
+    /// <summary>Breaks the link between two servers until the test calls <see cref="Heal"/>. A leader doesn't notice
+    /// that.</summary>
     public void Cut(int a, int b)
     {
         var (low, high) = (Math.Min(a, b) - 1, Math.Max(a, b) - 1);
@@ -127,6 +128,8 @@ internal sealed class ScriptedEnsemble
     {
         List<Move> moves = [];
         _world.Moves(moves);
+        moves.RemoveAll(m => m.Kind == ZabMoves.Deliver && this[m.Owner + 1].IsEstablished
+            && _cut.Contains((Math.Min(m.Owner, m.Other), Math.Max(m.Owner, m.Other))));
         return moves;
     }
 
