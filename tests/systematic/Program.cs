@@ -21,6 +21,7 @@ var root = new RootCommand("Ties rules, code and tests together, writes the gene
     StatesCommand.Make(),
     ScriptCommand.Make(),
     RunsCommand.Make(),
+    GapsCommand.Make(),
 };
 var parsed = root.Parse(args);
 var exit = parsed.Invoke();

@@ -11,7 +11,7 @@ namespace Reference.Site.Spec;
 /// simulated run that goes wrong without the rule.</summary>
 /// <param name="runs">The saved runs.</param>
 /// <param name="code">The C# members that implement each rule.</param>
-/// <param name="gaps">For some rules, the reason why simulations find no error when the rule is switched off.</param>
+/// <param name="gaps">The methods of each rule that can be switched off unnoticed.</param>
 internal sealed partial class RuleHtml(
     BrokenRuns runs, ILookup<string, CodeExcerpt> code, IReadOnlyDictionary<string, string> gaps)
 {
@@ -52,8 +52,8 @@ internal sealed partial class RuleHtml(
 
     private string WhyNoRun(SpecRule rule)
     {
-        if (gaps.TryGetValue(rule.Id, out var reason))
-            return Html(Parse($"No saved run breaks without this rule. {reason}"));
+        if (gaps.TryGetValue(rule.Id, out var methods))
+            return Html(Parse($"No saved run breaks without this rule. No check notices a wrong {methods}."));
         if (IsInvariant(rule)) return "<p>No saved run of a known bug ends by breaking this invariant.</p>";
         if (!code[rule.Id].Any(member => SimulatedProjects.Contains(member.File.Split('/')[1])))
             return "<p>There is no run to play, because this rule's code is outside the simulated state machines.</p>";

@@ -24,7 +24,8 @@ public static class Mutants
         if (mutant is not null
             && ZooBugs.All.Concat(ZooBugs.HarmlessChanges).FirstOrDefault(known => known.Id == mutant) is { } bug)
             return StageOf(bug, world, invariant);
-        var entry = WorldCatalog.Find(world) ?? ZooBugs.All.FirstOrDefault(known => known.World == world)?.Simulation;
+        var entry = WorldCatalog.Find(world) ?? ZooBugs.All.FirstOrDefault(known => known.World == world)?.Simulation
+            ?? WorldCatalog.Others.FirstOrDefault(other => other.Name == world);
         return entry is null ? null : StageOf(entry, mutant, invariant);
     }
 

@@ -60,8 +60,8 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
     public static NaiveForm? Find(string id, IEnumerable<Type>? cores = null) =>
         id.Split('/') is [var rule, _, _] ? Of(rule, cores).FirstOrDefault(f => f.Id == id) : null;
 
-    /// <summary>The types of all state machines that run in at least one simulation.</summary>
-    public static ImmutableArray<Type> Cores => [.. WorldCatalog.All.SelectMany(w => w.Cores).Distinct()];
+    /// <summary>The types of all state machines whose rules can be replaced.</summary>
+    public static ImmutableArray<Type> Cores => [.. WorldCatalog.All.SelectMany(w => w.Cores).Union(CoreCatalog.All)];
 
     /// <summary>Generates a subclass of <c>parent</c> that injects this deliberate bug by overriding one protocol rule.
     /// The parent class may already contain other injected bugs.</summary>

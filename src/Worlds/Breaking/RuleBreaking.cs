@@ -91,8 +91,7 @@ public static partial class RuleBreaking
     {
         foreach (var bug in tryKnownBugs ? BugsOf(rule, specText) : [])
             if (bug.Search(seed, Effort.Default).Found is { } found)
-                return new($"bug {bug.Id}, {bug.Name}", bug.World,
-                    Counterexample.Of(bug.Stage, bug.Stage.Shrink(found), "break"), null);
+                return DetectionOf(bug.Stage, found);
 
         Detection? goal = null;
         var undetected = new List<Stage>();
@@ -102,6 +101,7 @@ public static partial class RuleBreaking
             {
                 if (goal is not null && goalIsEnough) return goal;
                 var stage = world.Make(Rules.Correct.With(form.Subclass), [], form.Id);
+                if (!CanStart(stage)) continue;
                 var result = stage.Simulate(seed, quickRuns);
                 if (result.Found is { } found) return DetectionOf(stage, found);
                 if (LostGoalOf(result, BaselineOf(world, seed, quickRuns)) is { } lost)
@@ -113,6 +113,7 @@ public static partial class RuleBreaking
             foreach (var world in WorldsOf(form).Where(w => w.Name == SlowWorld))
             {
                 var stage = world.Make(Rules.Correct.With(form.Subclass), [], form.Id);
+                if (!CanStart(stage)) continue;
                 if (stage.Simulate(seed, Math.Max(10, runs / 50)).Found is { } found) return DetectionOf(stage, found);
             }
         foreach (var stage in undetected)
@@ -134,10 +135,23 @@ public static partial class RuleBreaking
             foreach (var form in NaiveForm.Of(rule, world.Cores))
             {
                 var stage = world.Make(Rules.Correct.With(form.Subclass), [], form.Id);
-                if (stage.Simulate(seed, runs).Found is { Broken.Invariant: not Thrown.InvariantId } found)
-                    return (stage, found);
+                if (CanStart(stage) && stage.Simulate(seed, runs).Found is { } found
+                    && found.Broken.Invariant != Thrown.InvariantId) return (stage, found);
             }
         return null;
+    }
+
+    private static bool CanStart(Stage stage)
+    {
+        try
+        {
+            stage.Replay([]);
+            return true;
+        }
+        catch (InvalidDataException)
+        {
+            return false;
+        }
     }
 
     /// <summary>Lets the proved model judge a rule's simple wrong forms, in the worlds of that rule's known bugs. It
@@ -161,8 +175,10 @@ public static partial class RuleBreaking
         WorldCatalog.All.Where(w => w.Cores.Contains(form.Core));
 
     internal static Detection DetectionOf(Stage stage, Finding found) =>
-        new(NaiveForm.Find(stage.Mutant!)!.About, stage.World,
-            Counterexample.Of(stage, stage.Shrink(found), "break"), null);
+        new(About(stage.Mutant!), stage.World, Counterexample.Of(stage, stage.Shrink(found), "break"), null);
+
+    private static string About(string mutant) =>
+        NaiveForm.Find(mutant)?.About ?? $"bug {mutant}, {ZooBugs.Find(mutant)!.Name}";
 
     /// <summary>Returns a goal, such as "a transaction is committed", that simulated runs reach often with the correct
     /// code but never with the faulty code. Returns null if there is no such goal.</summary>

@@ -65,19 +65,10 @@ public static class ExploredWorlds
             "ZAB with elections: 1 voter that adds an empty server or hands over to it, 2 rounds, 2 wins, 1 change or "
             + "proposal, 1 crash",
             EnsembleWorlds.Full(servers: 2).Changing(founders: 1, [1, 2], [2]) with { Wins = 2 }),
-        ExploredWorld.Of("reconfig-files",
-            "the ports and config file of 1 voter: 2 reconfig requests, and 2 times a kill, wiped data or a copy",
-            () => new ConfigFileWorld((zab, settings) => new(zab, settings), requests: 2, faults: 2)),
-        ExploredWorld.Of("edited-files",
-            "edited server.N lines: in any order of restarts, 3 voters become 1, or 1 becomes 3 with 1 write, kill "
-            + "or wiped server",
-            () => new EditedFilesWorld(new FileEdit([1, 2, 3], [1]), new([1], [1, 2, 3]) { Surprises = 1 })),
-        ExploredWorld.Of("read-only",
-            "a server that becomes read-only: 1 client, 2 connections, 2 requests, 2 faults",
-            () => ReadOnlyWorld.Start(settings => new(settings))),
-        ExploredWorld.Of("ttl-quota",
-            "a leader with a time to live and a hard quota: 3 pipelined writes, 2 clock ticks, 1 election",
-            () => TtlQuotaWorld.Start(settings => new(settings))),
+        WithoutReductions(SmallCoreWorlds.ConfigFiles),
+        WithoutReductions(SmallCoreWorlds.EditedFiles),
+        WithoutReductions(SmallCoreWorlds.ReadOnly),
+        WithoutReductions(SmallCoreWorlds.TtlQuota),
         Of("isr-small",
             "a partition with an oracle as controller: 3 replicas, min.insync.replicas=2, 2 leader epochs, "
             + "1 record, the ISR shrinks once and expands once",
@@ -111,9 +102,7 @@ public static class ExploredWorlds
             "a partition of 3 replicas whose first leader is Kafka's: 3 leader epochs, 1 record, Kafka is killed or "
                 + "another broker loses power, the ISR shrinks once and expands once",
             PartitionWorlds.Mixed(kafka: 1, epochs: 3, records: 1, crashes: 1)) with { IsLong = true },
-        Of("mixed-report",
-            "a partition of 2 replicas under either controller: 4 leader epochs, 1 record, 1 power loss that Kafka's "
-                + "may overlook, 1 killed broker, the ISR shrinks once and expands once",
+        Of("mixed-report", SmallCoreWorlds.MixedReport.About,
             PartitionWorlds.Overlooking(epochs: 4)) with { IsLong = true },
         Of("cluster-2",
             "a partition with real controllers: 2 replicas, 2 controllers, 1 expired session, 1 record",
@@ -182,12 +171,8 @@ public static class ExploredWorlds
             + "1 power loss",
             MoveWorlds.Drain()) with { IsLong = true },
         .. TimedClusterWorlds.Explored,
-        ExploredWorld.Of("orders",
-            "a broker admits the requests of controllers: a topic is deleted and created again, 2 faults",
-            () => new OrderWorld(new(new()), faults: 2)),
-        ExploredWorld.Of("joining",
-            "a broker checks its ensemble: 2 ensembles, 6 mistakes of an operator",
-            () => new JoiningWorld(new(), faults: 6)),
+        WithoutReductions(SmallCoreWorlds.Orders),
+        WithoutReductions(SmallCoreWorlds.Joining),
         ExploredWorld.Of("disks", DiskWorld.About, () => new DiskWorld(Rules.Correct)),
         Of("isr-controller",
             "a partition with real controllers: 3 replicas, min.insync.replicas=2, 2 controllers, 1 expired "
@@ -309,6 +294,9 @@ public static class ExploredWorlds
 
     /// <summary>The simulations that take at most a few minutes to explore.</summary>
     public static ImmutableArray<ExploredWorld> Short => [.. All.Where(w => !w.IsLong)];
+
+    private static ExploredWorld WithoutReductions(WorldEntry world) =>
+        world.ToExplored() with { MakeUnreduced = null };
 
     /// <summary>Creates the catalog entry for a simulated ZAB ensemble.</summary>
     private static ExploredWorld Of(string name, string about, ZabSetup setup) => Reducible(name, about, setup.Servers,

@@ -13,8 +13,7 @@ using Server = Reference.Coordination.Server;
 
 namespace Reference.Worlds.Catalog;
 
-/// <summary>The main catalog of simulations that are tested with random runs. Additional simulations of recovery from
-/// faults are in <see cref="ProgressChecks.Recoveries"/>.</summary>
+/// <summary>The main catalog of simulations that are tested with random runs.</summary>
 /// <remarks>Most known bugs run in these simulations, or in smaller forms of them.</remarks>
 public static class WorldCatalog
 {
@@ -81,6 +80,14 @@ public static class WorldCatalog
         .. ServiceWorlds.All.Keys.Select(Service),
         .. TransactionWorlds.Walked,
         .. AclWorlds.Walked,
+    ];
+
+    /// <summary>The other worlds for random runs. Unlike the main ones, they needn't be playable on the web page.
+    /// </summary>
+    internal static IEnumerable<WorldEntry> Others =>
+    [
+        .. ConsumerWorlds.Walked, .. SmallCoreWorlds.Walked, HalfDeadWorlds.Disks, GateWorlds.Logins,
+        LoginWorlds.Plain, LoginWorlds.Scram, LoginWorlds.Bearer, .. ProgressChecks.Recoveries,
     ];
 
     /// <summary>Returns the simulation that has the given name, or null if there is none.</summary>

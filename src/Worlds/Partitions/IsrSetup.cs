@@ -1,5 +1,6 @@
 using Reference.Checking;
 using Reference.Replication;
+using Reference.Replication.Admission;
 using Reference.Replication.Replicas;
 
 namespace Reference.Worlds.Partitions;
@@ -47,6 +48,8 @@ public sealed record IsrSetup(int Brokers, int MinInSync, int Epochs, int Record
     internal bool KafkaElects { get; init; }
 
     internal OverlookedLosses Overlooked { get; init; }
+
+    internal Func<BrokerId, Replica, KafkaOrderRules> KafkaOrders { get; init; } = (me, replica) => new(me, replica);
 
     /// <summary>Whether the simulation describes each event in words. Explorations switch this off to save
     /// time.</summary>

@@ -84,7 +84,7 @@ public sealed partial record IsrWorld
     /// <summary>Gives the broker's rules an input, and answers all their reads of ZooKeeper at once.</summary>
     private KafkaOrderEffect? LastEffectUnderKafka(int i, IsrBroker broker, KafkaOrderInput? input)
     {
-        var (rules, state) = (new KafkaOrderRules(Id(i), Setup.Replicas[i]), KafkaOrderState.Initial);
+        var (rules, state) = (Setup.KafkaOrders(Id(i), Setup.Replicas[i]), KafkaOrderState.Initial);
         var own = new RegisteredBroker(Id(i), BrokerEpochUnderKafka, 0, new([], broker.KeptTail));
         KafkaOrderEffect? effect = null;
         while (input is not null)

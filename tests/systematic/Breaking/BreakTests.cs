@@ -1,7 +1,5 @@
 using Reference.Checking;
 using Reference.Checking.Tools;
-using Reference.Commands;
-using Reference.Specifications.Catalog;
 using Reference.Worlds.Breaking;
 using Reference.Worlds.Catalog;
 using Reference.Worlds.Playground;
@@ -100,20 +98,5 @@ public class BreakTests
         var form = NaiveForm.Of("ZAB-BEAT-1").Single(f => f is { Method.Name: "OnDisconnected", Name: "nothing" });
         var stage = WorldCatalog.Find("zab")!.Make(Rules.Correct.With(form.Subclass), [], form.Id);
         Assert.NotNull(stage.Simulate(1, 400).Found);
-    }
-
-    /// <summary>Injects a deliberate bug into each protocol rule whose id has the given prefix, and tests that the
-    /// simulations notice the bug. Rules listed in spec/gaps.md are exempt.</summary>
-    [Theory, InlineData("ZAB-"), InlineData("REPL-IDEM-"), InlineData("GROUP-")]
-    [Trait("Tier", "Full")]
-    public void The_checks_notice_every_wrong_rule_that_is_not_a_listed_gap(string area)
-    {
-        var index = EmbeddedSpec.Rules();
-        var gaps = RuleBreaking.Breakable.Where(r => r.StartsWith(area, StringComparison.Ordinal))
-            .Except(EmbeddedSpec.Gaps().Keys)
-            .Where(r => SavedRuns.OfRule(r) is not { } run || SavedRuns.BrokenBy(run) is null)
-            .Where(r => RuleBreaking.FindIn(SpecifiedWorlds.All, r, seed: 1, runs: 100) is null)
-            .Where(r => RuleBreaking.Search(r, index[r].Why, 1, 300, goalIsEnough: true) is null).ToList();
-        Assert.Empty(gaps);
     }
 }

@@ -40,6 +40,24 @@ public sealed class ReplayCommandTests : IDisposable
         Assert.Contains("still breaks", Run("replay hostile.json").Output);
     }
 
+    [Fact, Trait("Tier", "Full")]
+    public void Break_saves_a_run_of_the_consumer_protocol_that_replays()
+    {
+        Assert.Equal(ExitCodes.Failure, Run("break GROUP-CONSUMER-5 --naive --folder .").ExitCode);
+        Assert.Contains("still breaks", Run("replay GROUP-CONSUMER-5.json").Output);
+    }
+
+    [Theory, Trait("Tier", "Full")]
+    [InlineData("ZAB-LINK-1", "a host carries it out.*These tests check it:.*tests/integration")]
+    [InlineData("KERNEL", "KERNEL-QUORUM-1 +not tried: its code isn't a virtual method")]
+    public void Break_says_why_it_cannot_switch_a_rule_off(string rule, string expected)
+    {
+        var (exitCode, output) = Run($"break {rule}");
+
+        Assert.Equal(ExitCodes.WrongUsage, exitCode);
+        Assert.Matches($"(?s){expected}", output);
+    }
+
     [Theory]
     [InlineData("explore"), InlineData("zoo"), InlineData("walk"), InlineData("replay"), InlineData("break")]
     [InlineData("calibrate"), InlineData("rules"), InlineData("coyote"), InlineData("spec"), InlineData("scripts")]

@@ -2,13 +2,13 @@ using Reference.Systematic.Architecture;
 
 namespace Reference.Systematic.Manual;
 
-/// <summary>A generated part of a page in <c>docs/reference</c>, between the comments <c>generated: NAME</c> and
+/// <summary>A generated part of a page, between the comments <c>generated: NAME</c> and
 /// <c>end</c>. People write the rest of the page.</summary>
-internal sealed record GeneratedPart(string Page, string Name)
+internal sealed record GeneratedPart(string Page, string Name, string Folder = "docs/reference")
 {
     private const string End = "<!-- end -->";
 
-    private string File => Path.Combine(RuleIndex.Root(), "docs", "reference", Page);
+    private string File => Path.Combine(RuleIndex.Root(), Folder, Page);
 
     public string Read()
     {
@@ -32,7 +32,7 @@ internal sealed record GeneratedPart(string Page, string Name)
     {
         var mark = $"<!-- generated: {Name} -->\n";
         var start = text.IndexOf(mark, StringComparison.Ordinal);
-        if (start < 0) throw new InvalidDataException($"docs/reference/{Page} lacks the line {mark}");
+        if (start < 0) throw new InvalidDataException($"{Folder}/{Page} lacks the line {mark}");
         return (start + mark.Length)..text.IndexOf(End, start, StringComparison.Ordinal);
     }
 }

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Reference.Checking;
+using Reference.Specifications.Catalog;
 using Reference.Systematic.Architecture;
 using Reference.Worlds.Breaking;
 using Reference.Worlds.Catalog;
@@ -12,13 +13,14 @@ namespace Reference.Systematic.Spec;
 /// known bugs break the rule.</summary>
 public static class Coverage
 {
-    private const long Runs = 40;
+    private const long Runs = 10;
     private const string SlowWorld = "heal";
 
     /// <summary>Returns the text of the page spec/generated/coverage.md.</summary>
     public static string Page(RuleIndex index)
     {
-        var worlds = WorldCatalog.All.Where(w => w.Name != SlowWorld).Select(Simulate).ToList();
+        var worlds = RuleCatalog.Worlds.Except(ProgressChecks.Recoveries)
+            .Where(w => w.Name != SlowWorld && !w.Cores.IsEmpty).Select(Simulate).ToList();
         var bugs = ZooBugs.All.Concat(ZooBugs.HarmlessChanges)
             .Select(a => (a.Id, Rules: RuleBreaking.RulesBrokenBy(a))).ToList();
         var page = new StringBuilder($"""
@@ -26,13 +28,14 @@ public static class Coverage
 
             {SpecPages.Notice}
             The third column says how often 1,000 moves of a simulated world apply a rule, rounded to one digit. There
-            are {Runs} runs of each world. A dash means that none of these runs applied the rule. The page
-            [rules.md](rules.md) lists the tests of each rule.
+            are {Runs} runs of each world, except for most worlds of recovery. A dash means that none of these runs
+            applied the rule. Only a core's virtual methods are counted, so the other rules say *host* or *not virtual*.
+            The page [rules.md](rules.md) lists the tests of each rule.
 
             The last column lists the historical bugs that replace a method of the rule.
 
             """);
-        var files = index.Rules.Where(r => !r.Id.Contains("-INV-", StringComparison.Ordinal)).GroupBy(r => r.File);
+        var files = index.Rules.Where(r => RuleCatalog.KindOf(r.Id) != RuleKind.Property).GroupBy(r => r.File);
         foreach (var file in files)
         {
             page.Append($"\n## {Path.GetFileNameWithoutExtension(file.Key)}\n\n"
@@ -42,12 +45,17 @@ public static class Coverage
                 var rates = string.Join(", ", worlds.Where(w => w.Counts.ContainsKey(rule.Id))
                     .Select(w => $"{w.Name} {OneDigit(w.Counts[rule.Id] * 1000.0 / w.Moves)}"));
                 var bugIds = string.Join(", ", bugs.Where(a => a.Rules.Contains(rule.Id)).Select(a => a.Id));
-                page.Append($"| {rule.Id} | {string.Join("<br>", rule.Code)} | {(rates.Length > 0 ? rates : "–")} | "
-                    + $"{(bugIds.Length > 0 ? bugIds : "–")} |\n");
+                page.Append($"| {rule.Id} | {string.Join("<br>", rule.Code)} | "
+                    + $"{(rates.Length > 0 ? rates : WhyNoRate(rule.Id))} | {(bugIds.Length > 0 ? bugIds : "–")} |\n");
             }
         }
         return page.ToString();
     }
+
+    private static string WhyNoRate(string rule) =>
+        RuleCatalog.KindOf(rule) == RuleKind.NoWorld ? "no world"
+        : RuleBreaking.Breakable.Contains(rule) ? "–"
+        : CoreCatalog.CitedRules.Contains(rule) ? "not virtual" : "host";
 
     private static (string Name, long Moves, ImmutableSortedDictionary<string, long> Counts) Simulate(WorldEntry world)
     {

@@ -18,7 +18,7 @@ internal static class OurWorlds
         [.. EntriesForRandomRuns().Select(world => world.Make(Rules.Correct, [], null))];
 
     internal static IEnumerable<WorldEntry> EntriesForRandomRuns() =>
-        WorldCatalog.All.Concat(ProgressChecks.Recoveries).Concat(ConsumerWorlds.Walked).Concat(Hostile());
+        WorldCatalog.All.Concat(WorldCatalog.Others).Concat(Hostile());
 
     /// <summary>The native executable leaves these out, so that the file stays small.</summary>
     public static ImmutableArray<WorldEntry> Hostile() =>

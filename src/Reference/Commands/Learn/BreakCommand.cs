@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json.Nodes;
 using Reference.Checking;
 using Reference.Checking.Tools;
+using Reference.Specifications.Catalog;
 using Reference.Worlds.Breaking;
 
 namespace Reference.Commands;
@@ -15,15 +16,16 @@ public static class BreakCommand
         var rule = new Argument<string>("rule")
         {
             HelpName = "RULE",
-            Description = "A rule of the specification, such as ZAB-SYNC-9. For an area such as ZAB, the command "
-                + "breaks all rules of the area, and prints one line for each.",
+            Description = "A rule of the specification, such as ZAB-SYNC-9. For an area such as ZAB or ZAB-SYNC, the "
+                + "command breaks all rules of the area, and prints one line for each.",
         };
-        rule.AcceptOnlyFromAmong(
-        [
-            .. RuleBreaking.Breakable,
-            .. RuleBreaking.Areas,
-            .. EmbeddedSpec.Gaps().Keys.Except(RuleBreaking.Breakable),
-        ]);
+        rule.CompletionSources.Add(_ => EmbeddedSpec.Rules().Keys);
+        rule.Validators.Add(result =>
+        {
+            if (result.Tokens is [{ Value: var id }] && !EmbeddedSpec.Rules().Keys.Contains(id) && !RulesIn(id).Any())
+                result.AddError($"The specification has no rule or area '{id}'. Its areas are "
+                    + $"{string.Join(", ", EmbeddedSpec.Rules().Keys.Select(r => r.Split('-')[0]).Distinct())}.");
+        });
         var seed = new Option<ulong>("--seed")
         {
             Description = "The seed of the random choices.",
@@ -50,21 +52,23 @@ public static class BreakCommand
         var json = new Option<string?>("--json") { Description = "Write the results to this file." };
         var command = new Command("break", "Replace a rule of the protocols by a wrong one, and show what goes wrong. "
             + "Example: break ZAB-SYNC-9. Exit code 1: a check noticed the wrong rule. 0: no check noticed it. 2: the "
-            + "rule doesn't exist.")
+            + "rule doesn't exist, or can't be switched off.")
         {
             rule, seed, runs, naive, folder, mermaid, json,
         };
         command.SetAction(parsed =>
         {
             var id = parsed.GetValue(rule)!;
-            if (RuleBreaking.Areas.Contains(id))
+            if (RulesIn(id).Any())
                 return BreakArea(id, parsed.GetValue(seed), parsed.GetValue(runs), !parsed.GetValue(naive));
             var entry = EmbeddedSpec.Rules()[id];
-            foreach (var line in $"{id}  {entry.Text}\n  {entry.Why}\n".Split('\n')
-                .SelectMany(text => Diagram.Wrapped(text, indent: "  "))) Console.Out.WriteLine(line);
-            var noticed = Search(id, entry.Why, parsed.GetValue(seed), parsed.GetValue(runs), !parsed.GetValue(naive));
+            Print($"{id}  {entry.Text}\n  {entry.Why}\n");
+            var obstacle = WhyNotTried(id);
+            var noticed = obstacle is not null ? null
+                : RuleCatalog.Break(entry, parsed.GetValue(seed), parsed.GetValue(runs), !parsed.GetValue(naive));
             string? file = null;
-            if (noticed?.Counterexample is { } kept)
+            if (obstacle is not null) Print($"NOT TRIED: {obstacle}.\n{OtherChecks(id)}");
+            else if (noticed?.Counterexample is { } kept)
             {
                 file = Path.Combine(parsed.GetValue(folder)!, $"{id}.json");
                 kept.Save(file);
@@ -77,16 +81,14 @@ public static class BreakCommand
                 Console.Out.WriteLine($"Broken by: {noticed.Bug}. All invariants hold, but no run of "
                     + $"{noticed.World} reaches the goal '{noticed.LostGoal}' any more.");
             else
-            {
-                var known = EmbeddedSpec.Gaps().TryGetValue(id, out var reason);
-                Console.Out.WriteLine("GAP: without this rule, all invariants hold and runs still reach all goals"
-                    + (known ? $". The reason is in spec/gaps.md: {reason}" : ""));
-            }
+                Print("GAP: without this rule, no run broke a property or missed a goal"
+                    + $"{(EmbeddedSpec.Gaps().ContainsKey(id) ? ", as spec/gaps.md says" : "")}.\n{OtherChecks(id)}");
             if (parsed.GetValue(json) is { } to)
                 File.WriteAllText(to, new JsonObject
                 {
                     ["rule"] = id,
                     ["noticed"] = noticed is not null,
+                    ["notTried"] = obstacle,
                     ["by"] = noticed?.Bug,
                     ["world"] = noticed?.World,
                     ["invariant"] = noticed?.Counterexample?.Invariant,
@@ -94,37 +96,56 @@ public static class BreakCommand
                     ["events"] = noticed?.Counterexample?.Moves.Length,
                     ["file"] = file,
                 }.ToJsonString());
-            return noticed is null ? 0 : 1;
+            return obstacle is not null ? ExitCodes.WrongUsage : noticed is null ? 0 : 1;
         });
         return command;
     }
 
-    /// <summary>Hostile inputs come last, because a run of a whole cluster shows better why a rule is needed.</summary>
-    private static Detection? Search(string rule, string why, ulong seed, long runs, bool useZooBugs)
+    private static IEnumerable<SpecRule> RulesIn(string area) =>
+        EmbeddedSpec.Rules().Values.Where(rule => rule.Id.StartsWith(area + "-", StringComparison.Ordinal));
+
+    private static string? WhyNotTried(string rule) => RuleCatalog.KindOf(rule) switch
     {
-        var inCluster = RuleBreaking.Search(rule, why, seed, runs, useZooBugs);
-        return inCluster?.Counterexample is null or { Invariant: Thrown.InvariantId }
-            && RuleBreaking.FindIn(OurWorlds.Hostile(), rule, seed, Math.Max(100, runs / 10)) is var (stage, found)
-            ? RuleBreaking.DetectionOf(stage, found) : inCluster;
+        RuleKind.NoWorld => $"no world runs its core, {NaiveForm.Of(rule)[0].Core.Name}",
+        RuleKind.NoWrongForm => "its code isn't a virtual method that break can replace",
+        RuleKind.OfHost => "a host carries it out, and worlds run only cores",
+        RuleKind.Property => "it is a property that the checks evaluate, so there is nothing to switch off",
+        _ => null,
+    };
+
+    private static string OtherChecks(string rule)
+    {
+        var (code, tests) = EmbeddedSpec.CitationsOf(rule);
+        return $"Its code:\n  {string.Join("\n  ", code)}\n"
+            + (tests is [] ? "No test cites it." : $"These tests check it:\n  {string.Join("\n  ", tests)}")
+            + "\nThe command simulate runs the real servers, and lists the rules whose code it hasn't reached.";
+    }
+
+    private static void Print(string text)
+    {
+        foreach (var line in text.Split('\n').SelectMany(part => Diagram.Wrapped(part, indent: "  ")))
+            Console.Out.WriteLine(line);
     }
 
     private static int BreakArea(string area, ulong seed, long runs, bool useZooBugs)
     {
-        var index = EmbeddedSpec.Rules();
-        var reasons = EmbeddedSpec.Gaps();
-        var any = false;
-        foreach (var id in RuleBreaking.Breakable.Where(r => r.StartsWith(area + "-", StringComparison.Ordinal)))
+        var gaps = EmbeddedSpec.Gaps();
+        var (anyTried, anyNoticed) = (false, false);
+        foreach (var rule in RulesIn(area))
         {
-            var noticed = Search(id, index[id].Why, seed, runs, useZooBugs);
-            any |= noticed is not null;
+            var (id, obstacle) = (rule.Id, WhyNotTried(rule.Id));
+            var noticed = obstacle is null ? RuleCatalog.Break(rule, seed, runs, useZooBugs) : null;
+            anyTried |= obstacle is null;
+            anyNoticed |= noticed is not null;
             Console.Out.WriteLine($"{id,-15} {noticed switch
             {
                 { Counterexample: { } kept } =>
                     $"{kept.Invariant,-12} {kept.Moves.Length,3} moves in {noticed.World,-10} {noticed.Bug}",
                 { LostGoal: { } goal } => $"goal '{goal}' in {noticed.World}: {noticed.Bug}",
-                _ => $"GAP{(reasons.ContainsKey(id) ? ", explained in spec/gaps.md" : "")}",
+                _ when obstacle is not null => $"not tried: {obstacle}",
+                _ => $"GAP{(gaps.ContainsKey(id) ? ", listed in spec/gaps.md" : "")}",
             }}");
         }
-        return any ? 1 : 0;
+        return !anyTried ? ExitCodes.WrongUsage : anyNoticed ? 1 : 0;
     }
 }

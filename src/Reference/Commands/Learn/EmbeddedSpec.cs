@@ -26,8 +26,16 @@ public static class EmbeddedSpec
         .SelectMany(page => SpecRule.Read(page.File, page.Lines))
         .ToImmutableSortedDictionary(rule => rule.Id, rule => rule, SpecRule.ById);
 
+    /// <summary>Returns the members and the tests that cite a rule, from spec/generated/rules.md.</summary>
+    internal static (string[] Code, string[] Tests) CitationsOf(string rule) => Pages()
+        .Single(page => Path.GetFileName(page.File) == "rules.md").Lines
+        .Select(row => row.Split('|', StringSplitOptions.TrimEntries))
+        .FirstOrDefault(cells => cells is [_, var id, ..] && id == rule) is [_, _, var code, var tests, _]
+            ? (code.Split("<br>"), tests == "–" ? [] : tests.Split("<br>"))
+            : ([], []);
+
     /// <summary>Returns the gaps in test coverage: the protocol rules for which no simulation notices a deliberately
-    /// wrong implementation. Each rule comes with an explanation.</summary>
+    /// wrong implementation. Each rule comes with the methods that were replaced.</summary>
     public static ImmutableSortedDictionary<string, string> Gaps() =>
         Worlds.Breaking.Gaps.Read(Pages().Where(page => page.File == "spec/gaps.md").SelectMany(page => page.Lines));
 }

@@ -1,0 +1,37 @@
+using Reference.Checking;
+using Reference.Commands;
+using Reference.Specifications.Catalog;
+using Reference.Systematic.Manual;
+using Reference.Worlds.Breaking;
+
+namespace Reference.Systematic.Spec;
+
+/// <summary>The generated parts of spec/gaps.md.</summary>
+internal static class GapsPage
+{
+    /// <summary>The effort that the page names.</summary>
+    public const int Runs = 300;
+
+    private const int RulesPerLine = 6;
+
+    private static readonly GeneratedPart UnnoticedPart = new("gaps.md", "unnoticed", "spec");
+
+    public static GeneratedPart UntriedPart { get; } = new("gaps.md", "untried", "spec");
+
+    public static IEnumerable<SpecRule> RulesOf(RuleKind kind) =>
+        EmbeddedSpec.Rules().Values.Where(rule => RuleCatalog.KindOf(rule.Id) == kind);
+
+    public static HashSet<string> ReadUnnoticed() => [.. Gaps.Read(UnnoticedPart.Read().Split('\n')).Keys];
+
+    public static void WriteUnnoticed(IEnumerable<string> rules) => UnnoticedPart.Write(GeneratedPart.Table(
+        [["rule", "what was replaced"], .. rules.Order(SpecRule.ById).Select(id => new[] { id, MethodsOf(id) })]));
+
+    public static string Untried() => $"- No world runs their core:\n{Ids(RuleKind.NoWorld)}.\n"
+        + $"- They have no virtual method that `break` can replace:\n{Ids(RuleKind.NoWrongForm)}.\n";
+
+    private static string Ids(RuleKind kind) => string.Join(",\n", RulesOf(kind).Select(rule => rule.Id)
+        .DefaultIfEmpty("none").Chunk(RulesPerLine).Select(line => $"  {string.Join(", ", line)}"));
+
+    private static string MethodsOf(string rule) =>
+        string.Join(", ", NaiveForm.Of(rule).Select(form => $"`{form.Core.Name}.{form.Method.Name}`").Distinct());
+}
