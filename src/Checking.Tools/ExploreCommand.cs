@@ -23,7 +23,7 @@ public static class ExploreCommand
             Arity = ArgumentArity.ZeroOrMore,
             HelpName = "world",
         };
-        world.AcceptOnlyFromAmong([.. worlds.Select(w => w.Name)]);
+        world.AcceptOnlyFromAmong([.. worlds.SelectMany(w => w.Aliases.Prepend(w.Name))]);
         var list = new Option<bool>("--list") { Description = "List the worlds, and say what each of them contains." };
         var nightly = new Option<bool>("--nightly") { Description = "Explore every world without a deliberate bug." };
         var quick = new Option<bool>("--short")
@@ -76,12 +76,14 @@ public static class ExploreCommand
             {
                 foreach (var each in worlds)
                     Console.Out.WriteLine($"{each.Name,-22} {each.Says}{(each.IsLong ? " (long)" : "")}");
+                foreach (var each in worlds)
+                    foreach (var alias in each.Aliases) Console.Out.WriteLine($"{alias,-22} stands for {each.Name}");
                 return 0;
             }
             var correct = worlds.Where(w => !w.HasBug);
             var chosen = parsed.GetValue(nightly) ? correct
                 : parsed.GetValue(quick) ? correct.Where(w => !w.IsLong)
-                : worlds.Where(w => parsed.GetValue(world)!.Contains(w.Name));
+                : worlds.Where(w => parsed.GetValue(world)!.Any(w.HasName));
             if (!chosen.Any())
             {
                 Console.Error.WriteLine(
@@ -100,6 +102,8 @@ public static class ExploreCommand
             using var stop = new CancellationTokenSource();
             foreach (var each in chosen)
             {
+                foreach (var alias in each.Aliases.Intersect(parsed.GetValue(world) ?? []))
+                    Console.Error.WriteLine($"{alias} stands for the larger world {each.Name}");
                 var bounds = new Bounds(parsed.GetValue(max), Workers: parsed.GetValue(workers));
                 var request = new ExplorationRequest(parsed.GetValue(seed), !parsed.GetValue(unreduced), bounds);
                 var found = kept is null ? Explore(each, request) : ExploreWithCheckpoint(each, request, kept, stop);

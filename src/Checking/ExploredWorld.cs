@@ -24,6 +24,11 @@ public sealed record ExploredWorld(string Name, string Says, Func<ExplorationReq
     /// <summary>Serves a user's protocol on a port until the process ends. Null for other simulations.</summary>
     internal Action<int, Bounds, IEnumerable<Move>>? Show { get; init; }
 
+    /// <summary>The names of smaller worlds whose runs this world contains.</summary>
+    internal ImmutableArray<string> Aliases { get; init; } = [];
+
+    internal bool HasName(string name) => name == Name || Aliases.Contains(name);
+
     /// <summary>Prints the run that breaks an invariant. The parameter <c>reduced</c> says whether the search that
     /// found the run used state-space reductions.</summary>
     public void Tell(Violation violation, TextWriter to, bool reduced = true) =>

@@ -28,12 +28,9 @@ public static class ExploredWorlds
         Of("oracle-1-snapshot",
             "ZAB without elections: 3 servers, 1 epoch, 2 proposals, 1 snapshot, 1 crash, unlimited timeouts",
             EnsembleWorlds.Oracle(rounds: 1, snapshots: 1)),
-        Of("oracle-2-2",
-            "ZAB without elections: 3 servers, 2 epochs, 2 proposals, 1 crash, unlimited timeouts",
-            EnsembleWorlds.Oracle(rounds: 2)) with { IsLong = true },
         Of("oracle-snapshots",
             "ZAB without elections: 3 servers, 2 epochs, 2 proposals, 1 snapshot, 1 crash, unlimited timeouts",
-            EnsembleWorlds.Oracle(rounds: 2, snapshots: 1)) with { IsLong = true },
+            EnsembleWorlds.Oracle(rounds: 2, snapshots: 1)) with { IsLong = true, Aliases = ["oracle-2-2"] },
         Of("lost-disk",
             "ZAB without elections: 3 servers, 2 epochs, 1 proposal, 1 disk that loses its data, unlimited timeouts",
             EnsembleWorlds.Oracle(rounds: 2, crashes: 0, proposals: 1) with { LostDisks = 1 }),
@@ -73,18 +70,10 @@ public static class ExploredWorlds
             "a partition with an oracle as controller: 3 replicas, min.insync.replicas=2, 2 leader epochs, "
             + "1 record, the ISR shrinks once and expands once",
             PartitionWorlds.Isr(epochs: 2, records: 1, crashes: 0)),
-        Of("isr-crash",
-            "a partition with an oracle as controller: 3 replicas, min.insync.replicas=2, 2 leader epochs, "
-            + "1 record, 1 power loss, the ISR shrinks once and expands once",
-            PartitionWorlds.Isr(epochs: 2, records: 1)),
         Of("isr-kill",
             "a partition with an oracle as controller: 3 replicas, min.insync.replicas=2, 2 leader epochs, "
             + "1 record, 1 killed broker, 1 lost response of the ensemble, the ISR shrinks once and expands once",
             PartitionWorlds.Isr(epochs: 2, records: 1) with { OnlyKills = true, LostAnswers = 1 }),
-        Of("isr-3",
-            "a partition with an oracle as controller: 3 replicas, min.insync.replicas=2, 3 leader epochs, "
-            + "1 record, the ISR shrinks once and expands once",
-            PartitionWorlds.Isr(records: 1, crashes: 0)),
         Of("mixed",
             "a partition of 3 replicas whose first leader is Kafka's: 2 leader epochs, 1 record, the ISR shrinks once "
                 + "and expands once",
@@ -238,7 +227,7 @@ public static class ExploredWorlds
         Of("isr",
             "a partition with an oracle as controller: 3 replicas, min.insync.replicas=2, 3 leader epochs, "
             + "2 records, 1 power loss, the ISR shrinks once and expands once",
-            PartitionWorlds.Isr()) with { IsLong = true },
+            PartitionWorlds.Isr()) with { IsLong = true, Aliases = ["isr-crash", "isr-3"] },
         Of("oracle",
             "ZAB without elections: 3 servers, 3 epochs, 2 proposals, 1 crash, unlimited timeouts",
             EnsembleWorlds.Oracle()) with { IsLong = true },

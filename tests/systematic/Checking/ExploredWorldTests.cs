@@ -33,6 +33,10 @@ public class ExploredWorldTests
     public void Every_listed_world_has_a_published_count() =>
         Assert.Equal(StateCounts.Worlds.Select(world => world.Name).Order(), Published.Keys.Order());
 
+    [Theory, InlineData("oracle-2-2"), InlineData("isr-crash"), InlineData("isr-3")]
+    public void The_name_of_a_removed_world_stands_for_one_with_a_fixpoint(string name) =>
+        Assert.True(Published[ExploredWorlds.All.Single(world => world.HasName(name)).Name].IsFixpoint);
+
     [Theory, MemberData(nameof(Between), 0L, Small)]
     public void A_small_world_has_its_published_number_of_states(string name) => Assert.True(FixpointOf(name).Fixpoint);
 

@@ -13,7 +13,7 @@ internal static class StatesCommand
             Description = "The worlds to explore. Without this argument, all are explored.",
             HelpName = "world",
             Arity = ArgumentArity.ZeroOrMore,
-        }.AcceptOnlyFromAmong([.. StateCounts.Worlds.Select(world => world.Name)]);
+        }.AcceptOnlyFromAmong([.. StateCounts.Worlds.SelectMany(world => world.Aliases.Prepend(world.Name))]);
         var max = new Option<long>("--max-states")
         {
             Description = "Stop a world after this number of states.",
@@ -27,7 +27,7 @@ internal static class StatesCommand
         command.SetAction(parsed =>
         {
             var named = parsed.GetValue(names) ?? [];
-            foreach (var world in StateCounts.Worlds.Where(world => named.Length == 0 || named.Contains(world.Name)))
+            foreach (var world in StateCounts.Worlds.Where(world => named.Length == 0 || named.Any(world.HasName)))
             {
                 var found = ExploreCommand.Explore(world, new(0, true, new(parsed.GetValue(max))));
                 if (found.Violation is { } violation)

@@ -31,9 +31,9 @@ internal static class OurWorlds
         if (run.Mutant is not null)
             return Hostile().Where(world => world.Name == run.World)
                 .Select(world => Mutants.StageOf(world, run.Mutant)).FirstOrDefault() ?? run.Stage();
-        var stages = run.Engine == ExploreCommand.Engine
-            ? ForExplorer().Select(world => world.Make(true))
-            : ForRandomRuns();
-        return stages.FirstOrDefault(stage => stage.World == run.World) ?? run.Stage();
+        var stage = run.Engine == ExploreCommand.Engine
+            ? ForExplorer().FirstOrDefault(world => world.HasName(run.World))?.Make(true)
+            : ForRandomRuns().FirstOrDefault(world => world.World == run.World);
+        return stage ?? run.Stage();
     }
 }
