@@ -67,6 +67,11 @@ internal static class FailoverJudge
         _ => false,
     };
 
+    /// <summary>Whether the model has duties for this step.</summary>
+    public static bool Judges(PeerSettings settings, NodeState before, Input input, NodeState after) =>
+        HasDuties(settings) && !IsOutsideTheModel(before, input, after)
+        && !MeetsOtherMembers(settings, before, input, after);
+
     private static M._IInput InputOf(FailoverView view, NodeState s, Input input) => input switch
     {
         Received r when !view.IsVoter(r.From) || !s.Connected.Contains(r.From) => new M.Input_Other(),
