@@ -21,5 +21,8 @@ public static class GroupChecks
         WorldEntry.Of("spec-group-assignments", Areas.Groups,
             () => "the assignors and the encoding of subscriptions, with random groups and damaged bytes",
             nodes: 1, _ => new AssignmentWorld(), typeof(GroupConsumer)),
+        WorldEntry.Of("spec-epoch-consumer", Areas.Groups,
+            () => "a member of the consumer protocol, and a coordinator that sends random responses",
+            nodes: 1, variant => new EpochConsumerWorld(variant.Rules), typeof(EpochConsumer)),
     ];
 }
