@@ -30,10 +30,6 @@ public static class WhatRunsTests
         // Only an explored world uses this, and none with random runs.
         "Replicas.Replica.KeepsReport",
 
-        // Only simulate and chaos run our own member of the consumer protocol.
-        "Membership.EpochAnswered..ctor", "Membership.EpochsUnsupported..ctor", "Membership.SendEpochHeartbeat",
-        "Membership.SendEpochLeave", "Membership.FallBack",
-
         // Only simulate has the folders of a second ensemble.
         "Reconfig.ZabChanged.set_Foreign",
 
