@@ -158,7 +158,7 @@ internal sealed class ClusterRun
             Scheduler.Steps, _minutes, problem is null ? [] : [.. _log])
         {
             SimulatedMs = Scheduler.NowUs / 1000,
-            Theorems = theorems,
+            Theorems = theorems with { ZabSteps = Ensemble.Steps, ZabStepsWithDuties = Ensemble.StepsWithDuties },
             Branches = _reached.Branches,
             Covered = [.. _reached.Names.Union(_answered)
                 .Union(Traps.Called).Union(Traps.Hits).Order(StringComparer.Ordinal)],

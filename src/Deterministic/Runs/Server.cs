@@ -223,7 +223,8 @@ internal sealed class Server
         };
 
     private EnsembleTestHooks NewHooks(EnsembleSettings settings) => new(!IsWatched ? null!
-        : new EnsembleDuties(NewWatch(), settings, _run.Ensemble.Of(Id, cue => _run.Cues.Give(Machine, cue))),
+        : new EnsembleDuties(NewWatch(), settings,
+            _run.Ensemble.Of(Id, cue => _run.Cues.Give(Machine, cue), settings.Servers.Keys)),
         () => (ulong)_run.Scheduler.Random.NextInt64());
 
     private ImmutableSortedDictionary<int, (string, int)> Peers(bool areObservers) =>

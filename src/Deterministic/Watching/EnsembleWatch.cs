@@ -1,5 +1,6 @@
 using Reference.Checking;
 using Reference.Hosting;
+using Reference.Models;
 using Reference.Zab;
 using Service = Reference.Coordination;
 using ServiceStep = Reference.Kernel.Step<Reference.Coordination.ServerState, Reference.Coordination.Effect>;
@@ -25,13 +26,21 @@ internal sealed class EnsembleWatch(IEnumerable<int> voters, IEnumerable<int> ob
     /// <summary>Receives the history before a server starts, and what that server has found on its disk.</summary>
     public Action<EnsembleHistory, NodeId, Durable> Starting { get; init; } = (_, _, _) => { };
 
+    /// <summary>The steps of ZAB so far.</summary>
+    public long Steps { get; private set; }
+
+    /// <summary>Those steps for which the model of failover has duties.</summary>
+    public long StepsWithDuties { get; private set; }
+
     /// <summary>Returns the observer for a server that starts. The connections of its last process are gone.</summary>
     /// <param name="took">Receives the name of each message or other input that ZAB takes.</param>
-    public IStepObserver<NodeState, Input, Effect> Of(int server, Action<string> took)
+    /// <param name="listed">The voters in the server's config file, if they may differ from the first ones.</param>
+    public IStepObserver<NodeState, Input, Effect> Of(int server, Action<string> took, IEnumerable<int>? listed = null)
     {
         if (_services.Remove(server, out var last))
             _service = last.Connections.Keys.Aggregate(_service, (history, gone) => history.WithoutConnection(gone));
-        return new Observer(this, server, took);
+        var members = listed?.Select(id => new NodeId(id)) ?? _broadcast.Members;
+        return new Observer(this, server, new(new(server), [.. members]), took);
     }
 
     private void Add(int server, string name, NodeState before, Input input, Step<NodeState, Effect> step)
@@ -62,7 +71,7 @@ internal sealed class EnsembleWatch(IEnumerable<int> voters, IEnumerable<int> ob
         Committed(step.State);
     }
 
-    private sealed class Observer(EnsembleWatch watch, int server, Action<string> took)
+    private sealed class Observer(EnsembleWatch watch, int server, PeerSettings settings, Action<string> took)
         : IStepObserver<NodeState, Input, Effect>, IStepObserver<Service.ServerState, Service.Input, Service.Effect>
     {
         private readonly string _name = $"server {server}";
@@ -70,6 +79,8 @@ internal sealed class EnsembleWatch(IEnumerable<int> voters, IEnumerable<int> ob
         public void Stepped(NodeState before, Input input, in Step<NodeState, Effect> step)
         {
             watch.Add(server, _name, before, input, step);
+            watch.Steps++;
+            if (FailoverJudge.Judges(settings, before, input, step.State)) watch.StepsWithDuties++;
             took((input is Received received ? received.Message : (object)input).GetType().Name);
             if (!ReferenceEquals(before.Durable.History.Members, step.State.Durable.History.Members))
                 took(nameof(MemberConfig));

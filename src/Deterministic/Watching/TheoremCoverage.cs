@@ -43,19 +43,25 @@ internal sealed record Commits(long All, IReadOnlyDictionary<Assumption, long> O
 /// <param name="LastResorts">The leaders that came by the last resort or by an unclean election.</param>
 /// <param name="CommitsAfterLastResort">The covered commits of partitions that have had such a leader.</param>
 /// <param name="RecordsLost">The covered, committed records that those leaders lacked.</param>
+/// <param name="ZabSteps">The steps of ZAB in all servers.</param>
+/// <param name="ZabStepsWithDuties">Those for which the model of failover has duties.</param>
 internal sealed record TheoremCoverage(Commits Ensemble, Commits Partitions, int LastResorts,
-    long CommitsAfterLastResort, long RecordsLost)
+    long CommitsAfterLastResort, long RecordsLost, long ZabSteps = 0, long ZabStepsWithDuties = 0)
 {
     public static readonly TheoremCoverage None = new(Commits.None, Commits.None, 0, 0, 0);
 
     public static TheoremCoverage Sum(IEnumerable<TheoremCoverage> parts) => parts.Aggregate(None, (a, b) => new(
         a.Ensemble + b.Ensemble, a.Partitions + b.Partitions, a.LastResorts + b.LastResorts,
-        a.CommitsAfterLastResort + b.CommitsAfterLastResort, a.RecordsLost + b.RecordsLost));
+        a.CommitsAfterLastResort + b.CommitsAfterLastResort, a.RecordsLost + b.RecordsLost,
+        a.ZabSteps + b.ZabSteps, a.ZabStepsWithDuties + b.ZabStepsWithDuties));
 
     public string[] Describe() =>
     [
         Ensemble.Describe("transactions of the ensemble"), Partitions.Describe("commits of partitions"),
         $"elections of last resort: {LastResorts:N0}, committed records that they lost: {RecordsLost:N0}, "
             + $"covered commits after them: {CommitsAfterLastResort:N0}",
+        "those theorems are about safety; ZAB's duties of progress apply to "
+            + $"{1000 * ZabStepsWithDuties / Math.Max(1, ZabSteps) / 10.0:0.#}% of its {ZabSteps:N0} steps, "
+            + "and not beside observers or changed members",
     ];
 }

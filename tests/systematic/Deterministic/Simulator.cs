@@ -27,6 +27,7 @@ public class SimulatorTests
         var runs = Correct.RunAll(Enumerable.Repeat(plan, 2));
         Assert.Empty(runs[^1].Findings);
         Assert.Single(runs.DistinctBy(run => (run.Digest, run.Steps)));
+        Assert.InRange(runs[0].Theorems.ZabStepsWithDuties, 1, runs[0].Theorems.ZabSteps);
     }
 
     [Fact]
