@@ -26,6 +26,7 @@ internal sealed class Experiment(Options options, Shard shard) : IDisposable
         Directory.EnumerateFiles(Path.Combine(options.Root, Equivalents.Folder)).SelectMany(File.ReadLines));
 
     private readonly string _folder = Directory.CreateTempSubdirectory("mutate-").FullName;
+    private readonly HashSet<string> _existing = [];
     private readonly Sources _sources = new(options.Root);
 
     public Report Run()
@@ -35,6 +36,9 @@ internal sealed class Experiment(Options options, Shard shard) : IDisposable
         Mutant[] mutants = [.. cores.SelectMany(core => Choose(core, projects[core.Project]))];
         if (options.Only.Except(mutants.Select(m => m.Id)).FirstOrDefault() is { } unknown)
             throw new InvalidDataException($"There is no mutant {unknown}. Its method may have been edited.");
+
+        if (cores.Length == Core.All.Length && _equivalents.Keys.Except(_existing).ToList() is [_, ..] stale)
+            Console.Error.WriteLine($"{Equivalents.Folder} lists mutants that are gone: {string.Join(' ', stale)}");
 
         Build(projects, mutants);
         var mutated = cores.Where(core => Share(core, mutants).Any());
@@ -56,6 +60,7 @@ internal sealed class Experiment(Options options, Shard shard) : IDisposable
     {
         var all = project.SyntaxTrees.Where(file => core.Owns(file.FilePath))
             .SelectMany(file => new Changes(project.GetSemanticModel(file)).All()).DistinctBy(m => m.Id).ToArray();
+        _existing.UnionWith(all.Select(m => m.Id));
         Mutant[] chosen = options.Only.Length > 0 ? [.. all.Where(m => options.Only.Contains(m.Id))]
             : [.. Sample.Draw(all, options.Seed, m => Schemata.Compiles(project, m)).Take(options.Count)];
         Console.Error.WriteLine($"{core.Name}: chose {chosen.Length} of {all.Length} changes, "

@@ -14,8 +14,7 @@ internal static class Simulations
     /// <summary>The simulations to run with random events. The list even includes simulations that were designed for
     /// exhaustive search. A search may have to stop early, and random runs can reach states that the search has
     /// missed.</summary>
-    private static IEnumerable<Stage> Stages => SpecifiedWorlds.All
-        .Concat(WorldCatalog.All).Concat(ProgressChecks.Recoveries)
+    private static IEnumerable<Stage> Stages => SpecifiedWorlds.All.Union(RuleCatalog.Worlds)
         .Select(world => world.Unguarded(new(Rules.Correct, [], Narrates: false)))
         .Concat(ExploredWorlds.Short.Select(world => world.Make(false))).DistinctBy(stage => stage.World);
 

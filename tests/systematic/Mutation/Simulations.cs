@@ -1,0 +1,19 @@
+using Reference.Mutation.Making;
+using Reference.Mutation.Running;
+using Reference.Specifications.Catalog;
+using Reference.Worlds.Catalog;
+
+namespace Reference.Systematic.Mutation;
+
+public class SimulationsTests
+{
+    [Fact]
+    public void Mutate_all_changes_every_core_and_runs_all_its_worlds() => Assert.All(CoreCatalog.All, core =>
+    {
+        var file = $"src{core.FullName!["Reference".Length..].Replace('.', '/')}.cs";
+        var protocol = Assert.Single(Core.Named("all"), protocol => protocol.Owns(file));
+
+        Assert.Empty(RuleCatalog.WorldsOf(core).Select(world => world.Name)
+            .Except(Simulations.Of(protocol).Select(check => check.Name)));
+    });
+}
