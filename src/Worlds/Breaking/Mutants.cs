@@ -24,8 +24,7 @@ public static class Mutants
         if (mutant is not null
             && ZooBugs.All.Concat(ZooBugs.HarmlessChanges).FirstOrDefault(known => known.Id == mutant) is { } bug)
             return StageOf(bug, world, invariant);
-        var entry = WorldCatalog.Find(world) ?? ZooBugs.All.FirstOrDefault(known => known.World == world)?.Simulation
-            ?? WorldCatalog.Others.FirstOrDefault(other => other.Name == world);
+        var entry = WorldCatalog.Find(world) ?? ZooBugs.All.FirstOrDefault(known => known.World == world)?.Simulation;
         return entry is null ? null : StageOf(entry, mutant, invariant);
     }
 

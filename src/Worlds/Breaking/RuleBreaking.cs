@@ -101,7 +101,11 @@ public static partial class RuleBreaking
             {
                 if (goal is not null && goalIsEnough) return goal;
                 var stage = world.Make(Rules.Correct.With(form.Subclass), [], form.Id);
-                if (!CanStart(stage)) continue;
+                if (!CanStart(stage))
+                {
+                    goal ??= new(form.About, world.Name, null, "the servers start");
+                    continue;
+                }
                 var result = stage.Simulate(seed, quickRuns);
                 if (result.Found is { } found) return DetectionOf(stage, found);
                 if (LostGoalOf(result, BaselineOf(world, seed, quickRuns)) is { } lost)
@@ -127,16 +131,16 @@ public static partial class RuleBreaking
     }
 
     /// <summary>Returns a run of the given worlds in which a simple wrong form of a rule breaks a property. An
-    /// exception doesn't count, because it shows no harm.</summary>
+    /// exception shows no harm, so it counts only on request.</summary>
     internal static (Stage Stage, Finding Found)? FindIn(
-        IEnumerable<WorldEntry> worlds, string rule, ulong seed, long runs)
+        IEnumerable<WorldEntry> worlds, string rule, ulong seed, long runs, bool countsExceptions = false)
     {
         foreach (var world in worlds)
             foreach (var form in NaiveForm.Of(rule, world.Cores))
             {
                 var stage = world.Make(Rules.Correct.With(form.Subclass), [], form.Id);
                 if (CanStart(stage) && stage.Simulate(seed, runs).Found is { } found
-                    && found.Broken.Invariant != Thrown.InvariantId) return (stage, found);
+                    && (countsExceptions || found.Broken.Invariant != Thrown.InvariantId)) return (stage, found);
             }
         return null;
     }

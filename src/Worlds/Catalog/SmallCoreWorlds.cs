@@ -3,6 +3,7 @@ using Reference.Coordination;
 using Reference.Replication.Admission;
 using Reference.Replication.Controllers;
 using Reference.Replication.Groups;
+using Reference.Replication.Replicas;
 using Reference.Worlds.Clusters;
 using Reference.Worlds.Ensembles;
 using Reference.Worlds.Partitions;
@@ -50,11 +51,11 @@ internal static class SmallCoreWorlds
     public static WorldEntry MixedReport => WorldEntry.Of("mixed-report", Areas.Replicas,
         () => "a partition of 2 replicas under either controller: 4 leader epochs, 1 record, 1 power loss that Kafka's "
             + "may overlook, 1 killed broker, the ISR shrinks once and expands once",
-        2, v => IsrWorld.Start(PartitionWorlds.Overlooking(epochs: 4) with
+        2, v => IsrWorld.Start(PartitionWorlds.Overlooking(4, me => v.Rules.New<Replica>(me, ReplicaSetup.LagMs)) with
         {
             KafkaOrders = (me, replica) => v.Rules.New<KafkaOrderRules>(me, replica),
             Narrates = v.Narrates,
-        }), typeof(KafkaOrderRules));
+        }), typeof(KafkaOrderRules), typeof(Replica));
 
     public static WorldEntry[] Walked =>
         [ConfigFiles, EditedFiles, ReadOnly, TtlQuota, Orders, Joining, TopicIds, MixedReport];

@@ -1,6 +1,6 @@
 using Reference.Specifications.Catalog;
-using Reference.Systematic.Architecture;
 using Reference.Systematic.Spec;
+using Reference.Worlds.Breaking;
 using Reference.Worlds.Catalog;
 using Reference.Worlds.Zoo;
 
@@ -12,13 +12,9 @@ public class RuleCatalogTests
     private const string Renew = "dotnet run -c Release --project tests/systematic -- gaps";
 
     [Fact]
-    public void The_blind_spots_name_exactly_the_cores_without_a_world()
-    {
-        var cores = CoreCatalog.All.Where(core => !RuleCatalog.WorldsOf(core).Any()).Select(core => $"`{core.Name}`");
-
-        Assert.Contains($"No world runs {string.Join(" or ", cores)},",
-            File.ReadAllText(Path.Combine(RuleIndex.Root(), "docs/check/checks.md")));
-    }
+    public void Every_core_has_a_world_that_applies_its_rules() => Assert.All(CoreCatalog.All, core =>
+        Assert.Contains(RuleCatalog.WorldsOf(core),
+            world => NaiveForm.RulesOf(core).Any(rule => RuleCatalog.Applies(world, rule))));
 
     [Fact]
     public void A_name_in_a_saved_run_stands_for_one_world() => Assert.Empty(
@@ -30,18 +26,26 @@ public class RuleCatalogTests
     public void The_gaps_name_each_rule_of_a_core_that_break_cannot_try() =>
         Assert.True(GapsPage.Untried() == GapsPage.UntriedPart.Read(), $"spec/gaps.md is stale: {Renew} RULE");
 
+    /// <summary>Controllers, replicas and the coordination service take long, so they are left to the night and to
+    /// <see cref="HostileBreakTests"/>.</summary>
     [Fact, Trait("Tier", "Full")]
-    public void Break_notices_every_wrong_rule_that_is_not_a_listed_gap() => AssertResults(ofGaps: false);
+    public void Break_notices_the_wrong_rules_of_ZAB_producers_groups_and_the_small_cores()
+    {
+        var gaps = GapsPage.ReadUnnoticed();
+        AssertAsListed(id =>
+            !gaps.Contains(id) && id.Split('-') is not (["CTRL" or "COORD", ..] or ["REPL", not "IDEM", _]));
+    }
 
     [Fact, Trait("Tier", "Nightly")]
-    public void Break_notices_no_listed_gap() => AssertResults(ofGaps: true);
+    public void Break_notices_a_wrong_rule_if_and_only_if_it_is_not_a_listed_gap() => AssertAsListed(_ => true);
 
-    private static void AssertResults(bool ofGaps)
+    private static void AssertAsListed(Func<string, bool> isTried)
     {
         var (gaps, rules) = (GapsPage.ReadUnnoticed(), GapsPage.RulesOf(RuleKind.Breakable).ToList());
 
-        var changed = rules.Where(rule => gaps.Contains(rule.Id) == ofGaps)
-            .Where(rule => RuleCatalog.IsNoticed(rule, GapsPage.Runs) == ofGaps).Select(rule => rule.Id).ToList();
+        var changed = rules.Where(rule => isTried(rule.Id))
+            .Where(rule => RuleCatalog.IsNoticed(rule, GapsPage.Runs) == gaps.Contains(rule.Id))
+            .Select(rule => rule.Id).ToList();
 
         Assert.Empty(gaps.Except(rules.Select(rule => rule.Id)));
         Assert.True(changed is [], $"if the change is meant: {Renew} {string.Join(' ', changed)}");

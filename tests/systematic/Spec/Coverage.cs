@@ -52,9 +52,7 @@ public static class Coverage
         return page.ToString();
     }
 
-    private static string WhyNoRate(string rule) =>
-        RuleCatalog.KindOf(rule) == RuleKind.NoWorld ? "no world"
-        : RuleBreaking.Breakable.Contains(rule) ? "–"
+    private static string WhyNoRate(string rule) => RuleBreaking.Breakable.Contains(rule) ? "–"
         : CoreCatalog.CitedRules.Contains(rule) ? "not virtual" : "host";
 
     private static (string Name, long Moves, ImmutableSortedDictionary<string, long> Counts) Simulate(WorldEntry world)

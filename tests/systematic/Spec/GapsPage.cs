@@ -26,11 +26,8 @@ internal static class GapsPage
     public static void WriteUnnoticed(IEnumerable<string> rules) => UnnoticedPart.Write(GeneratedPart.Table(
         [["rule", "what was replaced"], .. rules.Order(SpecRule.ById).Select(id => new[] { id, MethodsOf(id) })]));
 
-    public static string Untried() => $"- No world runs their core:\n{Ids(RuleKind.NoWorld)}.\n"
-        + $"- They have no virtual method that `break` can replace:\n{Ids(RuleKind.NoWrongForm)}.\n";
-
-    private static string Ids(RuleKind kind) => string.Join(",\n", RulesOf(kind).Select(rule => rule.Id)
-        .DefaultIfEmpty("none").Chunk(RulesPerLine).Select(line => $"  {string.Join(", ", line)}"));
+    public static string Untried() => string.Join(",\n", RulesOf(RuleKind.NoWrongForm).Select(rule => rule.Id)
+        .Chunk(RulesPerLine).Select(line => string.Join(", ", line))) + ".\n";
 
     private static string MethodsOf(string rule) =>
         string.Join(", ", NaiveForm.Of(rule).Select(form => $"`{form.Core.Name}.{form.Method.Name}`").Distinct());

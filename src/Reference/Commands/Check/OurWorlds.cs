@@ -28,8 +28,9 @@ internal static class OurWorlds
     /// used.</summary>
     public static Stage StageOf(Counterexample run)
     {
+        if (run.Mutant is not null && !run.Mutant.Contains('/', StringComparison.Ordinal)) return run.Stage();
         if (run.Mutant is not null)
-            return Hostile().Where(world => world.Name == run.World)
+            return WorldCatalog.Others.Concat(Hostile()).Where(world => world.Name == run.World)
                 .Select(world => Mutants.StageOf(world, run.Mutant)).FirstOrDefault() ?? run.Stage();
         var stage = run.Engine == ExploreCommand.Engine
             ? ForExplorer().FirstOrDefault(world => world.HasName(run.World))?.Make(true)

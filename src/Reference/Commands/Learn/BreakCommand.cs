@@ -3,7 +3,6 @@ using System.Text.Json.Nodes;
 using Reference.Checking;
 using Reference.Checking.Tools;
 using Reference.Specifications.Catalog;
-using Reference.Worlds.Breaking;
 
 namespace Reference.Commands;
 
@@ -106,7 +105,6 @@ public static class BreakCommand
 
     private static string? WhyNotTried(string rule) => RuleCatalog.KindOf(rule) switch
     {
-        RuleKind.NoWorld => $"no world runs its core, {NaiveForm.Of(rule)[0].Core.Name}",
         RuleKind.NoWrongForm => "its code isn't a virtual method that break can replace",
         RuleKind.OfHost => "a host carries it out, and worlds run only cores",
         RuleKind.Property => "it is a property that the checks evaluate, so there is nothing to switch off",
