@@ -16,8 +16,7 @@ internal static class FailoverJudge
 
     public static Refusal? Refuses(Peer core, NodeState before, Input input, Step<NodeState, Effect> step)
     {
-        if (!HasDuties(core.Settings) || IsOutsideTheModel(before, input, step.State)) return null;
-        if (MeetsOtherMembers(core.Settings, before, input, step.State)) return null;
+        if (!Judges(core.Settings, before, input, step.State)) return null;
         if (input is Connected again && before.Connected.Contains(again.Peer))
         {
             // A link that replaces an open one is two events for the model.

@@ -106,6 +106,7 @@ public sealed partial record ZabWorld
     {
         Alarm.ElectionResend or Alarm.ElectionSettles => Servers[alarm.Owner].State!.Phase != Phase.Election,
         Alarm.Heartbeat => !Servers[alarm.Owner].State!.IsEstablished,
+        Alarm.QuorumCheck when Servers[alarm.Owner].State!.IsBackingOff => false,
         var timeOut => Servers[alarm.Owner].TimeOut != timeOut,
     };
 
