@@ -28,7 +28,7 @@ public class SequenceTests
                     list.RemoveRange(list.Count - n, n);
                 }
 
-                Assert.Equal(list, sequence);
+                Assert.True(list.SequenceEqual(sequence));
                 Assert.Equal(list.Count, sequence.Count);
                 for (var i = 0; i < list.Count; i += 7) Assert.Equal(list[i], sequence[i]);
             }

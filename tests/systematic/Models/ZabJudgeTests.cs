@@ -21,6 +21,7 @@ public class ZabJudgeTests
     [Theory]
     [InlineData("B3", "FollowsWhatCame", "ZAB-SYNC-5"), InlineData("G2", "EarnsVote", "ZAB-VOTE-4")]
     [InlineData("C3", "AcksOnDisk", "ACK 1.1")]
+    [Trait("Tier", "Full")]
     public void A_saved_counterexample_replays_and_names_the_violated_condition_and_the_step(
         string id, string guard, string words)
     {
@@ -36,6 +37,7 @@ public class ZabJudgeTests
     }
 
     [Theory, InlineData("ZAB-SYNC-5"), InlineData("ZAB-VOTE-4")]
+    [Trait("Tier", "Full")]
     public void The_model_catches_a_generated_bug_that_rarely_breaks_an_invariant(string rule)
     {
         var run = RuleBreaking.SearchByModel(rule, "bugs B3, G2", seed: 1)!.Counterexample!;

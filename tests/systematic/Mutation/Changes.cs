@@ -67,6 +67,7 @@ public class ChangesTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void A_mutant_in_a_helper_has_the_rule_of_the_caller() =>
         Assert.Equal("TOY-1", new RuleFinder(Toy).Of(All.Single(m => m.Kind == ChangeKind.ShiftedComparison)).Single());
 

@@ -11,6 +11,7 @@ public class StallTests
     private static readonly Owner First = new(0, Folder: 0), Second = new(1, Folder: 0);
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Exhaustive_model_checking_finds_no_violation_and_reaches_every_coverage_goal()
     {
         var result = Explore(Rules.Correct);

@@ -16,6 +16,7 @@ public class FailoverTests
     [InlineData(typeof(WaitsForSilentLeader), "PostponesForAReason")]
     [InlineData(typeof(NeverAnswersVoters), "AnswersVoters")]
     [InlineData(typeof(CommitsOnlyOnItsOwnWrite), "CommitsAtOnce")]
+    [Trait("Tier", "Full")]
     public void The_failover_deadline_and_the_proved_model_each_detect_a_liveness_bug(Type wrong, string duty)
     {
         var rules = Rules.Correct.With(wrong);

@@ -87,6 +87,7 @@ public class HealingTests
     [InlineData(2, 1, 1, 0, 0)]
     [InlineData(3, 0, 0, 1, 1)]
     [InlineData(3, 0, 1, 0, 0)]
+    [Trait("Tier", "Full")]
     public void An_ensemble_recovers_from_every_state_that_a_few_faults_cause(
         int servers, int crashes, int breaks, int timeOuts, int rings)
     {

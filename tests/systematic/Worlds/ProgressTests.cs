@@ -68,6 +68,7 @@ public class ProgressTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
+    [Trait("Tier", "Full")]
     public void A_server_that_keeps_a_candidate_without_data_causes_a_livelock()
     {
         var rules = Rules.Correct.With(typeof(KeepsLostCandidate));

@@ -53,6 +53,7 @@ public class TimedTests
 
     [Theory, MemberData(nameof(Broken))]
     [Trait("Rule", "ZAB-TIME-1"), Trait("Rule", "ZAB-TIME-2"), Trait("Rule", "ZAB-TIME-3")]
+    [Trait("Tier", "Full")]
     public void The_check_finds_a_core_with_wrong_timeouts(string name, string invariant)
     {
         TimedZab Make() => LivenessWorlds.Timed3(settings => Mutant(name, settings), invariants: [invariant]);

@@ -17,6 +17,7 @@ public class WorldTests
         AssertNoBugAndAllGoals(SimulatedRuns.Run("zab", () => EnsembleWorlds.Zab(), seed, runs: 3_000));
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Simulated_runs_of_five_servers_break_no_invariant() =>
         AssertNoBug(
             SimulatedRuns.Run("zab5", () => EnsembleWorlds.Zab(servers: 5), seed: 3, runs: 600, stepsPerRun: 400));
@@ -48,6 +49,7 @@ public class WorldTests
     }
 
     [Fact]
+    [Trait("Tier", "Full")]
     public void Coyote_finds_no_bug_in_an_ensemble()
     {
         foreach (var strategy in Strategies())

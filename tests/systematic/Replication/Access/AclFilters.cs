@@ -5,6 +5,7 @@ namespace Reference.Systematic.Replication.Access;
 public class AclFiltersTests
 {
     [Fact]
+    [Trait("Tier", "Full")]
     public void The_index_of_DeleteAcls_finds_the_same_first_filter_as_a_scan()
     {
         string[] names = ["*", "a", "aa", "ab", "abc", "b"];
