@@ -22,7 +22,8 @@ public static class BreakCommand
         rule.Validators.Add(result =>
         {
             if (result.Tokens is [{ Value: var id }] && !EmbeddedSpec.Rules().Keys.Contains(id) && !RulesIn(id).Any())
-                result.AddError($"The specification has no rule or area '{id}'. Its areas are "
+                result.AddError($"The specification has no rule or area '{Printable.Of(id)}'."
+                    + $"{Misspelling.Hint(id, EmbeddedSpec.Rules().Keys)} Its areas are "
                     + $"{string.Join(", ", EmbeddedSpec.Rules().Keys.Select(r => r.Split('-')[0]).Distinct())}.");
         });
         var seed = new Option<ulong>("--seed")
