@@ -21,6 +21,9 @@ public sealed record ReplayReport(IReadOnlyList<(string Kind, string Name, long 
     /// <summary>The kinds of state machine whose states had other fields in the trace's format, so that only the types
     /// of their effects were compared.</summary>
     internal IReadOnlyList<string> PartlyCompared { get; init; } = [];
+
+    /// <summary>The problems after <see cref="Difference"/>: one for each other state machine, and damage.</summary>
+    internal IReadOnlyList<string> LaterDifferences { get; init; } = [];
 }
 
 /// <summary>Repeats the steps of a trace. This class gives the recorded inputs to the protocols' state machines, and
@@ -31,11 +34,13 @@ public sealed class Replay
     private readonly List<IReplayedCore> _cores = [];
     private readonly List<string> _effectNames = [];
     private readonly Predicate<IReplayedCore> _isWanted;
+    private readonly OrderedDictionary<IReplayedCore, string> _differences = [];
 
     private Replay(int format, Predicate<IReplayedCore> isWanted) =>
         (_codec, _isWanted) = (new() { Format = format }, isWanted);
 
-    /// <summary>Replays a trace until it ends or until a result differs.</summary>
+    /// <summary>Replays each state machine of a trace until the trace ends, or until one of its results differs.
+    /// </summary>
     /// <exception cref="InvalidDataException">The stream doesn't contain a trace.</exception>
     public static ReplayReport Run(Stream trace)
     {
@@ -44,7 +49,7 @@ public sealed class Replay
         try
         {
             replay.ReadAll(frames);
-            foreach (var core in replay._cores) core.CheckLastState();
+            foreach (var core in replay._cores.Except(replay._differences.Keys)) core.CheckLastState();
             return replay.Report(frames.RemainingBytes, difference: null);
         }
         catch (InvalidDataException e)
@@ -66,12 +71,15 @@ public sealed class Replay
         var frames = new TraceFrames(trace, length);
         var replay = new Replay(frames.Format, core => core.Kind == kind.Kind && core.Name == name);
         replay.ReadAll(frames);
+        if (replay._differences.Count > 0) throw new InvalidDataException(replay._differences.GetAt(0).Value);
         return (replay._cores.FindLast(replay._isWanted) as ReplayedCore<TState, TInput, TEffect>)?.State;
     }
 
     private ReplayReport Report(long tornBytes, string? difference) =>
-        new([.. _cores.Select(core => (core.Kind, core.Name, core.Steps))], tornBytes, difference)
+        new([.. _cores.Select(core => (core.Kind, core.Name, core.Steps))], tornBytes,
+            _differences.Values.FirstOrDefault(difference))
         {
+            LaterDifferences = [.. _differences.Values.Append(difference).OfType<string>().Skip(1)],
             LacksModels = _cores.Exists(core => core.LacksModel),
             PartlyCompared = [.. _cores.Where(core => core.Steps > 0).Select(core => core.Kind).Distinct()
                 .Where(kind => !TraceFormat.HashesAlike(_codec.Format, kind))],
@@ -121,7 +129,14 @@ public sealed class Replay
         var hashes = new StepHashes(reader.ReadUInt32(), reader.ReadUInt32());
         _effectNames.Clear();
         for (var left = reader.ReadArrayHeader(); left > 0; left--) _effectNames.Add(_codec.ReadName(ref reader));
-        if (_isWanted(core))
+        if (!_isWanted(core) || _differences.ContainsKey(core)) return;
+        try
+        {
             core.Repeat(input, TraceFormat.HashesAlike(_codec.Format, core.Kind) ? hashes : null, _effectNames);
+        }
+        catch (InvalidDataException e)
+        {
+            _differences.Add(core, e.Message);
+        }
     }
 }

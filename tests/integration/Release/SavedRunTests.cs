@@ -32,6 +32,18 @@ public sealed class SavedRunTests
         });
     }
 
+    [Fact]
+    public async Task Replay_goes_on_with_the_replicas_of_a_broker_whose_controller_differs()
+    {
+        using var recording = await Recording.UnpackAsync("46a86ea7");
+        var reports = Directory.GetFiles(recording.At(Recording.Traces))
+            .Select(file => Replay.Run(new MemoryStream(File.ReadAllBytes(file))));
+
+        var report = Assert.Single(reports, each => each.Difference?.Contains("controller") == true);
+
+        Assert.Contains(report.Cores, core => core is ("replica", _, > 0));
+    }
+
     [Theory, InlineData("f2cfb7cb", true), InlineData("46a86ea7", false)]
     public async Task Replay_says_if_it_compares_only_the_types_of_effects(string release, bool isPartly)
     {

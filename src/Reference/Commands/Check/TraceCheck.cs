@@ -56,6 +56,8 @@ public sealed class TraceCheck
 
         _failures++;
         _print($"{file}: {report.Difference}", "red");
+        if (report.LaterDifferences is [var next, ..] later)
+            _print($"{file}: {later.Count} more, beginning with: {next}", "red");
     }
 
     private void Summarize(string path)
