@@ -9,7 +9,6 @@ namespace Reference.Checking.Fairness;
 /// recovers.</param>
 /// <param name="variants">The number of recovery scenarios that can be tried from each state.</param>
 public sealed class Recovering<TWorld>(TWorld world, Action<RecoveryRun<TWorld>> recover, int variants)
-   
     : IWorld<Recovering<TWorld>>, IDiffersFromServers, IPlayable<Recovering<TWorld>>, IEndsQuietly
     where TWorld : class, IWorld<TWorld>
 {

@@ -64,6 +64,8 @@ public static class BreakCommand
             var entry = EmbeddedSpec.Rules()[id];
             Print($"{id}  {entry.Text}\n  {entry.Why}\n");
             var obstacle = WhyNotTried(id);
+            if (obstacle is null && EmbeddedSpec.Gaps().ContainsKey(id))
+                Print("spec/gaps.md lists this rule, so the search may take minutes and find nothing.\n");
             var noticed = obstacle is not null ? null
                 : RuleCatalog.Break(entry, parsed.GetValue(seed), parsed.GetValue(runs), !parsed.GetValue(naive));
             string? file = null;
