@@ -36,6 +36,8 @@ public sealed class StaleRoles : ConfiguredCluster
         hang.Dispose();
         if (!leavesForItsDisk) parts.Session.Return();
         await Until(() => Task.FromResult(parts.Cluster.SelfEpoch > before));
+        // The broker accepts connections only a moment after it has registered.
+        await Until(async () => await Record.ExceptionAsync(async () => await Describe(await Connect(1), "t")) is null);
 
         var back = await Connect(1);
         var written = await ReplicationTests.Produce(back, ReplicationTests.Batch(new PartitionId("t", 0), 1, "lost"));
