@@ -69,7 +69,7 @@ public sealed record ControllerSettings(BrokerId Me)
 
     /// <summary>Has no effect.</summary>
     [Obsolete("The controller always replaces an idle leader that can't be reached (CTRL-REACH-4 and -5).")]
-    public bool ReplacesIdleLeaders { get; init; } = true;
+    public bool ReplacesIdleLeaders { get; init; }
 
     /// <summary>How many pending partitions count as very many. Only checks lower this number.</summary>
     internal int Bulk { get; init; } = DefaultBulk;

@@ -10,10 +10,10 @@ public sealed class OwnHostTests
     public static TheoryData<Type> Hosts => [typeof(OwnZabHost), typeof(OwnKafkaHosts)];
 
     [Theory, MemberData(nameof(Hosts))]
-    public void A_users_host_runs_on_this_build(Type host) => Assert.Null(FailureOf(host));
+    public void User_code_that_drives_the_state_machines_runs_on_this_build(Type host) => Assert.Null(FailureOf(host));
 
     [Theory, MemberData(nameof(Hosts)), Trait("Tier", "Full")]
-    public async Task The_same_host_runs_on_the_last_release(Type host)
+    public async Task User_code_that_drives_the_state_machines_runs_on_the_last_release(Type host)
     {
         var release = new ReleasedLibraries((await ReleasedBuild.Last).Folder);
 

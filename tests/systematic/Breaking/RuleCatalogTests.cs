@@ -12,24 +12,24 @@ public class RuleCatalogTests
     private const string Renew = "dotnet run -c Release --project tests/systematic -- gaps";
 
     [Fact]
-    public void Every_core_has_a_world_that_applies_its_rules() => Assert.All(CoreCatalog.All, core =>
+    public void Every_protocol_state_machine_runs_in_some_simulation() => Assert.All(CoreCatalog.All, core =>
         Assert.Contains(RuleCatalog.WorldsOf(core),
             world => NaiveForm.RulesOf(core).Any(rule => RuleCatalog.Applies(world, rule))));
 
     [Fact]
-    public void A_name_in_a_saved_run_stands_for_one_world() => Assert.Empty(
+    public void Different_simulations_have_different_names() => Assert.Empty(
         RuleCatalog.Worlds.Concat(ZooBugs.All.Select(bug => bug.Simulation))
             .GroupBy(world => world.Name, world => world.About).Where(same => same.Distinct().Count() > 1)
             .Select(same => same.Key));
 
     [Fact]
-    public void The_gaps_name_each_rule_of_a_core_that_break_cannot_try() =>
+    public void Gaps_md_lists_each_protocol_rule_that_the_break_command_cannot_override() =>
         Assert.True(GapsPage.Untried() == GapsPage.UntriedPart.Read(), $"spec/gaps.md is stale: {Renew} RULE");
 
     /// <summary>Controllers, replicas and the coordination service take long, so they are left to the night and to
     /// <see cref="HostileBreakTests"/>.</summary>
     [Fact, Trait("Tier", "Full")]
-    public void Break_notices_the_wrong_rules_of_ZAB_producers_groups_and_the_small_cores()
+    public void The_break_command_detects_an_injected_bug_in_each_rule_whose_search_is_short()
     {
         var gaps = GapsPage.ReadUnnoticed();
         AssertAsListed(id =>
@@ -37,7 +37,7 @@ public class RuleCatalogTests
     }
 
     [Fact, Trait("Tier", "Nightly")]
-    public void Break_notices_a_wrong_rule_if_and_only_if_it_is_not_a_listed_gap() => AssertAsListed(_ => true);
+    public void Gaps_md_lists_exactly_the_rules_whose_injected_bugs_go_undetected() => AssertAsListed(_ => true);
 
     private static void AssertAsListed(Func<string, bool> isTried)
     {

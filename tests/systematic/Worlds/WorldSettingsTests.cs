@@ -49,7 +49,7 @@ public class WorldSettingsTests
     }.ToDictionary(settings => settings.GetType());
 
     [Fact]
-    public void The_default_settings_of_a_core_switch_on_all_that_a_server_does()
+    public void Default_protocol_settings_enable_everything_that_real_servers_enable()
     {
         object[] defaults =
         [
@@ -61,7 +61,7 @@ public class WorldSettingsTests
     }
 
     [Fact]
-    public void A_world_names_each_setting_of_the_servers_that_it_switches_off()
+    public void A_simulation_reports_each_server_setting_that_it_disables()
     {
         var worlds = ExploredWorlds.All.Select(world => world.Make(false))
             .Concat(WorldCatalog.All.Select(world => world.Unguarded(new(Rules.Correct, [], Narrates: false))))
@@ -73,7 +73,7 @@ public class WorldSettingsTests
     }
 
     [Fact]
-    public void The_table_of_state_counts_says_what_each_world_leaves_unchecked() =>
+    public void States_md_lists_what_each_simulation_leaves_unchecked() =>
         Assert.Equal(StateCounts.TableOf(StateCounts.Read()), StateCounts.Part.Read());
 
     private static IEnumerable<string> SwitchedOff(object settings) => settings.GetType().GetProperties(Own)
