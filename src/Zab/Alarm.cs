@@ -24,8 +24,8 @@ public enum Alarm
     /// <c>tickTime</c>.</summary>
     Heartbeat,
 
-    /// <summary>When this alarm fires, an established leader checks whether it has heard from a quorum. Any other
-    /// server ends its backoff (ZAB-ELECT-10). The setting <c>syncLimit</c> determines the alarm's delay.</summary>
+    /// <summary>When this alarm fires, an established leader checks whether it has heard from a quorum. The setting
+    /// <c>syncLimit</c> determines the alarm's delay.</summary>
     QuorumCheck,
 
     /// <summary>This alarm fires when a follower has received nothing from its leader for the time <c>syncLimit</c>.

@@ -1,7 +1,7 @@
 namespace Reference.Zab;
 
 /// <summary>Phase 1 of ZAB: the leader chooses a new epoch, and a quorum of servers promises to reject leaders of
-/// earlier epochs. If one of these servers has a more recent history than the leader, the leader steps down.</summary>
+/// earlier epochs. None of these servers may have a more recent history than the leader.</summary>
 public partial class Peer
 {
     /// <summary>A follower sends its accepted epoch to its leader.</summary>
@@ -42,10 +42,10 @@ public partial class Peer
     protected virtual Step ChooseEpoch(NodeState s)
     {
         var term = s.Leading!;
-        if (term.Epoch != 0) return ProposeEpoch(s);
-        if (!IsQuorum(s, [Self, .. Voters(term).Select(l => l.Id)]) || AwaitsVoters(s)) return new(s, []);
+        if (term.Epoch != 0) return term.CatchUp is null ? ProposeEpoch(s) : new(s, []);
+        if (!IsQuorum(s, [Self, .. Voters(term).Select(l => l.Id)]) || AwaitsPeers(s)) return new(s, []);
         var epoch = EpochAfter(term.MaxAccepted);
-        var chosen = s with { Leading = term with { Epoch = epoch }, Ballots = s.Ballots.Clear() };
+        var chosen = s with { Leading = term with { Epoch = epoch }, Settling = false };
         return Write(chosen, new AcceptEpoch(epoch));
     }
 
@@ -114,8 +114,8 @@ public partial class Peer
     protected virtual AckEpoch AckEpochOf(NodeState s, bool promised) =>
         new(promised, s.Durable.CurrentEpoch, s.LastZxid, s.Durable.History.EpochEnds());
 
-    /// <summary>A leader receives a follower's response to NEWEPOCH. If a voting follower has a more recent history
-    /// than the leader, the leader steps down.</summary>
+    /// <summary>A leader receives a follower's response to NEWEPOCH. The promise of a follower with a more recent
+    /// history doesn't count.</summary>
     /// <remarks>During discovery, the leader counts the follower's promise to join the epoch. In later phases, the
     /// leader synchronizes the follower immediately.</remarks>
     [Rule("ZAB-DISC-7"), Rule("ZAB-DISC-8")]
@@ -123,7 +123,9 @@ public partial class Peer
     {
         if (LearnerOf(s, from) is not { Stage: LearnerStage.Asked } learner)
             return Ignore(s, "the sender has no NEWEPOCH to answer");
-        if (learner.HasVote && IsAhead(s, m)) return Leave(s, "a follower has a more recent history than the leader");
+        if (s.Leading!.CatchUp is not null) return Ignore(s, "the leader has given up its epoch");
+        if (s.Phase != Phase.Discovery && learner.HasVote && IsAhead(s, m))
+            return Leave(s, "a follower has a more recent history than the leader");
 
         var updated = With(s, learner with
         {
@@ -134,12 +136,13 @@ public partial class Peer
         if (m.Promised && s.Phase == Phase.Discovery)
         {
             var term = updated.Leading!;
-            updated = updated with { Leading = term with { Promises = InsertSorted(term.Promises, from) } };
+            term = IsAhead(s, m)
+                ? WithFollowerAhead(term, from, m)
+                : term with { Promises = InsertSorted(term.Promises, from) };
+            updated = updated with { Leading = term };
         }
         if (s.Phase != Phase.Discovery) return Synchronize(updated, LearnerOf(updated, from)!);
-        return IsEpochRejected(updated)
-            ? Leave(updated, "a quorum answered NEWEPOCH, but too few servers promised the epoch")
-            : BeginSynchronization(updated);
+        return IsEpochRejected(updated) ? GiveUpEpoch(updated) : BeginSynchronization(updated);
     }
 
     /// <summary>Returns whether a follower's history is more recent than the leader's history. In that case, the leader

@@ -6,21 +6,23 @@ public partial class Peer
 {
     private static readonly SetAlarm LeaderSilent = new(Alarm.LeaderSilent);
 
-    /// <summary>A new link to another server is open. This server sends its vote over the link.</summary>
+    /// <summary>A new link to another server is open. This server sends its vote over the link, or over all
+    /// links if it has just become a candidate.</summary>
     [Rule("ZAB-ELECT-4")]
     protected virtual Step OnConnected(NodeState s, NodeId peer)
     {
         if (peer == Self) return Ignore(s, "a server needs no link to itself");
         if (s.Connected.Contains(peer)) return OnDisconnected(s, peer).Then(n => OnConnected(n, peer));
-        var step = new Step(s with { Connected = s.Connected.Add(peer) }, [new Send(peer, BallotOf(s))]);
-        return s is { IsBackingOff: true, Settling: true } ? step.Then(Decide) : step;
+        var linked = s with { Connected = s.Connected.Add(peer) };
+        return s.Phase == Phase.Election && ChooseVote(linked) != s.Vote
+            ? Decide(linked)
+            : new(linked, [new Send(peer, BallotOf(s))]);
     }
 
     /// <summary>The link to another server broke. If the other server was the leader, this server begins a new
     /// election.</summary>
     /// <remarks>If a follower's link breaks, the leader still counts that follower's ACKEPOCH and ACKNEWLEADER, because
-    /// they describe data on disk. During an election, a server that loses the link to its candidate begins the next
-    /// round.</remarks>
+    /// they describe data on disk.</remarks>
     [Rule("ZAB-BEAT-1"), Rule("ZAB-ELECT-7")]
     protected virtual Step OnDisconnected(NodeState s, NodeId peer)
     {
@@ -30,11 +32,11 @@ public partial class Peer
         if (s.Leading is not null)
         {
             var learners = s.Leading.Learners.RemoveAll(l => l.Id == peer);
-            return OnLeaderLosesLink(without with { Leading = s.Leading with { Learners = learners } });
+            var isGone = s.Leading.MostRecent?.Candidate == peer;
+            var term = s.Leading with { Learners = learners, MostRecent = isGone ? null : s.Leading.MostRecent };
+            return OnLeaderLosesLink(without with { Leading = term });
         }
-        if (s.Phase != Phase.Election) return new(without, []);
-        if (s.Vote.Candidate == peer) return StartRound(without, s.Round + 1);
-        return Decide(s.IsBackingOff ? without with { Settling = false } : without);
+        return s.Phase == Phase.Election ? Decide(without) : new(without, []);
     }
 
     /// <summary>Handles a message from another server. Unless this server ignores the message, it also notes that the
@@ -83,6 +85,7 @@ public partial class Peer
     [Rule("ZAB-BEAT-3")]
     protected virtual Step OnQuorumCheck(NodeState s)
     {
+        if (!s.IsEstablished) return Ignore(s, "this server isn't an established leader");
         if (!IsQuorum(s, [Self, .. Voters(s.Leading!).Where(l => l.WasHeardFrom).Select(l => l.Id)]))
             return Leave(s, "the leader hasn't heard from a quorum in time");
         var unheard = s.Leading!.Learners.Select(l => l with { WasHeardFrom = false });
@@ -96,13 +99,11 @@ public partial class Peer
             ? Leave(s, "the leader has been silent for too long")
             : Ignore(s, "this server doesn't serve clients under a leader");
 
-    /// <summary>This server stops leading or following, and begins the next election round.</summary>
+    /// <summary>This server stops leading or following, and returns to the election.</summary>
     /// <remarks>The server closes the links to its leader or its followers. Otherwise, stale messages could arrive
     /// after the next election.</remarks>
     [Rule("ZAB-BEAT-5")]
-    protected virtual Step Leave(NodeState s, string why) => EndTerm(s, why, s.Round + 1);
-
-    private Step EndTerm(NodeState s, string why, int nextRound)
+    protected virtual Step Leave(NodeState s, string why)
     {
         IEnumerable<NodeId> links = s.Leading is { } term ? term.Learners.Select(l => l.Id) : [s.Vote.Candidate];
         var closed = links.Where(s.Connected.Contains).ToImmutableArray();
@@ -117,7 +118,6 @@ public partial class Peer
         };
         var effects = closed.Select(link => (Effect)new Disconnect(link, why));
         if (s.Phase == Phase.Broadcast) effects = effects.Prepend(new Depose(why));
-        if (BacksOffAfter(s)) effects = effects.Append(BackoffTimer);
-        return new Step(without, [.. effects]).Then(n => StartRound(n, nextRound));
+        return new Step(without, [.. effects]).Then(n => StartRound(n, s.Round));
     }
 }

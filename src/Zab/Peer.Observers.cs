@@ -10,23 +10,21 @@ public partial class Peer
     /// <summary>Returns whether a server is outside every quorum: an observer, a server that a reconfig has yet to add,
     /// or a server that a reconfig has removed.</summary>
     [Rule("ZAB-RECONF-7")]
-    private bool IsOutsider(NodeState s, NodeId server) => !MembersOf(s).Counts(server);
+    private protected bool IsOutsider(NodeState s, NodeId server) => !MembersOf(s).Counts(server);
 
     /// <summary>Decides whether a notification is a vote, or only asks who leads. During an election, any server
     /// may vote, because this server may have missed the reconfig that added it.</summary>
     [Rule("ZAB-OBS-2")]
     private Step OnVoteOrQuestion(NodeState s, NodeId from, Notification m) =>
         s.Phase != Phase.Election && IsOutsider(s, from) && !IsLeader(s, from)
-            ? OnObserverAsks(s, from, m)
+            ? OnObserverAsks(WithBallot(s, from, m), from, m)
             : OnNotification(s, from, m);
 
     /// <summary>A notification from an observer isn't a vote. It only asks who the leader is, and a server that knows
     /// the leader answers.</summary>
     [Rule("ZAB-OBS-2")]
     protected virtual Step OnObserverAsks(NodeState s, NodeId from, Notification m) =>
-        s.Phase != Phase.Election && HasNoLeader(m)
-            ? new(s, [new Send(from, BallotOf(s))])
-            : Ignore(s, "an observer has no vote");
+        s.Phase != Phase.Election ? NameLeader(s, from, m) : Ignore(s, "an observer has no vote");
 
     /// <summary>An observer's CEPOCH is handled like a follower's. It may have promised a failed epoch while it was a
     /// voter, and could otherwise never join.</summary>

@@ -92,10 +92,10 @@ public partial class Peer
     /// <summary>A server that isn't a voter in its own configuration still votes if the sender's configuration makes it
     /// one. It may simply not have received that reconfig yet.</summary>
     [Rule("ZAB-RECONF-7")]
-    protected virtual Step OnAskedToVote(NodeState s, Notification m) =>
-        m.Members?.Counts(Self) == true && BetterOf(s, s.Vote, m.Vote) != s.Vote
-            ? Adopt(s, m.Round, m.Vote)
-            : Decide(s);
+    protected virtual bool IsAskedToVote(NodeState s, Notification m) => MayLead(s) || m.Members?.Counts(Self) == true;
+
+    [Rule("ZAB-RECONF-7")]
+    private static bool VotesIfAsked(NodeState s, NodeId peer) => s.Ballots[peer].Members?.Counts(peer) == false;
 
     /// <summary>Returns whether this server must earn its right to vote before it serves clients. Then an operator who
     /// sees a new server serve clients knows that a reconfig can make it a voter.</summary>
@@ -130,13 +130,14 @@ public partial class Peer
     internal ImmutableSortedDictionary<NodeId, string> ContactsOf(NodeState s, bool fileWins = true)
     {
         var (own, listed) = (MembersOf(s), settings.Addresses);
-        var heard = s.Ballots.Values.Where(b => b.HasAcceptedEpoch && b.Members?.At >= own.At).Select(b => b.Members!);
+        var ballots = s.Phase == Phase.Election ? s.Ballots.Values : [];
+        var heard = ballots.Where(b => b.HasAcceptedEpoch && b.Members?.At >= own.At).Select(b => b.Members!);
         // Skip the initial voters in the config file: a removed one may run a new ensemble that looks like ours.
         var contacts = s.Phase == Phase.Election ? listed.RemoveRange(own.Founders) : listed.Clear();
         foreach (var members in heard.Append(own).OrderBy(known => known.At))
             contacts = contacts.SetItems(Corrected(members, fileWins).Addresses.Where(a => members.At == Zxid.Zero
                 || members.Counts(a.Key) || members.Observers.Contains(a.Key)
-                || s.Ballots.Values.Any(b => b.Vote.Candidate == a.Key)));     // A removed voter may still be leader.
+                || ballots.Any(b => b.Vote.Candidate == a.Key)));     // A removed voter may still be leader.
         return contacts;
     }
 

@@ -14,7 +14,7 @@ public partial class Peer
     /// once it is saved on disk. Until then, the server can't count towards a quorum, so it doesn't join a
     /// leader.</summary>
     [Rule("ZAB-VOTE-1")]
-    private bool IsGainingVote(NodeState s) => s.Durable.HasVote && !HasVote(s);
+    private protected bool IsGainingVote(NodeState s) => s.Durable.HasVote && !HasVote(s);
 
     /// <summary>Returns the followers that the leader is allowed to count in a quorum. Followers that may have lost
     /// data are left out.</summary>
@@ -47,7 +47,7 @@ public partial class Peer
     /// provides that commit even if no client writes.</summary>
     /// <remarks>Before the follower lost its disk, it may have promised a later epoch to another candidate. Once the
     /// empty transaction is committed, at least one server in every quorum has it. A candidate that lacks the
-    /// transaction steps down when it learns of that server's more recent history (ZAB-DISC-7).</remarks>
+    /// transaction can't count that server's promise (ZAB-DISC-7).</remarks>
     [Rule("ZAB-VOTE-3")]
     protected virtual Step ProveQuorum(NodeState s) =>
         s.Leading!.Learners.Any(l => l is { HasVote: false, Stage: LearnerStage.Serving } && !this.NeedsNoVote(s, l.Id))

@@ -33,7 +33,7 @@ public partial class Peer
     private Step OnDiskWorks(NodeState s)
     {
         var working = s with { IsStalled = false, HasGivenWay = s.HasGivenWay && s.Phase != Phase.Broadcast };
-        return s is { IsStalled: true, Phase: Phase.Election } ? StartRound(working, s.Round + 1) : new(working, []);
+        return s is { IsStalled: true, Phase: Phase.Election } ? StartRound(working, s.Round) : new(working, []);
     }
 
     /// <summary>Returns whether the other voters can form a quorum without this server.</summary>

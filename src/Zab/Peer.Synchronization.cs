@@ -13,7 +13,7 @@ public partial class Peer
         var settled = s with
         {
             Phase = Phases.After(s.Phase, Trigger.EpochPromised),
-            Leading = s.Leading with { Initial = s.LastZxid },
+            Leading = s.Leading with { Initial = s.LastZxid, MostRecent = null },
         };
         var step = Write(settled, new EnterEpoch(s.Leading.Epoch)).Then(new SetAlarm(Alarm.Synchronization));
         foreach (var learner in s.Leading.Learners)
@@ -27,19 +27,23 @@ public partial class Peer
     /// <summary>Sends a follower the transactions that it lacks, and then NEWLEADER. From then on, the follower also
     /// gets all new transactions.</summary>
     [Rule("ZAB-SYNC-2"), Rule("ZAB-SYNC-3")]
-    protected virtual Step Synchronize(NodeState s, Learner learner)
+    protected virtual Step Synchronize(NodeState s, Learner learner) =>
+        new(With(s, learner with { Stage = LearnerStage.Synchronizing, Last = Zxid.Zero, EpochEnds = [] }),
+            HistoryFor(s, learner.Id, learner.Last, learner.EpochEnds, s.Epoch));
+
+    /// <summary>Returns the messages that turn a peer's history into this server's.</summary>
+    [Rule("ZAB-SYNC-2"), Rule("ZAB-SYNC-3")]
+    private ImmutableArray<Effect> HistoryFor(NodeState s, NodeId to, Zxid last, ImmutableArray<Zxid> ends, int epoch)
     {
         var history = s.Durable.History;
-        var common = CommonPoint(history, learner.EpochEnds);
+        var common = CommonPoint(history, ends);
         var effects = ImmutableArray.CreateBuilder<Effect>();
-        if (common is not { } point)
-            effects.Add(new SendSnapshot(learner.Id) { Members = SnapshotMembers(s, s.Delivered) });
-        else effects.Add(new Send(learner.Id, point == learner.Last ? new Diff(point) : new Trunc(point)));
+        if (common is not { } point) effects.Add(new SendSnapshot(to) { Members = SnapshotMembers(s, s.Delivered) });
+        else effects.Add(new Send(to, point == last ? new Diff(point) : new Trunc(point)));
         foreach (var entry in EntriesAfter(history, common ?? s.Delivered))
-            effects.Add(new Send(learner.Id, new Propose(entry.Zxid, entry.Txn)));
-        effects.Add(new Send(learner.Id, new NewLeader(s.Leading!.Epoch, history.Last)));
-        return new(With(s, learner with { Stage = LearnerStage.Synchronizing, Last = Zxid.Zero, EpochEnds = [] }),
-            effects.ToImmutable());
+            effects.Add(new Send(to, new Propose(entry.Zxid, entry.Txn)));
+        effects.Add(new Send(to, new NewLeader(epoch, history.Last)));
+        return effects.ToImmutable();
     }
 
     /// <summary>Returns the zxid up to which the leader and the follower have the same history. Returns null if the
@@ -171,7 +175,6 @@ public partial class Peer
         {
             Phase = Phases.After(s.Phase, Trigger.QuorumSynchronized),
             Committed = s.Leading.Initial,
-            IsBackingOff = false,
         };
         return DeliverCommitted(established)
             .Then(SendUpToDate)
@@ -222,5 +225,5 @@ public partial class Peer
             : Ignore(s, "synchronization is over");
 
     private static bool AwaitsHistory(NodeState s, NodeId from) =>
-        IsLeader(s, from) && s.Following!.Stage == FollowerStage.Awaiting;
+        IsLeader(s, from) && s.Following is { Stage: FollowerStage.Awaiting, HasSentHistory: false };
 }

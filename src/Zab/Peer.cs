@@ -52,6 +52,7 @@ public partial class Peer(PeerSettings settings)
 
     private Step OnMessage(NodeState s, NodeId from, Message message) => message switch
     {
+        Propose or Diff or Trunc or Snap or NewLeader when CopiesFrom(s, from) => CopyHistory(s, message),
         Propose m => OnPropose(s, from, m),
         Ack m => OnAck(s, from, m),
         Commit m => OnCommit(s, from, m),
@@ -62,6 +63,7 @@ public partial class Peer(PeerSettings settings)
         CEpoch m when IsOutsider(s, from) => OnObserverJoins(s, from, m),
         CEpoch m => OnCEpoch(s, from, m),
         NewEpoch m => OnNewEpoch(s, from, m),
+        AckEpoch m when IsLeader(s, from) => OnHistoryWanted(s, from, m),
         AckEpoch m => OnAckEpoch(s, from, m),
         Diff m => OnDiff(s, from, m),
         Trunc m => OnTrunc(s, from, m),
@@ -77,10 +79,11 @@ public partial class Peer(PeerSettings settings)
         Alarm.ElectionResend => OnElectionResend(s),
         Alarm.ElectionSettles => OnElectionSettles(s),
         Alarm.Discovery => OnDiscoveryLimit(s),
+        Alarm.Synchronization when s is { Phase: Phase.Broadcast, IsBackingOff: true } => OnBackoffEnds(s),
         Alarm.Synchronization => OnSynchronizationLimit(s),
         Alarm.Heartbeat => OnHeartbeat(s),
-        Alarm.QuorumCheck when s.IsEstablished => OnQuorumCheck(s),
-        Alarm.QuorumCheck or Alarm.Backoff => OnBackoffEnds(s),
+        Alarm.QuorumCheck => OnQuorumCheck(s),
+        Alarm.Backoff => OnBackoffEnds(s),
         Alarm.LeaderSilent => OnLeaderSilent(s),
         _ => throw new ArgumentOutOfRangeException(nameof(alarm), alarm, "no rule sets this alarm"),
     };
@@ -97,7 +100,7 @@ public partial class Peer(PeerSettings settings)
     protected virtual bool IsQuorumOf(MemberConfig members, IEnumerable<NodeId> servers) =>
         Among(members.Voters).HasQuorum(servers) && (!members.IsJoint || Among(members.Former).HasQuorum(servers));
 
-    private bool IsQuorum(NodeState s, IEnumerable<NodeId> servers) => IsQuorumOf(MembersOf(s), servers);
+    private protected bool IsQuorum(NodeState s, IEnumerable<NodeId> servers) => IsQuorumOf(MembersOf(s), servers);
 
     /// <summary>Returns this object, or a copy of it, with the given voters as its <see cref="Members"/>. So a subclass
     /// that overrides <see cref="HasQuorum"/> also counts the voters that a reconfig has chosen.</summary>
@@ -117,11 +120,12 @@ public partial class Peer(PeerSettings settings)
         return ids.Insert(at, id);
     }
 
-    private static Step Ignore(NodeState s, string why) => new(s, [], why);
+    private protected static Step Ignore(NodeState s, string why) => new(s, [], why);
 
-    private static bool IsLeader(NodeState s, NodeId from) => s.Following is not null && s.Vote.Candidate == from;
+    private protected static bool IsLeader(NodeState s, NodeId from) =>
+        s.Following is not null && s.Vote.Candidate == from;
 
-    private static Learner? LearnerOf(NodeState s, NodeId id)
+    private protected static Learner? LearnerOf(NodeState s, NodeId id)
     {
         if (s.Leading is null) return null;
         foreach (var learner in s.Leading.Learners)

@@ -22,7 +22,7 @@ public sealed record PeerSettings(NodeId Self, ImmutableSortedSet<NodeId> Member
     public int MaxUnansweredVotes { get; init => field = value > 0 ? value : DefaultUnansweredVotes; } =
         DefaultUnansweredVotes;
 
-    [Obsolete("Every server follows ZAB-ELECT-10 and ZAB-ELECT-11, so this has no effect.")]
+    [Obsolete("Every server follows ZAB-ELECT-9 and ZAB-ELECT-10, so this has no effect.")]
     public bool BoundsFailover { get; init; }
 
     /// <summary>The servers that deliver every transaction, but never vote or count in a quorum. None of them is among

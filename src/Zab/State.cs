@@ -33,21 +33,20 @@ public sealed partial record NodeState : IFingerprinted
     /// <summary>The servers to which this server has an open link.</summary>
     public ImmutableSortedSet<NodeId> Connected { get; init; } = [];
 
-    /// <summary>This server's vote in the current election round. Once the election is over, this property names the
-    /// elected leader.</summary>
+    /// <summary>This server's vote. Once the election is over, this property names the elected leader.</summary>
     public Vote Vote { get; init; }
 
-    /// <summary>The number of this server's election round. A server that loses its leader begins the next
-    /// round.</summary>
+    /// <summary>The latest election round that this server has heard of. Only older releases elect in rounds.</summary>
     public int Round { get; init; }
 
-    /// <summary>Whether this server has enough votes to lead, but still waits for a better candidate. The wait ends
-    /// when <see cref="Alarm.ElectionSettles"/> fires.</summary>
+    /// <summary>Whether this server waits for <see cref="Alarm.ElectionSettles"/>: as a candidate with enough votes, in
+    /// case a better one appears, or as a new leader, in case more followers join.</summary>
     public bool Settling { get; init; }
 
-    /// <summary>The last notification from each connected server. These notifications are needed only during an
-    /// election.</summary>
-    /// <remarks>A follower deletes them at once, and a leader deletes them when it has chosen its epoch.</remarks>
+    /// <summary>The servers that have voted for this candidate during its whole wait.</summary>
+    public ImmutableSortedSet<NodeId> SteadyVoters { get; init; } = [];
+
+    /// <summary>The last notification from each connected server.</summary>
     public ImmutableSortedDictionary<NodeId, Notification> Ballots { get; init; } =
         ImmutableSortedDictionary<NodeId, Notification>.Empty;
 
@@ -69,8 +68,8 @@ public sealed partial record NodeState : IFingerprinted
     /// won't do so again. A write that finishes in the broadcast phase clears the flag.</summary>
     public bool HasGivenWay { get; init; }
 
-    /// <summary>Whether this server has stepped down as leader, less than <c>syncLimit</c> before now or before its
-    /// next win. It then leads again only if all its peers agree. An established leader doesn't back off.</summary>
+    /// <summary>Whether this server has stepped down as leader, and hasn't followed another one for <c>initLimit</c>
+    /// since. Its next win then takes longer.</summary>
     public bool IsBackingOff { get; init; }
 
     /// <summary>The peers that don't support reconfig, according to their last election notification.</summary>
@@ -135,7 +134,11 @@ public enum FollowerStage
 /// <param name="Stage">The follower's progress in joining its leader.</param>
 /// <param name="Epoch">The leader's epoch, or 0 before NEWEPOCH arrives.</param>
 /// <param name="Target">The last zxid of the history that the follower has to copy. NEWLEADER contains it.</param>
-public sealed partial record Following(FollowerStage Stage, int Epoch, Zxid Target) : IFingerprinted;
+public sealed partial record Following(FollowerStage Stage, int Epoch, Zxid Target) : IFingerprinted
+{
+    /// <summary>Whether the follower has sent its history to a leader that was behind it.</summary>
+    public bool HasSentHistory { get; init; }
+}
 
 /// <summary>The steps in which a leader accepts a new follower.</summary>
 public enum LearnerStage
@@ -192,4 +195,11 @@ public sealed partial record Learner(NodeId Id, LearnerStage Stage, Zxid Positio
 /// <param name="Initial">The leader's last zxid at the moment when a quorum had accepted its epoch.</param>
 /// <param name="Position">The last zxid of the leader's history that is known to be on the leader's own disk.</param>
 public sealed partial record Leading(int Epoch, int MaxAccepted, ImmutableArray<Learner> Learners,
-    ImmutableArray<NodeId> Promises, ImmutableArray<NodeId> Acks, Zxid Initial, Zxid Position) : IFingerprinted;
+    ImmutableArray<NodeId> Promises, ImmutableArray<NodeId> Acks, Zxid Initial, Zxid Position) : IFingerprinted
+{
+    /// <summary>During discovery, the follower with the most recent history, if it is ahead of the leader.</summary>
+    public Vote? MostRecent { get; init; }
+
+    /// <summary>The leader's progress in copying that history, or null unless it has asked for it.</summary>
+    public FollowerStage? CatchUp { get; init; }
+}

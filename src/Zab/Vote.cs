@@ -7,9 +7,15 @@ namespace Reference.Zab;
 /// <param name="LastZxid">The last zxid of the candidate's history.</param>
 public readonly partial record struct Vote(NodeId Candidate, int CurrentEpoch, Zxid LastZxid) : IFingerprinted
 {
+    /// <summary>Whether this is a vote for nobody, of a server that reaches neither a quorum nor a candidate.</summary>
+    public bool IsBlank => CurrentEpoch < 0;
+
+    /// <summary>A blank vote names the voter, with an epoch that ranks below all others.</summary>
+    internal static Vote Blank(NodeId voter) => new(voter, -1, Zxid.Zero);
+
     /// <summary>Formats the vote as text. For example, <c>2 (1, 1.3)</c> is a vote for server 2, whose current epoch is
     /// 1 and whose last zxid is 1.3.</summary>
-    public override string ToString() => $"{Candidate} ({CurrentEpoch}, {LastZxid})";
+    public override string ToString() => IsBlank ? "nobody" : $"{Candidate} ({CurrentEpoch}, {LastZxid})";
 }
 
 /// <summary>The role that a server reports to other servers.</summary>

@@ -1,0 +1,63 @@
+namespace Reference.Zab;
+
+/// <summary>The rules for a leader whose history is too old. It may be the only server that reaches a quorum, so it
+/// copies the most recent history of its followers, steps down, and is elected again.</summary>
+/// <remarks>The copy is synchronization in the other direction, with the same messages. The leader can't go on in the
+/// same epoch: the new history may have other members, or show that a promise was lost with a disk (ZAB-VOTE-3).
+/// </remarks>
+public partial class Peer
+{
+    /// <summary>Notes a follower that is ahead of its leader, if it is ahead of the other followers too.</summary>
+    [Rule("ZAB-DISC-10")]
+    private static Leading WithFollowerAhead(Leading term, NodeId follower, AckEpoch m) =>
+        term.MostRecent is { } best && (best.CurrentEpoch, best.LastZxid).CompareTo((m.CurrentEpoch, m.LastZxid)) >= 0
+            ? term
+            : term with { MostRecent = new(follower, m.CurrentEpoch, m.LastZxid) };
+
+    /// <summary>A leader whose epoch can't begin asks for the most recent history, by describing its own. But if the
+    /// server that has it didn't vote for this leader, it may be able to lead itself.</summary>
+    [Rule("ZAB-DISC-9"), Rule("ZAB-DISC-10")]
+    protected virtual Step GiveUpEpoch(NodeState s)
+    {
+        if (s.Leading!.MostRecent is not { Candidate: var source })
+            return Leave(s, "a quorum answered NEWEPOCH, but too few servers promised the epoch");
+        if (!Supporters(s).Contains(source)) return Leave(s, "a follower has a more recent history than the leader");
+        return new(s with { Leading = s.Leading with { CatchUp = FollowerStage.Awaiting } },
+            [new Send(source, AckEpochOf(s, promised: false))]);
+    }
+
+    /// <summary>A follower sends its history to a leader that asks for it. NEWLEADER names its current epoch.</summary>
+    [Rule("ZAB-DISC-10")]
+    protected virtual Step OnHistoryWanted(NodeState s, NodeId from, AckEpoch m) =>
+        AwaitsHistory(s, from)
+            ? new(s with { Following = s.Following! with { HasSentHistory = true } },
+                HistoryFor(s, from, m.LastZxid, m.EpochEnds, s.Durable.CurrentEpoch))
+            : Ignore(s, "the sender is not a leader that may ask for this server's history");
+
+    /// <summary>The leader copies the history as a follower would: it never removes what it has delivered, and takes
+    /// the current epoch last. Nobody waits for these writes, and its next epoch reaches the disk after them.</summary>
+    [Rule("ZAB-DISC-11")]
+    protected virtual Step CopyHistory(NodeState s, Message message)
+    {
+        var source = s.Leading!.MostRecent!.Value;
+        var begun = s with { Leading = s.Leading with { CatchUp = FollowerStage.Receiving } };
+        var step = (s.Leading.CatchUp, message) switch
+        {
+            (FollowerStage.Awaiting, Diff m) when m.From == s.LastZxid => new(begun, []),
+            (FollowerStage.Awaiting, Trunc m) when m.To >= s.Delivered && s.Durable.History.Contains(m.To) =>
+                TruncateTo(begun, m.To),
+            (FollowerStage.Awaiting, Snap m) when m.Zxid >= s.LastZxid =>
+                Install(begun with { Committed = m.Zxid, Delivered = m.Zxid }, m).Then(new Restore(m.Zxid, m.Content)),
+            (FollowerStage.Receiving, Propose m) when s.LastZxid.IsFollowedBy(m.Zxid) =>
+                Write(s, new Append(m.Zxid, m.Txn)),
+            (FollowerStage.Receiving, NewLeader) when s.LastZxid == source.LastZxid =>
+                Write(s, new EnterEpoch(source.CurrentEpoch))
+                    .Then(n => Leave(n, "the leader has copied a more recent history, and needs a new epoch")),
+            _ => Leave(s, "the follower's history doesn't fit the leader's"),
+        };
+        return step with { State = AbandonWrites(step.State) };
+    }
+
+    private static bool CopiesFrom(NodeState s, NodeId follower) =>
+        s.Leading is { CatchUp: not null, MostRecent.Candidate: var source } && source == follower;
+}

@@ -1,0 +1,38 @@
+namespace Reference.Zab;
+
+/// <summary>Servers of older releases elect in numbered rounds, as ZooKeeper does, and count only the votes of their
+/// own round. This part gives them the numbers that they expect. No decision of this server depends on one.</summary>
+public partial class Peer
+{
+    private const string NoRounds = "The election has no rounds, so no rule calls this.";
+
+    /// <summary>Repeats this server's vote in a peer's later round. Such a peer takes back a vote only in a new round,
+    /// so this server begins one if the peer credits it with transactions that it has lost.</summary>
+    [Rule("ZAB-ELECT-3")]
+    protected virtual Step EchoRound(NodeState s, Notification m)
+    {
+        var round = m.Vote.Candidate == Self && IsBetter(m.Vote, OwnVote(s)) ? m.Round + 1 : m.Round;
+        if (s.Standing != Standing.Looking || m.Standing != Standing.Looking || round <= s.Round) return new(s, []);
+        var later = s with { Round = round };
+        return new(later, NotifyAll(later));
+    }
+
+    [Rule("ZAB-ELECT-3")]
+    private static Notification InRoundOf(Notification question, Notification answer) =>
+        answer with { Round = question.Round };
+
+    [Obsolete(NoRounds)]
+    protected virtual bool CountsInRound(NodeState s, Notification ballot) => ballot.Round == s.Round;
+
+    [Obsolete(NoRounds + " Override MayVoteFor instead.")]
+    protected virtual bool HasCandidateLostData(NodeState s) => IsJoining(s, s.Vote.Candidate);
+
+    [Obsolete(NoRounds + " Override IsAskedToVote instead.")]
+    protected virtual Step OnAskedToVote(NodeState s, Notification m) => Decide(s);
+
+    /// <summary>Returns the servers that claim to follow the given leader. The result includes the leader itself if it
+    /// claims to lead.</summary>
+    protected static IEnumerable<NodeId> FollowersOf(NodeState s, NodeId leader) =>
+        s.Ballots.Where(b => b.Value.Standing != Standing.Looking && b.Value.Vote.Candidate == leader)
+            .Select(b => b.Key);
+}

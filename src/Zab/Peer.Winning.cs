@@ -1,0 +1,90 @@
+namespace Reference.Zab;
+
+/// <summary>The rules for when a candidate has won, and for when a leader has lost its voters again.</summary>
+/// <remarks>A leader that steps down closes its links, which changes the votes of other servers. A quick win in the
+/// middle of that can fail too, and so on for ever. So only a server's first attempt is quick.</remarks>
+public partial class Peer
+{
+    /// <summary>Returns this server, and the peers whose last notification has the same vote.</summary>
+    protected virtual ImmutableSortedSet<NodeId> Supporters(NodeState s) =>
+    [
+        Self,
+        .. s.Ballots.Where(b => b.Value.Standing == Standing.Looking && b.Value.Vote == s.Vote).Select(b => b.Key),
+    ];
+
+    /// <summary>A candidate leads at once if a quorum and all connected voters support it. Otherwise the same quorum
+    /// must support it until <see cref="Alarm.ElectionSettles"/>, because a better candidate may appear.</summary>
+    [Rule("ZAB-ELECT-5"), Rule("ZAB-ELECT-10")]
+    private Step CountVotes(NodeState s)
+    {
+        var supporters = Supporters(s);
+        if (s.Vote != OwnVote(s) || !MayLead(s) || !IsQuorum(s, supporters)) return new(WithoutWait(s), []);
+        if (!s.IsBackingOff && s.Connected.Except(supporters).All(peer => IsJoining(s, peer) || IsOutsider(s, peer)))
+            return Lead(s);
+
+        var steady = s.SteadyVoters.Intersect(supporters);
+        return IsQuorum(s, steady)
+            ? new(s with { SteadyVoters = steady }, [])
+            : new(s with { Settling = true, SteadyVoters = supporters }, [new SetAlarm(Alarm.ElectionSettles)]);
+    }
+
+    private static NodeState WithoutWait(NodeState s) => s with { Settling = false, SteadyVoters = [] };
+
+    /// <summary>Ends a candidate's wait for a better candidate, or a new leader's wait for more followers.</summary>
+    [Rule("ZAB-ELECT-5"), Rule("ZAB-ELECT-10")]
+    protected virtual Step OnElectionSettles(NodeState s)
+    {
+        if (!s.Settling) return Ignore(s, "this server isn't waiting");
+        return s.Leading is null ? Lead(s) : ChooseEpoch(WithoutWait(s));
+    }
+
+    /// <summary>This server has won the election. The server begins to lead, and tells every connected
+    /// server.</summary>
+    [Rule("ZAB-ELECT-4"), Rule("ZAB-ELECT-10")]
+    protected virtual Step Lead(NodeState s)
+    {
+        var leading = WithoutWait(s) with
+        {
+            Phase = Phases.After(s.Phase, Trigger.LeaderDecided),
+            Leading = new(0, s.Durable.AcceptedEpoch, [], [], [], Zxid.Zero, Zxid.Zero),
+            Settling = s.IsBackingOff,
+            IsBackingOff = false,
+        };
+        var step = new Step(leading, [.. NotifyAll(leading), new SetAlarm(Alarm.Discovery)]);
+        return (leading.Settling ? step.Then(new SetAlarm(Alarm.ElectionSettles)) : step).Then(ChooseEpoch);
+    }
+
+    /// <summary>A leader that has backed off gives all its peers a moment to join before it chooses its epoch.
+    /// Otherwise a late one with a later epoch could make it step down again.</summary>
+    [Rule("ZAB-ELECT-10")]
+    private static bool AwaitsPeers(NodeState s) => s.Settling && s.Connected.Any(peer => LearnerOf(s, peer) is null);
+
+    /// <summary>Returns whether a server that stops leading or following backs off.</summary>
+    [Rule("ZAB-ELECT-10")]
+    protected virtual bool BacksOffAfter(NodeState s) => s.Leading is not null;
+
+    /// <summary>Once a server has followed one leader for <c>initLimit</c>, it may win quickly again.</summary>
+    [Rule("ZAB-ELECT-10")]
+    protected virtual Step OnBackoffEnds(NodeState s) =>
+        s.IsBackingOff ? new(s with { IsBackingOff = false }, []) : Ignore(s, "this server isn't backing off");
+
+    /// <summary>Returns whether a quorum supports this leader. The leader's supporters are its followers and the
+    /// servers that still vote for it.</summary>
+    [Rule("ZAB-ELECT-9")]
+    protected virtual bool IsSupported(NodeState s) =>
+        IsQuorum(s, Supporters(s).Union(Voters(s.Leading!).Select(l => l.Id)));
+
+    /// <summary>A leader that has lost a link doesn't wait for a timeout. It steps down if it has no quorum left, and
+    /// goes on if it was waiting only for that server.</summary>
+    [Rule("ZAB-ELECT-9")]
+    protected virtual Step OnLeaderLosesLink(NodeState s)
+    {
+        if (!IsSupported(s)) return Leave(s, "no quorum supports the leader");
+        if (s.Epoch == 0) return ChooseEpoch(s);
+        if (s.Leading!.CatchUp is not null)
+            return s.Leading.MostRecent is null ? Leave(s, "the most recent follower has left") : new(s, []);
+        return s.Phase == Phase.Discovery && s.Leading.Promises.Contains(Self) && IsEpochRejected(s)
+            ? GiveUpEpoch(s)
+            : new(s, []);
+    }
+}
