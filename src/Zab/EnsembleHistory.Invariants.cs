@@ -71,12 +71,12 @@ public sealed partial record EnsembleHistory
             || !latest.Step.Effects.Any(x => x is Send { Message: AckNewLeader })
             || e.HasInitialHistory(latest.Node, latest.Step.State));
 
-    /// <summary>A server never votes for a candidate whose history is less recent than the server's own
-    /// history.</summary>
+    /// <summary>A server that reaches a quorum never votes for a candidate whose history is less recent than its
+    /// own.</summary>
     /// <remarks>The invariant compares the histories at the time of the vote.</remarks>
     [Rule("ZAB-INV-15")]
     public static readonly Invariant<EnsembleHistory> NoVoterIsAheadOfItsLeader = new("ZAB-INV-15",
-        "a new leader has the votes of a quorum in its round, and no voter's history was ahead of the leader's",
+        "a new leader has the votes of a quorum, and no voter that reached a quorum was ahead of it",
         e => e.NewlyElected is not { } leader || e.WasElected(leader));
 
     [Rule("ZAB-INV-31")]
@@ -144,8 +144,8 @@ public sealed partial record EnsembleHistory
         return IsQuorum(server.Durable.History.MembersAt(server.Committed), intact.Concat(lost).Select(d => d.Key));
     }
 
-    /// <summary>Returns whether a quorum could vote for the given candidate. A server never votes for a candidate whose
-    /// history is older than its own.</summary>
+    /// <summary>Returns whether a quorum could promise to the given candidate. The promise of a server with a more
+    /// recent history doesn't count.</summary>
     internal bool CanElect(Durable candidate)
     {
         var voters = Disks.Where(d => d.Value.HasVote && RecencyOf(d.Value).CompareTo(RecencyOf(candidate)) <= 0);
@@ -165,18 +165,18 @@ public sealed partial record EnsembleHistory
     private static IEnumerable<Entry> Between(History history, Zxid after, Zxid upTo) =>
         history.Entries.Where(e => e.Zxid > after && e.Zxid <= upTo);
 
-    private bool WasElected(NodeState leader)
+    /// <summary>The notifications that count as votes for the server that has just been elected.</summary>
+    internal ImmutableSortedDictionary<NodeId, Notification> WinningBallots()
     {
-        var (node, before, input, _) = Latest!.Value;
-        var ballots = input is Received { From: var from, Message: Notification m }
-            ? before.Ballots.SetItem(from, m)
-            : before.Ballots;
-        var voters = ballots.Where(b => b.Value.Round == leader.Round && b.Value.Vote.Candidate == node)
-            .Select(b => b.Key).ToImmutableArray();
-        if (!IsQuorum(leader.Durable.History.Members, voters.Add(node))) return false;
-        var recency = (leader.Durable.CurrentEpoch, leader.LastZxid);
-        return voters.All(v =>
-            !OwnVotes.TryGetValue((v, leader.Round), out var ownVote)
-            || (ownVote.CurrentEpoch, ownVote.LastZxid).CompareTo(recency) <= 0);
+        var (node, before, input, step) = Latest!.Value;
+        var all = input is Received { Message: Notification m } r ? before.Ballots.SetItem(r.From, m) : before.Ballots;
+        return all.Where(b => b.Value.Vote.Candidate == node
+                && (HasRounds ? b.Value.Round == step.State.Round : b.Value.Vote == step.State.Vote))
+            .ToImmutableSortedDictionary();
     }
+
+    private bool WasElected(NodeState leader) =>
+        IsQuorum(leader.Durable.History.Members, WinningBallots().Keys.Append(Latest!.Value.Node))
+        && WinningBallots().All(b => !OwnVotes.TryGetValue((b.Key, b.Value.Round), out var own)
+            || (own.CurrentEpoch, own.LastZxid).CompareTo(RecencyOf(leader.Durable)) <= 0);
 }

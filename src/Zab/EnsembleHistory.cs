@@ -55,10 +55,12 @@ public sealed partial record EnsembleHistory : IFingerprinted
     public ImmutableSortedDictionary<(int Epoch, NodeId Leader), History> InitialHistories { get; init; } =
         ImmutableSortedDictionary<(int Epoch, NodeId Leader), History>.Empty;
 
-    /// <summary>The vote that each server cast for itself in each election round. Such a vote shows how up to date the
-    /// server's history was at that time.</summary>
-    /// <remarks>After a crash, a server may enter the same round again, perhaps with an older history. The older
-    /// history counts then, because votes from before the crash may still be in flight.</remarks>
+    /// <summary>Whether the servers elect in rounds, as ZooKeeper does, so that other rounds' votes are void.</summary>
+    [NotInFingerprint("it is the same in every state of a run")]
+    internal bool HasRounds { get; init; }
+
+    /// <summary>The least recent history with which each server has voted for another in each round. It is a blank vote
+    /// if the server had no links to a quorum, because it may then vote for any candidate.</summary>
     public ImmutableSortedDictionary<(NodeId Node, int Round), Vote> OwnVotes { get; init; } =
         ImmutableSortedDictionary<(NodeId Node, int Round), Vote>.Empty;
 
@@ -84,7 +86,8 @@ public sealed partial record EnsembleHistory : IFingerprinted
         if (input is Persisted persisted) next = next.AfterSync(node, before.Outstanding.Writes, persisted.Count);
         if (input is SnapshotTaken taken)
             next = next with { Disks = next.Disks.SetItem(node, next.Disks[node].WithSnapshot(taken.Zxid, written)) };
-        if (step.State.Round != before.Round) next = next.WithOwnVote(node, step.State);
+        if (step.State.Phase == Phase.Election && step.State.Vote.Candidate != node)
+            next = next.WithOwnVote(node, step.State);
         if (input is Started || (before.Leading is not null && step.State.Leading is null))
             next = next.AfterTermEnd(node);
         foreach (var effect in step.Effects) next = next.AfterEffect(node, step.State, effect);
@@ -94,7 +97,10 @@ public sealed partial record EnsembleHistory : IFingerprinted
 
     private EnsembleHistory WithOwnVote(NodeId node, NodeState state)
     {
-        var own = new Vote(node, state.Durable.CurrentEpoch, state.LastZxid);
+        var reached = state.Connected.Where(p => state.Ballots.GetValueOrDefault(p)?.Standing != Standing.Joining);
+        var own = HasRounds || IsQuorum(state.Durable.History.Members, reached.Append(node))
+            ? new Vote(node, state.Durable.CurrentEpoch, state.LastZxid)
+            : Vote.Blank(node);
         return OwnVotes.TryGetValue((node, state.Round), out var earlier)
             && (earlier.CurrentEpoch, earlier.LastZxid).CompareTo((own.CurrentEpoch, own.LastZxid)) <= 0
             ? this

@@ -31,9 +31,11 @@ public partial class Peer
         : s.Ballots.GetValueOrDefault(candidate) is { Standing: Standing.Looking, Vote.IsBlank: false } ballot
             && ballot.Vote.Candidate == candidate;
 
+    internal bool CanWin(NodeState s) => HasVote(s) && MayVoteFor(s, Self);
+
     /// <summary>Returns the vote for the best candidate, or a blank vote if there is no candidate.</summary>
     [Rule("ZAB-ELECT-7")]
-    private Vote ChooseVote(NodeState s)
+    private protected virtual Vote ChooseVote(NodeState s)
     {
         if (!HasVote(s) || s.IsStalled) return OwnVote(s);
         var best = MayLead(s) && !MayVoteFor(s, Self) ? Vote.Blank(Self) : OwnVote(s);
@@ -51,7 +53,7 @@ public partial class Peer
     protected virtual Step StartRound(NodeState s, int round) =>
         Cast(s with { Round = round }, ChooseVote(s)).Then(new SetAlarm(Alarm.ElectionResend)).Then(Decide);
 
-    private Step Cast(NodeState s, Vote vote)
+    private protected Step Cast(NodeState s, Vote vote)
     {
         var voting = WithoutWait(s) with { Vote = vote, UnansweredVotes = 0 };
         return new(voting, NotifyAll(voting));
@@ -147,15 +149,14 @@ public partial class Peer
             Members = MembersOf(s),
         };
 
-    private protected bool Abstains(NodeState s) =>
-        s.Phase == Phase.Election && s.Vote.Candidate == Self && !MayLead(s);
+    private bool Abstains(NodeState s) => s.Phase == Phase.Election && s.Vote.Candidate == Self && !MayLead(s);
 
-    private protected static bool HasNoLeader(Notification m) => m.Standing is Standing.Looking or Standing.Joining;
+    private static bool HasNoLeader(Notification m) => m.Standing is Standing.Looking or Standing.Joining;
 
     private protected static bool IsJoining(NodeState s, NodeId peer) =>
         s.Ballots.TryGetValue(peer, out var ballot) && ballot.Standing == Standing.Joining;
 
-    private protected ImmutableArray<Effect> NotifyAll(NodeState s)
+    private ImmutableArray<Effect> NotifyAll(NodeState s)
     {
         var notification = BallotOf(s);
         return [.. s.Connected.Select(peer => new Send(peer, notification))];

@@ -10,7 +10,7 @@ public partial class Peer
     /// <summary>Returns whether a server is outside every quorum: an observer, a server that a reconfig has yet to add,
     /// or a server that a reconfig has removed.</summary>
     [Rule("ZAB-RECONF-7")]
-    private protected bool IsOutsider(NodeState s, NodeId server) => !MembersOf(s).Counts(server);
+    private bool IsOutsider(NodeState s, NodeId server) => !MembersOf(s).Counts(server);
 
     /// <summary>Decides whether a notification is a vote, or only asks who leads. During an election, any server
     /// may vote, because this server may have missed the reconfig that added it.</summary>

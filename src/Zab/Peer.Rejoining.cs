@@ -14,7 +14,7 @@ public partial class Peer
     /// once it is saved on disk. Until then, the server can't count towards a quorum, so it doesn't join a
     /// leader.</summary>
     [Rule("ZAB-VOTE-1")]
-    private protected bool IsGainingVote(NodeState s) => s.Durable.HasVote && !HasVote(s);
+    private bool IsGainingVote(NodeState s) => s.Durable.HasVote && !HasVote(s);
 
     /// <summary>Returns the followers that the leader is allowed to count in a quorum. Followers that may have lost
     /// data are left out.</summary>

@@ -4,7 +4,7 @@ namespace Reference.Zab;
 /// own round. This part gives them the numbers that they expect. No decision of this server depends on one.</summary>
 public partial class Peer
 {
-    private const string NoRounds = "The election has no rounds, so no rule calls this.";
+    private const string NoRounds = "Only the subclass FastLeaderElection in Reference.Worlds calls this.";
 
     /// <summary>Repeats this server's vote in a peer's later round. Such a peer takes back a vote only in a new round,
     /// so this server begins one if the peer credits it with transactions that it has lost.</summary>
@@ -24,10 +24,10 @@ public partial class Peer
     [Obsolete(NoRounds)]
     protected virtual bool CountsInRound(NodeState s, Notification ballot) => ballot.Round == s.Round;
 
-    [Obsolete(NoRounds + " Override MayVoteFor instead.")]
+    [Obsolete(NoRounds)]
     protected virtual bool HasCandidateLostData(NodeState s) => IsJoining(s, s.Vote.Candidate);
 
-    [Obsolete(NoRounds + " Override IsAskedToVote instead.")]
+    [Obsolete("No rule calls this. Override IsAskedToVote instead.")]
     protected virtual Step OnAskedToVote(NodeState s, Notification m) => Decide(s);
 
     /// <summary>Returns the servers that claim to follow the given leader. The result includes the leader itself if it

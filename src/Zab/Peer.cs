@@ -100,7 +100,7 @@ public partial class Peer(PeerSettings settings)
     protected virtual bool IsQuorumOf(MemberConfig members, IEnumerable<NodeId> servers) =>
         Among(members.Voters).HasQuorum(servers) && (!members.IsJoint || Among(members.Former).HasQuorum(servers));
 
-    private protected bool IsQuorum(NodeState s, IEnumerable<NodeId> servers) => IsQuorumOf(MembersOf(s), servers);
+    private bool IsQuorum(NodeState s, IEnumerable<NodeId> servers) => IsQuorumOf(MembersOf(s), servers);
 
     /// <summary>Returns this object, or a copy of it, with the given voters as its <see cref="Members"/>. So a subclass
     /// that overrides <see cref="HasQuorum"/> also counts the voters that a reconfig has chosen.</summary>
@@ -120,12 +120,11 @@ public partial class Peer(PeerSettings settings)
         return ids.Insert(at, id);
     }
 
-    private protected static Step Ignore(NodeState s, string why) => new(s, [], why);
+    private static Step Ignore(NodeState s, string why) => new(s, [], why);
 
-    private protected static bool IsLeader(NodeState s, NodeId from) =>
-        s.Following is not null && s.Vote.Candidate == from;
+    private static bool IsLeader(NodeState s, NodeId from) => s.Following is not null && s.Vote.Candidate == from;
 
-    private protected static Learner? LearnerOf(NodeState s, NodeId id)
+    private static Learner? LearnerOf(NodeState s, NodeId id)
     {
         if (s.Leading is null) return null;
         foreach (var learner in s.Leading.Learners)

@@ -17,7 +17,7 @@ public readonly record struct TakenStep(NodeId Node, NodeState Before, Input Inp
     [Rule("ZAB-INV-16")]
     public static readonly Invariant<TakenStep> FollowersHaveHeardTheirLeader = new("ZAB-INV-16",
         "a server starts to follow another only after that server has said that it leads",
-        t => t.Before.Following is not null
+        t => t.Before.Leader == t.Step.State.Leader
             || t.Step.State.Following is null
             || HasHeardItsLeader(t.Before, t.Input, t.Step.State));
 

@@ -31,18 +31,28 @@ internal static class FailoverWorlds
         "a server restarts, and then the leader is cut off at any moment, even as it wins",
         new([Failure.Restart, Failure.CutOff], Repair.Never, Deadline: InitLimit + SyncLimit) { MayLoseRuns = true });
 
+    public static WorldEntry Links { get; } = Of("failover-links",
+        "under any leader, any links fail for good at any moment, one way or both",
+        new([Failure.PartialNetwork], Repair.Never, Deadline: 3 * SyncLimit) { FailsOneWay = true });
+
+    public static Failover OnGraphs { get; } =
+        new([Failure.PartialNetwork], Repair.Never, Deadline: 3 * SyncLimit) { Servers = 5 };
+
+    public static WorldEntry Graphs { get; } =
+        Of("failover-graphs", "under any leader, any links fail for good at any moment", OnGraphs);
+
     private static WorldEntry Silent => Of("failover-silent",
         "the leader freezes or is cut off at any moment, and returns at any moment",
         new([Failure.Freeze | Failure.CutOff], Repair.AnyTime, Deadline: SyncLimit + 1));
 
     public static IEnumerable<ExploredWorld> Explored =>
-        new[] { Small, Restart, Silent, Candidate, Stall, SlowDisks }.Select(world => world.ToExplored());
+        new[] { Small, Restart, Silent, Candidate, Stall, SlowDisks, Links }.Select(world => world.ToExplored());
 
     private static WorldEntry Of(string name, string faults, Failover rules)
     {
-        var about = $"ZAB with elections and clocks: 3 servers, no limit on rounds, {faults}; "
+        var about = $"ZAB with elections and clocks: {rules.Servers} servers, any number of terms, {faults}; "
             + $"writes resume within {Words.Count(rules.Deadline, "tick")}";
-        return WorldEntry.Of(name, Areas.Zab, () => about, Servers, Start, typeof(Peer)) with
+        return WorldEntry.Of(name, Areas.Zab, () => about, rules.Servers, Start, typeof(Peer)) with
         {
             Search = (v, seed, bounds) => ZabModel.Explore(Start(v), seed, bounds),
         };

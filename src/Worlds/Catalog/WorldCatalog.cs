@@ -74,6 +74,7 @@ public static class WorldCatalog
             typeof(Replica)) with { Proof = Proof.AllStates },
         MembershipWorlds.Walk,
         MembershipWorlds.Heal,
+        FailoverWorlds.Graphs,
         HalfDeadWorlds.Stall,
         HalfDeadWorlds.Reach,
         TimedClusterWorlds.Walked,

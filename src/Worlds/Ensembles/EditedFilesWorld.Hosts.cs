@@ -14,7 +14,7 @@ internal sealed partial record EditedFilesWorld
         private const int MaxSteps = 2000;
 
         private static readonly Alarm[] Timers =
-            [Alarm.ElectionSettles, Alarm.ElectionResend, Alarm.Heartbeat, Alarm.QuorumCheck, Alarm.Discovery];
+            [Alarm.ElectionSettles, Alarm.ElectionResend, Alarm.Heartbeat, Alarm.Discovery];
 
         private readonly SortedDictionary<NodeId, Server> _servers = new(world.Servers.ToDictionary(s => s.Id));
         private readonly List<Sent> _inFlight = [.. world.InFlight];
@@ -79,8 +79,7 @@ internal sealed partial record EditedFilesWorld
                 Kernel.Fingerprint.Of(old.Zab!) != Kernel.Fingerprint.Of(_servers[old.Id].Zab!));
         }
 
-        private static bool IsAwaited(Alarm alarm, NodeState s) =>
-            alarm == Alarm.QuorumCheck ? s.IsBackingOff : alarm != Alarm.ElectionSettles || s.Settling;
+        private static bool IsAwaited(Alarm alarm, NodeState s) => alarm != Alarm.ElectionSettles || s.Settling;
 
         /// <summary>Ends or opens a link, delivers a message, or finishes a server's writes, in that order.</summary>
         private bool Step()

@@ -13,7 +13,7 @@ internal interface ITimedFrame : IZabFrame
     int SetAlarms { get; }
 }
 
-/// <summary>The moves of an ensemble that has a leader, a write in flight, and then faults. Nothing limits its rounds
+/// <summary>The moves of an ensemble that has a leader, a write in flight, and then faults. Nothing limits its terms
 /// or epochs. From a deadline after the last fault or repair on, it must have a leader that has committed a new
 /// write.</summary>
 /// <remarks>A tick is one heartbeat interval. First the alarms that are due fire. Messages and writes take less than a
@@ -23,15 +23,20 @@ internal interface ITimedFrame : IZabFrame
 /// <param name="Repair">When the faults can end. All three servers must then serve. A repair after the deadline
 /// brings a new write, which races with the returning server.</param>
 /// <param name="Deadline">The ticks that the ensemble has after each fault and after the repair.</param>
-internal sealed record Failover(ImmutableArray<Failure> Faults, Repair Repair, int Deadline)
+internal sealed partial record Failover(ImmutableArray<Failure> Faults, Repair Repair, int Deadline)
 {
-    public const int Servers = 3, Alarms = (int)Alarm.LeaderSilent + 1, InitLimit = 8, SyncLimit = 2;
+    public const int MostServers = 5, Alarms = (int)Alarm.LeaderSilent + 1, InitLimit = 8, SyncLimit = 2;
 
-    public static readonly int Tick = ZabMoves.Kinds.Count, Strike = Tick + 1, Mend = Tick + 2, Stall = Tick + 3;
+    public static readonly int Tick = ZabMoves.Kinds.Count, Strike = Tick + 1, Mend = Tick + 2, Stall = Tick + 3,
+        Begin = Tick + 4, Fate = Tick + 5, Close = Tick + 6;
 
-    public static readonly IReadOnlyList<string> Kinds = [.. ZabMoves.Kinds, "tick", "!fault", "faults end", "stall"];
+    public static readonly IReadOnlyList<string> Kinds =
+        [.. ZabMoves.Kinds, "tick", "!fault", "faults end", "stall", "first leader", "fate of a link", "link closes"];
 
     public const Failure OfLeader = Failure.Crash | Failure.Freeze | Failure.CutOff;
+
+    /// <summary>Only <see cref="Failure.PartialNetwork"/> can hit more than three.</summary>
+    public int Servers { get; init; } = 3;
 
     /// <summary>Whether the search may use two reductions that can hide a bug: a vote replaces one that still waits,
     /// and the hash leaves out the checker's history.</summary>
@@ -45,7 +50,7 @@ internal sealed record Failover(ImmutableArray<Failure> Faults, Repair Repair, i
     };
 
     /// <summary>Returns the clocks of an ensemble whose alarms have just been set.</summary>
-    public static FailoverClocks ClocksOf(ZabWorld running)
+    public FailoverClocks ClocksOf(ZabWorld running)
     {
         var clocks = new FailoverClocks { IsWriteWanted = true, IsTickFresh = true };
         for (var i = 0; i < Servers; i++) Restart(ref clocks, i, running.Servers[i].Alarms);
@@ -56,17 +61,23 @@ internal sealed record Failover(ImmutableArray<Failure> Faults, Repair Repair, i
 
     /// <summary>Returns whether both servers run, and packets can pass between them.</summary>
     public static bool Reach(in FailoverClocks c, int a, int b) => Runs(c, a) && Runs(c, b)
-        && !Has(c, a, Failure.CutOff) && !Has(c, b, Failure.CutOff) && !Has(c, ThirdOf(a, b), Failure.CutLink);
+        && !Has(c, a, Failure.CutOff) && !Has(c, b, Failure.CutOff) && !IsCut(c, a, b);
 
     public void Moves<TFrame>(ref TFrame f, in FailoverClocks c, List<Move> moves) where TFrame : struct, ITimedFrame
     {
         var first = moves.Count;
+        for (var i = 0; i < Servers && c.ChoosesLeader; i++) moves.Add(new(Begin, i));
+        if (c.FatesLeft > 0) AddFates(c, moves);
+        if (c.Waited > SyncLimit) AddClosings(c, moves);
+        if (moves.Count > first) return;
+
         for (var i = 0; i < Servers && moves.Count == first; i++)
             if (Runs(c, i)) AddDueTimers(f.Server(i), c, i, moves);
         for (var i = moves.Count == first ? 0 : Servers; i < Servers; i++)
             if (Runs(c, i)) AddOtherEvents(ref f, c, i, moves);
         var isIdle = moves.Count == first;
         if (isIdle) moves.Add(new(Tick, 0));
+        AddClosings(c, moves);
         if (c.FaultCount < Faults.Length) AddFaults(ref f, c, isIdle, moves);
         else if (MayMend(c, isIdle)) moves.Add(new(Mend, 0));
     }
@@ -75,11 +86,15 @@ internal sealed record Failover(ImmutableArray<Failure> Faults, Repair Repair, i
     public void Take<TFrame>(ref TFrame f, ref FailoverClocks c, Move move) where TFrame : struct, ITimedFrame
     {
         var i = move.Owner;
-        c.IsTickFresh = move.Kind == Tick || move.Kind == Strike;
+        c.IsTickFresh = move.Kind == Tick || move.Kind == Strike || move.Kind >= Begin;
         if (move.Kind == Tick) Age(ref f, ref c);
         else if (move.Kind == Strike) Break(ref f, ref c, i, (Failure)move.Other, kept: move.Detail);
+        else if (move.Kind == Fate || move.Kind == Close) OnLink(ref f, ref c, move);
         else if (move.Kind == Mend)
-            (c.Faults, c.Waited, c.IsWriteWanted) = (default, 0, c.IsWriteWanted || Repair == Repair.AfterDeadline);
+        {
+            (c.Faults, c.Drops, c.Closed, c.Waited) = (default, default, default, 0);
+            c.IsWriteWanted |= Repair == Repair.AfterDeadline;
+        }
         else if (move.Kind == Stall)
         {
             c.Overdue &= (byte)~(1 << i);
@@ -100,7 +115,7 @@ internal sealed record Failover(ImmutableArray<Failure> Faults, Repair Repair, i
 
     /// <summary>Returns whether a leader has committed all writes, one of its own epoch among them. All servers must
     /// have applied them, or a quorum while a fault lasts.</summary>
-    public static bool Works<TFrame>(ref TFrame f, in FailoverClocks c) where TFrame : struct, ITimedFrame
+    public bool Works<TFrame>(ref TFrame f, in FailoverClocks c) where TFrame : struct, ITimedFrame
     {
         for (var i = 0; i < Servers && !c.IsWriteWanted; i++)
         {
@@ -111,16 +126,14 @@ internal sealed record Failover(ImmutableArray<Failure> Faults, Repair Repair, i
                 if (f.Server(j).State is { } s && s.Delivered == leader.LastZxid && Reach(c, i, j)
                     && (j == i || Liveness.ServesUnder(s, leader)))
                     serving++;
-            if (serving >= (HasFaults(c) ? 2 : Servers)) return true;
+            if (serving >= (HasFaults(c) ? Servers / 2 + 1 : Servers)) return true;
         }
         return false;
     }
 
     public static bool HasFaults(in FailoverClocks c) => (c.Faults[0] | c.Faults[1] | c.Faults[2]) != 0;
 
-    private static bool Has(in FailoverClocks c, int i, Failure fault) => i >= 0 && (c.FaultsOf(i) & fault) != 0;
-
-    private static int ThirdOf(int a, int b) => a == b ? -1 : Servers - a - b;
+    private static bool Has(in FailoverClocks c, int i, Failure fault) => (c.FaultsOf(i) & fault) != 0;
 
     private static void AddDueTimers(ZabServer server, in FailoverClocks c, int i, List<Move> moves)
     {
@@ -130,7 +143,7 @@ internal sealed record Failover(ImmutableArray<Failure> Faults, Repair Repair, i
         if ((c.Overdue >> i & 1) != 0) moves.Add(new(Stall, i));
     }
 
-    private static void AddOtherEvents<TFrame>(ref TFrame f, in FailoverClocks c, int i, List<Move> moves)
+    private void AddOtherEvents<TFrame>(ref TFrame f, in FailoverClocks c, int i, List<Move> moves)
         where TFrame : struct, ITimedFrame
     {
         var server = f.Server(i);
@@ -140,7 +153,7 @@ internal sealed record Failover(ImmutableArray<Failure> Faults, Repair Repair, i
             return;
         }
         for (var j = 0; j < Servers; j++)
-            if (j != i && !f.Link(i, j).Queue(Links.End(i, j)).IsEmpty
+            if (j != i && !f.Link(i, j).Queue(Links.End(i, j)).IsEmpty && !Drops(c, j, i)
                 && !Has(c, i, Failure.CutOff) && !Has(c, j, Failure.CutOff))
                 moves.Add(new(ZabMoves.Deliver, i, j));
         if (!server.Pending.IsEmpty && !Has(c, i, Failure.HungDisk)
@@ -156,6 +169,7 @@ internal sealed record Failover(ImmutableArray<Failure> Faults, Repair Repair, i
     private void AddFaults<TFrame>(ref TFrame f, in FailoverClocks c, bool isIdle, List<Move> moves)
         where TFrame : struct, ITimedFrame
     {
+        if (CutsLinks) moves.Add(new(Strike, 0, (int)Failure.PartialNetwork));
         for (var i = 0; i < Servers; i++)
             for (var fault = Failure.Crash; fault <= Failure.SlowDisks; fault = (Failure)((int)fault << 1))
             {
@@ -187,7 +201,7 @@ internal sealed record Failover(ImmutableArray<Failure> Faults, Repair Repair, i
 
     /// <summary>After a crash, the lowest two bits of <paramref name="kept"/> say for each peer whether the messages to
     /// it still arrive. The others say how many of the writes in flight are on the disk.</summary>
-    private static void Break<TFrame>(ref TFrame f, ref FailoverClocks c, int i, Failure fault, int kept)
+    private void Break<TFrame>(ref TFrame f, ref FailoverClocks c, int i, Failure fault, int kept)
         where TFrame : struct, ITimedFrame
     {
         (c.FaultCount, c.Waited) = ((byte)(c.FaultCount + 1), 0);
@@ -195,7 +209,10 @@ internal sealed record Failover(ImmutableArray<Failure> Faults, Repair Repair, i
         for (var each = 0; each < Servers; each++)
             if (fault == Failure.SlowDisks || (each == i && fault != Failure.Restart)) c.Faults[each] |= (byte)fault;
         var (a, b) = ((i + 1) % Servers, (i + 2) % Servers);
-        if (fault == Failure.CutLink && f.Link(a, b).CanBreak) f.OnLink(a, b, LinkMove.Break, 0);
+        if (fault == Failure.CutLink) OnLink(ref f, ref c, new(Close, a, b));
+        if (fault == Failure.PartialNetwork) c.FatesLeft = (byte)Pairs.Count();
+        for (var each = 0; each < Servers && fault == Failure.PartialNetwork; each++)
+            c.EarlierWrites = (byte)Math.Max(c.EarlierWrites, f.Server(each).State!.LastZxid.Counter);
         if (fault is not (Failure.Crash or Failure.Restart)) return;
 
         f.OnLink(i, a, LinkMove.Crash, Links.End(i, a) | (kept & 1) << 1);
@@ -224,7 +241,7 @@ internal sealed record Failover(ImmutableArray<Failure> Faults, Repair Repair, i
     }
 
     /// <summary>Begins to open each link that can open. Each end learns of it by a packet, which can be late.</summary>
-    private static void Reconnect<TFrame>(ref TFrame f, in FailoverClocks c) where TFrame : struct, ITimedFrame
+    private void Reconnect<TFrame>(ref TFrame f, in FailoverClocks c) where TFrame : struct, ITimedFrame
     {
         for (var a = 0; a < Servers; a++)
             for (var b = 0; b < Servers; b++)

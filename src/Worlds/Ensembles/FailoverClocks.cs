@@ -29,6 +29,9 @@ internal enum Failure : byte
 
     /// <summary>On all disks, each write takes longer than <c>syncLimit</c>.</summary>
     SlowDisks = 64,
+
+    /// <summary>Any links fail, without notice.</summary>
+    PartialNetwork = 128,
 }
 
 /// <summary>The timers and faults of a <see cref="Failover"/>. They hold no absolute time, so states repeat.</summary>
@@ -42,6 +45,19 @@ internal struct FailoverClocks
 
     /// <summary>The lasting faults of each server.</summary>
     public PerServer Faults;
+
+    /// <summary>For each server, a bit for each peer that doesn't get its packets, and a bit for each peer to which its
+    /// link has been closed for that reason.</summary>
+    public PerServer Drops, Closed;
+
+    /// <summary>While the network fails in part, the number of links whose fate is still open.</summary>
+    public byte FatesLeft;
+
+    /// <summary>The number of transactions that had been proposed when the network failed in part.</summary>
+    public byte EarlierWrites;
+
+    /// <summary>Whether the run has yet to choose its first leader.</summary>
+    public bool ChoosesLeader;
 
     /// <summary>A bit for each server that has yet to learn that its write is overdue.</summary>
     public byte Overdue;
@@ -67,13 +83,13 @@ internal struct FailoverClocks
         return f.Value;
     }
 
-    [InlineArray(Failover.Servers * Failover.Alarms)]
+    [InlineArray(Failover.MostServers * Failover.Alarms)]
     public struct PerAlarm
     {
         private byte _first;
     }
 
-    [InlineArray(Failover.Servers)]
+    [InlineArray(Failover.MostServers)]
     public struct PerServer
     {
         private byte _first;

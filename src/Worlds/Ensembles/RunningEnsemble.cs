@@ -82,11 +82,11 @@ public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortA
     /// <inheritdoc/>
     public void Moves(List<Move> moves)
     {
-        if (Ensemble.Servers.Any(server => server.State?.Round > Ensemble.Setup.Rounds)) return;
+        if (Ensemble.Servers.Any(server => server.Round > Ensemble.Setup.Rounds)) return;
         Ensemble.Moves(moves);
         moves.RemoveAll(m =>
             m.Kind == Fire && (ShortAlarms == 0 || m.Detail == (int)Alarm.Heartbeat)
-            || IsTimeOut(m) && TimeOuts == 0);
+            || m.Kind == TimeOut && TimeOuts == 0);
         if (!Ensemble.Setup.ReplacesVotes || (TimeOuts, ShortAlarms, Ensemble.Breaks, Ensemble.Crashes) != default)
             return;
         var group = ZabModel.FirstToMove(moves, Ensemble.Servers.Length, (i, j) => i != j);
@@ -96,7 +96,7 @@ public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortA
     /// <inheritdoc/>
     public RunningEnsemble? After(Move move)
     {
-        var (timeOut, alarm) = (IsTimeOut(move) ? 1 : 0, move.Kind == Fire ? 1 : 0);
+        var (timeOut, alarm) = (move.Kind == TimeOut ? 1 : 0, move.Kind == Fire ? 1 : 0);
         if (TimeOuts < timeOut || ShortAlarms < alarm || Ensemble.After(move) is not { } after) return null;
         return new(after, TimeOuts - timeOut, ShortAlarms - alarm);
     }
@@ -109,8 +109,4 @@ public sealed record RunningEnsemble(ZabWorld Ensemble, int TimeOuts, int ShortA
         f.Add(ShortAlarms);
         return f.Value;
     }
-
-    /// <summary>The end of a backoff is free, or a leader that has timed out could never win again.</summary>
-    private bool IsTimeOut(Move move) => move.Kind == TimeOut
-        && !(move.Detail == (int)Alarm.QuorumCheck && Ensemble.Servers[move.Owner].State is { IsBackingOff: true });
 }

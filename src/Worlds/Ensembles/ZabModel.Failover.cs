@@ -11,11 +11,16 @@ public sealed partial class ZabModel
         TimedSearch.Run(new FailoverModel(new(start.Ensemble, seed, check: null), start), Failover.Tick,
             (Liveness.FailoverEnds.Rule, Liveness.FailoverEnds.Claim), bounds);
 
+    /// <summary>Returns a function that takes the given moves and then random ones, until all timers that were set
+    /// before the deadline have fired. It is fast, because the runs share the steps that they have in common.</summary>
+    internal static Func<Move[], ulong, Finding?> RandomRuns(FailoverWorld start) =>
+        new FailoverModel(new(start.Ensemble, 0, check: null), start).Run;
+
     private readonly record struct TimedState(State Ensemble, FailoverClocks Clocks);
 
     private sealed class FailoverModel(ZabModel model, FailoverWorld start) : IModel<TimedState>
     {
-        private const int All = (1 << Failover.Servers) - 1;
+        private const int All = -1;
 
         private readonly Failover _rules = start.Rules;
         private readonly Scratch _scratch = new();
@@ -38,11 +43,10 @@ public sealed partial class ZabModel
             foreach (var move in moves)
             {
                 if (!Has(movers, move.Owner)) continue;
-                var (next, clocks) = (frame, state.Clocks);
                 try
                 {
-                    var (late, reached) = FailoverWorld.Take(_rules, ref next, ref clocks, move);
-                    to.Add(move, new(next.Current, clocks), next.Broken ?? late, reached);
+                    var (next, broken, reached) = After(state, move);
+                    to.Add(move, next, broken, reached);
                 }
                 catch (Exception e) when (Thrown.IsCoreFailure(e))
                 {
@@ -51,9 +55,38 @@ public sealed partial class ZabModel
             }
         }
 
+        public Finding? Run(Move[] first, ulong seed)
+        {
+            var (state, draws, taken, moves) = (Initial.First(), new Draws(seed), new List<Move>(), _scratch.Moves);
+            for (var (ticks, events) = (0, 0); ticks <= _rules.Deadline + Failover.InitLimit;)
+            {
+                var frame = new Frame(model, _scratch, state.Ensemble);
+                moves.Clear();
+                _rules.Moves(ref frame, state.Clocks, moves);
+                taken.Add(taken.Count < first.Length ? first[taken.Count] : moves[draws.Below(moves.Count)]);
+                if (!moves.Contains(taken[^1])) throw new ArgumentException($"{taken[^1]} is impossible", nameof(first));
+                (state, var broken, _) = After(state, taken[^1]);
+                (ticks, events) = taken[^1].Kind == Failover.Tick ? (ticks + 1, 0) : (ticks, events + 1);
+                if (events >= TimedSearch.MaxEventsPerTick)
+                    broken ??= new(Liveness.FailoverEnds.Rule, Liveness.FailoverEnds.Claim, TimedSearch.TooManyEvents);
+                if (broken is not null) return new("", seed, [.. taken], broken);
+            }
+            return null;
+        }
+
+        private (TimedState Next, Broken? Broken, ulong Reached) After(in TimedState state, Move move)
+        {
+            if (move.Kind == Failover.Begin && start.Beginnings[move.Owner].Value is var begun)
+                return (new(model.Of(begun.Ensemble), begun.Clocks), null, 0);
+            var (frame, clocks) = (new Frame(model, _scratch, state.Ensemble), state.Clocks);
+            var (late, reached) = FailoverWorld.Take(_rules, ref frame, ref clocks, move);
+            return (new(frame.Current, clocks), frame.Broken ?? late, reached);
+        }
+
         private int FirstToMove(FailoverClocks c, List<Move> moves) =>
             c.FaultCount < _rules.Faults.Length || c.IsWriteWanted || moves.Exists(move => move.Kind >= Failover.Tick)
+            || _rules.Servers > 3
                 ? All
-                : ZabModel.FirstToMove(moves, Failover.Servers, (i, j) => Failover.Reach(c, i, j));
+                : ZabModel.FirstToMove(moves, _rules.Servers, (i, j) => Failover.Hears(c, i, j));
     }
 }

@@ -82,7 +82,7 @@ public sealed partial class ZabModel
         && (input is Started or Persisted or SnapshotTaken or AlarmFired
             || input is Received { Message: not (Ping or Pong) }
             || taken.Effects.Any(effect => effect is not Send { Message: Notification })
-            || before.Phase != taken.State.Phase || before.Round != taken.State.Round);
+            || before.Phase != taken.State.Phase || before.Vote != taken.State.Vote);
 
     /// <summary>Wraps one step of a server's state machine for hashing. The hash covers only the data that matters to
     /// the invariants, so steps that differ in other details count as equal.</summary>
@@ -126,6 +126,7 @@ public sealed partial class ZabModel
                 f.Add(ballot);
             }
             f.Add(s.Ballots.Count);
+            if (s is { Phase: Phase.Election, Ballots.IsEmpty: false }) foreach (var peer in s.Connected) f.Add(peer);
         }
     }
 }

@@ -117,7 +117,7 @@ public static class ZabMoves
         for (var i = 0; i < setup.Servers; i++)
         {
             if (f.Server(i).State is not { } state) continue;
-            if (state.Round > setup.Rounds) return 0;
+            if (f.Server(i).Round > setup.Rounds) return 0;
             if (state.Durable.AcceptedEpoch > setup.Epochs) return 1;
         }
         return null;
@@ -214,11 +214,10 @@ public static class ZabMoves
         var setup = f.Setup;
         if (setup.Scope != ZabScope.Detailed)
         {
-            if (server.State!.IsBackingOff) moves.Add(new(TimeOut, i, 0, (int)Alarm.QuorumCheck));
             // With appointed leaders and reductions, a follower times out only when it is given a new role.
             if (server.TimeOut is not { } timeOut || (IsReducedOracle(setup) && server.State!.Leading is null)) return;
             if (setup.Scope == ZabScope.Oracle || timeOut == Alarm.ElectionSettles
-                || (server.State!.Round < setup.Rounds && f.Budgets.TimeOuts > 0))
+                || (server.Round < setup.Rounds && f.Budgets.TimeOuts > 0))
                 moves.Add(new(TimeOut, i, 0, (int)timeOut));
             return;
         }
@@ -304,10 +303,6 @@ public static class ZabMoves
                 f.Budgets = budgets with { Proposals = budgets.Proposals - 1 };
                 if (move.Detail > 0) f.Do(i, LocalMove.Change, move.Detail - 1);
                 else f.Do(i, LocalMove.Propose, f.Setup.Proposals - budgets.Proposals + 1);
-                break;
-            case TimeOut when f.Setup.Scope != ZabScope.Detailed && server.State!.IsBackingOff
-                && move.Detail == (int)Alarm.QuorumCheck:
-                f.Do(i, LocalMove.Alarm, move.Detail);
                 break;
             case Fire or TimeOut when f.Setup.Scope == ZabScope.Detailed
                 ? (server.Alarms >> move.Detail & 1) != 0

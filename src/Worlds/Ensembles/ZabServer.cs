@@ -88,6 +88,10 @@ public sealed partial record ZabServer(
     /// <remarks>Data that the server read from the page cache may not be on the disk yet.</remarks>
     public History? Synced { get; init; }
 
+    /// <summary>In a world with a limit on rounds: 1, and 1 more for each time that this server has stopped leading or
+    /// following since its start.</summary>
+    internal int Round { get; init; } = 1;
+
     /// <summary>Creates a server that is stopped, with the given contents on its disk.</summary>
     public static ZabServer With(Durable disk) => new(null, disk, [], [], 0, [], null);
 
@@ -122,20 +126,19 @@ public sealed partial record ZabServer(
                 var left = On(Node().AfterWrites(number));
                 if (!setup.SyncsWhatItReads && left.Disk.History != Disk.History)
                     left = left with { Synced = Synced ?? Disk.History };
-                left = left with { State = null, Pending = [], Alarms = 0, Applied = [], Snapshot = null };
+                left = left with { State = null, Pending = [], Alarms = 0, Applied = [], Snapshot = null, Round = 1 };
                 return new(left, null, [], Pending.Count - number);
             case LocalMove.LoseDisk:
                 return new(With(Durable.Empty), null, [], Pending.Count);
-            case LocalMove.Appoint when number != i && !State!.HasVote:
-                var informed = this with { State = WithKnownLeader(setup, i, number) };
-                var announcement = new Notification(new(new(number + 1), 0, Zxid.Zero), State.Round, Standing.Leading)
+            case LocalMove.Appoint when number != i:
+                var announcement = new Notification(new(new(number + 1), 0, Zxid.Zero), State!.Round, Standing.Leading)
                 {
                     Members = new([new(number + 1)]) { Founders = setup.Members },
                 };
-                return informed.Take(setup, i, new Received(new(number + 1), announcement));
+                return Take(setup, i, new Received(new(number + 1), announcement));
             case LocalMove.Appoint:
-                return (this with { State = WithVotesFor(number) })
-                    .Take(setup, i, new AlarmFired(Alarm.ElectionSettles));
+                var winner = WithAllVotes(State!, i) with { Settling = setup.Peers[i].CanWin(State!) };
+                return (this with { State = winner }).Take(setup, i, new AlarmFired(Alarm.ElectionSettles));
             default:
                 throw new ArgumentOutOfRangeException(nameof(move), move, "there is no such event");
         }
@@ -146,12 +149,16 @@ public sealed partial record ZabServer(
     public LocalStep Take(ZabSetup setup, int i, Input input)
     {
         var before = State!;
-        var step = setup.Peers[i].Take(before, input);
+        var needsVotes = setup.Scope == ZabScope.Oracle && before.Leading is not null
+            && input is Received { Message: AckEpoch };
+        var step = setup.Peers[i].Take(needsVotes ? WithAllVotes(before, i) : before, input);
         if (setup.Scope == ZabScope.Oracle && input is Disconnected lost) step = KeptInOffice(before, lost.Peer, step);
         if (setup.Scope != ZabScope.Detailed) step = step with { State = Simplify(setup.Scope, step.State) };
         var (node, alarms, links) = (Node(), 0, ImmutableArray.CreateBuilder<LinkEffect>());
         foreach (var effect in step.Effects) node = node.After(effect, Send, SetAlarm);
         var next = On(node) with { State = step.State, Alarms = Alarms | alarms };
+        if (setup.LimitsElections && before.Leader is not null && before.Leader != step.State.Leader)
+            next = next with { Round = Round + 1 };
         return new(next, (before, input, step), links.DrainToImmutable()) { SetAlarms = alarms };
 
         void Send(NodeId to, Message? message)
@@ -180,7 +187,7 @@ public sealed partial record ZabServer(
     public Alarm? TimeOut => State switch
     {
         null => null,
-        { Phase: Phase.Election, Settling: true } => Alarm.ElectionSettles,
+        { Settling: true } => Alarm.ElectionSettles,
         { Phase: Phase.Election } => null,
         { Phase: Phase.Discovery } => Alarm.Discovery,
         { Phase: Phase.Synchronization } => Alarm.Synchronization,
@@ -203,19 +210,25 @@ public sealed partial record ZabServer(
         {
             Round = 0,
             Settling = false,
+            SteadyVoters = [],
             IsBackingOff = false,
             Ballots = ImmutableSortedDictionary<NodeId, Notification>.Empty,
             Vote = s.Phase == Phase.Election ? default : new(s.Vote.Candidate, 0, Zxid.Zero),
         };
     }
 
-    /// <summary>An appointed leader has no votes to count, so it doesn't step down when a link breaks (ZAB-ELECT-11).
+    /// <summary>An appointed leader has no votes to count, so it doesn't step down when a link breaks (ZAB-ELECT-9).
     /// That loses no run, because it can time out at any moment.</summary>
     private static Step<NodeState, Effect> KeptInOffice(NodeState before, NodeId lost, Step<NodeState, Effect> step) =>
-        before.Leading is not { } term || step.State.Leading is not null ? step : new(before with
+        before.Leading is not { } term || step.State.Leading is not null
+        || (term.CatchUp is not null && term.MostRecent?.Candidate == lost) ? step : new(before with
         {
             Connected = before.Connected.Remove(lost),
-            Leading = term with { Learners = term.Learners.RemoveAll(learner => learner.Id == lost) },
+            Leading = term with
+            {
+                Learners = term.Learners.RemoveAll(learner => learner.Id == lost),
+                MostRecent = term.MostRecent?.Candidate == lost ? null : term.MostRecent,
+            },
         }, []);
 
     private static bool IsSimulated(ZabScope scope, Message message) => scope switch
@@ -225,34 +238,12 @@ public sealed partial record ZabServer(
         _ => true,
     };
 
-    /// <summary>Returns the server's state as if the server had received enough votes to elect the given leader. Some
-    /// simulations use this method to skip the election.</summary>
-    /// <remarks>In the returned state, all connected servers vote for <paramref name="leader"/>, which has announced
-    /// that it leads.</remarks>
-    private NodeState WithVotesFor(int leader)
+    /// <summary>Returns the state of an appointed leader as if all connected servers had voted for it.</summary>
+    private static NodeState WithAllVotes(NodeState s, int i)
     {
-        var vote = new Vote(new(leader + 1), 0, Zxid.Zero);
-        return State! with
-        {
-            Vote = vote,
-            Settling = true,
-            Ballots = State.Connected.Add(vote.Candidate).ToImmutableSortedDictionary(id => id, Ballot),
-        };
-
-        Notification Ballot(NodeId from) =>
-            new(vote, State.Round, from == vote.Candidate ? Standing.Leading : Standing.Looking);
+        var ballot = new Notification(new(new(i + 1), 0, Zxid.Zero), s.Round, Standing.Looking);
+        return s with { Vote = ballot.Vote, Ballots = s.Connected.ToImmutableSortedDictionary(id => id, _ => ballot) };
     }
-
-    /// <summary>Returns this server's state as if all its peers had told it who the leader is. A server without the
-    /// right to vote must learn the leader from its peers. Simulations that skip elections use this method to fake
-    /// those messages.</summary>
-    private NodeState WithKnownLeader(ZabSetup setup, int i, int leader) => State! with
-    {
-        Ballots = setup.Members.Remove(new(i + 1)).ToImmutableSortedDictionary(
-            id => id,
-            id => new Notification(new(new(leader + 1), 0, Zxid.Zero), State.Round,
-                id.Value == leader + 1 ? Standing.Leading : Standing.Following)),
-    };
 
     private static Payload PayloadOf(int number)
     {

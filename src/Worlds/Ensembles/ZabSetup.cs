@@ -52,14 +52,13 @@ public sealed record ZabSetup(
     /// in the page cache, so without this flush a power failure can destroy it.</summary>
     public bool SyncsWhatItReads { get; init; } = true;
 
-    /// <summary>The maximum number of election rounds in one simulated run. If the simulation appoints leaders instead
-    /// of running elections, this is the maximum number of appointments.</summary>
+    /// <summary>The maximum number of elections in which one server takes part. If the simulation appoints leaders
+    /// instead, this is the maximum number of appointments.</summary>
     public int Rounds { get; init; } = int.MaxValue;
 
+    internal bool LimitsElections => Rounds < int.MaxValue && Scope != ZabScope.Oracle;
+
     /// <summary>How many elections may be won in one run, or 0 for any number.</summary>
-    /// <remarks>A winner may give up and win again in one round (ZAB-ELECT-9). After a crash, that can go on for as
-    /// long as messages are slower than its timer, while votes pile up before a third server. So a limit on rounds
-    /// alone leaves infinitely many states.</remarks>
     internal int Wins { get; init; }
 
     /// <summary>Assign this value to <c>TimeOuts</c> to allow any number of timeouts in a simulated run.</summary>

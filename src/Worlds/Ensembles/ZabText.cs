@@ -8,6 +8,7 @@ internal static class ZabText
 {
     public static string Of(Message message) => message switch
     {
+        Notification { Vote.IsBlank: true } => "VOTE for nobody",
         Notification { Standing: Standing.Looking } m => $"VOTE for {m.Vote.Candidate}",
         Notification { Standing: Standing.Leading } => "“I lead”",
         Notification { Standing: Standing.Following } m => $"“I follow {m.Vote.Candidate}”",
@@ -68,9 +69,11 @@ internal static class ZabText
     {
         null => "is down",
         { IsEstablished: true } => $"leads epoch {state.Epoch}",
+        { Leading.CatchUp: not null } => "catches up",
         { Leading: not null } => "is elected",
         { Following.Stage: >= FollowerStage.Entered } => $"follows server {state.Vote.Candidate}",
         { Following: not null } => $"joins server {state.Vote.Candidate}",
+        { Vote.IsBlank: true } => "reaches no quorum",
         { HasVote: true, Vote.Candidate.Value: > 0 } => $"votes for server {state.Vote.Candidate}",
         _ => "has no leader",
     };

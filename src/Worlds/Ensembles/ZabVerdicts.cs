@@ -175,14 +175,10 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
 
     private Verdict WrongWinner()
     {
-        var ballots = Input is Received { Message: Notification m } r
-            ? Before.Ballots.SetItem(r.From, m)
-            : Before.Ballots;
-        var voters = ballots.Where(b => b.Value.Round == After.Round && b.Value.Vote.Candidate == Node)
-            .Select(b => b.Key).ToList();
-        foreach (var voter in voters)
+        var ballots = seen.WinningBallots();
+        foreach (var (voter, ballot) in ballots)
         {
-            if (!seen.OwnVotes.TryGetValue((voter, After.Round), out var own)) continue;
+            if (!seen.OwnVotes.TryGetValue((voter, ballot.Round), out var own)) continue;
             if ((own.CurrentEpoch, own.LastZxid).CompareTo(RankOf(After.Durable)) <= 0) continue;
             var epoch = After.Durable.CurrentEpoch;
             return new("A server with an outdated history is elected.",
@@ -191,9 +187,10 @@ internal sealed partial class ZabVerdicts(EnsembleHistory seen, ImmutableArray<Z
                     $"Server {voter} is in epoch {own.CurrentEpoch}, and has {UpTo(own.LastZxid)}.", voter.Value,
                     own.CurrentEpoch > epoch ? Epoch(own.CurrentEpoch) : $"{own.LastZxid}"));
         }
+        var round = seen.HasRounds ? $" in round {After.Round}" : "";
         return new("A server is elected without a majority.",
-            AtNode($"Server {Node} wins round {After.Round} of the election."),
-            new($"Yet only {Servers(voters.Union([Node]).Order())} voted for it in this round.", Majority));
+            AtNode($"Server {Node} wins the election{round}."),
+            new($"Yet only {Servers(ballots.Keys.Union([Node]).Order())} voted for it{round}.", Majority));
     }
 
     private Evidence Committed(Entry entry)

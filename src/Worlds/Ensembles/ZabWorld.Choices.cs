@@ -104,9 +104,11 @@ public sealed partial record ZabWorld
     /// timer.</summary>
     private bool IsStale(Move alarm) => (Alarm)alarm.Detail switch
     {
-        Alarm.ElectionResend or Alarm.ElectionSettles => Servers[alarm.Owner].State!.Phase != Phase.Election,
+        Alarm.ElectionResend => Servers[alarm.Owner].State!.Phase != Phase.Election,
+        Alarm.Discovery => Servers[alarm.Owner].State!.Phase != Phase.Discovery,
         Alarm.Heartbeat => !Servers[alarm.Owner].State!.IsEstablished,
-        Alarm.QuorumCheck when Servers[alarm.Owner].State!.IsBackingOff => false,
+        Alarm.Synchronization when Servers[alarm.Owner].State is { IsBackingOff: true, Phase: Phase.Broadcast } =>
+            false,
         var timeOut => Servers[alarm.Owner].TimeOut != timeOut,
     };
 
@@ -133,8 +135,8 @@ public sealed partial record ZabWorld
             $"is asked to change the voters to {string.Join(", ", Setup.Changes[move.Detail - 1])}",
         ZabMoves.Propose => "gets a client's request",
         ZabMoves.Fire or ZabMoves.TimeOut when IsStale(move) => "ignores an old timer",
-        ZabMoves.Fire or ZabMoves.TimeOut when move.Detail == (int)Alarm.QuorumCheck
-            && Servers[move.Owner].State is { IsBackingOff: true } => ZabText.Of(Alarm.Backoff),
+        ZabMoves.Fire or ZabMoves.TimeOut when move.Detail == (int)Alarm.Synchronization
+            && Servers[move.Owner].State is { Phase: Phase.Broadcast } => ZabText.Of(Alarm.Backoff),
         ZabMoves.TimeOut when move.Detail == (int)Alarm.QuorumCheck && Setup.Scope != ZabScope.Detailed =>
             "hears from no follower",
         ZabMoves.Fire or ZabMoves.TimeOut => ZabText.Of((Alarm)move.Detail),

@@ -142,6 +142,7 @@ public sealed partial record ZabWorld(
     {
         var observed = EnsembleHistory.New([.. Enumerable.Range(1, setup.Servers - setup.Observers)
             .Select(i => new NodeId(i))]);
+        observed = observed with { HasRounds = setup.Peers.All(peer => peer is FastLeaderElection) };
         if (setup.Disks.IsDefaultOrEmpty) return observed;
         for (var i = 0; i < setup.Servers; i++)
             observed = observed with { Disks = observed.Disks.SetItem(new(i + 1), setup.Disks[i]) };

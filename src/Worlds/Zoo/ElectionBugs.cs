@@ -1,3 +1,4 @@
+using Reference.Worlds.Ensembles;
 using Reference.Zab;
 using Step = Reference.Kernel.Step<Reference.Zab.NodeState, Reference.Zab.Effect>;
 
@@ -45,10 +46,12 @@ public class VoteByZxidAlone(PeerSettings settings) : Peer(settings), IModelExem
 /// <summary>Bug A5: votes from earlier rounds of an election still count. So a server can win with outdated votes,
 /// although a voter has more recent transactions.</summary>
 /// <remarks>Source: ZOOKEEPER-975, -1514.</remarks>
-public class IgnoresRounds(PeerSettings settings) : Peer(settings), IModelExempt
+public class IgnoresRounds(PeerSettings settings) : FastLeaderElection(settings)
 {
     /// <inheritdoc/>
+#pragma warning disable CS0672 // this election has rounds
     protected override bool CountsInRound(NodeState s, Notification ballot) => ballot.Standing == Standing.Looking;
+#pragma warning restore CS0672
 }
 
 /// <summary>Bug A6: a server joins any leader that a quorum claims to follow, even if this leader is dead. So the
@@ -64,7 +67,7 @@ public class TrustsVotesFromOutside(PeerSettings settings) : Peer(settings), IMo
             if (ballot.Standing != Standing.Looking && HasQuorum(FollowersOf(s, ballot.Vote.Candidate))) return ballot;
         }
 
-        return null;
+        return base.LeaderToJoin(s);
     }
 }
 
@@ -84,7 +87,8 @@ public class FollowsACandidate(PeerSettings settings) : Peer(settings), IModelEx
 {
     /// <inheritdoc/>
     protected override bool HasBegunToLead(NodeState s, NodeId candidate) =>
-        HasQuorum(Supporters(s)) && Supporters(s).Contains(candidate) && s.Connected.IsSubsetOf(Supporters(s));
+        base.HasBegunToLead(s, candidate)
+        || (candidate == s.Vote.Candidate && HasQuorum(Supporters(s)) && s.Connected.IsSubsetOf(Supporters(s)));
 }
 
 /// <summary>Bug A15: a leader that has lost all its followers doesn't step down until the <c>syncLimit</c> timeout

@@ -60,7 +60,7 @@ internal class RetiresBeforeCommit(PeerSettings settings) : Peer(settings), IMod
 /// <remarks>Source: the Raft of Zeebe, camunda/camunda#57386.</remarks>
 internal class VotesOnlyAsMember(PeerSettings settings) : Peer(settings), IModelExempt
 {
-    protected override Step OnAskedToVote(NodeState s, Notification m) => Decide(s);
+    protected override bool IsAskedToVote(NodeState s, Notification m) => MayLead(s);
 }
 
 /// <summary>Bug R8: a joining server treats the servers in its own config file as the voters. Two joining servers can

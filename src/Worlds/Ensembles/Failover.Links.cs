@@ -1,0 +1,63 @@
+using Reference.Checking;
+
+namespace Reference.Worlds.Ensembles;
+
+/// <summary>The moves of a network that fails in part. Each link gets its fate in turn, before anything else happens.
+/// A failed link drops its packets. Its servers close it at any tick, but by <c>syncLimit</c> and one tick at the
+/// latest (ZAB-LINK-2), and can't open it again.</summary>
+internal sealed partial record Failover
+{
+    /// <summary>The fates of a link have a bit for each direction that drops its packets.</summary>
+    public const int DropsUpwards = 1, DropsDownwards = 2, DropsBoth = 3;
+
+    /// <summary>Whether a link can also fail in only one direction.</summary>
+    public bool FailsOneWay { get; init; }
+
+    public bool CutsLinks => Faults.Contains(Failure.PartialNetwork);
+
+    /// <summary>The links, in the order in which they get their fates.</summary>
+    public IEnumerable<(int A, int B)> Pairs =>
+        Enumerable.Range(0, Servers).SelectMany(a => Enumerable.Range(a + 1, Servers - a - 1).Select(b => (a, b)));
+
+    /// <summary>Returns whether some server has working links to a quorum, itself included.</summary>
+    public bool HasHub(FailoverClocks c) =>
+        Enumerable.Range(0, Servers).Any(a => 2 * Enumerable.Range(0, Servers).Count(b => !IsCut(c, a, b)) > Servers);
+
+    public static bool IsCut(in FailoverClocks c, int a, int b) => ((c.Drops[a] >> b | c.Drops[b] >> a) & 1) != 0;
+
+    /// <summary>Returns whether a server can get a packet that another sends from now on.</summary>
+    public static bool Hears(in FailoverClocks c, int to, int from) =>
+        IsCut(c, to, from) ? (c.Drops[from] >> to & 1) == 0 : Reach(c, to, from);
+
+    /// <summary>The end of a closed link isn't a packet, so each server learns of it.</summary>
+    private static bool Drops(in FailoverClocks c, int from, int to) =>
+        ((c.Drops[from] & ~c.Closed[from]) >> to & 1) != 0;
+
+    private void AddFates(in FailoverClocks c, List<Move> moves)
+    {
+        var (a, b) = Pairs.ElementAt(^c.FatesLeft);
+        for (var fate = 0; fate <= DropsBoth; fate += FailsOneWay ? 1 : DropsBoth) moves.Add(new(Fate, a, b, fate));
+    }
+
+    /// <summary>The news can be late, so closing right after a tick stands for all moments until the next.</summary>
+    private void AddClosings(in FailoverClocks c, List<Move> moves)
+    {
+        for (var a = 0; a < Servers && c.IsTickFresh; a++)
+            for (var b = a + 1; b < Servers; b++)
+                if (IsCut(c, a, b) && (c.Closed[a] >> b & 1) == 0) moves.Add(new(Close, a, b));
+    }
+
+    private static void OnLink<TFrame>(ref TFrame f, ref FailoverClocks c, Move move) where TFrame : struct, ITimedFrame
+    {
+        var (a, b, fate) = (move.Owner, move.Other, move.Kind == Fate ? move.Detail : DropsBoth);
+        if ((fate & DropsUpwards) != 0) c.Drops[a] |= (byte)(1 << b);
+        if ((fate & DropsDownwards) != 0) c.Drops[b] |= (byte)(1 << a);
+        if (move.Kind == Fate) c.FatesLeft--;
+        else
+        {
+            c.Closed[a] |= (byte)(1 << b);
+            c.Closed[b] |= (byte)(1 << a);
+            f.OnLink(a, b, LinkMove.Break, 0);
+        }
+    }
+}
