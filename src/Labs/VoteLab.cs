@@ -21,7 +21,9 @@ public interface IVote : ISolution
     bool IsQuorum(int count, int servers);
 }
 
-internal sealed class VoteLab(PeerSettings settings, IVote solution, Asker asker) : LabPeer(settings, asker)
+/// <summary>This lab teaches ZooKeeper's election, which has rounds.</summary>
+internal sealed class VoteLab(PeerSettings settings, IVote solution, Asker asker)
+    : FastLeaderElection(settings), IAsksSolution
 {
     private static readonly Durable[] Disks =
     [
@@ -49,22 +51,26 @@ internal sealed class VoteLab(PeerSettings settings, IVote solution, Asker asker
         ];
     };
 
+    public IEnumerable<string> AnswersIn(NodeState state, Input input) => asker.AnswersIn(() => Take(state, input));
+
     protected override Vote OwnVote(NodeState s)
     {
         var (accepted, current) = (s.Durable.AcceptedEpoch, s.Durable.CurrentEpoch);
-        var epoch = Asker.Ask($"EpochOfVote({accepted}, {current})", () => solution.EpochOfVote(accepted, current));
+        var epoch = asker.Ask($"EpochOfVote({accepted}, {current})", () => solution.EpochOfVote(accepted, current));
         return new(Self, epoch, s.LastZxid);
     }
 
     protected override bool IsBetter(Vote vote, Vote other) =>
-        vote != other && Asker.Ask($"IsBetter({vote}, {other})", () => solution.IsBetter(vote, other));
+        vote != other && asker.Ask($"IsBetter({vote}, {other})", () => solution.IsBetter(vote, other));
 
+#pragma warning disable CS0672 // this election has rounds
     protected override bool CountsInRound(NodeState s, Notification ballot) => ballot.Round <= s.Round
-        && Asker.Ask($"Counts({ballot.Round}, {s.Round})", () => solution.Counts(ballot.Round, s.Round));
+        && asker.Ask($"Counts({ballot.Round}, {s.Round})", () => solution.Counts(ballot.Round, s.Round));
+#pragma warning restore CS0672
 
     protected override bool HasQuorum(IEnumerable<NodeId> servers)
     {
         var count = servers.Distinct().Count();
-        return Asker.Ask($"IsQuorum({count}, {Members.Count})", () => solution.IsQuorum(count, Members.Count));
+        return asker.Ask($"IsQuorum({count}, {Members.Count})", () => solution.IsQuorum(count, Members.Count));
     }
 }

@@ -222,8 +222,8 @@ internal sealed class ClusterRun
     private Visit NewVisit() => new(_access, new(Plan.Seed), Checker, _answered)
     {
         IsSecured = Plan.Mix is { IsSecured: true },
-        Guarded = Servers[^1] is { IsGuarded: true } last
-            ? _access with { Servers = [(last.Name, last.Address)] } : null,
+        Guarded = Servers.FirstOrDefault(server => server.IsGuarded) is { } guarded
+            ? _access with { Servers = [(guarded.Name, guarded.Address)] } : null,
         TenantAtControllers = Servers[0].IsNode ? NetworkOf(Tenant.User) : null,
         BrokerClocks = [.. Brokers.Select(broker => broker.Clock)],
         HasStalls = Plan is { HasTwoLogDirs: true, Mix.StallsDiskThreads: true },
@@ -270,7 +270,7 @@ internal sealed class ClusterRun
     private async Task SlowDownLinks()
     {
         for (; _minutes.Count < Plan.Minutes; await Process.Running.Sleep(SlowLinksMs * 1000L))
-            Network.DistancesMs = [.. Enumerable.Range(0, Plan.FourthServer + 1)
+            Network.DistancesMs = [.. Enumerable.Range(0, Plan.FifthServer + 1)
                 .Select(machine => machine == Plan.Clients ? 0 : Scheduler.Random.Any(0, 0, 4, 30))];
     }
 

@@ -151,6 +151,7 @@ internal sealed class Injector(ClusterRun run)
             {
                 if (on) run.Network.Deaden(fault.Machine, peer);
             }),
+            FaultKind.PartialNetwork => Cut(hit, new(fault.Links)),
             FaultKind.ThinLinks => Thin(hit),
             FaultKind.SlowMove => run.Bystander.MoveAsync(server, fault.LastsMs),
             _ => throw new ArgumentOutOfRangeException(nameof(fault)),
@@ -277,9 +278,15 @@ internal sealed class Injector(ClusterRun run)
             else run.Network.Repair(from, to);
     });
 
+    private Task Cut(Hit hit, Chaos.PartialNetwork network) => Cut(hit, $"{network}",
+    [
+        .. network.Cuts.Select(cut => (A: Plan.MachineOfServer(cut.A), B: Plan.MachineOfServer(cut.B)))
+            .SelectMany(cut => new[] { cut, (cut.B, cut.A) }),
+    ]);
+
     private static (int, int)[] LinksOf(Fault fault) =>
     [
-        .. Enumerable.Range(1, Plan.FourthServer).Except([fault.Machine, fault.Other])
+        .. Enumerable.Range(1, Plan.FifthServer).Except([fault.Machine, fault.Other])
             .SelectMany(other => new[] { (fault.Machine, other), (other, fault.Machine) }),
     ];
 

@@ -1,3 +1,4 @@
+using Reference.Chaos;
 using Reference.Deterministic.Scheduling;
 
 namespace Reference.Deterministic.Runs;
@@ -17,6 +18,20 @@ internal static class LastingFaults
         FaultKind.StalledDisk, FaultKind.StalledDisk, FaultKind.CrawlingDisk, FaultKind.Refusal, FaultKind.Severance,
         FaultKind.Unreachable, FaultKind.DeadLinks,
     ];
+
+    /// <summary>In each phase, a server first misses some writes, and may then be the only one with a quorum.</summary>
+    public static IEnumerable<Fault> PartialNetworks(int minutes, Random random)
+    {
+        for (var atMs = 0; atMs < minutes * Plan.MinuteMs; atMs += PhaseMs)
+        {
+            var (hub, downMs) = (random.Next(PartialNetwork.Servers) + 1, random.Next(3000));
+            yield return new(atMs, downMs, FaultKind.Kill, Plan.MachineOfServer(hub));
+            yield return new(atMs + downMs, PhaseMs / 2, FaultKind.PartialNetwork, Plan.MachineOfServer(hub))
+            {
+                Links = PartialNetwork.Around(hub, random).Links,
+            };
+        }
+    }
 
     public static IEnumerable<Fault> Draw(int minutes, Random random)
     {

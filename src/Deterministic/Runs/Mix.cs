@@ -66,6 +66,9 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
 
     public Fourth Fourth { get; init; }
 
+    /// <summary>Whether there is a fifth voter too, and the network between the five fails in part.</summary>
+    public bool HasFiveVoters { get; init; }
+
     /// <summary>Whether an operator keeps changing which of the four servers are members.</summary>
     public bool ChangesMembers { get; init; }
 
@@ -137,13 +140,15 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
             Focus.Calls => !isSecured && random.Next(2) == 0 ? Shape.NoBrokers : Shape.OneEnsembleServer,
             _ => Shape.Whole,
         };
+        var hasFiveVoters = run % Foci.Length is 15 or 16;
+        var fourth = hasFiveVoters ? Fourth.Voter : Fourths[run % Fourths.Length];
         // Controllers have no observers and no reconfig, so they take the runs without a fourth server.
-        var nodes = Fourths[run % Fourths.Length] != Fourth.None ? Nodes.None
+        var nodes = fourth != Fourth.None ? Nodes.None
             : run % Fourths.Length == 4 && shape != Shape.NoBrokers ? Nodes.Combined : Nodes.Apart;
         var hasOperator = run % Foci.Length is 1 or 2 or 7;
         if (nodes == Nodes.Combined || (hasOperator && shape == Shape.OneEnsembleServer)) shape = Shape.Whole;
         var hasFourth = shape != Shape.OneEnsembleServer && !hasOperator;
-        var changesMembers = run % 10 is 5 or 6 or 8 && !LivesWith(focus) && hasFourth;
+        var changesMembers = run % 10 is 5 or 6 or 8 && !LivesWith(focus) && hasFourth && !hasFiveVoters;
         var counters = shape == Shape.NoBrokers ? MinCountersWithoutBrokers : MinCounters;
         return new(focus, visitors & (int)(isOnEnsemble ? Visiting.OfEnsemble : Visiting.All),
             random.Any(1, 2) * (isOnEnsemble || shape == Shape.NoBrokers ? 40 : 500),
@@ -157,8 +162,8 @@ internal sealed record Mix(Focus Focus, int Visitors, int ZnodeMs, int SnapCount
             HasOperator = hasOperator,
             EndsInOverload = run % Foci.Length is 3 or 10,
             BeginsAlone = hasOperator && run % 2 == 1,
-            Fourth = !hasFourth ? Fourth.None
-                : changesMembers && run % 10 == 5 ? Fourth.Joiner : Fourths[run % Fourths.Length],
+            Fourth = !hasFourth ? Fourth.None : changesMembers && run % 10 == 5 ? Fourth.Joiner : fourth,
+            HasFiveVoters = hasFiveVoters,
             ChangesMembers = changesMembers,
             HasReadOnlyMode = hasReadOnlyMode && nodes == Nodes.None && !hasOperator,
             HasRacks = hasRacks,

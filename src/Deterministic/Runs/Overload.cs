@@ -53,7 +53,7 @@ internal sealed class Overload(ClusterRun run, ClusterAccess access, Reached rea
         foreach (var server in run.Servers)
             server.Process?.Processor = server.Clock.Processor =
                 new(run.Scheduler, () => UsPerRule * reached.RuleCalls);
-        run.Network.DistancesMs = [.. Enumerable.Repeat(DistanceMs, Plan.FourthServer + 1)];
+        run.Network.DistancesMs = [.. Enumerable.Repeat(DistanceMs, Plan.FifthServer + 1)];
         for (var i = 1; i <= Sessions; i++) Begin($"ZooKeeper client {i}", FloodEnsembleAsync);
         if (member is not null)
         {

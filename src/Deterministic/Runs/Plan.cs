@@ -8,6 +8,7 @@ public enum FaultKind
 {
     Kill, Shutdown, Pause, PowerLoss, EmptyDisk, RottenDisk, FullDisk, StalledDisk, OneWayLink, Isolation, Reset,
     ClockJump, CrawlingDisk, Refusal, Unreachable, Severance, DeadLinks, ThinLinks, AtCall, SlowMove, Operator,
+    PartialNetwork,
 }
 
 /// <summary>A fault that hits one machine for a while.</summary>
@@ -15,7 +16,7 @@ public enum FaultKind
 /// <param name="LastsMs">How long the fault lasts.</param>
 /// <param name="Kind">The kind of fault.</param>
 /// <param name="Machine">The affected machine: 1 to 3 are ensemble servers, and 4 to 6 are brokers. The clients run on
-/// machine 7, and a fourth ensemble server on machine 8.</param>
+/// machine 7, and further ensemble servers on machines 8 and 9.</param>
 /// <param name="Other">If a link fails in one direction, the machine that gets no packets from <c>Machine</c>. For an
 /// isolation, a machine that it spares.</param>
 public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, int Other = 0)
@@ -40,6 +41,10 @@ public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, i
     /// <summary>What a fault of the kind <see cref="FaultKind.Operator"/> does, once the last one has ended.</summary>
     [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     internal Procedure? Procedure { get; init; }
+
+    /// <summary>The working links of a <see cref="FaultKind.PartialNetwork"/>.</summary>
+    [JsonInclude, JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    internal int Links { get; init; }
 }
 
 /// <summary>Contains all inputs of one run of a simulated cluster. The same inputs always give the same run.</summary>
@@ -50,7 +55,7 @@ public sealed record Fault(int AtMs, int LastsMs, FaultKind Kind, int Machine, i
 public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArray<Fault> Faults)
 {
     public const int MinuteMs = 60_000, PerKind = Chaos.FaultPlan.PerKind, Servers = 2 * PerKind, Clients = Servers + 1;
-    internal const int FourthServer = Clients + 1;
+    internal const int FourthServer = Clients + 1, FifthServer = Clients + 2;
     private const int MinutesPerRun = 2, SeedsPerAttempt = 3, SlowDisksOneIn = 20, MaxSlownessMs = 100;
 
     /// <summary>
@@ -94,6 +99,7 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
             {
                 Focus.Calm => Enumerable.Range(0, run.Length).SelectMany(minute => FaultsOf(minute, random))
                     .Concat(traps.AmongBursts(mix.Shape, run.Length)),
+                Focus.HalfDead when mix.HasFiveVoters => LastingFaults.PartialNetworks(run.Length, random),
                 Focus.HalfDead => LastingFaults.Draw(run.Length, random)
                     .Where(fault => mix.Nodes != Nodes.Combined || IsBroker(fault.Machine)),
                 Focus.Calls => traps.Alone(mix.Shape, run.Length),
@@ -102,6 +108,8 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
             var hasTwoLogDirs = mix.Shape != Shape.NoBrokers && runSeed % (mix.Focus == Focus.Calls ? 2 : 3) == 0;
             if (hasTwoLogDirs && !mix.LivesWithFaults) faults = faults.Concat(SlowMoves(run.Length, random));
             if (mix is { Focus: Focus.Ensemble, HasOperator: false }) faults = faults.Concat(LongStalls(run.Length));
+            if (mix is { Focus: Focus.Ensemble, HasFiveVoters: true })
+                faults = faults.Concat(LastingFaults.PartialNetworks(run.Length, random));
             if (mix.HasOperator) faults = faults.Concat(Procedures(mix, run.Length, new(runSeed)));
             yield return new(runSeed, run.Length, random.Next(2) == 0, [.. faults])
             {
@@ -119,13 +127,16 @@ public sealed record Plan(int Seed, int Minutes, bool BrokersFlush, ImmutableArr
 
     /// <summary>Returns the id of a machine's broker or ensemble server.</summary>
     internal static int IdOf(int machine) =>
-        machine == FourthServer ? PerKind + 1 : IsBroker(machine) ? machine - PerKind : machine;
+        machine > Clients ? machine - Clients + PerKind : IsBroker(machine) ? machine - PerKind : machine;
+
+    internal static int MachineOfServer(int id) => id > PerKind ? id - PerKind + Clients : id;
 
     /// <summary>Returns the machines that run a broker or an ensemble server.</summary>
     internal static IEnumerable<int> MachinesOf(Mix? mix) => Enumerable.Range(1, Servers)
         .Where(machine => IsBroker(machine) ? mix?.Shape != Shape.NoBrokers
             : machine == 1 || mix?.Shape != Shape.OneEnsembleServer)
-        .Concat(mix is { Fourth: not Fourth.None } ? [FourthServer] : []);
+        .Concat(mix is { Fourth: not Fourth.None } ? [FourthServer] : [])
+        .Concat(mix is { HasFiveVoters: true } ? [FifthServer] : []);
 
     /// <summary>With combined nodes, the brokers' machines also stand for those of the ensemble.</summary>
     internal int HostOf(int machine) =>

@@ -52,9 +52,14 @@ internal sealed partial class BroadcastLoop
     {
         Take(new Received(peer, State.Leading is null ? new Ping() : new Pong()));
         PostponeSynchronizationLimit(peer);
+        if (State.Leading is not { CatchUp: not null } term || term.MostRecent?.Candidate != peer) return;
+
+        // The followers wait for this copy too.
+        Set(Alarm.Discovery);
+        foreach (var follower in term.Learners) Send(follower.Id, new Ping());
     }
 
-    /// <summary>A leader sends no pings before it is established, so until then each pong reports progress.</summary>
+    /// <summary>A leader sends no heartbeats before it is established, so until then each reports progress.</summary>
     [Rule("ZAB-LINK-3")]
     private void PostponeSynchronizationLimit(NodeId peer)
     {

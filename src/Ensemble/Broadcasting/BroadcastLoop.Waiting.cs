@@ -56,10 +56,12 @@ internal sealed partial class BroadcastLoop
             return $"Start the servers that don't respond. Also, {other.Refusal}";
         if (members.IsJoint) return $"The change {members} needs a majority of both the old and the new voters";
         if (members.Observers.Contains(self))
-            return $"This server is an observer. It needs a leader and a link to {majority} voters, which must list it";
+            return "This server is an observer. It needs a link to a leader, which must list it";
         if (!members.Counts(self))
             return "This server is no member. If the members have moved, give it a new folder and their lines";
         if (s.IsStalled) return "The others elect one without this server if they are a majority";
+        if (s.Ballots.Values.FirstOrDefault(b => b.Standing == Standing.Following) is { } news)
+            return $"Others follow server {news.Vote.Candidate}: check the network between it and this server";
         if (members.HasQuorum(s.HasVote ? voters.Append(self) : voters))
             return "The servers with a vote are electing one";
         var withPast = s.Ballots.Where(b => b.Value.HasAcceptedEpoch).Select(b => b.Key).ToList();

@@ -148,7 +148,8 @@ internal sealed partial class BroadcastLoop : ILinkEvents, IDisposable
                 break;
             case Message message when IsCurrent(item.Link):
                 Take(new Received(item.Link!.Peer, message));
-                if (message is Pong) PostponeSynchronizationLimit(item.Link.Peer);
+                if (message is Pong || (message is Ping && State.Following?.Stage == FollowerStage.Awaiting))
+                    PostponeSynchronizationLimit(item.Link.Peer);
                 break;
             case LinkMoves moves when IsCurrent(item.Link):
                 OnLinkMoves(item.Link!.Peer);

@@ -38,14 +38,16 @@ internal sealed record Dialog(long HeardMs, long AliveMs, long SaidMs, bool IsMe
 
     public Notification? Heard { get; private init; }
 
-    /// <summary>The last vote that was heard since the server last left a leader, or stepped down.</summary>
-    public Notification? News { get; init; }
+    /// <summary>Whether the leader has asked for the follower's history, so that history now flows the other way.
+    /// </summary>
+    public bool IsReversed { get; private init; }
+
+    /// <summary>Whether DIFF, TRUNC or SNAP of that history has passed.</summary>
+    public bool IsCopying { get; private init; }
 
     public bool AwaitsFollower => Turn is 2 or 5;
 
     public bool AwaitsLeader => Turn is 1 or 3 or 6;
-
-    public bool MayPromise => Votes && Report?.Promised != false;
 
     public bool HasEntered => Turn >= 6;
 
@@ -56,6 +58,8 @@ internal sealed record Dialog(long HeardMs, long AliveMs, long SaidMs, bool IsMe
         (CEpoch, _) => Turn == 0,
         (NewEpoch, true) => Turn == 1,
         (AckEpoch, false) => Turn == 2,
+        (AckEpoch, true) => Turn == 3 && !IsReversed,
+        (Diff or Trunc or Snap or Propose or NewLeader, var fromLeader) when IsReversed => !fromLeader,
         (Diff or Trunc or Snap, true) => Turn == 3,
         (NewLeader, true) => Turn == 4,
         (AckNewLeader m, false) => Turn == 5 && m.Epoch == Epoch,
@@ -69,9 +73,11 @@ internal sealed record Dialog(long HeardMs, long AliveMs, long SaidMs, bool IsMe
 
     public Dialog After(Message message, bool isSent) => message switch
     {
-        Notification m => isSent ? this with { Said = m } : this with { Heard = m, News = m },
+        Notification m => isSent ? this with { Said = m } : this with { Heard = m },
         CEpoch m => this with { Turn = 1, Follows = isSent, HasVote = m.HasVote, Accepted = m.AcceptedEpoch },
         NewEpoch m => this with { Turn = 2, Epoch = m.Epoch },
+        AckEpoch m when Turn == 3 => this with { IsReversed = true, Report = isSent ? Report : m },
+        Diff or Trunc or Snap or NewLeader when IsReversed => this with { IsCopying = true },
         AckEpoch m => this with { Turn = 3, Report = m },
         Diff or Trunc or Snap => this with { Turn = 4 },
         NewLeader m => this with { Turn = 5, Target = m.LastZxid },

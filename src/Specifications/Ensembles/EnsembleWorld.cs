@@ -81,7 +81,8 @@ internal sealed partial class EnsembleWorld(Rules rules)
         (_links, var packet) = _links.Take(from, to);
         Give(to, packet is Packet.Carries carries ? new Received(new(from + 1), (Message)carries.Message)
             : packet is Packet.Up ? new Connected(new(from + 1)) : new Disconnected(new(from + 1)));
-        Report(Agreement.Check(!_servers[to].HasLeft || packet is not Packet.Carries
+        var hasCaughtUp = _servers[to].Last.Step.Effects is [Persist { Write: EnterEpoch }, ..];
+        Report(Agreement.Check(!_servers[to].HasLeft || hasCaughtUp || packet is not Packet.Carries
         {
             Message: Diff or Trunc or Snap or Propose or NewLeader or Commit,
         }, _servers[to].ToString));

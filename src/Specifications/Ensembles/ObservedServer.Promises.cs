@@ -15,7 +15,7 @@ internal sealed partial class ObservedServer
         Obeys = new("ZAB-INV-25", "a server does what its leader or its service asks, or ends its term"),
         Status = new("ZAB-INV-26", "the status of a server agrees with its messages, its writes and its service"),
         Answers = new("ZAB-LIVE-4", "a server answers, acknowledges, commits or gives up as soon as it can"),
-        Stays = new("ZAB-TIME-4", "a server ends a term, a round or a link only for a reason, and never too early");
+        Stays = new("ZAB-TIME-4", "a server ends a term or a link only for a reason, and never too early");
 
     /// <summary>Who has promised this leader's epoch, even if the link broke later.</summary>
     private ImmutableHashSet<NodeId> _promised = [];
@@ -29,13 +29,17 @@ internal sealed partial class ObservedServer
 
     private Dialog? ToLeader => Links.Values.FirstOrDefault(link => link.Follows);
 
+    /// <summary>The link to the follower whose history this leader has asked for.</summary>
+    private Dialog? ToSource => Links.Values.FirstOrDefault(link => link.IsReversed && !link.Follows);
+
     private bool IsTrue(NodeId to, Dialog link, Message message) => message switch
     {
         Notification m => m.HasAcceptedEpoch == Written.AcceptedEpoch > 0
             && (m.Standing != Standing.Following || m.Vote.Candidate != to),
         CEpoch m => (m.AcceptedEpoch, m.HasVote) == (Written.AcceptedEpoch, HasVote),
         NewEpoch m => m.Epoch == Disk.AcceptedEpoch && (link.IsMember ? m.Epoch >= link.Accepted : Service.Serves),
-        AckEpoch m => Written.AcceptedEpoch == link.Epoch && m.Promised == (link.Votes && link.Epoch > link.Accepted)
+        AckEpoch m => Written.AcceptedEpoch == link.Epoch
+            && (link.Follows ? m.Promised == (link.Votes && link.Epoch > link.Accepted) : !m.Promised && IsAhead(link))
             && (!m.Promised || Disk.AcceptedEpoch == link.Epoch)
             && (m.CurrentEpoch, m.LastZxid) == (Written.CurrentEpoch, Log.Last)
             && m.EpochEnds.SequenceEqual(State.Durable.History.EpochEnds()),
@@ -43,6 +47,7 @@ internal sealed partial class ObservedServer
         Trunc m => m.To < link.Report!.LastZxid && Shares(link, m.To) && !SharesAfter(link, m.To),
         Snap => !Shares(link, State.Durable.History.Base) && !SharesAfter(link, State.Durable.History.Base),
         Propose m => Log.Contains(m.Zxid),
+        NewLeader m when link.Follows => (m.Epoch, m.LastZxid) == (Written.CurrentEpoch, Log.Last),
         NewLeader m => (m.Epoch, m.LastZxid) == (link.Epoch, Log.Last) && !IsAhead(link),
         AckNewLeader m => (m.Epoch, m.LastZxid) == (Disk.CurrentEpoch, link.Target) && IsOnDisk(m.LastZxid),
         Ack m => HasVote && IsOnDisk(m.Zxid),
@@ -55,8 +60,11 @@ internal sealed partial class ObservedServer
     {
         AcceptEpoch w when State.Leader == Self && !HasLeft =>
             IsQuorumWith(link => link.Votes) && Links.Values.All(link => link.Accepted < w.Epoch),
+        EnterEpoch w when ToSource?.Report is { } copied =>
+            (w.Epoch, Log.Last) == (copied.CurrentEpoch, copied.LastZxid) && HasLeft,
+        InstallSnapshot w when ToSource is not null => w.Zxid >= Log.Last,
         EnterEpoch when State.Leader == Self => 2 * (1 + _promised.Count) > setup.Members.Count,
-        Append w when State.Leader == Self => w.Zxid.Counter <= setup.MaxCounter,
+        Append w when State.IsEstablished => w.Zxid.Counter <= setup.MaxCounter,
         GainVote => !Written.HasVote
             && (ToLeader is { } link ? Service.Applied > link.Target : IsMember(Self) && IsNew),
         _ => true,
@@ -77,6 +85,7 @@ internal sealed partial class ObservedServer
 
     private bool HasObeyed(Input input) => input switch
     {
+        Received { Message: AckEpoch } when ToLeader is not null => Sent is [.., (_, NewLeader)],
         Received { Message: Diff m } => Log.Last == m.From,
         Received { Message: Trunc m } => Log.Last == m.To,
         Received { Message: Snap m } => Log.Last == m.Zxid && Service.Applied == m.Zxid,
@@ -103,13 +112,26 @@ internal sealed partial class ObservedServer
         AlarmFired => HasWaitedLongEnough(),
         Received { Message: Notification } => !IsQuorumWith(link => link.Votes),
         Disconnected or Connected => !IsQuorumWith(link => link.Votes)
-            || Written.CurrentEpoch < Last.Before.Epoch && !IsQuorumWith(link => link.MayPromise),
+            || Written.CurrentEpoch < Last.Before.Epoch && !IsQuorumWith(MayPromise),
         Received { Message: CEpoch m } =>
             m.AcceptedEpoch > Last.Before.Epoch && m.AcceptedEpoch == State.Durable.AcceptedEpoch,
         Received { Message: AckEpoch } r => IsAhead(Links[r.From])
-            || Written.CurrentEpoch < Last.Before.Epoch && !IsQuorumWith(link => link.MayPromise),
+            || Written.CurrentEpoch < Last.Before.Epoch && !IsQuorumWith(MayPromise),
         _ => Log.Last == Zxid.Of(Last.Before.Epoch, setup.MaxCounter),
     };
+
+    /// <summary>A leader ends a copy when that is complete, when its source is gone, or for a follower's reasons.
+    /// </summary>
+    private bool MayEndCopy(Dialog source, Input input) => ToSource is null || (input as Received)?.Message switch
+    {
+        NewLeader => true,
+        Snap m => source.IsCopying || m.Zxid < Log.Last,
+        Diff or Trunc => source.IsCopying || MayLeave(Self, input),
+        Propose => !source.IsCopying || MayLeave(Self, input),
+        _ => false,
+    };
+
+    private bool MayPromise(Dialog link) => link.Votes && link.Report?.Promised != false && !IsAhead(link);
 
     /// <remarks>A follower refuses its leader's history only if obeying would leave a gap, or take back what the
     /// service has got.</remarks>
@@ -154,7 +176,7 @@ internal sealed partial class ObservedServer
 
     /// <summary>Returns whether discovery goes on, although the last voter of a quorum has answered NEWEPOCH.</summary>
     private bool WaitsInVain() => Last is { Input: Received { Message: AckEpoch }, Step.Ignored: null }
-        && Written.CurrentEpoch < State.Epoch && IsQuorumWith(link => link.Votes)
+        && ToSource is null && Written.CurrentEpoch < State.Epoch && IsQuorumWith(link => link.Votes)
         && Links.Values.All(link => !link.Votes || link.Report is not null);
 
     private bool IsOnDisk(Zxid zxid) => zxid <= Disk.History.Last && zxid <= Log.Last;

@@ -43,8 +43,7 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
     public Broken? Broken { get; private set; }
 
     /// <summary>Whether the server stopped leading or following in its last step.</summary>
-    public bool HasLeft =>
-        Last.Before.Leader is { } leader && (leader, Last.Before.Round) != (State.Leader, State.Round);
+    public bool HasLeft => Last.Before.Leader is { } leader && leader != State.Leader;
 
     public Input NextSnapshotInput => _node.Saving?.Last is { } zxid ? new SnapshotTaken(zxid) : new SnapshotWanted();
 
@@ -78,12 +77,15 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
     {
         var (before, step) = (State, core.Take(State, input));
         (Last, State, Sent) = (new(Self, before, input, step, setup.Members), step.State, []);
-        if (HasLeft) Links = Links.ToImmutableSortedDictionary(l => l.Key, l => l.Value with { News = null });
+        var (source, supporters) = (ToSource, Links.Values.Count(Supports));
         var isStale = !TryObserve(input);
         Require(Ignores, !isStale && step.Ignored is null || step.Effects.IsEmpty && State == before);
-        if (HasLeft) Require(Stays, before.Leader == Self ? MayStepDown(input) : MayLeave(before.Leader!.Value, input));
+        if (HasLeft)
+            Require(Stays, before.Leader != Self ? MayLeave(before.Leader!.Value, input)
+                : MayStepDown(input) || source is not null && MayEndCopy(source, input));
+        if (Links.Values.Count(Supports) < supporters) _outvotedMs = NowMs;
         _waitedMs = NowMs - _sinceMs;
-        if ((State.Leader, State.Round, State.Vote) != (before.Leader, before.Round, before.Vote)) _sinceMs = NowMs;
+        if ((State.Leader, State.Vote) != (before.Leader, before.Vote)) _sinceMs = NowMs;
         foreach (var effect in step.Effects) CarryOut(effect);
 
         Require(Obeys, isStale || HasLeft || HasObeyed(input));
@@ -119,14 +121,14 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         if (!Links.TryGetValue(from, out var link)) return false;
         Links = Links.SetItem(from, link = link with { HeardMs = NowMs });
         if (!link.Allows(message, isSent: false) || message is Commit m && m.Zxid <= Service.Applied) return false;
-        if (message is Notification question && !link.IsMember && Last.Before.Leader is not null)
-            return question.Standing is Standing.Looking or Standing.Joining;
+        if (message is AckEpoch && ToSource is not null) return false;
         if (message is CEpoch && (Last.Before.Leader != Self || HasLeft)) return Last.Before.Leader == Self;
 
         if (message is CEpoch) link = link with { SaidMs = NowMs };
         if (message is not Notification || Last.Before.Leader is null) link = link with { AliveMs = NowMs };
         Links = Links.SetItem(from, link = link.After(message, isSent: false));
-        if (message is AckEpoch { Promised: true } && link.IsMember) _promised = _promised.Add(from);
+        if (message is AckEpoch { Promised: true } && MayPromise(link) && !link.Follows)
+            _promised = _promised.Add(from);
         if (message is Ack or AckNewLeader && link.Votes && link.Acked >= _acked.GetValueOrDefault(from))
             _acked = _acked.SetItem(from, link.Acked);
         return true;
@@ -153,7 +155,7 @@ internal sealed partial class ObservedServer(Peer core, EnsembleSetup setup, Dur
         if (link is null || Broken is not null) return;
         Require(Honest, IsTrue(to, link, message));
         if (message is Notification or Ping) link = link with { SaidMs = NowMs };
-        if (message is AckEpoch) _sinceMs = NowMs;
+        if (message is AckEpoch && link.Follows) _sinceMs = NowMs;
         Links = Links.SetItem(to, link.After(message, isSent: true));
     }
 

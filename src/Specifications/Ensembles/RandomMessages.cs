@@ -22,13 +22,17 @@ internal sealed class RandomMessages(Dice dice, ObservedServer receiver, NodeId 
     public Notification Ballot()
     {
         var standing = dice.OneIn(2) ? Standing.Looking : dice.AnyIn(Enum.GetValues<Standing>());
-        var candidate = standing is Standing.Leading or Standing.Joining ? sender : dice.AnyIn(setup.Members);
+        var candidate = standing is Standing.Leading or Standing.Joining || dice.OneIn(2)
+            ? sender
+            : dice.AnyIn(setup.Members);
         var vote = new Vote(candidate, dice.NumberNear(_state.Vote.CurrentEpoch), dice.ZxidNear(_state.Vote.LastZxid));
+        if (standing == Standing.Looking && dice.OneIn(8)) vote = Vote.Blank(sender);
         return Ballot(vote, dice.NumberNear(_state.Round, min: 1), standing);
     }
 
     private Message ForRole() =>
-        _state.Leader == receiver.Self ? FromFollower()
+        _state.Leading?.CatchUp is not null ? FromLeader()
+        : _state.Leader == receiver.Self ? FromFollower()
         : _state.Leader is not null ? FromLeader()
         : !_state.HasVote || !setup.Members.Contains(receiver.Self) || dice.OneIn(4)
             ? BallotNaming(setup.Members.Remove(receiver.Self).Max)
@@ -47,7 +51,7 @@ internal sealed class RandomMessages(Dice dice, ObservedServer receiver, NodeId 
             Members = new(setup.Members),
         };
 
-    private Message FromLeader() => dice.Below(11) switch
+    private Message FromLeader() => dice.Below(12) switch
     {
         0 => new NewEpoch(dice.NumberNear(_accepted, min: 1)),
         1 => new Diff(dice.ZxidNear(_log.Last)),
@@ -59,6 +63,7 @@ internal sealed class RandomMessages(Dice dice, ObservedServer receiver, NodeId 
         7 => new NewLeader(dice.NumberNear(_accepted), _log.Last),
         8 => new NewLeader(_accepted, dice.OneIn(2) ? dice.ZxidNear(_log.Last) : dice.ZxidIn(dice.Log(_accepted))),
         9 => new UpToDate(dice.ZxidIn(_log.TrimmedTo(_state.Delivered))),
+        10 when dice.OneIn(3) => Report(dice.Log(_accepted)),
         _ => new Commit(dice.OneIn(4) ? new(_log.Last.Value + 1) : RecentZxid()),
     };
 
@@ -74,8 +79,13 @@ internal sealed class RandomMessages(Dice dice, ObservedServer receiver, NodeId 
         _ => new Ack(RecentZxid()),
     };
 
-    private AckEpoch Report(History log) =>
-        new(!dice.OneIn(5), dice.NumberNear(_state.Durable.CurrentEpoch), log.Last, log.EpochEnds());
+    /// <remarks>Only a server with a vote promises, and only an epoch that it hasn't entered.</remarks>
+    private AckEpoch Report(History log)
+    {
+        var current = dice.NumberNear(_state.Durable.CurrentEpoch);
+        var mayPromise = current < _accepted && receiver.Links.GetValueOrDefault(sender) is { HasVote: true };
+        return new(mayPromise && !dice.OneIn(5), current, log.Last, log.EpochEnds());
+    }
 
     /// <summary>Picks a zxid from the receiver's log, usually one that it hasn't applied yet.</summary>
     private Zxid RecentZxid() => dice.ZxidIn(dice.OneIn(4) ? _log : _log.TrimmedTo(_state.Delivered));

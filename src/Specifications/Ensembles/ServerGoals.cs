@@ -33,6 +33,9 @@ internal static class ServerGoals
     [
         .. Common,
         new("a leader sends TRUNC", step => Has(step, effect => effect is Send { Message: Trunc })),
+        new("a leader catches up", step =>
+            step.Before.Leading?.CatchUp is not null && Has(step, effect => effect is Persist { Write: EnterEpoch })),
+        new("a follower sends its history", step => step.Step.State.Following is { HasSentHistory: true }),
         new("a link replaces an open link", step =>
             step.Input is Connected link && step.Before.Connected.Contains(link.Peer)),
         new("a leader ignores an ACK", step =>
@@ -41,7 +44,7 @@ internal static class ServerGoals
 
     private static Reachable<TakenStep> Timeout(string name, Alarm alarm) =>
         new(name, step => step.Input is AlarmFired fired && fired.Alarm == alarm
-            && step.Step.State.Round > step.Before.Round);
+            && (step.Step.State.Leader != step.Before.Leader || Has(step, effect => effect is Disconnect)));
 
     private static bool Has(TakenStep step, Func<Effect, bool> matches) => step.Step.Effects.Any(matches);
 }

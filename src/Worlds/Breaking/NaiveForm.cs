@@ -58,7 +58,21 @@ public sealed record NaiveForm(string Rule, MethodInfo Method, string Name)
     /// the id <c>ZAB-DISC-7/IsAhead/never</c> names a bug in which the method <c>IsAhead</c> always returns
     /// false.</summary>
     public static NaiveForm? Find(string id, IEnumerable<Type>? cores = null) =>
-        id.Split('/') is [var rule, _, _] ? Of(rule, cores).FirstOrDefault(f => f.Id == id) : null;
+        id.Split('/') is not [var rule, var method, var name] ? null
+        : Of(rule, cores).FirstOrDefault(f => f.Id == id)
+            ?? ((cores ?? Cores).Contains(typeof(Zab.Peer)) ? OfEarlierElection(rule, method, name) : null);
+
+    /// <summary>Returns the number of the rule that has absorbed the given one, or else the same number.</summary>
+    internal static string PresentRule(string rule) =>
+        rule switch { "ZAB-ELECT-8" => "ZAB-ELECT-6", "ZAB-ELECT-11" => "ZAB-ELECT-9", _ => rule };
+
+    /// <summary>Saved runs name the election's methods under the rules to which they belonged at the time.</summary>
+    private static NaiveForm? OfEarlierElection(string rule, string method, string name) =>
+        (rule.StartsWith("ZAB-ELECT-", StringComparison.Ordinal) || rule == "ZAB-RECONF-7")
+        && typeof(Zab.Peer).GetMethod(method, BindingFlags.Instance | BindingFlags.NonPublic)
+            is { IsVirtual: true, IsFamily: true } found && FormsOf(found).Contains(name)
+            ? new(PresentRule(rule), found, name)
+            : null;
 
     /// <summary>The types of all state machines whose rules can be replaced.</summary>
     public static ImmutableArray<Type> Cores => [.. WorldCatalog.All.SelectMany(w => w.Cores).Union(CoreCatalog.All)];

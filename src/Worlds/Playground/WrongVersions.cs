@@ -17,7 +17,7 @@ internal static class WrongVersions
     /// is the id of an automatically generated bug.</summary>
     public static ZooBug? BugOf(string version) => IsGenerated(version) ? null : Bug(version);
 
-    public static string RuleOf(string version) => BugOf(version)?.Rule ?? version.Split('/')[0];
+    public static string RuleOf(string version) => BugOf(version)?.Rule ?? NaiveForm.PresentRule(version.Split('/')[0]);
 
     public static IReadOnlyList<string> RulesIn(WorldEntry world)
     {

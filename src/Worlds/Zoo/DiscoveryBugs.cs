@@ -70,3 +70,22 @@ public class LeaderPromisesLast(PeerSettings settings) : Peer(settings), IModelE
     protected override Step ChooseEpoch(NodeState s) =>
         base.ChooseEpoch(s).Then(n => n.Epoch == 0 ? new(n, []) : SendNewEpoch(n));
 }
+
+/// <summary>Bug A20: a leader that is behind its followers only steps down. If no other server reaches a quorum, it is
+/// elected again and again, and never commits.</summary>
+/// <remarks>Source: ZooKeeper's <c>waitForEpochAck</c>; the "constrained election" of Omni-Paxos.</remarks>
+internal class NeverCatchesUp(PeerSettings settings) : Peer(settings), IModelExempt
+{
+    protected override Step GiveUpEpoch(NodeState s) => Leave(s, "too few promises count for the leader's epoch");
+}
+
+/// <summary>Bug A21: a leader that catches up takes its follower's current epoch before that follower's history. After
+/// a crash in between, it outranks servers that have more committed transactions.</summary>
+/// <remarks>Source: ZOOKEEPER-4643 is the same mistake in a follower.</remarks>
+internal class CopiesEpochFirst(PeerSettings settings) : Peer(settings), IModelExempt
+{
+    protected override Step CopyHistory(NodeState s, Message message) =>
+        s.Leading is { CatchUp: FollowerStage.Awaiting, MostRecent: { } source }
+            ? Write(s, new EnterEpoch(source.CurrentEpoch)).Then(n => base.CopyHistory(n, message))
+            : base.CopyHistory(s, message);
+}

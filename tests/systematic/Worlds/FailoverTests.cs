@@ -38,36 +38,6 @@ public class FailoverTests
             Assert.Equal("ZAB-LIVE-5", world.Explore(rules, OnlyProgress, reduced, new()).Violation?.Broken.Invariant);
     }
 
-    /// <summary>This is why the theorem assumes that the other servers' links close.</summary>
-    [Fact]
-    public void Three_healthy_servers_of_five_elect_nobody_while_the_best_candidate_reaches_only_one_of_them()
-    {
-        var world = ZabWorld.Start(new(5, 0, 0, 0, 0, settings => new(settings)));
-        foreach (var server in new[] { 0, 1, 2, 4 }) world = world.After(new(ZabMoves.Restart, server))!;
-        foreach (var (a, b) in new[] { (0, 4), (0, 1), (0, 2), (1, 2) })
-            world = Idle(world.After(new(ZabMoves.Connect, a, b))!);
-
-        var once = AfterResends(world);
-
-        Assert.Equal(once.Fingerprint(0), AfterResends(once).Fingerprint(0));
-        Assert.Equal([5, 3, 3, null, 5], once.Servers.Select(server => server.State?.Vote.Candidate.Value));
-        Assert.All(once.Servers, server => Assert.Null(server.State?.Leader));
-    }
-
-    private static ZabWorld AfterResends(ZabWorld world) => new[] { 0, 1, 2, 4 }.Aggregate(world,
-        (before, server) => Idle(before.After(new(ZabMoves.Fire, server, 0, (int)Alarm.ElectionResend))!));
-
-    private static ZabWorld Idle(ZabWorld world)
-    {
-        for (List<Move> moves = []; ; moves.Clear())
-        {
-            world.Moves(moves);
-            var next = moves.FindIndex(move => move.Kind == ZabMoves.Deliver);
-            if (next < 0) return world;
-            world = world.After(moves[next])!;
-        }
-    }
-
     public class NeverPings(PeerSettings settings) : Peer(settings)
     {
         protected override Step OnHeartbeat(NodeState s) => new(s, [new SetAlarm(Alarm.Heartbeat)]);

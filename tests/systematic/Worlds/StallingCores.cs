@@ -14,7 +14,8 @@ public static class StallingCores
     /// election.</summary>
     public sealed class KeepsLostCandidate(PeerSettings settings) : Peer(settings)
     {
-        protected override bool HasCandidateLostData(NodeState s) => false;
+        protected override bool MayVoteFor(NodeState s, NodeId candidate) =>
+            base.MayVoteFor(s, candidate) || s.Ballots.GetValueOrDefault(candidate)?.Standing == Standing.Joining;
     }
 
     public sealed class WaitsForDeadFollower(BrokerId me, long lagMs) : Replica(me, lagMs)

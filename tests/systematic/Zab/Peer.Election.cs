@@ -32,13 +32,9 @@ public class PeerElectionTests
         Assert.Equal(Two, Server(1).After(Looking(Server(1)), Two.Votes(Two)).State.Vote.Candidate);
 
     [Fact, Trait("Rule", "ZAB-ELECT-3")]
-    public void A_vote_of_an_earlier_round_does_not_count()
-    {
-        var later = Server(3).After(Looking(Server(3)), One.Votes(One, round: 4)).State;
-        Assert.Equal(4, later.Round);
-        var step = Server(3).After(later, Two.Votes(Three, round: 3), new AlarmFired(Alarm.ElectionSettles));
-        Assert.Equal(Phase.Election, step.State.Phase);
-    }
+    public void A_server_repeats_its_vote_in_the_later_round_of_an_older_release() => Assert.Contains(
+        new Send(One, Ballot(new(Three, 0, Zxid.Zero), 4, Standing.Looking)),
+        Server(3).After(Looking(Server(3)), One.Votes(One, round: 4)).Effects);
 
     [Fact, Trait("Rule", "ZAB-ELECT-4")]
     public void An_electing_server_adopts_a_better_vote_and_sends_it_to_all_others()
@@ -48,12 +44,8 @@ public class PeerElectionTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-4")]
-    public void An_electing_server_answers_a_worse_vote_with_its_own_vote()
-    {
-        var step = Server(2).After(Looking(Server(2)), One.Votes(One));
-        Assert.Equal<Effect>([new Send(One, Ballot(new(Two, 0, Zxid.Zero), 1, Standing.Looking))],
-            step.Effects);
-    }
+    public void A_follower_that_loses_its_leader_remembers_the_votes_that_it_got_meanwhile() => Assert.Equal(Two,
+        Server(1).After(AwaitsEpoch(Server(1)), Two.Votes(Two), new Disconnected(Three)).State.Vote.Candidate);
 
     [Fact, Trait("Rule", "ZAB-ELECT-4")]
     public void An_electing_server_repeats_its_vote() =>
@@ -84,15 +76,14 @@ public class PeerElectionTests
             Three.Votes(leader, 3, Standing.Following), new NodeId(4).Votes(leader, 3, Standing.Following));
         Assert.Equal(Phase.Election, called.State.Phase);
         var heard = one.After(called.State, leader.Votes(leader, 3, Standing.Leading));
-        Assert.Equal((leader, 3), (heard.State.Leader, heard.State.Round));
+        Assert.Equal(leader, heard.State.Leader);
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-6")]
-    public void An_electing_server_does_not_join_a_leader_without_a_quorum() =>
-        Assert.Equal(Phase.Election,
-            Server(1).After(Looking(Server(1)), Three.Votes(Three, 5, Standing.Leading)).State.Phase);
+    public void An_electing_server_joins_a_leader_that_no_other_server_confirms() =>
+        Assert.Equal(Three, Server(1).After(Looking(Server(1)), Three.Votes(Three, 5, Standing.Leading)).State.Leader);
 
-    [Fact, Trait("Rule", "ZAB-ELECT-5")]
+    [Fact, Trait("Rule", "ZAB-ELECT-6")]
     public void A_voter_follows_its_candidate_when_the_candidate_reports_that_it_leads()
     {
         var voted = Server(1).After(Looking(Server(1)), Three.Votes(Three), Two.Votes(Three)).State;
@@ -101,13 +92,13 @@ public class PeerElectionTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
-    public void A_server_that_is_disconnected_from_its_candidate_begins_a_new_election_round()
+    public void A_server_that_is_disconnected_from_its_candidate_takes_back_its_vote()
     {
         var step = Server(1).After(Looking(Server(1)), Three.Votes(Three), new Disconnected(Three));
-        Assert.Equal((2, One), (step.State.Round, step.State.Vote.Candidate));
+        Assert.Equal(One, step.State.Vote.Candidate);
     }
 
-    [Fact, Trait("Rule", "ZAB-ELECT-7")]
+    [Fact, Trait("Rule", "ZAB-ELECT-3")]
     public void A_server_begins_a_new_round_if_a_vote_for_it_names_a_zxid_that_it_has_lost()
     {
         var looking = Looking(Server(3));
@@ -117,15 +108,26 @@ public class PeerElectionTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
-    public void A_server_does_not_vote_for_a_candidate_that_it_is_not_connected_to()
+    public void A_server_votes_for_a_peer_only_while_that_peer_votes_for_itself()
     {
-        var looking = Server(1).After(Looking(Server(1)), new Disconnected(Three)).State;
+        var looking = Looking(Server(1));
         Assert.Equal(One, Server(1).After(looking, Two.Votes(Three)).State.Vote.Candidate);
-        var later = Server(1).After(looking, Two.Votes(Three, round: 5)).State;
-        Assert.Equal((5, One), (later.Round, later.Vote.Candidate));
+        Assert.Equal(One, Server(1).After(looking, Two.Votes(Two), Two.Votes(Three)).State.Vote.Candidate);
     }
 
-    [Fact, Trait("Rule", "ZAB-ELECT-8")]
+    [Fact, Trait("Rule", "ZAB-ELECT-7")]
+    public void A_server_without_links_to_a_quorum_votes_for_nobody_or_even_for_an_older_history()
+    {
+        var peer = new Peer(new(Three, [One, Two, Three, new(4), new(5)]));
+        var leaf = peer.After(Peer.Recover(Disk(1, 1, Z(1, 1))), new Started(), new Connected(One)).State;
+
+        Assert.True(leaf.Vote.IsBlank);
+        Assert.Equal(One, peer.After(leaf, One.Votes(One)).State.Vote.Candidate);
+        Assert.Equal(new(Three, 1, Z(1, 1)), peer.After(leaf, One.Votes(One), new Connected(Two)).State.Vote);
+        Assert.True(peer.After(leaf, new Connected(Two), Two.Votes(Two, 1, Standing.Joining)).State.Vote.IsBlank);
+    }
+
+    [Fact, Trait("Rule", "ZAB-ELECT-4")]
     public void A_new_leader_or_follower_announces_its_role_to_every_connected_server()
     {
         var leads = Server(3).After(Looking(Server(3)), One.Votes(Three), Two.Votes(Three));
@@ -136,17 +138,17 @@ public class PeerElectionTests
         Assert.Contains(new Send(Two, vote with { Standing = Standing.Following }), follows.Effects);
     }
 
-    [Fact, Trait("Rule", "ZAB-ELECT-8")]
+    [Fact, Trait("Rule", "ZAB-ELECT-6")]
     public void A_server_with_a_leader_replies_only_to_electing_servers()
     {
         var following = Serving(Server(1));
         Assert.Equal<Effect>(
-            [new Send(Two, Ballot(following.Vote, 1, Standing.Following) with { HasAcceptedEpoch = true })],
+            [new Send(Two, Ballot(following.Vote, 7, Standing.Following) with { HasAcceptedEpoch = true })],
             Server(1).After(following, Two.Votes(Two, 7)).Effects);
-        Assert.NotNull(Server(1).After(following, Two.Votes(Three, 1, Standing.Following)).Ignored);
+        Assert.Empty(Server(1).After(following, Two.Votes(Three, 1, Standing.Following)).Effects);
     }
 
-    [Theory, Trait("Rule", "ZAB-ELECT-8")]
+    [Theory, Trait("Rule", "ZAB-ELECT-6")]
     [InlineData(2, Standing.Following)]
     [InlineData(2, Standing.Looking)]
     [InlineData(3, Standing.Looking)]
@@ -158,15 +160,15 @@ public class PeerElectionTests
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-9")]
-    public void A_new_leader_whose_supporter_switches_to_a_better_vote_adopts_it_in_the_same_round()
+    public void A_new_leader_whose_supporter_switches_to_a_better_vote_steps_down()
     {
         var alone = Server(2).After(Peer.Recover(Durable.New), new Started(), new Connected(One), One.Votes(Two),
             new Connected(Three)).State;
         Assert.Equal(Standing.Leading, alone.Standing);
         Assert.Equal(Standing.Leading, Server(2).After(alone, Three.Votes(Three)).State.Standing);
 
-        var left = Server(2).After(alone, One.Votes(Three)).State;
-        Assert.Equal((Phase.Election, 1, Three), (left.Phase, left.Round, left.Vote.Candidate));
+        var left = Server(2).After(alone, Three.Votes(Three), One.Votes(Three)).State;
+        Assert.Equal((Phase.Election, Three), (left.Phase, left.Vote.Candidate));
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-9")]
@@ -174,7 +176,7 @@ public class PeerElectionTests
     {
         var alone = Server(3).After(Established(Server(3)), new Disconnected(One)).State;
         var step = Server(3).After(alone, Two.Votes(Two, 4));
-        Assert.Equal((Phase.Election, 4, Three), (step.State.Phase, step.State.Round, step.State.Vote.Candidate));
+        Assert.Equal((Phase.Election, Three), (step.State.Phase, step.State.Vote.Candidate));
     }
 
     [Fact, Trait("Rule", "ZAB-ELECT-7")]
@@ -186,15 +188,15 @@ public class PeerElectionTests
         var step = Watchful.After(waited, Resend);
 
         Assert.Equal(Three, Assert.IsType<Disconnect>(step.Effects[0]).Peer);
-        Assert.Equal((One, 2), (step.State.Vote.Candidate, step.State.Round));
+        Assert.Equal(One, step.State.Vote.Candidate);
     }
 
-    [Theory, InlineData(3, 1), InlineData(2, 2), Trait("Rule", "ZAB-ELECT-7")]
-    public void The_timeout_for_a_silent_candidate_restarts_on_its_next_message_or_in_a_new_round(int sender, int round)
+    [Fact, Trait("Rule", "ZAB-ELECT-7")]
+    public void The_timeout_for_a_silent_candidate_restarts_on_its_next_message()
     {
         var waited = Watchful.After(Looking(Watchful), Three.Votes(Three), Resend, Resend).State;
 
-        var step = Watchful.After(waited, new NodeId(sender).Votes(Three, round), Resend, Resend);
+        var step = Watchful.After(waited, Three.Votes(Three), Resend, Resend);
 
         Assert.Equal(Three, step.State.Vote.Candidate);
     }

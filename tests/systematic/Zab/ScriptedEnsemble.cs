@@ -118,7 +118,7 @@ internal sealed class ScriptedEnsemble
                 && m.Detail == _world.Servers[m.Owner].Pending.Count),
             .. moves.Where(m => m.Kind == ZabMoves.Deliver).OrderBy(m => (m.Other, m.Owner)),
             .. moves.Where(m => m is { Kind: ZabMoves.Fire, Detail: (int)Alarm.ElectionSettles }
-                && this[m.Owner + 1] is { Phase: Phase.Election, Settling: true }),
+                && this[m.Owner + 1].Settling),
         ];
         if (due.Length > 0) Take(due[0]);
         return due.Length > 0;

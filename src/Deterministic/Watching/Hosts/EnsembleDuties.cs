@@ -30,6 +30,8 @@ internal sealed class EnsembleDuties(
     {
         next.Stepped(before, input, step);
         WatchAlarms(input, step.Effects);
+        // Progress in catching up extends the discovery timeout (ZAB-LINK-3).
+        if (step.State.Leading?.CatchUp is not null) host.Timers.End(Timer, Alarm.Discovery);
         WatchStall(before, input, step.State);
         WatchDisk(before, input, step.State);
     }

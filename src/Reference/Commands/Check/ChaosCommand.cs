@@ -63,7 +63,8 @@ public static class ChaosCommand
         var network = new Option<bool>("--network")
         {
             Description = "Put each server into a network namespace, and also cut, refuse and delay its connections. "
-                + "A pause beyond the stated time then fails the run. Needs Linux, iproute2 and nftables.",
+                + "The ensemble then has five servers, and a pause beyond the stated time fails the run. Needs Linux, "
+                + "iproute2 and nftables.",
         };
         var reconfig = new Option<bool>("--reconfig")
         {
@@ -119,17 +120,19 @@ public static class ChaosCommand
         if (isCrooked && secure)
             throw new UserError("--secure makes certificates only for loopback, so it doesn't go with --network");
         if (isCrooked && options.ChangesMembers)
-            throw new UserError("the times that --network demands need three voters, so it doesn't go with --reconfig");
+            throw new UserError("the times that --network demands need five voters, so it doesn't go with --reconfig");
         if (options.Nodes is not null && (isCrooked || options.ChangesMembers || options.Znodes > 0))
             throw new UserError("--network, --reconfig and --znodes need ZooKeeper clients, which can't connect to "
                 + "nodes, so they don't go with --nodes");
         if (isCrooked) Namespaces.EnterHub();
-        using var network = isCrooked ? new Namespaces(2 * LocalCluster.Size) : null;
+        var voters = isCrooked ? Chaos.PartialNetwork.Servers : LocalCluster.Size;
+        using var network = isCrooked ? new Namespaces(LocalCluster.Size + voters) : null;
         var folder = dir ?? Directory.CreateTempSubdirectory("reference-chaos-").FullName;
         using var stop = new StopSignal(untilStdinEnds: false);
         await using var cluster = LocalCluster.OnFreePorts(folder, new(Trace: true, CheckInvariants: true)
         {
             Network = network,
+            EnsembleSize = voters,
             Nodes = options.Nodes,
             Overrides = isCrooked ? NetworkAttack.Timeouts : [],
         });

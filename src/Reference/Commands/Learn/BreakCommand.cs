@@ -21,7 +21,8 @@ public static class BreakCommand
         rule.CompletionSources.Add(_ => EmbeddedSpec.Rules().Keys);
         rule.Validators.Add(result =>
         {
-            if (result.Tokens is [{ Value: var id }] && !EmbeddedSpec.Rules().Keys.Contains(id) && !RulesIn(id).Any())
+            if (result.Tokens is [{ Value: var id }] && !EmbeddedSpec.Rules().Keys.Contains(NaiveForm.PresentRule(id))
+                && !RulesIn(id).Any())
                 result.AddError($"The specification has no rule or area '{Printable.Of(id)}'."
                     + $"{Misspelling.Hint(id, EmbeddedSpec.Rules().Keys)} Its areas are "
                     + $"{string.Join(", ", EmbeddedSpec.Rules().Keys.Select(r => r.Split('-')[0]).Distinct())}.");
@@ -58,7 +59,7 @@ public static class BreakCommand
         };
         command.SetAction(parsed =>
         {
-            var id = parsed.GetValue(rule)!;
+            var id = NaiveForm.PresentRule(parsed.GetValue(rule)!);
             if (RulesIn(id).Any())
                 return BreakArea(id, parsed.GetValue(seed), parsed.GetValue(runs), !parsed.GetValue(naive));
             var entry = EmbeddedSpec.Rules()[id];

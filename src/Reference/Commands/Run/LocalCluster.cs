@@ -21,6 +21,9 @@ internal sealed record ClusterOptions(bool Trace, bool CheckInvariants)
     /// <summary>Settings of the form <c>key=value</c>, for each server that knows the key.</summary>
     public IReadOnlyList<string> Overrides { get; init; } = [];
 
+    /// <summary>The servers beyond the usual three come last among the processes.</summary>
+    public int EnsembleSize { get; init; } = LocalCluster.Size;
+
     /// <summary>Where the servers run, unless they share this process's loopback.</summary>
     public Namespaces? Network { get; init; }
 
@@ -47,8 +50,9 @@ public sealed partial class LocalCluster : IAsyncDisposable
     private LocalCluster(string folder, int brokerPort, int ensemblePort, ClusterOptions options)
     {
         (Folder, _isPatient, Nodes) = (folder, options.IsPatient, options.Nodes);
-        if (Nodes != NodeLayout.Combined) Add(ServerKind.Ensemble, ensemblePort, ensemblePort, options);
-        Add(ServerKind.Broker, brokerPort, ensemblePort, options);
+        if (Nodes != NodeLayout.Combined) Add(ServerKind.Ensemble, ensemblePort, ensemblePort, options, ..Size);
+        Add(ServerKind.Broker, brokerPort, ensemblePort, options, ..Size);
+        Add(ServerKind.Ensemble, ensemblePort, ensemblePort, options, Size..options.EnsembleSize);
         foreach (var assignment in options.Overrides) Override(assignment);
         Directory.CreateDirectory(folder);
         if (options.IsSecured) Secure();
@@ -99,10 +103,11 @@ public sealed partial class LocalCluster : IAsyncDisposable
 
     internal static LocalCluster OnFreePorts(string folder, ClusterOptions options)
     {
+        var processes = Size + options.EnsembleSize;
         var first = FreePorts(
         [
-            .. Enumerable.Range(0, 2 * Size), .. Enumerable.Range(AdminPortOffset, 2 * Size),
-            .. Enumerable.Range(Size + PeerPortOffset, Size),
+            .. Enumerable.Range(0, processes), .. Enumerable.Range(AdminPortOffset, processes),
+            .. Enumerable.Range(Size + PeerPortOffset, options.EnsembleSize),
         ]);
         return Prepare(folder, first, first + Size, options);
     }
@@ -187,7 +192,7 @@ public sealed partial class LocalCluster : IAsyncDisposable
 
     internal static int PeerPortOf(ClusterProcess server) => server.Port + PeerPortOffset;
 
-    private void Add(ServerKind kind, int firstPort, int ensemblePort, ClusterOptions options)
+    private void Add(ServerKind kind, int firstPort, int ensemblePort, ClusterOptions options, Range places)
     {
         var (name, firstId, isController) = (kind, Nodes) switch
         {
@@ -196,7 +201,7 @@ public sealed partial class LocalCluster : IAsyncDisposable
             (_, NodeLayout.Combined) => ("node", 1, true),
             _ => ("broker", 1, false),
         };
-        for (var (at, id) = (0, firstId); at < Size; at++, id++)
+        for (var (at, id) = (places.Start.Value, firstId + places.Start.Value); at < places.End.Value; at++, id++)
         {
             var folder = Path.Combine(Folder, $"{name}-{id}");
             _processes.Add(new(kind, id, firstPort + at, folder, options.Trace, options.CheckInvariants)

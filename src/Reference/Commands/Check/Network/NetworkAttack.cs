@@ -1,6 +1,8 @@
+using Reference.Chaos;
+
 namespace Reference.Commands;
 
-/// <summary>A fault of the network that hits one server, and outlasts the time in which writes must resume.</summary>
+/// <summary>A fault of the network that outlasts the time in which writes must resume.</summary>
 /// <param name="What">Describes it.</param>
 /// <param name="Fault">The state of the network meanwhile.</param>
 /// <param name="FlapMs">After how long it alternates with a sound network, or 0 if it doesn't.</param>
@@ -23,8 +25,12 @@ internal sealed record NetworkAttack(string What, NetworkFault Fault, int FlapMs
         var random = new Random(seed);
         while (true)
         {
-            var round = Enumerable.Range(0, 2).SelectMany(kind =>
-                Against(cluster, () => kind * LocalCluster.Size + random.Next(LocalCluster.Size), random)).ToArray();
+            NetworkAttack[] round =
+            [
+                .. Against(cluster, ServerKind.Ensemble, random), .. Against(cluster, ServerKind.Broker, random),
+                .. cluster.Ensemble.Select(hub => PartialNetwork.Around(hub.Id, random))
+                    .Select(network => new NetworkAttack($"{network}", NetworkFault.Of(network, cluster))),
+            ];
             random.Shuffle(round);
             foreach (var attack in round) yield return attack;
         }
@@ -41,7 +47,7 @@ internal sealed record NetworkAttack(string What, NetworkFault Fault, int FlapMs
         network.Set(NetworkFault.None);
     }
 
-    private static IEnumerable<NetworkAttack> Against(LocalCluster cluster, Func<int> victim, Random random)
+    private static IEnumerable<NetworkAttack> Against(LocalCluster cluster, ServerKind victims, Random random)
     {
         var (flapMs, delayMs) = (random.Next(300, 4000), random.Next(50, 400));
         var ports = cluster.Brokers.Select(b => b.Port).Concat(cluster.Ensemble.Select(LocalCluster.PeerPortOf));
@@ -61,8 +67,8 @@ internal sealed record NetworkAttack(string What, NetworkFault Fault, int FlapMs
         ];
         foreach (var kind in kinds)
         {
-            var one = victim();
-            var ofItsKind = Enumerable.Range(one - one % LocalCluster.Size, LocalCluster.Size);
+            var ofItsKind = NetworkFault.NumbersOf(cluster, victims);
+            var one = ofItsKind[random.Next(ofItsKind.Length)];
             yield return kind(one, [.. ofItsKind.Except([one])]);
         }
 

@@ -17,6 +17,16 @@ internal sealed record NetworkFault(params string[] Rules)
     public static NetworkFault Cut(int server, int[] others) =>
         new([.. OneWay([server], others).Rules, .. OneWay(others, [server]).Rules]);
 
+    /// <summary>Only these links work between a cluster's ensemble servers.</summary>
+    public static NetworkFault Of(Chaos.PartialNetwork network, LocalCluster cluster)
+    {
+        var servers = NumbersOf(cluster, ServerKind.Ensemble);
+        return new([.. network.Cuts.SelectMany(cut => Cut(servers[cut.A - 1], [servers[cut.B - 1]]).Rules)]);
+    }
+
+    public static int[] NumbersOf(LocalCluster cluster, ServerKind kind) =>
+        [.. cluster.Processes.Index().Where(process => process.Item.Kind == kind).Select(process => process.Index)];
+
     public static NetworkFault OneWay(int[] from, int[] to) => new($"ip saddr {SetOf(from)} ip daddr {SetOf(to)} drop");
 
     /// <summary>The connections that some servers open to these ports of others are refused or dropped, while those in

@@ -1,0 +1,62 @@
+using Reference.Zab;
+using static Reference.Systematic.Zab.Given;
+
+namespace Reference.Systematic.Zab;
+
+public class PeerCatchUpTests
+{
+    private static readonly Peer Third = Server(3);
+    private static readonly AckEpoch Ahead = new(true, 1, Z(1, 2), [Zxid.Zero, Z(1, 2)]);
+
+    /// <summary>Server 3 has no transaction, and has sent NEWEPOCH 2 to both peers.</summary>
+    private static NodeState Asking =>
+        Third.After(Leading(Third), One.Sends(new CEpoch(1)), Two.Sends(new CEpoch(1)), new Persisted(1)).State;
+
+    private static NodeState CopyingFromOne => Third.After(Asking, One.Sends(Ahead), Two.Sends(Ahead)).State;
+
+    [Theory, InlineData(false), InlineData(true), Trait("Rule", "ZAB-DISC-10"), Trait("Rule", "ZAB-DISC-11")]
+    public void The_only_server_that_reaches_a_quorum_copies_the_commits_that_it_missed_and_leads(bool bySnapshot)
+    {
+        var run = new ScriptedEnsemble(5).Start(2, 3, 5).Run();
+        run.Propose(5, "missed");
+        run.Run();
+        foreach (var id in bySnapshot ? new[] { 2, 3 } : []) run.Snapshot(id);
+        run.Cut(2, 3);
+        run.Kill(5);
+
+        run.Start(1).Run().Propose(1, "new");
+        run.Run();
+
+        Assert.All([1, 2, 3], id => Assert.Equal([Z(1, 1), Z(3, 1)], run.Applied(id)));
+        Assert.Equal(bySnapshot, run.Delivered.Exists(sent => sent is (_, 1, Snap)));
+    }
+
+    [Fact, Trait("Rule", "ZAB-DISC-10")]
+    public void A_leader_asks_the_follower_with_the_most_recent_history()
+    {
+        var step = Third.After(Asking, One.Sends(Ahead), Two.Sends(Ahead with { LastZxid = Z(1, 3) }));
+
+        Assert.Equal<Effect>([new Send(Two, new AckEpoch(false, 0, Zxid.Zero, [Zxid.Zero]))], step.Effects);
+    }
+
+    [Fact, Trait("Rule", "ZAB-DISC-10")]
+    public void A_leader_copies_nothing_if_a_quorum_is_not_ahead_of_it() => Assert.Equal(Phase.Synchronization,
+        Third.After(Asking, One.Sends(Ahead), Two.Sends(new AckEpoch(true, 0, Zxid.Zero, [Zxid.Zero]))).State.Phase);
+
+    [Fact, Trait("Rule", "ZAB-DISC-10")]
+    public void A_leader_steps_down_for_a_more_recent_follower_that_did_not_vote_for_it() =>
+        Assert.Null(Third.After(Asking, One.Votes(One), One.Sends(Ahead), Two.Sends(Ahead)).State.Leading);
+
+    [Fact, Trait("Rule", "ZAB-DISC-11")]
+    public void A_leader_keeps_its_current_epoch_if_the_copy_breaks_off()
+    {
+        var half = Third.After(CopyingFromOne, One.Sends(new Diff(Zxid.Zero)),
+            One.Sends(new Propose(Z(1, 1), Payload.Empty))).State;
+
+        Assert.All<Input>([new Disconnected(One), One.Sends(new NewLeader(1, Z(1, 2)))], end =>
+        {
+            var after = Third.After(half, end).State;
+            Assert.Equal((Phase.Election, 0, Z(1, 1)), (after.Phase, after.Durable.CurrentEpoch, after.LastZxid));
+        });
+    }
+}
