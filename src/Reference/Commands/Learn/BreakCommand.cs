@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Reference.Checking;
 using Reference.Checking.Tools;
 using Reference.Specifications.Catalog;
+using Reference.Worlds.Breaking;
 
 namespace Reference.Commands;
 
